@@ -68,10 +68,14 @@ func (o *Options) addTrust(flags *pflag.FlagSet) {
 func (o *Options) addClients(flags *pflag.FlagSet) {
 	flags.StringVar(&o.Kubeconfig, "kubeconfig", o.Kubeconfig,
 		"Required. Kubeconfig of krop's own user in kcp. A /clusters/... at the end of its server is ignored.")
+	flags.StringVar(&o.Workspace, "workspace", o.Workspace,
+		"Path of krop's own workspace, as krop bootstrap was given it. By default, root:krop.")
 	flags.StringVar(&o.HostKubeconfig, "host-kubeconfig", o.HostKubeconfig,
 		"Kubeconfig of krop's own user in the host cluster, any Kubernetes, where resources with target host are. Without a host, blueprints that have such resources are rejected.")
 	flags.BoolVar(&o.HostInCluster, "host-in-cluster", o.HostInCluster,
 		"The cluster that krop runs in is the host, and its pod's service account is krop's user there. Excludes --host-kubeconfig.")
+	flags.StringVar(&o.HostIdentity, "host-identity", o.HostIdentity,
+		"Accept another cluster as the host: the UID of its namespace kube-system. Without it, any cluster but the first one counts as unreachable.")
 	flags.StringVar(&o.VirtualWorkspaces.URL, "virtual-workspaces-url", o.VirtualWorkspaces.URL,
 		"https://host:port at which kcp itself serves virtual workspaces. Set it if the shard's --shard-virtual-workspace-url points at krop.")
 	flags.StringVar(&o.VirtualWorkspaces.ProxyCertFile, "proxy-client-cert-file", o.VirtualWorkspaces.ProxyCertFile,
@@ -88,13 +92,19 @@ func (o *Options) addStorage(flags *pflag.FlagSet) {
 	flags.StringVar(&o.Etcd.CAFile, "etcd-cafile", o.Etcd.CAFile, "Authorities that the etcd servers are verified with.")
 	flags.StringVar(&o.Etcd.CertFile, "etcd-certfile", o.Etcd.CertFile, "Client certificate for etcd.")
 	flags.StringVar(&o.Etcd.KeyFile, "etcd-keyfile", o.Etcd.KeyFile, "Private key of --etcd-certfile.")
+	flags.StringVar(&o.Etcd.Prefix, "etcd-prefix", o.Etcd.Prefix,
+		"Prefix of krop's keys in etcd; /krop by default. Installations that share an etcd need different ones.")
+	flags.StringVar(&o.Etcd.EncryptionConfig, "encryption-provider-config", o.Etcd.EncryptionConfig,
+		"File with an EncryptionConfiguration, as kube-apiserver takes it. Without it, objects are stored unencrypted.")
 }
 
 func (o *Options) addComposition(flags *pflag.FlagSet) {
 	flags.DurationVar(&o.Resync, "resync", o.Resync,
 		"How often every instance is looked at, although no event asks for it. A backstop: nothing waits for it.")
+	flags.DurationVar(&o.OrphanGracePeriod, "orphan-grace-period", o.OrphanGracePeriod,
+		"How long instances and children are kept after krop has first seen that their binding, namespace or instance is absent. Data and protected instances are kept until somebody deletes them.")
 	flags.DurationVar(&o.ProviderGracePeriod, "provider-grace-period", o.ProviderGracePeriod,
-		"How long the instances of a provider are kept if krop has lost access to the provider's workspace, and the workspace its binding to krop's API.")
+		"The same period for a provider's blueprints and instances, if krop has lost access to the provider's workspace, and the workspace its binding to krop's API.")
 	flags.DurationVar(&o.ComposeTimeout, "compose-timeout", o.ComposeTimeout,
 		"How long one write may take: waiting for its turn, checking, storing and composing. Children that aren't written by then are written in the background.")
 	o.Limits.AddFlags(flags)

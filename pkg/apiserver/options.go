@@ -15,8 +15,8 @@ const (
 	defaultPort    = 7443
 	defaultDataDir = "/var/lib/krop"
 	defaultResync  = 10 * time.Minute
-	// defaultProviderGracePeriod is long enough to notice and repair a mistake.
-	defaultProviderGracePeriod = 24 * time.Hour
+	// defaultGracePeriod is long enough to notice and repair a mistake.
+	defaultGracePeriod = 24 * time.Hour
 	// defaultComposeTimeout leaves room, within handlerLimit, for what a write does before and after composing.
 	defaultComposeTimeout = 25 * time.Second
 	// handlerLimit is when k8s.io/apiserver's handlers give up on a write.
@@ -32,6 +32,10 @@ type Etcd struct {
 	// Servers of an etcd cluster, with what it takes to reach them.
 	Servers                   []string
 	CAFile, CertFile, KeyFile string
+	// Prefix of all keys. Empty means /krop.
+	Prefix string
+	// EncryptionConfig is a file with an EncryptionConfiguration. Without it, nothing is encrypted.
+	EncryptionConfig string
 }
 
 // VirtualWorkspaces says where kcp serves its virtual workspaces, and how requests are forwarded there.
@@ -64,6 +68,10 @@ type Options struct {
 	// HostKubeconfig is that of the host cluster; HostInCluster says that krop runs in it. At most one is set.
 	HostKubeconfig string
 	HostInCluster  bool
+	// HostIdentity accepts the cluster with this identity as the host, in place of the pinned one.
+	HostIdentity string
+	// Workspace is the path of krop's own workspace. Empty means root:krop.
+	Workspace string
 	// ExternalURL is the address that shards reach krop at. Empty means the one that krop bootstrap was given.
 	ExternalURL       string
 	VirtualWorkspaces VirtualWorkspaces
@@ -72,7 +80,9 @@ type Options struct {
 	Resync time.Duration
 	// ProviderGracePeriod is how long the instances of a provider are kept whose workspace krop has lost.
 	ProviderGracePeriod time.Duration
-	ComposeTimeout      time.Duration
+	// OrphanGracePeriod is how long other orphans without data are kept.
+	OrphanGracePeriod time.Duration
+	ComposeTimeout    time.Duration
 	// Limits are the bounds that differ from their defaults.
 	Limits budget.Limits
 }
@@ -97,7 +107,8 @@ func NewOptions() *Options {
 		},
 		Etcd:                Etcd{DataDir: defaultDataDir},
 		Resync:              defaultResync,
-		ProviderGracePeriod: defaultProviderGracePeriod,
+		ProviderGracePeriod: defaultGracePeriod,
+		OrphanGracePeriod:   defaultGracePeriod,
 		ComposeTimeout:      defaultComposeTimeout,
 		Limits:              budget.Limits{},
 	}

@@ -42,6 +42,8 @@ type Program struct {
 	MetadataReads [][]string
 	// DataPolicy is for children that hold data; nil if they are deleted like all others.
 	DataPolicy *v1alpha1.DataPolicy
+	// AllowDataLoss is that of the GraphRevision: for ids of nodes, the last revision that may delete their data.
+	AllowDataLoss map[string]int64
 	// Warnings are for the blueprint's author.
 	Warnings []Warning
 	// Limits bound what an instance may be composed of.

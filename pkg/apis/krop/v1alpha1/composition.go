@@ -4,7 +4,7 @@ import "k8s.io/apimachinery/pkg/types"
 
 // State is what is known of one child of an instance.
 //
-// +kubebuilder:validation:Enum=Pending;Applied;Ready;Unhealthy;Ignored;Unverified;Failed;Deleting
+// +kubebuilder:validation:Enum=Pending;Applied;Ready;Unhealthy;Ignored;Unverified;Failed;Deleting;Orphaned
 type State string
 
 const (
@@ -24,6 +24,8 @@ const (
 	StateFailed State = "Failed"
 	// StateDeleting children are being deleted.
 	StateDeleting State = "Deleting"
+	// StateOrphaned children are no longer part of the instance, and are kept since nobody has asked to delete their data.
+	StateOrphaned State = "Orphaned"
 )
 
 // FieldBlockedBy is the field of an instance's status that says, in one short phrase, what keeps it from being ready,
@@ -99,6 +101,12 @@ type ComposedResource struct {
 	Message string `json:"message,omitempty"`
 	// deletionPolicy as it was when the child was last applied; empty means Delete.
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
+	// holdsData is true, false, or assumed for kinds from an APIExport. Empty counts as true.
+	HoldsData DataMark `json:"holdsData,omitempty"`
+	// nested says that the child is itself an instance that krop stores.
+	Nested bool `json:"nested,omitempty"`
+	// cause says why the instance no longer wants the child; empty while it does.
+	Cause Cause `json:"cause,omitempty"`
 	// wave is the dependency level at which the child was written; teardown goes from the highest to 0.
 	Wave int32 `json:"wave,omitempty"`
 	// dependsOn is what the node's expressions read of other nodes, sorted: db.status.endpoint, or only db if that isn't a

@@ -65,6 +65,12 @@ type GraphRevisionSpec struct {
 	// +optional
 	// +listType=atomic
 	PermissionClaims []PermissionClaim `json:"permissionClaims,omitempty"`
+
+	// allowDataLoss has the ids of the resources that the annotation allow-data-loss has named, each with the last revision up to
+	// this one for which it did. So it also counts for an instance that skips that revision.
+	//
+	// +optional
+	AllowDataLoss map[string]int64 `json:"allowDataLoss,omitempty"`
 }
 
 // RevisionKind is a kind that a revision was compiled against.
