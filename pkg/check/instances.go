@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -36,10 +36,18 @@ func (l *look) checkInstances(ctx context.Context) error {
 			}
 		}
 	}
-	return each(ctx, l.instances, l.checkInstance)
+	orphans := l.recorded()
+	living := slices.DeleteFunc(slices.Clone(l.instances), func(i *instance) bool {
+		of := l.blueprintOf(i.export)
+		return orphans.Has(i.UID) || of != nil && orphans.Has(of.UID)
+	})
+	return errors.Join(
+		each(ctx, byNamespace(living), l.checkNamespace),
+		each(ctx, living, func(ctx context.Context, i *instance) { l.checkInstance(ctx, i, orphans) }),
+	)
 }
 
-func (l *look) checkInstance(ctx context.Context, i *instance) {
+func (l *look) checkInstance(ctx context.Context, i *instance, orphans sets.Set[types.UID]) {
 	bound, known := l.bindings[i.export]
 	_, isBound := bound[i.at.cluster]
 	of := l.blueprintOf(i.export)
@@ -54,8 +62,11 @@ func (l *look) checkInstance(ctx context.Context, i *instance) {
 		return
 	case i.DeletionTimestamp != nil:
 		return // children go one after the other
-	case isPaused(i.Status.Conditions):
+	case i.hasReason(v1alpha1.ReasonPaused):
 		return // krop leaves it as it is
+	case i.hasReason(v1alpha1.ReasonOrphaned):
+		l.add(Stale, i.at, nil, "its status says that it is orphaned, and it has no Orphan")
+		return
 	}
 	composition := i.Status.Composition
 	if composition.ObservedGeneration != i.Generation {
@@ -63,14 +74,22 @@ func (l *look) checkInstance(ctx context.Context, i *instance) {
 	}
 	l.checkRevisionOf(i, of)
 	for _, row := range composition.Resources {
-		if row.Name != "" {
+		switch {
+		case row.State == v1alpha1.StateOrphaned && !orphans.Has(row.UID):
+			l.add(Stale, i.child(row), i, "the inventory says that it is orphaned, and it has no Orphan")
+		case row.State != v1alpha1.StateOrphaned && row.Name != "":
 			l.checkRow(ctx, i, row)
 		}
 	}
 }
 
-func isPaused(conditions []metav1.Condition) bool {
-	return slices.ContainsFunc(conditions, func(c metav1.Condition) bool { return c.Reason == v1alpha1.ReasonPaused })
+func (i *instance) hasReason(reason string) bool {
+	return slices.ContainsFunc(i.Status.Conditions, func(c metav1.Condition) bool { return c.Reason == reason })
+}
+
+// isProtected says whether the instance is protected, or is part of one that is.
+func (i *instance) isProtected() bool {
+	return v1alpha1.IsProtected(i) || i.Annotations[v1alpha1.AnnotationInstanceProtected] == "true"
 }
 
 func (l *look) checkRow(ctx context.Context, i *instance, row v1alpha1.ComposedResource) {
@@ -110,7 +129,9 @@ func (l *look) compare(i *instance, row v1alpha1.ComposedResource, found metav1.
 		return Unowned, "it lacks krop's labels, or has those of another instance"
 	case row.UID == "":
 		return Stale, "it exists, and the inventory doesn't have its UID"
-	case needsOwner(row) && !l.hasOwner(i, found):
+	case i.isProtected() && row.State != v1alpha1.StateDeleting && hasMarks(found) && l.hasOwner(i, found):
+		return Stale, "its instance is protected, and kcp would delete it with the consumer's APIBinding"
+	case !i.isProtected() && needsOwner(row) && !l.hasOwner(i, found):
 		return Unowned, "it has no ownerReference to the consumer's APIBinding"
 	default:
 		return "", ""
@@ -122,6 +143,11 @@ func isLabelled(object metav1.Object, i *instance) bool {
 	return labels[v1alpha1.LabelInstanceUID] == string(i.UID) && labels[v1alpha1.LabelConsumerCluster] == i.at.cluster.String()
 }
 
+// hasMarks is false for a child of an earlier release that krop has not updated yet.
+func hasMarks(child metav1.Object) bool {
+	return child.GetAnnotations()[v1alpha1.AnnotationInstance] != ""
+}
+
 // needsOwner says whether kcp's garbage collector is to delete the child after its consumer has unbound.
 func needsOwner(row v1alpha1.ComposedResource) bool {
 	return row.Target == v1alpha1.TargetConsumer && !row.DeletionPolicy.Keeps()
@@ -131,35 +157,6 @@ func (l *look) hasOwner(i *instance, child metav1.Object) bool {
 	return slices.ContainsFunc(child.GetOwnerReferences(), func(owner metav1.OwnerReference) bool {
 		return owner.UID == l.bindings[i.export][i.at.cluster].UID
 	})
-}
-
-// checkOrphans finds objects with krop's labels that no inventory lists.
-func (l *look) checkOrphans() {
-	if l.unreadable {
-		l.notChecked("objects without instance", errors.New("some stored instances can't be decoded"))
-		return
-	}
-	listed, uids := map[location]bool{}, map[types.UID]bool{}
-	for _, i := range l.instances {
-		for _, row := range i.Status.Composition.Resources {
-			listed[i.child(row)], uids[row.UID] = true, true
-		}
-	}
-	for at, object := range l.labelled {
-		if !listed[at] && !uids[object.GetUID()] && l.isOurs(at, object) {
-			l.add(Orphaned, at, nil, "it carries krop's labels, and no instance lists it")
-		}
-	}
-}
-
-// isOurs tells objects of this krop from those of others that share a host or a kcp.
-func (l *look) isOurs(at location, object metav1.Object) bool {
-	labels := object.GetLabels()
-	if at.cluster == "" {
-		return labels[v1alpha1.LabelInstallation] == l.config.Installation
-	}
-	_, known := l.providers[logicalcluster.Name(labels[v1alpha1.LabelProviderCluster])]
-	return known
 }
 
 // checkServed compares what krop serves, as kcp's clients see it, with what it has stored. A cache that lacks objects shows here.

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
+	"go.opendefense.cloud/krop/internal/orphantext"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -21,7 +23,7 @@ const (
 	Replaced Problem = "Replaced"
 	// Unowned children are in an inventory, and lack krop's labels or their owner.
 	Unowned Problem = "Unowned"
-	// Orphaned objects carry krop's labels, and are in no inventory.
+	// Orphaned objects carry krop's labels, are in no inventory, and have no Orphan.
 	Orphaned Problem = "Orphaned"
 	// Stale statuses don't say what is.
 	Stale Problem = "Stale"
@@ -31,6 +33,8 @@ const (
 	NoBlueprint Problem = "NoBlueprint"
 	// NoBinding is said of instances whose consumer has not bound the export.
 	NoBinding Problem = "NoBinding"
+	// NoNamespace is said of instances whose namespace doesn't exist.
+	NoNamespace Problem = "NoNamespace"
 	// NoExport is said of blueprints whose export is missing, or isn't routed to krop.
 	NoExport Problem = "NoExport"
 	// MissingClaim is said of exports that don't claim what krop needs.
@@ -81,6 +85,13 @@ type Report struct {
 	Differences []Difference `json:"differences"`
 	NotChecked  []Unchecked  `json:"notChecked,omitempty"`
 	Checked     Counts       `json:"checked"`
+	// Orphans are what krop keeps on purpose. They are no differences.
+	Orphans []v1alpha1.Orphan `json:"orphans,omitempty"`
+}
+
+// drop removes the differences of one object.
+func (r *Report) drop(plane, object string) {
+	r.Differences = slices.DeleteFunc(r.Differences, func(d Difference) bool { return d.Plane == plane && d.Object == object })
 }
 
 func (r *Report) sort() {
@@ -92,12 +103,13 @@ func (r *Report) sort() {
 		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Reason, b.Reason))
 	})
 	r.NotChecked = slices.Compact(r.NotChecked)
+	orphantext.Sort(r.Orphans)
 }
 
 // tablePadding is the blanks between two columns, as kubectl has them.
 const tablePadding = 3
 
-// String is the report for people: a line for each difference, then what was not checked, then what was.
+// String is the report for people: a line for each difference and each orphan, then what was not checked, then what was.
 func (r *Report) String() string {
 	var out strings.Builder
 	if len(r.Differences) > 0 {
@@ -107,6 +119,10 @@ func (r *Report) String() string {
 			printRow(table, string(d.Problem), d.Plane, d.Object, cmp.Or(d.Instance, "-"), d.Message, d.Action)
 		}
 		_ = table.Flush() // a Builder never fails
+	}
+	if len(r.Orphans) > 0 {
+		fmt.Fprintf(&out, "krop keeps %s; see krop orphans --help:\n", v1alpha1.Count(len(r.Orphans), "orphan"))
+		_ = orphantext.Table{Now: time.Now(), Providers: true}.Write(&out, r.Orphans)
 	}
 	for _, u := range r.NotChecked {
 		fmt.Fprintf(&out, "not checked: %s: %s\n", u.What, u.Reason)

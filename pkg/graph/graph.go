@@ -95,6 +95,12 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 	if ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); ready != nil {
 		out.Ready, out.Message = ready.Status, ready.Message
 	}
+	for _, condition := range status.Conditions {
+		if condition.Reason == v1alpha1.ReasonOrphaned {
+			out.Orphaned, out.Message = true, condition.Message
+			return out
+		}
+	}
 	progressing := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionProgressing)
 	if progressing == nil {
 		return out
@@ -151,9 +157,10 @@ func (b *builder) append(node Node) {
 
 // add adds the nodes of one resource.
 func (b *builder) add(rows []v1alpha1.ComposedResource) error {
-	if len(rows) >= foldFrom && !b.options.Unfolded {
-		b.append(folded(rows))
-		return nil
+	wanted := slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool { return row.State == v1alpha1.StateOrphaned })
+	if len(wanted) >= foldFrom && !b.options.Unfolded {
+		b.append(folded(wanted)) // orphans would look like children that are not ready
+		rows = slices.DeleteFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.State != v1alpha1.StateOrphaned })
 	}
 	for _, row := range rows {
 		node, err := b.node(row)
@@ -199,7 +206,7 @@ func healthOf(state v1alpha1.State) Health {
 		return Healthy
 	case v1alpha1.StateFailed, v1alpha1.StateUnhealthy:
 		return Unhealthy
-	case v1alpha1.StateIgnored:
+	case v1alpha1.StateIgnored, v1alpha1.StateOrphaned:
 		return Ignored
 	default:
 		return Progressing

@@ -88,6 +88,8 @@ func (t *Table) addNodes(nodes []Node, indent string) {
 
 func readyText(instance Instance) string {
 	switch {
+	case instance.Orphaned:
+		return "Orphaned"
 	case instance.Paused:
 		return "Paused"
 	case instance.State == v1alpha1.SummaryDeleting:
@@ -103,7 +105,7 @@ func readyText(instance Instance) string {
 
 func instanceHealth(instance Instance) Health {
 	switch {
-	case instance.Ready == metav1.ConditionTrue && !instance.Paused:
+	case instance.Ready == metav1.ConditionTrue && !instance.Paused && !instance.Orphaned:
 		return Healthy
 	case instance.State == v1alpha1.SummaryError:
 		return Unhealthy
@@ -139,7 +141,7 @@ var claimed = regexp.MustCompile(regexp.QuoteMeta(engine.AcceptClaim) + ` on (\S
 // message is what a node waits for, in the blueprint's words, which are short; or else what is wrong with it.
 func (t *Table) message(node Node) string {
 	text := node.Message
-	if node.Health == Healthy || node.Health == Ignored {
+	if node.Health == Healthy || node.Health == Ignored && node.State != v1alpha1.StateOrphaned {
 		return ""
 	}
 	if !t.Wide {

@@ -27,6 +27,8 @@ type Instance struct {
 	State v1alpha1.Summary       `json:"state,omitempty"`
 	// Paused says that krop leaves the instance as it is.
 	Paused bool `json:"paused,omitempty"`
+	// Orphaned says that the instance's binding, namespace or provider is missing, and that krop doesn't reconcile it.
+	Orphaned bool `json:"orphaned,omitempty"`
 	// Protected says that an annotation rejects the deletion of the instance.
 	Protected bool `json:"protected,omitempty"`
 	// Revision of the blueprint that the instance has; 0 if it has none yet.
@@ -46,7 +48,7 @@ const (
 	Progressing Health = "progressing"
 	// Unhealthy nodes have failed.
 	Unhealthy Health = "unhealthy"
-	// Ignored nodes are excluded by the blueprint's conditions.
+	// Ignored nodes are excluded by the blueprint's conditions, or are orphans.
 	Ignored Health = "ignored"
 )
 

@@ -22,6 +22,8 @@ type Explanation struct {
 	Waiting []string `json:"waiting,omitempty"`
 	// Others are resources with another cause.
 	Others []string `json:"others,omitempty"`
+	// Orphans are children with data that the instance no longer needs. They don't keep it from being ready.
+	Orphans []string `json:"orphans,omitempty"`
 	// Advice is what the reader can do about the cause.
 	Advice *Advice `json:"advice,omitempty"`
 }
@@ -34,7 +36,12 @@ type Step struct {
 
 // Explain finds the shortest way from the instance to what keeps it from being ready, or from being gone.
 func (g *Graph) Explain(commands Commands) *Explanation {
-	out := &Explanation{Instance: g.Instance, Path: []Step{}}
+	out := &Explanation{Instance: g.Instance, Path: []Step{}, Orphans: g.orphans()}
+	if g.Instance.Orphaned {
+		out.Path = append(out.Path, Step{Message: g.Instance.Message})
+		out.Advice = &Advice{Text: "The instance continues with its children when what is missing is back. The provider sees in krop orphans how long it is kept."}
+		return out
+	}
 	if g.Instance.Paused {
 		out.Path = append(out.Path, Step{Message: g.Instance.Message})
 		out.Advice = adviseResume(g.Instance)
@@ -68,6 +75,15 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 		out.Advice = commands.advise(g.Instance, owner.Instance, *cause)
 	}
 	return out
+}
+
+func (g *Graph) orphans() (names []string) {
+	for _, node := range g.Nodes {
+		if node.State == v1alpha1.StateOrphaned {
+			names = append(names, node.describe())
+		}
+	}
+	return names
 }
 
 // cause is the child of a nested instance because of which that isn't ready, or lacks a value; nil if none is known.
@@ -126,7 +142,7 @@ func (g *Graph) awaitedBy(node Node) *Node {
 	var awaited *Node
 	resource, _ := reading(node.WaitingFor)
 	for i, other := range g.Nodes {
-		if other.ResourceID == resource && resource != node.ResourceID && (awaited == nil || awaited.Health == Healthy) {
+		if other.ResourceID == resource && resource != node.ResourceID && other.State != v1alpha1.StateOrphaned && (awaited == nil || awaited.Health == Healthy) {
 			awaited = &g.Nodes[i]
 		}
 	}
@@ -192,6 +208,8 @@ func (e *Explanation) Write(w io.Writer) error {
 	switch {
 	case len(e.Path) == 0:
 		fmt.Fprintf(&b, "%s is ready.\n", name)
+	case e.Instance.Orphaned:
+		fmt.Fprintf(&b, "%s is orphaned.\n\n", name)
 	case e.Instance.Paused:
 		fmt.Fprintf(&b, "%s is paused.\n\n", name)
 	case e.Instance.Ready == metav1.ConditionTrue:
@@ -222,6 +240,10 @@ func (e *Explanation) Write(w io.Writer) error {
 		if e.Advice.Command != "" {
 			fmt.Fprintf(&b, "\n  %s\n", e.Advice.Command)
 		}
+	}
+	if len(e.Orphans) > 0 {
+		fmt.Fprintf(&b, "\nIt no longer needs these children. Their data is kept until you delete the instance, or the provider runs krop orphans delete:\n\n  %s\n",
+			strings.Join(e.Orphans, "\n  "))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

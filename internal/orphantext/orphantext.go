@@ -1,0 +1,152 @@
+// Package orphantext describes orphans in plain words, for krop orphans and krop check.
+package orphantext
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// causes and keptBecause are the API's values in words. Values of a newer krop are shown as they are.
+var (
+	causes = map[v1alpha1.Cause]string{
+		v1alpha1.CauseBindingDeleted:   "the consumer deleted the binding",
+		v1alpha1.CauseBindingAbsent:    "the consumer has no binding",
+		v1alpha1.CauseBindingOrphaned:  "the binding was deleted with --cascade=orphan",
+		v1alpha1.CauseNamespaceAbsent:  "its namespace is missing",
+		v1alpha1.CauseProviderAbsent:   "the provider is missing",
+		v1alpha1.CauseInstanceAbsent:   "its instance is missing",
+		v1alpha1.CauseNotInInventory:   "its instance does not list it",
+		v1alpha1.CauseRevisionChanged:  "the blueprint no longer has it",
+		v1alpha1.CauseReferenceChanged: "an object that the instance reads has changed",
+	}
+	keptBecause = map[v1alpha1.Kept]string{
+		v1alpha1.KeptData:         "until you delete it: it holds data",
+		v1alpha1.KeptProtected:    "until you delete it: it is protected",
+		v1alpha1.KeptUnproven:     "until you delete it: krop can't ask all shards",
+		v1alpha1.KeptOtherStorage: "until you delete it: it is older than krop's storage",
+		v1alpha1.KeptPaused:       "while it is paused",
+		v1alpha1.KeptNotEmpty:     "while it is not empty",
+		v1alpha1.KeptConsumer:     "until the consumer deletes it",
+	}
+	places = map[v1alpha1.Target]string{
+		v1alpha1.TargetConsumer: "in the consumer's workspace",
+		v1alpha1.TargetProvider: "in the provider's workspace",
+		v1alpha1.TargetHost:     "on the host",
+	}
+)
+
+// Sort puts the orphans of one blueprint, and of one instance, next to each other.
+func Sort(orphans []v1alpha1.Orphan) {
+	key := func(o v1alpha1.Orphan) []string {
+		return slices.Concat([]string{o.Spec.Export.Cluster, o.Spec.Blueprint}, instanceCells(o.Spec), objectCells(o.Spec), []string{o.Name})
+	}
+	slices.SortFunc(orphans, func(a, b v1alpha1.Orphan) int { return slices.Compare(key(a), key(b)) })
+}
+
+// Extent says what is deleted with an Orphan.
+func Extent(spec v1alpha1.OrphanSpec) string {
+	switch {
+	case spec.Child != nil:
+		return printable(childName(spec.Child) + " " + places[spec.Child.Target])
+	case spec.Instance != nil:
+		return printable(fmt.Sprintf("instance %s of blueprint %s in workspace %s, with its children",
+			path.Join(spec.Instance.Namespace, spec.Instance.Name), spec.Blueprint, spec.Instance.Cluster))
+	default:
+		return printable(fmt.Sprintf("blueprint %s in workspace %s, with its instances and their children", spec.Blueprint, spec.Export.Cluster))
+	}
+}
+
+// Table shows one orphan in each line.
+type Table struct {
+	// Now is what times are counted from.
+	Now time.Time
+	// Providers adds a column for the provider's workspace.
+	Providers bool
+}
+
+// padding is the blanks between two columns, as kubectl has them.
+const padding = 3
+
+// Write writes the table.
+func (t Table) Write(out io.Writer, orphans []v1alpha1.Orphan) error {
+	table := tabwriter.NewWriter(out, 0, 0, padding, ' ', 0)
+	t.writeRow(table, []string{"PROVIDER", "NAME", "BLUEPRINT", "CONSUMER", "INSTANCE", "PLANE", "OBJECT", "AGE", "WHY", "KEPT"})
+	for _, orphan := range orphans {
+		spec := orphan.Spec
+		t.writeRow(table, slices.Concat(
+			[]string{spec.Export.Cluster, orphan.Name, spec.Blueprint}, instanceCells(spec), objectCells(spec),
+			[]string{duration.HumanDuration(max(0, t.Now.Sub(spec.Since.Time))), cmp.Or(causes[spec.Cause], string(spec.Cause)), t.kept(orphan)},
+		))
+	}
+	return table.Flush()
+}
+
+func (t Table) writeRow(table io.Writer, cells []string) {
+	if !t.Providers {
+		cells = cells[1:]
+	}
+	for i, cell := range cells {
+		cells[i] = cmp.Or(printable(cell), "-")
+	}
+	_, _ = fmt.Fprintln(table, strings.Join(cells, "\t")) // Flush returns the error
+}
+
+// kept says how long an orphan stays.
+func (t Table) kept(orphan v1alpha1.Orphan) string {
+	const over = "no longer: it is being deleted"
+	if orphan.DeletionTimestamp != nil {
+		return over
+	}
+	spec := orphan.Spec
+	reason := cmp.Or(keptBecause[spec.Kept], string(spec.Kept))
+	if spec.DeleteAfter == nil {
+		return reason
+	}
+	switch left := spec.DeleteAfter.Sub(t.Now); {
+	case left <= 0:
+		return cmp.Or(reason, over)
+	case reason == "":
+		return "for another " + duration.HumanDuration(left)
+	default:
+		return reason + "; children without data for another " + duration.HumanDuration(left)
+	}
+}
+
+func instanceCells(spec v1alpha1.OrphanSpec) []string {
+	if spec.Instance == nil {
+		return []string{"", ""}
+	}
+	return []string{spec.Instance.Cluster, path.Join(spec.Instance.Namespace, spec.Instance.Name)}
+}
+
+func objectCells(spec v1alpha1.OrphanSpec) []string {
+	switch {
+	case spec.Child != nil:
+		return []string{string(spec.Child.Target), childName(spec.Child)}
+	case spec.Instance != nil:
+		return []string{"", "the instance"}
+	default:
+		return []string{"", "the blueprint"}
+	}
+}
+
+func childName(child *v1alpha1.OrphanChild) string {
+	return cmp.Or(child.Kind, child.Resource) + " " + path.Join(child.Namespace, child.Name)
+}
+
+// printable escapes control characters. Consumers can write the marks that names are read from, and could forge lines with them.
+func printable(text string) string {
+	quoted := strconv.QuoteToGraphic(text)
+	return quoted[1 : len(quoted)-1]
+}

@@ -1,0 +1,85 @@
+package check
+
+import (
+	"encoding/json"
+	"errors"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+var orphanKinds = schema.GroupResource{Group: v1alpha1.GroupVersion.Group, Resource: "orphans"}
+
+// addOrphan adds a stored Orphan to the report.
+func (l *look) addOrphan(value []byte) error {
+	var orphan v1alpha1.Orphan
+	if err := json.Unmarshal(value, &orphan); err != nil {
+		return err
+	}
+	orphan.ManagedFields = nil
+	l.report.Orphans = append(l.report.Orphans, orphan)
+	return nil
+}
+
+// recorded returns the UIDs of the blueprints, instances and children that have an Orphan. They are no differences.
+func (l *look) recorded() sets.Set[types.UID] {
+	uids := sets.New[types.UID]()
+	for _, orphan := range l.report.Orphans {
+		switch spec := orphan.Spec; {
+		case spec.Child != nil:
+			uids.Insert(spec.Child.UID)
+		case spec.Instance != nil:
+			uids.Insert(spec.Instance.UID)
+		default:
+			for _, b := range l.blueprints {
+				if b.at.cluster.String() == spec.Export.Cluster && b.Name == spec.Blueprint {
+					uids.Insert(b.UID)
+				}
+			}
+		}
+	}
+	return uids
+}
+
+// checkOrphans finds objects with krop's labels that neither an inventory nor an Orphan names.
+func (l *look) checkOrphans() {
+	known := l.recorded()
+	for _, b := range l.blueprints {
+		if known.Has(b.UID) {
+			l.report.drop(l.planeOf(b.at), b.at.String())
+		}
+	}
+	if l.unreadable {
+		l.notChecked("objects without instance", errors.New("some stored instances can't be decoded"))
+		return
+	}
+	listed := sets.New[location]()
+	for _, i := range l.instances {
+		for _, row := range i.Status.Composition.Resources {
+			listed.Insert(i.child(row))
+			known.Insert(row.UID)
+		}
+	}
+	for at, object := range l.labelled {
+		if !listed.Has(at) && !known.Has(object.GetUID()) {
+			l.checkUnlisted(at, object)
+		}
+	}
+}
+
+// checkUnlisted reports an object unless it belongs to another krop that shares the host or kcp.
+func (l *look) checkUnlisted(at location, object metav1.Object) {
+	labels := object.GetLabels()
+	_, ofProvider := l.providers[logicalcluster.Name(labels[v1alpha1.LabelProviderCluster])]
+	switch onHost := at.cluster == ""; {
+	case onHost && labels[v1alpha1.LabelInstallation] == l.config.Installation, !onHost && ofProvider:
+		l.add(Orphaned, at, nil, "it carries krop's labels, and no instance lists it")
+	case ofProvider:
+		l.add(Orphaned, at, nil, "it was written for a provider of this krop with another storage, which may have been lost")
+	}
+}
