@@ -28,6 +28,8 @@ const (
 	ServerRights = "krop/10-server-rights.yaml"
 	// Binders says who may bind the blueprint kind.
 	Binders = "krop/20-binders.yaml"
+	// ShardRights lets krop's user list kcp's shards. It is for the workspace root.
+	ShardRights = "krop/30-shard-rights.yaml"
 	// EndpointSliceCRD defines the kind through which kcp learns where krop serves an export.
 	EndpointSliceCRD = "provider/10-endpointslice-crd.yaml"
 	// CachedResource brings endpoint slices to kcp's cache server, on kcp v0.32.

@@ -40,6 +40,7 @@ func (o *setupOptions) run(command *cobra.Command, do func(context.Context, kcp.
 	ctx, cancel := context.WithTimeout(command.Context(), o.timeout)
 	defer cancel()
 	o.Report = func(object, outcome string) { fmt.Fprintln(command.OutOrStdout(), object, outcome) }
+	o.Warn = func(problem error) { fmt.Fprintln(command.ErrOrStderr(), "Warning:", problem) }
 	if err = do(ctx, o.SetupConfig); err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return fmt.Errorf("kcp was not ready within %s; run the command again to continue: %w", o.timeout, err)
 	}
@@ -53,7 +54,9 @@ func newBootstrapCommand() *cobra.Command {
 		Short: "Set up krop's own workspace in kcp",
 		Long: `Set up krop's own workspace in kcp, as an admin of its parent: the workspace, the rights of krop's
 user in it, and the export of the blueprint kind that providers bind. Running it again changes nothing that
-is as it should be; after an upgrade of krop it brings the blueprint kind up to date.`,
+is as it should be; after an upgrade of krop it brings the blueprint kind up to date.
+
+It also lets krop's user list kcp's shards in the workspace root, and warns if you may not grant that.`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			return options.run(command, func(ctx context.Context, setup kcp.SetupConfig) error {

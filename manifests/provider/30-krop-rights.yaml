@@ -39,6 +39,12 @@ rules:
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]
   verbs: [get, list, watch]
+# If kcp restarts while this workspace has a binding to a deleted export, it no longer finds the endpoint slices, and all APIs of the
+# workspace answer 500. With this, krop annotates their definition, which makes kcp read it again.
+- apiGroups: [apiextensions.k8s.io]
+  resources: [customresourcedefinitions]
+  resourceNames: [blueprintendpointslices.endpoints.krop.opendefense.cloud]
+  verbs: [patch]
 - apiGroups: [cache.kcp.io]
   resources: [cachedresources, clustercachedresources] # the latter since kcp v0.33
   resourceNames: [krop-endpoints]

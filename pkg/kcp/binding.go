@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // ConsumerBinding is a consumer's APIBinding to an export of krop's.
@@ -68,7 +69,7 @@ func (c *Client) bindings(export v1alpha1.ExportKey) (*cache.ListWatch, error) {
 	return &cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 			options.LabelSelector = selector
-			return bindings.List(ctx, options)
+			return plane.CompleteList(bindings.List(ctx, options))
 		},
 		WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
 			options.LabelSelector = selector

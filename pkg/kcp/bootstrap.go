@@ -135,6 +135,9 @@ func (b *bootstrap) ensureWorkspace(ctx context.Context) (logicalcluster.Name, e
 
 // prepare applies what the export builds on.
 func (b *bootstrap) prepare(ctx context.Context, _ v1alpha1.ExportKey) error {
+	if err := b.grantShards(ctx); err != nil {
+		return err
+	}
 	if err := b.own.applySlices(ctx); err != nil {
 		return err
 	}

@@ -35,6 +35,7 @@ type Client struct {
 	// virtual is the address of the virtual workspaces, and external that of krop for shards. Neither ends in a slash.
 	virtual, external string
 	home              logicalcluster.Path
+	shards            *shardsAnswer
 }
 
 // New makes a Client. It does not connect.
@@ -51,6 +52,7 @@ func New(config Config) (*Client, error) {
 		return nil, fmt.Errorf("krop's address for shards: %w", err)
 	}
 	client := &Client{config: user, virtual: strings.TrimRight(virtual, "/"), external: strings.TrimRight(config.ExternalURL, "/"), home: config.Home}
+	client.shards = &shardsAnswer{}
 	if client.home.Empty() {
 		client.home = DefaultHome
 	}

@@ -2,11 +2,13 @@ package kcp
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -37,8 +39,8 @@ func (b *Bindings) Complete(workspace plane.Plane, export v1alpha1.ExportKey, co
 }
 
 // Find implements plane.Plane. If kcp doesn't find the object, a dry run of creating it tells whether it exists: kcp then looks up
-// the name without filtering by labels. If the dry run fails for any other reason, that proves nothing, and the first answer is
-// returned.
+// the name without filtering by labels. If the dry run fails for any other reason, that proves nothing, and the binding has to
+// show that kcp hides nothing. That is usual for kinds with required fields, since the dry run has only a name.
 func (c *completeReads) Find(ctx context.Context, object plane.Object) (live *unstructured.Unstructured, at plane.Object, err error) {
 	live, at, err = c.Plane.Find(ctx, object)
 	if !plane.IsGone(err) {
@@ -49,34 +51,80 @@ func (c *completeReads) Find(ctx context.Context, object plane.Object) (live *un
 	probe.SetNamespace(at.Namespace)
 	probe.SetName(at.Name)
 	_, refusal := c.Create(ctx, at.GVR, probe, plane.WriteOptions{FieldManager: fieldManager, DryRun: true})
-	if _, denied := plane.DeniedBy(refusal); denied || apierrors.IsAlreadyExists(refusal) {
+	_, denied := plane.DeniedBy(refusal)
+	switch {
+	case refusal == nil, isNamespaceGoing(refusal):
+		return nil, at, err
+	case apierrors.IsInvalid(refusal) && c.bindings.servesIn(c.consumer, at.GVR.GroupResource()):
+		return nil, at, err // unlike other servers, krop looks up the name before it validates
+	case apierrors.IsAlreadyExists(refusal), denied && at.GVR.GroupResource() != namespaceResource:
 		return nil, at, plane.ErrIncomplete
-	}
-	if plane.IsNotServed(refusal) {
+	case plane.IsNotServed(refusal):
 		return nil, at, refusal
 	}
-	return nil, at, err
+	live, err = c.getWhileSynced(ctx, at)
+	return live, at, err
 }
 
-// List implements plane.Plane. The list is complete if the binding says, before and after the list, that the claim is synced, and
-// if the binding hasn't changed in between.
-func (c *completeReads) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) ([]*unstructured.Unstructured, error) {
-	before, err := c.syncedBy(ctx, gvr.GroupResource())
+// namespaceResource is claimed with the verb get only, unless the blueprint creates namespaces.
+var namespaceResource = corev1.Resource("namespaces")
+
+// isNamespaceGoing says whether a create was rejected because its namespace is gone or being deleted. kcp deletes all objects in
+// it, also hidden ones.
+func isNamespaceGoing(refusal error) bool {
+	var status apierrors.APIStatus
+	return apierrors.HasStatusCause(refusal, corev1.NamespaceTerminatingCause) ||
+		plane.IsGone(refusal) && errors.As(refusal, &status) && status.Status().Details.Kind == namespaceResource.Resource
+}
+
+// getWhileSynced is a Get whose NotFound is a proof.
+func (c *completeReads) getWhileSynced(ctx context.Context, object plane.Object) (live *unstructured.Unstructured, err error) {
+	isProof := shows
+	if object.GVR.GroupResource() == namespaceResource {
+		isProof = showsWithoutSelector // unlike a child, it isn't krop that gives it the labels of a selector
+	}
+	failure := c.whileSynced(ctx, object.GVR.GroupResource(), isProof, func() error {
+		if live, err = c.Get(ctx, object); plane.IsGone(err) {
+			return nil
+		}
+		return err
+	})
+	if failure != nil {
+		return nil, failure
+	}
+	return live, err
+}
+
+// List implements plane.Plane.
+func (c *completeReads) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) (found []*unstructured.Unstructured, err error) {
+	err = c.whileSynced(ctx, gvr.GroupResource(), shows, func() (err error) {
+		found, err = c.Plane.List(ctx, gvr, namespace, selector, limit)
+		return err
+	})
 	if err != nil {
 		return nil, err
-	}
-	found, err := c.Plane.List(ctx, gvr, namespace, selector, limit)
-	if err != nil {
-		return nil, err // also of what isn't claimed, or not accepted, which kcp says better
-	}
-	after, err := c.syncedBy(ctx, gvr.GroupResource())
-	if err != nil {
-		return nil, err
-	}
-	if before == "" || before != after {
-		return nil, plane.ErrIncomplete
 	}
 	return found, nil
+}
+
+// visibility says whether a binding shows its export the objects of a resource.
+type visibility func(*apisv1alpha2.APIBinding, schema.GroupResource) bool
+
+// whileSynced makes a read. The read is complete if the binding says, before and after it, that the claim is synced, and if the
+// binding hasn't changed in between.
+func (c *completeReads) whileSynced(ctx context.Context, resource schema.GroupResource, isVisible visibility, read func() error) error {
+	before, err := c.syncedBy(ctx, resource, isVisible)
+	if err != nil {
+		return err
+	}
+	if err := read(); err != nil {
+		return err // also of what isn't claimed, or not accepted, which kcp says better
+	}
+	after, err := c.syncedBy(ctx, resource, isVisible)
+	if err == nil && (before == "" || before != after) {
+		return plane.ErrIncomplete
+	}
+	return err
 }
 
 // maxBindings bounds the bindings to one export that are read of a workspace. kcp completes one of them.
@@ -84,7 +132,7 @@ const maxBindings = 100
 
 // syncedBy is the binding, in its present generation, by which the export sees all objects of a resource; empty if it may not. It
 // is read from kcp: what the watch has seen may be older than a list.
-func (c *completeReads) syncedBy(ctx context.Context, resource schema.GroupResource) (string, error) {
+func (c *completeReads) syncedBy(ctx context.Context, resource schema.GroupResource, isVisible visibility) (string, error) {
 	selector, err := labels.Parse(bindingsSelector(c.export))
 	if err != nil {
 		return "", err
@@ -98,7 +146,7 @@ func (c *completeReads) syncedBy(ctx context.Context, resource schema.GroupResou
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, binding); err != nil {
 			return "", fmt.Errorf("reading the binding to %s: %w", c.export, err)
 		}
-		if shows(binding, resource) && c.bindings.isConfirmed(c.export, binding, resource) {
+		if isVisible(binding, resource) && c.bindings.isConfirmed(c.export, binding, resource) {
 			return fmt.Sprintf("%s/%d", binding.UID, binding.Generation), nil
 		}
 	}
@@ -123,6 +171,14 @@ func shows(binding *apisv1alpha2.APIBinding, resource schema.GroupResource) bool
 		}
 	}
 	return !claimed && resource == apiBindings // an export's own are shown without a claim
+}
+
+// showsWithoutSelector is shows, unless the consumer has accepted the claim for some objects only.
+func showsWithoutSelector(binding *apisv1alpha2.APIBinding, resource schema.GroupResource) bool {
+	return slices.ContainsFunc(binding.Spec.PermissionClaims, func(claim apisv1alpha2.AcceptablePermissionClaim) bool {
+		return claim.State == apisv1alpha2.ClaimAccepted && claim.Group == resource.Group && claim.Resource == resource.Resource &&
+			claim.Selector.MatchAll && isSynced(binding, claim)
+	})
 }
 
 // isSynced says whether kcp has labelled all objects of a claim that is accepted.
@@ -160,17 +216,30 @@ func unconfirmedClaims(from *apisv1alpha2.APIBinding, before *ConsumerBinding) [
 	return unconfirmed
 }
 
-// isConfirmed says whether the watch has seen the binding as it is now, and no unconfirmed claim on the resource.
+// isConfirmed says whether the watch has seen the binding as it is now, and no unconfirmed claim on the resource. krop check has
+// no watch, and goes by the binding alone.
 func (b *Bindings) isConfirmed(export v1alpha1.ExportKey, binding *apisv1alpha2.APIBinding, resource schema.GroupResource) bool {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	tracked, ok := b.exports[export]
 	if !ok {
-		return false
+		return true
 	}
 	seen := tracked.clusters[logicalcluster.From(binding)][binding.Name]
 	return seen != nil && seen.resourceVersion == binding.ResourceVersion &&
 		!slices.ContainsFunc(seen.unconfirmed, func(claim apisv1alpha2.PermissionClaim) bool {
 			return claim.Group == resource.Group && claim.Resource == resource.Resource
 		})
+}
+
+// servesIn says whether krop itself serves a resource in a workspace.
+func (b *Bindings) servesIn(cluster logicalcluster.Name, resource schema.GroupResource) bool {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	for export, tracked := range b.exports {
+		if export.Name == resource.String() && isPublished(export) && tracked.bound(cluster) {
+			return true
+		}
+	}
+	return false
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
@@ -31,13 +32,13 @@ func (c *Client) IsEnding(ctx context.Context, cluster logicalcluster.Name) bool
 }
 
 // HasLeft says whether a provider's workspace was deleted, or no longer uses krop: krop's user has no access to it, and it has no
-// binding to krop's own export. It is false if that can't be determined.
+// binding to krop's own export. It is false if that can't be determined, as with several shards.
 func (c *Client) HasLeft(ctx context.Context, cluster logicalcluster.Name) bool {
 	w, err := c.workspace(cluster.Path())
 	if err != nil {
 		return false
 	}
-	if _, err := w.kcp.ApisV1alpha2().APIExports().List(ctx, metav1.ListOptions{Limit: 1}); !apierrors.IsForbidden(err) {
+	if _, err := w.kcp.ApisV1alpha2().APIExports().List(ctx, metav1.ListOptions{Limit: 1}); !isDeniedByShard(err) || !c.HasOneShard(ctx) {
 		return false
 	}
 	home, err := c.Home(ctx)
@@ -46,6 +47,14 @@ func (c *Client) HasLeft(ctx context.Context, cluster logicalcluster.Name) bool 
 	}
 	bindings, err := c.BindingsTo(ctx, home)
 	return err == nil && !slices.ContainsFunc(bindings, func(binding ConsumerBinding) bool { return binding.Cluster == cluster })
+}
+
+// frontProxyDenial is in the 403 of kcp's front-proxy for a workspace that it doesn't know, which may be on a shard that is down.
+const frontProxyDenial = "workspace access not permitted"
+
+// isDeniedByShard says whether a 403 comes from the authorizer of a shard, and not from a proxy before it.
+func isDeniedByShard(err error) bool {
+	return isRBACRefusal(err) && !apierrors.IsUnexpectedServerError(err) && !strings.Contains(err.Error(), frontProxyDenial)
 }
 
 // isEnding is false for krop's user if the provider's manifests are of an earlier release: then it may not know.

@@ -5,9 +5,11 @@ import (
 	"fmt"
 
 	"github.com/kcp-dev/logicalcluster/v3"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
@@ -23,6 +25,7 @@ type publishedObjects struct {
 	bindings  *Bindings
 	workspace logicalcluster.Name
 	versions  map[string]string // by name
+	listed    bool
 }
 
 var _ plane.Observer[*metav1.PartialObjectMetadata] = &publishedObjects{}
@@ -43,7 +46,11 @@ func (b *Bindings) followPublished(workspace logicalcluster.Name) (stop context.
 				return objects.List(ctx, options)
 			},
 			WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
-				return objects.Watch(ctx, options)
+				watching, err := objects.Watch(ctx, options)
+				if utilnet.IsConnectionRefused(err) { // the reflector would resume later without a list
+					return nil, apierrors.NewResourceExpired(err.Error())
+				}
+				return watching, err
 			},
 		}
 		published := &publishedObjects{bindings: b, workspace: workspace, versions: map[string]string{}}
@@ -82,5 +89,12 @@ func (p *publishedObjects) IDs() []plane.ObjectID {
 	return ids
 }
 
-// Listed implements plane.Observer.
-func (p *publishedObjects) Listed() {}
+// Listed implements plane.Observer. Another list follows a cut: kcp may have restarted, and lost its routes (see announceSliceKind).
+func (p *publishedObjects) Listed() {
+	if p.listed {
+		for name := range p.versions {
+			p.changed(name)
+		}
+	}
+	p.listed = true
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // HeaderServedBy is on every answer that krop gives to a shard. kcp passes it on, so whoever sees it knows
@@ -69,30 +71,48 @@ const maxProofBytes = 4 << 20
 // Routed checks that kcp sends requests for the export's kind to krop. bound is false if no workspace has bound the export: then
 // kcp routes no requests, and nothing can be checked. If kcp answers the request itself, the error is ErrNotRouted. If kcp sends
 // the request to another replica of krop, this replica also returns ErrNotRouted, until it gets a request itself.
+//
+// If kcp can't find krop's address, the error wraps ErrRouteLost, and Routed repairs what it can for the next call. If requests have
+// arrived before and the check fails for another reason, the error wraps plane.ErrNotReachable.
 func (b *Bindings) Routed(ctx context.Context, export v1alpha1.ExportKey, resource schema.GroupVersionResource) (bound bool, err error) {
-	if _, seen := b.routed.Load(export); seen {
-		return true, nil
-	}
 	clusters := b.Clusters(export)
-	if len(clusters) == 0 {
-		return false, nil
+	if len(clusters) > 0 {
+		err = b.client.ProbeRoute(ctx, export, clusters[0], resource)
 	}
-	if err := b.client.probe(ctx, export, clusters[0], resource); err != nil {
-		return true, fmt.Errorf("reading %s through kcp: %w", resource.GroupResource(), err)
-	}
-	if _, seen := b.routed.Load(export); !seen {
+	_, seen := b.routed.Load(export)
+	switch {
+	case len(clusters) == 0:
+		return seen, nil
+	case isSliceKindUnknown(err):
+		return true, errors.Join(err, b.client.announceSliceKind(ctx, export.Cluster))
+	case err == nil && !seen:
 		return true, ErrNotRouted
+	case err != nil && seen && !errors.Is(err, ErrRouteLost):
+		return true, fmt.Errorf("%w: %w", plane.ErrNotReachable, err)
+	default:
+		return true, err
 	}
-	return true, nil
 }
 
-// probe makes kcp send one read of the export's kind, from a workspace that has bound it, to wherever it
-// thinks the kind is served.
-func (c *Client) probe(ctx context.Context, export v1alpha1.ExportKey, cluster logicalcluster.Name, resource schema.GroupVersionResource) error {
+// probeTimeout bounds a read that a worker of the blueprints waits for.
+const probeTimeout = 10 * time.Second
+
+// ProbeRoute makes kcp send one read of the export's kind, from a workspace that has bound it, to wherever it
+// thinks the kind is served. The error wraps ErrRouteLost if kcp doesn't know where that is.
+func (c *Client) ProbeRoute(ctx context.Context, export v1alpha1.ExportKey, cluster logicalcluster.Name, resource schema.GroupVersionResource) error {
 	w, err := c.at(cluster.Path(), c.URL(export)+cluster.Path().RequestPath())
 	if err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
 	_, err = w.dynamic.Resource(resource).List(ctx, metav1.ListOptions{Limit: 1})
-	return err
+	switch {
+	case err == nil:
+		return nil
+	case isUnresolved(err):
+		return fmt.Errorf("%w: %w", ErrRouteLost, err)
+	default:
+		return fmt.Errorf("reading %s through kcp: %w", resource.GroupResource(), err)
+	}
 }

@@ -2,6 +2,7 @@ package kcp
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/manifests"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // SetupConfig says how a workspace is to be set up.
@@ -26,6 +28,8 @@ type SetupConfig struct {
 	KropUser string
 	// Report is told what was done about each object. May be nil.
 	Report func(object, outcome string)
+	// Warn is told what will keep krop from working fully. May be nil.
+	Warn func(problem error)
 }
 
 // Prepare applies the provider's manifests, as far as they are for this version of kcp, and waits until blueprints can be published.
@@ -57,7 +61,19 @@ func Prepare(ctx context.Context, config SetupConfig) error {
 	if err := s.bind(ctx); err != nil {
 		return err
 	}
+	if shards := client.CheckShards(ctx); errors.Is(shards, ErrSeveralShards) || shards != nil && s.isOnAnotherShard(ctx) {
+		s.warn(ErrSeveralShards)
+	}
 	return s.awaitCache(ctx)
+}
+
+// isOnAnotherShard is for providers who may not list shards. A shard knows the kinds of its own workspaces only, so it can't route
+// blueprints if krop's workspace is on another one.
+func (s *setup) isOnAnotherShard(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	_, err := s.dynamic.Resource(v1alpha1.GroupVersion.WithResource("resourcegraphdefinitions")).List(ctx, metav1.ListOptions{Limit: 1})
+	return isSliceKindUnknown(err)
 }
 
 // setup applies manifests to a workspace.
@@ -71,6 +87,12 @@ type setup struct {
 func (s *setup) said(object, outcome string) {
 	if s.Report != nil {
 		s.Report(object, outcome)
+	}
+}
+
+func (s *setup) warn(problem error) {
+	if s.Warn != nil {
+		s.Warn(problem)
 	}
 }
 
@@ -165,6 +187,9 @@ func (s *setup) customize(object *unstructured.Unstructured) error {
 	case "ClusterRoleBinding":
 		if object.GetName() == usageBindersRole {
 			return nil
+		}
+		if object.GetName() == shardReaderRole { // all installations have one in root
+			object.SetName(shardReaderRole + ":" + s.Home)
 		}
 		return unstructured.SetNestedSlice(object.Object, s.subjects(object.GetName()), "subjects")
 	default:

@@ -89,11 +89,26 @@ func (l *listing) take(raw []byte) error {
 	if err := list.UnmarshalJSON(raw); err != nil {
 		return fmt.Errorf("list of %s: %w", l.gvr.GroupResource(), err)
 	}
+	if _, err := CompleteList(list, nil); err != nil {
+		return err
+	}
 	for i := range list.Items {
 		l.found = append(l.found, &list.Items[i])
 	}
 	l.next = list.GetContinue()
 	return nil
+}
+
+// CompleteList passes on the result of a list call, but fails with ErrIncomplete if the list has no resourceVersion. Such a list was
+// not read from a storage: virtual workspaces of kcp v0.33 answer with an empty one while a resource isn't served.
+func CompleteList(list runtime.Object, err error) (runtime.Object, error) {
+	if err != nil {
+		return nil, err
+	}
+	if listed, ok := list.(metav1.ListInterface); !ok || listed.GetResourceVersion() == "" {
+		return nil, ErrIncomplete
+	}
+	return list, nil
 }
 
 // path is where the object is, from the root of an API server.

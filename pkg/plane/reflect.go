@@ -6,6 +6,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/tools/cache"
@@ -36,7 +37,11 @@ type Observer[T metav1.Object] interface {
 // client-go's stores are no observers: they are keyed by name, so that objects of two workspaces would collide.
 func Reflect[T metav1.Object](ctx context.Context, name string, source *cache.ListWatch, observer Observer[T]) {
 	options := cache.ReflectorOptions{Name: name, Backoff: WatchBackoff()}
-	cache.NewReflectorWithOptions(ListFirst{source}, nil, observed[T]{observer}, options).RunWithContext(ctx)
+	complete := *source
+	complete.ListWithContextFunc = func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+		return CompleteList(source.ListWithContext(ctx, options))
+	}
+	cache.NewReflectorWithOptions(ListFirst{&complete}, nil, observed[T]{observer}, options).RunWithContext(ctx)
 }
 
 // Backoff of a watch that can't be started: short at first, because kcp serves an export or a kind a moment after it was bound or

@@ -159,7 +159,9 @@ func setServing(blueprint *v1alpha1.ResourceGraphDefinition, failure error) {
 	} else {
 		set(blueprint, v1alpha1.ConditionServing, metav1.ConditionFalse, v1alpha1.ReasonNotRouted, failure.Error())
 	}
-	summarize(blueprint)
+	if engine.WhyPaused(blueprint) == "" && blueprint.DeletionTimestamp == nil { // or else Ready says that
+		summarize(blueprint)
+	}
 }
 
 // summarize sets Ready: false for the first step that is not true, except that Serving may be unknown

@@ -1,0 +1,23 @@
+# Lets krop's user count kcp's shards. krop asks one shard only, so what it doesn't find is absent only if there is no other.
+# `krop bootstrap` applies this in the workspace root, and adds the path of krop's workspace to the binding's name.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: krop-shard-reader
+rules:
+- apiGroups: [core.kcp.io]
+  resources: [shards]
+  verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: krop-shard-reader
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: krop-shard-reader
+subjects:
+- apiGroup: rbac.authorization.k8s.io
+  kind: User
+  name: krop
