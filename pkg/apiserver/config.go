@@ -11,8 +11,9 @@ import (
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/apiserver/pkg/server/dynamiccertificates"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/component-base/tracing"
+
+	credentials "go.opendefense.cloud/krop/internal/kubeconfig"
 )
 
 // requestTimeout is below the 60 s after which kcp's proxy gives up, so that the answer is krop's.
@@ -140,13 +141,14 @@ func (c *Config) loadClients() (err error) {
 	if o.VirtualWorkspaces.ProxyCertFile == "" {
 		return nil
 	}
-	c.forwarder, err = o.VirtualWorkspaces.forwarder(c.VirtualWorkspaces, c.Kcp)
+	c.forwarder, err = o.VirtualWorkspaces.forwarder(c.VirtualWorkspaces, o.Kubeconfig)
 	return err
 }
 
-// Clients are the configurations of krop's users in kcp and in the host cluster; host is nil if there is none.
+// Clients are the configurations of krop's users in kcp and in the host cluster; host is nil if there is none. The credentials
+// are in their Transport, which follows renewed files.
 func (o *Options) Clients() (kcp, host *rest.Config, err error) {
-	if kcp, err = clientcmd.BuildConfigFromFlags("", o.Kubeconfig); err != nil {
+	if kcp, err = credentials.Load(o.Kubeconfig); err != nil {
 		return nil, nil, fmt.Errorf("--kubeconfig: %w", err)
 	}
 	host, err = o.host()
@@ -157,13 +159,13 @@ func (o *Options) Clients() (kcp, host *rest.Config, err error) {
 func (o *Options) host() (*rest.Config, error) {
 	switch {
 	case o.HostInCluster:
-		config, err := rest.InClusterConfig()
+		config, err := credentials.InCluster()
 		if err != nil {
 			return nil, fmt.Errorf("--host-in-cluster: %w", err)
 		}
 		return config, nil
 	case o.HostKubeconfig != "":
-		config, err := clientcmd.BuildConfigFromFlags("", o.HostKubeconfig)
+		config, err := credentials.Load(o.HostKubeconfig)
 		if err != nil {
 			return nil, fmt.Errorf("--host-kubeconfig: %w", err)
 		}
@@ -174,22 +176,26 @@ func (o *Options) host() (*rest.Config, error) {
 }
 
 // forwarder verifies kcp as krop's kubeconfig does.
-func (v VirtualWorkspaces) forwarder(target *url.URL, kcp *rest.Config) (*forwarder, error) {
-	verified := rest.TLSClientConfig{CAFile: kcp.CAFile, CAData: kcp.CAData, ServerName: kcp.ServerName, Insecure: kcp.Insecure}
-	plain, err := transportFor(verified)
+func (v VirtualWorkspaces) forwarder(target *url.URL, file string) (*forwarder, error) {
+	plain, err := transportFor(file, "", "")
 	if err != nil {
 		return nil, err
 	}
-	verified.CertFile, verified.KeyFile = v.ProxyCertFile, v.ProxyKeyFile
-	named, err := transportFor(verified)
+	named, err := transportFor(file, v.ProxyCertFile, v.ProxyKeyFile)
 	if err != nil {
 		return nil, err
 	}
-	return newForwarder(target, named, plain, maxForwardsPerPeer), nil
+	// With the proxy's certificate, a 401 is about that. With a token, it is the caller's.
+	return newForwarder(target, credentials.WithoutUnauthorized(named), plain, maxForwardsPerPeer), nil
 }
 
-func transportFor(verified rest.TLSClientConfig) (http.RoundTripper, error) {
-	made, err := rest.TransportFor(&rest.Config{TLSClientConfig: verified})
+// transportFor has the authorities of a kubeconfig, and none of its credentials.
+func transportFor(file, certFile, keyFile string) (http.RoundTripper, error) {
+	made, err := credentials.Transport(file, func(kcp *rest.Config) (http.RoundTripper, error) {
+		return rest.TransportFor(&rest.Config{TLSClientConfig: rest.TLSClientConfig{
+			CAFile: kcp.CAFile, CAData: kcp.CAData, ServerName: kcp.ServerName, Insecure: kcp.Insecure, CertFile: certFile, KeyFile: keyFile,
+		}})
+	})
 	if err != nil {
 		return nil, fmt.Errorf("connections to kcp's virtual workspaces: %w", err)
 	}
