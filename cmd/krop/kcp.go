@@ -1,7 +1,15 @@
 package main
 
 import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
+	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -17,14 +25,41 @@ type connections struct {
 
 // connect makes them for krop's users in kcp and on the host.
 func connect(user, host *rest.Config, options *apiserver.Options) (*connections, error) {
-	publisher, err := kcp.New(kcp.Config{REST: user, ExternalURL: options.ExternalURL, VirtualWorkspacesURL: options.VirtualWorkspaces.URL})
+	publisher, err := kcp.New(kcp.Config{
+		REST: user, ExternalURL: options.ExternalURL, VirtualWorkspacesURL: options.VirtualWorkspaces.URL, Home: logicalcluster.NewPath(options.Workspace),
+	})
 	if err != nil {
 		return nil, err
 	}
 	bindings := kcp.NewBindings(publisher)
-	planes, err := plane.New(plane.Config{Kcp: user, Host: host, Consumers: bindings, Limits: options.Limits})
+	planes, err := plane.New(plane.Config{Kcp: user, Host: host, HostIdentity: options.HostIdentity, Consumers: bindings, Limits: options.Limits})
 	if err != nil {
 		return nil, err
 	}
 	return &connections{planes, publisher, bindings}, nil
+}
+
+// problemsPeriod is how soon the log names a problem that begins while krop runs.
+const problemsPeriod = time.Minute
+
+// logProblems logs what only an administrator can repair about the connections, each time when it begins. It runs until ctx ends.
+func (c *connections) logProblems(ctx context.Context) {
+	var logged []string
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		var problems []string
+		for _, err := range []error{c.publisher.CheckShards(ctx), c.planes.VerifyHost(ctx)} {
+			if !needsAdministrator(err) {
+				continue
+			}
+			if problems = append(problems, err.Error()); !slices.Contains(logged, err.Error()) {
+				klog.FromContext(ctx).Info("warning: krop needs its administrator", "reason", err.Error())
+			}
+		}
+		logged = problems
+	}, problemsPeriod)
+}
+
+func needsAdministrator(err error) bool {
+	return errors.Is(err, kcp.ErrSeveralShards) || errors.Is(err, kcp.ErrShardsForbidden) ||
+		errors.Is(err, plane.ErrWrongHost) || errors.Is(err, plane.ErrHostNotPinned)
 }

@@ -12,6 +12,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/pkg/apiserver"
+	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/version"
 )
@@ -36,6 +37,9 @@ func serve(ctx context.Context, options *apiserver.Options) error {
 		return fmt.Errorf("kcp: %w", err)
 	}
 	defer kcp.bindings.Close()
+	if kcp.planes, err = kcp.planes.WithPinnedHost(storage.Values(plane.HostPinFolder)); err != nil {
+		return err
+	}
 	krop := assemble(config, storage, kcp)
 	server, err := config.New(krop.dependencies())
 	if err != nil {
@@ -54,6 +58,7 @@ func (k *krop) run(ctx context.Context, server *apiserver.Server) error {
 	running.Go(func() error { return ignoreEnd(ctx, k.serveBlueprints(ctx)) })
 	running.Go(func() error { return endOf(ctx, k.storage.failed()) })
 	running.Go(func() error { return ignoreEnd(ctx, k.logRouting(ctx)) })
+	running.Go(func() error { k.kcp.logProblems(ctx); return nil })
 	err := running.Wait()
 	stopCaches(k.catalog)
 	return err

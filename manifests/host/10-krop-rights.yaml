@@ -8,6 +8,15 @@ rules:
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]
   verbs: [get, list, watch]
+# The UID of one of these identifies the cluster, or the workspace of kcp. krop leaves any other one at this address alone.
+- apiGroups: [""]
+  resources: [namespaces]
+  resourceNames: [kube-system]
+  verbs: [get]
+- apiGroups: [core.kcp.io]
+  resources: [logicalclusters]
+  resourceNames: [cluster]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -49,6 +49,11 @@ type Config struct {
 //
 // It fails if krop's storage or kcp can't be read. What else can't be read is listed in the report.
 func Run(ctx context.Context, config Config, patience time.Duration) (*Report, error) {
+	planes, err := config.Planes.WithPinnedHost(readOnlyPins{config.Storage.Values(plane.HostPinFolder)})
+	if err != nil {
+		return nil, err
+	}
+	config.Planes = planes
 	deadline := time.Now().Add(patience)
 	report, err := once(ctx, config)
 	for err == nil && len(report.Differences) > 0 && patience > 0 {
@@ -96,7 +101,7 @@ func once(ctx context.Context, config Config) (*Report, error) {
 	if l.home, err = config.Published.Home(ctx); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context) error{l.readStorage, l.readPublished, l.readLabelled} {
+	for _, step := range []func(context.Context) error{l.readStorage, l.readPublished, l.readLabelled, l.checkConnections} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
@@ -118,6 +123,10 @@ func (l *look) add(problem Problem, at location, of *instance, message string) {
 	if of != nil {
 		found.Instance = of.at.String() + " in " + of.at.cluster.String()
 	}
+	l.record(found)
+}
+
+func (l *look) record(found Difference) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	l.report.Differences = append(l.report.Differences, found)

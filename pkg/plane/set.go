@@ -35,6 +35,8 @@ type Config struct {
 	// Host is the host cluster; nil if there is none. Its address is taken as it is: that of a cluster behind a
 	// gateway may have /clusters/... too.
 	Host *rest.Config
+	// HostIdentity is that of a cluster that may replace the pinned host; see WithPinnedHost.
+	HostIdentity string
 	// Consumers reaches the consumers' workspaces.
 	Consumers Consumers
 	// Limits bound what consumers may ask of a plane, and how much is read of one.
@@ -46,6 +48,9 @@ type Set struct {
 	kcp       *rest.Config
 	host      *rest.Config // nil if there is none
 	consumers Consumers
+
+	acceptedHost string
+	hostIdentity *hostIdentity // nil unless the host is pinned
 
 	limits    budget.Limits
 	servers   *lru.Cache // base URL -> *server
@@ -79,6 +84,7 @@ func New(config Config) (*Set, error) {
 	if config.Host == nil {
 		return set, nil
 	}
+	set.acceptedHost = config.HostIdentity
 	if set.host, err = identity(config.Host); err != nil {
 		return nil, fmt.Errorf("host client configuration: %w", err)
 	}
