@@ -2,12 +2,14 @@ package engine
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -26,29 +28,55 @@ func (e Edition) resource(id v1alpha1.NodeID) *v1alpha1.Resource {
 	return &e.Resources[i]
 }
 
+// Risk is what an edit may do to the objects of a resource.
+type Risk int
+
+const (
+	// RiskNone says that the resource has the same objects as before.
+	RiskNone Risk = iota
+	// RiskExcluded says that it has the same objects, unless an includeWhen leaves it out.
+	RiskExcluded
+	// RiskReplaced says that it may have other objects.
+	RiskReplaced
+)
+
 // DataAtRisk returns the resources that hold data and whose objects an edit may delete or replace: which objects there are, or how
 // they are named, may depend on something that the edit changes. Whether an instance loses data can only be told by planning it.
 func DataAtRisk(before, after Edition) map[v1alpha1.NodeID]bool {
-	risks, dependencies := map[v1alpha1.NodeID]bool{}, before.transitive()
-	sameDefaults := keepsDefaults(instanceSchema(before.Program), instanceSchema(after.Program))
+	atRisk := map[v1alpha1.NodeID]bool{}
+	for id := range Risks(before, after) {
+		atRisk[id] = true
+	}
+	return atRisk
+}
+
+// Risks is DataAtRisk with the kind of each risk. The ids are those before the edit.
+func Risks(before, after Edition) map[v1alpha1.NodeID]Risk {
+	risks, was, is := map[v1alpha1.NodeID]Risk{}, before.transitive(), after.transitive()
+	from, to := specSchema(before.Program), specSchema(after.Program)
+	change := edit{before: before, after: after, reshaped: before.APIVersion() != after.APIVersion() || !keepsAll(from, to, sameType)}
+	sameDefaults := keepsAll(from, to, sameDefault)
 	for i := range before.Nodes {
 		node := &before.Nodes[i]
 		next := after.node(node.ID)
 		if node.External || !HoldsData(node) && (next == nil || !HoldsData(next)) {
 			continue
 		}
-		if !sameDefaults || next == nil || next.External || changesIdentity(before, after, node.ID, dependencies[node.ID].on) {
-			risks[node.ID] = true
+		risk := RiskReplaced
+		if sameDefaults && next != nil && !next.External {
+			risk = change.risk(node.ID, sets.KeySet(was[node.ID].on), sets.KeySet(is[next.ID].on))
+		}
+		if risk != RiskNone {
+			risks[node.ID] = risk
 		}
 	}
 	return risks
 }
 
-// objectIdentity decides which objects a resource has.
+// objectIdentity decides which objects a resource has if it is included.
 type objectIdentity struct {
 	Target                            v1alpha1.Target
 	APIVersion, Kind, Namespace, Name string
-	IncludeWhen                       []string
 	ForEach                           []v1alpha1.ForEachDimension
 	Naming                            *v1alpha1.Naming
 }
@@ -60,65 +88,100 @@ func identityOf(resource *v1alpha1.Resource) objectIdentity {
 	setDefault(&target, v1alpha1.TargetConsumer)
 	return objectIdentity{
 		Target: target, APIVersion: template.APIVersion, Kind: template.Kind, Namespace: template.Namespace, Name: template.Name,
-		IncludeWhen: resource.IncludeWhen, ForEach: resource.ForEach, Naming: resource.Naming,
+		ForEach: resource.ForEach, Naming: resource.Naming,
 	}
 }
 
-// changesIdentity says whether an edit may change which objects a resource has. A resource is left out with those that it depends
-// on. If its identity reads one of them, each change of its dependencies counts.
-func changesIdentity(before, after Edition, id v1alpha1.NodeID, dependencies map[v1alpha1.NodeID]bool) bool {
-	was, is := before.resource(id), after.resource(id)
-	if was == nil || is == nil || !equality.Semantic.DeepEqual(identityOf(was), identityOf(is)) {
-		return true
+// edit leads from one edition of a blueprint to the next.
+type edit struct {
+	before, after Edition
+	// reshaped says that expressions may see another spec of the same instance: it is converted, or loses fields.
+	reshaped bool
+}
+
+// risk says what the edit may do to a resource that both editions have. had and has are all its dependencies in each.
+func (e edit) risk(id v1alpha1.NodeID, had, has sets.Set[v1alpha1.NodeID]) Risk {
+	was, is := e.before.resource(id), e.after.resource(e.after.CurrentID(id))
+	if was == nil || is == nil || e.before.FirstIDs.Of(was.ID) != e.after.FirstIDs.Of(is.ID) || !equality.Semantic.DeepEqual(identityOf(was), identityOf(is)) {
+		return RiskReplaced
 	}
-	text, _ := json.Marshal(identityOf(was))
-	readsAny := false
-	for dependency := range dependencies {
-		readsAny = readsAny || strings.Contains(string(text), string(dependency))
+	dependencies := had.Union(has).UnsortedList()
+	changed := e.reshaped || slices.ContainsFunc(dependencies, func(id v1alpha1.NodeID) bool {
+		return !equality.Semantic.DeepEqual(e.before.resource(id), e.after.resource(id))
+	})
+	// If an expression reads one dependency, each change of any of them counts.
+	mayDiffer := func(expression string) bool {
+		readsSpec := strings.Count(expression, "schema") > strings.Count(expression, "schema.metadata")
+		return e.reshaped && readsSpec ||
+			changed && slices.ContainsFunc(dependencies, func(id v1alpha1.NodeID) bool { return strings.Contains(expression, string(id)) })
 	}
-	for dependency := range dependencies {
-		was, is := before.resource(dependency), after.resource(dependency)
-		if was == nil || is == nil || !equality.Semantic.DeepEqual(was.IncludeWhen, is.IncludeWhen) || readsAny && !equality.Semantic.DeepEqual(was, is) {
-			return true
+	if identity, _ := json.Marshal(identityOf(is)); mayDiffer(string(identity)) {
+		return RiskReplaced
+	}
+	fulfilled := e.before.conditions(was, had) // or there would be no object
+	for condition := range e.after.conditions(is, has) {
+		if !fulfilled.Has(condition) || mayDiffer(condition) {
+			return RiskExcluded
 		}
 	}
-	return false
+	return RiskNone
 }
 
-func instanceSchema(program *Program) *apiextensionsv1.JSONSchemaProps {
-	return program.CRD.Spec.Versions[0].Schema.OpenAPIV3Schema
+// conditions are all includeWhen that must hold for a resource: it is left out with any of its dependencies.
+func (e Edition) conditions(of *v1alpha1.Resource, dependencies sets.Set[v1alpha1.NodeID]) sets.Set[string] {
+	conditions := sets.New(of.IncludeWhen...)
+	for _, resource := range e.Resources {
+		if dependencies.Has(v1alpha1.NodeID(resource.ID)) {
+			conditions.Insert(resource.IncludeWhen...)
+		}
+	}
+	return conditions
 }
 
-// keepsDefaults says whether the fields that both schemas have also have the same defaults. An instance may have been stored before
-// there was the field.
-func keepsDefaults(before, after *apiextensionsv1.JSONSchemaProps) bool {
-	if before == nil || after == nil {
+// specSchema is the schema of an instance without its status, which no expression reads.
+func specSchema(program *Program) *apiextensionsv1.JSONSchemaProps {
+	root := *program.CRD.Spec.Versions[0].Schema.OpenAPIV3Schema
+	root.Properties = maps.Clone(root.Properties)
+	delete(root.Properties, "status")
+	return &root
+}
+
+// keepsAll compares each field of a schema with that of the next one, which is nil if it is gone.
+func keepsAll(before, after *apiextensionsv1.JSONSchemaProps, same func(was, is *apiextensionsv1.JSONSchemaProps) bool) bool {
+	if before == nil {
 		return true
 	}
-	if !equality.Semantic.DeepEqual(before.Default, after.Default) {
-		return false
+	if isSame := same(before, after); !isSame || after == nil {
+		return isSame
 	}
 	for name, was := range before.Properties {
-		if is, kept := after.Properties[name]; kept && !keepsDefaults(&was, &is) {
+		if is, kept := after.Properties[name]; kept && !keepsAll(&was, &is, same) || !kept && !same(&was, nil) {
 			return false
 		}
 	}
-	if before.Items != nil && after.Items != nil && !keepsDefaults(before.Items.Schema, after.Items.Schema) {
+	if before.Items != nil && after.Items != nil && !keepsAll(before.Items.Schema, after.Items.Schema, same) {
 		return false
 	}
 	return before.AdditionalProperties == nil || after.AdditionalProperties == nil ||
-		keepsDefaults(before.AdditionalProperties.Schema, after.AdditionalProperties.Schema)
+		keepsAll(before.AdditionalProperties.Schema, after.AdditionalProperties.Schema, same)
+}
+
+func sameType(was, is *apiextensionsv1.JSONSchemaProps) bool { return is != nil && was.Type == is.Type }
+
+// sameDefault matters since an instance may have been stored before there was the field.
+func sameDefault(was, is *apiextensionsv1.JSONSchemaProps) bool {
+	return is == nil || equality.Semantic.DeepEqual(was.Default, is.Default)
 }
 
 // DataOf returns the children in an inventory that hold data and that krop would delete if the instance no longer wanted them. The
-// programs say which resources hold data.
+// rows and the programs say which resources hold data.
 func DataOf(rows []v1alpha1.ComposedResource, programs ...*Program) []v1alpha1.ComposedResource {
 	return slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool {
-		holds := slices.ContainsFunc(programs, func(program *Program) bool {
+		holds := row.HoldsData == v1alpha1.DataHeld || slices.ContainsFunc(programs, func(program *Program) bool {
 			node := program.node(v1alpha1.NodeID(row.ID))
 			return node != nil && node.GVR.GroupResource() == row.Key().GroupResource && HoldsData(node)
 		})
-		return !holds || row.UID == "" || row.State == v1alpha1.StateDeleting || row.DeletionPolicy.Keeps()
+		return !holds || row.UID == "" || row.State == v1alpha1.StateDeleting || row.State == v1alpha1.StateOrphaned || row.DeletionPolicy.Keeps()
 	})
 }
 
@@ -138,3 +201,12 @@ func Uncompiled(resources []v1alpha1.Resource, rows []v1alpha1.ComposedResource)
 
 // Wants says whether a child is part of the plan.
 func (p *Plan) Wants(child v1alpha1.ObjectKey) bool { return wantedKeys(p)[child] }
+
+// Includes says whether it is certain that no includeWhen leaves a node out, even if it can't be rendered yet.
+func (p *Plan) Includes(id v1alpha1.NodeID) bool {
+	if p.Node(id) == nil {
+		return false
+	}
+	ignored, err := p.evaluation.Ignored(id)
+	return !ignored && err == nil
+}

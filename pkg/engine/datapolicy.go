@@ -97,6 +97,7 @@ func (p *Program) ChooseDataPolicy(instance *unstructured.Unstructured) error {
 }
 
 func (p *Program) node(id v1alpha1.NodeID) *Node {
+	id = p.CurrentID(id) // a row keeps its id until the renamed node can be rendered
 	for i := range p.Nodes {
 		if p.Nodes[i].ID == id {
 			return &p.Nodes[i]

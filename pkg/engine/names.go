@@ -69,6 +69,16 @@ var fixedNames = map[schema.GroupResource]bool{
 	{Group: "apis.kcp.io", Resource: "apiresourceschemas"}:                 true,
 }
 
+// hashesNames says whether krop makes the names of the node's children unique.
+func (n *Node) hashesNames() bool {
+	return n.Target != v1alpha1.TargetConsumer && !n.Naming.Exact && !fixedNames[n.GVR.GroupResource()]
+}
+
+// HasExactNames says whether the node's children have the names of the template on a plane that consumers share.
+func (n *Node) HasExactNames() bool {
+	return !n.External && n.Target != v1alpha1.TargetConsumer && !n.hashesNames()
+}
+
 // FitsName says whether names of this length have room for all of the prefix and the hash.
 func FitsName(prefix string, length int) bool { return len(prefix)+1+digestLength <= length }
 
@@ -82,13 +92,13 @@ type naming struct {
 
 // child returns the name of a node's child. name is the one in the template.
 func (n naming) child(node *Node, name string) string {
-	if node.Target == v1alpha1.TargetConsumer || node.Naming.Exact || fixedNames[node.GVR.GroupResource()] {
+	if !node.hashesNames() {
 		return name
 	}
 	return shorten(node.Naming.Prefix+name, digest(
 		n.program.Export.Cluster.String(), n.program.Blueprint,
 		n.consumer.String(), n.instance.GetNamespace(), n.instance.GetName(),
-		string(node.ID), name,
+		n.program.FirstIDs.Of(string(node.ID)), name,
 	), cmp.Or(int(node.Naming.MaxLength), maxNameLength))
 }
 

@@ -44,6 +44,8 @@ type Program struct {
 	DataPolicy *v1alpha1.DataPolicy
 	// AllowDataLoss is that of the GraphRevision: for ids of nodes, the last revision that may delete their data.
 	AllowDataLoss map[string]int64
+	// FirstIDs are those of the GraphRevision, or what the blueprint itself says until there is one.
+	FirstIDs FirstIDs
 	// Warnings are for the blueprint's author.
 	Warnings []Warning
 	// Limits bound what an instance may be composed of.

@@ -16,13 +16,16 @@ import (
 
 // checkSize rejects blueprints that are too large to check in detail.
 func (c *compilation) checkSize() bool {
+	if c.stage != Submitted {
+		return true
+	}
 	path := field.NewPath("spec", "resources")
 	return c.within(path, budget.Resources, len(c.resources)) && c.checkExpandedSchema() && c.checkExpressions()
 }
 
 // within reports an error if the bound is exceeded.
 func (c *compilation) within(path *field.Path, bound *budget.Bound, asked int) bool {
-	if err := c.limits.Check(bound, asked); err != nil {
+	if err := c.limits.Check(bound, asked); err != nil && c.stage == Submitted {
 		c.reject(field.Forbidden(path, err.Error()))
 		return false
 	}

@@ -19,6 +19,11 @@ import (
 // With errors, the program has only the nodes whose kinds are known, without order, levels and dependencies. That is enough to tell
 // what consumers would be asked for.
 func Compile(blueprint *v1alpha1.ResourceGraphDefinition, export v1alpha1.ExportKey, schemas Schemas, limits Limits) (program *engine.Program, errs field.ErrorList) {
+	return Submitted.Compile(blueprint, export, schemas, limits)
+}
+
+// Compile is the function Compile without the checks that the blueprint has passed. The limits always apply to its instances.
+func (s Stage) Compile(blueprint *v1alpha1.ResourceGraphDefinition, export v1alpha1.ExportKey, schemas Schemas, limits Limits) (program *engine.Program, errs field.ErrorList) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			program = &engine.Program{}
@@ -26,6 +31,7 @@ func Compile(blueprint *v1alpha1.ResourceGraphDefinition, export v1alpha1.Export
 		}
 	}()
 	c := newCompilation(blueprint, schemas, limits)
+	c.stage = s
 	program = c.compile(export)
 	if len(c.errs) > 0 {
 		return c.outline(), c.sorted()
@@ -46,8 +52,14 @@ func (c *compilation) outline() *engine.Program {
 
 // ResolveKinds asks for all kinds that Compile will ask for. Compiling takes a core, and this may take long.
 func ResolveKinds(blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas, limits Limits) {
+	Submitted.ResolveKinds(blueprint, schemas, limits)
+}
+
+// ResolveKinds is the function ResolveKinds for a blueprint at this stage.
+func (s Stage) ResolveKinds(blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas, limits Limits) {
 	defer func() { _ = recover() }() // Compile says what there is to say
-	if c := newCompilation(blueprint, schemas, limits); c.checkSize() {
+	c := newCompilation(blueprint, schemas, limits)
+	if c.stage = s; c.checkSize() {
 		c.checkStructure()
 		c.resolveKinds()
 	}
@@ -82,6 +94,7 @@ type compilation struct {
 	spec      v1alpha1.ResourceGraphDefinitionSpec
 	schemas   Schemas
 	limits    Limits
+	stage     Stage
 	resources []*resource
 	fields    simpleSchema
 	status    map[string]any
@@ -120,6 +133,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		return nil
 	}
 	c.checkStructure()
+	c.admit()
 	c.resolveKinds()
 	spec, err := c.fields.schema()
 	if err != nil {
@@ -154,6 +168,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Limits:    c.limits,
 		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption()),
 
+		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,
 		Conversion:    conversion,
 		MetadataReads: graph.metadataReads(),

@@ -33,7 +33,9 @@ func (c *compilation) definition(spec, status *apiextensionsv1.JSONSchemaProps) 
 	root.Description = crd.Spec.Names.Kind + " is composed by krop from the blueprint " + c.name + "."
 	apiextensionsv1.SetDefaults_CustomResourceDefinition(crd)
 	apiextensionsv1.SetDefaults_CustomResourceDefinitionSpec(&crd.Spec)
-	c.validateCRD(crd)
+	if c.stage != Revision {
+		c.validateCRD(crd)
+	}
 	// krop's own fields are valid: TestTheDefinitionIsValid.
 	properties := root.Properties["status"].Properties
 	properties["state"] = describedString("One word for how the instance is: IN_PROGRESS, ACTIVE, DELETING or ERROR.")
@@ -42,7 +44,9 @@ func (c *compilation) definition(spec, status *apiextensionsv1.JSONSchemaProps) 
 	properties["conditions"] = conditionsSchema()
 	properties["composition"] = compositionSchema()
 	delete(root.Properties, unusedTypes)
-	c.checkColumns(crd)
+	if c.stage != Revision {
+		c.checkColumns(crd)
+	}
 	crd.Spec.Versions[0].AdditionalPrinterColumns = withBlockedBy(crd.Spec.Versions[0].AdditionalPrinterColumns)
 	return crd
 }

@@ -115,7 +115,7 @@ func (c *compilation) checkField(path *field.Path, text string) bool {
 		switch {
 		case err != nil:
 			problems = append(problems, syntaxProblem(err))
-		case !unknownTypes:
+		case !unknownTypes && c.stage == Submitted:
 			problems = append(problems, c.fields.markerProblems(text, typeText, parsed)...)
 			problems = append(problems, c.ruleProblems(parsed)...)
 		}

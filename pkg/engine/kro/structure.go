@@ -47,7 +47,6 @@ func (c *compilation) checkStructure() {
 	}
 	for _, r := range c.resources {
 		c.checkPolicies(r)
-		c.checkNaming(r)
 		c.checkForEach(r, ids)
 		c.checkTemplate(r)
 	}

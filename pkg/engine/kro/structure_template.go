@@ -28,7 +28,6 @@ func (c *compilation) checkTemplate(r *resource) {
 		return
 	}
 	c.checkKind(r)
-	c.checkMetadata(r, path.Child("metadata"))
 }
 
 func (c *compilation) checkKind(r *resource) {

@@ -60,7 +60,7 @@ func (c *compilation) previousVersion(path *field.Path, previous v1alpha1.Previo
 		schema.Types = c.spec.Schema.Types
 	}
 	of := newCompilation(&v1alpha1.ResourceGraphDefinition{Spec: v1alpha1.ResourceGraphDefinitionSpec{Schema: schema}}, nil, c.limits)
-	of.name = c.name
+	of.name, of.stage = c.name, c.stage
 	defined := of.versionWithoutStatus()
 	for _, err := range of.errs {
 		if err.Field != "spec.schema.apiVersion" && c.isHeader(err.Field) {

@@ -44,11 +44,18 @@ type Compiled struct {
 	Program *engine.Program
 	// kinds that it was compiled against; nil if it doesn't compile.
 	kinds []revisionKind
+	// mayLoseData are the ids that the annotation allow-data-loss has named.
+	mayLoseData []string
 }
 
 // Compile compiles a blueprint of the workspace against the kinds that the planes serve now. If the blueprint is wrong, the error
 // is Invalid with all causes, and the result has an outline. If that could not be found out, there is no result.
 func (c *Compiler) Compile(ctx context.Context, workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
+	return c.compileAt(ctx, kro.Submitted, workspace, blueprint)
+}
+
+// compileAt is Compile without the checks that the blueprint has passed.
+func (c *Compiler) compileAt(ctx context.Context, stage kro.Stage, workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.Limits.Of(budget.CompileSeconds))*time.Second)
 	defer cancel()
 	schemas, err := c.Schemas(ctx, workspace)
@@ -56,7 +63,7 @@ func (c *Compiler) Compile(ctx context.Context, workspace logicalcluster.Name, b
 		return nil, registry.Unavailable(fmt.Sprintf("the kinds that workspace %s serves can't be read", workspace), err)
 	}
 	kinds := &usedKinds{planes: schemas, known: map[kindKey]usedKind{}}
-	program, errs, err := c.program(ctx, workspace, blueprint, kinds)
+	program, errs, err := c.program(ctx, stage, workspace, blueprint, kinds)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +86,7 @@ func (c *Compiler) Compile(ctx context.Context, workspace logicalcluster.Name, b
 	if err := c.addOrigins(ctx, program); err != nil {
 		return nil, err
 	}
-	return &Compiled{Program: program, kinds: kinds.ofRevision(program)}, nil
+	return &Compiled{Program: program, kinds: kinds.ofRevision(program), mayLoseData: blueprint.AllowedDataLoss()}, nil
 }
 
 // CompileRevision compiles a revision as it was accepted. It asks no plane. If it is urgent, it takes a core at once.
@@ -90,18 +97,18 @@ func (c *Compiler) CompileRevision(ctx context.Context, revision *v1alpha1.Graph
 	blueprint.Name = revision.Spec.Blueprint
 	var errs field.ErrorList
 	if urgent {
-		program, errs = c.compile(logicalcluster.From(revision), blueprint, kinds)
-	} else if program, errs, err = c.program(ctx, logicalcluster.From(revision), blueprint, kinds); err != nil {
+		program, errs = c.compile(kro.Revision, logicalcluster.From(revision), blueprint, kinds)
+	} else if program, errs, err = c.program(ctx, kro.Revision, logicalcluster.From(revision), blueprint, kinds); err != nil {
 		return nil, err
 	}
 	if len(errs) > 0 {
 		return nil, invalid(blueprint.Name, errs)
 	}
-	program.Revision, program.Claims = revision.Spec.Revision, revision.Spec.PermissionClaims
+	program.Claims = revision.Spec.PermissionClaims
 	for i := range program.Nodes {
 		program.Nodes[i].Origin = originOf(&program.Nodes[i], revision.Spec.Kinds)
 	}
-	return program, nil
+	return asRevision(program, revision.Spec), nil
 }
 
 // originOf is the export that a node's kind was from.
@@ -116,7 +123,7 @@ func originOf(node *engine.Node, kinds []v1alpha1.RevisionKind) v1alpha1.ExportK
 
 // program is the blueprint's, without the origins of kinds. If there are errors in the blueprint, it has only nodes. It reads the kinds first:
 // that may take long, and needs no CPU slot.
-func (c *Compiler) program(ctx context.Context, workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition, kinds *usedKinds) (*engine.Program, field.ErrorList, error) {
+func (c *Compiler) program(ctx context.Context, stage kro.Stage, workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition, kinds *usedKinds) (*engine.Program, field.ErrorList, error) {
 	c.once.Do(func() { c.queue = newCompileQueue(c.Limits, budget.CPU) })
 	leave, err := c.queue.join(ctx, workspace)
 	if err != nil {
@@ -124,7 +131,7 @@ func (c *Compiler) program(ctx context.Context, workspace logicalcluster.Name, b
 	}
 	defer leave()
 	if kinds.planes != nil {
-		kro.ResolveKinds(blueprint, kinds, c.Limits)
+		stage.ResolveKinds(blueprint, kinds, c.Limits)
 	}
 	if planes, err := kinds.unread(); err != nil {
 		return nil, nil, registry.Unavailable("the blueprint can't be compiled now: the kinds that "+planes+" can't be read", err)
@@ -134,12 +141,12 @@ func (c *Compiler) program(ctx context.Context, workspace logicalcluster.Name, b
 		return nil, nil, registry.Refused(err)
 	}
 	defer release()
-	program, errs := c.compile(workspace, blueprint, kinds)
+	program, errs := c.compile(stage, workspace, blueprint, kinds)
 	return program, errs, nil
 }
 
-func (c *Compiler) compile(workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition, kinds *usedKinds) (*engine.Program, field.ErrorList) {
-	program, errs := kro.Compile(blueprint, v1alpha1.ExportKey{Cluster: workspace}, kinds, c.Limits)
+func (c *Compiler) compile(stage kro.Stage, workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition, kinds *usedKinds) (*engine.Program, field.ErrorList) {
+	program, errs := stage.Compile(blueprint, v1alpha1.ExportKey{Cluster: workspace}, kinds, c.Limits)
 	if len(errs) == 0 {
 		program.Export.Name, program.Installation, program.Kinds = program.CRD.Name, c.Installation, kinds.all()
 	}

@@ -17,9 +17,22 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
+// checkEdit checks an edit as the revision that it would become.
+func (w *write) checkEdit(ctx context.Context, old *unstructured.Unstructured, after *v1alpha1.ResourceGraphDefinition, compiled *Compiled) error {
+	revisions, err := w.Revisions.List(ctx, w.key)
+	if err != nil {
+		return registry.Unavailable("the revisions can't be read now", err)
+	}
+	edited := asRevision(compiled.Program, history(revisions).next(after.Spec, compiled.mayLoseData))
+	if errs := checkRenames(ctx, revisions, engine.Edition{Program: edited, Resources: after.Spec.Resources}); len(errs) > 0 {
+		return invalid(after.Name, errs)
+	}
+	return w.checkInstances(ctx, old, after, edited, revisions)
+}
+
 // checkInstances looks at the stored instances with the edited blueprint, and rejects an edit that would delete data. A dry run looks at
 // all of them, and keeps what it finds for the answer. Otherwise, only those have to be looked at whose data is at risk.
-func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructured, after *v1alpha1.ResourceGraphDefinition, edited *engine.Program) error {
+func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructured, after *v1alpha1.ResourceGraphDefinition, edited *engine.Program, revisions history) error {
 	budget.ReleaseCPUSlot(ctx) // from here on, the request waits for storage and planes
 	before, err := decode(old)
 	if err != nil {
@@ -31,7 +44,7 @@ func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructur
 			return err
 		}
 	}
-	p, err := w.newPreview(served, before, after, edited)
+	p, err := w.newPreview(served, before, after, edited, revisions)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -27,9 +28,21 @@ const (
 	admissionPoll     = 250 * time.Millisecond
 )
 
+// stageOf says whether a write submits another graph. old is the stored blueprint; nil for a create.
+func stageOf(blueprint *v1alpha1.ResourceGraphDefinition, old *unstructured.Unstructured) kro.Stage {
+	if old != nil && hasSameGraph(blueprint, old) {
+		return kro.Admitted
+	}
+	return kro.Submitted
+}
+
 // checkSize rejects a blueprint that is too large, and one more than the workspace may have.
-func (w *write) checkSize(object, old *unstructured.Unstructured) error {
+func (w *write) checkSize(stage kro.Stage, object, old *unstructured.Unstructured) error {
 	limits := w.Compiler.Limits
+	if stage == kro.Admitted && registry.CheckSize(limits, budget.BlueprintBytes, old) != nil {
+		// The limits were lowered. It must still be possible to pause the blueprint, and to delete it by force.
+		return registry.Refused(limits.Check(budget.StoredBytes, engine.JSONSize(object.Object)))
+	}
 	if err := registry.CheckSize(limits, budget.BlueprintBytes, object); err != nil || old != nil {
 		return err
 	}
@@ -39,7 +52,7 @@ func (w *write) checkSize(object, old *unstructured.Unstructured) error {
 // examine compiles the blueprint that is about to be stored, and runs all other checks. old is the stored blueprint; nil for a
 // create. It doesn't stop at the first error, so that authors learn of all errors at once.
 func (w *write) examine(ctx context.Context, object, old *unstructured.Unstructured, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
-	compiled, rejected := w.compile(ctx, blueprint)
+	compiled, rejected := w.compile(ctx, stageOf(blueprint, old), blueprint)
 	if compiled == nil {
 		return nil, rejected
 	}
@@ -56,9 +69,9 @@ func (w *write) examine(ctx context.Context, object, old *unstructured.Unstructu
 }
 
 // compile compiles a blueprint that somebody applies.
-func (w *write) compile(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
+func (w *write) compile(ctx context.Context, stage kro.Stage, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
 	for {
-		compiled, err := w.Compiler.Compile(ctx, w.key.Cluster, blueprint)
+		compiled, err := w.Compiler.compileAt(ctx, stage, w.key.Cluster, blueprint)
 		if err == nil || compiled == nil {
 			return compiled, err
 		}

@@ -47,10 +47,10 @@ type preview struct {
 	// resources are those of the stored blueprint.
 	resources []v1alpha1.Resource
 	// atRisk are the resources whose data the edit may delete, in instances that have the present revision.
-	atRisk map[v1alpha1.NodeID]bool
+	atRisk map[v1alpha1.NodeID]engine.Risk
 }
 
-func (w *write) newPreview(served *registry.Served, before, after *v1alpha1.ResourceGraphDefinition, edited *engine.Program) (*preview, error) {
+func (w *write) newPreview(served *registry.Served, before, after *v1alpha1.ResourceGraphDefinition, edited *engine.Program, revisions history) (*preview, error) {
 	of, err := kind.Of(edited)
 	if err != nil {
 		return nil, fmt.Errorf("kind %s: %w", edited.CRD.Spec.Names.Kind, err)
@@ -58,8 +58,9 @@ func (w *write) newPreview(served *registry.Served, before, after *v1alpha1.Reso
 	return &preview{
 		composer: w.Previews, consumers: w.Consumers, served: served, edited: edited, kind: of, redact: redactFor(before, after),
 		resources: before.Spec.Resources,
-		atRisk: engine.DataAtRisk(
-			engine.Edition{Program: served.Program, Resources: before.Spec.Resources},
+		// The stored blueprint may be ahead of what is served, for example while it is paused.
+		atRisk: engine.Risks(
+			engine.Edition{Program: served.Program, Resources: revisions.resourcesOf(served.Program.Revision)},
 			engine.Edition{Program: edited, Resources: after.Spec.Resources}),
 	}, nil
 }
@@ -97,18 +98,30 @@ func (p *preview) dataAtRisk(ctx context.Context, instance *unstructured.Unstruc
 		return nil // krop has written it
 	}
 	present := p.served.Program
-	isCurrent := composition.GraphRevision == present.Revision && !p.served.TeardownOnly
 	switch {
 	case p.served.TeardownOnly:
 		present = engine.Uncompiled(p.resources, composition.Resources)
-	case !isCurrent:
+	case composition.GraphRevision != present.Revision:
 		if choice, err := p.served.Programs.For(ctx, instance, false); err == nil {
 			present = choice.Program
 		}
 	}
 	return slices.DeleteFunc(engine.DataOf(composition.Resources, present, p.edited), func(row v1alpha1.ComposedResource) bool {
-		return isCurrent && !p.atRisk[v1alpha1.NodeID(row.ID)]
+		return p.risk(instance, row) == engine.RiskNone
 	})
+}
+
+// risk is what the edit may do to a child. Nothing is known about instances that have another revision than the present one.
+func (p *preview) risk(instance *unstructured.Unstructured, row v1alpha1.ComposedResource) engine.Risk {
+	if p.served.TeardownOnly || engine.RevisionOf(instance) != p.served.Program.Revision {
+		return engine.RiskReplaced
+	}
+	return p.atRisk[p.served.Program.CurrentID(v1alpha1.NodeID(row.ID))]
+}
+
+// keeps says whether a child stays with the edit, also if its resource has to wait for a new dependency.
+func (p *preview) keeps(plan *engine.Plan, instance *unstructured.Unstructured, row v1alpha1.ComposedResource) bool {
+	return plan.Wants(row.Key()) || p.risk(instance, row) == engine.RiskExcluded && plan.Includes(p.edited.CurrentID(v1alpha1.NodeID(row.ID)))
 }
 
 // effect is what the edit does to one instance.
@@ -165,7 +178,7 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	}
 	out.examined, out.failure = true, err
 	if result != nil {
-		out.lost = resourcesOf(slices.DeleteFunc(slices.Clone(of.data), func(row v1alpha1.ComposedResource) bool { return result.Plan.Wants(row.Key()) }))
+		out.lost = resourcesOf(slices.DeleteFunc(slices.Clone(of.data), func(row v1alpha1.ComposedResource) bool { return p.keeps(result.Plan, of.instance, row) }))
 		out.exact = exactChildren(result.Plan)
 	}
 	if err == nil {
@@ -179,7 +192,7 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 func exactChildren(plan *engine.Plan) []v1alpha1.ObjectKey {
 	var keys []v1alpha1.ObjectKey
 	for i := range plan.Nodes {
-		if node := &plan.Nodes[i]; node.Naming.Exact && node.Target != v1alpha1.TargetConsumer {
+		if node := &plan.Nodes[i]; node.HasExactNames() {
 			for _, child := range node.Children {
 				keys = append(keys, child.Key)
 			}

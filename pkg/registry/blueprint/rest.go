@@ -28,6 +28,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -212,13 +213,14 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 	if err != nil {
 		return apierrors.NewBadRequest(err.Error())
 	}
-	if err := w.checkSize(object, old); err != nil {
+	stage := stageOf(blueprint, old)
+	if err := w.checkSize(stage, object, old); err != nil {
 		return err
 	}
 	if errs := rollout.Validate(blueprint.Spec.Rollout, field.NewPath("spec", "rollout")); len(errs) > 0 {
 		return invalid(blueprint.Name, errs)
 	}
-	if old != nil && isCompiled(blueprint) && hasSameGraph(blueprint, old) {
+	if stage == kro.Admitted && isCompiled(blueprint) {
 		return nil // only metadata and settings have changed, which needs no plane
 	}
 	w.examined = true
@@ -227,7 +229,7 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 		return err
 	}
 	if old != nil {
-		if err := w.checkInstances(ctx, old, blueprint, compiled.Program); err != nil {
+		if err := w.checkEdit(ctx, old, blueprint, compiled); err != nil {
 			return err
 		}
 	}

@@ -72,15 +72,10 @@ func (r *Revisions) List(ctx context.Context, blueprint v1alpha1.InstanceKey) ([
 // returns them with the new one.
 func (r *Revisions) Add(ctx context.Context, blueprint v1alpha1.InstanceKey, spec v1alpha1.ResourceGraphDefinitionSpec, compiled *Compiled, known []*v1alpha1.GraphRevision) ([]*v1alpha1.GraphRevision, error) {
 	for {
-		next := int64(1)
-		if len(known) > 0 {
-			newest := known[len(known)-1].Spec
-			if newest.SpecHash == compiled.Program.SpecHash && sameKinds(newest.Kinds, compiled.kinds) {
-				return known, nil
-			}
-			next = newest.Revision + 1
+		if newest := history(known).newest(); len(known) > 0 && newest.SpecHash == compiled.Program.SpecHash && sameKinds(newest.Kinds, compiled.kinds) {
+			return known, nil
 		}
-		revision, err := r.create(ctx, blueprint, spec, next, compiled)
+		revision, err := r.create(ctx, blueprint, history(known).next(spec, compiled.mayLoseData), compiled)
 		if !apierrors.IsAlreadyExists(err) {
 			return append(known, revision), err
 		}
@@ -90,13 +85,11 @@ func (r *Revisions) Add(ctx context.Context, blueprint v1alpha1.InstanceKey, spe
 	}
 }
 
-func (r *Revisions) create(ctx context.Context, blueprint v1alpha1.InstanceKey, spec v1alpha1.ResourceGraphDefinitionSpec, number int64, compiled *Compiled) (*v1alpha1.GraphRevision, error) {
-	revision := &v1alpha1.GraphRevision{Spec: v1alpha1.GraphRevisionSpec{
-		Blueprint: blueprint.Name, Revision: number, SpecHash: compiled.Program.SpecHash,
-		Graph: engine.GraphOf(spec), PermissionClaims: compiled.Program.Claims,
-	}}
+func (r *Revisions) create(ctx context.Context, blueprint v1alpha1.InstanceKey, next v1alpha1.GraphRevisionSpec, compiled *Compiled) (*v1alpha1.GraphRevision, error) {
+	next.Blueprint, next.SpecHash, next.PermissionClaims = blueprint.Name, compiled.Program.SpecHash, compiled.Program.Claims
+	revision := &v1alpha1.GraphRevision{Spec: next}
 	revision.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("GraphRevision"))
-	revision.Name = engine.RevisionName(blueprint.Name, number)
+	revision.Name = engine.RevisionName(blueprint.Name, next.Revision)
 	revision.Labels = map[string]string{v1alpha1.LabelBlueprint: engine.BlueprintLabel(blueprint.Name)}
 	revision.Annotations = map[string]string{v1alpha1.AnnotationCluster: blueprint.Cluster.String()}
 	schemas := map[string][]byte{}

@@ -15,6 +15,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -202,7 +203,7 @@ func (r *REST) renew(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefin
 		if current || err != nil {
 			return program, revisions, err
 		}
-		if compiled, err = r.Compiler.Compile(ctx, logicalcluster.From(blueprint), blueprint); err != nil {
+		if compiled, err = r.Compiler.compileAt(ctx, kro.Admitted, logicalcluster.From(blueprint), blueprint); err != nil {
 			return program, revisions, err
 		}
 	}
@@ -210,13 +211,11 @@ func (r *REST) renew(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefin
 	if err != nil {
 		return nil, nil, err
 	}
-	newest := revisions[len(revisions)-1].Spec.Revision
-	if program != nil && program.Revision == newest {
+	newest := history(revisions).newest()
+	if program != nil && program.Revision == newest.Revision {
 		return program, revisions, nil // the schema document has changed, but no kind that the blueprint uses
 	}
-	accepted := *compiled.Program
-	accepted.Revision = newest
-	return &accepted, revisions, nil
+	return asRevision(compiled.Program, newest), revisions, nil
 }
 
 // isCurrent says whether compiling the blueprint now would result in the program that it has.

@@ -71,6 +71,12 @@ type GraphRevisionSpec struct {
 	//
 	// +optional
 	AllowDataLoss map[string]int64 `json:"allowDataLoss,omitempty"`
+
+	// firstIds maps the ids of resources that were renamed with previousId, in this revision or before, to the id that each had
+	// first. The names of its children are made from that.
+	//
+	// +optional
+	FirstIDs map[string]string `json:"firstIds,omitempty"`
 }
 
 // RevisionKind is a kind that a revision was compiled against.

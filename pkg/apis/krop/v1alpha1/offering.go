@@ -3,6 +3,7 @@ package v1alpha1
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -16,12 +17,17 @@ var QuotaClaim = PermissionClaim{Resource: "resourcequotas", Verbs: []string{"ge
 
 // MayLoseData says whether the blueprint's annotation allows an edit to delete the data of a resource.
 func (b *ResourceGraphDefinition) MayLoseData(resource string) bool {
+	return slices.Contains(b.AllowedDataLoss(), resource)
+}
+
+// AllowedDataLoss returns the ids of resources that the blueprint's annotation names.
+func (b *ResourceGraphDefinition) AllowedDataLoss() (ids []string) {
 	for name := range strings.SplitSeq(b.Annotations[AnnotationAllowDataLoss], ",") {
-		if strings.TrimSpace(name) == resource {
-			return true
+		if id := strings.TrimSpace(name); id != "" {
+			ids = append(ids, id)
 		}
 	}
-	return false
+	return ids
 }
 
 // Limits bound what one consumer may have of an API. They are checked when an instance is written; what exists already stays.

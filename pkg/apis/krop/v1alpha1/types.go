@@ -257,6 +257,11 @@ type Resource struct {
 	// +kubebuilder:validation:Required
 	ID string `json:"id"`
 
+	// previousId is an id that the resource had before it was renamed. With it, the resource keeps its children.
+	//
+	// +optional
+	PreviousID string `json:"previousId,omitempty"`
+
 	// target is the plane on which the resource lives: the consumer's workspace (the default), the
 	// provider's workspace, or the host cluster.
 	//
