@@ -12,6 +12,7 @@ import (
 	"k8s.io/apiserver/pkg/server/healthz"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/internal/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -71,7 +72,7 @@ func assemble(config *apiserver.Config, storage *storage, kcp *connections) *kro
 		Events: k.events, Previews: compose.New(plane.ForPreview(kcp.planes), kcp.bindings),
 		Instances: &instance.Builder{
 			NewStore: k.newStore, Composer: composer, Catalog: k.catalog, Locks: k.locks, Timeout: options.ComposeTimeout, Limits: options.Limits,
-			Namespaces: namespaces, Quotas: instance.NewPlaneQuotas(kcp.planes, kcp.bindings), Uses: k.uses,
+			Namespaces: namespaces, Quotas: instance.NewPlaneQuotas(kcp.planes, kcp.bindings), Uses: k.uses, Fences: fencesOf(storage),
 			Reads: k.instances.WillCompose, Composed: k.instances.Composed,
 		},
 		Compiler: &blueprint.Compiler{
@@ -116,6 +117,14 @@ func leasesOf(storage *storage) *gc.Leases {
 	}
 	host, _ := os.Hostname() // the suffix tells replicas of one host apart
 	return gc.NewLeases(storage.Client().Client, storage.Prefix()+"/leases", host+"-"+rand.String(replicaSuffixLength))
+}
+
+// fencesOf returns nil with an embedded etcd, where the locks of the only replica are enough.
+func fencesOf(storage *storage) *fence.Fences {
+	if storage.embedded != nil {
+		return nil
+	}
+	return fence.Install(storage.Client(), storage.Prefix())
 }
 
 // replicaSuffixLength makes two processes of one host name differ: one in 27^5 pairs would not.

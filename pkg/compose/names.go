@@ -15,7 +15,7 @@ var errNameReserved = errors.New("another request is about to create an object o
 // Names keeps requests from creating the same object at the same time: preflight could find the name free for both, so that one of two
 // accepted instances would never get its child. The zero value is ready. Safe for concurrent use.
 //
-// This holds within a process. With several replicas, as many instances may be accepted as there are replicas.
+// This holds within a process. Between replicas, pkg/registry/instance compares exact names with the stored inventories.
 type Names struct {
 	mutex    sync.Mutex
 	reserved map[objectName]*Reservation

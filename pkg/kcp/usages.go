@@ -2,6 +2,7 @@ package kcp
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -15,18 +16,22 @@ import (
 )
 
 // TrackUsages begins to follow the export of the kind Usage, which is in krop's own workspace. exists is false if it isn't there: the
-// workspace was set up by an earlier release of krop.
+// workspace was set up by an earlier release of krop. If that can't be found out, the export is followed all the same, so that Usages
+// fails rather than finds none. Call it again then.
 func (b *Bindings) TrackUsages(ctx context.Context, home logicalcluster.Name) (exists bool, err error) {
 	w, err := b.client.workspace(home.Path())
 	if err != nil {
 		return false, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
 	_, err = w.kcp.ApisV1alpha2().APIExports().Get(ctx, UsageExport, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
+		b.Untrack(usagesOf(home))
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("krop's own export %s: %w", UsageExport, err)
+		return false, errors.Join(fmt.Errorf("krop's own export %s: %w", UsageExport, err), b.Track(usagesOf(home)))
 	}
 	return true, b.Track(usagesOf(home))
 }

@@ -98,6 +98,11 @@ func (p *Programs) LoadUsed(ctx context.Context) error {
 	return nil
 }
 
+// hasUsed says whether the programs of all revisions that instances have are in memory.
+func (p *Programs) hasUsed() bool {
+	return !slices.ContainsFunc(p.Rollout().Instances, func(counted v1alpha1.RevisionInstances) bool { return p.known(counted.Revision) == nil })
+}
+
 // Retain forgets earlier programs that no instance uses.
 func (p *Programs) Retain(used sets.Set[int64]) {
 	p.mutex.Lock()

@@ -67,7 +67,7 @@ func (c *Catalog) Nested(ctx context.Context, export v1alpha1.ExportKey, parent 
 			cluster = export.Cluster
 		}
 		c.Range(func(served *Served) bool {
-			if served.Programs == nil || served.Kind.GVR().GroupResource() != row.Key().GroupResource {
+			if served.Programs == nil || served.Kind.GVR().GroupResource() != row.Key().GroupResource || served.Kind.Namespaced() != (row.Namespace != "") {
 				return true
 			}
 			key := v1alpha1.InstanceKey{Export: served.Export, Cluster: cluster, Namespace: row.Namespace, Name: row.Name}
@@ -86,7 +86,7 @@ func (c *Catalog) Nested(ctx context.Context, export v1alpha1.ExportKey, parent 
 }
 
 // Users returns the instances that use a stored one: its parent, if it is nested, and those in its workspace that read it by name. They are
-// read from storage, so that every replica knows all of them at any time.
+// read from storage, so that every replica knows all of them at any time. No blueprint is compiled for that: it may be another tenant's.
 func (c *Catalog) Users(ctx context.Context, export v1alpha1.ExportKey, used *unstructured.Unstructured) ([]User, error) {
 	if !c.hasAll() {
 		return nil, TryAgain("the blueprints are still being loaded")
@@ -101,9 +101,6 @@ func (c *Catalog) Users(ctx context.Context, export v1alpha1.ExportKey, used *un
 		if served.Programs == nil {
 			return true // krop's own kinds
 		}
-		if failure = served.Programs.LoadUsed(ctx); failure != nil {
-			return false
-		}
 		var found []User
 		found, failure = served.usersOf(ctx, target.Kind.GVR().GroupResource(), used)
 		users = append(users, found...)
@@ -114,7 +111,16 @@ func (c *Catalog) Users(ctx context.Context, export v1alpha1.ExportKey, used *un
 
 // usersOf returns the instances of one kind that use an object.
 func (s *Served) usersOf(ctx context.Context, resource schema.GroupResource, used *unstructured.Unstructured) (users []User, err error) {
-	reads, writes := s.uses(resource)
+	reads, known := s.hasNode(func(node *engine.Node) bool {
+		return node.GVR.GroupResource() == resource && node.External && !node.Selects && node.Target == v1alpha1.TargetConsumer
+	})
+	writes, _ := s.hasNode(func(node *engine.Node) bool {
+		return node.GVR.GroupResource() == resource && !node.External && node.Target != v1alpha1.TargetHost
+	})
+	if !known {
+		// The workspace has no instance of most kinds, which etcd says sooner than a cache that has to catch up.
+		ctx, reads, writes = etcd.WithoutCache(ctx), true, true
+	}
 	if writes {
 		parent, err := s.parentOf(ctx, resource, used)
 		if err != nil {
@@ -127,9 +133,9 @@ func (s *Served) usersOf(ctx context.Context, resource schema.GroupResource, use
 	if !reads {
 		return users, nil
 	}
-	instances, err := s.Records.ListIn(ctx, logicalcluster.From(used))
+	instances, err := s.instancesIn(ctx, logicalcluster.From(used), "")
 	if err != nil {
-		return nil, fmt.Errorf("reading the instances of %s: %w", s.Export.Name, err)
+		return nil, err
 	}
 	key := v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, GroupResource: resource, Namespace: used.GetNamespace(), Name: used.GetName()}
 	for i := range instances {
@@ -142,19 +148,31 @@ func (s *Served) usersOf(ctx context.Context, resource schema.GroupResource, use
 	return users, nil
 }
 
-// uses says whether some revision of the blueprint reads objects of a resource by name, and whether one writes them.
-func (s *Served) uses(resource schema.GroupResource) (reads, writes bool) {
+// hasNode says whether a revision that is in memory has such a node. known is false if instances have other revisions too: then only
+// their inventories can tell.
+func (s *Served) hasNode(matches func(*engine.Node) bool) (found, known bool) {
+	known = !s.TeardownOnly && s.Programs.hasUsed()
 	for _, program := range s.Programs.Loaded() {
 		for i := range program.Nodes {
-			node := &program.Nodes[i]
-			if node.GVR.GroupResource() != resource {
-				continue
+			if matches(&program.Nodes[i]) {
+				return true, known
 			}
-			reads = reads || node.External && !node.Selects && node.Target == v1alpha1.TargetConsumer
-			writes = writes || !node.External && node.Target != v1alpha1.TargetHost
 		}
 	}
-	return reads, writes
+	return false, known
+}
+
+// instancesIn lists the instances of a workspace. If the cache fails, which may be because of any other workspace, it reads etcd.
+func (s *Served) instancesIn(ctx context.Context, cluster logicalcluster.Name, resourceVersion string) ([]unstructured.Unstructured, error) {
+	ctx = inCluster(ctx, cluster, "")
+	list, err := s.Records.listWith(ctx, metainternalversion.ListOptions{ResourceVersion: resourceVersion})
+	if err != nil {
+		list, err = s.Records.listWith(etcd.WithoutCache(ctx), metainternalversion.ListOptions{})
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading the instances of %s: %w", s.Export.Name, err)
+	}
+	return list.Items, nil
 }
 
 // parentOf returns the instance that an object is a child of; nil if there is none, or if it only wants to delete the object. The labels say
@@ -165,13 +183,13 @@ func (s *Served) parentOf(ctx context.Context, resource schema.GroupResource, ch
 	if uid == "" || etcd.ValidateCluster(cluster) != nil {
 		return nil, nil
 	}
-	candidates, err := s.Records.listWith(inCluster(ctx, cluster, ""), metainternalversion.ListOptions{ResourceVersion: "0"})
+	candidates, err := s.instancesIn(ctx, cluster, "0")
 	if err != nil {
-		return nil, fmt.Errorf("reading the instances of %s: %w", s.Export.Name, err)
+		return nil, err
 	}
-	for i := range candidates.Items {
-		if candidates.Items[i].GetUID() == uid {
-			return s.parentWith(ctx, KeyOf(s.Export, &candidates.Items[i]), resource, child)
+	for i := range candidates {
+		if candidates[i].GetUID() == uid {
+			return s.parentWith(ctx, KeyOf(s.Export, &candidates[i]), resource, child)
 		}
 	}
 	return nil, nil
@@ -201,11 +219,18 @@ func (s *Served) parentWith(ctx context.Context, key v1alpha1.InstanceKey, resou
 }
 
 // DeclaredUsers returns what the usages of an instance say. If one names an instance as the user, it counts as long as that exists.
+// The instance's workspace must have bound all exports of the catalog; otherwise, use DeclaredUsersAmong.
 func (c *Catalog) DeclaredUsers(ctx context.Context, usages []v1alpha1.Usage, used *unstructured.Unstructured) (users []User, err error) {
+	return c.DeclaredUsersAmong(ctx, usages, used, func(v1alpha1.ExportKey) bool { return true })
+}
+
+// DeclaredUsersAmong is DeclaredUsers for a workspace that has bound some exports. Only those can show that a user is gone: any provider
+// can publish a kind of the same group and name.
+func (c *Catalog) DeclaredUsersAmong(ctx context.Context, usages []v1alpha1.Usage, used *unstructured.Unstructured, isBound func(v1alpha1.ExportKey) bool) (users []User, err error) {
 	for _, usage := range usages {
 		user := User{Declared: declaration(usage)}
 		if by := usage.Spec.By; by != nil {
-			isInstance, err := c.find(ctx, logicalcluster.From(used), *by, &user)
+			isInstance, err := c.find(ctx, logicalcluster.From(used), *by, isBound, &user)
 			if err != nil {
 				return nil, err
 			}
@@ -229,14 +254,17 @@ func declaration(usage v1alpha1.Usage) string {
 	return said
 }
 
-// find reads the instance that a usage names. isInstance says whether krop serves its kind.
-func (c *Catalog) find(ctx context.Context, cluster logicalcluster.Name, by v1alpha1.UsedObject, user *User) (isInstance bool, err error) {
+// find reads the instance that a usage names. isInstance says whether krop serves its kind in the workspace.
+func (c *Catalog) find(ctx context.Context, cluster logicalcluster.Name, by v1alpha1.UsedObject, isBound func(v1alpha1.ExportKey) bool, user *User) (isInstance bool, err error) {
 	c.Range(func(served *Served) bool {
 		if served.Programs == nil || !by.IsOf(served.Kind.GVK().GroupKind()) {
 			return true
 		}
 		key := v1alpha1.InstanceKey{Export: served.Export, Cluster: cluster, Namespace: by.ResourceRef.Namespace, Name: by.ResourceRef.Name}
 		found, failure := served.Records.Get(ctx, key)
+		if failure != nil && !isBound(served.Export) {
+			return true
+		}
 		if failure != nil && !apierrors.IsNotFound(failure) {
 			err = failure
 			return false

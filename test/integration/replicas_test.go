@@ -38,7 +38,7 @@ type replicas struct {
 }
 
 // startReplicas puts two krops in the place of the one. Afterwards that runs as before.
-func startReplicas(t *testing.T) *replicas {
+func startReplicas(t *testing.T, with ...testbed.StartOption) *replicas {
 	t.Helper()
 	must(t, bed.Krop.Stop())
 	t.Cleanup(func() { must(t, bed.Krop.Start(context.Background())) }) // the test's context has ended by then
@@ -47,7 +47,7 @@ func startReplicas(t *testing.T) *replicas {
 	r.first, r.second = newReplica(t, "krop-first", servers), newReplica(t, "krop-second", servers)
 	for _, each := range []replica{r.first, r.second} {
 		r.Lead(each.address)
-		must(t, each.Start(t.Context()))
+		must(t, each.Start(t.Context(), with...))
 	}
 	return r
 }

@@ -461,7 +461,7 @@ func start(t *testing.T) *setup {
 			s.opening(k, export)
 		}
 		return kind.NewStore(k, kind.StoreOptions{
-			Backend: backend, ExportCluster: export.Cluster, Allowed: []string{v1alpha1.AnnotationForceDelete},
+			Backend: backend, ExportCluster: export.Cluster, Allowed: []string{v1alpha1.AnnotationForceDelete, v1alpha1.AnnotationPaused, v1alpha1.AnnotationAllowDataLoss},
 		})
 	}
 	definition, err := manifests.Definition(manifests.RevisionCRD)

@@ -98,7 +98,11 @@ func (r *REST) Load(ctx context.Context, key v1alpha1.InstanceKey) error {
 		return err
 	}
 	defer unlock()
-	_, _, err = r.load(ctx, blueprint)
+	program, revisions, err := r.load(ctx, blueprint)
+	if program == nil && len(revisions) > 0 && wasPublished(blueprint) {
+		_, failure := r.storageOf(ctx, blueprint) // what its instances use stays protected
+		return errors.Join(err, failure)
+	}
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -14,6 +15,7 @@ import (
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
 
+	"go.opendefense.cloud/krop/internal/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -58,6 +60,10 @@ type Builder struct {
 	Catalog *registry.Catalog
 	// Uses returns who uses an instance. May be nil: then nobody does.
 	Uses registry.Uses
+	// Orphans returns a consumer's children that no inventory lists. They count against its limits. May be nil.
+	Orphans func(export v1alpha1.ExportKey, consumer logicalcluster.Name) []v1alpha1.OrphanSpec
+	// Fences make limits, quotas and exact names hold across replicas; nil if there can be no other replica.
+	Fences *fence.Fences
 	// Reads tells the controller that a request is about to write an instance's children, and which other objects it is about to
 	// read. May be nil.
 	Reads func(key v1alpha1.InstanceKey, uid types.UID, references []engine.Reference)

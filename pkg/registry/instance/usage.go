@@ -12,6 +12,7 @@ import (
 	"k8s.io/apiserver/pkg/admission/plugin/resourcequota"
 	"k8s.io/apiserver/pkg/quota/v1/generic"
 
+	"go.opendefense.cloud/krop/internal/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -21,7 +22,7 @@ import (
 // composed has passed preflight; old is the stored instance, or nil.
 //
 // From here on until the instance is stored, other writes of the consumer wait, so that each one counts the others. That holds within a
-// process. With several replicas, as many writes may pass at the same time as there are replicas.
+// process. If another replica stores one meanwhile, the guard counts again.
 func (w *write) checkUsage(ctx context.Context, composed, old *unstructured.Unstructured) error {
 	limits, quotas, err := w.bounds(ctx, composed, old)
 	if err != nil || limits == nil && len(quotas) == 0 {
@@ -35,6 +36,11 @@ func (w *write) checkUsage(ctx context.Context, composed, old *unstructured.Unst
 		}
 		w.counted = sync.OnceFunc(unlock)
 	}
+	return w.guard.Check(ctx, func(ctx context.Context) error { return w.checkCounts(ctx, limits, quotas, composed) },
+		fence.Subject{Scope: w.key.Export.String(), Names: []string{w.key.Cluster.String()}})
+}
+
+func (w *write) checkCounts(ctx context.Context, limits *v1alpha1.Limits, quotas []corev1.ResourceQuota, composed *unstructured.Unstructured) error {
 	instances, err := w.records.ListIn(ctx, w.key.Cluster)
 	if err != nil {
 		return registry.Unavailable("the instances of the workspace can't be counted now", err)
@@ -61,6 +67,9 @@ func (w *write) bounds(ctx context.Context, composed, old *unstructured.Unstruct
 
 func (w *write) checkLimits(limits v1alpha1.Limits, instances []unstructured.Unstructured, composed *unstructured.Unstructured) error {
 	var used, before, after registry.Counts
+	if w.config.Orphans != nil {
+		used = countOrphans(w.config.Orphans(w.key.Export, w.key.Cluster), instances, composed)
+	}
 	if err := count(&after, composed); err != nil {
 		return err
 	}

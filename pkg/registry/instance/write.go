@@ -18,6 +18,7 @@ import (
 	"k8s.io/apiserver/pkg/util/dryrun"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -63,6 +64,8 @@ type write struct {
 	leave   func() // leaves the registry.Gate; nil unless this is a create
 	counted func() // lets the consumer's next write count its instances; nil if nothing limits them
 	phases  *compose.Phases
+	// guard stores the instance only if no other replica has outdated its checks; nil without replicas.
+	guard *fence.Guard
 	// sameChildren says that the update can't change any child. Then the instance is only stored.
 	sameChildren bool
 	// paused says until when no child is written; empty if the instance is not paused.
@@ -174,6 +177,7 @@ func (r *REST) begin(ctx context.Context, verb compose.Verb, name string, dryRun
 		request.Names = r.config.names.Reserve()
 	}
 	w := &write{REST: r, key: key, begun: time.Now(), request: request}
+	ctx, w.guard = r.config.Fences.Guard(ctx)
 	ctx, w.phases = compose.StartPhases(ctx, verb, compose.PhaseValidate)
 	return ctx, w, nil
 }
@@ -215,6 +219,7 @@ var errNotLocked = errors.New("composing needs the instance's lock")
 // mutate prepares the instance that is about to be stored. old is the stored instance; nil for a create. If the write to etcd
 // fails, the store may call mutate again.
 func (w *write) mutate(ctx context.Context, instance, old *unstructured.Unstructured) error {
+	w.guard.Reset()
 	if err := w.prepare(compose.Enter(ctx, compose.PhasePlan), instance, old); err != nil {
 		return err
 	}
@@ -264,6 +269,9 @@ func (w *write) prepare(ctx context.Context, instance, old *unstructured.Unstruc
 	}
 	w.request.Seen = result.Seen
 	if err := w.checkUsage(ctx, result.Instance, old); err != nil {
+		return err
+	}
+	if err := w.checkNames(ctx, result.Plan, old); err != nil {
 		return err
 	}
 	addWarnings(ctx, result.Warnings...)
@@ -391,6 +399,7 @@ func (w *write) complete(instance, composed, old *unstructured.Unstructured) err
 
 // finish applies the children of the stored instance, and returns the instance with the status that it has then.
 func (w *write) finish(ctx context.Context, stored *unstructured.Unstructured) (runtime.Object, error) {
+	w.guard.Reset() // writes of the status depend on no check
 	if w.counted != nil {
 		w.counted() // others can see the instance by now
 	}

@@ -1,0 +1,74 @@
+package instance
+
+import (
+	"context"
+	"fmt"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"go.opendefense.cloud/krop/internal/fence"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry"
+)
+
+// checkNames rejects a write that adds a child with an exact name which another replica has given to another instance. Within a
+// process, compose.Names does that. old is the stored instance, or nil.
+func (w *write) checkNames(ctx context.Context, plan *engine.Plan, old *unstructured.Unstructured) error {
+	if w.guard == nil || w.config.Catalog == nil {
+		return nil
+	}
+	nodes := newExactNames(plan, old)
+	if len(nodes) == 0 {
+		return nil
+	}
+	names := sets.KeySet(nodes)
+	return w.guard.Check(ctx, func(ctx context.Context) error {
+		taken, err := w.config.Catalog.TakenNames(ctx, w.key, names)
+		if err != nil {
+			// The cause may name another provider's API, so it is only logged.
+			return registry.Unavailable("the names of other instances' children can't be read now", fmt.Errorf("%v", err))
+		}
+		if name, isTaken := taken.PopAny(); isTaken {
+			return apierrors.NewConflict(w.DefaultQualifiedResource, w.key.Name,
+				fmt.Errorf("resource %q: another instance has a child of this name on the %s plane", nodes[name], name.Target))
+		}
+		return nil
+	}, w.subjectsOf(names)...)
+}
+
+// newExactNames maps the children with exact names that the stored inventory doesn't have to their nodes.
+func newExactNames(plan *engine.Plan, old *unstructured.Unstructured) map[v1alpha1.ObjectKey]v1alpha1.NodeID {
+	nodes := map[v1alpha1.ObjectKey]v1alpha1.NodeID{}
+	for i := range plan.Nodes {
+		if node := &plan.Nodes[i]; node.HasExactNames() {
+			for _, child := range node.Children {
+				nodes[child.Key] = node.ID
+			}
+		}
+	}
+	if len(nodes) > 0 {
+		for child := range engine.WantedChildren(old) {
+			delete(nodes, child)
+		}
+	}
+	return nodes
+}
+
+// subjectsOf groups names by their planes.
+func (w *write) subjectsOf(names sets.Set[v1alpha1.ObjectKey]) (subjects []fence.Subject) {
+	scopes := map[string][]string{}
+	for name := range names {
+		scope := string(name.Target)
+		if name.Target == v1alpha1.TargetProvider {
+			scope = w.key.Export.Cluster.String()
+		}
+		scopes[scope] = append(scopes[scope], name.Namespace+"/"+name.Name)
+	}
+	for scope, names := range scopes {
+		subjects = append(subjects, fence.Subject{Scope: scope, Names: names})
+	}
+	return subjects
+}

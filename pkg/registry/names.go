@@ -1,0 +1,47 @@
+package registry
+
+import (
+	"context"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
+)
+
+// TakenNames returns those exact names of an instance's children that the inventory of another instance lists. That one may not have
+// created its child yet, so that no dry run finds it.
+func (c *Catalog) TakenNames(ctx context.Context, instance v1alpha1.InstanceKey, names sets.Set[v1alpha1.ObjectKey]) (taken sets.Set[v1alpha1.ObjectKey], err error) {
+	taken, all := sets.New[v1alpha1.ObjectKey](), names.UnsortedList()
+	c.Range(func(served *Served) bool {
+		shares := func(target v1alpha1.Target) bool {
+			return target == v1alpha1.TargetHost || served.Export.Cluster == instance.Export.Cluster
+		}
+		if served.Programs == nil || !slices.ContainsFunc(all, func(name v1alpha1.ObjectKey) bool { return shares(name.Target) }) {
+			return true
+		}
+		competes, known := served.hasNode(func(node *engine.Node) bool {
+			return node.HasExactNames() && slices.ContainsFunc(all, func(name v1alpha1.ObjectKey) bool {
+				return name.Target == node.Target && name.GroupResource == node.GVR.GroupResource()
+			})
+		})
+		if known && !competes {
+			return true
+		}
+		others, failure := served.instancesIn(ctx, etcd.Wildcard, "")
+		for i := range others {
+			for child := range engine.WantedChildren(&others[i]) {
+				if names.Has(child) && shares(child.Target) && KeyOf(served.Export, &others[i]) != instance {
+					taken.Insert(child)
+				}
+			}
+		}
+		if competes { // a broken API of any other provider must not stop this one
+			err = failure
+		}
+		return err == nil
+	})
+	return taken, err
+}
