@@ -56,9 +56,24 @@ spec:
           spec:
             description: spec is what was accepted.
             properties:
+              allowDataLoss:
+                additionalProperties:
+                  format: int64
+                  type: integer
+                description: |-
+                  allowDataLoss has the ids of the resources that the annotation allow-data-loss has named, each with the last revision up to
+                  this one for which it did. So it also counts for an instance that skips that revision.
+                type: object
               blueprint:
                 description: blueprint is the name of the ResourceGraphDefinition.
                 type: string
+              firstIds:
+                additionalProperties:
+                  type: string
+                description: |-
+                  firstIds maps the ids of resources that were renamed with previousId, in this revision or before, to the id that each had
+                  first. The names of its children are made from that.
+                type: object
               graph:
                 description: graph is the blueprint's spec.
                 type: object

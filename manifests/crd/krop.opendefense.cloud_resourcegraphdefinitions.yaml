@@ -244,6 +244,10 @@ spec:
                           pattern: ^[a-z0-9][-a-z0-9.]*$
                           type: string
                       type: object
+                    previousId:
+                      description: previousId is an id that the resource had before
+                        it was renamed. With it, the resource keeps its children.
+                      type: string
                     readyWhen:
                       description: |-
                         readyWhen are ${} expressions over this resource that must all be true before resources that

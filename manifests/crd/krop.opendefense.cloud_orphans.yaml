@@ -1,0 +1,172 @@
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    controller-gen.kubebuilder.io/version: v0.21.0
+  name: orphans.krop.opendefense.cloud
+spec:
+  group: krop.opendefense.cloud
+  names:
+    kind: Orphan
+    listKind: OrphanList
+    plural: orphans
+    singular: orphan
+  scope: Cluster
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: .spec.blueprint
+      name: Blueprint
+      type: string
+    - jsonPath: .spec.instance.cluster
+      name: Consumer
+      type: string
+    - jsonPath: .spec.instance.name
+      name: Instance
+      type: string
+    - jsonPath: .spec.child.name
+      name: Child
+      type: string
+    - jsonPath: .spec.cause
+      name: Cause
+      type: string
+    - jsonPath: .spec.deleteAfter
+      name: Delete After
+      type: string
+    - jsonPath: .spec.kept
+      name: Kept
+      type: string
+    - jsonPath: .spec.since
+      name: Age
+      type: date
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: |-
+          Orphan is a blueprint, an instance or a child that nothing wants any more, and that krop keeps since nobody has asked to delete
+          it. krop creates it, and removes it if what was absent comes back. Deleting it deletes the object that it names, with its data.
+          A provider's workspace has the orphans of its blueprints. krop's own workspace has those of all providers.
+        properties:
+          apiVersion:
+            description: |-
+              APIVersion defines the versioned schema of this representation of an object.
+              Servers should convert recognized schemas to the latest internal value, and
+              may reject unrecognized values.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            type: string
+          kind:
+            description: |-
+              Kind is a string value representing the REST resource this object represents.
+              Servers may infer this from the endpoint the client submits requests to.
+              Cannot be updated.
+              In CamelCase.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: spec says what waits, why, and until when.
+            properties:
+              blueprint:
+                description: blueprint is the name of the ResourceGraphDefinition.
+                type: string
+              cause:
+                description: cause says why nothing wants it.
+                type: string
+              child:
+                description: child is the orphan.
+                properties:
+                  apiVersion:
+                    description: apiVersion of the child.
+                    type: string
+                  kind:
+                    description: kind of the child.
+                    type: string
+                  name:
+                    description: name of the child.
+                    type: string
+                  namespace:
+                    description: namespace of the child, if it has one.
+                    type: string
+                  resource:
+                    description: resource is the child's plural resource name.
+                    type: string
+                  target:
+                    description: target is the plane that the child lives on.
+                    enum:
+                    - consumer
+                    - provider
+                    - host
+                    type: string
+                  uid:
+                    description: uid of the child.
+                    type: string
+                required:
+                - apiVersion
+                - kind
+                - name
+                - resource
+                - target
+                - uid
+                type: object
+              deleteAfter:
+                description: deleteAfter is when krop deletes it. If kept is set too,
+                  krop then only deletes the instance's children without data.
+                format: date-time
+                type: string
+              export:
+                description: export is the APIExport that the blueprint is published
+                  as.
+                properties:
+                  cluster:
+                    description: cluster is the logical cluster of the export's workspace.
+                    type: string
+                  name:
+                    description: name of the export.
+                    type: string
+                required:
+                - cluster
+                - name
+                type: object
+              instance:
+                description: instance is the orphan, or the instance that the child
+                  has belonged to.
+                properties:
+                  cluster:
+                    description: cluster is the logical cluster of the consumer's
+                      workspace.
+                    type: string
+                  name:
+                    description: name of the instance; empty if the child doesn't
+                      say it.
+                    type: string
+                  namespace:
+                    description: namespace of the instance, if it has one.
+                    type: string
+                  uid:
+                    description: uid of the instance.
+                    type: string
+                required:
+                - cluster
+                - uid
+                type: object
+              kept:
+                description: kept says why it stays beyond the grace period.
+                type: string
+              since:
+                description: since is when krop has first seen the cause.
+                format: date-time
+                type: string
+            required:
+            - blueprint
+            - cause
+            - export
+            - since
+            type: object
+        required:
+        - spec
+        type: object
+    served: true
+    storage: true
+    subresources:
+      status: {}
