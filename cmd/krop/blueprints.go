@@ -21,6 +21,7 @@ func (k *krop) serveBlueprints(ctx context.Context) (err error) {
 	if k.home, err = k.kcp.publisher.WaitHome(ctx); err != nil {
 		return err
 	}
+	go k.warnOfLostStorage(ctx)
 	if err := k.followUsages(ctx); err != nil {
 		return err
 	}

@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"time"
 
 	"github.com/spf13/cobra"
-	cliflag "k8s.io/component-base/cli/flag"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
@@ -37,26 +35,17 @@ their exports, exports and their claims and bindings. Each difference is a line 
 exit code is 1 if there is any.
 
 The command only reads. It takes all flags of krop serve, so that the same ones can be given, and uses those below.
-With an embedded etcd it has to run on the machine and as the user of a krop that runs.`,
+With an embedded etcd, run it on krop's machine and as krop's user. If krop is stopped, the command reads a copy of
+the data directory, which it makes in $TMPDIR.`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			return options.run(command.Context(), command.OutOrStdout())
 		},
 	}
-	used := cliflag.NamedFlagSets{}
-	flags := used.FlagSet("check")
+	flags := command.Flags()
 	flags.StringVarP(&options.output, "output", "o", "", `Output format: "json", or empty for a table.`)
 	flags.DurationVar(&options.wait, "wait", checkPatience, "How long krop may take to settle what it is working on. What differs for less is not reported.")
-	command.Flags().AddFlagSet(flags)
-	all := cliflag.NamedFlagSets{}
-	options.AddFlags(&all)
-	for _, name := range all.Order {
-		command.Flags().AddFlagSet(all.FlagSets[name])
-		if name == "storage" || name == "kcp and host" {
-			used.FlagSet(name).AddFlagSet(all.FlagSets[name])
-		}
-	}
-	cliflag.SetUsageAndHelpFunc(command, used, helpColumns)
+	acceptServeFlags(command, options.Options, "kcp and host", "storage")
 	return command
 }
 
@@ -67,12 +56,18 @@ func (o checkOptions) run(ctx context.Context, out io.Writer) error {
 	if o.output != "" && o.output != "json" {
 		return fmt.Errorf("--output: %q is not a format; use json, or leave it out", o.output)
 	}
-	storage, err := o.connectStorage(ctx)
+	storage, err := readStorage(ctx, o.Etcd)
 	if err != nil {
 		return fmt.Errorf("storage: %w", err)
 	}
-	defer storage.Close()
-	config, err := o.config(ctx, storage)
+	defer storage.close()
+	if err := storage.checkFormat(ctx); err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	if storage.embedded != nil {
+		o.wait = 0 // krop is stopped, and settles nothing
+	}
+	config, err := o.config(ctx, storage.Backend)
 	if err != nil {
 		return err
 	}
@@ -97,19 +92,6 @@ func (o checkOptions) print(out io.Writer, report *check.Report) error {
 	encoder := json.NewEncoder(out)
 	encoder.SetIndent("", "  ")
 	return encoder.Encode(report)
-}
-
-// connectStorage connects to the etcd of a krop that runs, or to the cluster.
-func (o checkOptions) connectStorage(ctx context.Context) (*etcd.Backend, error) {
-	client := clientOf(o.Etcd)
-	if len(o.Etcd.Servers) == 0 {
-		var err error
-		if client, err = etcd.Running(embeddedDir(o.Etcd)); err != nil {
-			return nil, err
-		}
-	}
-	// Compacting is left to krop: this command writes nothing.
-	return etcd.Connect(ctx, etcd.BackendConfig{Client: client, CompactionInterval: math.MaxInt64})
 }
 
 func (o checkOptions) config(ctx context.Context, storage *etcd.Backend) (check.Config, error) {

@@ -17,6 +17,7 @@ func newRootCommand() *cobra.Command {
 		SilenceErrors: true,
 	}
 	command.AddCommand(newBootstrapCommand(), newCheckCommand(), newPrepareCommand(), newServeCommand(), newVersionCommand())
+	command.AddCommand(newBackupCommand(), newRestoreCommand())
 	cli.AddTo(command)
 	return command
 }

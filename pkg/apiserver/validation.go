@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/cert"
@@ -16,7 +18,7 @@ import (
 func (o *Options) Validate() []error {
 	var problems []error
 	for _, check := range []func() []error{
-		o.validateServing, o.validateTrust, o.validateNames, o.validateClients, o.validateStorage, o.validateLimits, o.Audit.Validate, o.Tracing.Validate,
+		o.validateServing, o.validateTrust, o.validateNames, o.validateClients, o.Etcd.Validate, o.validateLimits, o.Audit.Validate, o.Tracing.Validate,
 	} {
 		problems = append(problems, check()...)
 	}
@@ -101,20 +103,28 @@ func (o *Options) validateHost() error {
 	return err
 }
 
-func (o *Options) validateStorage() []error {
+// etcdPrefix is a path without empty segments, . or .., which would put keys somewhere else than the flag says.
+var etcdPrefix = regexp.MustCompile(`^/?\w[\w.-]*(/\w[\w.-]*)*/?$`)
+
+// Validate checks the options that say where the data is.
+func (e Etcd) Validate() []error {
 	var problems []error
-	if len(o.Etcd.Servers) == 0 {
-		problems = append(problems, required("data-dir", o.Etcd.DataDir))
+	if len(e.Servers) == 0 {
+		problems = append(problems, required("data-dir", e.DataDir))
 	}
-	for _, server := range o.Etcd.Servers {
+	for _, server := range e.Servers {
 		parsed, err := url.Parse(server)
 		if err != nil || parsed.Host == "" || (parsed.Scheme != "http" && parsed.Scheme != "https") {
 			problems = append(problems, fmt.Errorf("--etcd-servers: %q is not a URL like https://host:2379", server))
 		}
 	}
-	return append(problems,
-		authorities("etcd-cafile", o.Etcd.CAFile),
-		keyPair("etcd-certfile", "etcd-keyfile", o.Etcd.CertFile, o.Etcd.KeyFile))
+	if e.Prefix != "" && !etcdPrefix.MatchString(e.Prefix) {
+		problems = append(problems, fmt.Errorf("--etcd-prefix: %q is not a path like /krop", e.Prefix))
+	}
+	problems = append(problems,
+		authorities("etcd-cafile", e.CAFile),
+		keyPair("etcd-certfile", "etcd-keyfile", e.CertFile, e.KeyFile))
+	return slices.DeleteFunc(problems, func(err error) bool { return err == nil })
 }
 
 func (o *Options) validateLimits() []error {
@@ -125,7 +135,15 @@ func (o *Options) validateLimits() []error {
 	if o.ComposeTimeout <= 0 || o.ComposeTimeout > maxComposeTimeout {
 		problems = append(problems, fmt.Errorf("--compose-timeout must be positive and at most %s: requests end at %s", maxComposeTimeout, handlerLimit))
 	}
+	problems = append(problems, notNegative("orphan-grace-period", o.OrphanGracePeriod), notNegative("provider-grace-period", o.ProviderGracePeriod))
 	return append(problems, o.Limits.Validate()...)
+}
+
+func notNegative(flag string, value time.Duration) error {
+	if value < 0 {
+		return fmt.Errorf("--%s must not be negative", flag)
+	}
+	return nil
 }
 
 func required(flag, value string) error {

@@ -25,7 +25,7 @@ func TestKeysAreReadAsTheyAreWritten(t *testing.T) {
 			t.Errorf("%s is read as %+v of %s, %v", key, got, exportCluster, is)
 		}
 	}
-	for _, key := range []string{"since", "installation", "leases/slices/7", "schemas/0123abcd"} {
+	for _, key := range []string{"since", "installation", "leases/slices/7", "schemas/0123abcd", "values/provider1/databases.demo.example.org/consumer1/orders"} {
 		if _, got, is := parseKey(key); is {
 			t.Errorf("%s is taken for the API object %+v", key, got)
 		}

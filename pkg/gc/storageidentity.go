@@ -7,6 +7,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/apimachinery/pkg/util/uuid"
+
+	"go.opendefense.cloud/krop/internal/storageformat"
 )
 
 // StorageSince is when the storage of instances was used for the first time, by this replica or another. It is stored in
@@ -16,11 +18,11 @@ func StorageSince(ctx context.Context, client *clientv3.Client, key string) (tim
 	if err != nil {
 		return time.Time{}, fmt.Errorf("reading the age of the storage: %w", err)
 	}
-	since, err := time.Parse(time.RFC3339Nano, stored)
+	marker, err := storageformat.Parse(stored)
 	if err != nil {
 		return time.Time{}, fmt.Errorf("age of the storage, in %s: %w", key, err)
 	}
-	return since, nil
+	return marker.Since, nil
 }
 
 // Installation identifies the storage of instances, and with it the krop whose children are on a host that others

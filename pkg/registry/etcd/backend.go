@@ -18,11 +18,12 @@ import (
 	"google.golang.org/grpc/grpclog"
 	"k8s.io/apiserver/pkg/storage/etcd3"
 	"k8s.io/apiserver/pkg/storage/storagebackend"
+	"k8s.io/apiserver/pkg/storage/value"
 	"k8s.io/utils/clock"
 )
 
 const (
-	// DefaultPrefix is where all of krop's keys are.
+	// DefaultPrefix is where all of krop's keys are, except for compactionKey.
 	DefaultPrefix = "/krop"
 	// DefaultCompactionInterval is how long history is kept at least: as long as kube-apiserver keeps it, so that
 	// resourceVersions work for as long as clients expect.
@@ -38,6 +39,8 @@ type BackendConfig struct {
 	Prefix string
 	// CompactionInterval is how long history is kept at least; zero for DefaultCompactionInterval.
 	CompactionInterval time.Duration
+	// Encryption encrypts API objects, but not Values; nil for none.
+	Encryption value.ResourceTransformers
 }
 
 // Backend is the one client and the one compactor that all kinds share: a client per kind would
@@ -47,6 +50,9 @@ type Backend struct {
 	compactor etcd3.Compactor
 	stop      func() // of the compactor
 	prefix    string
+
+	encryption value.ResourceTransformers // may be nil
+	embedded   *Embedded                  // nil unless the server runs in this process
 }
 
 // Connect connects to etcd and starts compacting. It fails if etcd can't be read.
@@ -56,6 +62,9 @@ func Connect(ctx context.Context, config BackendConfig) (*Backend, error) {
 	}
 	config.Prefix = path.Join("/", config.Prefix)
 	client, err := config.Client.dial(ctx, config.Prefix+healthKey)
+	if isDenied(err) {
+		return nil, prefixDenied(config.Prefix, err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +76,10 @@ func newBackend(client *kubernetes.Client, config BackendConfig) *Backend {
 		config.CompactionInterval = DefaultCompactionInterval
 	}
 	compactor := etcd3.NewCompactor(client.Client, config.CompactionInterval, clock.RealClock{}, nil)
-	return &Backend{client: client, compactor: compactor, stop: compactor.Stop, prefix: config.Prefix}
+	return &Backend{
+		client: client, compactor: compactor, stop: compactor.Stop, prefix: config.Prefix,
+		encryption: config.Encryption, embedded: config.Client.embedded,
+	}
 }
 
 // Client is the shared client, for what isn't an API object: the leases by which replicas share the consumers.
@@ -76,10 +88,13 @@ func (b *Backend) Client() *kubernetes.Client { return b.client }
 // Prefix is where all of krop's keys are.
 func (b *Backend) Prefix() string { return b.prefix }
 
-// Check reads from etcd, consistently: it fails while there is no quorum.
+// Check reads from etcd, consistently: it fails while there is no quorum. It fails with ErrFull while an embedded server is full.
 func (b *Backend) Check(ctx context.Context) error {
 	if _, err := b.client.KV.Get(ctx, b.prefix+healthKey); err != nil {
 		return fmt.Errorf("reading from etcd: %w", err)
+	}
+	if b.embedded != nil && len(b.embedded.spaceAlarms()) > 0 {
+		return ErrFull
 	}
 	return nil
 }
@@ -115,7 +130,7 @@ type ClientConfig struct {
 	// TrustedCAFile verifies the servers.
 	TrustedCAFile string
 
-	calls *calls // nil unless the server is embedded in this process
+	embedded *Embedded // nil unless the server is embedded in this process
 }
 
 // Validate says what is wrong with the configuration, without connecting.
@@ -142,8 +157,8 @@ func (c ClientConfig) dial(ctx context.Context, key string) (*kubernetes.Client,
 	if err != nil {
 		return nil, fmt.Errorf("making an etcd client: %w", err)
 	}
-	if c.calls != nil {
-		client.KV = clientv3.NewKVFromKVClient(c.calls, client.Client)
+	if c.embedded != nil {
+		client.KV = clientv3.NewKVFromKVClient(c.embedded.calls, client.Client)
 	}
 	client.KV = etcd3.NewETCDLatencyTracker(client.KV)
 
@@ -184,7 +199,8 @@ type Values struct {
 	folder  string
 }
 
-// Values are those in a folder of their own, which must not have the form of a logical cluster's name.
+// Values are those in a folder of their own, which must not have the form of a logical cluster's name. ParseKey must not
+// accept their keys. They are not encrypted.
 func (b *Backend) Values(folder string) *Values {
 	return &Values{backend: b, folder: path.Join(b.prefix, folder)}
 }

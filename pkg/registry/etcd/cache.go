@@ -35,7 +35,7 @@ func (b *Backend) RESTOptions(resource Keys, codec runtime.Codec) (generic.RESTO
 		return generic.RESTOptions{}, err
 	}
 	config := storagebackend.NewDefaultConfig(b.prefix, codec)
-	config.Transformer = clusterTransformer{prefix: b.prefix + resource.Prefix()}
+	config.Transformer = objectTransformer{b.encryptionOf(resource.GroupResource), clusterTransformer{prefix: b.prefix + resource.Prefix()}}
 	return generic.RESTOptions{
 		StorageConfig:  config.ForResource(resource.GroupResource),
 		ResourcePrefix: resource.Prefix(),

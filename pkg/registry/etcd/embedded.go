@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,10 +15,16 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/logutil"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3rpc"
-	"go.etcd.io/etcd/server/v3/storage/datadir"
+	etcddir "go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.uber.org/zap"
+	"k8s.io/klog/v2"
+
+	"go.opendefense.cloud/krop/internal/datadir"
 )
+
+// MemberName is the name of the only member of an embedded etcd.
+const MemberName = "krop"
 
 const (
 	// quotaBytes is the largest database that etcd is tested with.
@@ -52,6 +59,8 @@ type EmbeddedConfig struct {
 	DataDir string
 	// UnsafeNoFsync trades durability for speed. Only for tests.
 	UnsafeNoFsync bool
+
+	quota int64 // zero for quotaBytes
 }
 
 // Embedded is a running etcd server. It listens on a unix socket that only this user can reach, and
@@ -71,6 +80,9 @@ func Start(ctx context.Context, config EmbeddedConfig) (*Embedded, error) {
 	if config.DataDir == "" {
 		return nil, errors.New("an embedded etcd needs a data directory")
 	}
+	if err := datadir.CheckComplete(config.DataDir); err != nil {
+		return nil, err
+	}
 	if err := makePrivate(config.DataDir); err != nil {
 		return nil, err
 	}
@@ -79,7 +91,8 @@ func Start(ctx context.Context, config EmbeddedConfig) (*Embedded, error) {
 		return nil, err
 	}
 	embedded := &Embedded{log: level}
-	if err := embedded.lockDir(config.DataDir); err != nil {
+	// A second etcd would take the first one's socket away, and then wait for the database without end.
+	if embedded.lock, err = datadir.Lock(config.DataDir); err != nil {
 		return nil, err
 	}
 	if err := embedded.chooseSocket(config.DataDir); err != nil {
@@ -96,13 +109,16 @@ func Start(ctx context.Context, config EmbeddedConfig) (*Embedded, error) {
 		embedded.Stop()
 		return nil, fmt.Errorf("starting etcd in %s: %w", config.DataDir, err)
 	}
+	if err := embedded.recoverSpace(ctx); err != nil { // it can still be read and backed up
+		klog.FromContext(ctx).Error(err, "the embedded etcd stays full")
+	}
 	return embedded, nil
 }
 
 // Client says how to reach the server. Reads and writes are calls within this process. Watches go over gRPC, since etcd's in-process
 // client loses events under load.
 func (e *Embedded) Client() ClientConfig {
-	return ClientConfig{Endpoints: []string{"unix://" + e.socket}, calls: e.calls}
+	return ClientConfig{Endpoints: []string{"unix://" + e.socket}, embedded: e}
 }
 
 // Err yields an error if the server fails, and is closed once it has stopped.
@@ -140,20 +156,6 @@ func makePrivate(dir string) error {
 	return nil
 }
 
-// lockDir keeps a second server out: etcd itself would take the first one's socket away, and then
-// wait for the database without end.
-func (e *Embedded) lockDir(dataDir string) error {
-	lock, err := fileutil.TryLockFile(filepath.Join(dataDir, "lock"), os.O_RDWR|os.O_CREATE, fileutil.PrivateFileMode)
-	if errors.Is(err, fileutil.ErrLocked) {
-		return fmt.Errorf("the data directory %s is in use by another process", dataDir)
-	}
-	if err != nil {
-		return fmt.Errorf("locking the data directory: %w", err)
-	}
-	e.lock = lock
-	return nil
-}
-
 // chooseSocket puts the socket into the data directory, or into a directory of its own if that path
 // is longer than an address may be. Then there is a link, by which Running finds it.
 func (e *Embedded) chooseSocket(dataDir string) error {
@@ -185,10 +187,10 @@ func (e *Embedded) release() {
 
 func serverConfig(config EmbeddedConfig, socket string, logger *zap.Logger) *embed.Config {
 	cfg := embed.NewConfig()
-	cfg.Name = "krop"
+	cfg.Name = MemberName
 	cfg.Dir = config.DataDir
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(logger)
-	cfg.QuotaBackendBytes = quotaBytes
+	cfg.QuotaBackendBytes = cmp.Or(config.quota, quotaBytes)
 	cfg.BootstrapDefragThresholdMegabytes = defragmentAtStart
 	cfg.UnsafeNoFsync = config.UnsafeNoFsync
 	cfg.SnapshotCatchUpEntries, cfg.MaxWalFiles = catchUpEntries, logFiles
@@ -202,7 +204,7 @@ func serverConfig(config EmbeddedConfig, socket string, logger *zap.Logger) *emb
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
 	cfg.ListenClientUrls = []url.URL{{Scheme: "unix", Path: socket}}
 	// With a new database, a quick election has etcd log an error: no term is stored yet. In tests that doesn't matter.
-	if config.UnsafeNoFsync || fileutil.Exist(datadir.ToMemberDir(config.DataDir)) {
+	if config.UnsafeNoFsync || fileutil.Exist(etcddir.ToMemberDir(config.DataDir)) {
 		cfg.ElectionMs, cfg.TickMs = electionMs, tickMs
 		cfg.BackendBatchInterval = batchInterval
 	}

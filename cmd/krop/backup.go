@@ -1,0 +1,66 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"go.opendefense.cloud/krop/internal/backup"
+	"go.opendefense.cloud/krop/internal/storageformat"
+	"go.opendefense.cloud/krop/pkg/apiserver"
+)
+
+// standardStream stands for standard input or output in place of a file.
+const standardStream = "-"
+
+func newBackupCommand() *cobra.Command {
+	options := apiserver.NewOptions()
+	command := &cobra.Command{
+		Use:   "backup FILE",
+		Short: "Save krop's storage to a file",
+		Long: `Save a snapshot of krop's etcd to FILE, or to standard output if FILE is -. krop may be running.
+
+The file has the objects of all tenants, and only you can read it. Encrypted objects stay encrypted.
+
+The command takes all flags of krop serve, and uses those below. With an embedded etcd, run it on krop's machine
+and as krop's user.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(command *cobra.Command, args []string) error {
+			return saveBackup(command.Context(), options.Etcd, args[0], command.OutOrStdout())
+		},
+	}
+	acceptServeFlags(command, options, "storage")
+	return command
+}
+
+func saveBackup(ctx context.Context, options apiserver.Etcd, file string, out io.Writer) error {
+	if stream, is := out.(*os.File); is && file == standardStream && term.IsTerminal(int(stream.Fd())) {
+		return errors.New("a terminal would damage the backup: redirect the output, and run kubectl exec without -t")
+	}
+	options.EncryptionConfig = "" // nothing is decrypted
+	storage, err := readStorage(ctx, options)
+	if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	defer storage.close()
+	marker, err := storage.Client().KV.Get(ctx, storage.Prefix()+storageformat.Key)
+	if err != nil {
+		return fmt.Errorf("storage: %w", err)
+	}
+	if marker.Count == 0 {
+		return fmt.Errorf("this etcd has no data of krop below %s: use the flags of krop serve", storage.Prefix())
+	}
+	if file == standardStream {
+		return backup.Write(ctx, storage.Client(), out)
+	}
+	if err := backup.Save(ctx, storage.Client(), file); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(out, "Saved the backup to %s.\n", file)
+	return err
+}

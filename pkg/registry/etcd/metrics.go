@@ -1,0 +1,67 @@
+package etcd
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/component-base/metrics"
+	"k8s.io/component-base/metrics/legacyregistry"
+)
+
+const (
+	// sizePeriod is about as often as Prometheus scrapes.
+	sizePeriod = 30 * time.Second
+	// statusTimeout keeps a member that is down from delaying the question to the next one.
+	statusTimeout = 3 * time.Second
+)
+
+// These are vectors without labels, so that an unknown value is absent and not 0.
+var (
+	sizeGauge = metrics.NewGaugeVec(&metrics.GaugeOpts{
+		Namespace: "krop", Subsystem: "storage", Name: "size_bytes",
+		Help:           "Size of etcd's database file, which counts against the quota. In a cluster, that of the largest member.",
+		StabilityLevel: metrics.ALPHA,
+	}, nil)
+
+	quotaGauge = metrics.NewGaugeVec(&metrics.GaugeOpts{
+		Namespace: "krop", Subsystem: "storage", Name: "quota_bytes",
+		Help:           "Size at which that member rejects writes. Absent with etcd older than v3.6.",
+		StabilityLevel: metrics.ALPHA,
+	}, nil)
+
+	registerMetrics = sync.OnceFunc(func() { legacyregistry.MustRegister(sizeGauge, quotaGauge) })
+)
+
+// ReportSize keeps the metrics of the database's size up to date until ctx ends. Call it for one backend of a process.
+func (b *Backend) ReportSize(ctx context.Context) {
+	registerMetrics()
+	wait.UntilWithContext(ctx, b.measure, sizePeriod)
+}
+
+func (b *Backend) measure(ctx context.Context) {
+	var size, quota int64
+	for _, endpoint := range b.client.Endpoints() {
+		if member, err := b.status(ctx, endpoint); err == nil && member.DbSize > size {
+			size, quota = member.DbSize, member.DbSizeQuota
+		}
+	}
+	setIfKnown(sizeGauge, size)
+	setIfKnown(quotaGauge, quota)
+}
+
+func (b *Backend) status(ctx context.Context, endpoint string) (*clientv3.StatusResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	return b.client.Status(ctx, endpoint)
+}
+
+func setIfKnown(gauge *metrics.GaugeVec, bytes int64) {
+	if bytes > 0 {
+		gauge.WithLabelValues().Set(float64(bytes))
+	} else {
+		gauge.Reset()
+	}
+}

@@ -1,0 +1,59 @@
+package etcd
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"k8s.io/component-base/metrics/testutil"
+)
+
+func TestFullServerIsNotReadyAndRecoversAtARestart(t *testing.T) {
+	const quota, writes = 2 << 20, 20
+	dir, large := t.TempDir(), strings.Repeat("x", quota/writes*2)
+	run := func(test func(*Backend)) (size float64) {
+		embedded, err := Start(t.Context(), EmbeddedConfig{DataDir: dir, UnsafeNoFsync: true, quota: quota})
+		noError(t, err)
+		defer embedded.Stop()
+		backend, err := Connect(t.Context(), BackendConfig{Client: embedded.Client()})
+		noError(t, err)
+		defer backend.Close()
+		test(backend)
+		registerMetrics()
+		backend.measure(t.Context())
+		if got, err := testutil.GetGaugeMetricValue(quotaGauge.WithLabelValues()); err != nil || got != quota {
+			t.Errorf("the metric of the quota is %v, %v", got, err)
+		}
+		size, err = testutil.GetGaugeMetricValue(sizeGauge.WithLabelValues())
+		noError(t, err)
+		return size
+	}
+	full := run(func(backend *Backend) {
+		var err error
+		for range writes {
+			err = backend.Values("some").Put(t.Context(), "large", []byte(large))
+			backend.embedded.server.Server.Backend().ForceCommit()
+		}
+		if ready := backend.Check(t.Context()); !errors.Is(err, rpctypes.ErrNoSpace) || !errors.Is(ready, ErrFull) {
+			t.Fatalf("the last write: %v; readiness: %v", err, ready)
+		}
+	})
+	recovered := run(func(backend *Backend) {
+		noError(t, backend.Check(t.Context()))
+		noError(t, backend.Values("some").Put(t.Context(), "small", nil))
+		if got, _, err := backend.Values("some").Get(t.Context(), "large"); err != nil || string(got) != large {
+			t.Errorf("%d bytes are left, %v", len(got), err)
+		}
+	})
+	if recovered == 0 || recovered > full/2 {
+		t.Errorf("the metric of the size went from %v to %v", full, recovered)
+	}
+}
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
