@@ -39,6 +39,8 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 	if err := generic.AddHealthChecks(needs.Live...); err != nil { // livez, healthz and readyz
 		return nil, fmt.Errorf("livez: %w", err)
 	}
+	// Exports are loaded with the catalog. This is no check of /readyz, so that ?exclude=catalog still excludes both.
+	healthz.InstallPathHandler(generic.Handler.NonGoRestfulMux, "/readyz/exports", catalogSynced(needs.Catalog))
 	return &Server{generic: generic}, nil
 }
 
