@@ -21,6 +21,8 @@ externalURL: ""
 kcp:
   # krop's user in kcp: the common name of its client certificate.
   user: krop
+  # Path of krop's own workspace. root:krop if empty.
+  workspace: ""
   # Common names of the shards' client certificates, which kcp has as --shard-client-cert-file. If empty, krop takes clients of the group
   # system:masters for shards.
   shardNames: []
@@ -59,6 +61,12 @@ certManager:
   metricsClient: {}
 
 storage:
+  # Prefix of krop's keys in etcd; /krop if empty. Installations that share an etcd need different ones. Don't change it later: krop
+  # does not move its data.
+  prefix: ""
+  # A Secret with an EncryptionConfiguration under the key "config.yaml". Without it, objects are stored unencrypted. krop reads
+  # it when it starts.
+  encryptionSecret: ""
   # For the embedded etcd, which runs unless there are etcd.servers.
   volume:
     size: 10Gi
@@ -80,6 +88,13 @@ host:
   rules: []
   # Another cluster is the host: a Secret with the key "kubeconfig".
   kubeconfigSecret: ""
+  # Accepts another cluster as the host than the one that krop has used so far: the UID of its namespace kube-system.
+  identity: ""
+
+# How long krop keeps orphans without data, such as 72h. 24h if empty. The first period is for an absent binding, namespace or instance,
+# the second for an absent provider.
+orphanGracePeriod: ""
+providerGracePeriod: ""
 
 # Runs krop bootstrap before each installation and upgrade.
 bootstrap:

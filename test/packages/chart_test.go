@@ -162,7 +162,10 @@ func TestWrongValuesFailWithASentence(t *testing.T) {
 		{"one-replica", values{"certManager": values{"metricsClient": values{"name": "ca"}}}, "certManager.metricsClient needs monitoring.names"},
 		{"one-replica", values{"certManager": values{"kcpClient": values{"name": "ca"}}}, "certManager.kcpClient needs kcp.url"},
 		{"one-replica", values{"host": values{"rules": []any{values{"apiGroups": []any{""}, "resources": []any{"pods"}, "verbs": []any{"get"}}}}}, "host.rules needs host.inCluster"},
+		{"one-replica", values{"host.identity": "4f1c"}, "host.identity needs host.inCluster or host.kubeconfigSecret"},
 		// What values.schema.json finds.
+		{"one-replica", values{"orphanGracePeriod": "3d"}, "at '/orphanGracePeriod'"},
+		{"one-replica", values{"kcp.workspace": "root/krop"}, "at '/kcp/workspace'"},
 		{"one-replica", values{"replicaCount": int64(2)}, "additional properties 'replicaCount' not allowed"},
 		{"one-replica", values{"replicas": "two"}, "at '/replicas': got string, want integer"},
 		{"one-replica", values{"service": values{"type": "Ingress"}}, "at '/service/type': value must be one of"},

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -21,6 +22,7 @@ import (
 // TestContainersStartWithFlagsThatKropKnows runs each container's command here, where its files are missing.
 func TestContainersStartWithFlagsThatKropKnows(t *testing.T) {
 	installations := examples(t)
+	installations["with all options"] = withOptions(t)
 	installations["behind a router"] = with(t, "one-replica", values{
 		"kcp.shardRouterNames": []any{"router"}, "certificates": values{"requestHeaderCA": "kcp-requestheader-ca"},
 	})
@@ -114,7 +116,7 @@ func TestHostRightsAreThoseOfTheManifests(t *testing.T) {
 	}
 	want := all[rbacv1.ClusterRole](t, rendered{objects: objects}, "ClusterRole")[0]
 	got := all[rbacv1.ClusterRole](t, mustRender(t, examples(t)["in-front-of-kcp"]), "ClusterRole")[0]
-	if len(got.Rules) != 3 || got.Rules[0].String() != want.Rules[0].String() {
+	if own := len(want.Rules); len(got.Rules) != own+2 || !reflect.DeepEqual(got.Rules[:own], want.Rules) {
 		t.Errorf("got %v, want %v and two from the values", got.Rules, want.Rules)
 	}
 }

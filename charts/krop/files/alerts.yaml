@@ -84,6 +84,28 @@ groups:
         annotations:
           summary: One in a hundred requests to krop's etcd takes {{ $value | humanizeDuration }}
           description: Every request of consumers waits for etcd.
+      - alert: KropStorageFillsUp
+        # 2 GiB is etcd's default quota.
+        expr: max(krop_storage_size_bytes / (krop_storage_quota_bytes > 0) or krop_storage_size_bytes / (2 * 1024 ^ 3)) > 0.8
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: krop's etcd has used {{ $value | humanizePercentage }} of its quota
+          description: A full etcd rejects writes. If etcd does not report its quota, this alert assumes 2 GiB.
+      - alert: KropOrphansExpire
+        expr: max by (cause) (krop_gc_orphans{expires="true"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: krop will delete {{ $value }} orphans with the cause {{ $labels.cause }}
+          description: They are deleted when the grace period ends, unless what is absent comes back. krop orphans lists them.
+      - alert: KropOrphansKept
+        expr: max by (cause) (krop_gc_orphans{expires="false"}) > 0
+        for: 1h
+        labels: {severity: info}
+        annotations:
+          summary: krop keeps {{ $value }} orphans with the cause {{ $labels.cause }}
+          description: They stay until they are taken back or somebody deletes them. krop orphans lists them.
       - alert: KropDeletesOrphans
         expr: sum(increase(krop_gc_orphans_deleted_total[1h])) > 20
         labels: {severity: warning}

@@ -49,7 +49,7 @@ capabilities:
 {{- regexReplaceAll "^https://\\[?([^\\]/]+?)\\]?(:[0-9]+)?/?$" .Values.externalURL "${1}" -}}
 {{- end }}
 
-{{- /* The Secrets that krop serve reads, as name=Secret. Each is mounted at /etc/krop/<name>. */}}
+{{- /* The Secrets that krop serve reads, as name=Secret. Each is mounted at /etc/krop/<name>, as a whole: a kubelet does not update a subPath. */}}
 {{- define "krop.secrets" -}}
 {{- $v := .Values -}}
 serving: {{ $v.certificates.serving }}
@@ -68,6 +68,9 @@ proxy-client: {{ . }}
 {{- end }}
 {{- with $v.storage.etcd.secret }}
 etcd: {{ . }}
+{{- end }}
+{{- with $v.storage.encryptionSecret }}
+encryption: {{ . }}
 {{- end }}
 {{- with $v.host.kubeconfigSecret }}
 host: {{ . }}

@@ -37,6 +37,9 @@ spec:
             - --kubeconfig=/etc/krop/admin/kubeconfig
             - --external-url={{ .Values.externalURL }}
             - --krop-user={{ .Values.kcp.user }}
+            {{- with .Values.kcp.workspace }}
+            - --workspace={{ . }}
+            {{- end }}
             {{- range .Values.bootstrap.bindGroups }}
             - --bind-group={{ . }}
             {{- end }}

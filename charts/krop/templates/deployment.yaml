@@ -68,6 +68,9 @@ spec:
             {{- else }}
             - --kubeconfig=/etc/krop/config/kubeconfig
             {{- end }}
+            {{- with $v.kcp.workspace }}
+            - --workspace={{ . }}
+            {{- end }}
             {{- with $v.kcp.virtualWorkspacesURL }}
             - --virtual-workspaces-url={{ . }}
             {{- end }}
@@ -97,11 +100,26 @@ spec:
             - --etcd-keyfile=/etc/krop/etcd/tls.key
             {{- end }}
             {{- end }}
+            {{- with $v.storage.prefix }}
+            - --etcd-prefix={{ . }}
+            {{- end }}
+            {{- if $v.storage.encryptionSecret }}
+            - --encryption-provider-config=/etc/krop/encryption/config.yaml
+            {{- end }}
             {{- if $v.host.inCluster }}
             - --host-in-cluster
             {{- end }}
             {{- if $v.host.kubeconfigSecret }}
             - --host-kubeconfig=/etc/krop/host/kubeconfig
+            {{- end }}
+            {{- with $v.host.identity }}
+            - --host-identity={{ . }}
+            {{- end }}
+            {{- with $v.orphanGracePeriod }}
+            - --orphan-grace-period={{ . }}
+            {{- end }}
+            {{- with $v.providerGracePeriod }}
+            - --provider-grace-period={{ . }}
             {{- end }}
             {{- with $v.extraArgs }}
             {{- toYaml . | nindent 12 }}

@@ -11,6 +11,16 @@ rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     verbs: [get, list, watch]
+  # The UID of this namespace is the cluster's identity.
+  - apiGroups: [""]
+    resources: [namespaces]
+    resourceNames: [kube-system]
+    verbs: [get]
+  # The identity of a host that is a workspace of kcp.
+  - apiGroups: [core.kcp.io]
+    resources: [logicalclusters]
+    resourceNames: [cluster]
+    verbs: [get]
   {{- with .Values.host.rules }}
   {{- toYaml . | nindent 2 }}
   {{- end }}

@@ -38,6 +38,9 @@
 {{- if and $v.host.rules (not $v.host.inCluster) }}
   {{- fail "host.rules needs host.inCluster: on another cluster, apply manifests/host" }}
 {{- end }}
+{{- if and $v.host.identity (not (or $v.host.inCluster $v.host.kubeconfigSecret)) }}
+  {{- fail "host.identity needs host.inCluster or host.kubeconfigSecret: without them there is no host" }}
+{{- end }}
 {{- if and $v.bootstrap.enabled (not $v.bootstrap.kubeconfigSecret) }}
   {{- fail "bootstrap.enabled needs bootstrap.kubeconfigSecret, the kubeconfig of an administrator of kcp" }}
 {{- end }}

@@ -1,0 +1,100 @@
+package monitoring_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/model/rulefmt"
+	"github.com/prometheus/prometheus/promql"
+	"github.com/prometheus/prometheus/promql/parser"
+	"github.com/prometheus/prometheus/storage"
+
+	"go.opendefense.cloud/krop/test/monitoring"
+)
+
+// samples are values by series.
+type samples map[string]float64
+
+func TestAlertsOfStorageAndOrphansFire(t *testing.T) {
+	const (
+		size, quota, gib = "krop_storage_size_bytes", "krop_storage_quota_bytes", 1 << 30
+		expiring         = `krop_gc_orphans{cause="BindingAbsent", expires="true", instance="a"}`
+		atOtherReplica   = `krop_gc_orphans{cause="BindingAbsent", expires="true", instance="b"}`
+		kept             = `krop_gc_orphans{cause="BindingAbsent", expires="false", instance="a"}`
+	)
+	alerts, err := monitoring.Alerts(checkout)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		alert string
+		given samples
+		want  []float64
+	}{
+		{"KropStorageFillsUp", samples{size: 7 * gib, quota: 8 * gib}, []float64{0.875}},
+		{"KropStorageFillsUp", samples{size: 6 * gib, quota: 8 * gib}, nil},
+		{"KropStorageFillsUp", samples{size: gib, quota: 0}, nil},
+		{"KropStorageFillsUp", samples{size: 1.75 * gib}, []float64{0.875}},
+		{"KropOrphansExpire", samples{expiring: 2, atOtherReplica: 2, kept: 5}, []float64{2}},
+		{"KropOrphansExpire", samples{expiring: 0, kept: 5}, nil},
+		{"KropOrphansKept", samples{expiring: 2, kept: 1}, []float64{1}},
+		{"KropOrphansKept", samples{expiring: 2, kept: 0}, nil},
+	} {
+		i := slices.IndexFunc(alerts, func(rule rulefmt.Rule) bool { return rule.Alert == c.alert })
+		if i < 0 {
+			t.Fatalf("there is no alert %s", c.alert)
+		}
+		if got := c.given.evaluate(t, alerts[i].Expr); !slices.Equal(got, c.want) {
+			t.Errorf("%s with %v: %v, want %v", c.alert, c.given, got, c.want)
+		}
+	}
+}
+
+// evaluate asks Prometheus' own engine.
+func (s samples) evaluate(t *testing.T, expression string) (values []float64) {
+	t.Helper()
+	stored := &storage.MockQueryable{MockQuerier: &storage.MockQuerier{SelectMockFunction: s.matching}}
+	engine := promql.NewEngine(promql.EngineOpts{MaxSamples: 1000, Timeout: time.Minute})
+	query, err := engine.NewInstantQuery(t.Context(), stored, nil, expression, time.UnixMilli(0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer query.Close()
+	result, err := query.Exec(t.Context()).Vector()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, sample := range result {
+		values = append(values, sample.F)
+	}
+	return values
+}
+
+func (s samples) matching(_ bool, _ *storage.SelectHints, matchers ...*labels.Matcher) storage.SeriesSet {
+	found := &seriesList{SeriesSet: storage.EmptySeriesSet()}
+	for name, value := range s {
+		metric, err := parser.ParseMetric(name)
+		if err != nil {
+			return storage.ErrSeriesSet(err)
+		}
+		if labels.Selector(matchers).Matches(metric) {
+			found.series = append(found.series, promql.Series{Metric: metric, Floats: []promql.FPoint{{F: value}}})
+		}
+	}
+	return found
+}
+
+type seriesList struct {
+	storage.SeriesSet
+	series []promql.Series
+	read   int
+}
+
+func (l *seriesList) Next() bool {
+	l.read++
+	return l.read <= len(l.series)
+}
+
+func (l *seriesList) At() storage.Series { return promql.NewStorageSeries(l.series[l.read-1]) }
