@@ -28,6 +28,11 @@ MINUTES ?= 5
 build kcp-binaries testbed-binaries verify-vet: export GOGC = off
 build kcp-binaries testbed-binaries verify-vet: export GOMEMLIMIT = 2GiB
 
+SOURCES := cmd hack internal manifests pkg test
+
+# The tests of test/upgrade that make verify runs, and that make test therefore leaves out.
+PROMISES := ^TestPromised
+
 TOOL := go tool -modfile=hack/tools/go.mod
 
 ##@ Try it
@@ -69,7 +74,7 @@ testbed-binaries: kcp-binaries ## Put kube-apiserver and etcd there too, which o
 # kube-apiserver's check that watch caches and etcd agree, which panics if they don't.
 test: export KUBE_WATCHCACHE_CONSISTENCY_CHECKER = true
 test: build testbed-binaries chromium ## Run every test, against a real kcp and kube-apiserver where one is needed (PACKAGES=./pkg/engine/... runs some)
-	@$(TOOL) gotestsum --format standard-quiet $(RERUN) --packages "$(PACKAGES)" -- $(TEST_FLAGS)
+	@$(TOOL) gotestsum --format standard-quiet $(RERUN) --packages "$(PACKAGES)" -- $(TEST_FLAGS) -skip '$(PROMISES)'
 
 test-unit: ## Run the tests that need no other server, which takes a minute
 	@go test -p 4 -parallel 8 -vet=off $(UNIT_PACKAGES)
@@ -85,16 +90,16 @@ bench: build testbed-binaries ## Measure krop beside comparable clients and serv
 	@go build -o bin/krop-bench ./test/bench
 	@exec bin/krop-bench
 
-verify: verify-format verify-vet verify-staticcheck verify-rules verify-messages verify-generated ## Check everything that tests don't; make update repairs what can be
+verify: verify-format verify-vet verify-staticcheck verify-rules verify-messages verify-generated verify-promises ## Check everything that tests don't; make update repairs what can be
 
 update: update-format update-messages update-generated ## Repair what verify complains of, as far as a machine can
 
 verify-format: ## Check that sources are formatted
-	@unformatted=$$(gofmt -l cmd hack manifests pkg test); \
+	@unformatted=$$(gofmt -l $(SOURCES)); \
 	if [ -n "$$unformatted" ]; then echo "not formatted (make update-format):"; echo "$$unformatted"; exit 1; fi
 
 update-format: ## Format sources
-	@gofmt -w cmd hack manifests pkg test
+	@gofmt -w $(SOURCES)
 
 verify-vet: ## Run go vet
 	@go vet ./...
@@ -104,6 +109,9 @@ verify-staticcheck: ## Run staticcheck
 
 verify-rules: ## Check which package may import which, and that every package says what it is for
 	@go test -count=1 ./test/architecture
+
+verify-promises: build kcp-binaries ## Check that the Go API, commands, flags, routes, metrics, chart values and API fields of the baseline still work
+	@go test -count=1 -vet=off -timeout 30m -run '$(PROMISES)' ./test/upgrade
 
 verify-messages: ## Check that docs/errors.md has every message and reason of the sources, and no others
 	@go test -count=1 ./test/messages
@@ -123,4 +131,4 @@ help: ## List these commands
 		/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: demo playground playground-clean build image ui chromium kcp-binaries testbed-binaries test test-unit chaos bench verify update \
-	verify-format update-format verify-vet verify-staticcheck verify-rules verify-messages update-messages verify-generated update-generated help
+	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated help

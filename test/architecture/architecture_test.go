@@ -64,15 +64,16 @@ func TestPackageTableIsComplete(t *testing.T) {
 		t.Fatal(err)
 	}
 	all, listed := load(t), map[string]bool{}
-	for _, row := range regexp.MustCompile("(?m)^\\| `((?:pkg|cmd)/[^`]+)`").FindAllStringSubmatch(string(data), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `((?:pkg|internal|cmd)/[^`]+)`").FindAllStringSubmatch(string(data), -1) {
 		if listed[row[1]] = true; !anyUnder(all, module+"/"+row[1]) {
 			t.Errorf("docs/architecture.md lists %s, which isn't there", row[1])
 		}
 	}
 	for path := range all {
-		name, ours := strings.CutPrefix(path, module+"/pkg/")
+		folder, name, _ := strings.Cut(strings.TrimPrefix(path, module+"/"), "/")
+		ours := folder == "pkg" || folder == "internal"
 		top, _, _ := strings.Cut(name, "/")
-		if ours && !slices.ContainsFunc(slices.Collect(maps.Keys(listed)), func(row string) bool { return under(row, []string{"pkg/" + top}) }) {
+		if ours && !slices.ContainsFunc(slices.Collect(maps.Keys(listed)), func(row string) bool { return under(row, []string{folder + "/" + top}) }) {
 			t.Errorf("docs/architecture.md does not say what %s is for", path)
 		}
 	}
@@ -84,7 +85,7 @@ func TestStepsAreWhereThePageSaysTheyAre(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := regexp.MustCompile("`(pkg/[a-z/]+\\.go)`(?: \\| `(\\w+)`)?").FindAllStringSubmatch(string(page), -1)
+	steps := regexp.MustCompile("`((?:pkg|internal)/[a-z/]+\\.go)`(?: \\| `(\\w+)`)?").FindAllStringSubmatch(string(page), -1)
 	if len(steps) < 20 {
 		t.Errorf("the page names %d places, want those of three walks", len(steps))
 	}

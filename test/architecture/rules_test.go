@@ -28,7 +28,7 @@ type rule struct {
 }
 
 // product is what is built into the binary.
-var product = []string{module + "/cmd/krop", module + "/pkg", module + "/manifests"}
+var product = []string{module + "/cmd/krop", module + "/pkg", module + "/internal", module + "/manifests"}
 
 // kcpPublishing are kcp's types for exports, bindings, caches and workspaces.
 var kcpPublishing = []string{
@@ -152,7 +152,7 @@ var rules = []rule{
 		reason: "users read as themselves, and have no part in what the server writes",
 	},
 	{
-		packages:  []string{module + "/pkg"},
+		packages:  []string{module + "/pkg", module + "/internal"},
 		forbidden: []string{module + "/cmd"},
 		reason:    "commands wire packages together; nothing depends on the wiring",
 	},

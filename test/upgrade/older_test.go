@@ -1,76 +1,118 @@
 package upgrade
 
 import (
-	"bytes"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"go.opendefense.cloud/krop/test/testbed"
 )
 
-// firstUpgradable is the commit to upgrade from until there is a release.
-const firstUpgradable = "4dc90ba647e4"
+const (
+	// baseline is the commit whose Go API, commands, flags, routes, metrics, chart values and API fields have to keep working.
+	baseline = "06783dd47419"
+	// oldest is the first commit whose data krop opens.
+	oldest = "0dddb9ce303a"
+)
 
-// olderVersion is the newest release before this commit. A clone without its history has none.
-func olderVersion(t *testing.T) string {
-	t.Helper()
-	version, err := git("describe", "--tags", "--abbrev=0", "--match=v*", "HEAD^")
+// olderVersion is the newest release before this commit, or the baseline until there is one.
+func olderVersion() string {
+	version, err := exec.Command("git", "describe", "--tags", "--abbrev=0", "--match=v*", "HEAD^").Output()
 	if err != nil {
-		version = firstUpgradable
+		return baseline
 	}
-	if _, err := git("cat-file", "-e", version+"^{commit}"); err != nil {
-		t.Skipf("this clone doesn't have %s, the version to upgrade from: git fetch --unshallow", version)
-	}
-	return version
+	return strings.TrimSpace(string(version))
 }
 
-func git(args ...string) (string, error) {
-	command := exec.Command("git", args...)
-	command.Dir = checkout
-	output, err := command.Output()
-	return strings.TrimSpace(string(output)), err
-}
-
-// olderCheckout has the sources of a version, its krop in bin/, and there the other binaries of this checkout.
-func olderCheckout(t *testing.T, version string) string {
+// checkoutOf has the sources of a version, and its krop. All tests share it. A clone without the version fails the test.
+func checkoutOf(t *testing.T, version string) string {
 	t.Helper()
-	dir := t.TempDir()
-	archive := exec.Command("git", "archive", version)
-	archive.Dir = checkout
-	content, err := archive.Output()
-	must(t, err)
-	unpack := exec.Command("tar", "--extract")
-	unpack.Dir, unpack.Stdin = dir, bytes.NewReader(content)
-	run(t, unpack)
+	return strings.TrimSpace(run(t, filepath.Join(checkout, "hack", "older.sh"), version))
+}
+
+func kropIn(dir string) string { return filepath.Join(dir, "bin", "krop") }
+
+// replaceable is a checkout for one test bed: krop and manifests of a version, and the other binaries of this checkout.
+func replaceable(t *testing.T, version string) string {
+	t.Helper()
+	dir, older := t.TempDir(), checkoutOf(t, version)
 	binaries, err := filepath.Glob(filepath.Join(checkout, "bin", "*"))
 	must(t, err)
-	must(t, os.MkdirAll(filepath.Join(dir, "bin"), 0o755))
+	must(t, os.Mkdir(filepath.Join(dir, "bin"), 0o755))
 	for _, binary := range binaries {
-		if filepath.Base(binary) != "krop" {
+		if binary != kropIn(checkout) {
 			must(t, os.Symlink(binary, filepath.Join(dir, "bin", filepath.Base(binary))))
 		}
 	}
-	build := exec.Command("go", "build", "-o", "bin/krop", "./cmd/krop")
-	build.Dir = dir
-	run(t, build)
+	must(t, os.Symlink(kropIn(older), kropIn(dir)))
+	must(t, os.Symlink(filepath.Join(older, "manifests"), filepath.Join(dir, "manifests")))
 	return dir
 }
 
-// replace has the next start run this checkout's krop.
-func replace(t *testing.T, older string) {
+// replace has the next start run the krop of another checkout.
+func replace(t *testing.T, older, other string) {
 	t.Helper()
-	binary := filepath.Join(older, "bin", "krop")
-	must(t, os.Remove(binary))
-	must(t, os.Symlink(filepath.Join(checkout, "bin", "krop"), binary))
+	must(t, os.Remove(kropIn(older)))
+	must(t, os.Symlink(kropIn(other), kropIn(older)))
 }
 
-func run(t *testing.T, command *exec.Cmd) {
+func restart(t *testing.T, bed *testbed.Bed) {
 	t.Helper()
-	if output, err := command.CombinedOutput(); err != nil {
-		t.Fatal(fmt.Errorf("%s: %w: %s", command, err, output))
+	must(t, bed.Krop.Stop())
+	must(t, bed.Krop.Start(t.Context()))
+}
+
+// run returns what a program has written to stdout.
+func run(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	var stderr strings.Builder
+	command := exec.CommandContext(t.Context(), program, args...)
+	command.Stderr = &stderr
+	output, err := command.Output()
+	if err != nil {
+		t.Fatalf("%s: %v: %s%s", command, err, output, &stderr)
 	}
+	return string(output)
+}
+
+// wantNone fails for each broken promise.
+func wantNone(t *testing.T, broken []string) {
+	t.Helper()
+	for _, each := range slices.Sorted(slices.Values(broken)) {
+		t.Errorf("this breaks users of an older krop: %s", each)
+	}
+}
+
+// wantNoticed shows that a check can fail: each text has to be in one of its findings.
+func wantNoticed(t *testing.T, broken []string, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if all := strings.Join(broken, "\n"); !strings.Contains(all, text) {
+			t.Errorf("the check does not notice %q. It finds:\n%s", text, all)
+		}
+	}
+}
+
+// edit replaces a text in a file, wherever it is.
+func edit(t *testing.T, file, from, to string) {
+	t.Helper()
+	content, err := os.ReadFile(file)
+	must(t, err)
+	if !strings.Contains(string(content), from) {
+		t.Fatalf("%s does not contain %q", file, from)
+	}
+	must(t, os.WriteFile(file, []byte(strings.ReplaceAll(string(content), from, to)), 0o600))
+}
+
+// copyOf is a copy of a folder that a test may change.
+func copyOf(t *testing.T, folder string) string {
+	t.Helper()
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS(folder)))
+	return dir
 }
 
 func must(t *testing.T, err error) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -18,7 +17,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -39,19 +37,19 @@ var (
 )
 
 // TestUpgradeUnderLoad: two replicas of an older version are replaced, one after the other. No write is refused, but for those that
-// resent explains, nothing is lost, and children of instances that nobody touches aren't written again.
+// resent explains, nothing is lost, and children of instances that nobody touches only get their marks.
 func TestUpgradeUnderLoad(t *testing.T) {
-	version := olderVersion(t)
+	version := olderVersion()
 	t.Logf("upgrading from %s", version)
-	older := olderCheckout(t, version)
-	bed := start(t, older)
-	consumer, provider := client(t, bed, testbed.Consumer), client(t, bed, testbed.Provider)
+	older := replaceable(t, version)
+	bed := start(t, testbed.Options{Checkout: older, Faults: true})
+	consumer := client(t, bed, testbed.Consumer)
 	for i := range idle {
 		_, err := consumer.Resource(projects).Namespace("default").Create(t.Context(), project(fmt.Sprintf("idle-%d", i)), metav1.CreateOptions{})
 		must(t, err)
 	}
 	settled(t, bed)
-	before := versions(t, consumer, provider)
+	before := children(t, bed)
 	if len(before) != 3*idle {
 		t.Fatalf("%d instances have %d children, want 3 each", idle, len(before))
 	}
@@ -59,7 +57,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 	must(t, bed.SecondKrop.Start(t.Context()))
 
 	load := startLoad(t, consumer)
-	replace(t, older)
+	replace(t, older, checkout)
 	for _, next := range []struct{ old, other *testbed.Server }{{bed.Krop, bed.SecondKrop}, {bed.SecondKrop, bed.Krop}} {
 		load.await(t)
 		bed.Proxies.Krop.Prefer(next.other.Address())
@@ -71,36 +69,46 @@ func TestUpgradeUnderLoad(t *testing.T) {
 
 	settled(t, bed) // krop check finds each instance's children
 	load.check(t)
-	after := versions(t, consumer, provider)
-	for object, version := range before {
-		if after[object] != version {
-			t.Errorf("%s was at version %s, and is at %q", object, version, after[object])
-		}
-	}
+	sameChildren(t, before, children(t, bed))
 }
 
-// start starts an older krop with an etcd of its own, and offers Projects to the consumer.
-func start(t *testing.T, older string) *testbed.Bed {
+// start starts an older krop, and offers Projects to the consumer.
+func start(t *testing.T, options testbed.Options) *testbed.Bed {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
 	defer cancel()
-	bed, err := testbed.Start(ctx, testbed.Options{Checkout: older, Faults: true, Progress: os.Stderr})
+	bed, err := testbed.Start(ctx, options)
 	must(t, err)
 	t.Cleanup(func() { must(t, bed.Stop()) })
-	must(t, bed.AllowBinding(ctx, testbed.Provider, testbed.Consumer))
-	for _, step := range []struct {
-		user testbed.User
-		args []string
-	}{
-		{testbed.Provider, []string{"apply", "-f", older + "/examples/project/blueprint.yaml"}},
-		{testbed.Provider, []string{"wait", "--for=condition=Ready", "--timeout=60s", "rgd/projects"}},
-		{testbed.Consumer, []string{"apply", "-f", older + "/examples/project/binding.yaml"}},
-		{testbed.Consumer, []string{"wait", "--for=condition=Ready", "--timeout=60s", "apibinding/projects"}},
-	} {
-		_, err := bed.Kubectl(step.user).Run(ctx, step.args...)
-		must(t, err)
-	}
+	kubectl(t, bed, testbed.Provider, "apply", "-f", "testdata/projects.yaml")
+	bind(t, bed, testbed.Consumer, "projects")
 	return bed
+}
+
+// bind binds the API of one of the provider's blueprints.
+func bind(t *testing.T, bed *testbed.Bed, consumer testbed.User, plural string) {
+	t.Helper()
+	kubectl(t, bed, testbed.Provider, "wait", "--for=condition=Ready", "--timeout=60s", "rgd/"+plural)
+	kubectl(t, bed, consumer, "apply", "-f", "testdata/"+plural+"-binding.yaml")
+	kubectl(t, bed, consumer, "wait", "--for=condition=Ready", "--timeout=60s", "apibinding/"+plural)
+}
+
+// kubectl tries until it succeeds, since kcp takes a moment to serve a kind that was just bound.
+func kubectl(t *testing.T, bed *testbed.Bed, user testbed.User, args ...string) {
+	t.Helper()
+	eventually(t, func() error {
+		_, err := bed.Kubectl(user).Run(t.Context(), args...)
+		return err
+	})
+}
+
+func eventually(t *testing.T, check func() error) {
+	t.Helper()
+	err := check()
+	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); err = check() {
+		time.Sleep(250 * time.Millisecond)
+	}
+	must(t, err)
 }
 
 func settled(t *testing.T, bed *testbed.Bed) {
@@ -123,22 +131,6 @@ func project(name string) *unstructured.Unstructured {
 		"apiVersion": projects.GroupVersion().String(), "kind": "Project",
 		"metadata": map[string]any{"name": name}, "spec": map[string]any{"owner": "first@example.org"},
 	}}
-}
-
-// versions are the resourceVersions of all objects that may be children, by plane, kind and UID.
-func versions(t *testing.T, planes ...dynamic.Interface) map[string]string {
-	t.Helper()
-	found := map[string]string{}
-	for plane, client := range planes {
-		for _, kind := range []schema.GroupVersionResource{configMaps, serviceAccounts} {
-			list, err := client.Resource(kind).Namespace("default").List(t.Context(), metav1.ListOptions{LabelSelector: v1alpha1.LabelInstanceUID})
-			must(t, err)
-			for _, object := range list.Items {
-				found[fmt.Sprintf("%d/%s/%s/%s", plane, kind.Resource, object.GetName(), object.GetUID())] = object.GetResourceVersion()
-			}
-		}
-	}
-	return found
 }
 
 // load is consumers that create and change instances.

@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# Prints a folder that has the sources of an older commit, and its krop in bin/. It is built once, and kept beside the binaries of the
+# test bed. Don't write to it.
+# usage: older.sh COMMIT
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+version=${1:?usage: older.sh COMMIT}
+commit=$(git rev-parse --quiet --verify "$version^{commit}") || {
+  echo "this clone does not have $version: run git fetch --unshallow" >&2
+  exit 1
+}
+kept=${KROP_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/krop}/krop-$commit-$(go env GOOS)-$(go env GOARCH)
+mkdir -p "$kept"
+kept=$(cd "$kept" && pwd)
+if command -v flock >/dev/null; then
+  exec 9>"$kept/.lock"
+  flock 9
+fi
+
+unpack() { git archive "$commit" | tar -x -C "$kept"; }
+build() { go -C "$kept" build -buildvcs=false -ldflags='-s -w' -o "bin/krop.$$" ./cmd/krop; }
+
+if [ ! -x "$kept/bin/krop" ]; then
+  # Today's libraries are in the build cache, which saves minutes. If the commit does not compile with them, it gets its own.
+  unpack
+  cp go.mod go.sum "$kept"
+  build 2>/dev/null || { unpack && build; }
+  mv "$kept/bin/krop.$$" "$kept/bin/krop"
+fi
+echo "$kept"

@@ -1,0 +1,178 @@
+package upgrade
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/client-go/rest"
+
+	"go.opendefense.cloud/krop/test/testbed"
+	"go.opendefense.cloud/krop/test/testbed/pki"
+)
+
+// baselineMetrics is how many metrics the baseline has. Some only show once they have counted something.
+const baselineMetrics = 15
+
+// TestOlderDataKeepsItsUIDs shows that this comparison can fail.
+func TestPromisedRoutesMetricsAndInstanceFields(t *testing.T) {
+	t.Parallel()
+	older := replaceable(t, baseline)
+	bed := start(t, testbed.Options{Checkout: older, WithoutHost: true})
+	kubectl(t, bed, testbed.Consumer, "apply", "-f", "testdata/project.yaml")
+	var before served
+	eventually(t, func() error {
+		if before = observe(t, bed); before.metrics != baselineMetrics {
+			return fmt.Errorf("the baseline shows %d metrics, want %d", before.metrics, baselineMetrics)
+		}
+		return nil
+	})
+	t.Log(strings.Join(sets.List(before.facts), "\n"))
+	replace(t, older, checkout)
+	restart(t, bed)
+	stillServes(t, bed, before)
+}
+
+// served is what clients see of a krop that runs, and that has the Project "shop".
+type served struct {
+	// facts are statements about routes and metrics.
+	facts   sets.Set[string]
+	metrics int
+	project jsonSchema
+}
+
+func (s served) brokenBy(after served) []string {
+	return append(lost(s.facts, after.facts), narrowed("Project", s.project, after.project)...)
+}
+
+// stillServes uses krop, so that its metrics show, and compares it with an older one.
+func stillServes(t *testing.T, bed *testbed.Bed, before served) {
+	t.Helper()
+	kubectl(t, bed, testbed.Consumer, "patch", "project/shop", "--type=merge", `--patch={"spec":{"tier":"large"}}`)
+	eventually(t, func() error {
+		if broken := before.brokenBy(observe(t, bed)); len(broken) > 0 {
+			return errors.New("this breaks users of an older krop:\n" + strings.Join(broken, "\n"))
+		}
+		return nil
+	})
+}
+
+// observer asks krop as a shard does, and records what works.
+type observer struct {
+	served
+	t      *testing.T
+	client *http.Client
+	url    string
+}
+
+func observe(t *testing.T, bed *testbed.Bed) served {
+	t.Helper()
+	pair, err := bed.PKI().Client(pki.Client, pki.Identity{Name: "kcp-shard", Groups: []string{"system:masters"}})
+	must(t, err)
+	client, err := rest.HTTPClientFor(&rest.Config{Timeout: time.Minute, TLSClientConfig: rest.TLSClientConfig{
+		CAFile: bed.PKI().CAFile(pki.Serving), CertFile: pair.CertFile, KeyFile: pair.KeyFile,
+	}})
+	must(t, err)
+	o := &observer{served: served{facts: sets.New[string]()}, t: t, client: client, url: bed.KropURL()}
+	provider, err := bed.Cluster(t.Context(), testbed.Provider)
+	must(t, err)
+	consumer, err := bed.Cluster(t.Context(), testbed.Consumer)
+	must(t, err)
+	home, err := bed.Kubectl(testbed.Admin).Run(t.Context(), "get", "workspace/krop", "--output=jsonpath={.spec.cluster}")
+	must(t, err)
+	o.readProbes()
+	o.readMetrics()
+	o.readExport(home.Stdout+"/krop.opendefense.cloud", provider, "krop.opendefense.cloud", "resourcegraphdefinitions/projects")
+	base := o.readExport(provider+"/projects.example.org", consumer, projects.Group, "namespaces/default/projects/shop")
+	o.readSchema(base)
+	return o.served
+}
+
+func (o *observer) get(path string) []byte {
+	response, err := o.client.Get(o.url + path)
+	must(o.t, err)
+	defer func() { _ = response.Body.Close() }()
+	body, err := io.ReadAll(response.Body)
+	must(o.t, err)
+	if response.StatusCode == http.StatusOK {
+		o.facts.Insert("GET " + path + " answers")
+	}
+	return body
+}
+
+var passedCheck = regexp.MustCompile(`\[\+\](\S+) ok`)
+
+func (o *observer) readProbes() {
+	for _, path := range []string{"/version", "/debug/pprof/", "/debug/pprof/heap"} {
+		o.get(path)
+	}
+	for _, probe := range []string{"/livez", "/readyz", "/healthz"} {
+		for _, check := range passedCheck.FindAllStringSubmatch(string(o.get(probe+"?verbose")), -1) {
+			if !strings.HasPrefix(check[1], "poststarthook/") { // these come and go with the library
+				o.get(probe + "/" + check[1])
+			}
+		}
+	}
+	o.get("/readyz/exports") // not in the list of checks
+}
+
+func (o *observer) readMetrics() {
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(bytes.NewReader(o.get("/metrics")))
+	must(o.t, err)
+	for name, family := range families {
+		if !strings.HasPrefix(name, "krop_") {
+			continue
+		}
+		o.metrics++
+		o.facts.Insert(fmt.Sprintf("%s is a %s", name, family.GetType()))
+		for _, label := range family.GetMetric()[0].GetLabel() {
+			o.facts.Insert(name + " has the label " + label.GetName())
+		}
+	}
+}
+
+// readExport reads the documents of an export, its lists, and one object. It returns the export's path in the cluster.
+func (o *observer) readExport(export, cluster, group, object string) string {
+	clusters, api := "/services/krop/"+export+"/clusters/", "/apis/"+group+"/v1alpha1"
+	base := clusters + cluster
+	for _, path := range []string{"/version", "/apis", "/apis/" + group, "/openapi/v3", "/openapi/v3" + api, api + "/" + object, api + "/" + object + "/status"} {
+		o.get(base + path)
+	}
+	o.get("/services/apiexport/" + export + "/clusters/*/apis/apis.kcp.io/v1alpha2/apibindings") // forwarded to kcp
+	var list metav1.APIResourceList
+	must(o.t, json.Unmarshal(o.get(base+api), &list))
+	for _, resource := range list.APIResources {
+		for _, word := range slices.Concat([]string(resource.Verbs), resource.ShortNames, resource.Categories) {
+			o.facts.Insert("discovery of " + resource.Name + " lists " + word)
+		}
+		if slices.Contains(resource.Verbs, "list") {
+			o.get(base + api + "/" + resource.Name)
+			o.get(clusters + "*" + api + "/" + resource.Name)
+		}
+	}
+	return base
+}
+
+func (o *observer) readSchema(base string) {
+	var document struct {
+		Components struct{ Schemas map[string]jsonSchema }
+	}
+	body := o.get(base + "/openapi/v3/apis/" + projects.GroupVersion().String())
+	must(o.t, json.Unmarshal(body, &document))
+	if o.project = document.Components.Schemas["org.example.v1alpha1.Project"]; len(o.project.Properties) == 0 {
+		o.t.Fatalf("krop serves no schema of Projects: %s", body)
+	}
+}
