@@ -22,6 +22,8 @@ const (
 	BlueprintCRD = "crd/krop.opendefense.cloud_resourcegraphdefinitions.yaml"
 	// RevisionCRD defines the kind of blueprints' revisions, likewise.
 	RevisionCRD = "crd/krop.opendefense.cloud_graphrevisions.yaml"
+	// OrphanCRD defines the kind that lists what krop keeps although nothing wants it, likewise.
+	OrphanCRD = "crd/krop.opendefense.cloud_orphans.yaml"
 	// UsageCRD defines the kind by which users say what uses an instance, likewise.
 	UsageCRD = "crd/krop.opendefense.cloud_usages.yaml"
 	// ServerRights is what krop's user may do in krop's own workspace.
@@ -49,7 +51,7 @@ const (
 )
 
 // OwnKinds are the definitions of the kinds that krop's own export offers, the blueprint kind first.
-var OwnKinds = []string{BlueprintCRD, RevisionCRD}
+var OwnKinds = []string{BlueprintCRD, RevisionCRD, OrphanCRD}
 
 // Where, in krop's repository, people find what to apply.
 const (

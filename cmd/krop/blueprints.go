@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apiserver/pkg/registry/rest"
 
+	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/gc"
@@ -25,7 +26,12 @@ func (k *krop) serveBlueprints(ctx context.Context) (err error) {
 	if err := k.followUsages(ctx); err != nil {
 		return err
 	}
-	main, err := k.serveHome(ctx, k.home)
+	orphans, err := k.serveOrphans(ctx)
+	if err != nil {
+		return fmt.Errorf("the kind Orphan: %w", err)
+	}
+	defer orphans.Records.Destroy()
+	main, err := k.serveHome(ctx, k.home, orphans)
 	if err != nil {
 		return fmt.Errorf("the blueprint kind: %w", err)
 	}
@@ -52,8 +58,8 @@ func (k *krop) serveBlueprints(ctx context.Context) (err error) {
 // homeReadyTimeout bounds how long the blueprint kind's watch cache may take to read what is stored.
 const homeReadyTimeout = 30 * time.Second
 
-// serveHome serves krop's own kinds from krop's own export: blueprints, and their revisions.
-func (k *krop) serveHome(ctx context.Context, home v1alpha1.ExportKey) (*blueprint.REST, error) {
+// serveHome serves krop's own kinds from krop's own export: blueprints, their revisions, and orphans.
+func (k *krop) serveHome(ctx context.Context, home v1alpha1.ExportKey, orphans *registry.Served) (*blueprint.REST, error) {
 	ctx, cancel := context.WithTimeout(ctx, homeReadyTimeout)
 	defer cancel()
 	if err := k.kcp.bindings.Track(home); err != nil {
@@ -68,7 +74,26 @@ func (k *krop) serveHome(ctx context.Context, home v1alpha1.ExportKey) (*bluepri
 		blueprints.Destroy()
 		return nil, err
 	}
-	return k.catalogHome(home, blueprints, revisions), nil
+	return k.catalogHome(home, blueprints, revisions, orphans), nil
+}
+
+// serveOrphans opens the records of orphans, and follows them until ctx ends.
+func (k *krop) serveOrphans(ctx context.Context) (*registry.Served, error) {
+	opening, cancel := context.WithTimeout(ctx, homeReadyTimeout)
+	defer cancel()
+	store, err := k.ownStore(opening, k.home, manifests.OrphanCRD)
+	if err != nil {
+		return nil, err
+	}
+	records := registry.NewRecords(k.home, store, k.locks)
+	if err := k.orphans.Open(ctx, store, records); err != nil {
+		store.Destroy()
+		return nil, err
+	}
+	return &registry.Served{
+		Export: k.home, Kind: store.Kind, Records: records,
+		Storage: map[string]rest.Storage{store.Kind.GVR().Resource: orphan.NewREST(k.orphans, store, k.home.Cluster)},
+	}, nil
 }
 
 // ownStore opens the storage of one of krop's own kinds, and waits until it can be read.
@@ -97,7 +122,7 @@ func (k *krop) ownStore(ctx context.Context, home v1alpha1.ExportKey, definition
 // schemasFolder is where etcd has the schemas of the kinds that revisions were compiled against.
 const schemasFolder = "schemas"
 
-func (k *krop) catalogHome(home v1alpha1.ExportKey, blueprints, revisions *kind.Store) *blueprint.REST {
+func (k *krop) catalogHome(home v1alpha1.ExportKey, blueprints, revisions *kind.Store, orphans *registry.Served) *blueprint.REST {
 	history := registry.NewRecords(home, revisions, k.locks)
 	config := k.blueprints
 	config.Export, config.Blueprints = home, blueprints
@@ -110,7 +135,7 @@ func (k *krop) catalogHome(home v1alpha1.ExportKey, blueprints, revisions *kind.
 		Others: []*registry.Served{{
 			Export: home, Kind: revisions.Kind, Records: history,
 			Storage: map[string]rest.Storage{revisions.Kind.GVR().Resource: registry.NewReadOnlyREST(revisions)},
-		}},
+		}, orphans},
 	})
 	return main
 }

@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/internal/fence"
+	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -38,6 +39,7 @@ type krop struct {
 	kinds     *gc.KindWatcher
 	resync    time.Duration // of blueprints
 	events    *events.Recorder
+	orphans   *orphan.Ledger
 	loaded    chan struct{} // closed when all stored blueprints have been loaded once
 
 	// blueprints configures the storage of blueprints. The fields that depend on krop's own export (home) are set once kcp has that
@@ -56,12 +58,15 @@ func assemble(config *apiserver.Config, storage *storage, kcp *connections) *kro
 	k.leases = leasesOf(storage)
 	k.events = events.New(kcp.planes, kcp.bindings)
 	composer := compose.New(kcp.planes, kcp.bindings)
-	composer.Events = k.events
+	composer.Events, composer.Stored = k.events, k.catalog.StoredChild
+	k.orphans = orphan.NewLedger()
 	namespaces := instance.NewPlaneNamespaces(kcp.planes)
 	k.instances = gc.NewInstanceController(gc.InstanceConfig{
 		Composer: composer, Planes: kcp.planes, Sources: kcp.planes, Bindings: kcp.bindings, Leases: k.leases,
 		StorageSince: storage.since, Installation: storage.installation, Resync: options.Resync, UsageChanged: k.exportChanged, InstancesChanged: k.instancesChanged,
 		IsPaused: k.catalog.IsPaused, Uses: k.awaited, IsNamespaceEnding: namespaces.IsEnding,
+		Unbindings: storage.Values(unbindingsFolder), Kcp: kcp.publisher, CheckNamespaces: true, Stored: composer.Stored,
+		Orphans: k.orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
 		Tracing: config.Generic.TracerProvider,
 	})
 	kcp.bindings.Subscribe(k.handle)
@@ -69,10 +74,10 @@ func assemble(config *apiserver.Config, storage *storage, kcp *connections) *kro
 	k.blueprints = blueprint.Config{
 		Locks: k.locks, Catalog: k.catalog, Publisher: kcp.publisher, Consumers: kcp.bindings, Routing: kcp.bindings,
 		Rights: kcp.planes, Controller: instances{k.instances, kcp.bindings}, Changes: k.kinds, GracePeriod: options.ProviderGracePeriod,
-		Events: k.events, Previews: compose.New(plane.ForPreview(kcp.planes), kcp.bindings),
+		Orphans: k.orphans, Events: k.events, Previews: compose.New(plane.ForPreview(kcp.planes), kcp.bindings),
 		Instances: &instance.Builder{
 			NewStore: k.newStore, Composer: composer, Catalog: k.catalog, Locks: k.locks, Timeout: options.ComposeTimeout, Limits: options.Limits,
-			Namespaces: namespaces, Quotas: instance.NewPlaneQuotas(kcp.planes, kcp.bindings), Uses: k.uses, Fences: fencesOf(storage),
+			Namespaces: namespaces, Quotas: instance.NewPlaneQuotas(kcp.planes, kcp.bindings), Uses: k.uses, Fences: fencesOf(storage), Orphans: k.orphans.Unlisted,
 			Reads: k.instances.WillCompose, Composed: k.instances.Composed,
 		},
 		Compiler: &blueprint.Compiler{
@@ -130,6 +135,9 @@ func fencesOf(storage *storage) *fence.Fences {
 // replicaSuffixLength makes two processes of one host name differ: one in 27^5 pairs would not.
 const replicaSuffixLength = 5
 
+// unbindingsFolder is where etcd has the deletions of bindings that krop has seen.
+const unbindingsFolder = "unbindings"
+
 // handle tells the controllers what has happened in kcp.
 func (k *krop) handle(event kcp.Event) {
 	switch event.Type {
@@ -139,6 +147,9 @@ func (k *krop) handle(event kcp.Event) {
 			k.exportChanged(event.Export) // it may have waited until it is known which claims are accepted
 		}
 	case kcp.BindingChanged:
+		if event.Deleting != "" {
+			k.instances.BindingDeleting(event.Export, event.Cluster, event.Deleting, event.Orphaning)
+		}
 		k.instances.BindingChanged(event.Export, event.Cluster, true)
 	case kcp.BindingAdded, kcp.BindingRemoved:
 		k.instances.BindingChanged(event.Export, event.Cluster, event.Type == kcp.BindingAdded)

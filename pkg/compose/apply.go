@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -24,8 +25,16 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	if err != nil {
 		return nil, err
 	}
+	result, err := w.applyAll(ctx, statuses)
+	if isSuperseded(err) {
+		w.handOverCreated(ctx, statuses)
+	}
+	return result, err
+}
+
+func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, err error) {
 	w.observe(ctx)
-	plan, stored := w.plan(ctx), request.Instance
+	plan, stored := w.plan(ctx), w.request.Instance
 	if stored.GetDeletionTimestamp() != nil {
 		return &Result{Instance: stored.DeepCopy(), Plan: plan}, nil
 	}
@@ -36,6 +45,9 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 			}
 		}
 		if stored, err = w.recordIdentities(ctx, plan, stored, statuses); err != nil {
+			return nil, err
+		}
+		if err := w.checkCurrent(ctx, next, stored, statuses); err != nil {
 			return nil, err
 		}
 		for _, done := range inParallel(ctx, next, w.writeChild) {
@@ -82,6 +94,9 @@ func (w *work) conclude(ctx context.Context, plan *engine.Plan, stored *unstruct
 	rows := w.describeRows(plan)
 	result.Contested = len(w.composer.contestedChildren(w.request, rows)) > 0
 	result.Instance, err = recordStatus(ctx, statuses, stored, w.status(plan, rows))
+	if err == nil {
+		result.Err = cmp.Or(result.Err, w.markUnwritten(ctx, rows))
+	}
 	return result, err
 }
 

@@ -130,6 +130,10 @@ func (c *changing) of(row v1alpha1.ComposedResource) *v1alpha1.ChildChange {
 	switch {
 	case row.State == v1alpha1.StateDeleting:
 		return c.removed(row, change)
+	case row.State == v1alpha1.StateOrphaned && state.live == nil: // it was one before
+		return nil
+	case row.State == v1alpha1.StateOrphaned:
+		change.Action, change.Message = v1alpha1.ActionRelease, row.Message
 	case wanted && state.err == nil && (c.observed[row.Key()] != nil || state.skipped != nil):
 		c.written(child, state, change)
 	case row.State == v1alpha1.StateIgnored || row.State == v1alpha1.StateReady:

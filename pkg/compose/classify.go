@@ -54,6 +54,8 @@ func (f finding) field() string {
 type existsError struct {
 	object *unstructured.Unstructured
 	policy v1alpha1.ConflictPolicy
+	// remedy says how the user can let the instance have the object; may be empty.
+	remedy string
 }
 
 // Error says which instance owns the object. It is only for krop's log, since the user may not be allowed to read the object.
@@ -65,8 +67,10 @@ func (e *existsError) advice() string {
 	switch {
 	case e.isRetained():
 		return retainedAdvice
+	case e.remedy != "":
+		return e.remedy
 	case engine.Marked(e.object):
-		return "it already exists as a child of another instance, or of a deleted instance of the same name"
+		return "it already exists as a child of another instance"
 	case e.policy == v1alpha1.ConflictAdopt:
 		return "it already exists and isn't a child of this instance"
 	default:

@@ -4,7 +4,8 @@
 //
 // The stored inventory lists a child before the child is created, and until the child is known to be gone. So no child is lost. An
 // object belongs to the instance if it has the UID that the inventory records, or if the inventory records no UID yet and the
-// object has the instance's labels. krop neither writes nor deletes other objects.
+// object has the instance's labels. takeback.go says which objects it also takes after a restore. krop neither writes nor deletes
+// others.
 //
 // One call may not finish the work: a child may wait for a value that a controller provides, for an object that is still being
 // deleted, or for a plane that can't be reached. The next call continues.
@@ -24,6 +25,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/cache"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
@@ -63,7 +65,8 @@ type Request struct {
 	DryRun bool
 	// Changes asks Preflight for Result.Changes, if DryRun is set.
 	Changes bool
-	// Before is the instance as it is stored, if Changes is set. What krop would do for it too is marked in Result.Changes. May be nil.
+	// Before is the instance as it is stored, for the Preflight of an update. It tells which children the user drops, and which of
+	// Result.Changes krop would make anyway. If it is nil, no data is deleted for the update.
 	Before *unstructured.Unstructured
 	// Redact removes from a change what the reader of Changes must not see. If it is nil, the reader is the consumer.
 	Redact func(v1alpha1.ChildChange) v1alpha1.ChildChange
@@ -99,11 +102,6 @@ func (r Request) version(row v1alpha1.ComposedResource) schema.GroupVersionResou
 		}
 	}
 	return row.GVR()
-}
-
-// owns says whether an object is the row's child.
-func (r Request) owns(row v1alpha1.ComposedResource, object *unstructured.Unstructured) bool {
-	return engine.IsChildOf(r.Instance.GetUID(), r.Consumer, row, object)
 }
 
 // Result is what composing has come to.
@@ -152,6 +150,8 @@ type Consumers interface {
 type Composer struct {
 	// Events records what an instance's user may not expect; may be nil. It must not be changed once the composer is used.
 	Events *events.Recorder
+	// Stored reads nested instances; may be nil. It must not be changed once the composer is used.
+	Stored deletion.Stored
 
 	planes    plane.Planes
 	consumers Consumers

@@ -21,6 +21,9 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 		// A dry run can't give up fields. So that the API server doesn't remove them, it applies their present values.
 		return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, live), live, options)
 	}
+	if engine.IsInstance(live) {
+		a.child.Object = w.withCause(a)
+	}
 	options.Disown = a.ownedExternal(live)
 	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, nil), live, options)
 }
@@ -38,8 +41,10 @@ func (w *work) adoptable(a attempt) bool {
 	releasedBy := a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy]
 	isRetained := a.foreign.GetAnnotations()[v1alpha1.AnnotationRetained] != ""
 	switch {
-	case engine.Marked(a.foreign), isRetained && !w.hasWritten(a.foreign):
+	case isRetained && writtenFor(a.foreign, w.request.Instance.GetUID()) == nil:
 		return false
+	case engine.Marked(a.foreign):
+		return w.takesBack(a)
 	case releasedBy == w.request.instanceKey().String():
 		return true
 	case releasedBy == "" && w.isWrittenForOther(a.foreign):
@@ -47,13 +52,6 @@ func (w *work) adoptable(a attempt) bool {
 	default:
 		return a.node.ConflictPolicy == v1alpha1.ConflictAdopt && (releasedBy == "" || a.child.Key.Target == v1alpha1.TargetConsumer)
 	}
-}
-
-// hasWritten says whether krop has written the object for this instance.
-func (w *work) hasWritten(object *unstructured.Unstructured) bool {
-	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Manager == engine.FieldManager(w.request.Instance.GetUID())
-	})
 }
 
 // isWrittenForOther says whether krop has written the object for another instance. If that instance has not released it, somebody has

@@ -40,6 +40,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	if len(findings) > 0 {
 		return &Result{Plan: plan}, reject(request, findings)
 	}
+	w.attributeToUpdate(ctx, plan)
 	return w.admitted(ctx, plan)
 }
 

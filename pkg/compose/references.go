@@ -29,13 +29,21 @@ func (l lookup) finding() finding {
 	return finding{node: l.node, key: key, err: l.err}
 }
 
-// plan makes a plan from the observed children. It also reads the objects that the instance only refers to, and plans again, since
-// they may determine further objects to read. It reads each object once.
+// plan makes a plan whose children can be written as they are.
 func (w *work) plan(ctx context.Context) *engine.Plan {
+	plan := w.readAndPlan(ctx)
+	w.setOwners(plan)
+	w.setMarks(plan)
+	w.denyNew(ctx, plan)
+	w.attributeToRevision(plan)
+	return plan
+}
+
+// readAndPlan makes a plan from the observed children. It also reads the objects that the instance only refers to, and plans again, since
+// they may determine further objects to read. It reads each object once.
+func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 	for {
 		plan := w.request.Program.Plan(w.request.Instance, w.request.Consumer, w.observed, w.references)
-		w.setOwners(plan)
-		w.denyNew(ctx, plan)
 		unread, references := w.unread(plan)
 		if len(unread) == 0 {
 			return plan

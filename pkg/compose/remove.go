@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -19,6 +20,15 @@ import (
 type remover struct {
 	composer *Composer
 	request  Request
+	// facts returns what the rule needs to know of a child.
+	facts func(v1alpha1.ComposedResource) deletion.Facts
+}
+
+// removerOfAll is for a cause that makes no difference between children with and without data.
+func (c *Composer) removerOfAll(request Request, cause v1alpha1.Cause) remover {
+	return remover{composer: c, request: request, facts: func(row v1alpha1.ComposedResource) deletion.Facts {
+		return deletion.Facts{Cause: cause, Policy: row.DeletionPolicy}
+	}}
 }
 
 // removal is what has become of a child that is to be deleted.
@@ -70,44 +80,59 @@ func without(rows []v1alpha1.ComposedResource, removals []removal) []v1alpha1.Co
 	return left
 }
 
+// located is a child on its plane.
+type located struct {
+	at    plane.Plane
+	child plane.Object
+	// live is nil if the child wasn't read, is gone, or has another owner now.
+	live *unstructured.Unstructured
+}
+
+func (r remover) locate(ctx context.Context, row v1alpha1.ComposedResource) (located, error) {
+	at, err := r.composer.planes.For(ctx, row.Target, r.request.Program.Export, r.request.Consumer)
+	return located{at: at, child: plane.Object{GVR: r.request.version(row), Kind: row.Kind, Namespace: row.Namespace, Name: row.Name}}, err
+}
+
+// find reads the row's child.
+func (r remover) find(ctx context.Context, row v1alpha1.ComposedResource) (found located, err error) {
+	if found, err = r.locate(ctx, row); err == nil {
+		found.live, found.child, err = found.at.Find(ctx, found.child)
+	}
+	switch {
+	case err == nil && r.request.owns(row, found.live):
+		return found, nil
+	case err == nil, plane.IsGone(err), r.composer.Stored.IsGone(ctx, r.request.instanceKey(), row):
+		return located{}, nil
+	default:
+		return located{}, err
+	}
+}
+
 // remove deletes the row's child, or releases it if it is to be kept, and says whether it
 // is gone by now. It never touches an object that isn't the instance's.
 func (r remover) remove(ctx context.Context, row v1alpha1.ComposedResource) removal {
 	ctx, end := childSpan(ctx, v1alpha1.NodeID(row.ID), row.Key())
 	defer end()
-	at, err := r.composer.planes.For(ctx, row.Target, r.request.Program.Export, r.request.Consumer)
-	if err != nil {
-		return r.failed(ctx, row, err)
-	}
-	child := plane.Object{GVR: r.request.version(row), Kind: row.Kind, Namespace: row.Namespace, Name: row.Name}
-	if r.deleteUnread(ctx, at, child, row) {
+	if r.deleteUnread(ctx, row) {
 		return removal{row: row, gone: true}
 	}
-	live, child, err := at.Find(ctx, child)
-	switch {
-	case plane.IsGone(err):
-		return removal{row: row, gone: true}
-	case err != nil:
-		return r.failed(ctx, row, err)
-	case !r.request.owns(row, live):
-		return removal{row: row, gone: true} // the row's child is gone, or has another owner now
-	case row.DeletionPolicy.Keeps():
-		if err = r.release(ctx, at, child, live, row.DeletionPolicy); err == nil {
-			r.composer.changed(ctx, r.request, nodeOf(row), row.Key(), released)
-		}
+	found, err := r.find(ctx, row)
+	switch live := found.live; {
+	case live == nil:
+	case deletion.Decide(r.facts(row)).Verdict == deletion.Release:
+		err = r.release(ctx, row, found)
 	case isTerminating(live):
 		return r.waitsFor(row, live)
 	default:
-		gone, failure := at.Delete(ctx, child, metav1.Preconditions{UID: new(live.GetUID())})
+		gone, failure := r.delete(ctx, row, found, metav1.Preconditions{UID: new(live.GetUID())})
 		if failure != nil && !apierrors.IsNotFound(failure) {
 			return r.failed(ctx, row, failure)
 		}
-		r.composer.changed(ctx, r.request, nodeOf(row), row.Key(), deleted)
 		if gone {
 			break
 		}
 		var left *unstructured.Unstructured
-		if left, err = at.Get(ctx, child); err == nil && left.GetUID() == live.GetUID() {
+		if left, err = found.at.Get(ctx, found.child); err == nil && left.GetUID() == live.GetUID() {
 			return r.waitsFor(row, left)
 		}
 	}
@@ -117,33 +142,39 @@ func (r remover) remove(ctx context.Context, row v1alpha1.ComposedResource) remo
 	return removal{row: row, gone: true}
 }
 
-// deleteUnread deletes a child if it hasn't changed since it was last seen, and says whether it is gone. If it isn't, for whatever
-// reason, the child has to be read.
-func (r remover) deleteUnread(ctx context.Context, at plane.Plane, child plane.Object, row v1alpha1.ComposedResource) bool {
-	if r.request.Version == nil || row.UID == "" || row.DeletionPolicy.Keeps() {
-		return false
-	}
-	version := r.request.Version(row.UID)
-	if version == "" {
-		return false
-	}
-	gone, err := at.Delete(ctx, child, metav1.Preconditions{UID: &row.UID, ResourceVersion: &version})
+func (r remover) delete(ctx context.Context, row v1alpha1.ComposedResource, found located, only metav1.Preconditions) (gone bool, err error) {
+	err = deletion.Run(r.facts(row), func() (err error) {
+		gone, err = found.at.Delete(ctx, found.child, only)
+		return err
+	})
 	if err == nil {
 		r.composer.changed(ctx, r.request, nodeOf(row), row.Key(), deleted)
 	}
+	return gone, err
+}
+
+// deleteUnread deletes a child if it hasn't changed since it was last seen, and says whether it is gone. If it isn't, for whatever
+// reason, the child has to be read.
+func (r remover) deleteUnread(ctx context.Context, row v1alpha1.ComposedResource) bool {
+	if r.request.Version == nil || row.UID == "" {
+		return false
+	}
+	version := r.request.Version(row.UID)
+	found, err := r.locate(ctx, row)
+	if version == "" || err != nil {
+		return false
+	}
+	gone, _ := r.delete(ctx, row, found, metav1.Preconditions{UID: &row.UID, ResourceVersion: &version})
 	return gone
 }
 
-// release takes krop's labels off a child that is to be kept. Only the next instance of this name can find it, and not even that if
-// the child is retained.
-func (r remover) release(ctx context.Context, at plane.Plane, child plane.Object, live *unstructured.Unstructured, policy v1alpha1.DeletionPolicy) error {
+func (r remover) release(ctx context.Context, row v1alpha1.ComposedResource, found located) error {
 	uid := r.request.Instance.GetUID()
-	released := engine.Unmarked(live, uid)
-	v1alpha1.Annotate(released, v1alpha1.AnnotationReleasedBy, r.request.instanceKey().String())
-	if policy == v1alpha1.DeletionRetain {
-		v1alpha1.Annotate(released, v1alpha1.AnnotationRetained, "true")
+	kept := engine.Released(found.live, r.request.instanceKey(), uid, row.DeletionPolicy)
+	_, err := found.at.Update(ctx, found.child.GVR, kept, plane.WriteOptions{FieldManager: engine.FieldManager(uid)})
+	if err == nil {
+		r.composer.changed(ctx, r.request, nodeOf(row), row.Key(), released)
 	}
-	_, err := at.Update(ctx, child.GVR, released, plane.WriteOptions{FieldManager: engine.FieldManager(uid)})
 	return err
 }
 

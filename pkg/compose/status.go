@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -131,7 +132,7 @@ func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
 	rows := engine.Rows(plan, w.rows)
 	for i := range rows {
 		if rows[i].Name != "" {
-			w.describeRow(&rows[i])
+			w.describeRow(plan, &rows[i])
 		}
 	}
 	rows = keepMessages(rows, w.stored)
@@ -147,11 +148,16 @@ func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
 	return w.withoutDenied(rows)
 }
 
-func (w *work) describeRow(row *v1alpha1.ComposedResource) {
+func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 	key := row.Key()
 	state, observed := w.child(key), w.observed[key]
+	if row.RequestedHash != "" && state.live != nil && row.RequestedHash == hashOf(state.live) {
+		row.RequestedHash = ""
+	}
 	switch {
-	case row.State == v1alpha1.StateDeleting: // the row says already what it waits for
+	case row.State == v1alpha1.StateOrphaned:
+	case row.State == v1alpha1.StateDeleting: // Prune also looks at what the child contains
+		*row = decided(*row, deletion.Facts{Cause: causeOf(plan, *row), Data: row.HoldsData, Policy: row.DeletionPolicy})
 	case errors.Is(state.err, context.Canceled): // nothing is wrong with the child: there was no time for it
 	case state.err != nil:
 		row.State, row.WaitingFor = v1alpha1.StateFailed, ""

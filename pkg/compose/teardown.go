@@ -2,7 +2,6 @@ package compose
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -10,45 +9,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
-
-// Prune deletes the children that are in the inventory of a stored instance and no longer in its plan. The plan must be made from
-// this version of the instance, such as the plan of Apply.
-//
-// Prune stores the inventory before it deletes anything. If somebody has changed the instance meanwhile, that fails with a
-// Conflict, and nothing is deleted.
-func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan, statuses StatusWriter) (*Result, error) {
-	composition, err := engine.CompositionOf(request.Instance)
-	if err != nil {
-		return nil, err
-	}
-	stale := engine.Stale(plan, composition.Resources)
-	if len(stale) == 0 {
-		return &Result{Instance: request.Instance.DeepCopy(), Plan: plan}, nil
-	}
-	ctx = Enter(ctx, PhaseDelete)
-	stored, err := statuses.Record(ctx, request.Instance, request.Instance)
-	if err != nil {
-		return nil, fmt.Errorf("recording which children are to be deleted: %w", err)
-	}
-	left, failure := remover{composer: c, request: request}.inOrder(ctx, composition.Resources, stale, request.Program.Removable)
-	known := byChild(left)
-	rows := engine.Rows(plan, left) // in the plan's order; a node without children gets a row that says why
-	for i := range rows {
-		if row, is := known[childOf(rows[i])]; is {
-			rows[i] = row // it may say more than the plan knows
-		}
-	}
-	composition.Resources = keepMessages(rows, composition.Resources)
-	recorded, err := recordStatus(ctx, statuses, stored, c.evaluated(request, plan, composition))
-	if err != nil {
-		return nil, err
-	}
-	result := &Result{Instance: recorded, Plan: plan, Err: failure}
-	if failure != nil {
-		result.Warnings = []string{failure.Error()}
-	}
-	return result, nil
-}
 
 // Teardown continues to delete the children of an instance that is being deleted. It deletes one level of dependencies after the
 // other, beginning with the highest, and only continues when a level is gone. done says that no child is left. Then the caller can
@@ -75,8 +35,9 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 			}
 		}
 	}
+	keepContainers(rows)
 	ctx = Enter(ctx, PhaseDelete)
-	left, failure := remover{composer: c, request: request}.inOrder(ctx, rows, rows, engine.TeardownWave)
+	left, failure := c.removerOfAll(request, v1alpha1.CauseInstanceDeleted).inOrder(ctx, rows, rows, engine.TeardownWave)
 	if len(left)+len(v1alpha1.OthersFinalizers(request.Instance)) == 0 {
 		return true, &Result{Instance: request.Instance.DeepCopy()}, nil
 	}
@@ -86,6 +47,17 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 		return false, nil, err
 	}
 	return len(left) == 0, &Result{Instance: recorded, Err: failure}, nil
+}
+
+// keepContainers gives a namespace the policy of a child in it that stays.
+func keepContainers(rows []v1alpha1.ComposedResource) {
+	for i := range rows {
+		for _, inner := range contents(rows[i], rows) {
+			if inner.DeletionPolicy.Keeps() && !rows[i].DeletionPolicy.Keeps() {
+				rows[i].DeletionPolicy = inner.DeletionPolicy
+			}
+		}
+	}
 }
 
 // MarkDeleting gives an instance whose deletion is about to be stored the status that goes with it. It asks no plane.

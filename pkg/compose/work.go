@@ -2,6 +2,7 @@ package compose
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -27,6 +28,8 @@ type work struct {
 	rows []v1alpha1.ComposedResource
 	// stored is the inventory as the call found it.
 	stored []v1alpha1.ComposedResource
+	// revision is the one that the instance had then.
+	revision int64
 	// unstored says that rows must be stored before the next children are written.
 	unstored bool
 
@@ -56,6 +59,8 @@ type childState struct {
 	// settled is the hash of the desired object for which the child needs no further write or dry run.
 	settled  string
 	attempts int
+	// created says that this call has created the child, or got no answer when it tried.
+	created bool
 	// err is why the child could not be read or written. skipped is why its dry run was skipped.
 	err, skipped error
 }
@@ -66,9 +71,12 @@ func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*wo
 		return nil, err
 	}
 	w := &work{
-		composer: c, request: request, dryRun: dryRun, stored: composition.Resources,
+		composer: c, request: request, dryRun: dryRun, stored: composition.Resources, revision: composition.GraphRevision,
 		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{},
 		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{},
+	}
+	if !w.movesRevision() {
+		request.Program.CompleteRows(composition.Resources)
 	}
 	w.setInventory(composition.Resources)
 	isChild := func(node engine.Node) bool { return node.Target == v1alpha1.TargetConsumer && !node.External }
@@ -150,7 +158,7 @@ func (w *work) seen() map[v1alpha1.ObjectKey]*unstructured.Unstructured {
 func (w *work) observe(ctx context.Context) {
 	var written []reading
 	for _, row := range w.rows {
-		if row.Name == "" || row.UID == "" || row.State == v1alpha1.StateDeleting && !w.dryRun {
+		if row.Name == "" || row.UID == "" || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !w.dryRun {
 			continue
 		}
 		r := reading{key: row.Key(), gvr: w.request.version(row), object: w.request.Seen[row.Key()]}
@@ -161,6 +169,9 @@ func (w *work) observe(ctx context.Context) {
 		}
 	}
 	for _, done := range inParallel(ctx, written, w.read) {
+		if done.err != nil && w.composer.Stored.IsGone(ctx, w.request.instanceKey(), *w.row(done.key)) { // its API may be withdrawn
+			done.err = apierrors.NewNotFound(done.key.GroupResource, done.key.Name)
+		}
 		w.recordRead(done)
 	}
 }
@@ -194,15 +205,15 @@ type attempt struct {
 	child engine.Child
 	// foreign is an object of the child's name that isn't the instance's.
 	foreign *unstructured.Unstructured
-	answer  *unstructured.Unstructured
+	// row is what the inventory has for the child, if anything.
+	row    v1alpha1.ComposedResource
+	answer *unstructured.Unstructured
 	// found is the existing object, if the attempt failed because it was not the expected one. Then the child is tried again.
 	found *reading
 	err   error
 }
 
-func (a attempt) hash() string {
-	return a.child.Object.GetAnnotations()[v1alpha1.AnnotationDesiredHash]
-}
+func (a attempt) hash() string { return hashOf(a.child.Object) }
 
 // next returns the children that are not up to date and can be written now, since all dependencies of their nodes are settled. It
 // also updates unsettled.
@@ -218,6 +229,9 @@ func (w *work) next(plan *engine.Plan) []attempt {
 		for _, child := range node.Children {
 			state := w.child(child.Key)
 			try := attempt{node: node, child: child, foreign: state.foreign}
+			if row := w.row(child.Key); row != nil {
+				try.row = *row
+			}
 			switch {
 			case state.err != nil:
 				w.unsettled[node.ID] = true
@@ -280,7 +294,7 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 	live := a.child.Observed
 	if live == nil && a.foreign != nil {
 		if !w.adoptable(a) {
-			a.err = &existsError{object: a.foreign, policy: a.node.ConflictPolicy}
+			a.err = w.inTheWay(a)
 			return a
 		}
 		live = a.foreign
@@ -304,6 +318,9 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 	key, state := a.child.Key, w.child(a.child.Key)
 	state.attempts++
+	if a.child.Observed == nil && a.foreign == nil && (a.err == nil || plane.IsTransient(a.err) || errors.Is(a.err, context.Canceled)) {
+		state.created = true
+	}
 	again := state.attempts < maxAttempts
 	switch {
 	case a.err == nil:
@@ -332,7 +349,7 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 }
 
 // setOwners makes the consumer's bindings the owners of the children in the consumer's workspace, except for children that must
-// outlive their instance. If the bindings can't be determined, existing children keep their owners, and no new ones are created:
+// outlive these. If the bindings can't be determined, existing children keep their owners, and no new ones are created:
 // without an owner, kcp would not delete them together with the binding.
 func (w *work) setOwners(plan *engine.Plan) {
 	if w.composer.consumers == nil {
@@ -340,7 +357,7 @@ func (w *work) setOwners(plan *engine.Plan) {
 	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if node.Target != v1alpha1.TargetConsumer || node.DeletionPolicy.Keeps() {
+		if node.Target != v1alpha1.TargetConsumer || w.request.outlivesBinding(node.DeletionPolicy) {
 			continue
 		}
 		for _, child := range node.Children {

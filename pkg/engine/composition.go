@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -29,4 +30,19 @@ func CompositionOf(instance *unstructured.Unstructured) (v1alpha1.Composition, e
 func RevisionOf(instance *unstructured.Unstructured) int64 {
 	revision, _, _ := unstructured.NestedInt64(instance.Object, "status", "composition", "graphRevision")
 	return revision
+}
+
+// SetComposition replaces the inventory in an instance's status.
+func SetComposition(instance *unstructured.Unstructured, composition v1alpha1.Composition) error {
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&composition)
+	if err != nil {
+		return fmt.Errorf("inventory: %w", err)
+	}
+	return unstructured.SetNestedMap(instance.Object, fields, "status", "composition")
+}
+
+// IsInstance says whether a child is itself an instance of a blueprint.
+func IsInstance(child *unstructured.Unstructured) bool {
+	_, composed, _ := unstructured.NestedFieldNoCopy(child.Object, "status", "composition")
+	return composed && slices.Contains(child.GetFinalizers(), v1alpha1.Finalizer)
 }

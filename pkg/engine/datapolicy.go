@@ -2,11 +2,9 @@ package engine
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -89,11 +87,7 @@ func (p *Program) ChooseDataPolicy(instance *unstructured.Unstructured) error {
 			row.DeletionPolicy = policy
 		}
 	}
-	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&composition)
-	if err != nil {
-		return fmt.Errorf("inventory: %w", err)
-	}
-	return unstructured.SetNestedMap(instance.Object, fields, "status", "composition")
+	return SetComposition(instance, composition)
 }
 
 func (p *Program) node(id v1alpha1.NodeID) *Node {

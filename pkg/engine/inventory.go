@@ -59,13 +59,15 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 	rows := make([]v1alpha1.ComposedResource, 0, len(node.Children))
 	for _, child := range node.Children {
 		row := p.childRow(node, child)
-		row.UID = known[child.Key].UID
+		before := known[child.Key]
+		row.UID, row.Nested, row.RequestedHash = before.UID, before.Nested, before.RequestedHash
 		if child.Observed == nil {
 			row.Message = notWritten(row)
 		} else {
 			if uid := child.Observed.GetUID(); uid != "" {
 				row.UID = uid
 			}
+			row.Nested = row.Target != v1alpha1.TargetHost && IsInstance(child.Observed)
 			p.describeObserved(&row, node, child)
 		}
 		rows = append(rows, row)
@@ -76,7 +78,7 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 // childRow is what is known of the child's node, with the child's name.
 func (p *Plan) childRow(node *NodePlan, child Child) v1alpha1.ComposedResource {
 	row := p.row(node)
-	row.Namespace, row.Name = child.Key.Namespace, child.Key.Name
+	row.Namespace, row.Name, row.HoldsData = child.Key.Namespace, child.Key.Name, DataMarkOf(node.Node)
 	return row
 }
 
@@ -120,9 +122,11 @@ func (p *Plan) earlierRows(previous []v1alpha1.ComposedResource, wanted map[v1al
 			continue
 		}
 		node := writer(p, row)
-		if stale(p, row, wanted) {
+		switch {
+		case row.State == v1alpha1.StateOrphaned: // until it is wanted again
+		case stale(p, row, wanted):
 			row = deleting(row)
-		} else if node != nil {
+		case node != nil:
 			current := p.row(node)
 			if successor := node.unwritten(); successor >= 0 && current.Message == "" {
 				current.Message = notWritten(p.childRow(node, node.Children[successor]))
@@ -205,6 +209,9 @@ func stale(plan *Plan, row v1alpha1.ComposedResource, wanted map[v1alpha1.Object
 	if row.Name == "" || wanted[row.Key()] {
 		return false
 	}
+	if row.State == v1alpha1.StateOrphaned {
+		return true
+	}
 	if node := writer(plan, row); node != nil {
 		return node.Outcome == Ignored || node.Outcome == Desired && node.isWritten()
 	}
@@ -214,6 +221,32 @@ func stale(plan *Plan, row v1alpha1.ComposedResource, wanted map[v1alpha1.Object
 		}
 	}
 	return true
+}
+
+// Demand says how much a plan wants a child. Greater is more.
+type Demand int
+
+const (
+	// Dropped children are no part of the plan.
+	Dropped Demand = iota
+	// Undecided children are of a node that is Pending or Failed.
+	Undecided
+	// Wanted children are part of the plan.
+	Wanted
+)
+
+// Demands returns a function that says how much the plan wants a row's child.
+func (p *Plan) Demands() func(v1alpha1.ComposedResource) Demand {
+	wanted := wantedKeys(p)
+	return func(row v1alpha1.ComposedResource) Demand {
+		if wanted[row.Key()] {
+			return Wanted
+		}
+		if node := writer(p, row); node != nil && node.undecided() {
+			return Undecided
+		}
+		return Dropped
+	}
 }
 
 // writer is the node that writes the row's child, nil if the program has none of that id any more.

@@ -70,6 +70,17 @@ func Unmarked(object *unstructured.Unstructured, instanceUID types.UID) *unstruc
 	return out
 }
 
+// Released returns a child that is to be kept without krop's marks. Only the next instance of the key can find it, and not even that
+// if the child is retained.
+func Released(child *unstructured.Unstructured, instance v1alpha1.InstanceKey, instanceUID types.UID, policy v1alpha1.DeletionPolicy) *unstructured.Unstructured {
+	released := Unmarked(child, instanceUID)
+	v1alpha1.Annotate(released, v1alpha1.AnnotationReleasedBy, instance.String())
+	if policy == v1alpha1.DeletionRetain {
+		v1alpha1.Annotate(released, v1alpha1.AnnotationRetained, "true")
+	}
+	return released
+}
+
 func withoutPrefix(in map[string]string) map[string]string {
 	out := maps.Clone(in)
 	maps.DeleteFunc(out, func(key, _ string) bool {
@@ -135,5 +146,7 @@ func MarkKeys() []string {
 	return []string{
 		v1alpha1.LabelInstanceUID, v1alpha1.LabelConsumerCluster, v1alpha1.LabelProviderCluster, v1alpha1.LabelBlueprint, v1alpha1.LabelNode,
 		v1alpha1.AnnotationDesiredHash, v1alpha1.AnnotationDepth, v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained,
+		v1alpha1.AnnotationInstance, v1alpha1.AnnotationHoldsData, v1alpha1.AnnotationInstanceProtected, v1alpha1.AnnotationDeletionPolicy,
+		v1alpha1.AnnotationBindings, v1alpha1.AnnotationCause,
 	}
 }

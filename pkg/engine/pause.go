@@ -2,7 +2,9 @@ package engine
 
 import (
 	"cmp"
+	"fmt"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -25,9 +27,26 @@ func WhyPaused(object metav1.Object) string {
 
 // SummarizePaused describes an instance that krop leaves as it is. It has no condition Ready, since that stays what it was.
 func SummarizePaused(instance *unstructured.Unstructured, why string) Health {
+	return summarizeLeft(instance, v1alpha1.ReasonPaused, why, why+LeftAsItIs)
+}
+
+// SummarizeOrphaned describes an instance that krop leaves as it is until what is absent comes back.
+func SummarizeOrphaned(instance *unstructured.Unstructured, cause v1alpha1.Cause) Health {
+	why := fmt.Sprintf("kept as an orphan (%s)", cause)
+	return summarizeLeft(instance, v1alpha1.ReasonOrphaned, why, why+": krop continues if what is missing comes back")
+}
+
+// IsOrphaned says whether the instance's status is that of an orphan.
+func IsOrphaned(instance *unstructured.Unstructured) bool {
+	conditions, _ := StatusConditions(instance) // krop has written them
+	synced := meta.FindStatusCondition(conditions, v1alpha1.ConditionSynced)
+	return synced != nil && synced.Reason == v1alpha1.ReasonOrphaned
+}
+
+func summarizeLeft(instance *unstructured.Unstructured, reason, why, message string) Health {
 	state, _, _ := unstructured.NestedString(instance.Object, "status", "state")
 	unknown := func(condition string) Condition {
-		return Condition{condition, conditionUnknown, v1alpha1.ReasonPaused, why + LeftAsItIs}
+		return Condition{condition, conditionUnknown, reason, message}
 	}
 	return Health{
 		Summary:    cmp.Or(v1alpha1.Summary(state), v1alpha1.SummaryInProgress),

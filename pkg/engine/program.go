@@ -35,6 +35,8 @@ type Program struct {
 	// Nodes are in topological order: a node comes after all that it depends on.
 	Nodes []Node
 
+	// TeardownOnly says that the program stands in for a blueprint that doesn't compile. It can't plan.
+	TeardownOnly bool
 	// Graph evaluates the blueprint's expressions.
 	Graph Graph
 	// MetadataReads are the fields of the instance's metadata that expressions read, each as a path below metadata.

@@ -2,13 +2,15 @@ package gc
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/klog/v2"
+	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -28,13 +30,28 @@ func (l *InstanceController) BindingChanged(export v1alpha1.ExportKey, consumer 
 		case kind.export == export && !bound:
 			kind.checkBinding(consumer)
 		case kind.export == export: // children can be reached again, or a claim was accepted
-			kind.index.setUnbound(false, kind.index.in(consumer))
+			if wasUnbound := kind.index.setBinding("", kind.index.in(consumer)); wasUnbound || kind.checking.Load() {
+				kind.checkBinding(consumer) // to forget its unbindings, and to correct a read that is older than the event
+			}
 			l.enqueueAll(kind.index.in(consumer), event)
 		case program.Composes(export): // nested instances can be reached, or not any more
 			l.enqueueAll(kind.index.in(consumer), event)
 		default: // the export may claim the kind
 			l.enqueueAll(kind.index.in(consumer), labelCheck)
 		}
+	}
+}
+
+// BindingDeleting tells the controller that a watch has seen the deletion of a binding begin. orphans says that it was deleted with
+// --cascade=orphan. A binding that goes without this call is only absent. It doesn't block.
+func (l *InstanceController) BindingDeleting(export v1alpha1.ExportKey, consumer logicalcluster.Name, binding types.UID, orphans bool) {
+	seen := unbinding{export: export, consumer: consumer, binding: binding, cause: v1alpha1.CauseBindingDeleted}
+	if orphans {
+		seen.cause = v1alpha1.CauseBindingOrphaned
+	}
+	if kind := l.kind(export); kind != nil {
+		kind.unbindings.unstored.Store(seen, nil)
+		kind.checkBinding(consumer)
 	}
 }
 
@@ -63,7 +80,7 @@ func (l *InstanceController) BindingsListed(export v1alpha1.ExportKey) {
 	}
 }
 
-// Abandon says that the export is going with its provider's workspace. For its instances that is as if all consumers had unbound.
+// Abandon says that the export is going with its provider's workspace. Its instances are deleted.
 func (l *InstanceController) Abandon(export v1alpha1.ExportKey) {
 	if kind := l.kind(export); kind != nil {
 		kind.abandoned.Store(true)
@@ -91,32 +108,66 @@ func (l *InstanceController) checkBindings(ctx context.Context) (done bool) {
 	return done
 }
 
-// checkBindings marks the instances whose consumer has no binding any more, and enqueues them. They are listed before the
-// bindings are read: one that is created after a new binding is not among them. One read answers for all consumers.
-func (k *servedKind) checkBindings(ctx context.Context) (known bool) {
-	instances := map[logicalcluster.Name]map[types.UID]v1alpha1.InstanceKey{}
-	k.unconfirmed.Range(func(key, _ any) bool {
+// checkBindings checks the consumers that were asked for. If that fails, they are checked again.
+func (k *servedKind) checkBindings(ctx context.Context) (done bool) {
+	k.checking.Store(true)
+	defer k.checking.Store(false)
+	consumers := sets.New[logicalcluster.Name]()
+	for key := range k.unconfirmed.Range {
 		k.unconfirmed.Delete(key)
-		consumer := key.(logicalcluster.Name)
-		if found := k.index.in(consumer); len(found) > 0 && k.owns(consumer) {
+		consumers.Insert(key.(logicalcluster.Name))
+	}
+	if len(consumers) == 0 || k.readBindings(ctx, consumers) {
+		return true
+	}
+	for consumer := range consumers {
+		k.unconfirmed.Store(consumer, nil)
+	}
+	return false
+}
+
+// readBindings notes for the instances of consumers whether there is a binding, or why not. Instances and unbindings are listed before the
+// bindings are read: those of a later binding are not among them. One read answers for all consumers.
+func (k *servedKind) readBindings(ctx context.Context, consumers sets.Set[logicalcluster.Name]) (done bool) {
+	ctx, cancel := context.WithTimeout(ctx, passTimeout)
+	defer cancel()
+	seen, err := k.unbindings.sync(ctx)
+	if err != nil || !k.listed.Load() {
+		return false
+	}
+	instances := map[logicalcluster.Name]map[types.UID]v1alpha1.InstanceKey{}
+	for consumer := range consumers.Union(sets.KeySet(seen)) {
+		if found := k.index.in(consumer); len(found) > 0 && k.owns(consumer) || seen[consumer] != nil {
 			instances[consumer] = found
 		}
-		return true
-	})
+	}
 	if len(instances) == 0 {
 		return true
 	}
-	holders, known := k.controller.config.Bindings.Holders(ctx, k.export)
-	for consumer, unbound := range instances {
-		switch {
-		case !known:
-			k.unconfirmed.Store(consumer, nil)
-		case !holders.Has(consumer):
-			klog.FromContext(ctx).Info("consumer has unbound; its instances are deleted",
-				"export", k.export.String(), "cluster", consumer.String(), "instances", len(unbound))
-			k.index.setUnbound(true, unbound)
-			k.controller.enqueueAll(unbound, event)
+	lasting, known := lastingOf(ctx, k.controller.config.Bindings, k.export)
+	if !known {
+		return false
+	}
+	for consumer, of := range instances {
+		lasts, holds := lasting[consumer]
+		if lasts || !holds && len(of) == 0 && len(k.index.in(consumer)) == 0 {
+			err = errors.Join(err, k.unbindings.forget(ctx, seen[consumer]))
+		}
+		cause := seen[consumer].cause()
+		if holds {
+			cause = ""
+		}
+		k.noteBinding(cause, of)
+	}
+	return err == nil
+}
+
+// noteBinding enqueues the instances for which the result makes a difference.
+func (k *servedKind) noteBinding(cause v1alpha1.Cause, instances map[types.UID]v1alpha1.InstanceKey) {
+	changed := k.index.setBinding(cause, instances)
+	for uid, key := range instances {
+		if changed || cause == "" && k.controller.config.Orphans.Get(orphan.ID{Export: k.export, UID: uid}) != nil {
+			k.controller.enqueue(key, event)
 		}
 	}
-	return known
 }

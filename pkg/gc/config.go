@@ -7,6 +7,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -60,10 +62,22 @@ type InstanceConfig struct {
 	Sources  plane.Sources
 	// Bindings may be nil. Then the controller never deletes an instance because its consumer's binding is gone.
 	Bindings Bindings
+	// Unbindings stores the deletions of bindings that were seen. If it is nil, a restart forgets them.
+	Unbindings Values
+	// Kcp may be nil. Then no instance is deleted because its binding or its provider stays absent.
+	Kcp Kcp
+	// CheckNamespaces makes instances orphans if their namespace is absent on the consumer's plane.
+	CheckNamespaces bool
+	// Stored reads nested instances; may be nil.
+	Stored deletion.Stored
+	// Orphans records what is kept. If it is nil, grace periods begin anew with each start.
+	Orphans *orphan.Ledger
+	// OrphanGracePeriod is how long orphans without data are kept, and ProviderGracePeriod the same for those of an absent provider.
+	OrphanGracePeriod, ProviderGracePeriod time.Duration
 	// Leases say which consumers are this replica's; nil if there is no other replica.
 	Leases *Leases
 	// StorageSince is when the storage was first used (see the function StorageSince). Older children may belong to instances of a
-	// storage that was lost. They are never deleted as orphans.
+	// storage that was lost. They are only deleted by name.
 	StorageSince time.Time
 	// UsageChanged is called when the instances of an export, taken together, use other revisions or kinds of children than before, so
 	// that other permission claims may be needed. It must return quickly. May be nil.
@@ -94,6 +108,12 @@ type InstanceConfig struct {
 func (c InstanceConfig) withDefaults() InstanceConfig {
 	if c.Bindings == nil {
 		c.Bindings = unknownBindings{}
+	}
+	if c.Kcp == nil {
+		c.Kcp = unknownKcp{}
+	}
+	if c.Orphans == nil {
+		c.Orphans = orphan.NewLedger()
 	}
 	if c.IsPaused == nil {
 		c.IsPaused = func(v1alpha1.ExportKey) bool { return false }

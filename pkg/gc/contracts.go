@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -62,8 +63,8 @@ type Composer interface {
 // Bindings reads which consumers have bound an export. kcp.Bindings implements it. Implementations are safe for concurrent use.
 type Bindings interface {
 	// Holders are the clusters that have a binding to the export in any phase, even if it is not Bound yet or is being deleted.
-	// known says that the result is complete. It must only be true after a successful, consistent read from all shards, and never
-	// because of an error, of missing rights or of a cache.
+	// known says that the result is complete. It must only be true after a successful, consistent read from the shard that krop asks,
+	// and never because of an error, of missing rights or of a cache. Kcp.HasOneShard says whether there are other shards.
 	Holders(ctx context.Context, export v1alpha1.ExportKey) (holders sets.Set[logicalcluster.Name], known bool)
 }
 
@@ -73,3 +74,43 @@ type unknownBindings struct{}
 func (unknownBindings) Holders(context.Context, v1alpha1.ExportKey) (holders sets.Set[logicalcluster.Name], known bool) {
 	return nil, false
 }
+
+// lastingBindings are Bindings that can tell which ones are being deleted, as kcp.Bindings can.
+type lastingBindings interface {
+	// Lasting is Holders, and says of each whether one of its bindings is not being deleted.
+	Lasting(ctx context.Context, export v1alpha1.ExportKey) (holders map[logicalcluster.Name]bool, known bool)
+}
+
+func lastingOf(ctx context.Context, bindings Bindings, export v1alpha1.ExportKey) (lasting map[logicalcluster.Name]bool, known bool) {
+	if exact, ok := bindings.(lastingBindings); ok {
+		return exact.Lasting(ctx, export)
+	}
+	holders, known := bindings.Holders(ctx, export)
+	lasting = make(map[logicalcluster.Name]bool, len(holders))
+	for holder := range holders {
+		lasting[holder] = true
+	}
+	return lasting, known
+}
+
+// Kcp says whether an absence is proven. kcp.Client implements it. Both methods return false if they can't tell.
+type Kcp interface {
+	// HasOneShard says that what krop doesn't see is on no other shard.
+	HasOneShard(ctx context.Context) bool
+	// HasLeft says whether a provider's workspace is gone, or krop is not used there any more.
+	HasLeft(ctx context.Context, cluster logicalcluster.Name) bool
+}
+
+// unknownKcp proves nothing.
+type unknownKcp struct{}
+
+func (unknownKcp) HasOneShard(context.Context) bool { return false }
+
+func (unknownKcp) HasLeft(context.Context, logicalcluster.Name) bool { return false }
+
+// expirer is a Composer that can delete some children of an orphan, as compose.Composer can.
+type expirer interface {
+	Expire(ctx context.Context, request compose.Request, children []v1alpha1.ComposedResource, facts deletion.Facts, statuses compose.StatusWriter) (*compose.Result, error)
+}
+
+var _ expirer = &compose.Composer{}

@@ -12,11 +12,9 @@
 // krop's own writes also cause events. The controller recognises them by their resourceVersion, and skips them (observed.go). A
 // periodic resync reconciles all instances, in case an event was lost.
 //
-// # Proof before deletion
+// # Deletion needs intent
 //
-// The controller deletes a child only in two cases. Either its instance is being deleted, or no longer needs it. Or the child was
-// found first, and a later read of all instances from etcd shows that its instance doesn't exist (orphans.go).
-//
-// The controller deletes an instance only if its consumer's binding is known to be gone (bindings.go), or if the provider's
-// workspace is being deleted. A missed event, the age of an object or a failed read proves nothing.
+// The controller finds out why something is no longer wanted, and internal/deletion decides what happens to it. A pass does so for
+// an instance whose provider, binding or namespace is deleted or absent (absence.go). The sweep does so for children that no plan
+// wants (orphans.go). A missed event, the age of an object or a failed read proves nothing.
 package gc

@@ -37,12 +37,19 @@ type indexed struct {
 	usage    *usage           // nil until the instance itself was put
 	state    v1alpha1.Summary // that the metrics have; empty if none
 	progress progress
-	// unbound says that the consumer was proven to have no binding at a time when the instance was already stored.
-	unbound bool
+	binding  bindingState
+	// children are hashes of the children in the inventory, sorted.
+	children []uint64
 	// references are the objects that the instance refers to, without owning them.
 	references []engine.Reference
 	// lastReferred is the time of the last pass, or the next one, for a change of such an object.
 	lastReferred time.Time
+}
+
+// bindingState is what was read of the consumer's bindings at a time when an instance was already stored.
+type bindingState struct {
+	known bool
+	cause v1alpha1.Cause // why there is none; empty if there is one
 }
 
 // planeResource is a resource on a plane.
@@ -92,11 +99,13 @@ func (x *index) put(instance *unstructured.Unstructured) (key v1alpha1.InstanceK
 	key = v1alpha1.InstanceKey{
 		Export: x.export, Cluster: logicalcluster.From(instance), Namespace: instance.GetNamespace(), Name: instance.GetName(),
 	}
-	sources, now := sourcesOf(instance), progressOf(instance)
+	rows := inventory(instance)
+	sources, children, now := sourcesOf(rows), childHashes(rows), progressOf(instance)
 	x.mutex.Lock()
 	defer x.mutex.Unlock()
 	i := x.ensure(key, instance.GetUID())
 	before := i.usage
+	i.children = children
 	if !x.closed {
 		i.count(now.state)
 	}
@@ -203,22 +212,37 @@ func (x *index) consumersWithInstances() []logicalcluster.Name {
 	return sets.KeySet(x.consumers).UnsortedList()
 }
 
-// setUnbound says of instances whether their consumer is proven to have unbound.
-func (x *index) setUnbound(unbound bool, instances map[types.UID]v1alpha1.InstanceKey) {
+// setBinding records why instances have no binding; empty if they have one. changed says that this differs for one of them.
+func (x *index) setBinding(cause v1alpha1.Cause, instances map[types.UID]v1alpha1.InstanceKey) (changed bool) {
 	x.mutex.Lock()
 	defer x.mutex.Unlock()
 	for uid := range instances {
 		if i, ok := x.instances[uid]; ok {
-			i.unbound = unbound
+			changed, i.binding = changed || i.binding.cause != cause, bindingState{known: true, cause: cause}
 		}
 	}
+	return changed
 }
 
-func (x *index) isUnbound(uid types.UID) bool {
+func (x *index) bindingOf(uid types.UID) bindingState {
 	x.mutex.RLock()
 	defer x.mutex.RUnlock()
-	i, ok := x.instances[uid]
-	return ok && i.unbound
+	if i, ok := x.instances[uid]; ok {
+		return i.binding
+	}
+	return bindingState{}
+}
+
+func (x *index) isUnbound(uid types.UID) bool { return x.bindingOf(uid).cause != "" }
+
+// lists says whether the inventory of the child's instance has the child.
+func (x *index) lists(child candidate) (listed bool) {
+	x.mutex.RLock()
+	defer x.mutex.RUnlock()
+	if i, ok := x.instances[child.instance]; ok {
+		_, listed = slices.BinarySearch(i.children, childHash(child.key()))
+	}
+	return listed
 }
 
 // parents are the instances that an object is a child of.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/workqueue"
 
@@ -28,6 +29,9 @@ type InstanceController struct {
 	failures, rechecks workqueue.TypedRateLimiter[v1alpha1.InstanceKey]
 	bindingCheck       *task
 	sweep              *task
+	candidates         *candidates
+	// namespaces were seen to exist a moment ago.
+	namespaces *cache.LRUExpireCache
 
 	mutex   sync.Mutex
 	kinds   map[v1alpha1.ExportKey]*servedKind
@@ -48,10 +52,13 @@ func NewInstanceController(config InstanceConfig) *InstanceController {
 		failures:     workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](retryFirst, retryMost),
 		rechecks:     workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](recheckFirst, recheckMost),
 		bindingCheck: newTask(0, bindingRetry),
-		sweep:        newTask(sweepDelay, sweepRetry),
+		sweep:        newTask(sweepDelay, 0),
+		candidates:   &candidates{due: map[candidate]time.Time{}},
+		namespaces:   cache.NewLRUExpireCache(maxNamespaces),
 		kinds:        map[v1alpha1.ExportKey]*servedKind{},
 	}
 	l.config.Leases.Subscribe(l.gained)
+	l.config.Orphans.Subscribe(l.checkRecord)
 	return l
 }
 
@@ -129,6 +136,7 @@ func (l *InstanceController) Enqueue(key v1alpha1.InstanceKey) { l.enqueue(key, 
 func (l *InstanceController) EnqueueAll(export v1alpha1.ExportKey) {
 	if kind := l.kind(export); kind != nil {
 		l.enqueueAll(kind.index.all(), resync)
+		l.checkRecords(func(of v1alpha1.ExportKey) bool { return of == export })
 	}
 }
 
@@ -213,6 +221,7 @@ func (l *InstanceController) gained(owns func(logicalcluster.Name) bool) {
 		kind.checkAllBindings()
 		kind.watches.relist() // orphans of these clusters were left to another replica until now
 	}
+	l.checkRecords(allExports)
 }
 
 // resyncSlots is the number of parts into which a resync divides all instances, to spread the load. With the default resync of ten
@@ -236,6 +245,9 @@ func (l *InstanceController) resync(ctx context.Context) {
 			if slot == 0 {
 				kind.checkAllBindings()
 			}
+		}
+		if slot == 0 {
+			l.checkRecords(allExports)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package gc
 
 import (
+	"hash/maphash"
 	"slices"
 	"strings"
 
@@ -52,17 +53,16 @@ func hasDeleting(c v1alpha1.Composition) bool {
 	})
 }
 
-// withoutTarget is a copy of the instance whose inventory has no rows of a plane; changed is false if it had none.
-func withoutTarget(instance *unstructured.Unstructured, target v1alpha1.Target) (out *unstructured.Unstructured, changed bool) {
-	rows, _, _ := unstructured.NestedSlice(instance.Object, "status", "composition", "resources")
-	kept := slices.DeleteFunc(slices.Clone(rows), func(row any) bool {
-		fields, _ := row.(map[string]any)
-		return fields["target"] == string(target)
-	})
-	if len(kept) == len(rows) {
-		return instance, false
+var childSeed = maphash.MakeSeed()
+
+// childHash stands for a child in the index, which has eight bytes for each.
+func childHash(key v1alpha1.ObjectKey) uint64 { return maphash.Comparable(childSeed, onAnyPlane(key)) }
+
+func childHashes(rows []v1alpha1.ComposedResource) []uint64 {
+	hashes := make([]uint64, 0, len(rows))
+	for _, row := range rows {
+		hashes = append(hashes, childHash(row.Key()))
 	}
-	out = instance.DeepCopy()
-	_ = unstructured.SetNestedSlice(out.Object, kept, "status", "composition", "resources")
-	return out, true
+	slices.Sort(hashes)
+	return hashes
 }

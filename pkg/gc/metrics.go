@@ -20,6 +20,7 @@ type result string
 
 const (
 	resultPaused   result = "paused"   // left as it is
+	resultOrphaned result = "orphaned" // kept although nothing wants it
 	resultSynced   result = "synced"   // composed without an error
 	resultWaiting  result = "waiting"  // done as far as possible; children are still going
 	resultFinished result = "finished" // torn down, and released
@@ -45,7 +46,7 @@ var (
 
 	swept = metrics.NewCounter(&metrics.CounterOpts{
 		Namespace: "krop", Subsystem: "gc", Name: "orphans_deleted_total",
-		Help:           "Children deleted because their instance was proven not to exist.",
+		Help:           "Orphaned children that were deleted, after their grace period or by name.",
 		StabilityLevel: metrics.ALPHA,
 	})
 

@@ -10,19 +10,12 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// whyPaused says until when the instance is to be left as it is; empty if it is not paused. An instance's own pause ends with the
-// consumer's binding, since nobody could end it after that. That of a blueprint ends with the provider's workspace.
+// whyPaused says until when the instance is to be left as it is; empty if it is not paused.
 func (r *reconciler) whyPaused(instance *unstructured.Unstructured) string {
-	switch {
-	case r.kind.abandoned.Load():
-		return ""
-	case r.controller.config.IsPaused(r.key.Export):
+	if r.controller.config.IsPaused(r.key.Export) {
 		return engine.PausedByProvider
-	case r.isUnbound(instance):
-		return ""
-	default:
-		return engine.WhyPaused(instance)
 	}
+	return engine.WhyPaused(instance)
 }
 
 // report only writes into the status why no child of the instance is looked at. When that ends, there is an event, and the next pass reads all

@@ -29,6 +29,12 @@ type reconciler struct {
 	registry.Choice // the program that the instance is composed with
 	instances       Instances
 	key             v1alpha1.InstanceKey
+	// background says that no event waits for the pass.
+	background bool
+	// unwanted says why nothing wants the instance any more; empty if it is wanted.
+	unwanted v1alpha1.Cause
+	// providerLost says that krop no longer waits for the provider's workspace.
+	providerLost bool
 	// seen are the children as the pass has read them to try another revision.
 	seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
 }
@@ -52,7 +58,7 @@ const tracer = "go.opendefense.cloud/krop"
 // somebody else has changed the instance meanwhile.
 func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	// Read the instance from etcd.
-	r.seen = nil
+	r.seen, r.providerLost = nil, false
 	instance, err := r.instances.Get(ctx, r.key)
 	if apierrors.IsNotFound(err) {
 		r.kind.forgetKey(r.key)
@@ -63,19 +69,31 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	}
 	r.kind.put(instance)
 
+	// Check provider, binding and namespace. Without one of them, the instance is deleted or becomes an orphan.
+	var known bool
+	if r.unwanted, known = r.cause(ctx, instance); !known {
+		return resultWaiting, nil
+	}
+	if r.unwanted != "" {
+		return r.retire(ctx, instance)
+	}
+	if instance.GetDeletionTimestamp() == nil {
+		if err := r.controller.config.Orphans.Forget(ctx, r.orphanID(instance)); err != nil {
+			return "", err
+		}
+	}
+
 	// Leave a paused instance as it is.
 	if why := r.whyPaused(instance); why != "" {
 		return resultPaused, r.report(ctx, instance, engine.SummarizePaused(instance, why))
 	}
-
-	// Check the binding: without it, the instance is deleted.
-	if instance.GetDeletionTimestamp() == nil && r.isUnbound(instance) {
-		if instance, err = r.deleteUnbound(ctx, instance); err != nil {
-			return "", err
-		}
-	}
 	if instance.GetDeletionTimestamp() != nil {
 		return r.teardown(ctx, instance)
+	}
+
+	// A program that stands in for a blueprint that doesn't compile can only delete.
+	if r.programs.Current().TeardownOnly {
+		return resultPaused, nil
 	}
 
 	// Choose the revision of the blueprint, by the rollout, the claims, and what the instance's user wants.
@@ -101,13 +119,15 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		return "", err
 	}
 	r.kind.put(pruned.Instance)
+	left := composition(pruned.Instance)
+	r.kind.checkChildrenOf(pruned.Instance, left.Resources)
 
 	// Ignore the events of what was written or read just now. What has to be tried again waits for the backoff.
 	r.controller.observed.add(r.key, versionOf(pruned.Instance))
 	if err := errors.Join(applied.Err, pruned.Err, retry); err != nil {
 		return "", err
 	}
-	if hasDeleting(composition(pruned.Instance)) {
+	if hasDeleting(left) {
 		return resultWaiting, nil
 	}
 	return resultSynced, nil
@@ -164,7 +184,7 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 			loggerOf(ctx, key).Error(err, "pass panicked", "stack", string(debug.Stack()))
 		}
 	}()
-	r := &reconciler{controller: l, kind: kind, programs: programs, instances: instances, key: key}
+	r := &reconciler{controller: l, kind: kind, programs: programs, instances: instances, key: key, background: why.background}
 	labelErr := r.updateLabels(ctx) // a failure keeps no child from being reconciled
 	if l.observed.isEcho(key, why) {
 		return resultEcho, labelErr

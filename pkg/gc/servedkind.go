@@ -10,10 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -27,13 +27,15 @@ type servedKind struct {
 	export     v1alpha1.ExportKey
 	index      *index
 	watches    *watches
-	orphans    *orphanCandidates
+	unbindings *unbindings
 	// listed says that the index has all stored instances, so that events of children find theirs.
 	listed atomic.Bool
 	// abandoned says that the provider's workspace is being deleted, and the export with it.
 	abandoned atomic.Bool
 	// unconfirmed are the consumers whose binding may be gone.
 	unconfirmed sync.Map
+	// checking says that their bindings are being read.
+	checking atomic.Bool
 
 	mutex     sync.Mutex
 	programs  *registry.Programs
@@ -47,7 +49,7 @@ type servedKind struct {
 
 func newServedKind(controller *InstanceController, export v1alpha1.ExportKey, programs *registry.Programs, instances Instances) *servedKind {
 	k := &servedKind{
-		controller: controller, export: export, index: newIndex(export), orphans: &orphanCandidates{found: sets.New[orphan]()},
+		controller: controller, export: export, index: newIndex(export), unbindings: &unbindings{export: export, values: controller.config.Unbindings},
 		programs: programs, rollout: programs.Rollout(), instances: instances,
 	}
 	k.watches = newWatches(k)
@@ -167,9 +169,10 @@ func (k *servedKind) instanceDeleted(instance *unstructured.Unstructured) {
 	}
 	k.controller.userDeleted(instance)
 	k.forget(instance.GetUID())
+	k.checkChildrenOf(instance, nil)
 	for _, row := range inventory(instance) {
-		if row.Name != "" && row.UID != "" && !row.DeletionPolicy.Keeps() {
-			k.addOrphanCandidate(orphanOfRow(instance, row))
+		if row.Name != "" && row.UID != "" && row.Target != v1alpha1.TargetConsumer {
+			k.controller.addCandidate(k.candidateOfRow(instance, row))
 		}
 	}
 }
@@ -181,7 +184,15 @@ func (k *servedKind) put(instance *unstructured.Unstructured) v1alpha1.InstanceK
 }
 
 func (k *servedKind) forget(uid types.UID) {
+	key, _ := k.index.find(uid)
+	wasUnbound := k.index.isUnbound(uid)
 	k.changed(k.index.remove(uid), true)
+	if wasUnbound && len(k.index.in(key.Cluster)) == 0 {
+		k.checkBinding(key.Cluster) // its unbindings can go
+	}
+	if record := k.controller.config.Orphans.Get(orphan.ID{Export: k.export, UID: uid}); record != nil && record.Spec.Instance != nil {
+		k.controller.addCandidate(candidateOfRecord(record.Spec))
+	}
 }
 
 // forgetKey removes all instances with this name from the index, since storage has none.
@@ -210,7 +221,7 @@ func (k *servedKind) changed(usage, progressed bool) {
 }
 
 // childChanged handles an event of a child. It enqueues the child's instance, and any other instance that has written the object.
-// If no such instance is known, the child may be an orphan. If another manager keeps changing the child, the instance has to wait: its
+// If another manager keeps changing the child, the instance has to wait: its
 // next pass reverts all changes until then. A deleted child is created again at once.
 func (k *servedKind) childChanged(of planeResource, eventType watch.EventType, child metav1.Object) {
 	why := changed(versionOf(child))
@@ -220,17 +231,14 @@ func (k *servedKind) childChanged(of planeResource, eventType watch.EventType, c
 	case watch.Added:
 		why.background = true // it was listed, or krop has just created it
 	}
-	parents := k.index.parents(child)
-	for uid, key := range parents {
+	for uid, key := range k.index.parents(child) {
 		if pause := k.controller.config.Composer.RevertPause(uid, child.GetUID()); pause > 0 && eventType != watch.Deleted {
 			k.controller.enqueueAfter(key, why, pause)
 		} else {
 			k.controller.enqueue(key, why)
 		}
 	}
-	if len(parents) == 0 && eventType != watch.Deleted && k.isMarked(of.target, child) {
-		k.addOrphanCandidate(orphanOf(of, child))
-	}
+	k.checkChild(of, eventType, child)
 }
 
 // referencedChanged enqueues the instances that refer to an object. There may be hundreds, so they have the lower priority, and a
@@ -257,6 +265,7 @@ func (k *servedKind) composed(result *compose.Result) bool {
 	k.controller.observed.addChildren(key, result.Seen)
 	program, _ := k.current()
 	made := composition(result.Instance)
+	k.checkChildrenOf(result.Instance, made.Resources)
 	if result.Err != nil || result.Contested || made.GraphRevision != program.Revision || hasDeleting(made) {
 		return false // the controller prunes, moves instances to new revisions, and renews their status later
 	}

@@ -10,6 +10,7 @@ type task struct {
 	delay time.Duration // between ask and the work, so that a burst of calls is one run
 	retry time.Duration // after a run that was not completed
 	asked chan struct{}
+	timer *time.Timer // of askAfter
 }
 
 func newTask(delay, retry time.Duration) *task {
@@ -22,6 +23,14 @@ func (t *task) ask() {
 	case t.asked <- struct{}{}:
 	default:
 	}
+}
+
+// askAfter requests a run for later, in place of the last such request. Only the work itself may call it.
+func (t *task) askAfter(pause time.Duration) {
+	if t.timer != nil {
+		t.timer.Stop()
+	}
+	t.timer = time.AfterFunc(pause, t.ask)
 }
 
 // run does the work until ctx ends. do says whether all of it is done.

@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -24,7 +26,7 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 			return resultWaiting, err
 		}
 	}
-	if held && r.isUnbound(instance) {
+	if held && !r.reaches(v1alpha1.TargetConsumer) {
 		left, err := r.deleteNested(ctx, instance)
 		if err != nil {
 			return "", err
@@ -35,6 +37,9 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 		if instance, err = r.dropUnreachable(ctx, instance); err != nil {
 			return "", err
 		}
+	}
+	if err := r.deleteUnlisted(ctx, instance); err != nil {
+		return "", err
 	}
 	r.Choice = registry.Choice{Program: r.programs.Current()} // its own revision isn't needed for this
 	done, torn, err := r.controller.config.Composer.Teardown(ctx, r.request(instance), r.instances)
@@ -55,33 +60,33 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 	return resultFinished, nil
 }
 
-func (r *reconciler) isUnbound(instance *unstructured.Unstructured) bool {
-	return r.kind.abandoned.Load() || r.kind.index.isUnbound(instance.GetUID())
-}
-
-// deleteUnbound marks an instance as being deleted, since its consumer has removed the binding. This is stored before any child is
-// deleted. So the deletion is completed even after a crash, or if the consumer binds the export again.
-func (r *reconciler) deleteUnbound(ctx context.Context, instance *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	if err := r.instances.DeleteExactly(ctx, r.key, instance.GetUID()); err != nil {
-		return nil, fmt.Errorf("deleting an instance without a binding: %w", err)
+// deleteUnlisted asks the sweep to delete the instance's children that its inventory lacks since a restore. Protected ones only
+// go if a user has deleted the instance.
+func (r *reconciler) deleteUnlisted(ctx context.Context, instance *unstructured.Unstructured) error {
+	ledger := r.controller.config.Orphans
+	for _, child := range ledger.ChildrenOf(instance.GetUID()) {
+		if !orphan.IsUnlisted(child) || child.Kept == v1alpha1.KeptProtected && r.unwanted != "" {
+			continue
+		}
+		if err := ledger.Request(ctx, orphan.IDOf(child)); err != nil {
+			return fmt.Errorf("deleting an orphan of the instance: %w", err)
+		}
 	}
-	deleted, err := r.instances.Get(ctx, r.key)
-	if err != nil {
-		return nil, fmt.Errorf("reading the deleted instance: %w", err)
-	}
-	return deleted, nil
+	return nil
 }
 
 // dropUnreachable removes children from the inventory that krop can't reach and need not wait for. Without a binding, these are the
 // children in the consumer's workspace. If the provider's workspace is being deleted, its children are deleted with it.
 func (r *reconciler) dropUnreachable(ctx context.Context, instance *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	reachable, changed := withoutTarget(instance, v1alpha1.TargetConsumer)
-	if r.kind.abandoned.Load() {
-		left, more := withoutTarget(reachable, v1alpha1.TargetProvider)
-		reachable, changed = left, changed || more
-	}
-	if !changed {
+	left := composition(instance)
+	isUnreachable := func(row v1alpha1.ComposedResource) bool { return !r.reaches(row.Target) }
+	if !slices.ContainsFunc(left.Resources, isUnreachable) {
 		return instance, nil
+	}
+	left.Resources = slices.DeleteFunc(left.Resources, isUnreachable)
+	reachable := instance.DeepCopy()
+	if err := engine.SetComposition(reachable, left); err != nil {
+		return nil, err
 	}
 	return r.instances.Record(ctx, instance, reachable)
 }
@@ -127,7 +132,8 @@ func (l *InstanceController) deleteChild(ctx context.Context, consumer logicalcl
 			continue
 		}
 		if child.GetDeletionTimestamp() == nil {
-			err := instances.DeleteExactly(ctx, key, child.GetUID())
+			facts := deletion.Facts{Cause: v1alpha1.CauseInstanceDeleted, Policy: row.DeletionPolicy}
+			err := deletion.Run(facts, func() error { return instances.DeleteExactly(ctx, key, child.GetUID()) })
 			if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 				return false, err
 			}

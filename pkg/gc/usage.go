@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -55,9 +56,9 @@ func (x *index) sources() sets.Set[planeResource] {
 }
 
 // sourcesOf lists the resources of an instance's inventory, sorted.
-func sourcesOf(instance *unstructured.Unstructured) []planeResource {
+func sourcesOf(rows []v1alpha1.ComposedResource) []planeResource {
 	sources := sets.New[planeResource]()
-	for _, row := range inventory(instance) {
+	for _, row := range rows {
 		if row.Resource != "" {
 			sources.Insert(planeResource{target: row.Target, gvr: row.GVR()})
 		}

@@ -20,7 +20,7 @@ import (
 
 // awaitUsers says whether the instance has to wait for its users, and writes into its status for which ones.
 func (r *reconciler) awaitUsers(ctx context.Context, instance *unstructured.Unstructured) (waits bool, err error) {
-	if r.controller.config.Uses == nil || r.kind.abandoned.Load() {
+	if r.controller.config.Uses == nil || r.providerLost {
 		return false, nil
 	}
 	users, err := r.controller.config.Uses(ctx, r.key.Export, instance)
@@ -48,7 +48,7 @@ func (r *reconciler) goesFirst(ctx context.Context, instance *unstructured.Unstr
 		return false
 	case user.Instance.GetDeletionTimestamp() != nil:
 		return true
-	case r.isUnbound(instance), instance.GetAnnotations()[v1alpha1.AnnotationForceDelete] != "":
+	case r.unwanted != "", instance.GetAnnotations()[v1alpha1.AnnotationForceDelete] != "":
 		return false
 	case user.Key.Namespace == r.key.Namespace:
 		return true

@@ -29,6 +29,7 @@ type ConsumerBinding struct {
 
 	resourceVersion string
 	deleting        bool
+	orphaning       bool // it is being deleted with --cascade=orphan
 	accepted        []acceptedClaim
 	unconfirmed     []apisv1alpha2.PermissionClaim // see unconfirmedClaims
 }
@@ -89,6 +90,7 @@ func bindingOf(from *apisv1alpha2.APIBinding, before *ConsumerBinding) *Consumer
 		Cluster: logicalcluster.From(from), Name: from.Name, UID: from.UID, resourceVersion: from.ResourceVersion,
 		Bound:       from.Status.Phase == apisv1alpha2.APIBindingPhaseBound,
 		deleting:    from.DeletionTimestamp != nil,
+		orphaning:   from.DeletionTimestamp != nil && slices.Contains(from.Finalizers, metav1.FinalizerOrphanDependents),
 		unconfirmed: unconfirmedClaims(from, before),
 	}
 	for _, claim := range from.Spec.PermissionClaims {
@@ -110,7 +112,7 @@ func bindingOf(from *apisv1alpha2.APIBinding, before *ConsumerBinding) *Consumer
 
 // same says whether nothing has changed that krop cares about.
 func (b *ConsumerBinding) same(other *ConsumerBinding) bool {
-	return b.UID == other.UID && b.Bound == other.Bound && b.deleting == other.deleting &&
+	return b.UID == other.UID && b.Bound == other.Bound && b.deleting == other.deleting && b.orphaning == other.orphaning &&
 		slices.EqualFunc(b.accepted, other.accepted, func(x, y acceptedClaim) bool {
 			return x.claim.EqualGRI(y.claim) && x.synced == y.synced && slices.Equal(x.Verbs, y.Verbs) && x.selector.String() == y.selector.String()
 		})

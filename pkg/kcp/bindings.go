@@ -10,6 +10,7 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -53,6 +54,10 @@ type Event struct {
 	Type    EventType
 	Export  v1alpha1.ExportKey
 	Cluster logicalcluster.Name
+	// Deleting is the UID of a binding whose deletion has begun with this change, and Orphaning says that it keeps its dependents. A
+	// binding that moves to another shard, or is missing after a restore, is removed without such an event.
+	Deleting  types.UID
+	Orphaning bool
 }
 
 // NewBindings makes a Bindings that follows nothing yet.
@@ -267,8 +272,17 @@ func (b *Bindings) lasting(export v1alpha1.ExportKey, serving *ConsumerBinding) 
 
 // Holders returns the workspaces that have a binding to the export in any phase, even if it is being deleted. It reads them from
 // kcp each time. These reads don't count against the limit for reads that requests wait for. known is false if the read fails. Then
-// holders means nothing.
+// holders means nothing. It asks one shard: see HasOneShard.
 func (b *Bindings) Holders(ctx context.Context, export v1alpha1.ExportKey) (holders sets.Set[logicalcluster.Name], known bool) {
+	lasting, known := b.Lasting(ctx, export)
+	if !known {
+		return nil, false
+	}
+	return sets.KeySet(lasting), true
+}
+
+// Lasting is Holders, and says of each workspace whether one of its bindings is not being deleted.
+func (b *Bindings) Lasting(ctx context.Context, export v1alpha1.ExportKey) (holders map[logicalcluster.Name]bool, known bool) {
 	if _, err := b.of(export); err != nil {
 		return nil, false
 	}
@@ -278,9 +292,9 @@ func (b *Bindings) Holders(ctx context.Context, export v1alpha1.ExportKey) (hold
 	if err != nil {
 		return nil, false
 	}
-	holders = sets.New[logicalcluster.Name]()
+	holders = map[logicalcluster.Name]bool{}
 	for i := range found {
-		holders.Insert(found[i].Cluster)
+		holders[found[i].Cluster] = holders[found[i].Cluster] || !found[i].deleting
 	}
 	return holders, true
 }

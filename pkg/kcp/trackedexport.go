@@ -2,6 +2,7 @@ package kcp
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -31,6 +32,8 @@ type trackedExport struct {
 	bindings *Bindings
 	reads    flowcontrol.RateLimiter
 	stop     context.CancelFunc
+	// listing says that bindings come from a list, so that changes before it may have been missed.
+	listing atomic.Bool
 
 	// The lock of Bindings guards the rest.
 	clusters map[logicalcluster.Name]map[string]*ConsumerBinding
@@ -54,6 +57,7 @@ func newTrackedExport(bindings *Bindings, export v1alpha1.ExportKey, stop contex
 func (t *trackedExport) followBindings(ctx context.Context, source *cache.ListWatch) {
 	list, served := source.ListWithContextFunc, false
 	source.ListWithContextFunc = func(ctx context.Context, options metav1.ListOptions) (bindings runtime.Object, err error) {
+		t.listing.Store(true)
 		if served {
 			return list(ctx, options)
 		}
@@ -123,6 +127,8 @@ func (t *trackedExport) Put(from *apisv1alpha2.APIBinding) {
 		switch {
 		case before != nil && before.same(after):
 			return nil
+		case after.orphaning, after.deleting && before != nil && !before.deleting && !t.listing.Load(): // kcp soon removes the finalizer orphan
+			return &Event{Type: BindingChanged, Cluster: cluster, Deleting: after.UID, Orphaning: after.orphaning}
 		case after.Bound && (before == nil || !before.Bound):
 			return &Event{Type: BindingAdded, Cluster: cluster}
 		default:
@@ -158,6 +164,7 @@ func (t *trackedExport) IDs() []plane.ObjectID {
 
 // Listed implements plane.Observer.
 func (t *trackedExport) Listed() {
+	t.listing.Store(false)
 	t.change(func() *Event {
 		if t.listed {
 			return nil

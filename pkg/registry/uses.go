@@ -209,7 +209,7 @@ func (s *Served) parentWith(ctx context.Context, key v1alpha1.InstanceKey, resou
 		return nil, err
 	}
 	for _, row := range composition.Resources {
-		isKept := row.State != v1alpha1.StateDeleting || parent.GetDeletionTimestamp() != nil
+		isKept := row.State != v1alpha1.StateDeleting && row.State != v1alpha1.StateOrphaned || parent.GetDeletionTimestamp() != nil
 		if isKept && row.Name == child.GetName() && row.Namespace == child.GetNamespace() &&
 			row.Key().GroupResource == resource && engine.IsChildOf(parent.GetUID(), key.Cluster, row, child) {
 			return parent, nil

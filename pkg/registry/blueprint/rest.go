@@ -26,6 +26,7 @@ import (
 	"k8s.io/apiserver/pkg/util/dryrun"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
@@ -112,7 +113,9 @@ type Config struct {
 	Consumers  Consumers
 	Routing    Routing
 	Changes    Changes
-	// GracePeriod is how long the instances of a provider are kept whose workspace krop has lost.
+	// Orphans records blueprints whose provider is absent. If it is nil, they are only recorded in memory.
+	Orphans *orphan.Ledger
+	// GracePeriod is how long the blueprints of a provider are kept whose workspace krop has lost.
 	GracePeriod time.Duration
 	// Events tells providers of changes of conditions; may be nil.
 	Events *events.Recorder
@@ -130,6 +133,9 @@ type REST struct {
 
 // NewREST makes the storage of blueprints.
 func NewREST(config Config) *REST {
+	if config.Orphans == nil {
+		config.Orphans = orphan.NewLedger()
+	}
 	return &REST{
 		Store: config.Blueprints.Main, Config: config,
 		records: registry.NewRecords(config.Export, config.Blueprints, config.Locks), since: time.Now(),

@@ -86,7 +86,7 @@ func (r *REST) candidates(newest *engine.Program, revisions []*v1alpha1.GraphRev
 		choice, _ := rollout.ChoiceOf(instance.GetAnnotations())
 		seen := rollout.Instance{
 			UID: instance.GetUID(), Consumer: logicalcluster.From(instance), Name: describeInstance(instance), Choice: choice, Composition: composition,
-			Health: healthOf(instance, composition), Reason: readyMessage(instance), Paused: v1alpha1.PausedBy(instance) != "",
+			Health: healthOf(instance, composition), Reason: readyMessage(instance), Paused: v1alpha1.PausedBy(instance) != "" || engine.IsOrphaned(instance),
 		}
 		if needed := claims[max(composition.GraphRevision, 1)]; len(needed) > 0 {
 			missing, known := r.Consumers.Unaccepted(newest.Export, logicalcluster.From(instance), needed)

@@ -194,5 +194,5 @@ func teardownProgram(blueprint *v1alpha1.ResourceGraphDefinition) *engine.Progra
 		}},
 	}}
 	crd.Name = blueprint.Status.ExportedAPI
-	return &engine.Program{Blueprint: blueprint.Name, Export: exportOf(blueprint), SpecHash: engine.SpecHash(blueprint.Spec), CRD: crd}
+	return &engine.Program{Blueprint: blueprint.Name, Export: exportOf(blueprint), SpecHash: engine.SpecHash(blueprint.Spec), CRD: crd, TeardownOnly: true}
 }

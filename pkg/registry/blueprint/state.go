@@ -65,9 +65,7 @@ func (r *REST) Ensure(ctx context.Context, key v1alpha1.InstanceKey) (exists boo
 	if err = r.ensure(ctx, blueprint, nil); err == nil {
 		err = r.checkRouting(ctx, blueprint)
 	}
-	if err != nil {
-		err = r.followWorkspace(ctx, blueprint, err)
-	}
+	err = r.followWorkspace(ctx, blueprint, err)
 	if errors.Is(err, errPaused) {
 		return true, nil
 	}

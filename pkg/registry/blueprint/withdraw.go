@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -17,6 +14,7 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -171,7 +169,10 @@ func (r *REST) deleteInstances(ctx context.Context, served *registry.Served, for
 			if instances[i].GetDeletionTimestamp() != nil && instances[i].GetAnnotations()[v1alpha1.AnnotationForceDelete] != "" {
 				continue
 			}
-			if err := served.Records.Delete(ctx, registry.KeyOf(served.Export, &instances[i])); err != nil && !apierrors.IsNotFound(err) {
+			err := deletion.Run(deletion.Facts{Cause: v1alpha1.CauseBlueprintDeleted}, func() error {
+				return served.Records.Delete(ctx, registry.KeyOf(served.Export, &instances[i]))
+			})
+			if err != nil && !apierrors.IsNotFound(err) {
 				return err
 			}
 		}
@@ -189,7 +190,7 @@ func (r *REST) deleteInstances(ctx context.Context, served *registry.Served, for
 // release deletes the blueprint's revisions and takes krop's finalizer off.
 func (r *REST) release(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
 	key := r.keyOf(blueprint)
-	if err := r.Revisions.DeleteAll(ctx, key); err != nil {
+	if err := errors.Join(r.Revisions.DeleteAll(ctx, key), r.forgetAbsence(ctx, blueprint)); err != nil {
 		return err
 	}
 	stored, err := r.records.Get(ctx, key)
@@ -203,93 +204,6 @@ func (r *REST) release(ctx context.Context, blueprint *v1alpha1.ResourceGraphDef
 		stored.SetFinalizers(nil) // see deleteLost
 	}
 	return r.records.Finalize(ctx, stored)
-}
-
-// followWorkspace deletes a blueprint whose workspace is being deleted, or is gone. That is noticed by a failure to bring the
-// blueprint into its state, which is returned if the workspace is there. If krop only has no access to the workspace any more,
-// that may be a mistake of the provider's: then instances are kept for a grace period, and deleted with the blueprint after it.
-func (r *REST) followWorkspace(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, failure error) error {
-	key := r.keyOf(blueprint)
-	if blueprint.DeletionTimestamp == nil && r.Publisher.IsEnding(ctx, key.Cluster) { // otherwise Ensure has asked already
-		return r.withdrawWithWorkspace(ctx, key)
-	}
-	if !r.Publisher.HasLeft(ctx, key.Cluster) {
-		return failure
-	}
-	var instances []unstructured.Unstructured
-	if wasPublished(blueprint) {
-		var err error
-		if instances, err = r.instancesOf(ctx, blueprint); err != nil {
-			return errors.Join(failure, err)
-		}
-	}
-	if len(instances) == 0 {
-		deleted, err := r.deleteLost(ctx, key)
-		if err != nil {
-			return err
-		}
-		r.forget(key)
-		return r.release(ctx, deleted)
-	}
-	published := meta.FindStatusCondition(blueprint.Status.Conditions, v1alpha1.ConditionPublished)
-	switch {
-	case published == nil || published.Status != metav1.ConditionFalse: // the period begins
-		setFailed(blueprint, v1alpha1.ConditionPublished, v1alpha1.ReasonPublishFailed, failure)
-		return errors.Join(failure, r.updateStatus(ctx, blueprint))
-	case time.Since(published.LastTransitionTime.Time) < r.GracePeriod:
-		return failure
-	default:
-		return r.withdrawWithWorkspace(ctx, key)
-	}
-}
-
-// withdrawWithWorkspace deletes a blueprint with all of its instances.
-func (r *REST) withdrawWithWorkspace(ctx context.Context, key v1alpha1.InstanceKey) error {
-	blueprint, err := r.deleteLost(ctx, key)
-	if err != nil {
-		return err
-	}
-	if err := r.abandonInstances(ctx, blueprint); err != nil { // first, while nothing is deleted yet
-		return err
-	}
-	v1alpha1.Annotate(blueprint, v1alpha1.AnnotationForceDelete, "true")
-	return r.withdraw(ctx, blueprint)
-}
-
-// deleteLost asks for the deletion of a blueprint whose workspace is lost. The result has no finalizers: whoever has set others can't
-// reach the blueprint any more to take them off.
-func (r *REST) deleteLost(ctx context.Context, key v1alpha1.InstanceKey) (*v1alpha1.ResourceGraphDefinition, error) {
-	if err := r.records.Delete(ctx, key); err != nil {
-		return nil, err
-	}
-	blueprint, err := r.get(ctx, key)
-	if err != nil {
-		return nil, err
-	}
-	blueprint.Finalizers = nil
-	return blueprint, nil
-}
-
-// abandonInstances leaves the children in consumers' workspaces to the deletion of the consumers' bindings. It removes others'
-// finalizers from instances that krop has let go, since nobody can reach these instances any more.
-func (r *REST) abandonInstances(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
-	served, err := r.storageOf(ctx, blueprint)
-	if err != nil || served == nil {
-		return err
-	}
-	if err := r.Controller.Serve(served.Export, served.Programs, served.Records); err != nil {
-		return err
-	}
-	r.Controller.Abandon(served.Export)
-	instances, err := served.Records.List(ctx)
-	for i := range instances {
-		instance := &instances[i]
-		if instance.GetDeletionTimestamp() != nil && !slices.Contains(instance.GetFinalizers(), v1alpha1.Finalizer) {
-			instance.SetFinalizers(nil)
-			err = errors.Join(err, served.Records.Finalize(ctx, instance))
-		}
-	}
-	return err
 }
 
 // instancesOf are the instances of a stored blueprint, whether or not it is served, or compiles.

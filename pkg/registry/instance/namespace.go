@@ -25,7 +25,7 @@ type Namespaces interface {
 	// Check fails with a Status if the namespace does not exist, is terminating, or can't be read. If the consumer has not
 	// accepted the claim to read it, plane.DeniedBy recognises the error.
 	Check(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name, namespace string) error
-	// IsEnding says whether an instance's namespace is being deleted, or gone. It is false if that can't be known, and for instances
+	// IsEnding says whether an instance's namespace is being deleted. It is false if it is absent or can't be read, and for instances
 	// that are in no namespace.
 	IsEnding(ctx context.Context, instance v1alpha1.InstanceKey) bool
 	// Forget says that what was known of the namespace may have changed.
@@ -81,7 +81,7 @@ func (n *PlaneNamespaces) IsEnding(ctx context.Context, instance v1alpha1.Instan
 		return false
 	}
 	err := n.check(ctx, instance.Export, instance.Cluster, instance.Namespace)
-	return apierrors.IsNotFound(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
+	return apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 }
 
 // absenceDelay is how long krop waits before it asks again for a namespace that doesn't exist: one that was just created may not

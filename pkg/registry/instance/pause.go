@@ -20,7 +20,11 @@ func (r *REST) whyPaused(instance *unstructured.Unstructured) string {
 // instance gets that of one whose children are yet to be written. Once the pause ends, the controller writes them.
 func (w *write) keepStatus(composed, before *unstructured.Unstructured) error {
 	if status, ok := before.Object["status"].(map[string]any); ok {
+		checked := composed.DeepCopy()
 		composed.Object["status"] = runtime.DeepCopyJSON(status)
+		if err := compose.CopyCauses(composed, checked); err != nil {
+			return err
+		}
 	}
 	return compose.SetHealth(composed, engine.SummarizePaused(composed, w.paused))
 }

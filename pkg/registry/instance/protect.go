@@ -3,16 +3,20 @@ package instance
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path"
 	"strings"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -111,7 +115,7 @@ const atProvider = "a child in the provider's workspace: "
 
 // protections are the reasons for which this part can't be deleted together with all that are going.
 func (p part) protections(ctx context.Context, going sets.Set[types.UID]) (reasons []string, err error) {
-	if v1alpha1.IsProtected(p.Instance) {
+	if deletion.Decide(deletion.Facts{Cause: deletion.CauseRequested, Protected: v1alpha1.IsProtected(p.Instance)}).Verdict == deletion.Reject {
 		reasons = append(reasons, "the annotation "+v1alpha1.AnnotationProtected+" protects it")
 	}
 	users, err := p.rest.users(ctx, p.Instance)
@@ -171,4 +175,26 @@ func (r *REST) of(export v1alpha1.ExportKey) *REST {
 		return nil
 	}
 	return served.Storage[served.Kind.GVR().Resource].(*REST) // as served makes it
+}
+
+// markTimeout bounds how long an update of annotations waits for planes.
+const markTimeout = 5 * time.Second
+
+// marker is a Composer that can update marks alone, as compose.Composer can.
+type marker interface {
+	Mark(ctx context.Context, request compose.Request) error
+}
+
+// markChildren passes a new protection or data policy on to the children before the answer: the binding may be deleted next.
+func (w *write) markChildren(ctx context.Context, stored *unstructured.Unstructured) {
+	composer, ok := w.config.Composer.(marker)
+	if !ok || !w.newMarks {
+		return
+	}
+	marking, cancel := context.WithTimeout(ctx, markTimeout)
+	defer cancel()
+	w.request.Instance = stored
+	if err := composer.Mark(marking, w.request); err != nil {
+		addWarnings(ctx, fmt.Sprintf("stored, but not all children could be written yet; krop will retry: %v", err))
+	}
 }

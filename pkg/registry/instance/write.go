@@ -68,6 +68,8 @@ type write struct {
 	guard *fence.Guard
 	// sameChildren says that the update can't change any child. Then the instance is only stored.
 	sameChildren bool
+	// newMarks says that the update changes the protection or the data policy.
+	newMarks bool
 	// paused says until when no child is written; empty if the instance is not paused.
 	paused string
 	// changes are for the answer, if the request asks for them.
@@ -238,7 +240,7 @@ func (w *write) prepare(ctx context.Context, instance, old *unstructured.Unstruc
 	if err := w.chooseDataPolicy(instance, old); err != nil {
 		return err
 	}
-	w.paused = w.whyPaused(instance)
+	w.paused, w.newMarks = w.whyPaused(instance), old != nil && compose.ChangesMarks(old, instance)
 	if w.sameChildren = old != nil && !w.request.Changes && !w.changesChildren(old, instance); w.sameChildren {
 		return registry.CheckSize(w.config.Limits, budget.InstanceBytes, instance)
 	}
@@ -259,9 +261,7 @@ func (w *write) prepare(ctx context.Context, instance, old *unstructured.Unstruc
 		return err
 	}
 	w.request.Instance = instance
-	if w.request.Changes {
-		w.request.Before = old
-	}
+	w.request.Before = old
 	w.request.Seen = nil // the store may have tried before, some time ago
 	result, err := w.config.Composer.Preflight(ctx, w.request)
 	if err != nil {
@@ -413,6 +413,7 @@ func (w *write) finish(ctx context.Context, stored *unstructured.Unstructured) (
 		return stored, nil
 	}
 	if w.sameChildren || w.paused != "" {
+		w.markChildren(ctx, stored)
 		w.tellController(nil, nil)
 		return stored, nil
 	}

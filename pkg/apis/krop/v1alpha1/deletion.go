@@ -72,6 +72,8 @@ const (
 	AnnotationInstanceProtected = Prefix + "instance-protected"
 	// AnnotationDeletionPolicy is the child's DeletionPolicy.
 	AnnotationDeletionPolicy = Prefix + "deletion-policy"
+	// AnnotationCause, on a nested instance, is the Cause of the last update that its parent has made.
+	AnnotationCause = Prefix + "cause"
 	// AnnotationBindings has the UIDs of the consumer's bindings, on a child in its workspace with the policy Retain. Once they are
 	// deleted, krop can't reach the child to mark it as retained.
 	AnnotationBindings = Prefix + "bindings"

@@ -1,0 +1,118 @@
+package deletion
+
+import (
+	"context"
+	"errors"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// ErrNotLoaded says that an instance may be stored under a blueprint that krop can't serve.
+var ErrNotLoaded = errors.New("the blueprint of the nested instance is not loaded")
+
+// Stored reads the instance that a row of a parent's inventory names from krop's own storage. A nil instance without an error
+// proves that there is none. A nil Stored knows nothing.
+type Stored func(ctx context.Context, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource) (v1alpha1.InstanceKey, *unstructured.Unstructured, error)
+
+// IsGone says whether the row's child was a nested instance, and is not stored any more.
+func (s Stored) IsGone(ctx context.Context, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource) bool {
+	if s == nil || !row.Nested {
+		return false
+	}
+	_, nested, err := s(ctx, parent, row)
+	return nested == nil && err == nil
+}
+
+// OfInstance returns the data and the protection of an instance with all of its parts.
+func (s Stored) OfInstance(ctx context.Context, key v1alpha1.InstanceKey, instance *unstructured.Unstructured) (Facts, error) {
+	facts := Facts{Data: v1alpha1.DataNone, Protected: IsProtected(instance)}
+	err := s.addInstance(ctx, &facts, key, instance, 0)
+	return facts, err
+}
+
+// OfRow returns the cause, the data and the policy of a child. A nested instance holds what its own children hold.
+func (s Stored) OfRow(ctx context.Context, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource) (Facts, error) {
+	facts := Facts{Cause: row.Cause, Data: v1alpha1.DataNone, Policy: row.DeletionPolicy}
+	err := s.addRow(ctx, &facts, parent, row, 0)
+	return facts, err
+}
+
+func (s Stored) addInstance(ctx context.Context, to *Facts, key v1alpha1.InstanceKey, instance *unstructured.Unstructured, depth int) error {
+	composition, err := engine.CompositionOf(instance)
+	to.Protected = to.Protected || v1alpha1.IsProtected(instance)
+	for _, row := range composition.Resources {
+		if row.Name != "" && err == nil {
+			err = s.addRow(ctx, to, key, row, depth)
+		}
+	}
+	return err
+}
+
+func (s Stored) addRow(ctx context.Context, to *Facts, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource, depth int) error {
+	to.Data = MostData(to.Data, row.HoldsData)
+	if s == nil || !row.Nested || row.DeletionPolicy.Keeps() {
+		return nil
+	}
+	key, nested, err := s(ctx, parent, row)
+	switch {
+	case errors.Is(err, ErrNotLoaded), depth > budget.Nesting.Default:
+		to.Data = v1alpha1.DataHeld
+		return nil
+	case nested == nil:
+		return err
+	default:
+		return s.addInstance(ctx, to, key, nested, depth+1)
+	}
+}
+
+// OfChild returns what a child says of itself.
+func OfChild(child metav1.Object) Facts {
+	marks := child.GetAnnotations()
+	return Facts{
+		Data: v1alpha1.DataMark(marks[v1alpha1.AnnotationHoldsData]), Protected: IsProtected(child),
+		Policy: v1alpha1.DeletionPolicy(marks[v1alpha1.AnnotationDeletionPolicy]),
+	}
+}
+
+// IsProtected says whether an object is a protected instance, or part of one.
+func IsProtected(object metav1.Object) bool {
+	return v1alpha1.IsProtected(object) || object.GetAnnotations()[v1alpha1.AnnotationInstanceProtected] == "true"
+}
+
+// MostData is the mark of something that contains both. A missing or unknown mark counts as data.
+func MostData(a, b v1alpha1.DataMark) v1alpha1.DataMark {
+	most := v1alpha1.DataNone
+	for _, mark := range []v1alpha1.DataMark{a, b} {
+		switch mark {
+		case v1alpha1.DataNone:
+		case v1alpha1.DataAssumed:
+			most = mark
+		default:
+			return v1alpha1.DataHeld
+		}
+	}
+	return most
+}
+
+// Contains says whether deleting one object also deletes the other: a namespace takes what is in it along, and a
+// CustomResourceDefinition the objects of its kind.
+func Contains(outer, inner v1alpha1.ObjectKey) bool {
+	return outer.Target == inner.Target && (outer.GroupResource == namespaces && outer.Name == inner.Namespace ||
+		outer.GroupResource == definitions && outer.Name == inner.GroupResource.String())
+}
+
+// IsContainer says whether Contains can be true for an outer object.
+func IsContainer(outer v1alpha1.ObjectKey) bool {
+	return outer.GroupResource == namespaces || outer.GroupResource == definitions
+}
+
+var (
+	namespaces  = schema.GroupResource{Resource: "namespaces"}
+	definitions = schema.GroupResource{Group: "apiextensions.k8s.io", Resource: "customresourcedefinitions"}
+)

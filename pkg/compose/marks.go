@@ -1,0 +1,144 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/util/retry"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// marksOf returns the annotations by which a row's child describes itself. They are no part of its hash. A namespace holds the data
+// of the children in it.
+func (r Request) marksOf(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource) map[string]string {
+	data := deletion.MostData(v1alpha1.DataNone, row.HoldsData)
+	for _, inner := range contents(row, inventory) {
+		data = deletion.MostData(data, inner.HoldsData)
+	}
+	return map[string]string{
+		v1alpha1.AnnotationInstance:          r.instanceKey().String(),
+		v1alpha1.AnnotationHoldsData:         string(data),
+		v1alpha1.AnnotationInstanceProtected: strconv.FormatBool(deletion.IsProtected(r.Instance)),
+		v1alpha1.AnnotationDeletionPolicy:    string(cmp.Or(row.DeletionPolicy, v1alpha1.DeletionDelete)),
+	}
+}
+
+// contents are the children that would be deleted together with the row's child.
+func contents(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
+	outer := row.Key()
+	if !deletion.IsContainer(outer) {
+		return nil
+	}
+	return slices.DeleteFunc(named(inventory), func(inner v1alpha1.ComposedResource) bool { return !deletion.Contains(outer, inner.Key()) })
+}
+
+// setMarks puts the marks on the children of a plan, in place of any that their templates have.
+func (w *work) setMarks(plan *engine.Plan) {
+	for i := range plan.Nodes {
+		node := &plan.Nodes[i]
+		for _, child := range node.Children {
+			annotations := child.Object.GetAnnotations()
+			for _, key := range []string{v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained, v1alpha1.AnnotationBindings, v1alpha1.AnnotationCause} {
+				delete(annotations, key)
+			}
+			maps.Copy(annotations, w.request.marksOf(v1alpha1.ComposedResource{
+				Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name,
+				HoldsData: engine.DataMarkOf(node.Node), DeletionPolicy: node.DeletionPolicy,
+			}, w.rows))
+			if node.Target == v1alpha1.TargetConsumer && node.DeletionPolicy == v1alpha1.DeletionRetain && len(w.owners) > 0 {
+				annotations[v1alpha1.AnnotationBindings] = strings.Join(w.bindingUIDs(), ",")
+			}
+			child.Object.SetAnnotations(annotations)
+		}
+	}
+}
+
+func (w *work) bindingUIDs() (uids []string) {
+	for _, owner := range w.owners {
+		uids = append(uids, string(owner.UID))
+	}
+	return uids
+}
+
+// hasSameMarks says whether two versions of a child describe themselves alike.
+func hasSameMarks(a, b metav1.Object) bool {
+	ofA, ofB := a.GetAnnotations(), b.GetAnnotations()
+	return !slices.ContainsFunc(engine.MarkKeys(), func(key string) bool { return key != v1alpha1.AnnotationCause && ofA[key] != ofB[key] })
+}
+
+// outlivesBinding says whether a child in the consumer's workspace must have no owner, so that kcp doesn't delete it.
+func (r Request) outlivesBinding(policy v1alpha1.DeletionPolicy) bool {
+	return policy.Keeps() || deletion.IsProtected(r.Instance)
+}
+
+// remarked is a child with up-to-date marks, and without a binding as its owner if it must outlive that. It is nil if nothing changes.
+func (r Request) remarked(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+	has, wanted := live.GetAnnotations(), map[string]string{}
+	maps.Copy(wanted, has)
+	maps.Copy(wanted, r.marksOf(row, inventory))
+	losesOwner := row.Target == v1alpha1.TargetConsumer && r.outlivesBinding(row.DeletionPolicy) && len(bindingsOf(live)) > 0
+	if isTerminating(live) || maps.Equal(has, wanted) && !losesOwner {
+		return nil
+	}
+	out := live.DeepCopy()
+	out.SetAnnotations(wanted)
+	if losesOwner {
+		out.SetOwnerReferences(slices.DeleteFunc(out.GetOwnerReferences(), engine.IsBinding))
+	}
+	return out
+}
+
+// Mark updates the marks and the owners of an instance's children, and nothing else. So a new protection or data policy holds as
+// soon as the request is answered. The caller needs no lock.
+func (c *Composer) Mark(ctx context.Context, request Request) error {
+	composition, err := engine.CompositionOf(request.Instance)
+	if err != nil {
+		return err
+	}
+	return c.markAll(ctx, request, named(composition.Resources), composition.Resources)
+}
+
+func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource) error {
+	return cmp.Or(inParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) error {
+		err := retry.RetryOnConflict(retry.DefaultRetry, func() error { return c.mark(ctx, request, row, inventory) })
+		if err == nil || plane.IsGone(err) {
+			return nil
+		}
+		return c.report(ctx, request, finding{node: nodeOf(row), key: row.Key(), err: err})
+	})...)
+}
+
+func (c *Composer) mark(ctx context.Context, request Request, row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource) error {
+	at, err := c.planes.For(ctx, row.Target, request.Program.Export, request.Consumer)
+	if err != nil {
+		return err
+	}
+	gvr := request.version(row)
+	live, err := at.Get(ctx, plane.Object{GVR: gvr, Namespace: row.Namespace, Name: row.Name})
+	if err != nil || !request.owns(row, live) {
+		return err
+	}
+	if marked := request.remarked(row, inventory, live); marked != nil {
+		_, err = at.Update(ctx, gvr, marked, plane.WriteOptions{FieldManager: engine.FieldManager(request.Instance.GetUID())})
+	}
+	return err
+}
+
+// markUnwritten updates the marks of the children that Apply could not write, for example since they wait for a value.
+func (w *work) markUnwritten(ctx context.Context, inventory []v1alpha1.ComposedResource) error {
+	outdated := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool {
+		live := w.observed[row.Key()]
+		return live == nil || isLeaving(row) || w.request.remarked(row, inventory, live) == nil
+	})
+	return w.composer.markAll(ctx, w.request, outdated, inventory)
+}

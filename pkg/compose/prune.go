@@ -1,0 +1,162 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// Prune deletes the children that are in the inventory of a stored instance and no longer in its plan. Those whose data nobody has
+// asked to delete stay as orphans. The plan must be made from this version of the instance, such as the plan of Apply.
+//
+// Prune stores the inventory before it deletes anything. If somebody has changed the instance meanwhile, that fails with a
+// Conflict, and nothing is deleted.
+func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan, statuses StatusWriter) (*Result, error) {
+	composition, err := engine.CompositionOf(request.Instance)
+	if err != nil {
+		return nil, err
+	}
+	stale := engine.Stale(plan, composition.Resources)
+	if len(stale) == 0 {
+		return &Result{Instance: request.Instance.DeepCopy(), Plan: plan}, nil
+	}
+	ctx = Enter(ctx, PhaseDelete)
+	for i := range stale {
+		stale[i].Cause = causeOf(plan, stale[i])
+	}
+	r, err := c.removerOf(ctx, request, stale, composition.Resources, deletion.Facts{})
+	if err != nil {
+		return nil, err
+	}
+	going, staying := r.split(stale)
+	composition.Resources = replaced(composition.Resources, slices.Concat(going, staying))
+	stored, err := recordComposition(ctx, statuses, request.Instance, composition)
+	if err != nil {
+		return nil, err
+	}
+	left, failure := r.inOrder(ctx, r.keep(ctx, composition.Resources, staying), going, request.Program.Removable)
+	// In the plan's order; a node without children gets a row that says why. A row that is left may say more than the plan knows.
+	composition.Resources = keepMessages(replaced(engine.Rows(plan, left), left), composition.Resources)
+	recorded, err := recordStatus(ctx, statuses, stored, c.evaluated(request, plan, composition))
+	if err != nil {
+		return nil, err
+	}
+	result := &Result{Instance: recorded, Plan: plan, Err: failure}
+	if failure != nil {
+		result.Warnings = []string{failure.Error()}
+	}
+	return result, nil
+}
+
+// Expire deletes those of the given children of an orphaned instance that the rule doesn't keep. facts are those of the instance.
+func (c *Composer) Expire(ctx context.Context, request Request, children []v1alpha1.ComposedResource, facts deletion.Facts, statuses StatusWriter) (*Result, error) {
+	composition, err := engine.CompositionOf(request.Instance)
+	if err != nil {
+		return nil, err
+	}
+	r, err := c.removerOf(ctx, request, children, composition.Resources, facts)
+	if err != nil {
+		return nil, err
+	}
+	going, _ := r.split(children)
+	for i := range going {
+		going[i].Cause = "" // it ends with the absence
+	}
+	composition.Resources = replaced(composition.Resources, going)
+	stored, err := recordComposition(ctx, statuses, request.Instance, composition)
+	if err != nil {
+		return nil, err
+	}
+	left, failure := r.inOrder(Enter(ctx, PhaseDelete), composition.Resources, going, engine.TeardownWave)
+	composition.Resources = keepMessages(left, composition.Resources)
+	recorded, err := recordComposition(ctx, statuses, stored, composition)
+	return &Result{Instance: recorded, Err: failure}, err
+}
+
+// removerOf gathers the facts about some children of an inventory. shared are those that hold for all of them.
+func (c *Composer) removerOf(ctx context.Context, request Request, children, inventory []v1alpha1.ComposedResource, shared deletion.Facts) (remover, error) {
+	known := make(map[v1alpha1.ObjectKey]deletion.Facts, len(children))
+	for _, row := range children {
+		own, err := c.Stored.OfRow(ctx, request.instanceKey(), row)
+		if err != nil {
+			return remover{}, fmt.Errorf("reading nested instance %s: %w", row.Name, err)
+		}
+		facts := shared
+		facts.Cause, facts.Data, facts.Policy = cmp.Or(shared.Cause, own.Cause), own.Data, own.Policy
+		known[row.Key()] = facts
+	}
+	stays := func(row v1alpha1.ComposedResource) bool {
+		return deletion.Decide(known[row.Key()]).Verdict != deletion.Delete
+	}
+	return remover{composer: c, request: request, facts: func(row v1alpha1.ComposedResource) deletion.Facts {
+		facts := known[row.Key()]
+		facts.NotEmpty = slices.ContainsFunc(contents(row, inventory), stays)
+		return facts
+	}}, nil
+}
+
+// split gives rows the states that the rule has for them.
+func (r remover) split(rows []v1alpha1.ComposedResource) (going, staying []v1alpha1.ComposedResource) {
+	for _, row := range rows {
+		if row = decided(row, r.facts(row)); row.State == v1alpha1.StateOrphaned {
+			staying = append(staying, row)
+		} else {
+			going = append(going, row)
+		}
+	}
+	return going, staying
+}
+
+// keep returns the inventory without the orphans that are gone, and updates the marks of the others. An orphan that can't be
+// reached is no failure of the instance.
+func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
+	var existing []v1alpha1.ComposedResource
+	var gone []removal
+	for _, checked := range inParallel(ctx, orphans, func(ctx context.Context, row v1alpha1.ComposedResource) removal {
+		found, err := r.find(ctx, row)
+		if found.live != nil {
+			if row.UID = found.live.GetUID(); r.request.remarked(row, inventory, found.live) != nil {
+				_ = r.composer.markAll(ctx, r.request, []v1alpha1.ComposedResource{row}, inventory) // the next pass tries again
+			}
+		}
+		return removal{row: row, gone: found.live == nil && err == nil}
+	}) {
+		if checked.gone {
+			gone = append(gone, checked)
+		} else {
+			existing = append(existing, checked.row)
+		}
+	}
+	return replaced(without(inventory, gone), existing)
+}
+
+// replaced is the inventory with newer versions of some rows.
+func replaced(inventory, newer []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
+	known, out := byChild(newer), slices.Clone(inventory)
+	for i := range out {
+		if row, is := known[childOf(out[i])]; is {
+			out[i] = row
+		}
+	}
+	return out
+}
+
+// recordComposition stores an inventory. It fails with a Conflict if the instance has changed, even if the inventory is the same.
+func recordComposition(ctx context.Context, statuses StatusWriter, stored *unstructured.Unstructured, composition v1alpha1.Composition) (*unstructured.Unstructured, error) {
+	next := stored.DeepCopy()
+	if err := engine.SetComposition(next, composition); err != nil {
+		return nil, err
+	}
+	recorded, err := statuses.Record(ctx, stored, next)
+	if err != nil {
+		return nil, fmt.Errorf("recording which children are to be deleted: %w", err)
+	}
+	return recorded, nil
+}

@@ -1,0 +1,116 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/util/retry"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// An instance's lock only holds within a process. A replica may stand still in the middle of Apply, while another one changes or
+// deletes the instance. When it continues, it must neither overwrite the newer children nor leave its own behind.
+
+// cleanupTimeout bounds what a call does about the children that it has created in vain. Its own time may be up.
+const cleanupTimeout = 30 * time.Second
+
+// instanceReader is a StatusWriter that can read an instance without a cache, as registry.Records can.
+type instanceReader interface {
+	Get(ctx context.Context, key v1alpha1.InstanceKey) (*unstructured.Unstructured, error)
+}
+
+// checkCurrent fails with Conflict or NotFound if the attempts would overwrite objects for an outdated instance. It is called after
+// the objects were read. If one changes after that, its resourceVersion stops the write.
+func (w *work) checkCurrent(ctx context.Context, next []attempt, stored *unstructured.Unstructured, statuses StatusWriter) error {
+	reader, ok := statuses.(instanceReader)
+	if !ok || ctx.Err() != nil || !slices.ContainsFunc(next, func(a attempt) bool { return a.child.Observed != nil || a.foreign != nil }) {
+		return nil
+	}
+	current, err := reader.Get(ctx, w.request.instanceKey())
+	if err != nil {
+		return fmt.Errorf("reading the instance: %w", err)
+	}
+	revision := engine.RevisionOf(current)
+	if current.GetUID() != stored.GetUID() || isTerminating(current) || w.request.Program.ChangesPlan(stored, current) || ChangesMarks(stored, current) ||
+		revision != engine.RevisionOf(stored) && revision != w.request.Program.Revision {
+		return apierrors.NewConflict(w.request.Program.Resource(), stored.GetName(), errOutdated)
+	}
+	return nil
+}
+
+var errOutdated = errors.New("outdated")
+
+// ChangesMarks says whether an update of an instance changes its protection or its data policy, which its children have as marks.
+func ChangesMarks(old, updated metav1.Object) bool {
+	return deletion.IsProtected(old) != deletion.IsProtected(updated) ||
+		old.GetAnnotations()[v1alpha1.AnnotationDataPolicy] != updated.GetAnnotations()[v1alpha1.AnnotationDataPolicy]
+}
+
+// handOverCreated is called if Apply could not store its result. It puts the children that it has created into the inventory as that is
+// now. If the instance is gone, it deletes them. What it can't do is left to the sweep.
+func (w *work) handOverCreated(ctx context.Context, statuses StatusWriter) {
+	created := slices.DeleteFunc(named(w.rows), func(row v1alpha1.ComposedResource) bool { return !w.child(row.Key()).created })
+	reader, ok := statuses.(instanceReader)
+	if !ok || len(created) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	err := retry.OnError(retry.DefaultRetry, isSuperseded, func() error {
+		current, err := reader.Get(ctx, w.request.instanceKey())
+		switch {
+		case err == nil && current.GetUID() == w.request.Instance.GetUID() && slices.Contains(current.GetFinalizers(), v1alpha1.Finalizer):
+			return addRows(ctx, statuses, current, created)
+		case err == nil, apierrors.IsNotFound(err):
+			return w.removeCreated(ctx, created)
+		default:
+			return err
+		}
+	})
+	if err != nil {
+		logger(ctx, w.request).Error(err, "children of an outdated write may be left")
+	}
+}
+
+// isSuperseded says whether somebody else has changed or deleted the instance.
+func isSuperseded(err error) bool { return apierrors.IsConflict(err) || apierrors.IsNotFound(err) }
+
+// addRows adds children to an inventory that lacks them. If the instance is being deleted, it also records their UIDs: with that write, a
+// replica that has found them gone starts over.
+func addRows(ctx context.Context, statuses StatusWriter, instance *unstructured.Unstructured, created []v1alpha1.ComposedResource) error {
+	composition, err := engine.CompositionOf(instance)
+	if err != nil {
+		return err
+	}
+	for _, row := range created {
+		i := slices.IndexFunc(composition.Resources, func(listed v1alpha1.ComposedResource) bool {
+			return listed.Name == row.Name && listed.Key() == row.Key()
+		})
+		switch {
+		case i < 0:
+			row.Cause = deletion.CauseSuperseded
+			composition.Resources = append(composition.Resources, row)
+		case isTerminating(instance) || isLeaving(composition.Resources[i]):
+			composition.Resources[i].UID = row.UID
+		}
+	}
+	_, err = recordComposition(ctx, statuses, instance, composition)
+	return err
+}
+
+func (w *work) removeCreated(ctx context.Context, created []v1alpha1.ComposedResource) error {
+	for i := range created {
+		created[i].UID = "" // so that the labels count: the other replica may have released the child
+	}
+	_, err := w.composer.removerOfAll(w.request, deletion.CauseSuperseded).inOrder(ctx, created, created, slices.Clone)
+	return err
+}

@@ -1,0 +1,95 @@
+package compose
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// owns says whether an object is the row's child. A restore of a plane or of krop's storage can give the two different UIDs. Then
+// the marks count, except in the consumer's workspace: there, a user may have replaced the child on purpose.
+func (r Request) owns(row v1alpha1.ComposedResource, object *unstructured.Unstructured) bool {
+	uid := r.Instance.GetUID()
+	switch {
+	case engine.IsChildOf(uid, r.Consumer, row, object):
+		return true
+	case !engine.OwnedBy(object, uid, r.Consumer):
+		return false
+	case row.Target == v1alpha1.TargetConsumer:
+		return isOriginal(object)
+	default:
+		return r.isNamedBy(object) || writtenFor(object, uid) != nil
+	}
+}
+
+// isNamedBy says whether an object names an instance with the key of this one.
+func (r Request) isNamedBy(object *unstructured.Unstructured) bool {
+	return object.GetAnnotations()[v1alpha1.AnnotationInstance] == r.instanceKey().String() &&
+		object.GetLabels()[v1alpha1.LabelConsumerCluster] == r.Consumer.String()
+}
+
+// takesBack says whether the instance takes an object that has the labels of an instance. etcd has one instance for each key, so
+// one of this key with another UID is gone. checkCurrent makes sure that this one isn't.
+func (w *work) takesBack(a attempt) bool {
+	annotations := a.foreign.GetAnnotations()
+	switch named := w.request.isNamedBy(a.foreign); {
+	case annotations[v1alpha1.AnnotationReleasedBy] == w.request.instanceKey().String():
+		return named || annotations[v1alpha1.AnnotationInstance] == "" // somebody has handed it over
+	case !named || a.child.Key.Target != v1alpha1.TargetConsumer:
+		return named
+	default:
+		return !a.isReplaced() && !w.isRetainedByUnbinding(a.foreign)
+	}
+}
+
+// isReplaced says whether somebody has put another object in the place of the child.
+func (a attempt) isReplaced() bool {
+	return a.row.UID != "" && a.row.UID != a.foreign.GetUID() && !isOriginal(a.foreign)
+}
+
+// isRetainedByUnbinding says whether a child with the policy Retain has outlived the bindings of its instance.
+func (w *work) isRetainedByUnbinding(object *unstructured.Unstructured) bool {
+	bindings := object.GetAnnotations()[v1alpha1.AnnotationBindings]
+	return bindings != "" && deletion.OfChild(object).Policy == v1alpha1.DeletionRetain &&
+		!sets.New(w.bindingUIDs()...).HasAny(strings.Split(bindings, ",")...)
+}
+
+// isOriginal says whether krop has written this very object for the instance that its label names. A copy lacks krop's managed
+// fields, or has them from before its creation. API servers take the two times one after the other, in whole seconds.
+func isOriginal(object *unstructured.Unstructured) bool {
+	written := writtenFor(object, types.UID(object.GetLabels()[v1alpha1.LabelInstanceUID]))
+	return written != nil && written.Time != nil && object.GetCreationTimestamp().Sub(written.Time.Time) <= time.Second
+}
+
+// writtenFor returns the fields that krop has written for an instance; nil if there are none.
+func writtenFor(object *unstructured.Unstructured, instance types.UID) *metav1.ManagedFieldsEntry {
+	for _, entry := range object.GetManagedFields() {
+		if entry.Manager == engine.FieldManager(instance) {
+			return &entry
+		}
+	}
+	return nil
+}
+
+// inTheWay is the error for an object that the instance may not take.
+func (w *work) inTheWay(a attempt) *existsError {
+	exists := &existsError{object: a.foreign, policy: a.node.ConflictPolicy}
+	handOver := fmt.Sprintf("delete it, or hand it over with the annotation %s='%s'", v1alpha1.AnnotationReleasedBy, w.request.instanceKey())
+	switch other := a.foreign.GetAnnotations()[v1alpha1.AnnotationInstance]; {
+	case other != "" && !w.request.isNamedBy(a.foreign):
+	case w.isRetainedByUnbinding(a.foreign):
+		exists.remedy = "it holds data that was retained when its instance was deleted with the APIBinding: " + handOver
+	case a.isReplaced():
+		exists.remedy = "it already exists and has replaced the child of this instance: " + handOver
+	}
+	return exists
+}

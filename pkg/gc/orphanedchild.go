@@ -1,0 +1,173 @@
+package gc
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/orphan"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry"
+)
+
+// orphanedChild is a candidate that no plan wants.
+type orphanedChild struct {
+	candidate
+	parent *unstructured.Unstructured // nil if the instance is absent
+	row    *v1alpha1.ComposedResource // nil if no inventory lists the child
+	at     plane.Plane
+	live   *unstructured.Unstructured
+	found  plane.Object // in the version that it was read in
+}
+
+// read says whether the child still is what it was when it was found.
+func (s sweep) read(ctx context.Context, o *orphanedChild) (exists bool, err error) {
+	if o.at, err = s.Planes.For(ctx, o.target, o.export, o.consumer); err != nil {
+		return false, err
+	}
+	if o.found = o.object; o.target == v1alpha1.TargetConsumer {
+		o.live, err = o.at.Get(ctx, o.object) // the watch reports it again if kcp only hides it
+	} else {
+		o.live, o.found, err = o.at.Find(ctx, o.object)
+	}
+	switch {
+	case plane.IsGone(err), err != nil && s.isOutOfReach(ctx, o.candidate, err):
+		return false, nil
+	case err != nil || o.live.GetUID() != o.uid:
+		return false, err
+	case o.row != nil:
+		return engine.IsChildOf(o.instance, o.consumer, *o.row, o.live), nil
+	case o.target == v1alpha1.TargetHost && o.live.GetLabels()[v1alpha1.LabelInstallation] != s.Installation && !s.isOlderThanStorage(o.live):
+		return false, nil // of another krop
+	default:
+		return isMarked(o.candidate, o.live) && (o.parent == nil || logicalcluster.From(o.parent) == o.consumer), nil
+	}
+}
+
+// isOutOfReach says whether the child's plane went with a binding or a provider. If it comes back, a watch finds the child again.
+func (s sweep) isOutOfReach(ctx context.Context, c candidate, err error) bool {
+	return c.target == v1alpha1.TargetConsumer && !plane.IsTransient(err) ||
+		c.target == v1alpha1.TargetProvider && apierrors.IsForbidden(err) && s.Kcp.HasLeft(ctx, c.export.Cluster)
+}
+
+func (s sweep) isOlderThanStorage(child metav1.Object) bool {
+	return child.GetCreationTimestamp().Time.Before(s.StorageSince)
+}
+
+// decide records an orphan, and removes it if the rule says so.
+func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration, err error) {
+	facts := s.factsOf(o)
+	if facts.UserWritable && !s.mayReport(o.candidate) {
+		return 0, nil
+	}
+	if facts, again, err = s.Orphans.Review(ctx, s.recordOf(o), facts, s.OrphanGracePeriod); err != nil {
+		return 0, err
+	}
+	switch decided := deletion.Decide(facts); decided.Verdict {
+	case deletion.Delete:
+		err = deletion.Run(facts, func() error {
+			_, err := o.at.Delete(ctx, o.found, metav1.Preconditions{UID: &o.uid, ResourceVersion: new(o.live.GetResourceVersion())})
+			return err
+		})
+		if err == nil {
+			swept.Inc()
+		}
+	case deletion.Release:
+		released := engine.Released(o.live, o.instanceKey(), o.instance, facts.Policy)
+		_, err = o.at.Update(ctx, o.found.GVR, released, plane.WriteOptions{FieldManager: engine.FieldManager(o.instance)})
+	default:
+		if decided.Kept == v1alpha1.KeptNotEmpty {
+			again = sweepRetry
+		}
+		return again, nil
+	}
+	if err != nil {
+		return 0, fmt.Errorf("deleting orphan on plane %s: %w", o.target, err)
+	}
+	loggerOf(ctx, o.instanceKey()).Info("removed an orphan", "uid", o.instance, "reason", facts.Cause,
+		"target", o.target, "child", path.Join(o.object.GVR.GroupResource().String(), o.object.Namespace, o.object.Name))
+	return sweepDelay, nil
+}
+
+func (s sweep) factsOf(o orphanedChild) deletion.Facts {
+	facts := deletion.OfChild(o.live)
+	facts.Cause, facts.BlueprintPaused, facts.NotEmpty = v1alpha1.CauseInstanceAbsent, s.IsPaused(o.export), s.containsChildren(o)
+	if o.row != nil { // Prune has decided that it stays
+		facts.Cause, facts.Data, facts.Policy = o.row.Cause, v1alpha1.DataHeld, v1alpha1.DeletionDelete
+		if deletion.Decide(facts).Removes() {
+			facts.Cause = v1alpha1.CauseReferenceChanged
+		}
+		return facts
+	}
+	facts.UserWritable, facts.OlderThanStorage = o.target == v1alpha1.TargetConsumer, s.isOlderThanStorage(o.live)
+	if o.parent != nil {
+		facts.Cause, facts.InstancePaused = v1alpha1.CauseNotInInventory, v1alpha1.PausedBy(o.parent) != ""
+		facts.Protected = facts.Protected || deletion.IsProtected(o.parent)
+	}
+	if engine.IsInstance(o.live) { // its own children may hold data
+		facts.Data = v1alpha1.DataHeld
+	}
+	return facts
+}
+
+// containsChildren says whether other orphans, or children of the same instance, would be deleted together with this one.
+func (s sweep) containsChildren(o orphanedChild) bool {
+	if !deletion.IsContainer(o.key()) {
+		return false
+	}
+	if o.parent != nil && slices.ContainsFunc(inventory(o.parent), func(row v1alpha1.ComposedResource) bool {
+		return row.Name != "" && deletion.Contains(o.key(), row.Key())
+	}) {
+		return true
+	}
+	return slices.ContainsFunc(s.Orphans.All(), func(other v1alpha1.OrphanSpec) bool {
+		return other.Child != nil && other.Export.Cluster == o.export.Cluster.String() && deletion.Contains(o.key(), candidateOfRecord(other).key()) &&
+			(o.target != v1alpha1.TargetConsumer || other.Instance.Cluster == o.consumer.String())
+	})
+}
+
+func (s sweep) mayReport(c candidate) bool {
+	reports := slices.DeleteFunc(s.Orphans.All(), func(other v1alpha1.OrphanSpec) bool {
+		return other.Kept != v1alpha1.KeptConsumer || orphan.IDOf(other).Export != c.export || other.Instance.Cluster != c.consumer.String()
+	})
+	return len(reports) < maxReports
+}
+
+func (s sweep) recordOf(o orphanedChild) v1alpha1.OrphanSpec {
+	spec := orphan.Of(o.export, o.live.GetLabels()[v1alpha1.LabelBlueprint])
+	if s.kind != nil {
+		program, _ := s.kind.current()
+		spec.Blueprint = program.Blueprint
+	}
+	spec.Instance = orphanInstance(o.instanceKey(), o.instance)
+	spec.Child = &v1alpha1.OrphanChild{
+		Target: o.target, APIVersion: o.found.GVR.GroupVersion().String(), Kind: o.live.GetKind(), Resource: o.object.GVR.Resource,
+		Namespace: o.object.Namespace, Name: o.object.Name, UID: o.uid,
+	}
+	return spec
+}
+
+// instanceKey has no name if the instance is absent, and the child doesn't name it.
+func (o orphanedChild) instanceKey() v1alpha1.InstanceKey {
+	if o.parent != nil {
+		return registry.KeyOf(o.export, o.parent)
+	}
+	key := v1alpha1.InstanceKey{Export: o.export, Cluster: o.consumer}
+	named, ok := strings.CutPrefix(o.live.GetAnnotations()[v1alpha1.AnnotationInstance], strings.TrimSuffix(key.String(), "/"))
+	if namespace, name, _ := strings.Cut(named, "/"); ok && len(validation.IsDNS1123Subdomain(name)) == 0 && (namespace == "" || len(validation.IsDNS1123Label(namespace)) == 0) {
+		key.Namespace, key.Name = namespace, name
+	}
+	return key
+}
