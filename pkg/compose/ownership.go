@@ -21,7 +21,7 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 		// A dry run can't give up fields. So that the API server doesn't remove them, it applies their present values.
 		return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, live), live, options)
 	}
-	if engine.IsInstance(live) {
+	if engine.IsNested(live) {
 		a.child.Object = w.withCause(a)
 	}
 	options.Disown = a.ownedExternal(live)

@@ -41,8 +41,7 @@ func SetComposition(instance *unstructured.Unstructured, composition v1alpha1.Co
 	return unstructured.SetNestedMap(instance.Object, fields, "status", "composition")
 }
 
-// IsInstance says whether a child is itself an instance of a blueprint.
-func IsInstance(child *unstructured.Unstructured) bool {
-	_, composed, _ := unstructured.NestedFieldNoCopy(child.Object, "status", "composition")
-	return composed && slices.Contains(child.GetFinalizers(), v1alpha1.Finalizer)
+// IsNested says whether a child is an instance that krop stores, and no other object with a status like that.
+func IsNested(child *unstructured.Unstructured) bool {
+	return IsInstance(child) && slices.Contains(child.GetFinalizers(), v1alpha1.Finalizer)
 }

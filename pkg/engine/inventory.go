@@ -67,7 +67,7 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 			if uid := child.Observed.GetUID(); uid != "" {
 				row.UID = uid
 			}
-			row.Nested = row.Target != v1alpha1.TargetHost && IsInstance(child.Observed)
+			row.Nested = row.Target != v1alpha1.TargetHost && IsNested(child.Observed)
 			p.describeObserved(&row, node, child)
 		}
 		rows = append(rows, row)

@@ -3,12 +3,16 @@ package gc
 import (
 	"fmt"
 	"testing"
+	"time"
+
+	"go.opendefense.cloud/krop/internal/orphan"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 func TestBindingsAreReadOncePerExportForAllConsumers(t *testing.T) {
 	t.Parallel()
 	b := newBed()
-	b.bindings.unknown = false
+	b.bindings.unknown, b.config.OrphanGracePeriod = false, time.Hour
 	for i := range 50 {
 		name := fmt.Sprint("c", i)
 		b.stored.put(instance(name, name, name))
@@ -17,20 +21,13 @@ func TestBindingsAreReadOncePerExportForAllConsumers(t *testing.T) {
 		}
 	}
 	b.start(t, testProgram("v1"))
-	eventually(t, "those without a binding are reclaimed", func() bool {
-		for i := 1; i < 50; i += 2 {
-			if !b.gone(testKey(fmt.Sprint("c", i), fmt.Sprint("c", i))) {
-				return false
-			}
-		}
-		return true
-	})
+	eventually(t, "those without a binding are orphans", func() bool { return len(b.config.Orphans.All()) == 25 })
 	if asked := b.bindings.asked(); asked != 1 {
 		t.Errorf("bindings were listed %d times, want once", asked)
 	}
 	for i := 0; i < 50; i += 2 {
-		if b.gone(testKey(fmt.Sprint("c", i), fmt.Sprint("c", i))) {
-			t.Errorf("c%d has a binding, and was reclaimed", i)
+		if b.kind(testExport).index.isUnbound(uidOf(fmt.Sprint("c", i))) {
+			t.Errorf("c%d has a binding, and counts as unbound", i)
 		}
 	}
 }
@@ -47,5 +44,31 @@ func TestIndexFindsTheInstancesOfAConsumer(t *testing.T) {
 	x.remove("3")
 	if consumers := x.consumersWithInstances(); len(consumers) != 1 || consumers[0] != "c" {
 		t.Errorf("consumers: %v", consumers)
+	}
+}
+
+func TestAListFromOneOfSeveralShardsOnlyConfirmsADeletionThatWasSeen(t *testing.T) {
+	t.Parallel()
+	b := newBed()
+	b.config.Kcp = unknownKcp{}
+	for _, name := range []string{"moved", "deleted", "succeeded"} {
+		b.stored.put(instance(name, name, name))
+		b.bindings.bound.Insert(cluster(name))
+	}
+	b.start(t, testProgram("v1"))
+	b.idle(t)
+	b.bindings.set("deleted", false)
+	b.BindingDeleting(testExport, "succeeded", "old", false) // another binding lasts, so this says nothing about that one
+	b.BindingDeleting(testExport, "deleted", "only", false)
+	eventually(t, "the instance of the deleted binding goes", func() bool { return b.gone(testKey("deleted", "deleted")) })
+	for _, name := range []string{"moved", "succeeded"} {
+		b.bindings.set(cluster(name), false)
+		eventually(t, name+" is an orphan without a deadline", func() bool {
+			record := b.config.Orphans.Get(orphan.ID{Export: testExport, UID: uidOf(name)})
+			return record != nil && record.Spec.Kept == v1alpha1.KeptUnproven && record.Spec.DeleteAfter == nil
+		})
+		if b.idle(t); b.gone(testKey(name, name)) {
+			t.Errorf("%s is gone", name)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package gc
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -255,7 +256,7 @@ func instance(cluster, name, uid string, rows ...v1alpha1.ComposedResource) *uns
 		list = append(list, map[string]any{
 			"id": row.ID, "target": string(row.Target), "apiVersion": row.APIVersion, "kind": row.Kind,
 			"resource": row.Resource, "namespace": row.Namespace, "name": row.Name, "uid": string(row.UID), "state": "Ready",
-			"deletionPolicy": string(row.DeletionPolicy),
+			"deletionPolicy": string(row.DeletionPolicy), "holdsData": string(cmp.Or(row.HoldsData, v1alpha1.DataNone)),
 		})
 	}
 	_ = unstructured.SetNestedSlice(object.Object, list, "status", "composition", "resources")
@@ -504,3 +505,8 @@ func run(t *testing.T, l *InstanceController) {
 	go func() { defer close(ended); l.Run(ctx) }()
 	t.Cleanup(func() { cancel(); <-ended })
 }
+
+// oneShard is a kcp in which an absence is proven.
+type oneShard struct{ unknownKcp }
+
+func (oneShard) HasOneShard(context.Context) bool { return true }

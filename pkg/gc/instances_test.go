@@ -41,7 +41,7 @@ func newBed() *bed {
 		bindings: &bindings{bound: sets.New[cluster](), unknown: true},
 	}
 	b.InstanceController = NewInstanceController(InstanceConfig{
-		Composer: b.composer, Planes: b.shared, Sources: b.sources, Bindings: b.bindings, Resync: time.Hour,
+		Composer: b.composer, Planes: b.shared, Sources: b.sources, Bindings: b.bindings, Kcp: oneShard{}, Resync: time.Hour,
 	})
 	b.bindings.changed = b.BindingChanged
 	b.InstanceController.config.referencePause = 0 // so that each event has a pass of its own
@@ -88,6 +88,7 @@ func child(name, uid, resourceVersion, consumer, instanceUID string) *unstructur
 			v1alpha1.LabelInstanceUID: instanceUID, v1alpha1.LabelConsumerCluster: consumer,
 			v1alpha1.LabelBlueprint: "things", v1alpha1.LabelNode: "secret",
 		},
+		"annotations":   map[string]any{v1alpha1.AnnotationHoldsData: "false"},
 		"managedFields": []any{map[string]any{"manager": engine.FieldManager(uidOf(instanceUID)), "operation": "Apply"}},
 	}}}
 }

@@ -116,7 +116,7 @@ func (s sweep) factsOf(o orphanedChild) deletion.Facts {
 		facts.Cause, facts.InstancePaused = v1alpha1.CauseNotInInventory, v1alpha1.PausedBy(o.parent) != ""
 		facts.Protected = facts.Protected || deletion.IsProtected(o.parent)
 	}
-	if engine.IsInstance(o.live) { // its own children may hold data
+	if engine.IsNested(o.live) { // its own children may hold data
 		facts.Data = v1alpha1.DataHeld
 	}
 	return facts

@@ -37,7 +37,7 @@ func TestOrphanCandidatesOfAnotherReplicaAreLeftToIt(t *testing.T) {
 	orphan := child("orphan", "u", "1", "c", "dead")
 	b.place(of, orphan)
 	b.swept(t, of)
-	if len(b.kind(testExport).orphans.list()) != 0 || !b.shared.has("orphan") {
+	if len(b.config.Orphans.Unlisted(testExport, "c")) != 0 || !b.shared.has("orphan") {
 		t.Error("another replica's orphan is remembered, or was deleted")
 	}
 

@@ -219,7 +219,7 @@ func (b *bed) swept(t *testing.T, of planeResource) {
 func TestSweepDeletesOnlyProvenOrphans(t *testing.T) {
 	t.Parallel()
 	b, of := sweepBed(t)
-	b.stored.put(instance("c", "a", "alive"))
+	b.stored.put(instance("c", "a", "alive", row(v1alpha1.TargetProvider, "alive")))
 	without := func(object *unstructured.Unstructured, label string) *unstructured.Unstructured {
 		labels := object.GetLabels()
 		delete(labels, label)
@@ -233,11 +233,9 @@ func TestSweepDeletesOnlyProvenOrphans(t *testing.T) {
 	b.place(of, without(child("no-consumer", "u4", "1", "c", "dead"), v1alpha1.LabelConsumerCluster))
 	b.place(of, without(child("no-node", "u5", "1", "c", "dead"), v1alpha1.LabelNode))
 	b.place(of, copied)
-	unknownNode := child("unknown-node", "u6", "1", "c", "dead")
-	labels := unknownNode.GetLabels()
-	labels[v1alpha1.LabelNode] = "dropped"
-	unknownNode.SetLabels(labels)
-	b.place(of, unknownNode)
+	unmarked := child("may-hold-data", "u6", "1", "c", "dead")
+	unmarked.SetAnnotations(nil)
+	b.place(of, unmarked)
 	b.place(of, child("orphan", "u7", "1", "c", "dead"))
 
 	b.swept(t, of)
@@ -253,7 +251,7 @@ func TestSweepBelievesNoFailedRead(t *testing.T) {
 	b.stored.failUIDs = errors.New("etcd is away")
 	b.place(of, child("orphan", "u", "1", "c", "dead"))
 	eventually(t, "storage is asked", func() bool { return b.stored.counted(&b.stored.reads) > 0 })
-	b.sweep.ask()
+	b.place(of, child("orphan", "u", "1", "c", "dead"))
 	eventually(t, "storage is asked anew, after the first sweep", func() bool { return b.stored.counted(&b.stored.reads) > 1 })
 	if !b.shared.has("orphan") {
 		t.Fatal("deleted without proof")
@@ -261,7 +259,7 @@ func TestSweepBelievesNoFailedRead(t *testing.T) {
 	b.stored.mutex.Lock()
 	b.stored.failUIDs = nil
 	b.stored.mutex.Unlock()
-	b.sweep.ask()
+	b.place(of, child("orphan", "u", "1", "c", "dead"))
 	eventually(t, "with proof it goes", func() bool { return !b.shared.has("orphan") })
 }
 

@@ -169,6 +169,7 @@ func TestUnbindReclaimsTheProvidersChildrenAndLeavesTheConsumersOwn(t *testing.T
 	known.mutex.Lock()
 	known.gone = true
 	known.mutex.Unlock()
+	controller.BindingDeleting(export, consumer, "binding", false)
 	controller.BindingChanged(export, consumer, false)
 	eventually(t, "provider's child and record are gone", func() bool { return w.object(server) == nil && w.get("db") == nil })
 	if w.object(config) == nil {
@@ -188,6 +189,7 @@ func TestOrphansOfThePastAreSweptAndLiveChildrenAreNot(t *testing.T) {
 	labels := live.GetLabels()
 	labels[v1alpha1.LabelInstanceUID] = "00000000-0000-0000-0000-000000000000"
 	orphan.SetLabels(labels)
+	orphan.SetAnnotations(live.GetAnnotations())
 	_, err := w.admin.Resource(servers).Namespace(w.namespace).Apply(t.Context(), "orphan", orphan,
 		metav1.ApplyOptions{FieldManager: "krop-" + labels[v1alpha1.LabelInstanceUID]})
 	if err != nil {

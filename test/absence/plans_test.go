@@ -1,0 +1,132 @@
+package absence
+
+import (
+	"strings"
+	"testing"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// shelfBlueprint has children that depend on an object that it reads, and a nested crate whose data does.
+const shelfBlueprint = `
+apiVersion: krop.opendefense.cloud/v1alpha1
+kind: ResourceGraphDefinition
+metadata: {name: shelves}
+spec:
+  schema:
+    group: test.example.org
+    apiVersion: v1alpha1
+    kind: Shelf
+    spec: {extra: '[]string | default=[]'}
+  resources:
+  - id: list
+    externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {name: list}}
+  - id: boxes
+    holdsData: true
+    forEach: [{x: "${schema.spec.extra + list.data.names.split(',')}"}]
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: "box-${x}"}}
+  - id: tags
+    forEach: [{x: "${list.data.names.split(',')}"}]
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: "tag-${x}"}}
+  - id: inner
+    template:
+      apiVersion: test.example.org/v1alpha1
+      kind: Crate
+      metadata: {name: inner}
+      spec: {extra: "${schema.spec.extra + list.data.names.split(',')}"}
+`
+
+func newShelves(t *testing.T, name string) scene {
+	t.Helper()
+	s := newScene(t, name).bind()
+	s.bindTo(s.provider, "crates")
+	s.apply(s.provider, shelfBlueprint)
+	s.bindTo(s.consumer, "shelves")
+	s.list("a,b,c")
+	return s
+}
+
+func (s scene) list(names string) {
+	s.Helper()
+	s.apply(s.consumer, "apiVersion: v1\nkind: ConfigMap\nmetadata: {namespace: default, name: list}\ndata: {names: '"+names+"'}")
+}
+
+func (s scene) applyShelf(annotations, spec string) {
+	s.Helper()
+	s.apply(s.consumer, strings.Replace(crate("shelf", annotations, spec), "Crate", "Shelf", 1))
+}
+
+func (s scene) awaitShelf() {
+	s.Helper()
+	s.kubectl(s.consumer, "wait", "shelf/shelf", "--for=condition=Ready", "--timeout="+patience.String())
+}
+
+func TestOnlyAUsersChangeDeletesDataAlsoInNestedInstances(t *testing.T) {
+	t.Parallel()
+	s := newShelves(t, "reader")
+	s.applyShelf("", "extra: [p, q]")
+	s.awaitShelf()
+	before := s.children()
+
+	s.list("a")
+	found := s.awaitOrphans("box-b ReferenceChanged HoldsData", "box-c ReferenceChanged HoldsData", "inner-b ReferenceChanged HoldsData", "inner-c ReferenceChanged HoldsData")
+	before = before.without("tag-[bc]")
+	s.awaitChildren(before)
+	s.awaitShelf()
+
+	s.applyShelf("", "extra: [p]")
+	s.awaitChildren(before.without("*-q"))
+	s.applyShelf(v1alpha1.AnnotationPaused+`: "true"`, "")
+	s.applyShelf("", "")
+	s.awaitChildren(before.without("*-[pq]"))
+
+	s.kubectl(s.provider, "krop", "orphans", "delete", found["box-c"].Name)
+	s.list("a,b")
+	s.awaitOrphans("inner-c ReferenceChanged HoldsData")
+	before["tag-b"] = s.children()["tag-b"]
+	s.awaitChildren(before.without("*-[pq]", "box-c"))
+
+	s.kubectl(s.consumer, "delete", "shelf/shelf", "--timeout="+patience.String())
+	s.awaitChildren(uids{})
+	s.awaitOrphans()
+}
+
+func TestARevisionOnlyDeletesDataThatAllowDataLossHasNamed(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, "revised").bind()
+	pinned := v1alpha1.AnnotationGraphRevision + `: "1"`
+	s.applyCrate("named", pinned, "")
+	s.applyCrate("grows", pinned, "data: false")
+
+	// Admission sees no extras that this edit deletes, since there are none yet.
+	edited, _, _ := strings.Cut(strings.Replace(crateBlueprint, "-disk", "-drive", 1), "  - id: extras")
+	s.apply(s.provider, strings.Replace(edited, "{name: crates}", "{name: crates, annotations: {"+v1alpha1.AnnotationAllowDataLoss+": disk}}", 1))
+	s.applyCrate("grows", pinned, "data: false, extra: [more]")
+	before := s.children()
+
+	latest := v1alpha1.AnnotationGraphRevision + ": " + v1alpha1.RevisionLatest
+	s.applyCrate("named", latest, "")
+	s.applyCrate("grows", latest, "data: false, extra: [more]")
+	s.awaitOrphans("grows-more RevisionChanged HoldsData")
+	before["named-drive"] = s.children()["named-drive"]
+	s.awaitChildren(before.without("named-disk"))
+}
+
+func TestAParentProtectsItsNestedInstanceAndGoesWhenThatAPIIsWithdrawn(t *testing.T) {
+	t.Parallel()
+	s := newShelves(t, "parent")
+	s.applyShelf("", "")
+	s.awaitShelf()
+	before := s.children()
+	s.applyShelf(protected, "")
+	s.kubectl(s.consumer, "delete", "apibinding/crates")
+	s.awaitOrphans("inner BindingDeleted Protected")
+	s.bind().awaitSynced("inner")
+	s.awaitChildren(before)
+
+	s.kubectl(s.provider, "annotate", "rgd/crates", v1alpha1.AnnotationForceDelete+"=true")
+	s.kubectl(s.provider, "delete", "rgd/crates", "--timeout="+patience.String())
+	s.kubectl(s.consumer, "annotate", "shelf/shelf", v1alpha1.AnnotationProtected+"-")
+	s.kubectl(s.consumer, "delete", "shelf/shelf", "--timeout="+patience.String())
+	s.awaitChildren(uids{})
+}
