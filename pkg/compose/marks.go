@@ -48,7 +48,7 @@ func (w *work) setMarks(plan *engine.Plan) {
 		node := &plan.Nodes[i]
 		for _, child := range node.Children {
 			annotations := child.Object.GetAnnotations()
-			for _, key := range []string{v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained, v1alpha1.AnnotationBindings, v1alpha1.AnnotationCause} {
+			for _, key := range []string{v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained, v1alpha1.AnnotationBindings, v1alpha1.AnnotationCause, v1alpha1.AnnotationCreation} {
 				delete(annotations, key)
 			}
 			maps.Copy(annotations, w.request.marksOf(v1alpha1.ComposedResource{

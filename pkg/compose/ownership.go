@@ -41,7 +41,7 @@ func (w *work) adoptable(a attempt) bool {
 	releasedBy := a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy]
 	isRetained := a.foreign.GetAnnotations()[v1alpha1.AnnotationRetained] != ""
 	switch {
-	case isRetained && writtenFor(a.foreign, w.request.Instance.GetUID()) == nil:
+	case isRetained && !isWrittenFor(a.foreign, w.request.Instance.GetUID()):
 		return false
 	case engine.Marked(a.foreign):
 		return w.takesBack(a)

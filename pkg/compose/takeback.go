@@ -2,12 +2,13 @@ package compose
 
 import (
 	"fmt"
+	"slices"
 	"strings"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/rand"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -25,9 +26,9 @@ func (r Request) owns(row v1alpha1.ComposedResource, object *unstructured.Unstru
 	case !engine.OwnedBy(object, uid, r.Consumer):
 		return false
 	case row.Target == v1alpha1.TargetConsumer:
-		return isOriginal(object)
+		return r.isNamedBy(object) && isOtherCreation(row, object)
 	default:
-		return r.isNamedBy(object) || writtenFor(object, uid) != nil
+		return r.isNamedBy(object) || isWrittenFor(object, uid)
 	}
 }
 
@@ -53,7 +54,7 @@ func (w *work) takesBack(a attempt) bool {
 
 // isReplaced says whether somebody has put another object in the place of the child.
 func (a attempt) isReplaced() bool {
-	return a.row.UID != "" && a.row.UID != a.foreign.GetUID() && !isOriginal(a.foreign)
+	return a.row.UID != "" && a.row.UID != a.foreign.GetUID() && !isOtherCreation(a.row, a.foreign)
 }
 
 // isRetainedByUnbinding says whether a child with the policy Retain has outlived the bindings of its instance.
@@ -63,21 +64,32 @@ func (w *work) isRetainedByUnbinding(object *unstructured.Unstructured) bool {
 		!sets.New(w.bindingUIDs()...).HasAny(strings.Split(bindings, ",")...)
 }
 
-// isOriginal says whether krop has written this very object for the instance that its label names. A copy lacks krop's managed
-// fields, or has them from before its creation. API servers take the two times one after the other, in whole seconds.
-func isOriginal(object *unstructured.Unstructured) bool {
-	written := writtenFor(object, types.UID(object.GetLabels()[v1alpha1.LabelInstanceUID]))
-	return written != nil && written.Time != nil && object.GetCreationTimestamp().Sub(written.Time.Time) <= time.Second
+// isOtherCreation says whether krop has created the object at another time than the row's child. A copy of that child is none.
+func isOtherCreation(row v1alpha1.ComposedResource, object *unstructured.Unstructured) bool {
+	creation := object.GetAnnotations()[v1alpha1.AnnotationCreation]
+	return creation != "" && creation != row.Creation
 }
 
-// writtenFor returns the fields that krop has written for an instance; nil if there are none.
-func writtenFor(object *unstructured.Unstructured, instance types.UID) *metav1.ManagedFieldsEntry {
-	for _, entry := range object.GetManagedFields() {
-		if entry.Manager == engine.FieldManager(instance) {
-			return &entry
-		}
+// creationLength makes two creations of a child differ: one in 27^6 pairs would not.
+const creationLength = 6
+
+// withCreation is the attempt's child with the creation of the existing object, or with a new one if there is none.
+func (a attempt) withCreation(live *unstructured.Unstructured) *unstructured.Unstructured {
+	creation := rand.String(creationLength)
+	if live != nil {
+		creation = live.GetAnnotations()[v1alpha1.AnnotationCreation]
 	}
-	return nil
+	if a.child.Key.Target != v1alpha1.TargetConsumer || creation == "" {
+		return a.child.Object
+	}
+	object := a.child.Object.DeepCopy()
+	v1alpha1.Annotate(object, v1alpha1.AnnotationCreation, creation)
+	return object
+}
+
+// isWrittenFor says whether krop has written the object for an instance.
+func isWrittenFor(object *unstructured.Unstructured, instance types.UID) bool {
+	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == engine.FieldManager(instance) })
 }
 
 // inTheWay is the error for an object that the instance may not take.

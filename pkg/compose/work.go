@@ -299,7 +299,7 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 		}
 		live = a.foreign
 	}
-	if live == nil {
+	if a.child.Object = a.withCreation(live); live == nil {
 		a.answer, a.err = at.Create(ctx, a.node.GVR, a.child.Object, w.writeOptions())
 	} else {
 		a.answer, a.err = w.apply(ctx, at, a, live)
@@ -334,7 +334,7 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 		}
 		state.live = a.answer
 		if row := w.row(key); row != nil {
-			row.UID = a.answer.GetUID()
+			row.UID, row.Creation = a.answer.GetUID(), a.answer.GetAnnotations()[v1alpha1.AnnotationCreation]
 			w.reread(key)
 		}
 	case a.found != nil && again:

@@ -60,12 +60,12 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 	for _, child := range node.Children {
 		row := p.childRow(node, child)
 		before := known[child.Key]
-		row.UID, row.Nested, row.RequestedHash = before.UID, before.Nested, before.RequestedHash
+		row.UID, row.Creation, row.Nested, row.RequestedHash = before.UID, before.Creation, before.Nested, before.RequestedHash
 		if child.Observed == nil {
 			row.Message = notWritten(row)
 		} else {
 			if uid := child.Observed.GetUID(); uid != "" {
-				row.UID = uid
+				row.UID, row.Creation = uid, child.Observed.GetAnnotations()[v1alpha1.AnnotationCreation]
 			}
 			row.Nested = row.Target != v1alpha1.TargetHost && IsNested(child.Observed)
 			p.describeObserved(&row, node, child)

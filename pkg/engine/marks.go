@@ -147,6 +147,6 @@ func MarkKeys() []string {
 		v1alpha1.LabelInstanceUID, v1alpha1.LabelConsumerCluster, v1alpha1.LabelProviderCluster, v1alpha1.LabelBlueprint, v1alpha1.LabelNode,
 		v1alpha1.AnnotationDesiredHash, v1alpha1.AnnotationDepth, v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained,
 		v1alpha1.AnnotationInstance, v1alpha1.AnnotationHoldsData, v1alpha1.AnnotationInstanceProtected, v1alpha1.AnnotationDeletionPolicy,
-		v1alpha1.AnnotationBindings, v1alpha1.AnnotationCause,
+		v1alpha1.AnnotationBindings, v1alpha1.AnnotationCause, v1alpha1.AnnotationCreation,
 	}
 }

@@ -7,16 +7,16 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// shelfBlueprint has children that depend on an object that it reads, and a nested crate whose data does.
-const shelfBlueprint = `
+// rackBlueprint has children that depend on an object that it reads, and a nested crate whose data does.
+const rackBlueprint = `
 apiVersion: krop.opendefense.cloud/v1alpha1
 kind: ResourceGraphDefinition
-metadata: {name: shelves}
+metadata: {name: racks}
 spec:
   schema:
     group: test.example.org
     apiVersion: v1alpha1
-    kind: Shelf
+    kind: Rack
     spec: {extra: '[]string | default=[]'}
   resources:
   - id: list
@@ -36,12 +36,12 @@ spec:
       spec: {extra: "${schema.spec.extra + list.data.names.split(',')}"}
 `
 
-func newShelves(t *testing.T, name string) scene {
+func newRacks(t *testing.T, name string) scene {
 	t.Helper()
 	s := newScene(t, name).bind()
 	s.bindTo(s.provider, "crates")
-	s.apply(s.provider, shelfBlueprint)
-	s.bindTo(s.consumer, "shelves")
+	s.apply(s.provider, rackBlueprint)
+	s.bindTo(s.consumer, "racks")
 	s.list("a,b,c")
 	return s
 }
@@ -51,33 +51,33 @@ func (s scene) list(names string) {
 	s.apply(s.consumer, "apiVersion: v1\nkind: ConfigMap\nmetadata: {namespace: default, name: list}\ndata: {names: '"+names+"'}")
 }
 
-func (s scene) applyShelf(annotations, spec string) {
+func (s scene) applyRack(annotations, spec string) {
 	s.Helper()
-	s.apply(s.consumer, strings.Replace(crate("shelf", annotations, spec), "Crate", "Shelf", 1))
+	s.apply(s.consumer, strings.Replace(crate("rack", annotations, spec), "Crate", "Rack", 1))
 }
 
-func (s scene) awaitShelf() {
+func (s scene) awaitRack() {
 	s.Helper()
-	s.kubectl(s.consumer, "wait", "shelf/shelf", "--for=condition=Ready", "--timeout="+patience.String())
+	s.kubectl(s.consumer, "wait", "rack/rack", "--for=condition=Ready", "--timeout="+patience.String())
 }
 
 func TestOnlyAUsersChangeDeletesDataAlsoInNestedInstances(t *testing.T) {
 	t.Parallel()
-	s := newShelves(t, "reader")
-	s.applyShelf("", "extra: [p, q]")
-	s.awaitShelf()
+	s := newRacks(t, "reader")
+	s.applyRack("", "extra: [p, q]")
+	s.awaitRack()
 	before := s.children()
 
 	s.list("a")
 	found := s.awaitOrphans("box-b ReferenceChanged HoldsData", "box-c ReferenceChanged HoldsData", "inner-b ReferenceChanged HoldsData", "inner-c ReferenceChanged HoldsData")
 	before = before.without("tag-[bc]")
 	s.awaitChildren(before)
-	s.awaitShelf()
+	s.awaitRack()
 
-	s.applyShelf("", "extra: [p]")
+	s.applyRack("", "extra: [p]")
 	s.awaitChildren(before.without("*-q"))
-	s.applyShelf(v1alpha1.AnnotationPaused+`: "true"`, "")
-	s.applyShelf("", "")
+	s.applyRack(v1alpha1.AnnotationPaused+`: "true"`, "")
+	s.applyRack("", "")
 	s.awaitChildren(before.without("*-[pq]"))
 
 	s.kubectl(s.provider, "krop", "orphans", "delete", found["box-c"].Name)
@@ -86,7 +86,7 @@ func TestOnlyAUsersChangeDeletesDataAlsoInNestedInstances(t *testing.T) {
 	before["tag-b"] = s.children()["tag-b"]
 	s.awaitChildren(before.without("*-[pq]", "box-c"))
 
-	s.kubectl(s.consumer, "delete", "shelf/shelf", "--timeout="+patience.String())
+	s.kubectl(s.consumer, "delete", "rack/rack", "--timeout="+patience.String())
 	s.awaitChildren(uids{})
 	s.awaitOrphans()
 }
@@ -114,11 +114,11 @@ func TestARevisionOnlyDeletesDataThatAllowDataLossHasNamed(t *testing.T) {
 
 func TestAParentProtectsItsNestedInstanceAndGoesWhenThatAPIIsWithdrawn(t *testing.T) {
 	t.Parallel()
-	s := newShelves(t, "parent")
-	s.applyShelf("", "")
-	s.awaitShelf()
+	s := newRacks(t, "parent")
+	s.applyRack("", "")
+	s.awaitRack()
 	before := s.children()
-	s.applyShelf(protected, "")
+	s.applyRack(protected, "")
 	s.kubectl(s.consumer, "delete", "apibinding/crates")
 	s.awaitOrphans("inner BindingDeleted Protected")
 	s.bind().awaitSynced("inner")
@@ -126,7 +126,7 @@ func TestAParentProtectsItsNestedInstanceAndGoesWhenThatAPIIsWithdrawn(t *testin
 
 	s.kubectl(s.provider, "annotate", "rgd/crates", v1alpha1.AnnotationForceDelete+"=true")
 	s.kubectl(s.provider, "delete", "rgd/crates", "--timeout="+patience.String())
-	s.kubectl(s.consumer, "annotate", "shelf/shelf", v1alpha1.AnnotationProtected+"-")
-	s.kubectl(s.consumer, "delete", "shelf/shelf", "--timeout="+patience.String())
+	s.kubectl(s.consumer, "annotate", "rack/rack", v1alpha1.AnnotationProtected+"-")
+	s.kubectl(s.consumer, "delete", "rack/rack", "--timeout="+patience.String())
 	s.awaitChildren(uids{})
 }

@@ -8,12 +8,16 @@ import (
 	"strings"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/dynamic"
+	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -107,7 +111,18 @@ func (s scene) kubectl(user testbed.User, args ...string) string {
 // apply tries until it is accepted: kcp takes a moment to serve what was just bound.
 func (s scene) apply(user testbed.User, manifest string) {
 	s.Helper()
-	eventually(s.T, "it is applied", func() error { return bed.Apply(s.Context(), user, manifest) })
+	object := &unstructured.Unstructured{}
+	must(s.T, yaml.Unmarshal([]byte(manifest), object))
+	resource, _ := meta.UnsafeGuessKindToResource(object.GroupVersionKind())
+	var err error
+	eventually(s.T, "it is applied", func() error {
+		_, err = s.client(user, resource).Namespace(object.GetNamespace()).Apply(s.Context(), object.GetName(), object, metav1.ApplyOptions{FieldManager: "test", Force: true})
+		if apierrors.IsConflict(err) { // an object is in the way, and waiting must not help
+			return nil
+		}
+		return err
+	})
+	must(s.T, err)
 }
 
 func crate(name, annotations, spec string) string {

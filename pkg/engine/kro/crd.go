@@ -135,6 +135,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"nested":         {Type: "boolean", Description: "Whether the child is itself an instance of a blueprint."},
 			"cause":          describedString("Why the instance no longer wants the child."),
 			"requestedHash":  describedString("The hash of an update of a nested instance that somebody has asked for, until it is written."),
+			"creation":       describedString("Differs each time that krop creates a child in the consumer's workspace."),
 			"wave":           describedLevel("The dependency level of the child; deletion goes from the highest to 0."),
 			"dependsOn":      dependsOn,
 		},

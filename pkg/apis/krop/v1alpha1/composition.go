@@ -93,6 +93,8 @@ type ComposedResource struct {
 	Name string `json:"name,omitempty"`
 	// uid of the child; empty until it has been written once.
 	UID types.UID `json:"uid,omitempty"`
+	// creation is the annotation of that name of a child in the consumer's workspace.
+	Creation string `json:"creation,omitempty"`
 	// state of the child.
 	State State `json:"state"`
 	// waitingFor names node and path that a pending child waits for.

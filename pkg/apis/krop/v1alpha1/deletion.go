@@ -72,6 +72,9 @@ const (
 	AnnotationInstanceProtected = Prefix + "instance-protected"
 	// AnnotationDeletionPolicy is the child's DeletionPolicy.
 	AnnotationDeletionPolicy = Prefix + "deletion-policy"
+	// AnnotationCreation, on a child in a consumer's workspace, differs each time that krop creates the child. It tells a user's copy
+	// of the child from one that krop has created after a backup.
+	AnnotationCreation = Prefix + "creation"
 	// AnnotationCause, on a nested instance, is the Cause of the last update that its parent has made.
 	AnnotationCause = Prefix + "cause"
 	// AnnotationBindings has the UIDs of the consumer's bindings, on a child in its workspace with the policy Retain. Once they are
