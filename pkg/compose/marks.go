@@ -33,15 +33,6 @@ func (r Request) marksOf(row v1alpha1.ComposedResource, inventory []v1alpha1.Com
 	}
 }
 
-// contents are the children that would be deleted together with the row's child.
-func contents(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
-	outer := row.Key()
-	if !deletion.IsContainer(outer) {
-		return nil
-	}
-	return slices.DeleteFunc(named(inventory), func(inner v1alpha1.ComposedResource) bool { return !deletion.Contains(outer, inner.Key()) })
-}
-
 // setMarks puts the marks on the children of a plan, in place of any that their templates have.
 func (w *work) setMarks(plan *engine.Plan) {
 	for i := range plan.Nodes {

@@ -28,6 +28,8 @@ func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan
 		return &Result{Instance: request.Instance.DeepCopy(), Plan: plan}, nil
 	}
 	ctx = Enter(ctx, PhaseDelete)
+	keepContainers(composition.Resources, stale)
+	keepContainers(stale, stale)
 	for i := range stale {
 		stale[i].Cause = causeOf(plan, stale[i])
 	}

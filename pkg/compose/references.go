@@ -32,6 +32,7 @@ func (l lookup) finding() finding {
 // plan makes a plan whose children can be written as they are.
 func (w *work) plan(ctx context.Context) *engine.Plan {
 	plan := w.readAndPlan(ctx)
+	w.keepPlannedContainers(plan)
 	w.setOwners(plan)
 	w.setMarks(plan)
 	w.denyNew(ctx, plan)

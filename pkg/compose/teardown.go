@@ -35,7 +35,7 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 			}
 		}
 	}
-	keepContainers(rows)
+	keepContainers(rows, rows)
 	ctx = Enter(ctx, PhaseDelete)
 	left, failure := c.removerOfAll(request, v1alpha1.CauseInstanceDeleted).inOrder(ctx, rows, rows, engine.TeardownWave)
 	if len(left)+len(v1alpha1.OthersFinalizers(request.Instance)) == 0 {
@@ -47,17 +47,6 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 		return false, nil, err
 	}
 	return len(left) == 0, &Result{Instance: recorded, Err: failure}, nil
-}
-
-// keepContainers gives a namespace the policy of a child in it that stays.
-func keepContainers(rows []v1alpha1.ComposedResource) {
-	for i := range rows {
-		for _, inner := range contents(rows[i], rows) {
-			if inner.DeletionPolicy.Keeps() && !rows[i].DeletionPolicy.Keeps() {
-				rows[i].DeletionPolicy = inner.DeletionPolicy
-			}
-		}
-	}
 }
 
 // MarkDeleting gives an instance whose deletion is about to be stored the status that goes with it. It asks no plane.

@@ -60,7 +60,8 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 	for _, child := range node.Children {
 		row := p.childRow(node, child)
 		before := known[child.Key]
-		row.UID, row.Creation, row.Nested, row.RequestedHash = before.UID, before.Creation, before.Nested, before.RequestedHash
+		row.UID, row.Creation, row.HoldsReleased = before.UID, before.Creation, before.HoldsReleased
+		row.Nested, row.RequestedHash = before.Nested, before.RequestedHash
 		if child.Observed == nil {
 			row.Message = notWritten(row)
 		} else {

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/watch"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 func TestWhatHasGoneDuringACutIsForgotten(t *testing.T) {
@@ -13,7 +15,7 @@ func TestWhatHasGoneDuringACutIsForgotten(t *testing.T) {
 	handle(watch.Added, instance("c", "stays", "1"))
 	handle(watch.Added, instance("c", "goes", "2"))
 	handle(watch.Bookmark, nil)
-	kind.index.setUnbound(true, kind.index.in("c"))
+	kind.index.setBinding(v1alpha1.CauseBindingDeleted, kind.index.in("c"))
 	handle(watch.Error, nil)
 	kind.put(instance("c", "made", "3")) // by a request, which the list may not have
 	handle(watch.Added, instance("c", "stays", "1"))

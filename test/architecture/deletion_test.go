@@ -11,7 +11,25 @@ import (
 )
 
 // deletesOtherThings are the functions that delete without asking the rule, each with the reason why it need not.
-var deletesOtherThings = map[string]string{}
+var deletesOtherThings = map[string]string{
+	"pkg/registry/records.go delete":                          "what DeleteExactly and Delete do; their callers are checked",
+	"pkg/apiserver/verbs.go var":                              "passes on a user's request",
+	"pkg/cli/orphansdelete.go delete":                         "passes on a user's request",
+	"pkg/registry/instance/rest.go Delete":                    "only stores a user's request, which checkDeletable has asked the rule about",
+	"pkg/registry/instance/rest.go DeleteCollection":          "only stores a user's request, which checkDeletable has asked the rule about",
+	"pkg/registry/blueprint/withdraw.go Delete":               "only stores a request; a finalizer holds the object",
+	"pkg/registry/blueprint/withdraw.go DeleteCollection":     "only stores a request; a finalizer holds the object",
+	"internal/orphan/rest.go Delete":                          "only stores a request; a finalizer holds the object",
+	"internal/orphan/store.go request":                        "only stores a request; a finalizer holds the object",
+	"pkg/gc/unbindings.go forget":                             "a record of krop's own",
+	"internal/orphan/store.go remove":                         "a record of krop's own",
+	"pkg/kcp/publish.go delete":                               "what krop has published, and can publish again",
+	"pkg/kcp/schema.go deleteSchemas":                         "what krop has published, and can publish again",
+	"pkg/registry/blueprint/revisions.go delete":              "revisions that no instance uses",
+	"pkg/registry/blueprint/revisions.go deleteUnusedSchemas": "revisions that no instance uses",
+	"pkg/registry/blueprint/state.go Ensure":                  "revisions that no instance uses",
+	"pkg/registry/blueprint/withdraw.go release":              "revisions that no instance uses",
+}
 
 func TestNothingDeletesPastTheRule(t *testing.T) {
 	needed := map[string]bool{}

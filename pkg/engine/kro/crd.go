@@ -136,6 +136,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"cause":          describedString("Why the instance no longer wants the child."),
 			"requestedHash":  describedString("The hash of an update of a nested instance that somebody has asked for, until it is written."),
 			"creation":       describedString("Differs each time that krop creates a child in the consumer's workspace."),
+			"holdsReleased":  {Type: "boolean", Description: "Whether the child is kept for an earlier child in it."},
 			"wave":           describedLevel("The dependency level of the child; deletion goes from the highest to 0."),
 			"dependsOn":      dependsOn,
 		},

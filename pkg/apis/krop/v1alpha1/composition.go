@@ -105,6 +105,8 @@ type ComposedResource struct {
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 	// holdsData is true, false, or assumed for kinds from an APIExport. Empty counts as true.
 	HoldsData DataMark `json:"holdsData,omitempty"`
+	// holdsReleased says that the child, a namespace, has an earlier child in it that a policy has kept. So it is kept too.
+	HoldsReleased bool `json:"holdsReleased,omitempty"`
 	// nested says that the child is itself an instance that krop stores.
 	Nested bool `json:"nested,omitempty"`
 	// cause says why the instance no longer wants the child; empty while it does.
