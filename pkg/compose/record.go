@@ -112,7 +112,7 @@ func childSpan(ctx context.Context, id v1alpha1.NodeID, key v1alpha1.ObjectKey) 
 // manager that has lost fields by the write. If fields were removed from the child, nobody owned them any more, and it is the last
 // manager that wrote the child.
 func revertedManager(a attempt, live *unstructured.Unstructured, own string) string {
-	if live.GetAnnotations()[v1alpha1.AnnotationDesiredHash] != a.hash() || !hasSameMarks(live, a.answer) ||
+	if !hasSameMarks(live, a.child.Object) ||
 		!equality.Semantic.DeepEqual(live.GetOwnerReferences(), a.answer.GetOwnerReferences()) {
 		return ""
 	}

@@ -32,7 +32,7 @@ type instanceReader interface {
 // the objects were read. If one changes after that, its resourceVersion stops the write.
 func (w *work) checkCurrent(ctx context.Context, next []attempt, stored *unstructured.Unstructured, statuses StatusWriter) error {
 	reader, ok := statuses.(instanceReader)
-	if !ok || ctx.Err() != nil || !slices.ContainsFunc(next, func(a attempt) bool { return a.child.Observed != nil || a.foreign != nil }) {
+	if !ok || ctx.Err() != nil || !slices.ContainsFunc(next, attempt.mayUndoNewer) {
 		return nil
 	}
 	current, err := reader.Get(ctx, w.request.instanceKey())
@@ -45,6 +45,13 @@ func (w *work) checkCurrent(ctx context.Context, next []attempt, stored *unstruc
 		return apierrors.NewConflict(w.request.Program.Resource(), stored.GetName(), errOutdated)
 	}
 	return nil
+}
+
+// mayUndoNewer says whether the attempt overwrites what krop may have written for a newer instance. Reverting a change of somebody else
+// doesn't, and must be quick: they may be about to make the next one.
+func (a attempt) mayUndoNewer() bool {
+	live := a.child.Observed
+	return a.foreign != nil || live != nil && !hasSameMarks(live, a.child.Object)
 }
 
 var errOutdated = errors.New("outdated")
