@@ -163,11 +163,29 @@ func sameChildren(t *testing.T, before, after objects) {
 		is := after[name]
 		if is != nil && was.GetAnnotations()[v1alpha1.AnnotationInstance] == "" {
 			was, is = withoutMarks(was), withoutMarks(is)
+			expectBindingAsOwner(t, was, is)
 		}
 		if diff := cmp.Diff(was, is); diff != "" {
 			t.Errorf("%s before (-) and after (+) the upgrade:\n%s", name, diff)
 		}
 	}
+}
+
+// expectBindingAsOwner updates a child that its instance owns, as the oldest version has written it. Later ones name the binding,
+// and have another hash for that.
+func expectBindingAsOwner(t *testing.T, was, is *unstructured.Unstructured) {
+	t.Helper()
+	if owners := was.GetOwnerReferences(); len(owners) != 1 || string(owners[0].UID) != was.GetLabels()[v1alpha1.LabelInstanceUID] {
+		return
+	}
+	owners := is.GetOwnerReferences()
+	if len(owners) != 1 || owners[0].Kind != "APIBinding" {
+		t.Errorf("%s belongs to %v, want its binding", is.GetName(), owners)
+	}
+	was.SetOwnerReferences(owners)
+	annotations := was.GetAnnotations()
+	annotations[v1alpha1.AnnotationDesiredHash] = is.GetAnnotations()[v1alpha1.AnnotationDesiredHash]
+	was.SetAnnotations(annotations)
 }
 
 func withoutMarks(child *unstructured.Unstructured) *unstructured.Unstructured {
