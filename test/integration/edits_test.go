@@ -129,6 +129,9 @@ func TestARenameWithoutPreviousIDGivesAWarning(t *testing.T) {
 	}
 	provider := theOffers(t)
 	provider.submits(edit("old"), true)
+	if err := fieldIs(provider.blueprint("attics"), "b7e062733d5f45bc", "status", "observedSpecHash"); err != nil {
+		t.Errorf("the hash differs from that of releases without previousId: %v", err)
+	}
 	said := provider.submits(edit("new"), true, `"newPlain", set previousId: oldPlain`, `"newKept", set previousId: oldKept`)
 	if strings.Contains(said, "Near") {
 		t.Errorf("a child in the consumer's workspace keeps its name anyway: %s", said)
