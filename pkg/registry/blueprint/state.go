@@ -62,9 +62,7 @@ func (r *REST) Ensure(ctx context.Context, key v1alpha1.InstanceKey) (exists boo
 	if blueprint.DeletionTimestamp != nil && r.Publisher.IsEnding(ctx, key.Cluster) {
 		return true, r.withdrawWithWorkspace(ctx, key)
 	}
-	if err = r.ensure(ctx, blueprint, nil); err == nil {
-		err = r.checkRouting(ctx, blueprint)
-	}
+	err = r.followRouting(ctx, blueprint, r.ensure(ctx, blueprint, nil))
 	err = r.followWorkspace(ctx, blueprint, err)
 	if errors.Is(err, errPaused) {
 		return true, nil
@@ -247,25 +245,6 @@ func (r *REST) Uses(key v1alpha1.InstanceKey, target v1alpha1.Target, group stri
 	}
 	served, ok := r.Catalog.Lookup(exportOf(blueprint))
 	return !ok || served.Program == nil || served.Program.Kinds.On(target, group)
-}
-
-// checkRouting checks that kcp sends requests for the blueprint's kind to krop, and stores the result in the status. If kcp's
-// feature gate CacheAPIs is off, kcp serves the kind itself, like any CRD. This can only be checked when somebody has bound the
-// export, since kcp routes no requests before.
-func (r *REST) checkRouting(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
-	if meta.IsStatusConditionTrue(blueprint.Status.Conditions, v1alpha1.ConditionServing) {
-		return nil
-	}
-	served, ok := r.Catalog.Lookup(exportOf(blueprint))
-	if !ok {
-		return nil
-	}
-	bound, failure := r.Routing.Routed(ctx, served.Export, served.Kind.GVR())
-	if !bound {
-		return nil
-	}
-	setServing(blueprint, failure)
-	return errors.Join(failure, r.updateStatus(ctx, blueprint))
 }
 
 func (r *REST) get(ctx context.Context, key v1alpha1.InstanceKey) (*v1alpha1.ResourceGraphDefinition, error) {
