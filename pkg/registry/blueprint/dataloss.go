@@ -24,6 +24,7 @@ func (w *write) checkEdit(ctx context.Context, old *unstructured.Unstructured, a
 		return registry.Unavailable("the revisions can't be read now", err)
 	}
 	edited := asRevision(compiled.Program, history(revisions).next(after.Spec, compiled.mayLoseData))
+	edited.Revision = 0 // by which pkg/compose knows a preview
 	if errs := checkRenames(ctx, revisions, engine.Edition{Program: edited, Resources: after.Spec.Resources}); len(errs) > 0 {
 		return invalid(after.Name, errs)
 	}
