@@ -37,6 +37,8 @@ func TestEncryptedStorageIsBackedUpCheckedAndRestored(t *testing.T) {
 		}
 	}
 	lost := consumer.patch(bundles, "later", `{"metadata":{"labels":{"lost":"true"}}}`)
+	_, err := bed.Check(t.Context(), onlyKey, "--wait=1m") // until krop has nothing left to do
+	must(t, err)
 	bed.Krop.Kill()
 
 	if _, err := bed.Check(t.Context()); !strings.Contains(fmt.Sprint(err), `secretbox "one"`) {
