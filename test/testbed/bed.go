@@ -221,6 +221,9 @@ func (b *Bed) AwaitExit(ctx context.Context) *Server {
 // Dir is the folder of the test bed.
 func (b *Bed) Dir() string { return string(b.layout) }
 
+// DataDir is a folder with the data of a server: "krop", "krop-etcd" with Options.Faults, "kcp-etcd" or "host".
+func (b *Bed) DataDir(name string) string { return b.layout.data(name) }
+
 // say reports a step to whoever waits.
 func (b *Bed) say(format string, args ...any) {
 	_, _ = fmt.Fprintf(b.options.Progress, format+"\n", args...)

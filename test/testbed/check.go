@@ -2,10 +2,12 @@ package testbed
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"os/exec"
+	"slices"
 	"time"
 
 	"go.opendefense.cloud/krop/pkg/check"
@@ -15,21 +17,29 @@ import (
 // longer pauses between two tries.
 const settleTime = time.Minute
 
-// Check runs krop check with the flags of krop serve, and with more, and returns its report.
-func (b *Bed) Check(ctx context.Context, flags ...string) (*check.Report, error) {
+// RunKrop runs one of krop's commands for administrators in the test bed's folder, with the flags of krop serve and more arguments.
+func (b *Bed) RunKrop(ctx context.Context, name string, more ...string) (Output, error) {
 	args, err := b.kropArgs()
 	if err != nil {
-		return nil, err
+		return Output{}, err
 	}
-	args = append(append(args, b.options.KropFlags...), flags...)
-	args[0] = "check" // in place of serve
-	command := exec.CommandContext(ctx, b.options.binary(kropBinary), append(args, "--output=json")...)
+	args = append(append(args, b.options.KropFlags...), more...)
+	args[0] = name // in place of serve
+	command := exec.CommandContext(ctx, b.options.binary(kropBinary), args...)
 	var stdout, stderr bytes.Buffer
-	command.Stdout, command.Stderr = &stdout, &stderr
-	failure := command.Run() // also if something differs
+	command.Dir, command.Stdout, command.Stderr = b.Dir(), &stdout, &stderr
+	if err = command.Run(); err != nil {
+		err = fmt.Errorf("krop %s: %w: %s", name, err, stderr.String())
+	}
+	return Output{Stdout: stdout.String(), Stderr: stderr.String()}, err
+}
+
+// Check runs krop check with the flags of krop serve, and with more, and returns its report.
+func (b *Bed) Check(ctx context.Context, flags ...string) (*check.Report, error) {
+	output, failure := b.RunKrop(ctx, "check", append(slices.Clone(flags), "--output=json")...) // it also fails if something differs
 	report := &check.Report{}
-	if err := json.Unmarshal(stdout.Bytes(), report); err != nil {
-		return nil, fmt.Errorf("krop check: %w: %s", failure, stderr.String())
+	if err := json.Unmarshal([]byte(output.Stdout), report); err != nil {
+		return nil, cmp.Or(failure, err)
 	}
 	return report, nil
 }

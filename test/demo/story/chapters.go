@@ -24,6 +24,7 @@ func Chapters() []Chapter {
 		apart(),
 		rollouts(),
 		onHost(),
+		restoring(),
 		ending(),
 	}
 }
@@ -94,7 +95,7 @@ func brokenBlueprint() Chapter {
 
 // ending takes everything away.
 func ending() Chapter {
-	return Chapter{Title: "9. The end of it", Steps: []Step{
+	return Chapter{Title: "10. The end of it", Steps: []Step{
 		{
 			Says:     "A blueprint that has instances is not deleted.",
 			As:       provider,

@@ -57,6 +57,10 @@ func (s *Scene) play(ctx context.Context, step Step, audience Audience) error {
 
 // run runs the command of a step. That it fails is no error here.
 func (s *Scene) run(ctx context.Context, step Step) (testbed.Output, int, error) {
+	if step.beside != nil {
+		output, err := step.beside.run(ctx, s.bed)
+		return output, 0, err
+	}
 	args := make([]string, len(step.Args))
 	for i, arg := range step.Args {
 		args[i] = s.expand(arg)

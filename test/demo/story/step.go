@@ -32,6 +32,15 @@ type Step struct {
 	Unchanged bool
 	// Holds is checked after it; nil if there is nothing more to check.
 	Holds Check
+
+	// beside is run in place of kubectl.
+	beside *adminCommand
+}
+
+// adminCommand is what the administrator does on krop's machine.
+type adminCommand struct {
+	typed string
+	run   func(context.Context, *testbed.Bed) (testbed.Output, error)
 }
 
 // Check looks for something that must hold.

@@ -7,6 +7,9 @@ import (
 
 // typed is the command of a step as one would type it.
 func typed(step Step) string {
+	if step.beside != nil {
+		return step.beside.typed
+	}
 	words := []string{"kubectl"}
 	for _, arg := range step.Args {
 		words = append(words, quoted(arg))
