@@ -42,9 +42,12 @@ func (r *run) converge(ctx context.Context) error {
 }
 
 // compareInstances says what is wrong with instances and their children. If all is calm, providers see to it that every instance
-// follows.
+// follows, and orphans are deleted.
 func (r *run) compareInstances(ctx context.Context, calm bool) error {
 	if calm {
+		if err := r.deleteOrphans(ctx); err != nil {
+			return err
+		}
 		for _, p := range r.providers {
 			if err := r.correct(ctx, p); err != nil {
 				return err
@@ -63,7 +66,7 @@ func (r *run) check(ctx context.Context, seen *witness) error {
 		if err != nil {
 			return fmt.Errorf("instances of %s: %w", c.user, err)
 		}
-		if len(instances) > mostInstances+1 { // two replicas of krop may let one more in
+		if len(instances) > mostInstances {
 			r.found("%s has %d instances, though the provider allows %d", c.user, len(instances), mostInstances)
 		}
 		c.history.recordList(read, "", 0, began, instances)
@@ -78,7 +81,7 @@ func (r *run) check(ctx context.Context, seen *witness) error {
 	for _, wrong := range seen.replaced(owners) {
 		r.found("%s", wrong)
 	}
-	return errors.Join(crashes(r.bed.Krop), crashes(r.bed.SecondKrop))
+	return errors.Join(r.checkData(ctx), crashes(r.bed.Krop), crashes(r.bed.SecondKrop))
 }
 
 // crash is in the log of a krop that has met a defect of its own.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -26,6 +27,11 @@ type child struct {
 	uid, text string
 	// edit that the first child is from, what others may write, and what the other children have read.
 	edit, theirs, setting string
+	// key of its instance, and the workspaces that its labels name.
+	key                              key
+	consumerCluster, providerCluster string
+	// outlivesBinding says that its marks keep it: it is protected, or has a policy.
+	outlivesBinding bool
 }
 
 func (i identity) path() string {
@@ -56,21 +62,35 @@ func (r *run) planes() []plane {
 // children are all objects of a plane that carry krop's labels.
 func (p plane) children(ctx context.Context) (all []child, err error) {
 	for _, of := range childKinds {
-		items, err := p.list(ctx, "/api/v1/"+of.resource+"?labelSelector="+v1alpha1.LabelInstanceUID)
+		found, err := p.objects(ctx, of, v1alpha1.LabelInstanceUID)
 		if err != nil {
-			return nil, fmt.Errorf("children on %s: %w", p.name, err)
+			return nil, err
 		}
-		for i := range items {
-			labels, annotations := items[i].GetLabels(), items[i].GetAnnotations()
-			all = append(all, child{
-				identity: identity{
-					plane: p.name, resource: of.resource, namespace: items[i].GetNamespace(), name: items[i].GetName(),
-					instance: labels[v1alpha1.LabelInstanceUID], node: labels[v1alpha1.LabelNode],
-				},
-				uid: string(items[i].GetUID()), text: annotations[textAnnotation], edit: annotations[editAnnotation],
-				theirs: annotations[theirsAnnotation], setting: annotations[settingAnnotation],
-			})
-		}
+		all = append(all, found...)
+	}
+	return all, nil
+}
+
+// objects are those of a kind that a label selector picks.
+func (p plane) objects(ctx context.Context, of childKind, selector string) (all []child, err error) {
+	items, err := p.list(ctx, "/api/v1/"+of.resource+"?labelSelector="+selector)
+	if err != nil {
+		return nil, fmt.Errorf("children on %s: %w", p.name, err)
+	}
+	for i := range items {
+		labels, annotations := items[i].GetLabels(), items[i].GetAnnotations()
+		namespace, name, _ := strings.Cut(annotations[keyAnnotation], "/")
+		all = append(all, child{
+			identity: identity{
+				plane: p.name, resource: of.resource, namespace: items[i].GetNamespace(), name: items[i].GetName(),
+				instance: labels[v1alpha1.LabelInstanceUID], node: labels[v1alpha1.LabelNode],
+			},
+			uid: string(items[i].GetUID()), text: annotations[textAnnotation], edit: annotations[editAnnotation],
+			theirs: annotations[theirsAnnotation], setting: annotations[settingAnnotation],
+			key: key{namespace, name}, consumerCluster: labels[v1alpha1.LabelConsumerCluster], providerCluster: labels[v1alpha1.LabelProviderCluster],
+			outlivesBinding: annotations[v1alpha1.AnnotationInstanceProtected] == "true" ||
+				v1alpha1.DeletionPolicy(annotations[v1alpha1.AnnotationDeletionPolicy]).Keeps(),
+		})
 	}
 	return all, nil
 }
@@ -95,56 +115,55 @@ func (d design) wanted(c *consumer) map[where]bool {
 }
 
 // compareChildren says what is wrong unless every instance has the children that its revision says, with what the instance
-// says, and nobody else has any. calm says that users have ended all that keeps instances from being like all others.
+// says, and all other children are orphans. calm says that users have ended all that keeps instances from being like all others,
+// and that there must be no orphans either.
 func (r *run) compareChildren(ctx context.Context, calm bool) error {
-	byInstance := map[string][]child{}
-	for _, p := range r.planes() {
-		children, err := p.children(ctx)
-		if err != nil {
-			return err
-		}
-		for _, each := range children {
-			byInstance[each.instance] = append(byInstance[each.instance], each)
-		}
+	s, err := r.survey(ctx)
+	if err != nil {
+		return err
 	}
 	var wrong []error
-	for _, c := range r.consumers {
-		current, err := c.from.current(ctx)
-		if err != nil {
-			return err
-		}
-		revisions, err := c.from.revisions(ctx)
-		if err != nil {
-			return err
-		}
-		instances, err := c.instances(ctx)
-		if err != nil {
-			return fmt.Errorf("instances of %s: %w", c.user, err)
-		}
-		setting, err := c.setting(ctx)
-		if err != nil {
-			return err
-		}
-		for i := range instances {
-			children := byInstance[string(instances[i].GetUID())]
-			delete(byInstance, string(instances[i].GetUID()))
-			if !calm && (c.reluctant || v1alpha1.PausedBy(&instances[i]) != "") {
-				continue // it may be as it was before
-			}
-			design, err := designOf(&instances[i], revisions)
-			if err == nil && calm && design.edit != current.edit {
-				err = fmt.Errorf("has edit %d, not %d", design.edit, current.edit)
-			}
-			if err == nil {
-				err = compare(c, &instances[i], design, setting, children)
-			}
-			if err != nil {
-				wrong = append(wrong, fmt.Errorf("%s/%s of %s %w: %v", instances[i].GetNamespace(), instances[i].GetName(), c.user, err, conditionsOf(&instances[i])))
-			}
+	for _, o := range s.orphans {
+		if calm || s.isOutdated(o) {
+			wrong = append(wrong, fmt.Errorf("%s is still there", o))
 		}
 	}
-	for _, orphans := range byInstance {
-		wrong = append(wrong, fmt.Errorf("no instance has the child %s", orphans[0]))
+	for _, each := range s.children {
+		if !s.living[each.instance] && (calm || !r.waits(s, each)) {
+			wrong = append(wrong, fmt.Errorf("no instance has the child %s", each))
+		}
+	}
+	for _, c := range r.consumers {
+		wrong = append(wrong, c.compareInstances(ctx, s, calm))
+	}
+	return errors.Join(wrong...)
+}
+
+// compareInstances says what is wrong with the children of a consumer's instances.
+func (c *consumer) compareInstances(ctx context.Context, s *survey, calm bool) error {
+	current, currentErr := c.from.current(ctx)
+	revisions, revisionsErr := c.from.revisions(ctx)
+	instances, instancesErr := c.instances(ctx)
+	setting, err := c.setting(ctx)
+	if err := errors.Join(currentErr, revisionsErr, instancesErr, err); err != nil {
+		return err
+	}
+	var wrong []error
+	for i := range instances {
+		instance := &instances[i]
+		if !calm && (c.reluctant || v1alpha1.PausedBy(instance) != "" || s.mayBlock(instance)) {
+			continue // it may be as it was before
+		}
+		design, err := designOf(instance, revisions)
+		if err == nil && calm && design.edit != current.edit {
+			err = fmt.Errorf("has edit %d, not %d", design.edit, current.edit)
+		}
+		if err == nil {
+			err = compare(c, instance, design, setting, s.childrenOf(instance))
+		}
+		if err != nil {
+			wrong = append(wrong, fmt.Errorf("%s/%s of %s %w: %v", instance.GetNamespace(), instance.GetName(), c.user, err, conditionsOf(instance)))
+		}
 	}
 	return errors.Join(wrong...)
 }
@@ -206,6 +225,7 @@ type witness struct {
 	seen map[identity][]string // UIDs, the latest last
 	// consumers have instances that must stay as they are.
 	consumers []*consumer
+	ledger    *ledger
 }
 
 // lookEvery is often enough to see most children that exist between two changes of their instance.
@@ -215,6 +235,7 @@ const lookEvery = 2 * time.Second
 func (w *witness) watch(ctx context.Context, planes []plane) {
 	for sleep(ctx, lookEvery) {
 		for _, p := range planes {
+			_ = w.ledger.look(ctx, p)
 			if children, err := p.children(ctx); err == nil {
 				w.note(children)
 				for _, c := range w.consumers {
@@ -236,13 +257,13 @@ func (w *witness) note(children []child) {
 }
 
 // replaced are children of the instances that there are which were deleted and made again, though their resource was the
-// same in all designs of the round, and their consumer was bound all the time.
+// same in all designs of the round, and their binding and namespace were there all the time.
 func (w *witness) replaced(owners map[string]*consumer) (wrong []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for each, uids := range w.seen {
 		owner := owners[each.instance]
-		if len(uids) > 1 && owner != nil && !owner.moved && owner.from.steady(each.node) {
+		if len(uids) > 1 && owner != nil && !owner.moved && !(owner.emptied && each.namespace == passing) && owner.from.steady(each.node) {
 			wrong = append(wrong, fmt.Sprintf("a child was replaced, though it was wanted all the time: %+v had the UIDs %v", each, uids))
 		}
 	}

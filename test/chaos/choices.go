@@ -222,7 +222,7 @@ func (r *run) rollBack(ctx context.Context, p *provider, number int) error {
 		}
 		to := slices.Sorted(maps.Keys(revisions))[number%len(revisions)]
 		target := revisions[to]
-		target.pace = now.pace // settings stay
+		target.pace, target.lossy = now.pace, now.lossy // settings and annotations stay
 		a := p.record(target, func() answer {
 			_, err := r.bed.Kubectl(p.user).Run(ctx, "krop", "rollback", "rgd/"+blueprint, fmt.Sprintf("--to=%d", to), "--request-timeout="+requestTimeout.String())
 			if err == nil {

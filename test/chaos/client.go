@@ -27,8 +27,9 @@ const requestTimeout = 10 * time.Second
 // client sends each request once. client-go repeats what is answered with 429 or 503, and a create that is repeated after
 // it has succeeded looks like one that came too late.
 type client struct {
-	http *http.Client
-	url  string
+	http    *http.Client
+	url     string
+	timeout time.Duration
 }
 
 func newClient(bed *testbed.Bed, user testbed.User) (*client, error) {
@@ -40,7 +41,7 @@ func newClient(bed *testbed.Bed, user testbed.User) (*client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client of %s: %w", user, err)
 	}
-	return &client{http: sender, url: strings.TrimSuffix(config.Host, "/")}, nil
+	return &client{http: sender, url: strings.TrimSuffix(config.Host, "/"), timeout: requestTimeout}, nil
 }
 
 // outcome is what is known of a request.
@@ -91,7 +92,7 @@ func (a answer) looked() bool {
 
 // send sends a request. The body, if any, is sent as JSON of the content type, which is that of patches too.
 func (c *client) send(ctx context.Context, method, path string, contentType types.PatchType, body any) answer {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	var content bytes.Buffer
 	if body != nil {

@@ -18,6 +18,7 @@ type consumer struct {
 	user testbed.User
 	*client
 	history *history
+	ledger  *ledger
 	standing
 
 	// moving is held while the workspace, its binding or a namespace is deleted and made again.
@@ -26,6 +27,8 @@ type consumer struct {
 	from *provider
 	// moved says that the binding was deleted since the last round's end. moving is held.
 	moved bool
+	// emptied says the same of the namespace that is deleted now and then.
+	emptied bool
 	// reluctant says that a claim is rejected. moving is held.
 	reluctant bool
 }

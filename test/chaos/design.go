@@ -33,6 +33,8 @@ const (
 const (
 	// textAnnotation of a child is its instance's spec.text.
 	textAnnotation = group + "/text"
+	// keyAnnotation of a child is its instance's namespace and name.
+	keyAnnotation = group + "/key"
 	// editAnnotation of an instance's first child is the number of the edit that its revision is from.
 	editAnnotation = group + "/edit"
 	// theirsAnnotation of a child is left to others once the child exists.
@@ -279,6 +281,7 @@ func (d design) rollout() map[string]any {
 func (d design) resourceOfBlueprint(n node) map[string]any {
 	name, annotations, labels := "${schema.metadata.name}-"+n.suffix, map[string]any{
 		textAnnotation: "${schema.spec.text}", theirsAnnotation: "${schema.spec.text}",
+		keyAnnotation: "${schema.metadata.namespace}/${schema.metadata.name}",
 	}, map[string]any{}
 	of := map[string]any{
 		"id": n.id, "target": n.target, "holdsData": n.childKind == dataKind,

@@ -79,7 +79,11 @@ func (r *run) compaction() fault {
 
 // onEtcd calls krop's etcd directly.
 func (r *run) onEtcd(ctx context.Context, call func(context.Context, *clientv3.Client) error) error {
-	ctx, cancel := context.WithTimeout(ctx, etcdTimeout)
+	return r.withEtcd(ctx, etcdTimeout, call)
+}
+
+func (r *run) withEtcd(ctx context.Context, timeout time.Duration, call func(context.Context, *clientv3.Client) error) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	etcd, err := clientv3.New(clientv3.Config{
 		Endpoints: []string{"http://" + r.etcd.Address()}, Context: ctx, Logger: zap.NewNop(), // that etcd is full is no news

@@ -116,9 +116,9 @@ func (r *run) passes(ctx context.Context) (string, error) {
 	return strings.Join(found, " "), lines.Err()
 }
 
-// newMetricsClient is that of a user whom krop lets read its metrics.
-func newMetricsClient(bed *testbed.Bed) (*http.Client, error) {
-	pair, err := bed.PKI().Client(pki.Client, pki.Identity{Name: watcher})
+// newKropClient is that of a user who reaches krop without kcp.
+func newKropClient(bed *testbed.Bed, user string) (*http.Client, error) {
+	pair, err := bed.PKI().Client(pki.Client, pki.Identity{Name: user})
 	if err != nil {
 		return nil, err
 	}

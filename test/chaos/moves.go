@@ -156,14 +156,18 @@ func (r *run) moveConsumerOnce(ctx context.Context, c *consumer, next planned) e
 	case rebind:
 		c.uproot()
 		defer c.note(settle, keys)
+		defer r.ledger.ask(ofConsumer(c))()
 		return c.rebind(ctx, next.provider)
 	case dropNamespace:
 		c.note(disturb, keysIn(passing))
 		defer c.note(settle, keysIn(passing))
+		defer r.ledger.ask(ofKeys(c, keysIn(passing)...))()
+		c.emptied = true
 		return c.dropNamespace(ctx)
 	default:
 		c.uproot()
 		defer c.note(settle, keys)
+		defer r.ledger.ask(ofConsumer(c))()
 		return r.dropWorkspace(ctx, c, next.provider)
 	}
 }
@@ -295,6 +299,7 @@ func (r *run) interrupt(ctx context.Context, p *provider, next design, withdraw 
 		c.uproot()
 		defer c.note(settle, keys)
 	}
+	defer r.ledger.ask(ofProvider(p))()
 	if err := withdraw(); err != nil {
 		return err
 	}

@@ -130,6 +130,13 @@ func (p *provider) steady(id string) bool {
 	})
 }
 
+// allowsLoss says whether an edit of this round has had the annotation allow-data-loss.
+func (p *provider) allowsLoss() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.designs[1:], func(each edit) bool { return each.lossy && each.outcome != rejected })
+}
+
 // ready says what is wrong unless the blueprint is published.
 func (p *provider) ready(ctx context.Context) error {
 	a := p.get(ctx, blueprintPath)

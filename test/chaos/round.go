@@ -22,11 +22,14 @@ const (
 
 // round plays one round: tenants and faults at the same time, then quiet, then the checks.
 func (r *run) round(ctx context.Context, seed uint64) error {
+	if r.skips("rounds") {
+		return ctx.Err()
+	}
 	r.say("round with seed %d", seed)
 	if err := r.startRound(ctx); err != nil {
 		return err
 	}
-	seen := &witness{seen: map[identity][]string{}, consumers: r.consumers}
+	seen := &witness{seen: map[identity][]string{}, consumers: r.consumers, ledger: r.ledger}
 	watching, stop := context.WithCancel(ctx)
 	var looking sync.WaitGroup
 	looking.Go(func() { seen.watch(watching, r.planes()) })
@@ -48,13 +51,14 @@ func (r *run) startRound(ctx context.Context) error {
 			return err
 		}
 		p.startRound(current)
+		r.ledger.ask(ofEdits(p))
 	}
 	for _, c := range r.consumers {
 		instances, err := c.instances(ctx)
 		if err != nil {
 			return fmt.Errorf("instances of %s: %w", c.user, err)
 		}
-		c.moved = false
+		c.moved, c.emptied = false, false
 		c.standing.clear()
 		c.history.startRound(instances)
 	}

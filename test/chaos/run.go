@@ -22,7 +22,7 @@ type options struct {
 	time   time.Duration
 	// short rounds are the first half of others with the same seed.
 	short bool
-	// skip matches the names of moves and faults that are left out. All others are as without it, to find out which of them
+	// skip matches the names of moves, faults and disasters that are left out, or "rounds". All others are as without it, to find out which of them
 	// a finding needs.
 	skip *regexp.Regexp
 	// out takes a line per event.
@@ -34,11 +34,13 @@ type run struct {
 	options
 	bed       *testbed.Bed
 	admin     *client // of kcp
+	home      *client // the same, in krop's own workspace
 	onHost    *client // the administrator there
 	metrics   *http.Client
 	providers []*provider
 	consumers []*consumer
 	tally     *tally
+	ledger    *ledger
 	// the servers that are disturbed
 	krop, kcp, host, etcd *keeper
 
@@ -49,7 +51,7 @@ type run struct {
 
 // chaos starts a test bed, plays rounds, and returns what was wrong. If something was, the test bed's folder is kept.
 func chaos(ctx context.Context, o options) (findings []string, err error) {
-	r := &run{options: o, tally: newTally(), began: time.Now()}
+	r := &run{options: o, tally: newTally(), ledger: newLedger(), began: time.Now()}
 	if r.bed, err = testbed.Start(ctx, testbed.Options{
 		Faults: true, Progress: o.out,
 		// What comes right does so because of events, not of a timer; and watch caches compare themselves with etcd.
@@ -59,9 +61,10 @@ func chaos(ctx context.Context, o options) (findings []string, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, r.bed.Stop()) }()
+	defer r.bed.SecondKrop.Kill() // a finding may leave it running
 	r.krop, r.kcp = &keeper{name: "krop", Server: r.bed.Krop}, &keeper{name: "kcp", Server: r.bed.KCP}
 	r.host, r.etcd = &keeper{name: "the host", Server: r.bed.Host}, &keeper{name: "etcd", Server: r.bed.Etcd}
-	if r.metrics, err = newMetricsClient(r.bed); err == nil {
+	if r.metrics, err = newKropClient(r.bed, watcher); err == nil {
 		err = r.prepare(ctx)
 	}
 	if err == nil {
@@ -76,7 +79,7 @@ func chaos(ctx context.Context, o options) (findings []string, err error) {
 	return r.findings, err
 }
 
-// play plays rounds until the time is over or something is wrong.
+// play plays rounds, each with a disaster after it, until the time is over or something is wrong.
 func (r *run) play(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	var keeping sync.WaitGroup
@@ -89,8 +92,11 @@ func (r *run) play(ctx context.Context) error {
 		if err := r.round(ctx, r.seed+uint64(round)); err != nil {
 			return err
 		}
+		if len(r.findings) == 0 {
+			r.report(r.strike(ctx, r.seed+uint64(round)))
+		}
 		if len(r.findings) > 0 {
-			return nil
+			return ctx.Err()
 		}
 	}
 	return nil

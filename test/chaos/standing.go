@@ -98,6 +98,9 @@ func (s *standing) compare(plane string, children []child) {
 	defer s.mu.Unlock()
 	for uid, each := range s.paused {
 		now := slices.DeleteFunc(slices.Clone(children), func(c child) bool { return c.instance != uid })
+		for i := range now {
+			now[i].outlivesBinding = false // protection may reach the children of a paused instance
+		}
 		before, seen := each.children[plane]
 		switch {
 		case time.Since(each.since) < finishWithin:
@@ -137,6 +140,7 @@ func (r *run) tidy(ctx context.Context) error {
 			for i := range items {
 				remaining[string(items[i].GetUID())] = true
 				if _, released := items[i].GetAnnotations()[v1alpha1.AnnotationReleasedBy]; released {
+					r.ledger.ask(ofUID(string(items[i].GetUID())))
 					left[p] = append(left[p], fmt.Sprintf("/api/v1/namespaces/%s/%s/%s", items[i].GetNamespace(), of.resource, items[i].GetName()))
 				}
 			}

@@ -62,6 +62,13 @@ func (t *tally) disturbed(what string) {
 	t.events[what]++
 }
 
+// saw takes up something that is neither an operation nor a fault.
+func (t *tally) saw(what string, times int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.events[what] += times
+}
+
 // String is one line.
 func (t *tally) String() string {
 	t.mu.Lock()

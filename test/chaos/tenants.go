@@ -23,6 +23,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 	if r.admin, err = newClient(r.bed, testbed.Admin); err != nil {
 		return err
 	}
+	r.home = &client{http: r.admin.http, url: r.admin.url + ":krop", timeout: requestTimeout}
 	if r.onHost, err = newClient(r.bed, testbed.Host); err != nil {
 		return err
 	}
@@ -34,7 +35,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 		r.providers = append(r.providers, p)
 	}
 	for i, user := range consumerUsers {
-		c := &consumer{user: user, history: &history{}, from: r.providers[i%len(r.providers)]}
+		c := &consumer{user: user, history: &history{}, ledger: r.ledger, from: r.providers[i%len(r.providers)]}
 		if c.client, err = r.addUser(ctx, user); err != nil {
 			return err
 		}
@@ -76,7 +77,7 @@ func (r *run) open(ctx context.Context, p *provider) error {
 // addProvider makes a provider's workspace, ready to publish, unless it is there.
 func (r *run) addProvider(ctx context.Context, p *provider) error {
 	return until(ctx, patience, func(ctx context.Context) error {
-		if err := r.bed.AddUser(ctx, p.user); err != nil {
+		if err := r.addWorkspace(ctx, p.user); err != nil {
 			return err
 		}
 		for _, c := range r.consumers {
@@ -91,7 +92,7 @@ func (r *run) addProvider(ctx context.Context, p *provider) error {
 // addConsumer makes a consumer's workspace, unless it is there, and binds the gadgets of its provider.
 func (r *run) addConsumer(ctx context.Context, c *consumer) error {
 	return until(ctx, patience, func(ctx context.Context) error {
-		if err := r.bed.AddUser(ctx, c.user); err != nil {
+		if err := r.addWorkspace(ctx, c.user); err != nil {
 			return err
 		}
 		if err := errors.Join(c.addNamespace(ctx), c.addQuota(ctx), c.addSettings(ctx, unset), c.bindUsages(ctx)); err != nil {

@@ -95,6 +95,7 @@ func (c *consumer) do(ctx context.Context, actor int, next writing, now *unstruc
 	}
 	began := clock()
 	a := c.request(ctx, next, now)
+	c.ledger.answered(c, next, began, a)
 	if a.looked() {
 		tally.count(next.String(), a)
 	}
