@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -38,14 +37,14 @@ type watches struct {
 	running map[watched]*objectWatch
 	ended   sync.WaitGroup
 
-	relisting atomic.Bool // the children on shared planes are to be listed again
+	relisting atomic.Bool // the children are to be listed again
 }
 
 func newWatches(kind *servedKind) *watches {
 	return &watches{kind: kind, update: newTask(watchUpdateDelay, 0), running: map[watched]*objectWatch{}}
 }
 
-// relist lists the children in the provider's workspace and on the host again, to find orphans.
+// relist lists the children again, to find orphans.
 func (w *watches) relist() {
 	w.relisting.Store(true)
 	w.update.ask()
@@ -75,7 +74,7 @@ func (w *watches) start(ctx context.Context) {
 		switch {
 		case !ok:
 			w.running[of] = w.watch(ctx, of, selected, func() {})
-		case relisting && of.target != v1alpha1.TargetConsumer && !of.all && running.delivered.Load():
+		case relisting && !of.all && running.delivered.Load():
 			w.running[of] = w.watch(ctx, of, selected, running.stop)
 		default:
 			running.labels.wanted.Store(selected)
