@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -25,11 +26,19 @@ func applyObject(ctx context.Context, w *workspace, object *unstructured.Unstruc
 		return "", err
 	case before == nil:
 		return outcomeCreated, nil
-	case after.GetResourceVersion() == before.GetResourceVersion():
+	case equality.Semantic.DeepEqual(contentOf(before), contentOf(after)):
 		return outcomeUnchanged, nil
 	default:
 		return outcomeConfigured, nil
 	}
+}
+
+// contentOf leaves out what kcp may change in an apply that changes nothing else.
+func contentOf(object *unstructured.Unstructured) *unstructured.Unstructured {
+	content := object.DeepCopy()
+	content.SetResourceVersion("")
+	content.SetManagedFields(nil)
+	return content
 }
 
 // resourceOf is right for all kinds in the manifests.
