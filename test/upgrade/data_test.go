@@ -57,6 +57,8 @@ func TestOlderDataKeepsItsUIDs(t *testing.T) {
 			refusesNewerData(t, bed)
 			replace(t, older, checkout)
 			intact()
+			// The changelog says that graphRevision has replaced this field of the oldest version.
+			delete(before.project.Properties["status"].Properties["composition"].Properties, "revision")
 			stillServes(t, bed, before)
 			if version == oldest { // going back would break promises of each kind
 				wantNoticed(t, observe(t, bed).brokenBy(before), "/graphrevisions answers", "discovery of graphrevisions lists watch",

@@ -37,6 +37,9 @@ func TestPromisedRoutesMetricsAndInstanceFields(t *testing.T) {
 		if before = observe(t, bed); before.metrics != baselineMetrics {
 			return fmt.Errorf("the baseline shows %d metrics, want %d", before.metrics, baselineMetrics)
 		}
+		if delete(before.failed, "/readyz/exports"); len(before.failed) > 0 {
+			return fmt.Errorf("the baseline does not answer, so these routes would not be compared: %v", before.failed)
+		}
 		return nil
 	})
 	t.Log(strings.Join(sets.List(before.facts), "\n"))
@@ -51,6 +54,8 @@ type served struct {
 	facts   sets.Set[string]
 	metrics int
 	project jsonSchema
+	// failed are the answers other than 200, by path.
+	failed map[string]string
 }
 
 func (s served) brokenBy(after served) []string {
@@ -79,13 +84,7 @@ type observer struct {
 
 func observe(t *testing.T, bed *testbed.Bed) served {
 	t.Helper()
-	pair, err := bed.PKI().Client(pki.Client, pki.Identity{Name: "kcp-shard", Groups: []string{"system:masters"}})
-	must(t, err)
-	client, err := rest.HTTPClientFor(&rest.Config{Timeout: time.Minute, TLSClientConfig: rest.TLSClientConfig{
-		CAFile: bed.PKI().CAFile(pki.Serving), CertFile: pair.CertFile, KeyFile: pair.KeyFile,
-	}})
-	must(t, err)
-	o := &observer{served: served{facts: sets.New[string]()}, t: t, client: client, url: bed.KropURL()}
+	o := &observer{served: served{facts: sets.New[string](), failed: map[string]string{}}, t: t, client: clientNamed(t, bed, "kcp-shard"), url: bed.KropURL()}
 	provider, err := bed.Cluster(t.Context(), testbed.Provider)
 	must(t, err)
 	consumer, err := bed.Cluster(t.Context(), testbed.Consumer)
@@ -97,7 +96,20 @@ func observe(t *testing.T, bed *testbed.Bed) served {
 	o.readExport(home.Stdout+"/krop.opendefense.cloud", provider, "krop.opendefense.cloud", "resourcegraphdefinitions/projects")
 	base := o.readExport(provider+"/projects.example.org", consumer, projects.Group, "namespaces/default/projects/shop")
 	o.readSchema(base)
+	o.client = clientNamed(t, bed, string(testbed.Provider)) // krop forwards this to kcp, in the caller's name
+	o.get("/services/apiexport/" + provider + "/projects.example.org/clusters/*/api/v1/configmaps")
 	return o.served
+}
+
+func clientNamed(t *testing.T, bed *testbed.Bed, name string) *http.Client {
+	t.Helper()
+	pair, err := bed.PKI().Client(pki.Client, pki.Identity{Name: name})
+	must(t, err)
+	client, err := rest.HTTPClientFor(&rest.Config{Timeout: time.Minute, TLSClientConfig: rest.TLSClientConfig{
+		CAFile: bed.PKI().CAFile(pki.Serving), CertFile: pair.CertFile, KeyFile: pair.KeyFile,
+	}})
+	must(t, err)
+	return client
 }
 
 func (o *observer) get(path string) []byte {
@@ -108,6 +120,8 @@ func (o *observer) get(path string) []byte {
 	must(o.t, err)
 	if response.StatusCode == http.StatusOK {
 		o.facts.Insert("GET " + path + " answers")
+	} else {
+		o.failed[path] = response.Status + ": " + string(body)
 	}
 	return body
 }
@@ -151,7 +165,6 @@ func (o *observer) readExport(export, cluster, group, object string) string {
 	for _, path := range []string{"/version", "/apis", "/apis/" + group, "/openapi/v3", "/openapi/v3" + api, api + "/" + object, api + "/" + object + "/status"} {
 		o.get(base + path)
 	}
-	o.get("/services/apiexport/" + export + "/clusters/*/apis/apis.kcp.io/v1alpha2/apibindings") // forwarded to kcp
 	var list metav1.APIResourceList
 	must(o.t, json.Unmarshal(o.get(base+api), &list))
 	for _, resource := range list.APIResources {

@@ -91,6 +91,7 @@ func bind(t *testing.T, bed *testbed.Bed, consumer testbed.User, plural string) 
 	kubectl(t, bed, testbed.Provider, "wait", "--for=condition=Ready", "--timeout=60s", "rgd/"+plural)
 	kubectl(t, bed, consumer, "apply", "-f", "testdata/"+plural+"-binding.yaml")
 	kubectl(t, bed, consumer, "wait", "--for=condition=Ready", "--timeout=60s", "apibinding/"+plural)
+	kubectl(t, bed, consumer, "get", plural)
 }
 
 // kubectl tries until it succeeds, since kcp takes a moment to serve a kind that was just bound.
