@@ -83,7 +83,14 @@ func (r *run) settle(ctx context.Context) error {
 	return errors.Join(err, r.checkData(ctx))
 }
 
-func (r *run) rolledOut(ctx context.Context) error { return r.compareInstances(ctx, true) }
+func (r *run) rolledOut(ctx context.Context) error {
+	for _, c := range r.consumers {
+		if err := c.acceptAll(ctx); err != nil {
+			return err
+		}
+	}
+	return r.compareInstances(ctx, true)
+}
 
 // inspect runs the checks of a round that need no history.
 func (r *run) inspect(ctx context.Context) error {

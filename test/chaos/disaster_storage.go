@@ -49,7 +49,7 @@ func (r *run) lostVolume(*rand.Rand) []step {
 	}
 	return []step{
 		whileDown(lose, r.etcd, r.krop), republish,
-		r.awaitsOrphans(func(e entry) bool { return e.plane == string(e.provider) }), // those on the host name another installation
+		r.awaitsOrphans(func(entry) bool { return true }),
 		r.applies(older, changed, dropped),
 	}
 }
