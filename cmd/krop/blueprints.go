@@ -30,9 +30,9 @@ func (k *krop) serveBlueprints(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("the kind Orphan: %w", err)
 	}
-	defer orphans.Records.Destroy()
 	main, err := k.serveHome(ctx, k.home, orphans)
 	if err != nil {
+		orphans.Records.Destroy()
 		return fmt.Errorf("the blueprint kind: %w", err)
 	}
 	controller := gc.NewBlueprintController(gc.BlueprintConfig{

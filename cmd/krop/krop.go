@@ -64,7 +64,7 @@ func assemble(config *apiserver.Config, storage *storage, kcp *connections) *kro
 	k.instances = gc.NewInstanceController(gc.InstanceConfig{
 		Composer: composer, Planes: kcp.planes, Sources: kcp.planes, Bindings: kcp.bindings, Leases: k.leases,
 		StorageSince: storage.since, Installation: storage.installation, Resync: options.Resync, UsageChanged: k.exportChanged, InstancesChanged: k.instancesChanged,
-		IsPaused: k.catalog.IsPaused, Uses: k.awaited, IsNamespaceEnding: namespaces.IsEnding,
+		IsPaused: k.catalog.IsPaused, IsLoading: k.catalog.Loading, Uses: k.awaited, IsNamespaceEnding: namespaces.IsEnding,
 		Unbindings: storage.Values(unbindingsFolder), Kcp: kcp.publisher, CheckNamespaces: true, Stored: composer.Stored,
 		Orphans: k.orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
 		Tracing: config.Generic.TracerProvider,

@@ -108,7 +108,9 @@ func endOf(ctx context.Context, failed <-chan error) error {
 func stopCaches(catalog *registry.Catalog) {
 	var stopping sync.WaitGroup
 	catalog.Range(func(served *registry.Served) bool {
-		stopping.Go(served.Records.Destroy)
+		for _, each := range served.All() {
+			stopping.Go(each.Records.Destroy)
+		}
 		return true
 	})
 	stopping.Wait()

@@ -3,10 +3,10 @@ package deletion
 import (
 	"context"
 	"errors"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -71,6 +71,38 @@ func (s Stored) addRow(ctx context.Context, to *Facts, parent v1alpha1.InstanceK
 	}
 }
 
+// Descendants returns the children of some rows, and those of the nested instances among them, on the planes of the parent.
+func (s Stored) Descendants(ctx context.Context, parent v1alpha1.InstanceKey, rows []v1alpha1.ComposedResource) ([]v1alpha1.ObjectKey, error) {
+	return s.descendants(ctx, parent, rows, 0)
+}
+
+func (s Stored) descendants(ctx context.Context, parent v1alpha1.InstanceKey, rows []v1alpha1.ComposedResource, depth int) (keys []v1alpha1.ObjectKey, _ error) {
+	for _, row := range rows {
+		if keys = append(keys, row.Key()); s == nil || !row.Nested || depth > budget.Nesting.Default {
+			continue
+		}
+		key, nested, err := s(ctx, parent, row)
+		if err != nil {
+			return nil, err
+		}
+		if nested == nil {
+			continue
+		}
+		composition, _ := engine.CompositionOf(nested) // krop has written it
+		below, err := s.descendants(ctx, key, composition.Resources, depth+1)
+		if err != nil {
+			return nil, err
+		}
+		for _, child := range below {
+			if child.Target == v1alpha1.TargetConsumer { // the workspace that the nested instance is in
+				child.Target = row.Target
+			}
+			keys = append(keys, child)
+		}
+	}
+	return keys, nil
+}
+
 // OfChild returns what a child says of itself.
 func OfChild(child metav1.Object) Facts {
 	marks := child.GetAnnotations()
@@ -100,19 +132,7 @@ func MostData(a, b v1alpha1.DataMark) v1alpha1.DataMark {
 	return most
 }
 
-// Contains says whether deleting one object also deletes the other: a namespace takes what is in it along, and a
-// CustomResourceDefinition the objects of its kind.
+// Contains says whether deleting one object also deletes the other.
 func Contains(outer, inner v1alpha1.ObjectKey) bool {
-	return outer.Target == inner.Target && (outer.GroupResource == namespaces && outer.Name == inner.Namespace ||
-		outer.GroupResource == definitions && outer.Name == inner.GroupResource.String())
+	return slices.Contains(engine.Containers(inner), outer)
 }
-
-// IsContainer says whether Contains can be true for an outer object.
-func IsContainer(outer v1alpha1.ObjectKey) bool {
-	return outer.GroupResource == namespaces || outer.GroupResource == definitions
-}
-
-var (
-	namespaces  = schema.GroupResource{Resource: "namespaces"}
-	definitions = schema.GroupResource{Group: "apiextensions.k8s.io", Resource: "customresourcedefinitions"}
-)

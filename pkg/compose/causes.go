@@ -59,6 +59,9 @@ func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 		return
 	}
 	earlier := w.planBefore(ctx)
+	if earlier == nil {
+		return
+	}
 	before := earlier.Demands()
 	for i := range w.rows {
 		row := &w.rows[i]
@@ -112,14 +115,18 @@ func plannedHash(plan *engine.Plan, row v1alpha1.ComposedResource) string {
 	return ""
 }
 
-// planBefore plans the stored instance with the children as they are. It changes nothing of the work.
+// planBefore plans the stored instance with the objects that the work has read. It dry-runs what krop would write anyway, since other
+// children may depend on that. It returns nil if the stored inventory can't be read.
 func (w *work) planBefore(ctx context.Context) *engine.Plan {
-	stored := &work{
-		composer: w.composer, request: w.request, observed: w.seen(),
-		references: maps.Clone(w.references), unreadable: map[engine.ReferenceKey]error{},
+	request := w.request
+	request.Instance, request.Before, request.Seen, request.Names = request.Before, nil, w.seen(), nil
+	stored, err := w.composer.begin(ctx, request, true)
+	if err != nil {
+		return nil
 	}
-	stored.request.Instance = w.request.Before
-	return stored.readAndPlan(ctx)
+	maps.Copy(stored.references, w.references)
+	stored.observe(ctx)
+	return stored.checkAll(ctx, stored.plan(ctx))
 }
 
 // causeOf says why the plan no longer has the row's child.

@@ -81,6 +81,8 @@ type Request struct {
 	// Version returns the resourceVersion at which a child was last seen to be the instance's, by its UID; empty if that isn't known.
 	// As long as it is the same, the child can be deleted without reading it first. May be nil.
 	Version func(child types.UID) string
+	// Unlisted are children of the instance that its inventory lacks. Their namespaces are not pruned.
+	Unlisted []v1alpha1.ObjectKey
 	// Reads is called before Apply reads objects that the instance only refers to. The caller can then watch them without missing a
 	// change. May be nil.
 	Reads func([]engine.Reference)

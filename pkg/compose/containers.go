@@ -1,6 +1,8 @@
 package compose
 
 import (
+	"context"
+	"fmt"
 	"slices"
 
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -13,7 +15,7 @@ import (
 // contents are the children that would be deleted together with the row's child.
 func contents(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
 	outer := row.Key()
-	if !deletion.IsContainer(outer) {
+	if !engine.IsContainer(outer) {
 		return nil
 	}
 	return slices.DeleteFunc(named(inventory), func(inner v1alpha1.ComposedResource) bool { return !deletion.Contains(outer, inner.Key()) })
@@ -41,4 +43,24 @@ func (w *work) keepPlannedContainers(plan *engine.Plan) {
 			node.DeletionPolicy = v1alpha1.DeletionOrphan
 		}
 	}
+}
+
+// noteContents adds to the facts about containers whether something in them stays: another child, one that the inventory lacks, or a
+// child of a nested instance. Children without facts stay.
+func (c *Composer) noteContents(ctx context.Context, request Request, inventory []v1alpha1.ComposedResource, known map[v1alpha1.ObjectKey]deletion.Facts) error {
+	staying := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool {
+		return deletion.Decide(known[row.Key()]).Verdict == deletion.Delete
+	})
+	for key, facts := range known {
+		if !engine.IsContainer(key) {
+			continue
+		}
+		keys, err := c.Stored.Descendants(ctx, request.instanceKey(), staying)
+		if err != nil {
+			return fmt.Errorf("reading nested instances: %w", err)
+		}
+		facts.NotEmpty = slices.ContainsFunc(append(keys, request.Unlisted...), func(inner v1alpha1.ObjectKey) bool { return deletion.Contains(key, inner) })
+		known[key] = facts
+	}
+	return nil
 }

@@ -1,10 +1,17 @@
 package compose_test
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // housed has data in a namespace of its own. spec.size says which of the two it wants.
@@ -45,5 +52,33 @@ func TestTheNamespaceAroundAChildThatStaysStaysToo(t *testing.T) {
 				t.Errorf("the namespace or its data is deleted: %v, %v", house, err)
 			}
 		})
+	}
+}
+
+func TestAnOrphanKeepsTheNamespaceOfItsNestedInstancesChildren(t *testing.T) {
+	f := newFixture(t, strings.Replace(housed, "POLICY", "Delete", 1), map[string]any{"size": "house"})
+	parent, nested := f.write().Instance, &unstructured.Unstructured{Object: map[string]any{}}
+	house := rows(t, parent)["house"][0]
+	disk := v1alpha1.ComposedResource{Target: house.Target, APIVersion: "v1", Resource: "persistentvolumeclaims", Namespace: house.Name, Name: "disk"}
+	inner := v1alpha1.ComposedResource{Target: house.Target, APIVersion: "example.org/v1", Resource: "inners", Name: "inner", Nested: true}
+	if err := errors.Join(
+		engine.SetComposition(nested, v1alpha1.Composition{Resources: []v1alpha1.ComposedResource{disk}}),
+		engine.SetComposition(parent, v1alpha1.Composition{Resources: []v1alpha1.ComposedResource{house, inner}}),
+	); err != nil {
+		t.Fatal(err)
+	}
+	f.store.put(parent)
+	for _, stored := range []*unstructured.Unstructured{nested, nil} {
+		f.composer.Stored = func(_ context.Context, key v1alpha1.InstanceKey, _ v1alpha1.ComposedResource) (v1alpha1.InstanceKey, *unstructured.Unstructured, error) {
+			return key, stored, nil
+		}
+		expired := deletion.Facts{Cause: v1alpha1.CauseNamespaceAbsent, Expired: true}
+		result, err := f.composer.Expire(t.Context(), f.request(), []v1alpha1.ComposedResource{house}, expired, f.store)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if state := rows(t, result.Instance)["house"][0].State; (state == v1alpha1.StateDeleting) != (stored == nil) {
+			t.Errorf("the namespace is %s, with the nested instance %v", state, stored)
+		}
 	}
 }

@@ -94,14 +94,8 @@ func (c *Composer) removerOf(ctx context.Context, request Request, children, inv
 		facts.Cause, facts.Data, facts.Policy = cmp.Or(shared.Cause, own.Cause), own.Data, own.Policy
 		known[row.Key()] = facts
 	}
-	stays := func(row v1alpha1.ComposedResource) bool {
-		return deletion.Decide(known[row.Key()]).Verdict != deletion.Delete
-	}
-	return remover{composer: c, request: request, facts: func(row v1alpha1.ComposedResource) deletion.Facts {
-		facts := known[row.Key()]
-		facts.NotEmpty = slices.ContainsFunc(contents(row, inventory), stays)
-		return facts
-	}}, nil
+	err := c.noteContents(ctx, request, inventory, known)
+	return remover{composer: c, request: request, facts: func(row v1alpha1.ComposedResource) deletion.Facts { return known[row.Key()] }}, err
 }
 
 // split gives rows the states that the rule has for them.

@@ -32,6 +32,11 @@ func (p *Program) deletionPolicy(node *Node, instance *unstructured.Unstructured
 	if node.DeletionPolicy.Keeps() || !HoldsData(node) {
 		return node.DeletionPolicy
 	}
+	return p.DataPolicyOf(instance)
+}
+
+// DataPolicyOf is what happens to the instance's children that hold data.
+func (p *Program) DataPolicyOf(instance *unstructured.Unstructured) v1alpha1.DeletionPolicy {
 	if chosen := v1alpha1.DeletionPolicy(instance.GetAnnotations()[v1alpha1.AnnotationDataPolicy]); chosen == v1alpha1.DeletionDelete || chosen.Keeps() {
 		return chosen
 	}
@@ -40,18 +45,37 @@ func (p *Program) deletionPolicy(node *Node, instance *unstructured.Unstructured
 
 var namespaces = schema.GroupResource{Resource: "namespaces"}
 
-// around is the namespace that an object is in.
-func around(key v1alpha1.ObjectKey) v1alpha1.ObjectKey {
-	return v1alpha1.ObjectKey{Target: key.Target, GroupResource: namespaces, Name: key.Namespace}
+var definitions = schema.GroupResource{Group: "apiextensions.k8s.io", Resource: "customresourcedefinitions"}
+
+// Containers are the objects that take an object along when they are deleted: its namespace, and the definition of its kind.
+func Containers(key v1alpha1.ObjectKey) []v1alpha1.ObjectKey {
+	return []v1alpha1.ObjectKey{
+		{Target: key.Target, GroupResource: namespaces, Name: key.Namespace},
+		{Target: key.Target, GroupResource: definitions, Name: key.GroupResource.String()},
+	}
 }
 
-// keepNamespaces keeps the namespaces of children that are kept: these would be deleted with them.
+// IsContainer says whether an object can be one of the Containers of another.
+func IsContainer(key v1alpha1.ObjectKey) bool {
+	return key.GroupResource == namespaces || key.GroupResource == definitions
+}
+
+// keptContainers have the policy of a child in them.
+type keptContainers map[v1alpha1.ObjectKey]v1alpha1.DeletionPolicy
+
+func (k keptContainers) add(child v1alpha1.ObjectKey, policy v1alpha1.DeletionPolicy) {
+	for _, container := range Containers(child) {
+		k[container] = policy
+	}
+}
+
+// keepNamespaces keeps the Containers of children that are kept: these would be deleted with them.
 func (p *Plan) keepNamespaces() {
-	kept := map[v1alpha1.ObjectKey]v1alpha1.DeletionPolicy{}
+	kept := keptContainers{}
 	for i := range p.Nodes {
 		for _, child := range p.Nodes[i].Children {
 			if p.Nodes[i].DeletionPolicy.Keeps() {
-				kept[around(child.Key)] = p.Nodes[i].DeletionPolicy
+				kept.add(child.Key, p.Nodes[i].DeletionPolicy)
 			}
 		}
 	}
@@ -71,14 +95,16 @@ func (p *Program) ChooseDataPolicy(instance *unstructured.Unstructured) error {
 	if err != nil || len(composition.Resources) == 0 {
 		return err
 	}
-	kept := map[v1alpha1.ObjectKey]v1alpha1.DeletionPolicy{}
+	kept := keptContainers{}
 	for i := range composition.Resources {
 		row := &composition.Resources[i]
 		if node := p.node(v1alpha1.NodeID(row.ID)); node != nil && row.Key().GroupResource == node.GVR.GroupResource() {
 			row.DeletionPolicy = p.deletionPolicy(node, instance)
+		} else if row.HoldsData != v1alpha1.DataNone && !row.DeletionPolicy.Keeps() { // an orphan of an earlier revision
+			row.DeletionPolicy = p.DataPolicyOf(instance)
 		}
 		if row.DeletionPolicy.Keeps() {
-			kept[around(row.Key())] = row.DeletionPolicy
+			kept.add(row.Key(), row.DeletionPolicy)
 		}
 	}
 	for i := range composition.Resources {

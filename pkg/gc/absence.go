@@ -99,7 +99,7 @@ func (r *reconciler) review(ctx context.Context, instance *unstructured.Unstruct
 	if r.unwanted == v1alpha1.CauseProviderAbsent || r.unwanted == v1alpha1.CauseBindingAbsent {
 		facts.Unproven = !config.Kcp.HasOneShard(ctx)
 	}
-	if instance.GetDeletionTimestamp() != nil && r.unwanted != v1alpha1.CauseProviderAbsent {
+	if r.continuesDeletion(instance, facts) && r.unwanted != v1alpha1.CauseProviderAbsent {
 		return facts, nil // it waits for nothing that is absent
 	}
 	spec := orphan.Of(r.key.Export, r.programs.Current().Blueprint)
@@ -123,7 +123,7 @@ func (r *reconciler) retire(ctx context.Context, instance *unstructured.Unstruct
 	}
 	r.providerLost = r.unwanted == v1alpha1.CauseProviderDeleted ||
 		r.unwanted == v1alpha1.CauseProviderAbsent && (facts.Expired || facts.Cause == v1alpha1.CauseOrphanDeleted)
-	if instance.GetDeletionTimestamp() != nil && r.unwanted != v1alpha1.CauseProviderDeleted {
+	if r.continuesDeletion(instance, facts) && r.unwanted != v1alpha1.CauseProviderDeleted {
 		facts.Cause = v1alpha1.CauseInstanceDeleted
 	}
 	if !deletion.Decide(facts).Removes() {
@@ -135,6 +135,13 @@ func (r *reconciler) retire(ctx context.Context, instance *unstructured.Unstruct
 		}
 	}
 	return r.teardown(ctx, instance)
+}
+
+// continuesDeletion says whether the instance is being deleted, and that goes on. Absence alone ends no pause, and krop doesn't give up
+// the children in a workspace that may be on another shard.
+func (r *reconciler) continuesDeletion(instance *unstructured.Unstructured, facts deletion.Facts) bool {
+	isForced := r.unwanted == v1alpha1.CauseBindingDeleted || instance.GetAnnotations()[v1alpha1.AnnotationForceDelete] != ""
+	return instance.GetDeletionTimestamp() != nil && (isForced || !facts.InstancePaused && !facts.Unproven)
 }
 
 // delete marks an instance as being deleted. This is stored before any child is deleted. So the deletion is completed even after a

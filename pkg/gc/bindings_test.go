@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -71,4 +73,23 @@ func TestAListFromOneOfSeveralShardsOnlyConfirmsADeletionThatWasSeen(t *testing.
 			t.Errorf("%s is gone", name)
 		}
 	}
+}
+
+func TestAnAbsentBindingDoesNotEndThePauseOfADeletion(t *testing.T) {
+	t.Parallel()
+	b := newBed()
+	paused := instance("c", "a", "1")
+	paused.SetDeletionTimestamp(new(metav1.Now()))
+	v1alpha1.Annotate(paused, v1alpha1.AnnotationPaused, "true")
+	b.stored.put(paused)
+	b.bindings.unknown = false
+	b.start(t, testProgram("v1"))
+	id := orphan.ID{Export: testExport, UID: "1"}
+	eventually(t, "it is kept", func() bool {
+		return b.config.Orphans.Get(id) != nil && b.config.Orphans.Get(id).Spec.Kept == v1alpha1.KeptPaused
+	})
+	if err := b.config.Orphans.Request(t.Context(), id); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "it can be deleted by name", func() bool { return b.gone(testKey("c", "a")) && b.config.Orphans.Get(id) == nil })
 }

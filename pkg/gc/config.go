@@ -87,6 +87,8 @@ type InstanceConfig struct {
 	InstancesChanged func(export v1alpha1.ExportKey, pause time.Duration)
 	// IsPaused says whether the blueprint of an export is paused. May be nil.
 	IsPaused func(v1alpha1.ExportKey) bool
+	// IsLoading says whether the blueprint of an export is stored and not served, so that its instances are not known. May be nil.
+	IsLoading func(v1alpha1.ExportKey) bool
 	// Uses returns who uses an instance, which goes after its users. May be nil: then nobody does.
 	Uses registry.Uses
 	// IsNamespaceEnding says whether the instance's namespace is known to be deleted. May be nil.
@@ -117,6 +119,9 @@ func (c InstanceConfig) withDefaults() InstanceConfig {
 	}
 	if c.IsPaused == nil {
 		c.IsPaused = func(v1alpha1.ExportKey) bool { return false }
+	}
+	if c.IsLoading == nil {
+		c.IsLoading = func(v1alpha1.ExportKey) bool { return false }
 	}
 	if c.Tracing == nil {
 		c.Tracing = noop.NewTracerProvider()

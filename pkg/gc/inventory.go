@@ -56,7 +56,7 @@ func hasDeleting(c v1alpha1.Composition) bool {
 var childSeed = maphash.MakeSeed()
 
 // childHash stands for a child in the index, which has eight bytes for each.
-func childHash(key v1alpha1.ObjectKey) uint64 { return maphash.Comparable(childSeed, onAnyPlane(key)) }
+func childHash(key v1alpha1.ObjectKey) uint64 { return maphash.Comparable(childSeed, key) }
 
 func childHashes(rows []v1alpha1.ComposedResource) []uint64 {
 	hashes := make([]uint64, 0, len(rows))

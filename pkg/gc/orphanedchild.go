@@ -124,7 +124,7 @@ func (s sweep) factsOf(o orphanedChild) deletion.Facts {
 
 // containsChildren says whether other orphans, or children of the same instance, would be deleted together with this one.
 func (s sweep) containsChildren(o orphanedChild) bool {
-	if !deletion.IsContainer(o.key()) {
+	if !engine.IsContainer(o.key()) {
 		return false
 	}
 	if o.parent != nil && slices.ContainsFunc(inventory(o.parent), func(row v1alpha1.ComposedResource) bool {
@@ -133,7 +133,8 @@ func (s sweep) containsChildren(o orphanedChild) bool {
 		return true
 	}
 	return slices.ContainsFunc(s.Orphans.All(), func(other v1alpha1.OrphanSpec) bool {
-		return other.Child != nil && other.Export.Cluster == o.export.Cluster.String() && deletion.Contains(o.key(), candidateOfRecord(other).key()) &&
+		return other.Child != nil && deletion.Contains(o.key(), candidateOfRecord(other).key()) &&
+			(o.target != v1alpha1.TargetProvider || other.Export.Cluster == o.export.Cluster.String()) &&
 			(o.target != v1alpha1.TargetConsumer || other.Instance.Cluster == o.consumer.String())
 	})
 }

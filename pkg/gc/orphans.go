@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 const (
@@ -54,7 +54,7 @@ func (l *InstanceController) sweepExport(ctx context.Context, export v1alpha1.Ex
 	}
 	for _, containers := range []bool{false, true} { // namespaces after what is in them
 		for _, c := range found {
-			if deletion.IsContainer(c.key()) != containers || !l.config.Leases.Owns(c.consumer) {
+			if engine.IsContainer(c.key()) != containers || !l.config.Leases.Owns(c.consumer) {
 				continue
 			}
 			again, err := s.check(ctx, c)
@@ -82,6 +82,9 @@ type sweep struct {
 
 // check does what the rule says for a candidate. again is the time until it has to be checked again; zero if an event will tell.
 func (s sweep) check(ctx context.Context, c candidate) (again time.Duration, err error) {
+	if s.kind == nil && s.IsLoading(c.export) {
+		return sweepRetry, nil
+	}
 	if record := s.Orphans.Get(c.id()); s.kind == nil && c.target != "" && (record == nil || record.DeletionTimestamp == nil) {
 		return 0, nil
 	}
@@ -138,20 +141,19 @@ func (s sweep) instanceOf(ctx context.Context, c candidate) (*unstructured.Unstr
 	return instance, err
 }
 
-// rowOf finds a child in an instance's inventory. The plane isn't compared: a provider may be its own consumer.
+// rowOf finds a child in an instance's inventory.
 func rowOf(instance *unstructured.Unstructured, c candidate) *v1alpha1.ComposedResource {
 	if instance == nil {
 		return nil
 	}
 	for _, row := range inventory(instance) {
-		if row.UID == c.uid || row.Name != "" && row.Name == c.object.Name && onAnyPlane(row.Key()) == onAnyPlane(c.key()) {
+		key := row.Key()
+		if key.Target == v1alpha1.TargetConsumer && c.consumer == c.export.Cluster { // the provider is its own consumer
+			key.Target = v1alpha1.TargetProvider
+		}
+		if row.UID == c.uid || row.Name != "" && key == c.key() {
 			return &row
 		}
 	}
 	return nil
-}
-
-func onAnyPlane(key v1alpha1.ObjectKey) v1alpha1.ObjectKey {
-	key.Target = ""
-	return key
 }

@@ -246,8 +246,15 @@ func (r *reconciler) chooseRevision(ctx context.Context, instance *unstructured.
 }
 
 func (r *reconciler) request(instance *unstructured.Unstructured) compose.Request {
+	var unlisted []v1alpha1.ObjectKey
+	for _, child := range r.controller.config.Orphans.ChildrenOf(instance.GetUID()) {
+		if child.Cause == v1alpha1.CauseNotInInventory {
+			unlisted = append(unlisted, candidateOfRecord(child).key())
+		}
+	}
 	return compose.Request{
-		Program: r.Program, Unaccepted: r.Unaccepted, Previous: r.Previous, Rejected: r.Rejected, Consumer: r.key.Cluster, Instance: instance, Stored: true,
+		Unlisted: unlisted,
+		Program:  r.Program, Unaccepted: r.Unaccepted, Previous: r.Previous, Rejected: r.Rejected, Consumer: r.key.Cluster, Instance: instance, Stored: true,
 		Seen: r.seen, Version: func(child types.UID) string { return r.controller.observed.versionOf(r.key, child) },
 		Reads: func(references []engine.Reference) {
 			r.kind.index.willRefer(r.key, instance.GetUID(), references)

@@ -61,11 +61,11 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 }
 
 // deleteUnlisted asks the sweep to delete the instance's children that its inventory lacks since a restore. Protected ones only
-// go if a user has deleted the instance.
+// go if a user has deleted the instance, and data only if its policy lets it.
 func (r *reconciler) deleteUnlisted(ctx context.Context, instance *unstructured.Unstructured) error {
-	ledger := r.controller.config.Orphans
+	ledger, keepsData := r.controller.config.Orphans, r.programs.Current().DataPolicyOf(instance).Keeps()
 	for _, child := range ledger.ChildrenOf(instance.GetUID()) {
-		if !orphan.IsUnlisted(child) || child.Kept == v1alpha1.KeptProtected && r.unwanted != "" {
+		if !orphan.IsUnlisted(child) || child.Kept == v1alpha1.KeptProtected && r.unwanted != "" || child.Kept != "" && keepsData {
 			continue
 		}
 		if err := ledger.Request(ctx, orphan.IDOf(child)); err != nil {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/test/testbed"
 )
 
 // rackBlueprint has children that depend on an object that it reads, and a nested crate whose data does.
@@ -110,6 +111,13 @@ func TestARevisionOnlyDeletesDataThatAllowDataLossHasNamed(t *testing.T) {
 	s.awaitOrphans("grows-more RevisionChanged HoldsData")
 	before["named-drive"] = s.children()["named-drive"]
 	s.awaitChildren(before.without("named-disk"))
+
+	// The data policy also counts for an orphan whose resource is gone.
+	s.apply(s.consumer, crate("grows", latest+", "+v1alpha1.AnnotationDataPolicy+": Retain", "data: false, extra: [more]"))
+	s.kubectl(s.consumer, "delete", "crate/grows")
+	if !strings.Contains(s.kubectl(testbed.Host, "get", "secrets", "-o=jsonpath={.items[*].metadata.uid}"), string(before["grows-more"])) {
+		t.Error("the retained orphan is deleted")
+	}
 }
 
 func TestAParentProtectsItsNestedInstanceAndGoesWhenThatAPIIsWithdrawn(t *testing.T) {

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -28,10 +28,19 @@ func (r *REST) followWorkspace(ctx context.Context, blueprint *v1alpha1.Resource
 			return err
 		}
 		return failure
-	case plane.IsTransient(failure): // nothing is known
+	case !r.hasReturned(ctx, blueprint):
 		return failure
 	}
 	return cmp.Or(r.forgetAbsence(ctx, blueprint), failure)
+}
+
+// hasReturned says whether the provider of an orphaned blueprint has bound krop's API again. HasLeft is also false if a read fails.
+func (r *REST) hasReturned(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) bool {
+	if r.Orphans.Get(orphan.IDOf(recordOf(blueprint))) == nil {
+		return false
+	}
+	providers, known := r.Consumers.Holders(ctx, r.Export)
+	return known && providers.Has(logicalcluster.From(blueprint))
 }
 
 // recordOf begins the Orphan of a blueprint. One that was never published stands for no export, which may be another one's.
