@@ -58,14 +58,14 @@ func assemble(config *apiserver.Config, storage *storage, kcp *connections) *kro
 	k.leases = leasesOf(storage)
 	k.events = events.New(kcp.planes, kcp.bindings)
 	composer := compose.New(kcp.planes, kcp.bindings)
-	composer.Events, composer.Stored = k.events, k.catalog.StoredChild
+	composer.Events, composer.Nested = k.events, k.catalog
 	k.orphans = orphan.NewLedger()
 	namespaces := instance.NewPlaneNamespaces(kcp.planes)
 	k.instances = gc.NewInstanceController(gc.InstanceConfig{
 		Composer: composer, Planes: kcp.planes, Sources: kcp.planes, Bindings: kcp.bindings, Leases: k.leases,
 		StorageSince: storage.since, Installation: storage.installation, Resync: options.Resync, UsageChanged: k.exportChanged, InstancesChanged: k.instancesChanged,
 		IsPaused: k.catalog.IsPaused, IsLoading: k.catalog.Loading, Uses: k.awaited, IsNamespaceEnding: namespaces.IsEnding,
-		Unbindings: storage.Values(unbindingsFolder), Kcp: kcp.publisher, CheckNamespaces: true, Stored: composer.Stored,
+		Unbindings: storage.Values(unbindingsFolder), Kcp: kcp.publisher, CheckNamespaces: true, Stored: k.catalog.StoredChild,
 		Orphans: k.orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
 		Tracing: config.Generic.TracerProvider,
 	})

@@ -148,12 +148,18 @@ type Consumers interface {
 	ConfirmUnaccepted(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name, claims []v1alpha1.PermissionClaim) []v1alpha1.PermissionClaim
 }
 
+// NestedInstances reads children that are instances from krop's own storage. *registry.Catalog is one.
+type NestedInstances interface {
+	// StoredChild returns a nil instance without an error if there certainly is none.
+	StoredChild(ctx context.Context, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource) (v1alpha1.InstanceKey, *unstructured.Unstructured, error)
+}
+
 // Composer acts on plans. Safe for concurrent use; callers hold a lock per instance, so that no two calls are about the same one.
 type Composer struct {
 	// Events records what an instance's user may not expect; may be nil. It must not be changed once the composer is used.
 	Events *events.Recorder
-	// Stored reads nested instances; may be nil. It must not be changed once the composer is used.
-	Stored deletion.Stored
+	// Nested reads nested instances; may be nil. It must not be changed once the composer is used.
+	Nested NestedInstances
 
 	planes    plane.Planes
 	consumers Consumers
@@ -166,6 +172,13 @@ type Composer struct {
 func New(planes plane.Planes, consumers Consumers) *Composer {
 	registerMetrics()
 	return &Composer{planes: planes, consumers: consumers, logged: cache.NewLRUExpireCache(maxLogged), contests: newContests()}
+}
+
+func (c *Composer) stored() deletion.Stored {
+	if c.Nested == nil {
+		return nil
+	}
+	return c.Nested.StoredChild
 }
 
 // inParallel calls do for all items, at most fanOut at once, and returns the results in their order. If one panics, so does the

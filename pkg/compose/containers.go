@@ -55,7 +55,7 @@ func (c *Composer) noteContents(ctx context.Context, request Request, inventory 
 		if !engine.IsContainer(key) {
 			continue
 		}
-		keys, err := c.Stored.Descendants(ctx, request.instanceKey(), staying)
+		keys, err := c.stored().Descendants(ctx, request.instanceKey(), staying)
 		if err != nil {
 			return fmt.Errorf("reading nested instances: %w", err)
 		}

@@ -69,9 +69,7 @@ func TestAnOrphanKeepsTheNamespaceOfItsNestedInstancesChildren(t *testing.T) {
 	}
 	f.store.put(parent)
 	for _, stored := range []*unstructured.Unstructured{nested, nil} {
-		f.composer.Stored = func(_ context.Context, key v1alpha1.InstanceKey, _ v1alpha1.ComposedResource) (v1alpha1.InstanceKey, *unstructured.Unstructured, error) {
-			return key, stored, nil
-		}
+		f.composer.Nested = onlyNested{stored}
 		expired := deletion.Facts{Cause: v1alpha1.CauseNamespaceAbsent, Expired: true}
 		result, err := f.composer.Expire(t.Context(), f.request(), []v1alpha1.ComposedResource{house}, expired, f.store)
 		if err != nil {
@@ -81,4 +79,11 @@ func TestAnOrphanKeepsTheNamespaceOfItsNestedInstancesChildren(t *testing.T) {
 			t.Errorf("the namespace is %s, with the nested instance %v", state, stored)
 		}
 	}
+}
+
+// onlyNested is a storage with one instance, or none.
+type onlyNested struct{ instance *unstructured.Unstructured }
+
+func (o onlyNested) StoredChild(_ context.Context, key v1alpha1.InstanceKey, _ v1alpha1.ComposedResource) (v1alpha1.InstanceKey, *unstructured.Unstructured, error) {
+	return key, o.instance, nil
 }

@@ -65,7 +65,9 @@ func (w *work) bindingUIDs() (uids []string) {
 // has don't count.
 func hasSameMarks(a, b metav1.Object) bool {
 	ofA, ofB := a.GetAnnotations(), b.GetAnnotations()
-	return !slices.ContainsFunc(engine.MarkKeys(), func(key string) bool { return key != v1alpha1.AnnotationCause && key != v1alpha1.AnnotationCreation && ofA[key] != ofB[key] })
+	return !slices.ContainsFunc(engine.MarkKeys(), func(key string) bool {
+		return key != v1alpha1.AnnotationCause && key != v1alpha1.AnnotationCreation && ofA[key] != ofB[key]
+	})
 }
 
 // outlivesBinding says whether a child in the consumer's workspace must have no owner, so that kcp doesn't delete it.

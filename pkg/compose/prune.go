@@ -86,7 +86,7 @@ func (c *Composer) Expire(ctx context.Context, request Request, children []v1alp
 func (c *Composer) removerOf(ctx context.Context, request Request, children, inventory []v1alpha1.ComposedResource, shared deletion.Facts) (remover, error) {
 	known := make(map[v1alpha1.ObjectKey]deletion.Facts, len(children))
 	for _, row := range children {
-		own, err := c.Stored.OfRow(ctx, request.instanceKey(), row)
+		own, err := c.stored().OfRow(ctx, request.instanceKey(), row)
 		if err != nil {
 			return remover{}, fmt.Errorf("reading nested instance %s: %w", row.Name, err)
 		}

@@ -101,7 +101,7 @@ func (r remover) find(ctx context.Context, row v1alpha1.ComposedResource) (found
 	switch {
 	case err == nil && r.request.owns(row, found.live):
 		return found, nil
-	case err == nil, plane.IsGone(err), r.composer.Stored.IsGone(ctx, r.request.instanceKey(), row):
+	case err == nil, plane.IsGone(err), r.composer.stored().IsGone(ctx, r.request.instanceKey(), row):
 		return located{}, nil
 	default:
 		return located{}, err

@@ -169,7 +169,7 @@ func (w *work) observe(ctx context.Context) {
 		}
 	}
 	for _, done := range inParallel(ctx, written, w.read) {
-		if done.err != nil && w.composer.Stored.IsGone(ctx, w.request.instanceKey(), *w.row(done.key)) { // its API may be withdrawn
+		if done.err != nil && w.composer.stored().IsGone(ctx, w.request.instanceKey(), *w.row(done.key)) { // its API may be withdrawn
 			done.err = apierrors.NewNotFound(done.key.GroupResource, done.key.Name)
 		}
 		w.recordRead(done)

@@ -2,6 +2,8 @@ package messages
 
 // quoted is what the page shows of others' words, and whose they are.
 var quoted = map[string]string{
+	"the data directory ... is in use by another process": "internal/datadir",
+
 	"... must be of type ...":                                        "the validation of OpenAPI schemas",
 	"... failed rule: ...":                                           "the validation of CEL rules",
 	"failed to create typed patch object (...): ...":                 "Kubernetes, about a server-side apply",
@@ -41,6 +43,8 @@ var silent = map[string]string{
 
 // internal are texts that no user is shown, and why.
 var internal = map[string]string{
+	"kcp and host": "the name of a group of flags",
+
 	"kcp decides":                            "why a request was allowed, for the audit log",
 	"open to all":                            "why a request was allowed, for the audit log",
 	"a shard, which has authorized its user": "why a request was allowed, for the audit log",
