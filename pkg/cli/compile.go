@@ -1,16 +1,19 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/cli/kinds"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
@@ -21,31 +24,29 @@ import (
 // blueprint is one that was read from a file, and what came of compiling it.
 type blueprint struct {
 	*document
+	// program and kind are nil if it doesn't compile.
 	program *engine.Program
+	kind    *kind.Kind
 	errs    field.ErrorList
 }
 
 // offlineCluster stands for the provider's workspace where there is none. Names of children on other planes depend on it.
 const offlineCluster = "offline"
 
+// isBlueprint ignores apiVersion, so that a wrong one is an error and no reason to skip the object.
 func isBlueprint(object *unstructured.Unstructured) bool {
-	gvk := object.GroupVersionKind()
-	return gvk.Group == v1alpha1.GroupVersion.Group && gvk.Kind == "ResourceGraphDefinition"
+	return object.GetKind() == "ResourceGraphDefinition"
 }
 
 // compileAll compiles the blueprints among the documents. All other documents can define kinds for them, and they can use each
 // other's kinds, in whatever order they come.
-func compileAll(documents []*document) ([]*blueprint, error) {
-	set, err := kinds.New()
-	if err != nil {
-		return nil, err
-	}
+func compileAll(documents []*document, set *kinds.Set) ([]*blueprint, error) {
 	var blueprints []*blueprint
 	for _, d := range documents {
-		if isBlueprint(d.object) {
+		if isBlueprint(d.Object) {
 			blueprints = append(blueprints, &blueprint{document: d})
-		} else if err := set.Define(d.object); err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", d.file, d.line+1, err)
+		} else if err := set.Define(d.Object); err != nil {
+			return nil, fmt.Errorf("%s:%d: %w", d.File, d.Line(""), err)
 		}
 	}
 	for progress := true; progress; {
@@ -67,46 +68,73 @@ func compileAll(documents []*document) ([]*blueprint, error) {
 
 // compile makes the checks that krop makes when a blueprint is applied, as far as they need no server.
 func (b *blueprint) compile(set *kinds.Set) {
-	if b.errs = checkFields(b.object); len(b.errs) > 0 {
-		return
-	}
-	typed := &v1alpha1.ResourceGraphDefinition{}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(b.object.Object, typed); err != nil {
-		b.errs = field.ErrorList{field.Invalid(field.NewPath("spec"), field.OmitValueType{}, err.Error())}
+	var typed *v1alpha1.ResourceGraphDefinition
+	if typed, b.errs = decodeBlueprint(b.Object); len(b.errs) > 0 {
 		return
 	}
 	if b.errs = rollout.Validate(typed.Spec.Rollout, field.NewPath("spec", "rollout")); len(b.errs) > 0 {
 		return
 	}
 	program, errs := kro.Compile(typed, v1alpha1.ExportKey{Cluster: offlineCluster}, set, kro.Limits{})
-	if len(errs) == 0 {
-		b.program = program
-		errs, _ = kind.CheckRoundTrips(context.Background(), typed.Spec.Schema, program, nil)
+	if b.errs = errs; len(errs) > 0 {
+		return
 	}
-	b.errs = errs
+	of, err := kind.Of(program)
+	if err != nil {
+		b.errs = invalidAt(field.NewPath("spec", "schema"), err)
+		return
+	}
+	b.program, b.kind = program, of
+	b.errs, _ = kind.CheckRoundTrips(context.Background(), typed.Spec.Schema, program, nil)
 }
 
-// checkFields compares a blueprint with the schema of its kind.
-func checkFields(object *unstructured.Unstructured) field.ErrorList {
+var kindOfBlueprints = sync.OnceValues(func() (*kind.Kind, error) {
 	crd, err := manifests.Blueprint()
 	if err != nil {
-		return field.ErrorList{field.InternalError(nil, err)}
+		return nil, err
 	}
-	unknown, err := kind.UnknownFields(crd, object)
+	return kind.New(crd)
+})
+
+// decodeBlueprint compares a blueprint with the schema of its kind, and fills in defaults.
+func decodeBlueprint(sent *unstructured.Unstructured) (*v1alpha1.ResourceGraphDefinition, field.ErrorList) {
+	if own := v1alpha1.GroupVersion.String(); sent.GetAPIVersion() != own {
+		return nil, field.ErrorList{field.NotSupported(field.NewPath("apiVersion"), sent.GetAPIVersion(), []string{own, kroVersion})}
+	}
+	of, err := kindOfBlueprints()
 	if err != nil {
-		return field.ErrorList{field.InternalError(nil, err)}
+		return nil, field.ErrorList{field.InternalError(nil, err)}
 	}
-	var errs field.ErrorList
-	for _, name := range unknown {
-		errs = append(errs, field.Forbidden(field.NewPath(name), "there is no such field"))
+	object, errs := admit(of, sent, budget.BlueprintBytes)
+	if len(errs) > 0 {
+		return nil, errs
 	}
-	of, err := kind.New(crd)
-	if err != nil {
-		return field.ErrorList{field.InternalError(nil, err)}
+	typed := &v1alpha1.ResourceGraphDefinition{}
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, typed); err != nil {
+		return nil, invalidAt(field.NewPath("spec"), err)
 	}
-	errs = append(errs, of.Normalize(context.Background(), object.DeepCopy(), nil)...)
-	if len(errs) > 1 { // one without a field only says that there may be more
-		errs = slices.DeleteFunc(errs, func(err *field.Error) bool { return err.Field == (*field.Path)(nil).String() })
+	return typed, nil
+}
+
+// defines is the kind of the blueprint's instances, also if it doesn't compile.
+func (b *blueprint) defines() schema.GroupKind {
+	group, _, _ := unstructured.NestedString(b.Object.Object, "spec", "schema", "group")
+	name, _, _ := unstructured.NestedString(b.Object.Object, "spec", "schema", "kind")
+	return schema.GroupKind{Group: cmp.Or(group, engine.DefaultGroup), Kind: name}
+}
+
+// problemsOf are a blueprint's errors and warnings.
+func (in *inputs) problemsOf(b *blueprint) []problem {
+	problems := append(b.problems(b.errs), b.unservedKinds()...)
+	if b.program == nil {
+		return problems
 	}
-	return errs
+	for _, about := range b.program.Warnings {
+		problems = append(problems, b.warning(about.Field, about.Message))
+	}
+	if first := in.blueprintFor(b.kind.GVK()); first != b { // no error: the files may be for different workspaces
+		problems = append(problems, b.warning("spec.schema.kind", fmt.Sprintf(
+			"%s:%d defines this kind too, and is used for its instances: a workspace can only have one of them", first.File, first.Line(""))))
+	}
+	return problems
 }

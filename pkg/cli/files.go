@@ -1,153 +1,156 @@
 package cli
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 
-	yamlv3 "go.yaml.in/yaml/v3"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	"sigs.k8s.io/yaml"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"go.opendefense.cloud/krop/internal/manifest"
+	"go.opendefense.cloud/krop/pkg/cli/kinds"
 )
 
 // document is one object of a file.
 type document struct {
-	file string
-	// line is that before the document's first one.
-	line   int
-	text   []byte
-	object *unstructured.Unstructured
+	*manifest.Document
+	// isSchema says that it was given by --schemas.
+	isSchema bool
+	// fromKro says that it was written as a blueprint of kro. Its object is krop's.
+	fromKro bool
 }
 
-// extensions are those of the files that are read of a folder, as kubectl does.
-var extensions = []string{".json", ".yaml", ".yml"}
-
-// readAll reads files, folders with all below them, and - for standard input.
-func readAll(names []string, stdin io.Reader) ([]*document, error) {
-	var all []*document
-	for _, name := range names {
-		err := filepath.WalkDir(name, func(path string, entry fs.DirEntry, err error) error {
-			switch {
-			case name == "-":
-				path = "stdin"
-			case err != nil:
-				return err
-			case entry.IsDir() || path != name && !slices.Contains(extensions, filepath.Ext(path)):
-				return nil
-			}
-			found, err := readFile(path, name == "-", stdin)
-			all = append(all, found...)
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
+// inputs are the files of a command that needs no server.
+type inputs struct {
+	// documents are those of --filename, and schemas those of --schemas.
+	documents, schemas []*document
+	// blueprints are those of both.
+	blueprints []*blueprint
+	kinds      *kinds.Set
 }
 
-func readFile(path string, isStdin bool, stdin io.Reader) ([]*document, error) {
-	read := func() ([]byte, error) { return os.ReadFile(path) }
-	if isStdin {
-		read = func() ([]byte, error) { return io.ReadAll(stdin) }
-	}
-	content, err := read()
-	if err != nil {
+// readInputs reads the files and compiles their blueprints.
+func readInputs(files, schemas []string, stdin io.Reader) (in *inputs, err error) {
+	in = &inputs{}
+	if in.documents, err = readAll(files, stdin); err != nil {
 		return nil, err
 	}
-	var documents []*document
-	for _, d := range split(content) {
-		if d.file = path; len(bytes.TrimSpace(withoutComments(d.text))) == 0 {
-			continue
-		}
-		encoded, err := yaml.YAMLToJSON(d.text)
-		if err != nil {
-			return nil, fmt.Errorf("%s: after line %d: %w", path, d.line, err)
-		}
-		object, err := runtime.Decode(unstructured.UnstructuredJSONScheme, encoded)
-		if err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", path, d.line+1, err)
-		}
-		items, isList := object.(*unstructured.UnstructuredList)
-		if !isList {
-			d.object = object.(*unstructured.Unstructured)
-			documents = append(documents, d)
-			continue
-		}
-		for i := range items.Items {
-			documents = append(documents, &document{file: path, line: d.line, text: d.text, object: &items.Items[i]})
-		}
+	if in.schemas, err = readAll(schemas, stdin); err != nil {
+		return nil, err
 	}
-	return documents, nil
+	in.schemas = slices.DeleteFunc(in.schemas, func(schema *document) bool {
+		return slices.ContainsFunc(in.documents, func(d *document) bool { return d.File == schema.File })
+	})
+	for _, d := range in.schemas {
+		d.isSchema = true
+	}
+	if in.kinds, err = kinds.New(); err != nil {
+		return nil, err
+	}
+	in.blueprints, err = compileAll(slices.Concat(in.documents, in.schemas), in.kinds)
+	return in, err
 }
 
-// split takes a file apart at the lines that begin with three dashes.
-func split(content []byte) []*document {
-	documents := []*document{{}}
-	line := 0
-	for text := range bytes.Lines(content) {
-		line++
-		if bytes.HasPrefix(text, []byte("---")) {
-			documents = append(documents, &document{line: line})
-			continue
-		}
-		last := documents[len(documents)-1]
-		last.text = append(last.text, text...)
+func readAll(names []string, stdin io.Reader) ([]*document, error) {
+	read, err := manifest.Read(names, stdin)
+	documents := make([]*document, 0, len(read))
+	for _, d := range read {
+		documents = append(documents, &document{Document: d, fromKro: convertFromKro(d.Object)})
 	}
-	return documents
+	return documents, err
 }
 
-func withoutComments(text []byte) []byte {
-	var out []byte
-	for line := range bytes.Lines(text) {
-		if !bytes.HasPrefix(bytes.TrimSpace(line), []byte("#")) {
-			out = append(out, line...)
-		}
+// blueprintIn is nil if the document is no blueprint.
+func (in *inputs) blueprintIn(d *document) *blueprint {
+	if i := slices.IndexFunc(in.blueprints, func(b *blueprint) bool { return b.document == d }); i >= 0 {
+		return in.blueprints[i]
 	}
-	return out
+	return nil
 }
 
-// lineOf is the line of a field, such as spec.resources[0].template, or of the closest one above it that is there.
-func (d *document) lineOf(field string) int {
-	var root yamlv3.Node
-	if yamlv3.Unmarshal(d.text, &root) != nil || len(root.Content) == 0 {
-		return d.line + 1
+// ignored warns of what has no effect, whatever the command.
+func (in *inputs) ignored() (warnings []problem) {
+	for _, d := range in.documents {
+		for _, key := range d.RepeatedKeys() {
+			warning := d.warning("", fmt.Sprintf("the key %q is repeated: only its last value counts", key.Name))
+			warning.Line = key.Line
+			warnings = append(warnings, warning)
+		}
 	}
-	at, line := root.Content[0], root.Content[0].Line
-	for at != nil && field != "" {
-		at, field = below(at, field, &line)
+	for _, d := range in.schemas {
+		if b := in.blueprintIn(d); b != nil && b.program == nil {
+			warnings = append(warnings, d.warning("", fmt.Sprintf("%s is not used, since it is not valid: %v", d.title(), b.errs[0])))
+		} else if b == nil && !d.definesKind() {
+			warnings = append(warnings, d.warning("", fmt.Sprintf("%s is not used: it defines no kind", d.title())))
+		}
 	}
-	return d.line + line
+	return warnings
 }
 
-// below is the node that the path leads to next, nil if there is none, with the rest of the path. line becomes that of its key.
-func below(node *yamlv3.Node, field string, line *int) (*yamlv3.Node, string) {
-	field = strings.TrimPrefix(field, ".")
-	if index, rest, is := strings.Cut(strings.TrimPrefix(field, "["), "]"); is && strings.HasPrefix(field, "[") {
-		number, err := strconv.Atoi(index)
-		if err == nil && node.Kind == yamlv3.SequenceNode && number < len(node.Content) {
-			*line = node.Content[number].Line
-			return node.Content[number], rest
-		}
-		field = index + rest // the key of a map
+func (d *document) definesKind() bool { return kinds.IsDefinition(d.Object) }
+
+func (d *document) name() string { return cmp.Or(d.Object.GetName(), d.Object.GetGenerateName()) }
+
+func (d *document) title() string { return fmt.Sprintf("%s %q", d.Object.GetKind(), d.name()) }
+
+// problem is one thing that is wrong with a document. It is an entry of krop validate -o json.
+type problem struct {
+	File string `json:"file"`
+	Line int    `json:"line"`
+	// Blueprint is the name of a blueprint, and Object the kind and name of anything else.
+	Blueprint string `json:"blueprint"`
+	Object    string `json:"object,omitempty"`
+	Field     string `json:"field,omitempty"`
+	Message   string `json:"message"`
+	// Warning says that this doesn't make the document invalid.
+	Warning bool `json:"warning,omitempty"`
+}
+
+func (d *document) problem(at, message string) problem {
+	if at == noField {
+		at = ""
 	}
-	if node.Kind != yamlv3.MappingNode {
-		return nil, ""
+	found := problem{File: d.File, Line: d.Line(at), Field: at, Message: message}
+	if isBlueprint(d.Object) {
+		found.Blueprint = d.name()
+	} else {
+		found.Object = d.Object.GetKind() + "/" + d.name()
 	}
-	for i := 0; i+1 < len(node.Content); i += 2 {
-		key := node.Content[i]
-		rest, is := strings.CutPrefix(field, key.Value)
-		if is && (rest == "" || strings.ContainsAny(rest[:1], ".[")) {
-			*line = key.Line
-			return node.Content[i+1], rest
-		}
+	return found
+}
+
+func (d *document) warning(at, message string) problem {
+	found := d.problem(at, message)
+	found.Warning = true
+	return found
+}
+
+func (d *document) problems(errs field.ErrorList) (all []problem) {
+	for _, err := range errs {
+		all = append(all, d.problem(err.Field, err.ErrorBody()))
 	}
-	return nil, ""
+	return all
+}
+
+func (p problem) text() string {
+	if p.Field == "" {
+		return p.Message
+	}
+	return p.Field + ": " + p.Message
+}
+
+// String is the problem as compilers print theirs.
+func (p problem) String() string {
+	if p.Warning {
+		return fmt.Sprintf("%s:%d: warning: %s", p.File, p.Line, p.text())
+	}
+	return fmt.Sprintf("%s:%d: %s", p.File, p.Line, p.text())
+}
+
+// report prints problems beside a command's output.
+func report(stderr io.Writer, problems []problem) {
+	for _, p := range problems {
+		_, _ = fmt.Fprintln(stderr, p)
+	}
 }

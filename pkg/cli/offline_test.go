@@ -47,8 +47,10 @@ func session(transcript string) string {
 func run(args ...string) string {
 	root := &cobra.Command{Use: "krop", SilenceUsage: true, SilenceErrors: true}
 	cli.AddTo(root)
+	root.AddCommand(cli.NewImportCommand())
 	var out bytes.Buffer
 	root.SetOut(&out)
+	root.SetErr(&out)
 	root.SetArgs(args)
 	if err := root.Execute(); err != nil {
 		fmt.Fprintf(&out, "Error: %v\n", err)

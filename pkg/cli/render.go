@@ -1,26 +1,21 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
-	"github.com/kcp-dev/logicalcluster/v3"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
 type renderOptions struct {
@@ -43,11 +38,11 @@ object as it was printed, and add its status.`,
   krop render -f blueprint.yaml -f instance.yaml -f observed.yaml`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			return options.run(command.InOrStdin(), command.OutOrStdout())
+			return options.run(command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
-	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with a blueprint, an instance of it, and objects that exist; - for standard input.")
+	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints, their instances, and objects that exist; - for standard input.")
 	own.StringSliceVar(&options.schemas, "schemas", nil, "Files and folders that define more kinds: CustomResourceDefinitions, APIResourceSchemas and other blueprints.")
 	own.StringVarP(&options.output, "output", "o", "yaml", "Output format: yaml or json.")
 	describe(command, own, nil)
@@ -55,98 +50,69 @@ object as it was printed, and add its status.`,
 	return command
 }
 
-func (o renderOptions) run(in io.Reader, out io.Writer) error {
-	documents, err := readAll(o.files, in)
+func (o renderOptions) run(stdin io.Reader, out, stderr io.Writer) error {
+	in, err := readInputs(o.files, o.schemas, stdin)
 	if err != nil {
 		return err
 	}
-	definitions, err := readAll(o.schemas, nil)
-	if err != nil {
-		return err
-	}
-	blueprints, err := compileAll(append(slices.Clone(documents), definitions...))
-	if err != nil {
-		return err
-	}
-	program, instance, err := choose(documents, blueprints)
-	if err != nil {
-		return err
-	}
-	if err := prepare(program, instance.object); err != nil {
-		return err
-	}
-	var objects []*unstructured.Unstructured
-	for _, d := range documents {
-		if d != instance && !isBlueprint(d.object) {
-			objects = append(objects, d.object)
+	problems := in.ignored()
+	for _, b := range in.blueprints {
+		if !b.isSchema {
+			problems = append(problems, in.problemsOf(b)...)
 		}
 	}
-	plan := planWith(program, instance.object, objects)
-	if err := failuresOf(plan); err != nil {
+	report(stderr, problems)
+	if err := errorsIn(problems); err != nil {
 		return err
 	}
-	return o.print(out, plan, instance.object)
+	all, problems := in.render()
+	report(stderr, problems)
+	if err := errorsIn(problems); err != nil {
+		return err
+	}
+	if len(all) == 0 {
+		return errors.New("expected a blueprint and an instance of it: no object is of a kind that a blueprint here defines")
+	}
+	return o.print(out, all)
 }
 
-// choose finds the first object whose kind one of the blueprints defines. That one has to compile.
-func choose(documents []*document, blueprints []*blueprint) (*engine.Program, *document, error) {
-	for _, b := range blueprints {
-		if len(b.errs) > 0 && slices.Contains(documents, b.document) {
-			return nil, nil, fmt.Errorf("the blueprint %s is not valid: %w", b.object.GetName(), b.errs.ToAggregate())
-		}
-	}
-	for _, d := range documents {
-		for _, b := range blueprints {
-			if b.program == nil || !slices.Contains(documents, b.document) {
-				continue
-			}
-			defined := b.program.CRD.Spec
-			for _, version := range defined.Versions {
-				if version.Served && d.object.GroupVersionKind() == (schema.GroupVersionKind{Group: defined.Group, Version: version.Name, Kind: defined.Names.Kind}) {
-					return b.program, d, nil
-				}
-			}
-		}
-	}
-	return nil, nil, errors.New("expected a blueprint and an instance of it: no object is of a kind that a blueprint here defines")
+// rendered is an instance as it would be stored, and its plan.
+type rendered struct {
+	instance *unstructured.Unstructured
+	plan     *engine.Plan
 }
 
-// Stand-ins for what an instance has once it is stored.
-const (
-	offlineConsumer = logicalcluster.Name("consumer")
-	offlineUID      = "00000000-0000-0000-0000-000000000000"
-)
+type objectSet = sets.Set[*unstructured.Unstructured]
 
-// prepare fills in defaults and validates the instance, as krop does when it is created.
-func prepare(program *engine.Program, instance *unstructured.Unstructured) error {
-	of, err := kind.Of(program)
-	if err != nil {
-		return err
+// render validates all instances. It plans those that are neither a child of an earlier one nor read by it.
+func (in *inputs) render() (all []rendered, problems []problem) {
+	used := objectSet{}
+	for _, d := range in.documents {
+		b := in.blueprintFor(d.Object.GroupVersionKind())
+		if b == nil || b.program == nil {
+			continue
+		}
+		instance, errs := b.prepare(d.Object)
+		if problems = append(problems, d.problems(errs)...); len(errs) > 0 || b.isSchema || used.Has(d.Object) {
+			continue
+		}
+		plan := planWith(b.program, instance, in.others(d), used.Insert(d.Object))
+		all, problems = append(all, rendered{instance, plan}), append(problems, d.failuresOf(plan, instance)...)
 	}
-	if of.Namespaced() && instance.GetNamespace() == "" {
-		instance.SetNamespace(metav1.NamespaceDefault)
+	if len(problems) > 0 {
+		return nil, problems
 	}
-	if errs := of.In(instance.GroupVersionKind().Version).Normalize(context.Background(), instance, nil); len(errs) > 0 {
-		return apierrors.NewInvalid(of.GVK().GroupKind(), instance.GetName(), errs)
+	for _, d := range in.documents {
+		if !used.Has(d.Object) && !isBlueprint(d.Object) && !d.definesKind() {
+			problems = append(problems, d.warning("", fmt.Sprintf("%s is not used: no child and nothing that is read has its apiVersion, kind, namespace and name", d.title())))
+		}
 	}
-	stored, err := of.Convert(instance)
-	if err != nil {
-		return err
-	}
-	instance.Object = stored.Object
-	if instance.GetUID() == "" {
-		instance.SetUID(offlineUID)
-	}
-	if created := instance.GetCreationTimestamp(); created.IsZero() {
-		instance.SetCreationTimestamp(metav1.Unix(0, 0))
-	}
-	instance.SetGeneration(max(1, instance.GetGeneration()))
-	return nil
+	return all, problems
 }
 
 // planWith plans with the given objects. What is known of some children decides which others there are, so that it plans until no
-// more of the objects are found.
-func planWith(program *engine.Program, instance *unstructured.Unstructured, objects []*unstructured.Unstructured) *engine.Plan {
+// more of the objects are found. It adds those that it finds to used.
+func planWith(program *engine.Program, instance *unstructured.Unstructured, objects []*unstructured.Unstructured, used objectSet) *engine.Plan {
 	observed, read := engine.Observed{}, engine.ReadResults{}
 	for {
 		plan := program.Plan(instance, offlineConsumer, observed, read)
@@ -157,11 +123,14 @@ func planWith(program *engine.Program, instance *unstructured.Unstructured, obje
 				for _, object := range objects {
 					if object.GroupVersionKind() == node.GVK && object.GetName() == child.Key.Name && object.GetNamespace() == child.Key.Namespace {
 						observed[child.Key] = object
+						used.Insert(object)
 					}
 				}
 			}
 			if node.Reference != nil {
-				read[node.Reference.Key()] = engine.ReadResult{Objects: matching(node, objects)}
+				found := matching(node, objects)
+				read[node.Reference.Key()] = engine.ReadResult{Objects: found}
+				used.Insert(found...)
 			}
 		}
 		if len(observed)+len(read) == known {
@@ -183,24 +152,13 @@ func matching(node *engine.NodePlan, objects []*unstructured.Unstructured) []*un
 	return found
 }
 
-// failuresOf are the expressions that fail on this instance.
-func failuresOf(plan *engine.Plan) error {
-	var errs []error
-	for i := range plan.Nodes {
-		if err := plan.Nodes[i].Err; err != nil {
-			errs = append(errs, err)
-		}
-	}
-	return errors.Join(append(errs, plan.StatusError)...)
-}
-
-func (o renderOptions) print(out io.Writer, plan *engine.Plan, instance *unstructured.Unstructured) error {
-	list := &unstructured.UnstructuredList{Object: map[string]any{"apiVersion": "v1", "kind": "List"}}
-	var text strings.Builder
+// addTo adds the children to the output in both formats.
+func (r rendered) addTo(text *strings.Builder, list *unstructured.UnstructuredList) error {
+	plan, instance := r.plan, r.instance
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		if remark := remarkOn(node); remark != "" {
-			fmt.Fprintf(&text, "---\n# %s: %s\n", node.ID, remark)
+			fmt.Fprintf(text, "---\n# %s: %s\n", node.ID, remark)
 		}
 		for _, child := range node.Children {
 			object := withoutMarks(child.Object, instance)
@@ -209,7 +167,21 @@ func (o renderOptions) print(out io.Writer, plan *engine.Plan, instance *unstruc
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(&text, "---\n# %s: %s\n%s", node.ID, places[node.Target], written)
+			fmt.Fprintf(text, "---\n# %s: %s\n%s", node.ID, places[node.Target], written)
+		}
+	}
+	return nil
+}
+
+func (o renderOptions) print(out io.Writer, all []rendered) error {
+	list := &unstructured.UnstructuredList{Object: map[string]any{"apiVersion": "v1", "kind": "List"}}
+	var text strings.Builder
+	for _, r := range all {
+		if len(all) > 1 {
+			fmt.Fprintf(&text, "---\n# %s %q\n", r.instance.GetKind(), r.instance.GetName())
+		}
+		if err := r.addTo(&text, list); err != nil {
+			return err
 		}
 	}
 	switch o.output {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,16 +27,7 @@ type validateOptions struct {
 	output         string
 }
 
-// problem is one thing that is wrong with a blueprint. It is an entry of krop validate -o json.
-type problem struct {
-	File      string `json:"file"`
-	Line      int    `json:"line"`
-	Blueprint string `json:"blueprint"`
-	Field     string `json:"field,omitempty"`
-	Message   string `json:"message"`
-	// Warning says that the blueprint is valid all the same.
-	Warning bool `json:"warning,omitempty"`
-}
+var errNoBlueprint = errors.New("no blueprint found: expected a ResourceGraphDefinition")
 
 func newValidateCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	options := validateOptions{kubectl: kubectl}
@@ -43,7 +35,9 @@ func newValidateCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 		Use:   "validate -f FILE",
 		Short: "Check blueprints without applying them",
 		Long: `Check blueprints without applying them: their schema, and every expression and template against the kinds that they create. No
-server is needed: the kinds of Kubernetes are built in, and files can define others. The exit code is 1 if anything is wrong.`,
+server is needed: the kinds of Kubernetes are built in, and files can define others. The exit code is 1 if anything is wrong.
+
+Instances are checked against their blueprints. Blueprints of kro are taken as they are.`,
 		Example: `  krop validate -f blueprint.yaml
 
   # With the CustomResourceDefinitions and APIResourceSchemas of a folder
@@ -60,7 +54,7 @@ server is needed: the kinds of Kubernetes are built in, and files can define oth
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
-	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints; - for standard input.")
+	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints and instances; - for standard input.")
 	own.StringSliceVar(&options.schemas, "schemas", nil, "Files and folders that define more kinds: CustomResourceDefinitions, APIResourceSchemas and other blueprints.")
 	own.BoolVar(&options.server, "server", false, "Ask the workspace of your kubeconfig by a dry run.")
 	own.StringVarP(&options.output, "output", "o", "", "Output format: json or github; one line for each error if empty.")
@@ -69,67 +63,88 @@ server is needed: the kinds of Kubernetes are built in, and files can define oth
 	return command
 }
 
-func (o validateOptions) run(ctx context.Context, in io.Reader, out io.Writer) error {
+func (o validateOptions) run(ctx context.Context, stdin io.Reader, out io.Writer) error {
 	if !slices.Contains([]string{"", "json", "github"}, o.output) {
 		return fmt.Errorf("--output: %q is not a format; use one of %v", o.output, []string{"json", "github"})
 	}
-	documents, err := readAll(o.files, in)
+	in, err := readInputs(o.files, o.schemas, stdin)
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(documents, func(d *document) bool { return isBlueprint(d.object) }) {
-		return errors.New("no blueprint found: expected a ResourceGraphDefinition")
+	problems := append([]problem{}, in.ignored()...)
+	var passed []string
+	for _, d := range in.documents {
+		found, success, err := o.check(ctx, in, d)
+		if err != nil {
+			return err
+		}
+		if problems = append(problems, found...); success != "" && errorsIn(found) == nil {
+			passed = append(passed, success)
+		}
 	}
-	check := o.offline
-	if o.server {
-		check = o.ask
-	}
-	problems, err := check(ctx, documents)
-	if err != nil {
+	if err := o.print(out, problems, passed); err != nil {
 		return err
 	}
+	if !slices.ContainsFunc(in.documents, func(d *document) bool {
+		b := in.blueprintFor(d.Object.GroupVersionKind())
+		return isBlueprint(d.Object) || b != nil && b.program != nil
+	}) {
+		return errNoBlueprint
+	}
+	return errorsIn(problems)
+}
+
+// errorsIn counts the problems that are no warnings; nil if there are none.
+func errorsIn(problems []problem) error {
 	mistakes := slices.DeleteFunc(slices.Clone(problems), func(p problem) bool { return p.Warning })
-	if err := o.print(out, documents, problems); err != nil || len(mistakes) == 0 {
-		return err
+	if len(mistakes) == 0 {
+		return nil
 	}
 	return fmt.Errorf("%s found", v1alpha1.Count(len(mistakes), "error"))
 }
 
-func (o validateOptions) offline(_ context.Context, documents []*document) ([]problem, error) {
-	definitions, err := readAll(o.schemas, nil)
-	if err != nil {
-		return nil, err
+// check returns a document's problems, and what to say if none is an error. One of the two is never empty.
+func (o validateOptions) check(ctx context.Context, in *inputs, d *document) (problems []problem, success string, err error) {
+	switch b := in.blueprintFor(d.Object.GroupVersionKind()); {
+	case isBlueprint(d.Object):
+		problems, err = o.checkBlueprint(ctx, in, in.blueprintIn(d))
+		return problems, fmt.Sprintf("%s: %s is valid", d.File, d.name()), err
+	case d.definesKind():
+		return nil, fmt.Sprintf("%s: %s defines a kind", d.File, d.title()), nil
+	case b == nil:
+		return []problem{d.warning("", fmt.Sprintf("%s is not checked: no blueprint here defines this kind in %s", d.title(), d.Object.GetAPIVersion()))}, "", nil
+	case b.program == nil:
+		return []problem{d.warning("", fmt.Sprintf("%s is not checked: its blueprint does not compile with these files", d.title()))}, "", nil
+	default:
+		return in.checkInstance(b, d), fmt.Sprintf("%s: %s is valid", d.File, d.title()), nil
 	}
-	blueprints, err := compileAll(append(slices.Clone(documents), definitions...))
-	if err != nil {
-		return nil, err
-	}
-	problems := []problem{}
-	for _, b := range blueprints {
-		if !slices.Contains(documents, b.document) {
-			continue
-		}
-		for _, err := range b.errs {
-			problems = append(problems, b.problem(err.Field, err.ErrorBody()))
-		}
-		if b.program == nil {
-			continue
-		}
-		for _, about := range b.program.Warnings {
-			found := b.problem(about.Field, about.Message)
-			found.Warning = true
-			problems = append(problems, found)
-		}
-	}
-	return problems, nil
 }
 
-func (d *document) problem(field, message string) problem {
-	return problem{File: d.file, Line: d.lineOf(field), Blueprint: d.object.GetName(), Field: field, Message: message}
+func (o validateOptions) checkBlueprint(ctx context.Context, in *inputs, b *blueprint) (problems []problem, err error) {
+	if b.fromKro {
+		problems = append(problems, b.warning("apiVersion", "this is a blueprint of kro: convert it by krop import before you apply it"))
+	}
+	if !o.server {
+		return append(problems, in.problemsOf(b)...), nil
+	}
+	found, err := o.ask(ctx, b.document)
+	return append(problems, found...), err
 }
 
-// ask has krop check the blueprints as if they were applied.
-func (o validateOptions) ask(ctx context.Context, documents []*document) ([]problem, error) {
+func (in *inputs) checkInstance(b *blueprint, d *document) []problem {
+	instance, errs := b.prepare(d.Object)
+	if len(errs) > 0 {
+		return d.problems(errs)
+	}
+	problems := d.failuresOf(planWith(b.program, instance, in.others(d), objectSet{}), instance)
+	if deprecated := b.kind.In(d.Object.GroupVersionKind().Version).Deprecated(); deprecated != "" {
+		problems = append(problems, d.warning("apiVersion", deprecated))
+	}
+	return problems
+}
+
+// ask has krop check a blueprint as if it were applied.
+func (o validateOptions) ask(ctx context.Context, d *document) (problems []problem, err error) {
 	config, err := o.kubectl.ToRESTConfig()
 	if err != nil {
 		return nil, err
@@ -138,26 +153,16 @@ func (o validateOptions) ask(ctx context.Context, documents []*document) ([]prob
 	if err != nil {
 		return nil, err
 	}
-	problems := []problem{}
-	for _, d := range documents {
-		if !isBlueprint(d.object) {
-			continue
-		}
-		err := tryOut(ctx, client.Resource(v1alpha1.GroupVersion.WithResource("resourcegraphdefinitions")), d.object)
-		status := apierrors.APIStatus(nil)
-		if err != nil && (!errors.As(err, &status) || !apierrors.IsInvalid(err) && !apierrors.IsForbidden(err) && !apierrors.IsBadRequest(err)) {
-			return nil, err
-		}
-		if err == nil {
-			continue
-		}
-		if status.Status().Details == nil || len(status.Status().Details.Causes) == 0 {
-			problems = append(problems, d.problem("", status.Status().Message))
-			continue
-		}
-		for _, cause := range status.Status().Details.Causes {
-			problems = append(problems, d.problem(cause.Field, cause.Message))
-		}
+	err = tryOut(ctx, client.Resource(v1alpha1.GroupVersion.WithResource("resourcegraphdefinitions")), d.Object)
+	status := apierrors.APIStatus(nil)
+	if !errors.As(err, &status) || !apierrors.IsInvalid(err) && !apierrors.IsForbidden(err) && !apierrors.IsBadRequest(err) {
+		return nil, err
+	}
+	if status.Status().Details == nil || len(status.Status().Details.Causes) == 0 {
+		return []problem{d.problem("", status.Status().Message)}, nil
+	}
+	for _, cause := range status.Status().Details.Causes {
+		problems = append(problems, d.problem(cause.Field, cause.Message))
 	}
 	return problems, nil
 }
@@ -179,40 +184,32 @@ func tryOut(ctx context.Context, blueprints dynamic.ResourceInterface, object *u
 	return err
 }
 
-func (o validateOptions) print(out io.Writer, documents []*document, problems []problem) error {
-	if o.output == "json" {
+func (o validateOptions) print(out io.Writer, problems []problem, passed []string) error {
+	var text strings.Builder
+	switch o.output {
+	case "json":
 		return printJSON(out, problems)
-	}
-	wrong := map[string]bool{}
-	for _, p := range problems {
-		text, severity := p.Message, "error"
-		if p.Field != "" {
-			text = p.Field + ": " + text
-		}
-		if p.Warning {
-			severity = "warning"
-		} else {
-			wrong[p.File+"|"+p.Blueprint] = true
-		}
-		line := fmt.Sprintf("%s:%d: %s", p.File, p.Line, text)
-		if o.output == "" && p.Warning {
-			line = fmt.Sprintf("%s:%d: warning: %s", p.File, p.Line, text)
-		}
-		if o.output == "github" {
-			line = fmt.Sprintf("::%s file=%s,line=%d,title=%s::%s", severity, property.Replace(p.File), p.Line, property.Replace(p.Blueprint), data.Replace(text))
-		}
-		if _, err := fmt.Fprintln(out, line); err != nil {
-			return err
-		}
-	}
-	for _, d := range documents {
-		if o.output == "" && isBlueprint(d.object) && !wrong[d.file+"|"+d.object.GetName()] {
-			if _, err := fmt.Fprintf(out, "%s: %s is valid\n", d.file, d.object.GetName()); err != nil {
-				return err
+	case "github":
+		for _, p := range problems {
+			severity := "error"
+			if p.Warning {
+				severity = "warning"
 			}
+			fmt.Fprintln(&text, p.forGitHub(severity))
+		}
+	default:
+		report(&text, problems)
+		for _, line := range passed {
+			fmt.Fprintln(&text, line)
 		}
 	}
-	return nil
+	_, err := io.WriteString(out, text.String())
+	return err
+}
+
+func (p problem) forGitHub(severity string) string {
+	title := cmp.Or(p.Blueprint, p.Object)
+	return fmt.Sprintf("::%s file=%s,line=%d,title=%s::%s", severity, property.Replace(p.File), p.Line, property.Replace(title), data.Replace(p.text()))
 }
 
 // What GitHub's commands need to be escaped, in data and in properties.

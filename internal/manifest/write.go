@@ -1,0 +1,76 @@
+package manifest
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	yamlv3 "go.yaml.in/yaml/v3"
+	"sigs.k8s.io/yaml"
+)
+
+// YAML is the document's object as it is now, written as closely as possible to how it was read. If only apiVersion has changed, all
+// other text stays. If fields were removed too, order and comments stay. After other changes the comments are lost.
+func (d *Document) YAML() (text string, lostComments bool, err error) {
+	if !d.section.isJSON {
+		for _, write := range []func() string{d.edited, d.encoded} {
+			if text := write(); d.isWrittenAs(text) {
+				return d.before + text + d.after, false, nil
+			}
+		}
+	}
+	plain, err := yaml.Marshal(d.Object.Object)
+	return d.before + string(plain) + d.after, hasComments(d.node), err
+}
+
+// isWrittenAs says whether kubectl reads the text as exactly this object.
+func (d *Document) isWrittenAs(text string) bool {
+	read, err := parse(d.File, []byte(text))
+	return err == nil && len(read) == 1 && reflect.DeepEqual(read[0].Object.Object, d.Object.Object)
+}
+
+// edited is the original text with the object's apiVersion; empty if the document has no text of its own.
+func (d *Document) edited() string {
+	version, _ := lookUp(d.node, "apiVersion")
+	lines := slices.Collect(strings.Lines(d.section.text))
+	if d.isItem || version == nil || version.Line > len(lines) {
+		return ""
+	}
+	lines[version.Line-1] = strings.Replace(lines[version.Line-1], version.Value, d.Object.GetAPIVersion(), 1)
+	return strings.Join(lines, "")
+}
+
+// encoded is the parsed text with the object's apiVersion, and without what the object no longer has; empty if that fails.
+func (d *Document) encoded() string {
+	node := pruned(d.node, d.Object.Object)
+	if version, _ := lookUp(node, "apiVersion"); version != nil {
+		version.Value = d.Object.GetAPIVersion()
+	}
+	var text strings.Builder
+	encoder := yamlv3.NewEncoder(&text)
+	encoder.SetIndent(2)
+	if encoder.Encode(node) != nil || encoder.Close() != nil {
+		return ""
+	}
+	return text.String()
+}
+
+// pruned copies a node without the keys of maps that the value lacks.
+func pruned(node *yamlv3.Node, value any) *yamlv3.Node {
+	out := *node
+	fields, isMap := value.(map[string]any)
+	if !isMap || node.Kind != yamlv3.MappingNode {
+		return &out
+	}
+	out.Content = nil
+	for pair := range slices.Chunk(node.Content, 2) {
+		if field, has := fields[pair[0].Value]; has || pair[0].ShortTag() == "!!merge" {
+			out.Content = append(out.Content, pair[0], pruned(pair[1], field))
+		}
+	}
+	return &out
+}
+
+func hasComments(node *yamlv3.Node) bool {
+	return node.HeadComment+node.LineComment+node.FootComment != "" || slices.ContainsFunc(node.Content, hasComments)
+}

@@ -1,0 +1,4 @@
+package cli
+
+// NewImportCommand is for the tests of the offline commands.
+var NewImportCommand = newImportCommand
