@@ -418,6 +418,16 @@ spec:
                         description: labels of the published schema.
                         type: object
                     type: object
+                  plural:
+                    description: |-
+                      plural is the name of the published resource, in lower case. Immutable.
+                      The default is the English plural of kind.
+                    maxLength: 63
+                    pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: plural is immutable
+                      rule: self == oldSelf
                   previousVersions:
                     description: previousVersions are earlier versions of the kind
                       that clients can still use, or that instances are still stored
@@ -517,6 +527,10 @@ spec:
                 - kind
                 type: object
                 x-kubernetes-map-type: atomic
+                x-kubernetes-validations:
+                - fieldPath: .plural
+                  message: plural is immutable
+                  rule: has(self.plural) == has(oldSelf.plural)
             required:
             - schema
             type: object

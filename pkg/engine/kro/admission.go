@@ -3,6 +3,7 @@ package kro
 import (
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -26,11 +27,20 @@ func (c *compilation) admit() {
 	if c.stage != Submitted {
 		return
 	}
+	c.checkPlural()
 	c.checkRenames()
 	for _, r := range c.resources {
 		c.checkNaming(r)
 		if r.object != nil && r.ExternalRef == nil {
 			c.checkMetadata(r, r.path.Child("template", "metadata"))
+		}
+	}
+}
+
+func (c *compilation) checkPlural() {
+	if plural := c.spec.Schema.Plural; plural != "" {
+		for _, message := range validation.IsDNS1035Label(plural) {
+			c.reject(field.Invalid(field.NewPath("spec", "schema", "plural"), plural, message))
 		}
 	}
 }

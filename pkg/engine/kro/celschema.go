@@ -53,6 +53,11 @@ func (s *celSchema) Items() common.Schema { return s.below().items }
 // AdditionalProperties implements common.Schema.
 func (s *celSchema) AdditionalProperties() common.SchemaOrBool { return s.below().additional }
 
+// IsXPreserveUnknownFields implements common.Schema. kro reads a value without a type only if this is set.
+func (s *celSchema) IsXPreserveUnknownFields() bool {
+	return s.Type() == "" || s.Schema.IsXPreserveUnknownFields()
+}
+
 // mapValues is the schema of a map's values.
 type mapValues struct {
 	openapi.SchemaOrBool

@@ -48,6 +48,8 @@ type checked struct {
 	output *cel.Type
 	// compiled is nil if it has errors.
 	compiled *expression
+	// hints are those for unknown names; nil until there is one.
+	hints map[string]string
 }
 
 // rejectExpression reports an error of the expression.
@@ -68,6 +70,10 @@ func (x *checker) compileExpression(at site, source *krocel.Expression) *checked
 	e := &checked{site: at, Expression: source}
 	parsed, issues := e.env.Parse(source.Original)
 	if issues.Err() != nil {
+		if hint := e.syntaxHint(); hint != "" {
+			x.rejectExpression(e, "it doesn't parse: "+x.issueText(e, issues.Errors()[0])+hint) // the others follow from it
+			return e
+		}
 		for _, issue := range issues.Errors() {
 			x.rejectExpression(e, "it doesn't parse: "+x.issueText(e, issue))
 		}
@@ -80,7 +86,7 @@ func (x *checker) compileExpression(at site, source *krocel.Expression) *checked
 	ast, issues := e.env.Check(parsed)
 	if issues.Err() != nil {
 		for _, issue := range issues.Errors() {
-			x.rejectExpression(e, x.issueText(e, issue))
+			x.rejectExpression(e, x.issueText(e, issue)+x.issueHint(e, prettyTypes(issue.Message)))
 		}
 		return e
 	}
@@ -153,7 +159,7 @@ func (p *path) read() string {
 func (x *checker) standalone(at site, text string) *krocel.Expression {
 	source := asExpression(text)
 	if source == nil {
-		x.reject(field.Invalid(at.path, text, x.about(at.resource, at.role, "expected one expression in ${}")))
+		x.reject(field.Invalid(at.path, text, x.about(at.resource, at.role, "expected one expression in ${}"+bracesHint(text))))
 	}
 	return source
 }
@@ -225,7 +231,10 @@ func (x *checker) unreadable(e *checked, name string) string {
 	case slices.ContainsFunc(x.resources, func(r *resource) bool { return r.ID == name }):
 		return "" // also if the id itself is rejected
 	default:
-		return fmt.Sprintf("unknown resource %q, expected one of %s", name, x.readableNames(e))
+		if e.hints == nil {
+			e.hints = x.nameHints(e)
+		}
+		return fmt.Sprintf("unknown resource %q, expected one of %s", name, x.readableNames(e)) + e.hints[name]
 	}
 }
 

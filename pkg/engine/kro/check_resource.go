@@ -108,7 +108,7 @@ func (x *checker) compileBooleans(at site, texts []string) []*checked {
 		}
 		e := x.compileExpression(at, source)
 		if !x.isUntyped(e) && !conversion.IsBoolOrOptionalBool(e.output) {
-			x.rejectExpression(e, "expected bool, found "+typeName(e.output))
+			x.rejectExpression(e, "expected bool, found "+typeName(e.output)+e.dynHint("bool(%s)"))
 		}
 		out = append(out, e)
 	}
@@ -160,7 +160,7 @@ func (x *checker) elementType(list *checked) *cel.Type {
 	}
 	element, err := krocel.ListElementType(list.output)
 	if err != nil {
-		x.rejectExpression(list, "expected a list, found "+typeName(list.output))
+		x.rejectExpression(list, "expected a list, found "+typeName(list.output)+list.dynHint("(%s).map(x,x)"))
 		return cel.DynType
 	}
 	return element

@@ -68,7 +68,7 @@ func (w *templateWalk) onlyInMetadata() {
 // value checks a value in the template. The schema is nil if there is none for it. open is set inside an object that preserves
 // unknown fields: types aren't checked there, only constraints of fields that have a schema.
 func (w *templateWalk) value(value any, at []fieldpath.Segment, schema *spec.Schema, open bool) {
-	open = open || schema == nil || preservesUnknown(schema)
+	open = open || schema == nil || preservesUnknown(schema) || allowsAnyType(schema)
 	switch v := value.(type) {
 	case map[string]any:
 		if open || schema.Type.Contains("object") || len(schema.Properties) > 0 {
@@ -136,9 +136,9 @@ func (w *templateWalk) leaf(value any, at []fieldpath.Segment, schema *spec.Sche
 	root := &spec.Schema{SchemaProps: spec.SchemaProps{Type: []string{"object"}, Properties: map[string]spec.Schema{only: *typed}}}
 	descriptors, err := w.parser.ParseResource(map[string]any{only: value}, root)
 	if err != nil {
-		message := fmt.Sprintf("expected %s, found %s", typeOfSchema(typed), typeOfValue(value))
+		message := fmt.Sprintf("expected %s, found %s", typeOfSchema(typed), typeOfValue(value)) + literalHint(value, typed)
 		if errors.Is(err, parser.ErrNestedExpression) {
-			message = err.Error()
+			message = err.Error() + nestingHint
 		}
 		w.reject(field.Invalid(below(w.resource.body(), at), summary(value), w.about(w.resource, "", message)))
 		return

@@ -103,7 +103,11 @@ func (x *checker) declareVariables() error {
 	if x.provider, err = provider.WithTypeProvider(types.NewEmptyRegistry()); err != nil {
 		return err
 	}
-	x.env, err = krocel.DefaultEnvironment(krocel.WithCustomDeclarations(append(options, cel.CustomTypeProvider(x.provider))))
+	complete := &dynFieldProvider{x.provider, dynFields{}}
+	for kind := range declared {
+		maps.Copy(complete.fields, kind.dynFields)
+	}
+	x.env, err = krocel.DefaultEnvironment(krocel.WithCustomDeclarations(append(options, cel.CustomTypeProvider(complete))))
 	return err
 }
 

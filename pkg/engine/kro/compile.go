@@ -166,7 +166,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Nodes:     nodes,
 		Graph:     graph,
 		Limits:    c.limits,
-		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption()),
+		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys()),
 
 		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,

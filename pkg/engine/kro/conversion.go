@@ -142,7 +142,7 @@ func (ev *evaluation) convertedValue(field templateField) (any, error) {
 	if err != nil {
 		return nil, ev.failed("", field.expression, err)
 	}
-	return value, nil
+	return omitNull(value), nil
 }
 
 // overwrite sets the fields that the author has written, and removes those that are omitted. Other fields stay, also next to a field

@@ -25,6 +25,9 @@ func (c *compilation) definition(spec, status *apiextensionsv1.JSONSchemaProps) 
 		scope = apiextensionsv1.ClusterScoped
 	}
 	from := krocrd.SynthesizeCRD(s.Group, s.APIVersion, s.Kind, *spec, *status, false, scope, names)
+	if s.Plural != "" {
+		from.Name, from.Spec.Names.Plural = s.Plural+"."+s.Group, s.Plural
+	}
 	if types := c.fields.unusedTypes(); types != nil {
 		from.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties[unusedTypes] = *types
 	}

@@ -111,6 +111,9 @@ func scanned(text, format string, into *int) bool {
 // rejectDefinition reports an error of the definition at the blueprint's field that causes it.
 func (c *compilation) rejectDefinition(err *field.Error, rule string) {
 	path := c.fields.origin(err.Field)
+	if c.spec.Schema.Plural != "" && (err.Field == "spec.names.plural" || err.Field == "metadata.name") {
+		path = "spec.schema.plural"
+	}
 	if c.isHeader(path) && slices.ContainsFunc(c.errs, func(known *field.Error) bool { return known.Field == path }) {
 		return
 	}
@@ -128,9 +131,9 @@ func (c *compilation) rejectDefinition(err *field.Error, rule string) {
 	c.reject(rejected)
 }
 
-// isHeader reports whether the field was already checked by checkSchema.
+// isHeader reports whether the field was already checked by checkSchema or admit.
 func (c *compilation) isHeader(path string) bool {
-	return slices.Contains([]string{"spec.schema.kind", "spec.schema.group", "spec.schema.apiVersion", "spec.schema.scope"}, path)
+	return slices.Contains([]string{"spec.schema.kind", "spec.schema.plural", "spec.schema.group", "spec.schema.apiVersion", "spec.schema.scope"}, path)
 }
 
 // shownValue returns an invalid value as its author wrote it.

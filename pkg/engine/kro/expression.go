@@ -33,7 +33,8 @@ func newProgram(checked *cel.Ast) (cel.Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return env.Program(checked, metering...)
+	markRanges(checked.NativeRep())
+	return env.Program(checked, append([]cel.ProgramOption{cel.CustomDecoratorV2(orderRanges)}, metering...)...)
 }
 
 // eval evaluates the expression. The error is CEL's or that of a budget.

@@ -22,6 +22,7 @@ type kindType struct {
 	values *celSchema
 	// declaration of the CEL type; nil if its schema has no type.
 	declaration *apiservercel.DeclType
+	dynFields   dynFields
 }
 
 // declare creates the types of a kind. The name can't contain dots, since kro finds nested types by path.
@@ -29,6 +30,8 @@ func declare(name string, schema *spec.Schema) *kindType {
 	t := &kindType{name: krocel.TypeNamePrefix + strings.ReplaceAll(name, ".", "_"), schema: schema, values: newCELSchema(schema)}
 	if declaration := krocel.SchemaDeclTypeWithMetadata(&openapi.Schema{Schema: schema}, false); declaration != nil {
 		t.declaration = declaration.MaybeAssignTypeName(t.name)
+		t.dynFields = dynFields{}
+		t.dynFields.collect(schema, t.declaration)
 	}
 	return t
 }

@@ -65,6 +65,9 @@ func (ev *evaluation) renderOne(n *node, scope *scope, shared map[string]ref.Val
 		}
 	}
 	removeOmitted(object)
+	if !n.External { // a selector with fewer terms would match more objects
+		n.types.values.withoutNulls(object)
+	}
 	out := &unstructured.Unstructured{Object: object}
 	if n.Namespaced && !n.Selects && out.GetNamespace() == "" {
 		out.SetNamespace(ev.instance.GetNamespace())

@@ -73,7 +73,7 @@ func (ev *evaluation) statusValue(field templateField) (any, error) {
 	if err != nil {
 		return nil, ev.failed("", field.expression, err)
 	}
-	return value, nil
+	return omitNull(value), nil
 }
 
 // leaveOut marks the value at a place of the template as omitted.

@@ -83,8 +83,7 @@ func (u *jsonConversion) mapping(mapping traits.Mapper) (any, error) {
 		return runtime.DeepCopyJSON(stored), nil
 	}
 	out := map[string]any{}
-	for it := mapping.Iterator(); it.HasNext() == types.True; {
-		key := it.Next()
+	for _, key := range sortedKeys(mapping) { // so that the first error is always the same
 		name, ok := key.(types.String)
 		if !ok {
 			return nil, fmt.Errorf("a map's key is %s, expected string", key.Type().TypeName())

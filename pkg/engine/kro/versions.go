@@ -53,7 +53,7 @@ func (c *compilation) previousVersions(crd *apiextensionsv1.CustomResourceDefini
 // of the current version. It returns nil if there are errors.
 func (c *compilation) previousVersion(path *field.Path, previous v1alpha1.PreviousVersion, current *apiextensionsv1.CustomResourceDefinitionVersion) (*apiextensionsv1.CustomResourceDefinitionVersion, *compilation) {
 	schema := &v1alpha1.Schema{
-		Kind: c.spec.Schema.Kind, Group: c.spec.Schema.Group, Scope: c.spec.Schema.Scope,
+		Kind: c.spec.Schema.Kind, Plural: c.spec.Schema.Plural, Group: c.spec.Schema.Group, Scope: c.spec.Schema.Scope,
 		APIVersion: previous.APIVersion, Spec: previous.Spec, Types: previous.Types,
 	}
 	if isAbsent(schema.Types) {

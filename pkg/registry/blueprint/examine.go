@@ -101,7 +101,30 @@ func (w *write) checkPublishing(ctx context.Context, program *engine.Program) er
 	if owner, known := w.Catalog.OwnerOf(program.Export); known && owner != program.Blueprint {
 		return ownedBy(owner, program)
 	}
+	if err := w.checkKindIsFree(program); err != nil {
+		return err
+	}
 	return w.Publisher.Check(ctx, program)
+}
+
+// checkKindIsFree rejects a new export for a kind that the workspace serves under another plural. Nobody could bind both.
+func (w *write) checkKindIsFree(program *engine.Program) error {
+	exports := w.Catalog.ExportsIn(w.key.Cluster)
+	if _, exists := exports[program.Export]; exists {
+		return nil
+	}
+	group, kind := program.CRD.Spec.Group, program.CRD.Spec.Names.Kind
+	for export, owner := range exports {
+		other, served := w.Catalog.Lookup(export)
+		if !served || other.Program == nil || owner == program.Blueprint {
+			continue
+		}
+		if spec := other.Program.CRD.Spec; spec.Group == group && spec.Names.Kind == kind {
+			return invalid(program.Blueprint, field.ErrorList{field.Invalid(field.NewPath("spec", "schema", "kind"), kind,
+				fmt.Sprintf("blueprint %q publishes this kind as %s", owner, export.Name))})
+		}
+	}
+	return nil
 }
 
 // withAllCauses runs the later checks too if a blueprint was rejected by its schema, and adds their errors, so that authors learn

@@ -140,6 +140,8 @@ const (
 )
 
 // Schema describes the published kind in kro's SimpleSchema.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.plural) == has(oldSelf.plural)",message="plural is immutable",fieldPath=".plural"
 type Schema struct {
 	// kind is the name of the published kind, in PascalCase. Immutable.
 	//
@@ -147,6 +149,15 @@ type Schema struct {
 	// +kubebuilder:validation:Pattern=`^[A-Z][a-zA-Z0-9]{0,62}$`
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="kind is immutable"
 	Kind string `json:"kind,omitempty"`
+
+	// plural is the name of the published resource, in lower case. Immutable.
+	// The default is the English plural of kind.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[a-z]([-a-z0-9]*[a-z0-9])?$`
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="plural is immutable"
+	Plural string `json:"plural,omitempty"`
 
 	// apiVersion is the version of the published kind, such as v1alpha1. It can only move forward, as from v1alpha1 to v1beta1.
 	//
