@@ -93,10 +93,10 @@ func (r *reconciler) review(ctx context.Context, instance *unstructured.Unstruct
 	}
 	facts.Cause, facts.BlueprintPaused, facts.InstancePaused = r.unwanted, config.IsPaused(r.key.Export), v1alpha1.PausedBy(instance) != ""
 	grace := config.OrphanGracePeriod
-	if r.unwanted == v1alpha1.CauseProviderAbsent {
-		grace = config.ProviderGracePeriod
-	}
-	if r.unwanted == v1alpha1.CauseProviderAbsent || r.unwanted == v1alpha1.CauseBindingAbsent {
+	switch r.unwanted {
+	case v1alpha1.CauseProviderAbsent:
+		grace, facts.Unproven = config.ProviderGracePeriod, !config.Kcp.HasLeft(ctx, r.key.Export.Cluster)
+	case v1alpha1.CauseBindingAbsent:
 		facts.Unproven = !config.Kcp.HasOneShard(ctx)
 	}
 	if r.continuesDeletion(instance, facts) && r.unwanted != v1alpha1.CauseProviderAbsent {
@@ -122,7 +122,7 @@ func (r *reconciler) retire(ctx context.Context, instance *unstructured.Unstruct
 		return "", err
 	}
 	r.providerLost = r.unwanted == v1alpha1.CauseProviderDeleted ||
-		r.unwanted == v1alpha1.CauseProviderAbsent && (facts.Expired || facts.Cause == v1alpha1.CauseOrphanDeleted)
+		r.unwanted == v1alpha1.CauseProviderAbsent && (facts.Expired && !facts.Unproven || facts.Cause == v1alpha1.CauseOrphanDeleted)
 	if r.continuesDeletion(instance, facts) && r.unwanted != v1alpha1.CauseProviderDeleted {
 		facts.Cause = v1alpha1.CauseInstanceDeleted
 	}
@@ -168,7 +168,7 @@ func (r *reconciler) confirm(ctx context.Context, facts deletion.Facts) error {
 	config, confirmed := r.controller.config, true
 	switch {
 	case r.unwanted == v1alpha1.CauseProviderAbsent:
-		confirmed = config.Kcp.HasLeft(ctx, r.key.Export.Cluster)
+		confirmed = config.Kcp.IsAbsent(ctx, r.key.Export.Cluster)
 	case isAboutBinding(r.unwanted) && facts.Cause != v1alpha1.CauseBindingDeleted:
 		holders, known := config.Bindings.Holders(ctx, r.key.Export)
 		confirmed = known && !holders.Has(r.key.Cluster)

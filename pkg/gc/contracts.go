@@ -93,12 +93,14 @@ func lastingOf(ctx context.Context, bindings Bindings, export v1alpha1.ExportKey
 	return lasting, known
 }
 
-// Kcp says whether an absence is proven. kcp.Client implements it. Both methods return false if they can't tell.
+// Kcp says whether an absence is proven. kcp.Client implements it. All methods return false if they can't tell.
 type Kcp interface {
 	// HasOneShard says that what krop doesn't see is on no other shard.
 	HasOneShard(ctx context.Context) bool
 	// HasLeft says whether a provider's workspace is gone, or krop is not used there any more.
 	HasLeft(ctx context.Context, cluster logicalcluster.Name) bool
+	// IsAbsent is HasLeft without its proof.
+	IsAbsent(ctx context.Context, cluster logicalcluster.Name) bool
 }
 
 // unknownKcp proves nothing.
@@ -107,6 +109,8 @@ type unknownKcp struct{}
 func (unknownKcp) HasOneShard(context.Context) bool { return false }
 
 func (unknownKcp) HasLeft(context.Context, logicalcluster.Name) bool { return false }
+
+func (unknownKcp) IsAbsent(context.Context, logicalcluster.Name) bool { return false }
 
 // expirer is a Composer that can delete some children of an orphan, as compose.Composer can.
 type expirer interface {

@@ -34,11 +34,20 @@ func (c *Client) IsEnding(ctx context.Context, cluster logicalcluster.Name) bool
 // HasLeft says whether a provider's workspace was deleted, or no longer uses krop: krop's user has no access to it, and it has no
 // binding to krop's own export. It is false if that can't be determined, as with several shards.
 func (c *Client) HasLeft(ctx context.Context, cluster logicalcluster.Name) bool {
+	return c.isAbsent(ctx, cluster, isDeniedByShard) && c.HasOneShard(ctx)
+}
+
+// IsAbsent is HasLeft without its proof: a proxy may have denied the access, or the workspace may be on another shard.
+func (c *Client) IsAbsent(ctx context.Context, cluster logicalcluster.Name) bool {
+	return c.isAbsent(ctx, cluster, apierrors.IsForbidden)
+}
+
+func (c *Client) isAbsent(ctx context.Context, cluster logicalcluster.Name, isDenied func(error) bool) bool {
 	w, err := c.workspace(cluster.Path())
 	if err != nil {
 		return false
 	}
-	if _, err := w.kcp.ApisV1alpha2().APIExports().List(ctx, metav1.ListOptions{Limit: 1}); !isDeniedByShard(err) || !c.HasOneShard(ctx) {
+	if _, err := w.kcp.ApisV1alpha2().APIExports().List(ctx, metav1.ListOptions{Limit: 1}); !isDenied(err) {
 		return false
 	}
 	home, err := c.Home(ctx)

@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -251,8 +252,16 @@ func TestARestartTouchesNobody(t *testing.T) {
 			must(t, consumer.has(bundles, "orders", string(consumer.user), "status", "text"))
 		}
 	}
-	for provider, orphan := range orphans { // its end shows that krop has looked for orphans
-		eventually(t, "the orphan is deleted", func() error { return as(t, provider).missing(configMaps, orphan) })
+	for provider, orphan := range orphans { // its record shows that krop has looked for orphans
+		var record string
+		eventually(t, "the orphan is recorded", func() error {
+			if record = as(t, provider).kubectl("get", "orphans", `-o=jsonpath={.items[?(@.spec.child.name=="`+orphan+`")].metadata.name}`); record == "" {
+				return errors.New("it is not listed")
+			}
+			return nil
+		})
+		as(t, provider).kubectl("delete", "orphan", record, "--timeout=60s")
+		must(t, as(t, provider).missing(configMaps, orphan))
 	}
 	after := map[string]types.UID{}
 	for provider, consumers := range tenants {

@@ -23,7 +23,7 @@ func (r *REST) followWorkspace(ctx context.Context, blueprint *v1alpha1.Resource
 	case failure == nil:
 	case blueprint.DeletionTimestamp == nil && r.Publisher.IsEnding(ctx, key.Cluster): // otherwise Ensure has asked already
 		return r.withdrawWithWorkspace(ctx, key)
-	case r.Publisher.HasLeft(ctx, key.Cluster):
+	case r.isAbsent(ctx, key.Cluster):
 		if gone, err := r.keepOrphan(ctx, blueprint); gone || err != nil {
 			return err
 		}
@@ -34,7 +34,7 @@ func (r *REST) followWorkspace(ctx context.Context, blueprint *v1alpha1.Resource
 	return cmp.Or(r.forgetAbsence(ctx, blueprint), failure)
 }
 
-// hasReturned says whether the provider of an orphaned blueprint has bound krop's API again. HasLeft is also false if a read fails.
+// hasReturned says whether the provider of an orphaned blueprint has bound krop's API again. isAbsent is also false if a read fails.
 func (r *REST) hasReturned(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) bool {
 	if r.Orphans.Get(orphan.IDOf(recordOf(blueprint))) == nil {
 		return false
@@ -58,18 +58,23 @@ func (r *REST) forgetAbsence(ctx context.Context, blueprint *v1alpha1.ResourceGr
 	return errors.Join(r.Orphans.Forget(ctx, orphan.IDOf(recordOf(blueprint))), r.Orphans.Forget(ctx, orphan.IDOf(recordOf(unpublished))))
 }
 
-// shards is a Publisher that knows whether kcp has shards that it doesn't ask, as kcp.Client does.
-type shards interface {
-	HasOneShard(ctx context.Context) bool
+// absences is a Publisher that also tells of an absence that it can't prove, as kcp.Client does.
+type absences interface {
+	IsAbsent(ctx context.Context, cluster logicalcluster.Name) bool
+}
+
+func (r *REST) isAbsent(ctx context.Context, provider logicalcluster.Name) bool {
+	if kcp, ok := r.Publisher.(absences); ok {
+		return kcp.IsAbsent(ctx, provider)
+	}
+	return r.Publisher.HasLeft(ctx, provider)
 }
 
 // keepOrphan records that the blueprint's provider is absent. The controller of instances follows that record. The blueprint goes
 // after the grace period, once no instance is left.
 func (r *REST) keepOrphan(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) (gone bool, err error) {
 	facts := deletion.Facts{Cause: v1alpha1.CauseProviderAbsent, Data: v1alpha1.DataNone, BlueprintPaused: v1alpha1.PausedBy(blueprint) != ""}
-	if kcp, ok := r.Publisher.(shards); ok {
-		facts.Unproven = !kcp.HasOneShard(ctx)
-	}
+	facts.Unproven = !r.Publisher.HasLeft(ctx, logicalcluster.From(blueprint))
 	if wasPublished(blueprint) {
 		instances, err := r.instancesOf(ctx, blueprint)
 		if err != nil {
@@ -77,7 +82,7 @@ func (r *REST) keepOrphan(ctx context.Context, blueprint *v1alpha1.ResourceGraph
 		}
 		facts.NotEmpty = len(instances) > 0
 	}
-	if blueprint.DeletionTimestamp != nil && !facts.NotEmpty {
+	if blueprint.DeletionTimestamp != nil && !facts.NotEmpty && !facts.Unproven {
 		facts.Cause, facts.BlueprintPaused = v1alpha1.CauseBlueprintDeleted, false
 	}
 	if facts, _, err = r.Orphans.Review(ctx, recordOf(blueprint), facts, r.GracePeriod); err != nil {
