@@ -47,7 +47,6 @@ func session(transcript string) string {
 func run(args ...string) string {
 	root := &cobra.Command{Use: "krop", SilenceUsage: true, SilenceErrors: true}
 	cli.AddTo(root)
-	root.AddCommand(cli.NewImportCommand())
 	var out bytes.Buffer
 	root.SetOut(&out)
 	root.SetErr(&out)

@@ -1,4 +1,0 @@
-package cli
-
-// NewImportCommand is for the tests of the offline commands.
-var NewImportCommand = newImportCommand
