@@ -3,12 +3,13 @@ package main
 import (
 	"math/rand/v2"
 	"reflect"
+	"regexp"
 	"testing"
 )
 
-// TestTwoShortRounds is the beginning of make chaos SEED=25. In these rounds every server has a fault.
+// TestTwoShortRounds is the beginning of make chaos SEED=25. In these rounds every server has a fault. Between them krop is restored.
 func TestTwoShortRounds(t *testing.T) {
-	findings, err := chaos(t.Context(), options{seed: 25, rounds: 2, short: true, out: t.Output()})
+	findings, err := chaos(t.Context(), options{seed: 25, rounds: 2, short: true, skip: regexp.MustCompile("lost volume"), out: t.Output()})
 	if err != nil {
 		t.Fatal(err)
 	}
