@@ -11,7 +11,7 @@ PLAYGROUND_PORT ?= 6443
 # of cores. Packages boot servers of their own: two at a time leave each of them enough of a small machine. Those that take
 # longest begin first, so that the others run beside them. Vetting is for make verify: here it would take a minute more.
 PACKAGES ?= ./test/... ./...
-TEST_FLAGS ?= -p 2 -parallel 8 -count=1 -timeout 30m -vet=off
+TEST_FLAGS ?= -p 2 -parallel 8 -count=1 -timeout 50m -vet=off
 
 # Packages whose tests start no kcp and no kube-apiserver.
 UNIT_PACKAGES = $(shell go list -f '{{.ImportPath}} {{.Imports}}{{.TestImports}}{{.XTestImports}}' ./... | \

@@ -23,8 +23,9 @@ import (
 )
 
 const (
-	// blueprintWorkers is how many blueprints are compiled at a time. It is CPU work, and rare.
-	blueprintWorkers = 2
+	// blueprintWorkers is how many blueprints are reconciled at a time. Compiling waits for a CPU slot; the rest waits for kcp, so that
+	// a few slow workspaces must not hold all workers.
+	blueprintWorkers = 4
 	// rolloutWorkers is how many rollouts are moved on at a time. That takes some reads of etcd.
 	rolloutWorkers = 2
 	// blueprintRetryBase and blueprintRetryMax bound the pause before a blueprint that could not be

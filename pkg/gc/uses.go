@@ -48,6 +48,8 @@ func (r *reconciler) goesFirst(ctx context.Context, instance *unstructured.Unstr
 		return false
 	case user.Instance.GetDeletionTimestamp() != nil:
 		return true
+	case user.Key.Namespace == r.key.Namespace && r.controller.config.IsNamespaceEnding != nil && r.controller.config.IsNamespaceEnding(ctx, r.key):
+		return true
 	case r.unwanted != "", instance.GetAnnotations()[v1alpha1.AnnotationForceDelete] != "":
 		return false
 	case user.Key.Namespace == r.key.Namespace:

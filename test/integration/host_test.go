@@ -256,7 +256,11 @@ func TestOrphansOnTheHostAreSweptIfTheyAreThisKrops(t *testing.T) {
 	orphan("of-another-krop", func(labels map[string]string) { labels[v1alpha1.LabelInstallation] = "another" })
 	orphan("of-nobody", func(labels map[string]string) { delete(labels, v1alpha1.LabelConsumerCluster) })
 	orphan("of-this-krop", func(map[string]string) {})
-	eventually(t, "its own orphan goes", func() error { return host.missing(configMaps, "of-this-krop") })
+	theOffers(t).deletesOrphan(".spec.child.name", "of-this-krop")
+	must(t, host.missing(configMaps, "of-this-krop"))
+	if listed := theOffers(t).kubectl("get", "orphans"); strings.Contains(listed, "of-another-krop") || strings.Contains(listed, "of-nobody") {
+		t.Errorf("objects of others are listed:\n%s", listed)
+	}
 	for _, name := range []string{"of-another-krop", "of-nobody", like.GetName()} {
 		host.get(configMaps, name)
 		if name != like.GetName() {

@@ -51,8 +51,7 @@ func TestAProtectedInstanceCanNotBeDeleted(t *testing.T) {
 	consumer.delete(bundles, "precious")
 }
 
-// TestAProtectedInstanceGoesWithItsNamespaceAndBinding since nobody could end the protection afterwards.
-func TestAProtectedInstanceGoesWithItsNamespaceAndBinding(t *testing.T) {
+func TestAProtectedInstanceGoesWithItsNamespaceAndOutlivesItsBinding(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "protectedends")
 	inTeam := newInstanceIn(t, consumer, "team", "precious")
@@ -64,7 +63,9 @@ func TestAProtectedInstanceGoesWithItsNamespaceAndBinding(t *testing.T) {
 	consumer.awaitsEndOf("team")
 	must(t, nothingOf(inTeam, provider))
 	consumer.kubectl("delete", "apibinding", "bundles", "--timeout=60s")
-	eventually(t, "the provider's children are gone", func() error { return nothingOf(left, provider) })
+	provider.deletesOrphan(".spec.instance.uid", string(left.GetUID()))
+	must(t, nothingOf(left, provider))
+	must(t, consumer.has(configMaps, "precious", "hello", "data", "text"))
 }
 
 // gazesReady publishes gazes, which read leaves.

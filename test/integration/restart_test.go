@@ -253,14 +253,7 @@ func TestARestartTouchesNobody(t *testing.T) {
 		}
 	}
 	for provider, orphan := range orphans { // its record shows that krop has looked for orphans
-		var record string
-		eventually(t, "the orphan is recorded", func() error {
-			if record = as(t, provider).kubectl("get", "orphans", `-o=jsonpath={.items[?(@.spec.child.name=="`+orphan+`")].metadata.name}`); record == "" {
-				return errors.New("it is not listed")
-			}
-			return nil
-		})
-		as(t, provider).kubectl("delete", "orphan", record, "--timeout=60s")
+		as(t, provider).deletesOrphan(".spec.child.name", orphan)
 		must(t, as(t, provider).missing(configMaps, orphan))
 	}
 	after := map[string]types.UID{}
@@ -306,4 +299,17 @@ func (a actor) addOrphan(name, consumer string) {
 	})
 	_, err := a.in(configMaps).Create(a.t.Context(), orphan, metav1.CreateOptions{FieldManager: v1alpha1.FieldManagerPrefix + never})
 	must(a.t, err)
+}
+
+// deletesOrphan waits until the provider has an Orphan whose field has the value, and deletes it.
+func (a actor) deletesOrphan(field, value string) {
+	a.t.Helper()
+	var name string
+	eventually(a.t, "the orphan is recorded", func() error {
+		if name = a.kubectl("get", "orphans", fmt.Sprintf("-o=jsonpath={.items[?(@%s==%q)].metadata.name}", field, value)); name == "" {
+			return errors.New("it is not listed")
+		}
+		return nil
+	})
+	a.kubectl("delete", "orphan", name, "--timeout=60s")
 }
