@@ -37,6 +37,8 @@ type Facts struct {
 	Unproven bool
 	// OlderThanStorage says that the child's instance may be in a storage that was lost.
 	OlderThanStorage bool
+	// Copied says that the object has the marks of a child, and that krop has not written it.
+	Copied bool
 	// UserWritable says that only marks make the object a child, and that a consumer may have written them.
 	UserWritable bool
 }
@@ -108,6 +110,8 @@ func (f Facts) absent() Decision {
 		return keep(v1alpha1.KeptData)
 	case f.OlderThanStorage:
 		return keep(v1alpha1.KeptOtherStorage)
+	case f.Copied:
+		return keep(v1alpha1.KeptCopy)
 	case f.Unproven:
 		return keep(v1alpha1.KeptUnproven)
 	case f.InstancePaused:

@@ -35,9 +35,15 @@ var (
 		v1alpha1.KeptProtected:    "until you delete it: it is protected",
 		v1alpha1.KeptUnproven:     "until you delete it: krop can't ask all shards",
 		v1alpha1.KeptOtherStorage: "until you delete it: it is older than krop's storage",
+		v1alpha1.KeptCopy:         "until you delete it: somebody has restored or copied it",
 		v1alpha1.KeptPaused:       "while it is paused",
 		v1alpha1.KeptNotEmpty:     "while it is not empty",
 		v1alpha1.KeptConsumer:     "until the consumer deletes it",
+	}
+	// reach says which children of an instance krop can still delete, if not all.
+	reach = map[v1alpha1.Cause]string{
+		v1alpha1.CauseBindingDeleted: withoutConsumer, v1alpha1.CauseBindingAbsent: withoutConsumer, v1alpha1.CauseBindingOrphaned: withoutConsumer,
+		v1alpha1.CauseProviderAbsent: " on the host",
 	}
 	places = map[v1alpha1.Target]string{
 		v1alpha1.TargetConsumer: "in the consumer's workspace",
@@ -45,6 +51,8 @@ var (
 		v1alpha1.TargetHost:     "on the host",
 	}
 )
+
+const withoutConsumer = " outside of that workspace"
 
 // Sort puts the orphans of one blueprint, and of one instance, next to each other.
 func Sort(orphans []v1alpha1.Orphan) {
@@ -60,10 +68,10 @@ func Extent(spec v1alpha1.OrphanSpec) string {
 	case spec.Child != nil:
 		return printable(childName(spec.Child) + " " + places[spec.Child.Target])
 	case spec.Instance != nil:
-		return printable(fmt.Sprintf("instance %s of blueprint %s in workspace %s, with its children",
-			path.Join(spec.Instance.Namespace, spec.Instance.Name), spec.Blueprint, spec.Instance.Cluster))
+		return printable(fmt.Sprintf("instance %s of blueprint %s in workspace %s, with its children%s",
+			path.Join(spec.Instance.Namespace, spec.Instance.Name), spec.Blueprint, spec.Instance.Cluster, reach[spec.Cause]))
 	default:
-		return printable(fmt.Sprintf("blueprint %s in workspace %s, with its instances and their children", spec.Blueprint, spec.Export.Cluster))
+		return printable(fmt.Sprintf("blueprint %s in workspace %s, once its instances are gone", spec.Blueprint, spec.Export.Cluster))
 	}
 }
 

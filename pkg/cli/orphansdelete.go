@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -55,10 +56,18 @@ policy keeps them are released instead. If one of the names is unknown, nothing 
 		ValidArgsFunction: scope.complete,
 	}
 	own := scope.flags()
-	own.BoolVar(&deletion.dryRun, "dry-run", false, "Only show what would be deleted.")
+	own.BoolFunc("dry-run", "Only show what would be deleted.", deletion.setDryRun)
 	own.DurationVar(&deletion.timeout, "timeout", orphanTimeout, "How long to wait until the orphans are gone. 0 does not wait.")
 	describe(command, own, kubectl)
 	return command
+}
+
+// setDryRun also takes the values of kubectl's flag.
+func (d *orphanDeletion) setDryRun(value string) (err error) {
+	if d.dryRun = value == "server" || value == "client"; !d.dryRun && value != "none" {
+		d.dryRun, err = strconv.ParseBool(value)
+	}
+	return err
 }
 
 func (s *orphanScope) complete(command *cobra.Command, _ []string, _ string) (names []cobra.Completion, _ cobra.ShellCompDirective) {

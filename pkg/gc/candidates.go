@@ -1,7 +1,6 @@
 package gc
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -159,8 +158,7 @@ func (l *InstanceController) checkRecords(of func(v1alpha1.ExportKey) bool) {
 
 func allExports(v1alpha1.ExportKey) bool { return true }
 
-// isMarked says whether an object has all labels of the candidate's instance. Where the sweep deletes, that instance must also have
-// written it: a copy of a child has the labels, but not the field manager.
+// isMarked says whether an object has all labels of the candidate's instance.
 func isMarked(c candidate, child metav1.Object) bool {
 	labels := child.GetLabels()
 	for _, label := range []string{v1alpha1.LabelInstanceUID, v1alpha1.LabelConsumerCluster, v1alpha1.LabelBlueprint, v1alpha1.LabelNode} {
@@ -175,6 +173,6 @@ func isMarked(c candidate, child metav1.Object) bool {
 	case c.target == v1alpha1.TargetConsumer: // if the provider is its own consumer, the child is also found on its plane
 		return logicalcluster.From(child) == c.consumer && c.consumer != c.export.Cluster
 	default:
-		return slices.Equal(writersOf(child), []types.UID{c.instance})
+		return true
 	}
 }

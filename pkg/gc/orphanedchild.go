@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -51,9 +52,16 @@ func (s sweep) read(ctx context.Context, o *orphanedChild) (exists bool, err err
 		return engine.IsChildOf(o.instance, o.consumer, *o.row, o.live), nil
 	case o.target == v1alpha1.TargetHost && o.live.GetLabels()[v1alpha1.LabelInstallation] != s.Installation && !s.isOlderThanStorage(o.live):
 		return false, nil // of another krop
+	case o.target != v1alpha1.TargetConsumer && o.isCopy() && (o.parent != nil || o.instanceKey().Name == "" || metav1.GetControllerOf(o.live) != nil):
+		return false, nil // controllers pass marks on to objects of their own
 	default:
 		return isMarked(o.candidate, o.live) && (o.parent == nil || logicalcluster.From(o.parent) == o.consumer), nil
 	}
+}
+
+// isCopy says whether the object has the labels of its instance, but not the field manager.
+func (o orphanedChild) isCopy() bool {
+	return !slices.Equal(writersOf(o.live), []types.UID{o.instance})
 }
 
 // isOutOfReach says whether the child's plane went with a binding or a provider. If it comes back, a watch finds the child again.
@@ -111,7 +119,7 @@ func (s sweep) factsOf(o orphanedChild) deletion.Facts {
 		}
 		return facts
 	}
-	facts.UserWritable, facts.OlderThanStorage = o.target == v1alpha1.TargetConsumer, s.isOlderThanStorage(o.live)
+	facts.UserWritable, facts.Copied, facts.OlderThanStorage = o.target == v1alpha1.TargetConsumer, o.isCopy(), s.isOlderThanStorage(o.live)
 	if o.parent != nil {
 		facts.Cause, facts.InstancePaused = v1alpha1.CauseNotInInventory, v1alpha1.PausedBy(o.parent) != ""
 		facts.Protected = facts.Protected || deletion.IsProtected(o.parent)

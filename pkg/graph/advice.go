@@ -63,6 +63,8 @@ func (c Commands) advise(instance, owner Instance, node Node) *Advice {
 		return &Advice{Text: "krop tries again by itself. If it stays so, tell " + node.keeper() + "."}
 	case says("finalizers"):
 		return node.inspect(removeFinalizers, "edit", "")
+	case says(v1alpha1.AnnotationReleasedBy):
+		return node.inspect("To keep the object, set the annotation that the message names. Otherwise delete it.", "edit", "")
 	case says("already exists"):
 		return node.inspect("Use another name for the instance, or delete the object if nobody needs it.", "get", " -o yaml")
 	case readFields.MatchString(node.Message):

@@ -148,10 +148,12 @@ func TestRestoredChildrenAreTakenBackUnlessAConsumerHasReplacedThem(t *testing.T
 	s.awaitSynced("a")
 	s.awaitChildren(restored)
 
-	// The consumer restores a child, and then its instance.
-	s.replace(s.consumer, configMaps, "near", func() { s.kubectl(s.consumer, "delete", "crate/a") })
+	// Children are restored, and then their instance.
+	s.replace(s.consumer, configMaps, "near", func() {
+		s.replace(testbed.Host, secrets, "plain", func() { s.kubectl(s.consumer, "delete", "crate/a") })
+	})
 	near := s.children()["a-near"]
-	s.awaitOrphans("a-near InstanceAbsent InConsumerWorkspace")
+	s.awaitOrphans("a-near InstanceAbsent InConsumerWorkspace", "a-plain InstanceAbsent Copied")
 	s.applyCrate("a", "", "")
 	if now := s.children()["a-near"]; now != near {
 		t.Errorf("the child is %s, want the restored %s", now, near)

@@ -47,6 +47,10 @@ func TestAProtectedInstanceCanNotBeDeleted(t *testing.T) {
 	}
 	must(t, consumer.has(configMaps, "precious", "hello", "data", "text"))
 	other.delete(bundles, "precious")
+	mistyped, err := bed.Kubectl(consumer.user).Run(t.Context(), "annotate", "bundle", "precious", "krop.opendefense.cloud/deletion-protection=yes", "--overwrite")
+	if err != nil || !strings.Contains(mistyped.Stderr, "has no effect") {
+		t.Errorf("a value that doesn't protect is answered with %q, %v, want a warning", mistyped.Stderr, err)
+	}
 	consumer.kubectl("annotate", "bundle", "precious", "krop.opendefense.cloud/deletion-protection-")
 	consumer.delete(bundles, "precious")
 }
@@ -256,6 +260,9 @@ func TestNothingHoldsAWorkspaceOrABlueprintForEver(t *testing.T) {
 		return consumer.missing(configMaps, "paused")
 	})
 	must(t, within(workspaceEnds, leaver.hasNoWorkspace))
+	if nothingOf(leaf, as(t, leaves.provider)) != nil { // kcp has deleted the binding before the namespace
+		as(t, leaves.provider).deletesOrphan(".spec.instance.uid", string(leaf.GetUID()))
+	}
 	must(t, nothingOf(leaf, as(t, leaves.provider)))
 }
 

@@ -177,6 +177,15 @@ func (r *REST) of(export v1alpha1.ExportKey) *REST {
 	return served.Storage[served.Kind.GVR().Resource].(*REST) // as served makes it
 }
 
+// warnOfSwitches warns of annotations that look as if they protected or paused the instance, and don't.
+func warnOfSwitches(ctx context.Context, instance *unstructured.Unstructured) {
+	for _, key := range []string{v1alpha1.AnnotationProtected, v1alpha1.AnnotationPaused} {
+		if value, set := instance.GetAnnotations()[key]; set && value != "true" && value != "false" {
+			addWarnings(ctx, fmt.Sprintf(`the annotation %s has no effect unless its value is "true"`, key))
+		}
+	}
+}
+
 // markTimeout bounds how long an update of annotations waits for planes.
 const markTimeout = 5 * time.Second
 

@@ -135,6 +135,8 @@ const (
 	KeptUnproven Kept = "Unproven"
 	// KeptOtherStorage is for a child that is older than krop's storage: its instance may be in another one.
 	KeptOtherStorage Kept = "OlderThanStorage"
+	// KeptCopy is for an object with the marks of a child that krop has not written: somebody has restored or copied it.
+	KeptCopy Kept = "Copied"
 	// KeptConsumer is for a child in a consumer's workspace that no inventory lists. Users can write marks there, so only they
 	// can delete it.
 	KeptConsumer Kept = "InConsumerWorkspace"
