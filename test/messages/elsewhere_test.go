@@ -43,7 +43,8 @@ var silent = map[string]string{
 
 // internal are texts that no user is shown, and why.
 var internal = map[string]string{
-	"kcp and host": "the name of a group of flags",
+	"Only show what would be deleted.": "the help of a flag",
+	"kcp and host":                     "the name of a group of flags",
 
 	"kcp decides":                            "why a request was allowed, for the audit log",
 	"open to all":                            "why a request was allowed, for the audit log",
