@@ -25,7 +25,7 @@ var (
 		v1alpha1.CauseBindingOrphaned:  "the binding was deleted with --cascade=orphan",
 		v1alpha1.CauseNamespaceAbsent:  "its namespace is missing",
 		v1alpha1.CauseProviderAbsent:   "the provider is missing",
-		v1alpha1.CauseInstanceAbsent:   "its instance is missing",
+		v1alpha1.CauseInstanceAbsent:   "the instance that created it is missing",
 		v1alpha1.CauseNotInInventory:   "its instance does not list it",
 		v1alpha1.CauseRevisionChanged:  "the blueprint no longer has it",
 		v1alpha1.CauseReferenceChanged: "an object that the instance reads has changed",

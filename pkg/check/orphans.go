@@ -3,6 +3,7 @@ package check
 import (
 	"encoding/json"
 	"errors"
+	"strconv"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -11,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 var orphanKinds = schema.GroupResource{Group: v1alpha1.GroupVersion.Group, Resource: "orphans"}
@@ -78,8 +80,16 @@ func (l *look) checkUnlisted(at location, object metav1.Object) {
 	_, ofProvider := l.providers[logicalcluster.Name(labels[v1alpha1.LabelProviderCluster])]
 	switch onHost := at.cluster == ""; {
 	case onHost && labels[v1alpha1.LabelInstallation] == l.config.Installation, !onHost && ofProvider:
-		l.add(Orphaned, at, nil, "it carries krop's labels, and no instance lists it")
+		l.addUnlisted(at, object, "it carries krop's labels, and no instance lists it")
 	case ofProvider:
-		l.add(Orphaned, at, nil, "it was written for a provider of this krop with another storage, which may have been lost")
+		l.addUnlisted(at, object, "it was written for a provider of this krop with another storage, which may have been lost")
 	}
+}
+
+// addUnlisted reports an object with the instance that it names. Users can write that, so it is cut and escaped.
+func (l *look) addUnlisted(at location, object metav1.Object, message string) {
+	named := strconv.QuoteToGraphic(engine.Truncated(object.GetAnnotations()[v1alpha1.AnnotationInstance]))
+	l.record(Difference{
+		Problem: Orphaned, Plane: l.planeOf(at), Object: at.String(), Instance: named[1 : len(named)-1], Message: message, Action: actions[Orphaned],
+	})
 }

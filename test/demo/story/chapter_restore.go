@@ -95,7 +95,7 @@ func restore() []Step {
 			Says:     "Its children are still there. krop lists them, and says why and how long it keeps them.",
 			As:       provider,
 			Args:     []string{"krop", "orphans"},
-			Mentions: []string{"DatabaseServer default/reports-", "its instance is missing", "it holds data"},
+			Mentions: []string{"DatabaseServer default/reports-", "the instance that created it is missing", "it holds data"},
 		},
 	}
 }
