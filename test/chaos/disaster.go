@@ -48,7 +48,7 @@ func (r *run) strike(ctx context.Context, seed uint64) error {
 	r.say("disaster with seed %d: %s", seed, d.name)
 	r.tally.disturbed(d.name)
 	steps := slices.Concat(
-		[]step{r.startRound, r.deletes(keys...), r.tidy, r.publishes(dataDesign(random).numbered(seed)), r.settle, r.startRound},
+		[]step{r.startRound, r.deletes(keys...), r.tidy, r.publishes(dataDesign(random, seed)), r.settle, r.startRound},
 		[]step{r.applies(older, changed, dropped), r.settle, r.writeData},
 		d.steps(r, random),
 		[]step{r.settle, r.inspect},
@@ -63,9 +63,11 @@ func (r *run) strike(ctx context.Context, seed uint64) error {
 	return nil
 }
 
-// dataDesign has data on each plane.
-func dataDesign(random *rand.Rand) design {
-	next := firstDesign()
+// dataDesign has data on each plane. Its number is above those of the round before, whose revisions may still be stored.
+func dataDesign(random *rand.Rand, seed uint64) design {
+	const editsOfRound = 500
+	next := firstDesign().numbered(seed)
+	next.edit += editsOfRound
 	for i := range next.nodes {
 		next.nodes[i].childKind, next.nodes[i].naming = dataKind, pick(random, namings)
 	}
