@@ -139,7 +139,7 @@ func (w *work) failures(ctx context.Context, plan *engine.Plan) (warnings []stri
 		}
 		failure := w.composer.tell(ctx, w.request, f, reason)
 		warnings = append(warnings, failure.Error())
-		if first == nil && !awaitsClaim { // krop is notified when a claim is accepted
+		if first == nil && (!awaitsClaim || w.isAccepted(f.key.GroupResource)) { // krop is notified when a claim is accepted
 			first = failure
 		}
 	}

@@ -26,6 +26,17 @@ func (w *work) awaitsClaim(target v1alpha1.Target, err error) bool {
 	return denied && target == v1alpha1.TargetConsumer && w.request.Stored
 }
 
+// isAccepted says whether krop has seen the consumer accept the claim on a resource. kcp's authorizer may learn of that later, and no
+// event says when.
+func (w *work) isAccepted(resource schema.GroupResource) bool {
+	claims := slices.DeleteFunc(slices.Clone(w.request.Program.Claims), func(claim v1alpha1.PermissionClaim) bool { return claim.GroupResource() != resource })
+	if w.composer.consumers == nil || len(claims) == 0 {
+		return false
+	}
+	missing, known := w.composer.consumers.Unaccepted(w.request.Program.Export, w.request.Consumer, claims)
+	return known && len(missing) == 0
+}
+
 // unaccepted returns the resources that krop can't create in the consumer's workspace, since the consumer has not accepted a claim.
 // For a new instance, it asks kcp again, since krop would reject the instance.
 func (w *work) unaccepted(ctx context.Context) sets.Set[schema.GroupResource] {

@@ -75,7 +75,7 @@ func TestAProviderCanBeTheConsumerOfWhatItsOwnInstancesAreComposedOf(t *testing.
 		return consumer.has(groves.resource, "sacred", "acorn", "status", "token")
 	})
 
-	// The provider's protection of a part holds neither the consumer's namespace nor the binding.
+	// The provider's protection of a part holds neither the consumer's namespace nor the binding. The part outlives the binding.
 	made := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": "team"}}}
 	_, err = consumer.Resource(namespaces).Create(t.Context(), made, metav1.CreateOptions{})
 	must(t, err)
@@ -88,6 +88,7 @@ func TestAProviderCanBeTheConsumerOfWhatItsOwnInstancesAreComposedOf(t *testing.
 	consumer.awaitsEndOf("team")
 	must(t, provider.missing(branches.resource, inTeam.GetName()))
 	consumer.kubectl("delete", "apibinding", groves.resource.Resource, "--timeout=60s")
+	provider.deletesOrphan(".spec.instance.uid", string(grove.GetUID()))
 	eventually(t, "nothing is left with the providers", func() error {
 		if err := provider.missing(branches.resource, branch.GetName()); err != nil {
 			return err

@@ -7,11 +7,15 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -126,7 +130,7 @@ func (r *REST) use(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinit
 	if err != nil {
 		return "", err
 	}
-	holders, known := r.Consumers.Holders(ctx, exportOf(blueprint))
+	holders, known := r.holdersOf(ctx, exportOf(blueprint))
 	switch {
 	case len(instances) == 0 && known && len(holders) == 0:
 		return "", nil
@@ -135,4 +139,18 @@ func (r *REST) use(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinit
 	default:
 		return fmt.Sprintf("%s, bound by %s", v1alpha1.Count(len(instances), "instance"), v1alpha1.Count(len(holders), "workspace")), nil
 	}
+}
+
+// kcp serves the bindings of a new export a moment after it is published. An edit waits that long for them.
+const (
+	holdersPatience = 5 * time.Second
+	holdersPoll     = 200 * time.Millisecond
+)
+
+func (r *REST) holdersOf(ctx context.Context, export v1alpha1.ExportKey) (holders sets.Set[logicalcluster.Name], known bool) {
+	_ = wait.PollUntilContextTimeout(ctx, holdersPoll, holdersPatience, true, func(context.Context) (bool, error) {
+		holders, known = r.Consumers.Holders(ctx, export)
+		return known, nil
+	})
+	return holders, known
 }
