@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -134,10 +135,10 @@ func (c *consumer) bindUsages(ctx context.Context) error {
 	})
 }
 
-// add creates an object unless it is there.
+// add creates an object unless it is there. One that is still being deleted doesn't count.
 func (c *consumer) add(ctx context.Context, path string, object map[string]any) error {
 	a := c.send(ctx, http.MethodPost, path, jsonType, object)
-	if a.code == http.StatusConflict {
+	if a.code == http.StatusConflict && !strings.Contains(a.err.Error(), "object is being deleted") {
 		return nil
 	}
 	return a.err
