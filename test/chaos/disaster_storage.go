@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"go.opendefense.cloud/krop/internal/backup"
+	"go.opendefense.cloud/krop/test/testbed"
 )
 
 // restoreOfKrop takes krop's etcd back to before instances were created, changed, replaced and deleted. Consumers apply the new ones again.
@@ -72,11 +73,26 @@ func (r *run) restoreOfKCP(random *rand.Rand) []step {
 		return errors.Join(os.RemoveAll(data), os.Rename(saved, data))
 	}
 	return []step{
-		unbind, r.awaitsDeletion(ofKeys(late, changed, dropped)), save,
+		patiently(r.bindingsAreUpToDate), unbind, r.awaitsDeletion(ofKeys(late, changed, dropped)), save,
 		bind, r.applies(newer), r.settle, r.writeData,
 		whileDown(restore, r.kcp, r.krop),
 		r.awaitsOrphans(ofConsumer(late)), bind,
 	}
+}
+
+// bindingsAreUpToDate fails while kcp has yet to establish a new schema. kcp waits five seconds for that, and doesn't take it up again
+// after a start: with a backup from that time, nobody could bind the API.
+func (r *run) bindingsAreUpToDate(ctx context.Context) error {
+	for _, c := range r.consumers {
+		binding := c.get(ctx, bindingPath)
+		if binding.err != nil {
+			return binding.err
+		}
+		if err := testbed.ConditionIs(binding.object, "BindingUpToDate", "True"); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // awaitsDeletion waits until some data is gone.
