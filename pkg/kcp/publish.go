@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/presentation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -139,7 +140,11 @@ func (c *Client) publicationOf(program *engine.Program) (*publication, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.kinds = []publishedKind{{program.CRD, program.SpecHash}}
+	crd, err := presentation.Embed(program.CRD)
+	if err != nil {
+		return nil, err
+	}
+	p.kinds = []publishedKind{{crd, program.SpecHash}}
 	return p, nil
 }
 
