@@ -13,9 +13,9 @@ var commandsByRole = []struct {
 	role     string
 	commands []string
 }{
-	{"consumers and providers", []string{"bind", "plan", "tree", "ui", "why"}},
+	{"consumers and providers", []string{"bind", "connect", "plan", "tree", "ui", "why"}},
 	{"providers", []string{"consumers", "import", "orphans", "prepare", "render", "rollback", "rollout", "validate"}},
-	{"administrators", []string{"backup", "bootstrap", "check", "migrate", "restore", "serve"}},
+	{"administrators", []string{"agent", "backup", "bootstrap", "check", "migrate", "restore", "serve"}},
 }
 
 func groupByRole(root *cobra.Command) {

@@ -18,6 +18,7 @@ func newRootCommand() *cobra.Command {
 	}
 	command.AddCommand(newBootstrapCommand(), newCheckCommand(), newPrepareCommand(), newMigrateCommand(), newServeCommand(), newVersionCommand())
 	command.AddCommand(newBackupCommand(), newRestoreCommand(), newCertificatesCommand(), newManifestsCommand())
+	command.AddCommand(newAgentCommand())
 	cli.AddTo(command)
 	groupByRole(command)
 	explainArguments(command)

@@ -7,11 +7,13 @@ import (
 	"io"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/resource"
 	"k8s.io/client-go/rest"
 
+	agent "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/graph"
 	"go.opendefense.cloud/krop/pkg/reader"
@@ -82,6 +84,8 @@ func (r *instanceReader) graphOf(ctx context.Context, found *resource.Info) (*gr
 		return graph.OfBlueprint(blueprint, kro.Reads(blueprint.Spec.Resources))
 	case graph.IsInstance(object):
 		return r.Graph(ctx, object, graph.Options{Resource: found.Mapping.Resource.Resource, Unfolded: r.unfolded})
+	case object.GetLabels()[agent.LabelCopyOf] != "" && metav1.GetControllerOf(object) != nil:
+		return r.graphOfCopy(ctx, object, metav1.GetControllerOf(object))
 	default:
 		return r.graphOfParent(ctx, object)
 	}

@@ -16,6 +16,8 @@ var logKeys = map[string]bool{
 
 	"version": true, "commit": true, "go": true, // of krop, said once at its start
 
+	"connection": true, // of the agent
+
 	"instances": true, // how many
 	"manager":   true, // field manager of a change
 	"path":      true, // of a request

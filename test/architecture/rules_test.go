@@ -158,6 +158,11 @@ var rules = []rule{
 		reason: "a check that shares caches and decisions with the server shares its mistakes",
 	},
 	{
+		packages:  []string{module + "/internal/agent"},
+		forbidden: []string{module + "/pkg/compose", module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/registry", module + "/pkg/kcp"},
+		reason:    "the agent is a consumer like any other: it knows krop through a workspace's API",
+	},
+	{
 		packages:  []string{module + "/pkg/graph"},
 		forbidden: []string{"k8s.io/client-go", "net/http"},
 		allowed:   []string{"k8s.io/client-go/util/jsonpath"},

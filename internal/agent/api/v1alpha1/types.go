@@ -1,0 +1,171 @@
+// Package v1alpha1 has the kinds that the agent reads in an ordinary cluster, and the names that it writes there and in a workspace.
+//
+// +groupName=krop.opendefense.cloud
+package v1alpha1
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// Connection connects this cluster to a workspace of kcp. Deleting it deletes no instance.
+//
+// +kubebuilder:object:root=true
+// +kubebuilder:resource:scope=Cluster,categories=krop
+// +kubebuilder:subresource:status
+// +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`
+type Connection struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitzero"`
+
+	// +required
+	Spec ConnectionSpec `json:"spec"`
+	// +optional
+	Status Status `json:"status,omitzero"`
+}
+
+// ConnectionSpec says which workspace it is, and how to reach it.
+type ConnectionSpec struct {
+	// kubeconfigSecretRef names the kubeconfig for the workspace. It may only have inline credentials. The agent follows changes.
+	KubeconfigSecretRef SecretKeyReference `json:"kubeconfigSecretRef"`
+
+	// identity is the UID of the workspace's LogicalCluster. The agent sets it on first contact, and talks to no other workspace.
+	// Remove it to accept another one.
+	//
+	// +optional
+	Identity string `json:"identity,omitempty"`
+}
+
+// SecretKeyReference names a key of a Secret in the agent's namespace.
+type SecretKeyReference struct {
+	// name of the Secret.
+	//
+	// +kubebuilder:validation:MinLength=1
+	Name string `json:"name"`
+
+	// key in the Secret.
+	//
+	// +optional
+	// +kubebuilder:default=kubeconfig
+	Key string `json:"key,omitempty"`
+}
+
+// Status is that of a Connection or a binding.
+type Status struct {
+	// conditions has Ready.
+	//
+	// +optional
+	// +listType=map
+	// +listMapKey=type
+	Conditions []metav1.Condition `json:"conditions,omitempty"`
+}
+
+// ClusterBinding syncs the instances of some APIs in all namespaces. Deleting it deletes no instance.
+//
+// +kubebuilder:object:root=true
+// +kubebuilder:resource:scope=Cluster,categories=krop
+// +kubebuilder:subresource:status
+// +kubebuilder:printcolumn:name="Connection",type=string,JSONPath=`.spec.connectionRef.name`
+// +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`
+type ClusterBinding struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitzero"`
+
+	// +required
+	Spec BindingSpec `json:"spec"`
+	// +optional
+	Status Status `json:"status,omitzero"`
+}
+
+// Binding syncs the instances of some APIs in its namespace, unless a ClusterBinding does. Deleting it deletes no instance.
+//
+// +kubebuilder:object:root=true
+// +kubebuilder:resource:categories=krop
+// +kubebuilder:subresource:status
+// +kubebuilder:printcolumn:name="Connection",type=string,JSONPath=`.spec.connectionRef.name`
+// +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`
+type Binding struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitzero"`
+
+	// +required
+	Spec BindingSpec `json:"spec"`
+	// +optional
+	Status Status `json:"status,omitzero"`
+}
+
+// BindingSpec says what is synced, and with which workspace.
+type BindingSpec struct {
+	// connectionRef names the Connection.
+	ConnectionRef ConnectionReference `json:"connectionRef"`
+
+	// apis are served by krop, and bound in the workspace.
+	//
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=256
+	// +listType=map
+	// +listMapKey=name
+	APIs []API `json:"apis"`
+
+	// conflictPolicy says what happens if the workspace has an instance of the same name. Adopt takes it if no cluster owns it.
+	//
+	// +optional
+	// +kubebuilder:default=Fail
+	ConflictPolicy ConflictPolicy `json:"conflictPolicy,omitempty"`
+
+	// relatedResources are copied from the namespace of each instance to the workspace, for blueprints that read them.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=32
+	// +listType=map
+	// +listMapKey=resource
+	// +listMapKey=name
+	RelatedResources []RelatedResource `json:"relatedResources,omitempty"`
+}
+
+// ConnectionReference names a Connection.
+type ConnectionReference struct {
+	// name of the Connection.
+	//
+	// +kubebuilder:validation:MinLength=1
+	Name string `json:"name"`
+}
+
+// API names a resource.
+type API struct {
+	// name is the plural name with the group, such as databases.db.example.org.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)+$`
+	Name string `json:"name"`
+}
+
+// ConflictPolicy says what happens to an instance that the workspace already has.
+//
+// +kubebuilder:validation:Enum=Fail;Adopt
+type ConflictPolicy string
+
+// The conflict policies.
+const (
+	ConflictFail  ConflictPolicy = "Fail"
+	ConflictAdopt ConflictPolicy = "Adopt"
+)
+
+// RelatedResource names a Secret or a ConfigMap.
+type RelatedResource struct {
+	// resource is secrets or configmaps.
+	//
+	// +kubebuilder:validation:Enum=secrets;configmaps
+	Resource string `json:"resource"`
+
+	// name of the object.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$`
+	Name string `json:"name"`
+}

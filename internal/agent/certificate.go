@@ -1,0 +1,120 @@
+package agent
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/util/cert"
+
+	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/agent/instance"
+)
+
+const (
+	// certificateSecret has the webhook's certificate with its authority, and the key. All replicas serve it.
+	certificateSecret = api.Name + "-webhook"
+	// renewBefore is how long before its end the certificate, which lasts a year, is replaced.
+	renewBefore = 90 * 24 * time.Hour
+)
+
+func (a *agent) certificate() (*tls.Certificate, error) {
+	pair, err := tls.X509KeyPair(a.directory.secretValue(certificateSecret, corev1.TLSCertKey), a.directory.secretValue(certificateSecret, corev1.TLSPrivateKeyKey))
+	if err != nil {
+		return nil, errors.New("the leader has not issued the webhook's certificate yet")
+	}
+	return &pair, nil
+}
+
+// webhookPath can't be guessed. The webhook acts with the agent's credentials, and API servers show it no certificate by default.
+func webhookPath(key []byte) string { return "/validate/" + instance.Hash(key) }
+
+// ensureWebhook fills in what the chart leaves open: the authority, the path, and a rule for each API.
+func (c *controller) ensureWebhook(ctx context.Context, apis []string) error {
+	configurations := c.typed.AdmissionregistrationV1().ValidatingWebhookConfigurations()
+	live, err := configurations.Get(ctx, api.Name, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	if len(live.Webhooks) != 1 {
+		return fmt.Errorf("the ValidatingWebhookConfiguration %s has %d webhooks, expected one", api.Name, len(live.Webhooks))
+	}
+	wanted := live.DeepCopy()
+	webhook := &wanted.Webhooks[0]
+	address, err := addressOf(webhook.ClientConfig)
+	if err != nil {
+		return err
+	}
+	secret, err := c.ensureCertificate(ctx, address.Hostname(), live)
+	if err != nil {
+		return fmt.Errorf("the webhook's certificate: %w", err)
+	}
+	webhook.Rules, webhook.ClientConfig.CABundle = rulesFor(apis), secret.Data[corev1.TLSCertKey]
+	if address.Path = webhookPath(secret.Data[corev1.TLSPrivateKeyKey]); webhook.ClientConfig.Service != nil {
+		webhook.ClientConfig.Service.Path = &address.Path
+	} else {
+		webhook.ClientConfig.URL = new(address.String())
+	}
+	if !equality.Semantic.DeepEqual(wanted, live) {
+		_, err = configurations.Update(ctx, wanted, metav1.UpdateOptions{FieldManager: api.Name})
+	}
+	return err
+}
+
+func addressOf(config admissionregistrationv1.WebhookClientConfig) (*url.URL, error) {
+	if config.Service != nil {
+		return &url.URL{Host: config.Service.Name + "." + config.Service.Namespace + ".svc"}, nil
+	}
+	return url.Parse(*config.URL) // an API server requires one of the two
+}
+
+func rulesFor(apis []string) (rules []admissionregistrationv1.RuleWithOperations) {
+	for _, name := range apis {
+		resource := schema.ParseGroupResource(name)
+		rules = append(rules, admissionregistrationv1.RuleWithOperations{
+			Operations: []admissionregistrationv1.OperationType{admissionregistrationv1.Create, admissionregistrationv1.Update, admissionregistrationv1.Delete},
+			Rule: admissionregistrationv1.Rule{
+				APIGroups: []string{resource.Group}, APIVersions: []string{"*"}, Resources: []string{resource.Resource}, Scope: new(admissionregistrationv1.AllScopes),
+			},
+		})
+	}
+	return rules
+}
+
+// ensureCertificate issues a certificate unless the Secret has one for the host that lasts. The Secret goes with its owner.
+func (c *controller) ensureCertificate(ctx context.Context, host string, owner metav1.Object) (*corev1.Secret, error) {
+	secrets := c.typed.CoreV1().Secrets(c.Namespace)
+	secret, err := secrets.Get(ctx, certificateSecret, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		secret = &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: certificateSecret}, Type: corev1.SecretTypeTLS}
+	case err != nil || lasts(secret, host):
+		return secret, err
+	}
+	certificate, key, err := cert.GenerateSelfSignedCertKey(host, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	secret.Data = map[string][]byte{corev1.TLSCertKey: certificate, corev1.TLSPrivateKeyKey: key}
+	secret.OwnerReferences = []metav1.OwnerReference{{
+		APIVersion: admissionregistrationv1.SchemeGroupVersion.String(), Kind: "ValidatingWebhookConfiguration", Name: owner.GetName(), UID: owner.GetUID(),
+	}}
+	if secret.UID == "" {
+		return secrets.Create(ctx, secret, metav1.CreateOptions{FieldManager: api.Name})
+	}
+	return secrets.Update(ctx, secret, metav1.UpdateOptions{FieldManager: api.Name})
+}
+
+func lasts(secret *corev1.Secret, host string) bool {
+	pair, err := tls.X509KeyPair(secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey])
+	return err == nil && pair.Leaf.VerifyHostname(host) == nil && time.Until(pair.Leaf.NotAfter) > renewBefore
+}

@@ -1,0 +1,89 @@
+package agent
+
+import (
+	"context"
+	"net/http"
+	"sync"
+	"time"
+
+	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/metadata"
+	"k8s.io/client-go/rest"
+
+	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/agent/instance"
+)
+
+// requestTimeout is more than krop takes for a write.
+const requestTimeout = time.Minute
+
+// client talks to the cluster or to a workspace.
+type client struct {
+	config  *rest.Config
+	objects dynamic.Interface
+	raw     rest.Interface
+	// metadata is for watches, and has no timeout.
+	metadata metadata.Interface
+}
+
+// newClient has no rate limit: the number of workers bounds the requests, and the server knows best what it can bear.
+func newClient(user *rest.Config, side instance.Side) (*client, error) {
+	config := rest.CopyConfig(user)
+	config.QPS, config.UserAgent, config.WarningHandlerWithContext = -1, api.Name, collectWarnings{}
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return countWrites{next, side} })
+	watches, err := metadata.NewForConfig(config)
+	if err != nil {
+		return nil, err
+	}
+	config.Timeout = requestTimeout
+	objects, err := dynamic.NewForConfig(config)
+	if err != nil {
+		return nil, err
+	}
+	apis, err := discovery.NewDiscoveryClientForConfig(config)
+	if err != nil {
+		return nil, err
+	}
+	return &client{config: config, objects: objects, raw: apis.RESTClient(), metadata: watches}, nil
+}
+
+type countWrites struct {
+	next http.RoundTripper
+	side instance.Side
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t countWrites) RoundTrip(request *http.Request) (*http.Response, error) {
+	if request.Method != http.MethodGet {
+		writes.WithLabelValues(string(t.side)).Inc()
+	}
+	return t.next.RoundTrip(request)
+}
+
+// WrappedRoundTripper lets client-go close idle connections.
+func (t countWrites) WrappedRoundTripper() http.RoundTripper { return t.next }
+
+// warnings are those that the requests of one context have got.
+type warnings struct {
+	mu    sync.Mutex
+	texts []string
+}
+
+type warningsKey struct{}
+
+func withWarnings(ctx context.Context) (context.Context, *warnings) {
+	collected := &warnings{}
+	return context.WithValue(ctx, warningsKey{}, collected), collected
+}
+
+type collectWarnings struct{}
+
+// HandleWarningHeaderWithContext implements rest.WarningHandlerWithContext.
+func (collectWarnings) HandleWarningHeaderWithContext(ctx context.Context, _ int, _, text string) {
+	if collected, ok := ctx.Value(warningsKey{}).(*warnings); ok {
+		collected.mu.Lock()
+		defer collected.mu.Unlock()
+		collected.texts = append(collected.texts, text)
+	}
+}

@@ -1,0 +1,39 @@
+package instance
+
+import (
+	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+)
+
+// ownsRemote says whether the remote instance exists, and has both UIDs of the local one.
+func (p *pass) ownsRemote() bool {
+	if p.remote == nil {
+		return false
+	}
+	marks := p.remote.GetAnnotations()
+	return marks[api.AnnotationClusterUID] == string(p.UID) && marks[api.AnnotationObjectUID] == string(p.local.GetUID())
+}
+
+// checkOwner fails unless the remote instance is absent, is the local one's, or may be adopted. One mark alone is somebody else's.
+func (p *pass) checkOwner(policy api.ConflictPolicy) error {
+	if p.remote == nil || p.ownsRemote() {
+		return nil
+	}
+	cluster, hasCluster := p.remote.GetAnnotations()[api.AnnotationClusterUID]
+	_, hasObject := p.remote.GetAnnotations()[api.AnnotationObjectUID]
+	const handOver = "to take it over, remove its annotations " + api.AnnotationClusterUID + " and " + api.AnnotationObjectUID +
+		" in the workspace, and set the binding's conflictPolicy to Adopt"
+	switch {
+	case cluster == string(p.UID):
+		return api.Problemf(api.ReasonOwnedByAnother, "%s in the workspace belongs to an earlier object of this cluster: %s", p.remoteKey, handOver)
+	case hasCluster || hasObject:
+		return api.Problemf(api.ReasonOwnedByAnother, "%s in the workspace belongs to another cluster: %s", p.remoteKey, handOver)
+	case policy != api.ConflictAdopt:
+		return api.Problemf(api.ReasonForeignObjectExists, "the workspace already has %s: to take it over, set the binding's conflictPolicy to Adopt", p.remoteKey)
+	default:
+		return nil
+	}
+}
+
+func isConflict(reason api.Reason) bool {
+	return reason == api.ReasonOwnedByAnother || reason == api.ReasonForeignObjectExists
+}

@@ -1,0 +1,219 @@
+package agent
+
+import (
+	"hash/maphash"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/util/workqueue"
+
+	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/agent/instance"
+)
+
+const (
+	// backstop is when an instance is read again at the latest, in case an event was lost. Jitter takes up to half of it off.
+	backstop = 10 * time.Minute
+	// patientRetry is for what a person has to repair, without an event that tells of it: a right, a quota, a conflict.
+	patientRetry = 30 * time.Second
+	// Other failures are retried after firstRetry, and then twice as late each time, up to lastRetry.
+	firstRetry, lastRetry = 100 * time.Millisecond, time.Minute
+)
+
+// queue decides when an instance gets a pass. It skips events of versions that the last pass has read or written: a create would
+// otherwise be followed by a second pass, and a rejection by an endless row of them.
+type queue struct {
+	api  string
+	keys workqueue.TypedDelayingInterface[instance.Key]
+
+	mu      sync.Mutex
+	entries map[instance.Key]*entry
+	// backlog waits for its first pass. It enters keys little by little, so that a new instance needn't wait for thousands of old ones.
+	backlog []instance.Key
+}
+
+// entry is all that the agent keeps of an instance.
+type entry struct {
+	// seen by the last pass, and announced by events since it began.
+	seen, announced []version
+	due             time.Time
+	failures        int
+	// result is that of the last pass; empty before the first.
+	result string
+	memory instance.Memory
+}
+
+// version is one state of one object.
+type version struct{ object, resourceVersion uint64 }
+
+var objectSeed = maphash.MakeSeed()
+
+func versionAt(side instance.Side, object metav1.Object) version {
+	number, _ := strconv.ParseUint(object.GetResourceVersion(), 10, 64) // 0 is never taken as seen
+	return version{maphash.String(objectSeed, string(side)+string(object.GetUID())), number}
+}
+
+// withVersion keeps one version of each object: the last.
+func withVersion(versions []version, next version) []version {
+	return append(slices.DeleteFunc(versions, func(known version) bool { return known.object == next.object }), next)
+}
+
+func (e *entry) hasNews() bool {
+	return slices.ContainsFunc(e.announced, func(event version) bool {
+		return event.resourceVersion == 0 || !slices.ContainsFunc(e.seen, func(seen version) bool {
+			return seen.object == event.object && seen.resourceVersion >= event.resourceVersion
+		})
+	})
+}
+
+func newQueue(api string) *queue {
+	return &queue{api: api, keys: workqueue.NewTypedDelayingQueue[instance.Key](), entries: map[instance.Key]*entry{}}
+}
+
+// addLater adds an instance to the backlog.
+func (q *queue) addLater(key instance.Key) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.entries[key] = &entry{}
+	q.backlog = append(q.backlog, key)
+}
+
+// add announces a change of an instance in the cluster.
+func (q *queue) add(key instance.Key, side instance.Side, changed metav1.Object) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.entries[key] == nil {
+		q.entries[key] = &entry{}
+	}
+	q.announce(key, side, changed)
+}
+
+// addKnown announces a change of an object that belongs to an instance, if the cluster has that instance.
+func (q *queue) addKnown(key instance.Key, side instance.Side, changed metav1.Object) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.announce(key, side, changed)
+}
+
+// addNeighbours announces a change of an object in the cluster to all instances of its namespace.
+func (q *queue) addNeighbours(changed metav1.Object) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for key := range q.entries {
+		if key.Namespace == changed.GetNamespace() {
+			q.announce(key, instance.InCluster, changed)
+		}
+	}
+}
+
+func (q *queue) announce(key instance.Key, side instance.Side, changed metav1.Object) {
+	if e := q.entries[key]; e != nil {
+		e.announced = withVersion(e.announced, versionAt(side, changed))
+		q.keys.Add(key)
+	}
+}
+
+// work waits for a key, and makes a pass if there is a reason for one. It returns false once the queue is shut down.
+func (q *queue) work(pass func(instance.Key, *instance.Memory, instance.Observer) instance.Outcome) bool {
+	q.feed()
+	key, isShutDown := q.keys.Get()
+	if isShutDown {
+		return false
+	}
+	defer q.keys.Done(key)
+	if e := q.begin(key); e != nil {
+		q.end(key, e, pass(key, &e.memory, func(side instance.Side, object *unstructured.Unstructured) {
+			q.mu.Lock()
+			defer q.mu.Unlock()
+			e.seen = withVersion(e.seen, versionAt(side, object))
+		}))
+	}
+	return true
+}
+
+func (q *queue) feed() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for len(q.backlog) > 0 && q.keys.Len() < workers {
+		q.keys.Add(q.backlog[0])
+		q.backlog = q.backlog[1:]
+	}
+}
+
+// begin returns nil if no pass is needed.
+func (q *queue) begin(key instance.Key) *entry {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	e := q.entries[key]
+	if e == nil {
+		return nil
+	}
+	hasNews := e.hasNews()
+	e.announced = nil
+	if remaining := time.Until(e.due); !hasNews && remaining > 0 {
+		q.keys.AddAfter(key, remaining) // the queue keeps only the earliest time of a key, which may have been this one
+		return nil
+	}
+	e.seen = nil
+	return e
+}
+
+func (q *queue) end(key instance.Key, e *entry, outcome instance.Outcome) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if outcome.Gone && len(e.announced) == 0 {
+		q.setResult(e, "")
+		delete(q.entries, key)
+		return
+	}
+	if !outcome.Outdated {
+		q.setResult(e, resultOf(outcome))
+	}
+	if e.failures++; !outcome.Outdated && !outcome.Problem.Exists() {
+		e.failures = 0
+	}
+	delay := retryAfter(outcome, e.failures)
+	e.due = time.Now().Add(delay)
+	q.keys.AddAfter(key, delay)
+}
+
+// retryAfter is the time until the next pass. failures counts this pass.
+func retryAfter(outcome instance.Outcome, failures int) time.Duration {
+	if outcome.Gone || outcome.Outdated && failures == 1 {
+		return 0
+	}
+	switch outcome.Problem.Reason {
+	case api.ReasonForbidden, api.ReasonOwnedByAnother, api.ReasonForeignObjectExists:
+		return patientRetry
+	case api.ReasonNotBound, api.ReasonNotConnected, api.ReasonNotServed: // their end starts a new session
+		return wait.Jitter(backstop/2, 1)
+	}
+	if failures == 0 {
+		return wait.Jitter(backstop/2, 1)
+	}
+	const mostDoublings = 16
+	return min(firstRetry<<min(failures-1, mostDoublings), lastRetry)
+}
+
+func (q *queue) setResult(e *entry, result string) {
+	if e.result != "" {
+		instances.WithLabelValues(q.api, e.result).Dec()
+	}
+	if e.result = result; result != "" {
+		instances.WithLabelValues(q.api, result).Inc()
+	}
+}
+
+// forgetAll takes the instances out of the metrics.
+func (q *queue) forgetAll() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, e := range q.entries {
+		q.setResult(e, "")
+	}
+}

@@ -1,0 +1,169 @@
+package agent
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/klog/v2"
+
+	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/agent/instance"
+	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// workers is how many instances of one API are synced at a time.
+const workers = 8
+
+// session syncs the instances of one API until it is stopped, or one of its watches fails. It begins with a pass over each instance, so
+// no event is lost between two sessions.
+type session struct {
+	key     sessionKey
+	kind    *instance.Kind
+	queue   *queue
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+func newSession(ctx context.Context, key sessionKey, kind *instance.Kind) *session {
+	s := &session{key: key, kind: kind, queue: newQueue(kind.Resource.GroupResource().String())}
+	s.ctx, s.cancel = context.WithCancel(ctx)
+	return s
+}
+
+// open lists the instances in the cluster, and opens all watches.
+func (s *session) open(cluster *client, installed *apiextensionsv1.CustomResourceDefinition) error {
+	sources := []source{{
+		side: instance.InCluster, resource: s.kind.Resource,
+		listed:  func(object metav1.Object) { s.queue.addLater(keyOf(object)) },
+		changed: func(object metav1.Object) { s.queue.add(keyOf(object), instance.InCluster, object) },
+	}}
+	if s.key.workspace != nil {
+		sources = append(sources, source{side: instance.InWorkspace, resource: s.kind.RemoteResource(), changed: func(object metav1.Object) {
+			s.remoteChanged(keyOf(object), object)
+		}})
+		if installed.Spec.Scope == apiextensionsv1.NamespaceScoped && len(s.kind.Bindings) > 0 {
+			sources = slices.Concat(sources, s.sourcesOfCopies(installed.Spec.Names.Kind), s.sourcesOfRelated())
+		}
+	}
+	for _, from := range sources {
+		if from.client = cluster; from.side == instance.InWorkspace {
+			from.client = s.key.workspace
+		}
+		follow, err := from.open(s.ctx)
+		if err != nil {
+			return err
+		}
+		s.running.Go(func() {
+			if err := follow(); s.ctx.Err() == nil {
+				klog.FromContext(s.ctx).V(1).Info("a watch has ended", "err", err)
+			}
+			s.cancel()
+		})
+	}
+	return nil
+}
+
+// sourcesOfCopies are the Secrets and ConfigMaps of instances on both sides. In the cluster, only bound namespaces are watched.
+func (s *session) sourcesOfCopies(kind string) (sources []source) {
+	namespaces := sets.New[string]()
+	for _, binding := range s.kind.Bindings {
+		namespaces.Insert(binding.Namespace)
+	}
+	if namespaces.Has(metav1.NamespaceAll) {
+		namespaces = sets.New(metav1.NamespaceAll)
+	}
+	copyChanged := func(object metav1.Object) {
+		if owner := metav1.GetControllerOfNoCopy(object); owner != nil && owner.Kind == kind {
+			s.queue.addKnown(instance.Key{Namespace: object.GetNamespace(), Name: owner.Name}, instance.InCluster, object)
+		}
+	}
+	for _, resource := range instance.Copied {
+		sources = append(sources, source{side: instance.InWorkspace, resource: resource, labels: krop.LabelInstanceUID, changed: s.childChanged})
+		for _, namespace := range sets.List(namespaces) {
+			sources = append(sources, source{side: instance.InCluster, resource: resource, namespace: namespace, labels: api.LabelCopyOf, changed: copyChanged})
+		}
+	}
+	return sources
+}
+
+// sourcesOfRelated are the objects that bindings send to the workspace.
+func (s *session) sourcesOfRelated() (sources []source) {
+	for _, binding := range s.kind.Bindings {
+		for _, related := range binding.Spec.RelatedResources {
+			sources = append(sources, source{
+				side: instance.InCluster, resource: corev1.SchemeGroupVersion.WithResource(related.Resource), namespace: binding.Namespace,
+				fields:  fields.OneTermEqualSelector(metav1.ObjectNameField, related.Name).String(),
+				changed: s.queue.addNeighbours,
+			})
+		}
+	}
+	return sources
+}
+
+// remoteChanged ignores instances that the cluster doesn't have. One that has another owner counts, since that conflict may have ended.
+func (s *session) remoteChanged(remote instance.Key, changed metav1.Object) {
+	if key, isMapped := s.kind.Mapper.ToCluster(s.kind.Resource.GroupResource(), remote); isMapped {
+		s.queue.addKnown(key, instance.InWorkspace, changed)
+	}
+}
+
+// childChanged reads the child's mark: <provider>/<export>|<consumer>|<namespace>/<name>. An export has the name of its API.
+func (s *session) childChanged(child metav1.Object) {
+	parts := strings.Split(child.GetAnnotations()[krop.AnnotationInstance], "|")
+	_, export, _ := strings.Cut(parts[0], "/")
+	namespace, name, _ := strings.Cut(parts[len(parts)-1], "/")
+	if schema.ParseGroupResource(export) == s.kind.Resource.GroupResource() {
+		s.remoteChanged(instance.Key{Namespace: namespace, Name: name}, child)
+	}
+}
+
+func keyOf(object metav1.Object) instance.Key {
+	return instance.Key{Namespace: object.GetNamespace(), Name: object.GetName()}
+}
+
+func (s *session) start() {
+	for range workers {
+		s.running.Go(func() {
+			for s.ctx.Err() == nil && s.queue.work(s.sync) {
+			}
+		})
+	}
+}
+
+func (s *session) sync(key instance.Key, memory *instance.Memory, observe instance.Observer) instance.Outcome {
+	began := time.Now()
+	outcome := s.kind.Sync(s.ctx, key, memory, observe)
+	passDuration.Observe(time.Since(began).Seconds())
+	passes.WithLabelValues(resultOf(outcome)).Inc()
+	// Other messages may quote what users have written.
+	if outcome.Problem.Reason == api.ReasonSyncFailed && outcome.Problem != s.key.problem && !outcome.Gone && s.ctx.Err() == nil {
+		klog.FromContext(s.ctx).Error(outcome.Problem, "an instance is not synced", "instance", key.String())
+	}
+	return outcome
+}
+
+// ended is closed when a watch has failed. It is nil without a session.
+func (s *session) ended() <-chan struct{} {
+	if s == nil {
+		return nil
+	}
+	return s.ctx.Done()
+}
+
+// stop returns when no request of the session runs any more.
+func (s *session) stop() {
+	s.cancel()
+	s.queue.keys.ShutDown()
+	s.running.Wait()
+	s.queue.forgetAll()
+}

@@ -1,0 +1,114 @@
+package agent
+
+import (
+	"context"
+	"crypto/subtle"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	admissionv1 "k8s.io/api/admission/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/klog/v2"
+
+	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/agent/instance"
+)
+
+const (
+	// admissionTimeout is less than the chart's timeoutSeconds, so that the user learns why a write was not checked.
+	admissionTimeout = 12 * time.Second
+	// maxReviewBytes is room for two of the largest objects that an API server takes.
+	maxReviewBytes = 7 << 20
+)
+
+func (a *agent) webhookServer() *http.Server {
+	return &http.Server{
+		Addr: a.WebhookAddress, Handler: http.HandlerFunc(a.review),
+		TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return a.certificate() }},
+	}
+}
+
+func (a *agent) review(w http.ResponseWriter, r *http.Request) {
+	key := a.directory.secretValue(certificateSecret, corev1.TLSPrivateKeyKey)
+	if key == nil || subtle.ConstantTimeCompare([]byte(r.URL.Path), []byte(webhookPath(key))) != 1 {
+		http.NotFound(w, r)
+		return
+	}
+	var review admissionv1.AdmissionReview
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxReviewBytes)).Decode(&review); err != nil || review.Request == nil {
+		http.Error(w, "expected an AdmissionReview", http.StatusBadRequest)
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), admissionTimeout)
+	defer cancel()
+	review.Request, review.Response = nil, a.answer(ctx, review.Request)
+	w.Header().Set("Content-Type", runtime.ContentTypeJSON)
+	if err := json.NewEncoder(w).Encode(review); err != nil {
+		klog.FromContext(ctx).V(1).Info("the API server has not waited for the webhook", "err", err)
+	}
+}
+
+// answer accepts what can't be checked, and says so. The syncer reports a rejection later.
+func (a *agent) answer(ctx context.Context, request *admissionv1.AdmissionRequest) *admissionv1.AdmissionResponse {
+	ctx, collected := withWarnings(ctx)
+	rejection, unchecked := a.admit(ctx, request)
+	response := &admissionv1.AdmissionResponse{UID: request.UID, Allowed: rejection == nil, Result: rejection, Warnings: slices.Compact(collected.texts)}
+	result := "allowed"
+	switch {
+	case rejection != nil:
+		result = "rejected"
+	case unchecked != nil:
+		result = "unchecked"
+		response.Warnings = append(response.Warnings, printable("accepted, but not checked by the provider: "+unchecked.Error()))
+	}
+	admissions.WithLabelValues(result).Inc()
+	return response
+}
+
+func (a *agent) admit(ctx context.Context, request *admissionv1.AdmissionRequest) (rejection *metav1.Status, unchecked error) {
+	resource := schema.GroupVersionResource(request.Resource)
+	route := a.directory.routeOf(resource.GroupResource().String())
+	if !route.isManaged {
+		return nil, nil
+	}
+	kind := instance.Kind{Cluster: a.cluster, Resource: resource, RemoteVersion: resource.Version, Bindings: route.bindings}
+	if workspace, problem := a.connections.workspaceOf(route.connection); workspace != nil {
+		kind.Workspace = workspace.objects
+	} else if kind.Problem = problem; !problem.Exists() {
+		kind.Problem = api.Problem{Reason: api.ReasonNotConnected, Message: "the agent is still connecting"}
+	}
+	object, err := decode(request.Object)
+	old, oldErr := decode(request.OldObject)
+	if err := errors.Join(err, oldErr); err != nil || object == nil && old == nil {
+		return nil, err
+	}
+	return kind.Admit(ctx, instance.Request{Object: object, Old: old, DryRun: request.DryRun != nil && *request.DryRun})
+}
+
+func decode(raw runtime.RawExtension) (*unstructured.Unstructured, error) {
+	if len(raw.Raw) == 0 {
+		return nil, nil
+	}
+	object := &unstructured.Unstructured{}
+	return object, object.UnmarshalJSON(raw.Raw)
+}
+
+// printable replaces control characters: an API server drops a warning that has any.
+func printable(text string) string {
+	return strings.Map(func(letter rune) rune {
+		if unicode.IsControl(letter) {
+			return ' '
+		}
+		return letter
+	}, text)
+}

@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	agent "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/graph"
+)
+
+// explainAgent corrects the explanation of an instance in an ordinary cluster, whose status is the agent's or a copy of krop's.
+func (r *instanceReader) explainAgent(ctx context.Context, explanation *graph.Explanation) {
+	of := explanation.Instance
+	resource := schema.FromAPIVersionAndKind(of.APIVersion, of.Kind).GroupVersion().WithResource(of.Resource)
+	instance, err := r.Objects.Resource(resource).Namespace(of.Namespace).Get(ctx, of.Name, metav1.GetOptions{})
+	if err != nil || instance.GetAnnotations()[v1alpha1.AnnotationCluster] != "" {
+		return
+	}
+	ready := readyOf(instance)
+	if !strings.HasPrefix(ready.Message, agent.NotSynced) {
+		ready = r.connectionOf(ctx, resource.GroupResource())
+	}
+	if ready.Status == metav1.ConditionFalse {
+		of.Ready, of.Message, of.Paused, of.Orphaned = ready.Status, ready.Message, false, false
+		*explanation = graph.Explanation{Instance: of, Path: []graph.Step{{Message: ready.Message}}, Advice: adviseAgent(agent.Reason(ready.Reason))}
+		return
+	}
+	advice := explanation.Advice
+	if advice != nil && advice.Command != "" && !strings.Contains(advice.Command, kindAndName(instance)) {
+		advice.Text = "This is about the workspace that the cluster is connected to. " + advice.Text
+	}
+}
+
+// connectionOf is the condition Ready of an API's Connection, as far as the user may read it. An agent that stops only says so there.
+func (r *instanceReader) connectionOf(ctx context.Context, resource schema.GroupResource) metav1.Condition {
+	definition, err := r.Objects.Resource(agent.Definitions).Get(ctx, resource.String(), metav1.GetOptions{})
+	if err != nil {
+		return metav1.Condition{}
+	}
+	name := definition.GetAnnotations()[agent.AnnotationConnection]
+	connection, err := r.Objects.Resource(agent.Connections).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return metav1.Condition{}
+	}
+	ready := readyOf(connection)
+	ready.Message = fmt.Sprintf("%sthe Connection %s is not ready: %s", agent.NotSynced, name, ready.Message)
+	return ready
+}
+
+func readyOf(object *unstructured.Unstructured) metav1.Condition {
+	var status agent.Status
+	fields, _ := object.Object["status"].(map[string]any)
+	if runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &status) == nil {
+		if ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); ready != nil {
+			return *ready
+		}
+	}
+	return metav1.Condition{}
+}
+
+func adviseAgent(reason agent.Reason) *graph.Advice {
+	switch reason {
+	case agent.ReasonRejected:
+		return &graph.Advice{Text: "The provider has rejected the instance as it is now. Correct it, and apply it again."}
+	case agent.ReasonOwnedByAnother, agent.ReasonForeignObjectExists:
+		return &graph.Advice{Text: "Use another name, or take the instance over. Deleting it here leaves the one in the workspace alone."}
+	case agent.ReasonCopyFailed:
+		return &graph.Advice{Text: "The agent overwrites no object of somebody else. It tries again by itself."}
+	case agent.ReasonDeletionRejected:
+		return &graph.Advice{Text: "The deletion continues when the reason ends. To keep the instance in the workspace instead, set the annotation " +
+			agent.AnnotationDeletionPolicy + "=Orphan."}
+	case agent.ReasonForbidden:
+		return &graph.Advice{Text: "Tell the administrator of the workspace. The agent tries again by itself."}
+	default:
+		return &graph.Advice{Text: "The agent continues by itself when this ends. The cluster's administrator sees more here:", Command: "kubectl get connections,clusterbindings,bindings -A"}
+	}
+}
+
+// graphOfCopy is the graph of the instance that the agent has copied a Secret or a ConfigMap for.
+func (r *instanceReader) graphOfCopy(ctx context.Context, copied *unstructured.Unstructured, owner *metav1.OwnerReference) (*graph.Graph, error) {
+	mapper, err := r.kubectl.ToRESTMapper()
+	if err != nil {
+		return nil, err
+	}
+	mapping, err := mapper.RESTMapping(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
+	if err != nil {
+		return nil, err
+	}
+	instance, err := r.Objects.Resource(mapping.Resource).Namespace(copied.GetNamespace()).Get(ctx, owner.Name, metav1.GetOptions{})
+	if err != nil {
+		return nil, err
+	}
+	r.notes = append(r.notes, fmt.Sprintf("%s was copied from the workspace for %s.", kindAndName(copied), kindAndName(instance)))
+	return graph.Of(instance, graph.Options{Resource: mapping.Resource.Resource, Unfolded: r.unfolded})
+}
