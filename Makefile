@@ -19,6 +19,9 @@ list = $(shell go list -e -find $(call import-paths,$(1)))
 # Long topologies and soak runs, for make test-long. make test leaves them out, unless PACKAGES names them.
 LONG_PACKAGES ?= ./test/absence ./test/shards ./test/chaos ./test/connections
 
+# Tests of other packages that only make test-long runs.
+LONG_TESTS := ^TestLong
+
 # What make test runs, and how. Most tests wait for servers most of the time, so several run at once, whatever the number
 # of cores. Packages boot servers of their own: two at a time leave each of them enough of a small machine. Those that take
 # longest begin first, so that the others run beside them. Vetting is for make verify: here it would take a minute more.
@@ -56,9 +59,9 @@ demo: build kcp-binaries ## Start a real kcp and krop, play the story of a provi
 	@hack/progress.sh "Compiling the demo" go build -o bin/krop-demo ./test/demo
 	@exec bin/krop-demo
 
-playground: build kcp-binaries host-binaries ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground)
+playground: build kcp-binaries host-binaries ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster
 	@hack/progress.sh "Compiling the playground" go build -o bin/krop-playground ./cmd/krop-playground
-	@exec bin/krop-playground run --end-with-parent --dir "$(PLAYGROUND_DIR)" --port "$(PLAYGROUND_PORT)" $(topology)
+	@exec bin/krop-playground run --end-with-parent --dir "$(PLAYGROUND_DIR)" --port "$(PLAYGROUND_PORT)" $(topology) $(if $(filter 1,$(CLUSTER)),--cluster)
 
 playground-clean: ## Forget the data of the playground
 	@go run ./cmd/krop-playground clean --dir "$(PLAYGROUND_DIR)"
@@ -81,7 +84,7 @@ image: ## Build krop's container image for amd64 and arm64 into bin/image, an OC
 	@rm -rf bin/image
 	@go run ./hack/image
 
-release: ## Build archives, checksums, the image, the chart and a krew manifest into bin/release; PLATFORMS=linux/amd64 narrows it
+release: ## Build archives, checksums, the image, the charts and a krew manifest into bin/release; PLATFORMS=linux/amd64 narrows it
 	@rm -rf bin/release
 	@hack/progress.sh "Compiling the release tool" go build -o bin/krop-release ./hack/image
 	@bin/krop-release --release --output=bin/release --platforms="$(PLATFORMS)" --url="$(RELEASE_URL)"
@@ -101,9 +104,11 @@ testbed-binaries: kcp-binaries host-binaries ## Put both there, and etcd, which 
 test test-long: export KUBE_WATCHCACHE_CONSISTENCY_CHECKER = true
 test: ## Run the tests, against a real kcp and kube-apiserver where one is needed (PACKAGES=./pkg/engine/... runs some)
 test-long: ## Run the long topologies and soak runs
-test-long: PACKAGES = $(LONG_PACKAGES)
+test-long: PACKAGES = $(LONG_PACKAGES) ./test/agent
+test-long: skipped = $(PROMISES)
+test: skipped = $(PROMISES)|$(LONG_TESTS)
 test test-long: build testbed-binaries
-	@$(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(PACKAGES))" $(if $(race),-race) $(TEST_FLAGS) -skip '$(PROMISES)'
+	@$(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(PACKAGES))" $(if $(race),-race) $(TEST_FLAGS) -skip '$(skipped)'
 
 test-unit: ## Run the tests that need no other server, with the race detector
 	@hack/test.sh "$(UNIT_PACKAGES)" -race $(TEST_FLAGS)
@@ -114,9 +119,9 @@ fuzz: ## Run each fuzzer for FUZZ_TIME=5m; FUZZ=FuzzPlan runs one
 chromium:
 	@hack/chromium.sh
 
-chaos: build testbed-binaries ## Use krop while its servers and connections fail, for MINUTES=5; SEED= repeats a run, RACE=1 looks for data races in krop
+chaos: build testbed-binaries ## Use krop while its servers and connections fail, for MINUTES=5; SEED= repeats a run, ONLY=agent plays one part, RACE=1 looks for data races in krop
 	@hack/progress.sh "Compiling the chaos test" go build -o bin/krop-chaos ./test/chaos
-	@exec $(if $(race),hack/races.sh) bin/krop-chaos --minutes="$(MINUTES)" $(topology) $(if $(SEED),--seed="$(SEED)") $(if $(SKIP),--skip="$(SKIP)")
+	@exec $(if $(race),hack/races.sh) bin/krop-chaos --minutes="$(MINUTES)" $(topology) $(if $(SEED),--seed="$(SEED)") $(if $(SKIP),--skip="$(SKIP)") $(if $(ONLY),--only="$(ONLY)")
 
 bench: build testbed-binaries ## Measure krop beside comparable clients and servers, and compare the results with those of the run before
 	@hack/progress.sh "Compiling the benchmarks" go build -o bin/krop-bench ./test/bench

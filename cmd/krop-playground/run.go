@@ -17,7 +17,7 @@ const readyLine = "playground ready"
 
 func runCommand() *cobra.Command {
 	var options testbed.Options
-	var endWithParent bool
+	var endWithParent, withCluster bool
 	command := &cobra.Command{
 		Use:   "run",
 		Short: "Start everything and stay until interrupted",
@@ -34,7 +34,7 @@ func runCommand() *cobra.Command {
 			}
 			options.Checkout = filepath.Dir(filepath.Dir(executable)) // it lies in bin/
 			options.Progress = os.Stderr
-			return run(command.Context(), withHost(options))
+			return run(command.Context(), withHost(options), withCluster)
 		},
 	}
 	flags := command.Flags()
@@ -45,34 +45,43 @@ func runCommand() *cobra.Command {
 		fmt.Sprintf("%s, %s for kcp behind its proxies, or %s for two shards, which take %d more ports",
 			testbed.TwoProcesses, testbed.Production, testbed.Sharded, testbed.ShardPortCount))
 	flags.BoolVar(&options.WithoutKrop, "without-krop", false, "leave out krop")
+	flags.BoolVar(&withCluster, "cluster", false, "add an ordinary cluster that is connected to the consumer's workspace, at free ports")
 	flags.BoolVar(&endWithParent, "end-with-parent", false, "end when the process that started this one ends (Linux)")
 	return command
 }
 
 // run returns nil when it was interrupted, and an error when a server could not be started or ended by itself.
-func run(ctx context.Context, options testbed.Options) error {
+func run(ctx context.Context, options testbed.Options, withCluster bool) error {
 	bed, err := testbed.Start(ctx, options)
 	if err != nil {
 		return explained(err)
 	}
+	restarted := map[*testbed.Server]string{bed.Krop: "krop"}
+	if withCluster {
+		agent, err := addCluster(ctx, bed)
+		if err != nil {
+			return errors.Join(err, bed.Stop())
+		}
+		restarted[agent] = "the agent"
+	}
 	fmt.Printf("kubeconfigs are in %s\n%s\n", bed.Dir(), readyLine)
-	err = stay(ctx, bed)
+	err = stay(ctx, bed, restarted)
 	fmt.Fprintln(os.Stderr, "stopping")
 	return errors.Join(err, bed.Stop())
 }
 
-// stay starts krop again when it has ended, so that one can see what a crash does. It returns at an interrupt,
+// stay starts krop or the agent again when it has ended, so that one can see what a crash does. It returns at an interrupt,
 // or when another server has ended.
-func stay(ctx context.Context, bed *testbed.Bed) error {
+func stay(ctx context.Context, bed *testbed.Bed, restarted map[*testbed.Server]string) error {
 	for {
 		server := bed.AwaitExit(ctx)
 		if server == nil {
 			return nil
 		}
-		if server != bed.Krop {
+		if restarted[server] == "" {
 			return server.Failure()
 		}
-		fmt.Fprintf(os.Stderr, "%v\nstarting krop again\n", server.Failure())
+		fmt.Fprintf(os.Stderr, "%v\nstarting %s again\n", server.Failure(), restarted[server])
 		if err := server.Start(ctx); err != nil {
 			return err
 		}

@@ -45,7 +45,7 @@ type Bed struct {
 	mu        sync.Mutex
 	servers   []*Server // in the order of their start
 	keep      bool      // the folder, though it is a temporary one
-	etcd      *embed.Etcd
+	etcds     []*embed.Etcd
 	shards    map[string]*Shard
 	placement map[User]string
 }

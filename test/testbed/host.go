@@ -64,6 +64,16 @@ func (b *Bed) prepareHost(ctx context.Context) error {
 
 // hostArgs are the flags of the kube-apiserver.
 func (b *Bed) hostArgs() ([]string, error) {
+	args, err := b.apiServerArgs(b.ports.host, b.ports.hostEtcd)
+	if err != nil {
+		return nil, err
+	}
+	audit, err := b.hostAuditArgs()
+	return append(append(args, "--disable-admission-plugins="+b.disabledAdmission()), audit...), err
+}
+
+// apiServerArgs are the flags that the host shares with other clusters.
+func (b *Bed) apiServerArgs(port, etcdPort int) ([]string, error) {
 	serving, err := b.pki.Server(pki.Serving, "host")
 	if err != nil {
 		return nil, err
@@ -76,28 +86,23 @@ func (b *Bed) hostArgs() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	audit, err := b.hostAuditArgs()
-	if err != nil {
-		return nil, err
-	}
-	return append([]string{
+	return []string{
 		"--bind-address=127.0.0.1",
-		fmt.Sprintf("--secure-port=%d", b.ports.host),
+		fmt.Sprintf("--secure-port=%d", port),
 		"--tls-cert-file=" + serving.CertFile,
 		"--tls-private-key-file=" + serving.KeyFile,
 		"--client-ca-file=" + b.pki.CAFile(pki.HostClient),
 		"--authorization-mode=RBAC",
-		"--etcd-servers=" + localhost(b.ports.hostEtcd),
+		"--etcd-servers=" + localhost(etcdPort),
 		"--etcd-cafile=" + b.pki.CAFile(pki.Etcd),
 		"--etcd-certfile=" + etcd.CertFile,
 		"--etcd-keyfile=" + etcd.KeyFile,
-		"--service-account-issuer=" + localhost(b.ports.host),
+		"--service-account-issuer=" + localhost(port),
 		"--service-account-key-file=" + tokens,
 		"--service-account-signing-key-file=" + tokens,
 		"--service-cluster-ip-range=10.0.0.0/24",
 		"--endpoint-reconciler-type=none",
-		"--disable-admission-plugins=" + b.disabledAdmission(),
-	}, audit...), nil
+	}, nil
 }
 
 // disabledAdmission is the admission plugin that would wait for a controller which does not run.

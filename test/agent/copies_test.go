@@ -1,0 +1,93 @@
+package agent
+
+import (
+	"encoding/base64"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/test/testbed"
+)
+
+func password(text string) check {
+	return field(base64.StdEncoding.EncodeToString([]byte(text)), "data", "password")
+}
+
+func TestCopiesAreWrittenBeforeReady(t *testing.T) {
+	s := shared(t, "copies")
+	// The cluster has one etcd, so resourceVersions give the order of all writes.
+	isBefore := func(copied, instance *unstructured.Unstructured) {
+		t.Helper()
+		a, b := copied.GetResourceVersion(), instance.GetResourceVersion()
+		if len(a) > len(b) || len(a) == len(b) && a > b {
+			t.Errorf("%s was written at %s, and Ready at %s", copied.GetName(), a, b)
+		}
+		if !metav1.IsControlledBy(copied, instance) {
+			t.Errorf("%s has the owners %v", copied.GetName(), copied.GetOwnerReferences())
+		}
+	}
+	instance := s.ready("a", "text: one, extra: true")
+	isBefore(s.local.has(api.Secrets, "a-login", password("one")), instance)
+	isBefore(s.local.has(api.ConfigMaps, "a-extra"), instance)
+
+	must(t, s.local.edit("a", "text: two, extra: false"))
+	instance = s.local.awaitStore("a", isReady)
+	isBefore(s.local.has(api.Secrets, "a-login", password("two")), instance)
+	s.local.awaitGone(api.ConfigMaps, "a-extra")
+}
+
+func TestCopiesFollowBothSides(t *testing.T) {
+	s := shared(t, "follow")
+	s.ready("a", "text: one")
+	must(t, s.local.delete(api.Secrets, "a-login"))
+	s.local.await(api.Secrets, "a-login", password("one"))
+	must(t, s.local.patch(api.ConfigMaps, "a-settings", "{metadata: {labels: {mine: x}}, data: {text: changed}}"))
+	s.local.await(api.ConfigMaps, "a-settings", field("one", "data", "text"), field("x", "metadata", "labels", "mine"))
+	must(t, s.remote.patch(api.ConfigMaps, "a-settings", "data: {added: by a controller}"))
+	s.local.await(api.ConfigMaps, "a-settings", field("by a controller", "data", "added"))
+}
+
+func TestCopiesOverwriteNothing(t *testing.T) {
+	s := shared(t, "foreign")
+	must(t, s.local.add(api.Secrets, "{apiVersion: v1, kind: Secret, metadata: {name: a-login}, stringData: {password: mine}}"))
+	must(t, s.local.create("a", "text: one"))
+	s.local.awaitStore("a", condition("Ready", "False/CopyFailed: not synced: Secret a-login"))
+	s.local.has(api.Secrets, "a-login", password("mine"))
+	must(t, s.local.delete(api.Secrets, "a-login"))
+	s.local.awaitStore("a", isReady)
+	s.local.has(api.Secrets, "a-login", password("one"))
+}
+
+func TestLongOnlyWhatIsMeantForTheClusterIsCopied(t *testing.T) {
+	s := own(t, "related")
+	must(t, bed.Apply(t.Context(), testbed.Provider, strings.TrimSpace(blueprint(s.name, "stores"))+`
+  - id: elsewhere
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: default, name: related-elsewhere}}
+  - id: token
+    template:
+      apiVersion: v1
+      kind: Secret
+      type: kubernetes.io/service-account-token
+      metadata: {name: token, annotations: {kubernetes.io/service-account.name: default}}
+`))
+	s.connect("--send=configmap/listed")
+	for _, name := range []string{"listed", "unlisted"} {
+		must(t, s.local.add(api.ConfigMaps, "{apiVersion: v1, kind: ConfigMap, metadata: {name: "+name+"}, data: {text: one}}"))
+	}
+	s.ready("a", "reads: listed")
+	s.local.has(api.ConfigMaps, "a-output", field("one", "data", "text"))
+	s.remote.lacks(api.ConfigMaps, "unlisted")
+	s.remote.in("default").has(api.ConfigMaps, "related-elsewhere")
+	s.local.in("default").lacks(api.ConfigMaps, "related-elsewhere")
+	s.local.lacks(api.ConfigMaps, "related-elsewhere")
+	s.remote.await(api.Secrets, "token")
+	s.local.lacks(api.Secrets, "token")
+
+	must(t, s.local.patch(api.ConfigMaps, "listed", "data: {text: two}"))
+	s.local.await(api.ConfigMaps, "a-output", field("two", "data", "text"))
+	must(t, s.local.delete(api.ConfigMaps, "listed"))
+	s.remote.awaitGone(api.ConfigMaps, "listed")
+}

@@ -1,0 +1,17 @@
+apiVersion: krop.opendefense.cloud/v1alpha1
+kind: ResourceGraphDefinition
+metadata: {name: NAME}
+spec:
+  schema:
+    group: NAME.example.org
+    apiVersion: v1alpha1
+    kind: Store
+    scope: Cluster
+    spec:
+      text: string | default="first"
+  resources:
+  - id: settings
+    template:
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: {namespace: default, name: "${schema.metadata.name}-settings"}
