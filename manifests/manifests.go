@@ -24,6 +24,8 @@ const (
 	RevisionCRD = "crd/krop.opendefense.cloud_graphrevisions.yaml"
 	// OrphanCRD defines the kind that lists what krop keeps although nothing wants it, likewise.
 	OrphanCRD = "crd/krop.opendefense.cloud_orphans.yaml"
+	// HostCRD defines the kind for providers' clusters, likewise.
+	HostCRD = "crd/krop.opendefense.cloud_hosts.yaml"
 	// UsageCRD defines the kind by which users say what uses an instance, likewise.
 	UsageCRD = "crd/krop.opendefense.cloud_usages.yaml"
 	// ServerRights is what krop's user may do in krop's own workspace.

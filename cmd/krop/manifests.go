@@ -23,7 +23,10 @@ func newManifestsCommand() *cobra.Command {
 		Example: `  krop manifests host | kubectl apply -f -
 
   # If krop runs in the host as a pod
-  krop manifests host --krop-user=system:serviceaccount:krop-system:krop`,
+  krop manifests host --krop-user=system:serviceaccount:krop-system:krop
+
+  # For a provider's Host, with a ServiceAccount and its token, in two namespaces only
+  krop manifests host --service-account=kube-system/krop --namespaces=databases,backups`,
 		Args:      cobra.ExactArgs(1),
 		ValidArgs: []string{"host", "workloads", "provider", "root", "argocd"},
 		RunE: func(command *cobra.Command, args []string) error {
@@ -38,5 +41,8 @@ func newManifestsCommand() *cobra.Command {
 	flags := command.Flags()
 	flags.StringVar(&settings.User, "krop-user", "krop", "name of krop's user on the server that gets the manifests")
 	flags.StringVar(&settings.Home, "workspace", kcp.DefaultHome.String(), "path of krop's own workspace")
+	flags.StringVar(&settings.ServiceAccount, "service-account", "", "NAMESPACE/NAME of a ServiceAccount on the host, in place of --krop-user; host also prints it, with a Secret NAME-token")
+	flags.StringSliceVar(&settings.Namespaces, "namespaces", nil, "grant rights on children only in these namespaces of the host")
+	command.MarkFlagsMutuallyExclusive("krop-user", "service-account")
 	return command
 }

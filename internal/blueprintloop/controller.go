@@ -87,7 +87,8 @@ type Controller struct {
 	untried sets.Set[v1alpha1.InstanceKey] // those of the first list that have not been tried; nil once Loaded was called
 	listed  bool                           // the first list is complete
 	counted conditionCounts
-	seen    map[v1alpha1.InstanceKey]string // hash of all of a blueprint but how its rollout is
+	seen    map[v1alpha1.InstanceKey]string          // hash of all of a blueprint but how its rollout is
+	hosts   map[v1alpha1.InstanceKey]kindwatch.Plane // the Hosts that blueprints are compiled against
 }
 
 // New makes the controller. Run starts it.
@@ -98,7 +99,7 @@ func New(config Config) *Controller {
 		queue: config.Queue, reconciler: config.Reconciler, kinds: config.Kinds, resync: resync,
 		rejected: workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](rejectedRetryFirst, resync),
 		known:    sets.New[v1alpha1.InstanceKey](), untried: sets.New[v1alpha1.InstanceKey](),
-		counted: conditionCounts{}, seen: map[v1alpha1.InstanceKey]string{},
+		counted: conditionCounts{}, seen: map[v1alpha1.InstanceKey]string{}, hosts: map[v1alpha1.InstanceKey]kindwatch.Plane{},
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/kindwatch"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -32,6 +33,7 @@ func (events) Decode(object *unstructured.Unstructured) Stored {
 func (e events) Put(blueprint Stored) {
 	e.reconciler.Expect(blueprint.Object)
 	e.add(e.running, blueprint.Key)
+	e.watchHost(e.running, blueprint.Key, blueprint.Object)
 	e.count(blueprint.Key, blueprint.Object)
 	if e.onlyRollsOut(blueprint.Key, blueprint.Object) {
 		e.queue.rollouts.Add(blueprint.Key)
@@ -68,6 +70,7 @@ func (c *Controller) remove(key v1alpha1.InstanceKey) {
 	c.known.Delete(key)
 	delete(c.seen, key)
 	c.counted.set(key, nil)
+	c.setHost(key, kindwatch.Plane{})
 	for other := range c.known {
 		if other.Cluster == key.Cluster {
 			return
@@ -91,8 +94,8 @@ func (c *Controller) onlyRollsOut(key v1alpha1.InstanceKey, blueprint *unstructu
 func hashWithoutRollout(blueprint *unstructured.Unstructured) string {
 	conditions, _ := engine.StatusConditions(blueprint) // krop has written them
 	conditions = slices.DeleteFunc(conditions, func(condition metav1.Condition) bool {
-		// Replicas with different allow lists would overwrite each other's AdmissionEnforced without end.
-		return condition.Type == v1alpha1.ConditionAdmissionEnforced ||
+		// Replicas with different allow lists would overwrite each other's AdmissionEnforced and HostsReady without end.
+		return condition.Type == v1alpha1.ConditionAdmissionEnforced || condition.Type == v1alpha1.ConditionHostsReady ||
 			condition.Type == v1alpha1.ConditionRolledOut || condition.Type == v1alpha1.ConditionInstancesHealthy ||
 			condition.Type == v1alpha1.ConditionReconciling || condition.Type == v1alpha1.ConditionStalled
 	})

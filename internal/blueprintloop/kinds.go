@@ -2,6 +2,10 @@ package blueprintloop
 
 import (
 	"context"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/kindwatch"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -21,6 +25,31 @@ func (c *Controller) watchKinds(ctx context.Context, on kindwatch.Plane) {
 			}
 		}
 	})
+}
+
+// watchHost watches the kinds of the Host that a blueprint is compiled against, if it names one.
+func (c *Controller) watchHost(ctx context.Context, key v1alpha1.InstanceKey, blueprint *unstructured.Unstructured) {
+	var first kindwatch.Plane
+	if names, _, _ := unstructured.NestedStringSlice(blueprint.Object, "spec", "hosts", "names"); len(names) > 0 && names[0] != "" {
+		first = kindwatch.Plane{Target: v1alpha1.TargetHost, Workspace: key.Cluster, Host: names[0]}
+	}
+	c.mutex.Lock()
+	c.setHost(key, first)
+	c.mutex.Unlock()
+	if first.Host != "" {
+		c.watchKinds(ctx, first)
+	}
+}
+
+// setHost stops watching a blueprint's earlier Host if no other needs it. The mutex is held.
+func (c *Controller) setHost(key v1alpha1.InstanceKey, host kindwatch.Plane) {
+	before := c.hosts[key]
+	if delete(c.hosts, key); host.Host != "" {
+		c.hosts[key] = host
+	}
+	if before != host && before.Host != "" && !slices.Contains(slices.Collect(maps.Values(c.hosts)), before) {
+		c.kinds.Unfollow(before)
+	}
 }
 
 // repeatWhileKindsSettle reconciles a blueprint again if one of its kinds has just changed, since API servers may still serve the

@@ -63,6 +63,13 @@ func (q *Queue) ExportChanged(export v1alpha1.ExportKey) {
 	}
 }
 
+// HostChanged enqueues the blueprints of a Host's workspace.
+func (q *Queue) HostChanged(host v1alpha1.HostKey) {
+	for export := range q.catalog.ExportsIn(host.Cluster) {
+		q.ExportChanged(export)
+	}
+}
+
 // InstancesChanged enqueues the rollout of an export's blueprint after a pause.
 func (q *Queue) InstancesChanged(export v1alpha1.ExportKey, pause time.Duration) {
 	if blueprint, _ := q.catalog.OwnerOf(export); blueprint != "" {

@@ -18,6 +18,10 @@ type Settings struct {
 	User string
 	// Home is the path of krop's own workspace.
 	Home string
+	// ServiceAccount is NAMESPACE/NAME of an account on a host, which stands in for User. May be empty.
+	ServiceAccount string
+	// Namespaces are the only ones on a host in which krop gets rights on children. If there are none, it gets them in all.
+	Namespaces []string
 }
 
 // Manifests returns a set of manifests, with their comments.
@@ -25,11 +29,14 @@ func Manifests(set string, settings Settings) ([]byte, error) {
 	if settings.User == "" || settings.Home == "" {
 		return nil, errors.New("--krop-user and --workspace must not be empty")
 	}
+	if set != "host" && set != "workloads" && (settings.ServiceAccount != "" || len(settings.Namespaces) > 0) {
+		return nil, errors.New("--service-account and --namespaces are only for host and workloads")
+	}
 	switch set {
 	case "host":
-		return settings.render(filesIn("host"))
+		return settings.renderForHost(filesIn("host"), true)
 	case "workloads":
-		return settings.render(filesIn("host/workloads"))
+		return settings.renderForHost(filesIn("host/workloads"), false)
 	case "root":
 		return settings.render([]string{manifests.ShardRights})
 	case "provider":
@@ -73,7 +80,12 @@ func (s Settings) encode(encoder *yaml.Encoder, file string) error {
 		}
 		document.HeadComment = "Source: " + manifests.Folder + "/" + file // messages name it
 		s.customize(file, document.Content[0])
-		if err := encoder.Encode(&document); err != nil {
+		if field(document.Content[0], "kind").Value == "ClusterRoleBinding" {
+			err = s.encodeBinding(encoder, file, &document)
+		} else {
+			err = encoder.Encode(&document)
+		}
+		if err != nil {
 			return err
 		}
 	}

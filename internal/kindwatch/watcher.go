@@ -3,6 +3,7 @@ package kindwatch
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"strings"
 	"sync"
@@ -57,15 +58,16 @@ type Watcher struct {
 	recent  map[Group]time.Time // when it last changed; for settleTime
 }
 
-// Plane is a provider's workspace, or the host, which has none.
+// Plane is a provider's workspace, one of its Hosts, or the administrator's host, which has no workspace.
 type Plane struct {
 	Target    v1alpha1.Target
 	Workspace logicalcluster.Name
+	Host      string
 }
 
 // Serves says whether blueprints of the workspace may use the plane's kinds.
 func (p Plane) Serves(workspace logicalcluster.Name) bool {
-	return p.Target == v1alpha1.TargetHost || p.Workspace == workspace
+	return p.Target == v1alpha1.TargetHost && p.Host == "" || p.Workspace == workspace
 }
 
 // Group is an API group of a plane; an empty one stands for all of them.
@@ -133,7 +135,7 @@ func (k *Watcher) watch(ctx context.Context, at Plane, resource schema.GroupVers
 		return
 	}
 	listed := false
-	err := k.sources.WatchAll(ctx, at.Target, v1alpha1.ExportKey{Cluster: at.Workspace}, resource, func(event watch.EventType, object metav1.Object) {
+	err := k.sourcesOf(at).WatchAll(ctx, at.Target, v1alpha1.ExportKey{Cluster: at.Workspace}, resource, func(event watch.EventType, object metav1.Object) {
 		switch {
 		case ctx.Err() != nil:
 		case event == watch.Bookmark:
@@ -148,17 +150,26 @@ func (k *Watcher) watch(ctx context.Context, at Plane, resource schema.GroupVers
 	}
 }
 
+func (k *Watcher) sourcesOf(at Plane) Sources {
+	if set, ok := k.sources.(*plane.Set); ok {
+		return set.On(v1alpha1.ExportKey{Cluster: at.Workspace}.Host(at.Host))
+	}
+	return k.sources
+}
+
 // awaitRights waits until krop's user may watch, or ctx ends. A watch that is refused would be tried, and complained
 // about, every few seconds.
 func (k *Watcher) awaitRights(ctx context.Context, at Plane, resource schema.GroupVersionResource) bool {
 	needed := []plane.Right{{GroupResource: resource.GroupResource(), Verbs: plane.ReadVerbs}}
 	logged := false
 	for {
-		denied, err := k.sources.Denied(ctx, at.Target, v1alpha1.ExportKey{Cluster: at.Workspace}, needed)
+		denied, err := k.sourcesOf(at).Denied(ctx, at.Target, v1alpha1.ExportKey{Cluster: at.Workspace}, needed)
 		pause := deniedPause
 		switch {
 		case err == nil && len(denied) == 0:
 			return true
+		case errors.Is(err, plane.ErrNoHost):
+			return false
 		case err != nil:
 			pause = failedPause
 		case !logged:

@@ -3,6 +3,7 @@ package manifest
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,7 +12,7 @@ import (
 )
 
 // YAML is the document's object as it is now, written as closely as possible to how it was read. If only apiVersion has changed, all
-// other text stays. If fields were removed too, order and comments stay. After other changes the comments are lost.
+// other text stays. If fields were added or removed too, order and comments stay. After other changes the comments are lost.
 func (d *Document) YAML() (text string, lostComments bool, err error) {
 	if !d.section.isJSON {
 		for _, write := range []func() string{d.edited, d.encoded} {
@@ -58,9 +59,9 @@ func (d *Document) edited() string {
 	return strings.Join(lines, "")
 }
 
-// encoded is the parsed text with the object's apiVersion, and without what the object no longer has; empty if that fails.
+// encoded is the parsed text with the object's apiVersion and fields; empty if that fails.
 func (d *Document) encoded() string {
-	node := pruned(d.node, d.Object.Object)
+	node := aligned(d.node, d.Object.Object)
 	if version, _ := lookUp(node, "apiVersion"); version != nil {
 		version.Value = d.Object.GetAPIVersion()
 	}
@@ -73,20 +74,41 @@ func (d *Document) encoded() string {
 	return text.String()
 }
 
-// pruned copies a node without the keys of maps that the value lacks.
-func pruned(node *yamlv3.Node, value any) *yamlv3.Node {
+// aligned copies a node with the keys of maps that the value has. Keys that it has gained come first.
+func aligned(node *yamlv3.Node, value any) *yamlv3.Node {
 	out := *node
+	if items, isList := value.([]any); isList && node.Kind == yamlv3.SequenceNode && len(items) == len(node.Content) {
+		out.Content = make([]*yamlv3.Node, len(items))
+		for i, item := range items {
+			out.Content[i] = aligned(node.Content[i], item)
+		}
+	}
 	fields, isMap := value.(map[string]any)
 	if !isMap || node.Kind != yamlv3.MappingNode {
 		return &out
 	}
-	out.Content = nil
+	out.Content = gained(node, fields)
 	for pair := range slices.Chunk(node.Content, 2) {
 		if field, has := fields[pair[0].Value]; has || pair[0].ShortTag() == "!!merge" {
-			out.Content = append(out.Content, pair[0], pruned(pair[1], field))
+			out.Content = append(out.Content, pair[0], aligned(pair[1], field))
 		}
 	}
 	return &out
+}
+
+// gained returns the keys and values of the fields that a map was not written with.
+func gained(node *yamlv3.Node, fields map[string]any) (pairs []*yamlv3.Node) {
+	var written map[string]yamlv3.Node
+	if node.Decode(&written) != nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		var key, value yamlv3.Node
+		if _, has := written[name]; !has && key.Encode(name) == nil && value.Encode(fields[name]) == nil {
+			pairs = append(pairs, &key, &value)
+		}
+	}
+	return pairs
 }
 
 func hasComments(node *yamlv3.Node) bool {

@@ -66,7 +66,7 @@ func Sort(orphans []v1alpha1.Orphan) {
 func Extent(spec v1alpha1.OrphanSpec) string {
 	switch {
 	case spec.Child != nil:
-		return printable(childName(spec.Child) + " " + places[spec.Child.Target])
+		return printable(strings.TrimSpace(childName(spec.Child) + " " + places[spec.Child.Target] + " " + spec.Child.Host))
 	case spec.Instance != nil:
 		return printable(fmt.Sprintf("instance %s of blueprint %s in workspace %s, with its children%s",
 			path.Join(spec.Instance.Namespace, spec.Instance.Name), spec.Blueprint, spec.Instance.Cluster, reach[spec.Cause]))
@@ -141,7 +141,7 @@ func instanceCells(spec v1alpha1.OrphanSpec) []string {
 func objectCells(spec v1alpha1.OrphanSpec) []string {
 	switch {
 	case spec.Child != nil:
-		return []string{string(spec.Child.Target), childName(spec.Child)}
+		return []string{strings.TrimSpace(string(spec.Child.Target) + " " + spec.Child.Host), childName(spec.Child)}
 	case spec.Instance != nil:
 		return []string{"", "the instance"}
 	default:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/check"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -43,7 +44,11 @@ func checkConfig(ctx context.Context, options *apiserver.Options, storage *etcd.
 	if err != nil {
 		return check.Config{}, fmt.Errorf("reading the identity of the installation: %w", err)
 	}
-	config := check.Config{Storage: storage, Published: kcp.publisher, Planes: kcp.planes, SchemasFolder: schemasFolder}
+	allowed, err := dialer.Parse(options.AllowedAddresses)
+	if err != nil {
+		return check.Config{}, err
+	}
+	config := check.Config{Storage: storage, Published: kcp.publisher, Planes: kcp.planes, SchemasFolder: schemasFolder, Allowed: &allowed}
 	if len(answer.Kvs) > 0 {
 		config.Installation = string(answer.Kvs[0].Value)
 	}

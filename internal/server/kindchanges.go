@@ -10,14 +10,11 @@ import (
 )
 
 // followKinds creates the watcher for changes of kinds. The kinds of a workspace come from CustomResourceDefinitions and
-// APIBindings, those of the host from CustomResourceDefinitions. Kinds of aggregated API servers are not watched: the resync
+// APIBindings, those of a host from CustomResourceDefinitions. Kinds of aggregated API servers are not watched: the resync
 // notices their changes.
-func followKinds(planes *plane.Set, host bool) *kindwatch.Watcher {
-	resources := map[v1alpha1.Target][]schema.GroupVersionResource{
+func followKinds(planes *plane.Set) *kindwatch.Watcher {
+	return kindwatch.New(planes, map[v1alpha1.Target][]schema.GroupVersionResource{
 		v1alpha1.TargetProvider: {kindwatch.CustomResourceDefinitions, kcp.Bound()},
-	}
-	if host {
-		resources[v1alpha1.TargetHost] = []schema.GroupVersionResource{kindwatch.CustomResourceDefinitions}
-	}
-	return kindwatch.New(planes, resources)
+		v1alpha1.TargetHost:     {kindwatch.CustomResourceDefinitions},
+	})
 }

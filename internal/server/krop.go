@@ -13,6 +13,8 @@ import (
 	"go.opendefense.cloud/krop/internal/blueprintloop"
 	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/fence"
+	"go.opendefense.cloud/krop/internal/hostaccess"
+	"go.opendefense.cloud/krop/internal/hosts"
 	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/internal/owners"
 	"go.opendefense.cloud/krop/internal/policy"
@@ -41,6 +43,7 @@ type krop struct {
 	events     *events.Recorder
 	orphans    *orphan.Ledger
 	policies   *policy.Enforcer
+	hosts      *hosts.Controller
 	blueprints *blueprintloop.Queue
 	instances  *gc.InstanceController
 	builder    *instance.Builder
@@ -49,21 +52,27 @@ type krop struct {
 // assemble creates the parts of the server, each from earlier ones. What concerns a blueprint goes into their queue, whose controller
 // comes last, in openBlueprints. assemble starts nothing. ctx ends with the server.
 func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, to *connections) (*krop, error) {
-	options, planes, bindings := config.Options, to.planes, to.bindings
-	fences, leases := fencesOf(storage), leasesOf(storage)
-	index := protection.NewIndex(storage.Backend)
-	catalog, locks, orphans := &registry.Catalog{Index: index}, &registry.Locks{}, orphan.NewLedger()
-	blueprints := blueprintloop.NewQueue(catalog)
-	users := protection.NewFinder(catalog.Instances(), bindings)
-	recorder, namespaces := events.New(planes, bindings), instance.NewPlaneNamespaces(planes)
-	composer := compose.New(planes, bindings)
-	composer.Events, composer.Nested = recorder, catalog
-	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})
-
+	options, bindings := config.Options, to.bindings
 	allowed, err := dialer.Parse(options.AllowedAddresses)
 	if err != nil {
 		return nil, err
 	}
+	fences, leases, recorder := fencesOf(storage), leasesOf(storage), events.New(to.planes, bindings)
+	providerHosts := hosts.New(hosts.Config{
+		Connector: &hostaccess.Connector{Planes: to.planes, Allowed: allowed}, Providers: to.publisher, GivenUp: storage.Values(givenUpHostsFolder),
+		Owns: leases.Owns, Events: recorder, GracePeriod: options.ProviderGracePeriod,
+	})
+	planes := to.planes.WithHosts(providerHosts)
+	to.planes = planes
+	index := protection.NewIndex(storage.Backend)
+	catalog, locks, orphans := &registry.Catalog{Index: index}, &registry.Locks{}, orphan.NewLedger()
+	blueprints := blueprintloop.NewQueue(catalog)
+	users := protection.NewFinder(catalog.Instances(), bindings)
+	namespaces := instance.NewPlaneNamespaces(planes)
+	composer := compose.New(planes, bindings)
+	composer.Events, composer.Nested = recorder, catalog
+	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})
+
 	since, err := enforcingSince(ctx, storage.Values(admissionFolder))
 	if err != nil {
 		return nil, fmt.Errorf("storage: %w", err)
@@ -83,6 +92,8 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Tracing: config.Generic.TracerProvider,
 	})
 	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle))
+	providerHosts.Subscribe(instances.HostChanged)
+	providerHosts.Subscribe(blueprints.HostChanged)
 
 	builder := &instance.Builder{
 		NewStore: instanceStores(storage, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
@@ -91,7 +102,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	}
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
-		orphans: orphans, policies: policies, blueprints: blueprints, instances: instances, builder: builder,
+		orphans: orphans, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
 	}, nil
 }
 
@@ -146,6 +157,9 @@ func fencesOf(storage *Storage) *fence.Fences {
 
 // replicaSuffixLength makes two processes of one host name differ: one in 27^5 pairs would not.
 const replicaSuffixLength = 5
+
+// givenUpHostsFolder is where etcd has the Hosts that were deleted by force.
+const givenUpHostsFolder = "given-up-hosts"
 
 // unbindingsFolder is where etcd has the deletions of bindings that krop has seen.
 const unbindingsFolder = "unbindings"

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"go.opendefense.cloud/krop/internal/blueprintloop"
+	"go.opendefense.cloud/krop/internal/hosts"
 	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/internal/protection"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -19,7 +20,7 @@ const schemasFolder = "schemas"
 
 func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error) {
 	options, planes, publisher, bindings := h.config.Options, h.kcp.planes, h.kcp.publisher, h.kcp.bindings
-	changes := followKinds(planes, h.config.Host != nil)
+	changes := followKinds(planes)
 	storage, reconciler := blueprint.New(blueprint.Config{
 		Export: h.export, Blueprints: store, Locks: h.locks, Catalog: h.catalog,
 		Revisions: blueprint.NewRevisions(h.records(h.stores["GraphRevision"]), h.storage.Values(schemasFolder)),
@@ -28,7 +29,7 @@ func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error
 			Installation: h.storage.Installation, Limits: options.Limits,
 		},
 		Instances: h.builder, Controller: gc.NewExports(h.instances, bindings), Previews: compose.New(plane.ForPreview(planes), bindings),
-		Publisher: publisher, Consumers: bindings, Routing: h.kcp.routes, Rights: planes, Changes: changes,
+		Publisher: publisher, Consumers: bindings, Routing: h.kcp.routes, Rights: planes, Hosts: planes, Changes: changes,
 		Orphans: h.orphans, GracePeriod: options.ProviderGracePeriod, Events: h.events, Policies: h.policies,
 	})
 	controller := blueprintloop.New(blueprintloop.Config{Queue: h.blueprints, Reconciler: reconciler, Kinds: changes, Resync: options.Resync})
@@ -46,6 +47,13 @@ func openReadOnly(_ context.Context, _ *home, store *kind.Store) (parts, error) 
 // openOrphans reads all records before anything can be recorded.
 func openOrphans(ctx context.Context, h *home, store *kind.Store) (parts, error) {
 	return parts{storage: orphan.NewREST(h.orphans, store, h.export.Cluster)}, h.orphans.Open(ctx, store, h.records(store))
+}
+
+func openHosts(ctx context.Context, h *home, store *kind.Store) (parts, error) {
+	users := &hosts.Users{Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Catalog: h.catalog, Orphans: h.orphans}
+	h.hosts.Open(ctx, h.records(store), users)
+	storage := hosts.NewREST(h.hosts, store, h.config.Options.Limits)
+	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.hosts.Run}, nil
 }
 
 // openUsages begins to follow who has bound the kind before any instance can be deleted.

@@ -79,6 +79,10 @@ spec:
                   apiVersion:
                     description: apiVersion of the child.
                     type: string
+                  host:
+                    description: host is the provider's Host that has the child, if
+                      it is on one.
+                    type: string
                   kind:
                     description: kind of the child.
                     type: string

@@ -99,6 +99,41 @@ spec:
                     type: string
                 type: object
                 x-kubernetes-map-type: atomic
+              defaultTarget:
+                description: defaultTarget is the target of resources that have none.
+                  The default is consumer.
+                enum:
+                - consumer
+                - provider
+                - host
+                type: string
+              hosts:
+                description: hosts says on which cluster, and in which namespaces,
+                  the resources with target host are.
+                properties:
+                  names:
+                    description: |-
+                      names are Hosts of this workspace. The blueprint is compiled against the kinds of the first one. Without names, it uses the
+                      administrator's host.
+                    items:
+                      maxLength: 253
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  namespaces:
+                    description: namespaces is AsWritten (the default) or Isolated.
+                    enum:
+                    - AsWritten
+                    - Isolated
+                    type: string
+                  select:
+                    description: |-
+                      select is a ${} expression over schema that gives one of the names. It is optional with one name. An instance keeps the host
+                      that it was created with.
+                    type: string
+                type: object
+                x-kubernetes-map-type: atomic
               limits:
                 description: limits bound what one consumer may have of the API.
                 properties:
@@ -258,8 +293,8 @@ spec:
                       type: array
                     target:
                       description: |-
-                        target is the plane on which the resource lives: the consumer's workspace (the default), the
-                        provider's workspace, or the host cluster.
+                        target is the plane on which the resource lives: the consumer's workspace, the provider's workspace, or the host
+                        cluster. The default is the blueprint's defaultTarget.
                       enum:
                       - consumer
                       - provider

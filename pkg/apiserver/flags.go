@@ -59,7 +59,7 @@ func (o *Options) addTrust(flags *pflag.FlagSet) {
 	flags.StringVar(&o.ClientCAFile, "client-ca-file", o.ClientCAFile,
 		"Required. Authorities that client certificates of shards and users are verified with. Reloaded when it changes.")
 	flags.StringSliceVar(&o.AllowedAddresses, "allowed-addresses", o.AllowedAddresses,
-		"Addresses that providers may make krop call, as those of admission webhooks: [WORKSPACE=]HOST[:PORT], where HOST is a name, *.suffix, * for all public addresses, an IP address or a network. None by default.")
+		"Addresses that providers may make krop call, as those of admission webhooks and Hosts: [WORKSPACE=]HOST[:PORT], where HOST is a name, *.suffix, * for all public addresses, an IP address or a network. None by default.")
 	o.RequestHeader.AddFlags(flags)
 	flags.Lookup("requestheader-client-ca-file").Usage =
 		"Authorities that certificates of proxies are verified with. Only then are the users believed that they name in request headers."
@@ -78,6 +78,8 @@ func (o *Options) addClients(flags *pflag.FlagSet) {
 		"The cluster that krop runs in is the host, and its pod's service account is krop's user there. Excludes --host-kubeconfig.")
 	flags.StringVar(&o.HostIdentity, "host-identity", o.HostIdentity,
 		"Accept another cluster as the host: the UID of its namespace kube-system. Without it, any cluster but the first one counts as unreachable.")
+	flags.StringSliceVar(&o.HostNamespaces, "host-namespaces", o.HostNamespaces,
+		"Confine krop to these namespaces of the host, so that it needs no rights in others. By default, it uses all.")
 	flags.StringVar(&o.VirtualWorkspaces.URL, "virtual-workspaces-url", o.VirtualWorkspaces.URL,
 		"https://host:port at which kcp itself serves virtual workspaces. Set it if the shard's --shard-virtual-workspace-url points at krop.")
 	flags.StringVar(&o.VirtualWorkspaces.ProxyCertFile, "proxy-client-cert-file", o.VirtualWorkspaces.ProxyCertFile,

@@ -72,6 +72,8 @@ type Options struct {
 	HostInCluster  bool
 	// HostIdentity accepts the cluster with this identity as the host, in place of the pinned one.
 	HostIdentity string
+	// HostNamespaces confines krop to these namespaces of the host.
+	HostNamespaces []string
 	// Workspace is the path of krop's own workspace. Empty means root:krop.
 	Workspace string
 	// ExternalURL is the address that shards reach krop at. Empty means the one that krop bootstrap was given.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/cert"
 
@@ -103,6 +104,11 @@ func (o *Options) validateClients() []error {
 func (o *Options) validateHost() error {
 	if o.HostInCluster && o.HostKubeconfig != "" {
 		return errors.New("--host-in-cluster and --host-kubeconfig exclude each other: there is one host")
+	}
+	for _, namespace := range o.HostNamespaces {
+		if len(content.IsDNS1123Label(namespace)) > 0 {
+			return fmt.Errorf("--host-namespaces: %q is not the name of a namespace", namespace)
+		}
 	}
 	_, err := o.host()
 	return err

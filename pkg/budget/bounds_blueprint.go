@@ -32,6 +32,8 @@ var (
 		Why: "read and parsed as a whole, which takes some ten times as much memory; that of Kubernetes' apps/v1 is 1 MiB"})
 	Blueprints = define(Bound{Name: "max-blueprints", Of: "blueprints of the workspace", Default: 100, Answer: Invalid,
 		Why: "each takes memory for the compiled program with the types of its children's kinds, a watch cache, and watches"})
+	Hosts = define(Bound{Name: "max-hosts", Of: "Hosts of the workspace", Default: 32, Answer: Invalid,
+		Why: "each takes a connection, watches, and a probe every few seconds"})
 )
 
 // Compiling.

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/progress"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -43,6 +44,8 @@ type Config struct {
 	SchemasFolder string
 	// Installation identifies this krop's children on a host that others share.
 	Installation string
+	// Allowed has the addresses at which the Hosts of providers may be. If it is nil, there are none.
+	Allowed *dialer.AllowList
 }
 
 // Run checks until nothing differs, or until patience is used up: what krop is working on differs for a moment. In the
@@ -89,6 +92,7 @@ type look struct {
 	home   v1alpha1.ExportKey
 
 	own        ownObjects
+	hosts      hostLinks
 	blueprints []*blueprint
 	revisions  []*revision // the newest last
 	instances  []*instance
@@ -114,7 +118,10 @@ func once(ctx context.Context, config Config, kinds []kcp.OwnKind) (*Report, err
 	if l.home, err = config.Published.Home(ctx); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context) error{l.readStorage, l.readPublished, l.readLabelled, l.checkConnections} {
+	defer l.hosts.close()
+	for _, step := range []func(context.Context) error{
+		l.readStorage, l.readPublished, l.connectHosts, l.readLabelled, l.findUnusedNamespaces, l.checkConnections,
+	} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
@@ -154,7 +161,7 @@ func (l *look) notChecked(what string, reason error) {
 // planeOf names the plane for people. A workspace with blueprints is a provider's, even if it consumes some, too.
 func (l *look) planeOf(at location) string {
 	if at.cluster == "" {
-		return string(v1alpha1.TargetHost)
+		return listedPlane{target: v1alpha1.TargetHost, host: at.host}.String()
 	}
 	if _, is := l.providers[at.cluster]; is {
 		return string(v1alpha1.TargetProvider) + " " + at.cluster.String()

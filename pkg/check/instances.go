@@ -23,9 +23,13 @@ func (i *instance) child(row v1alpha1.ComposedResource) location {
 		at.cluster = i.at.cluster
 	case v1alpha1.TargetProvider:
 		at.cluster = i.export.Cluster
+	case v1alpha1.TargetHost:
+		at.host = i.host()
 	}
 	return at
 }
+
+func (i *instance) host() v1alpha1.HostKey { return i.export.Host(i.Status.Composition.Host) }
 
 // checkInstances compares instances with their blueprints, bindings and children.
 func (l *look) checkInstances(ctx context.Context) error {

@@ -20,7 +20,8 @@ import (
 
 // location is where an object is. A workspace may be that of a consumer and of a provider, so it doesn't say for whom.
 type location struct {
-	cluster logicalcluster.Name // empty on the host
+	cluster logicalcluster.Name // empty on a host
+	host    v1alpha1.HostKey
 	schema.GroupResource
 	namespace, name string
 }
@@ -40,6 +41,7 @@ const allConsumers logicalcluster.Name = "*"
 type listedPlane struct {
 	target v1alpha1.Target
 	export v1alpha1.ExportKey
+	host   v1alpha1.HostKey
 }
 
 func (s listedPlane) String() string {
@@ -48,20 +50,22 @@ func (s listedPlane) String() string {
 		return "consumers of " + s.export.String()
 	case v1alpha1.TargetProvider:
 		return "provider " + s.export.Cluster.String()
-	default:
-		return string(s.target)
 	}
+	if s.host.Name != "" {
+		return "host " + s.host.String()
+	}
+	return string(s.target)
 }
 
 // readLabelled finds all objects with krop's labels, of whatever kind, on all planes.
 func (l *look) readLabelled(ctx context.Context) error {
-	sources := []listedPlane{{target: v1alpha1.TargetHost}}
+	sources := l.hostPlanes()
 	for provider := range l.providers {
-		sources = append(sources, listedPlane{v1alpha1.TargetProvider, v1alpha1.ExportKey{Cluster: provider}})
+		sources = append(sources, listedPlane{target: v1alpha1.TargetProvider, export: v1alpha1.ExportKey{Cluster: provider}})
 	}
 	for export := range l.exports {
 		if len(l.bindings[export]) > 0 {
-			sources = append(sources, listedPlane{v1alpha1.TargetConsumer, export})
+			sources = append(sources, listedPlane{target: v1alpha1.TargetConsumer, export: export})
 		}
 	}
 	err := each(ctx, sources, l.readSource)
@@ -74,8 +78,18 @@ func (l *look) readLabelledAt(ctx context.Context, from listedPlane, config *res
 	if err != nil {
 		l.notChecked(from.String(), err)
 	}
+	var confined []string
+	if from.target == v1alpha1.TargetHost {
+		confined, _ = l.config.Planes.On(from.host).HostNamespaces(ctx) // it has a configuration
+	}
+	for _, namespace := range append([]string{metav1.NamespaceAll}, confined...) {
+		l.readLabelledIn(ctx, from, config, resources, namespace)
+	}
+}
+
+func (l *look) readLabelledIn(ctx context.Context, from listedPlane, config *rest.Config, resources []schema.GroupVersionResource, namespace string) {
 	for _, resource := range resources {
-		found, err := list(ctx, config, resource, v1alpha1.LabelInstanceUID)
+		found, err := list(ctx, config, resource, namespace, v1alpha1.LabelInstanceUID)
 		if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) || apierrors.IsMethodNotSupported(err) {
 			continue // krop can't have written what it may not read
 		}
@@ -89,7 +103,7 @@ func (l *look) readLabelledAt(ctx context.Context, from listedPlane, config *res
 }
 
 func (l *look) addLabelled(from listedPlane, resource schema.GroupResource, object *metav1.PartialObjectMetadata) {
-	at := location{GroupResource: resource, namespace: object.Namespace, name: object.Name}
+	at := location{host: from.host, GroupResource: resource, namespace: object.Namespace, name: object.Name}
 	switch from.target {
 	case v1alpha1.TargetConsumer:
 		at.cluster = logicalcluster.From(object)
@@ -113,12 +127,12 @@ func listable(config *rest.Config) ([]schema.GroupVersionResource, error) {
 }
 
 // list reads the metadata of the objects that a selector picks: neither Secrets nor large specs travel.
-func list(ctx context.Context, config *rest.Config, resource schema.GroupVersionResource, selector string) ([]metav1.PartialObjectMetadata, error) {
+func list(ctx context.Context, config *rest.Config, resource schema.GroupVersionResource, namespace, selector string) ([]metav1.PartialObjectMetadata, error) {
 	client, err := metadata.NewForConfig(config)
 	if err != nil {
 		return nil, err
 	}
-	found, err := client.Resource(resource).List(ctx, metav1.ListOptions{LabelSelector: selector})
+	found, err := client.Resource(resource).Namespace(namespace).List(ctx, metav1.ListOptions{LabelSelector: selector})
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +141,7 @@ func list(ctx context.Context, config *rest.Config, resource schema.GroupVersion
 
 // find reads the child of a row. It is nil if the child is known not to exist; an error says that this isn't known.
 func (l *look) find(ctx context.Context, of *instance, row v1alpha1.ComposedResource) (metav1.Object, error) {
-	place, err := l.config.Planes.For(ctx, row.Target, of.export, of.at.cluster)
+	place, err := l.config.Planes.On(of.host()).For(ctx, row.Target, of.export, of.at.cluster)
 	if err != nil {
 		return nil, err
 	}

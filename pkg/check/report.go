@@ -48,7 +48,7 @@ const (
 // Difference is one thing that is not as it should be. Two reports have it in common if all fields are equal.
 type Difference struct {
 	Problem Problem `json:"problem"`
-	// Plane is where the object is: "consumer" or "provider" with a logical cluster, or "host".
+	// Plane is where the object is: "consumer" or "provider" with a logical cluster, or "host", with cluster and name if it is a provider's.
 	Plane string `json:"plane"`
 	// Object is its resource, namespace and name.
 	Object string `json:"object"`
@@ -87,6 +87,8 @@ type Report struct {
 	Checked     Counts       `json:"checked"`
 	// Orphans are what krop keeps on purpose. They are no differences.
 	Orphans []v1alpha1.Orphan `json:"orphans,omitempty"`
+	// UnusedNamespaces are no differences either.
+	UnusedNamespaces []UnusedNamespace `json:"unusedNamespaces,omitempty"`
 }
 
 // drop removes the differences of one object.
@@ -123,6 +125,9 @@ func (r *Report) String() string {
 	if len(r.Orphans) > 0 {
 		fmt.Fprintf(&out, "krop keeps %s; see krop orphans --help:\n", v1alpha1.Count(len(r.Orphans), "orphan"))
 		_ = orphantext.Table{Now: time.Now(), Providers: true}.Write(&out, r.Orphans)
+	}
+	for _, unused := range r.UnusedNamespaces {
+		fmt.Fprintf(&out, "unused: namespace %q on %s has no children: delete it if it holds no data that was kept\n", unused.Name, unused.Plane)
 	}
 	for _, u := range r.NotChecked {
 		fmt.Fprintf(&out, "not checked: %s: %s\n", u.What, u.Reason)

@@ -112,7 +112,7 @@ func (l *look) consumerOnEachShard(export v1alpha1.ExportKey) map[string]logical
 
 // configsOf has one for a provider or the host, and one for each shard of consumers.
 func (l *look) configsOf(ctx context.Context, from listedPlane) (configs []*rest.Config, err error) {
-	config, err := l.config.Planes.Config(ctx, from.target, from.export, allConsumers)
+	config, err := l.config.Planes.On(from.host).Config(ctx, from.target, from.export, allConsumers)
 	if err != nil {
 		return nil, err
 	}
@@ -135,9 +135,9 @@ func (l *look) readSource(ctx context.Context, from listedPlane) {
 
 // listServed lists an export's kind as a provider's controller does: on each shard.
 func (l *look) listServed(ctx context.Context, export v1alpha1.ExportKey, resource schema.GroupVersionResource) (served []metav1.PartialObjectMetadata, err error) {
-	configs, err := l.configsOf(ctx, listedPlane{v1alpha1.TargetConsumer, export})
+	configs, err := l.configsOf(ctx, listedPlane{target: v1alpha1.TargetConsumer, export: export})
 	for _, config := range configs {
-		found, failure := list(ctx, config, resource, "")
+		found, failure := list(ctx, config, resource, "", "")
 		served, err = append(served, found...), errors.Join(err, failure)
 	}
 	return served, err

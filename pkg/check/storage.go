@@ -80,6 +80,8 @@ func (l *look) decode(exportCluster logicalcluster.Name, at location, value []by
 			b.export = v1alpha1.ExportKey{Cluster: at.cluster, Name: b.Status.ExportedAPI}
 			l.blueprints = append(l.blueprints, b)
 		}
+	case at.GroupResource == hostKinds:
+		err = l.hosts.add(value)
 	case at.GroupResource == orphanKinds:
 		err = l.addOrphan(value)
 	case at.GroupResource == revisionKinds:

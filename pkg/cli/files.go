@@ -45,11 +45,14 @@ func readInputs(files, schemas []string, stdin io.Reader) (in *inputs, err error
 	for _, d := range in.schemas {
 		d.isSchema = true
 	}
-	if in.kinds, err = kinds.New(); err != nil {
-		return nil, err
+	return in, in.compile()
+}
+
+func (in *inputs) compile() (err error) {
+	if in.kinds, err = kinds.New(); err == nil {
+		in.blueprints, err = compileAll(slices.Concat(in.documents, in.schemas), in.kinds)
 	}
-	in.blueprints, err = compileAll(slices.Concat(in.documents, in.schemas), in.kinds)
-	return in, err
+	return err
 }
 
 func readAll(names []string, stdin io.Reader) ([]*document, error) {

@@ -92,6 +92,9 @@ func (b *blueprint) checkDataPolicy(instance *unstructured.Unstructured) field.E
 
 // failuresOf are the expressions that fail on an instance, and the metadata of children that no API server accepts.
 func (d *document) failuresOf(plan *engine.Plan, instance *unstructured.Unstructured) (problems []problem) {
+	if plan.HostError != nil {
+		return []problem{d.problem(cmp.Or(plan.HostError.Fields...), plan.HostError.Error())}
+	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		if node.Err != nil {

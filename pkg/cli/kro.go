@@ -49,13 +49,14 @@ type usedKind struct {
 // usedKinds also works for a blueprint that is not valid.
 func (b *blueprint) usedKinds() (used []usedKind) {
 	resources, _, _ := unstructured.NestedSlice(b.Object.Object, "spec", "resources")
+	standard, _, _ := unstructured.NestedString(b.Object.Object, "spec", "defaultTarget")
 	for i, resource := range resources {
 		fields, _ := resource.(map[string]any)
 		target, _ := fields["target"].(string)
 		for _, name := range []string{"template", "externalRef"} {
 			body, _ := fields[name].(map[string]any)
 			if gvk := (&unstructured.Unstructured{Object: body}).GroupVersionKind(); gvk.Kind != "" {
-				used = append(used, usedKind{gvk, cmp.Or(v1alpha1.Target(target), v1alpha1.TargetConsumer), fmt.Sprintf("spec.resources[%d].%s.kind", i, name)})
+				used = append(used, usedKind{gvk, cmp.Or(v1alpha1.Target(target), v1alpha1.Target(standard), v1alpha1.TargetConsumer), fmt.Sprintf("spec.resources[%d].%s.kind", i, name)})
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // planText is what krop plan shows to people.
@@ -50,6 +51,9 @@ func (t *planText) add(p *planned) {
 	if p.Blueprint != nil {
 		t.blueprint(p.Blueprint)
 		return
+	}
+	if p.Host != "" {
+		fmt.Fprintf(t, "  on %s\n", engine.DescribeHost(p.Host))
 	}
 	own, anyway := apart(p.Children)
 	t.children(own)

@@ -167,7 +167,7 @@ func (r rendered) addTo(text *strings.Builder, list *unstructured.UnstructuredLi
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(text, "---\n# %s: %s\n%s", node.ID, places[node.Target], written)
+			fmt.Fprintf(text, "---\n# %s: %s\n%s", node.ID, placeOf(plan, node), written)
 		}
 	}
 	return nil
@@ -212,6 +212,13 @@ var places = map[v1alpha1.Target]string{
 	v1alpha1.TargetConsumer: "in the consumer's workspace",
 	v1alpha1.TargetProvider: "in the provider's workspace",
 	v1alpha1.TargetHost:     "on the host",
+}
+
+func placeOf(plan *engine.Plan, node *engine.NodePlan) string {
+	if node.Target == v1alpha1.TargetHost && plan.Host != "" {
+		return "on " + engine.DescribeHost(plan.Host)
+	}
+	return places[node.Target]
 }
 
 // remarkOn says why a node has no children.

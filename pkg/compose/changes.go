@@ -26,7 +26,7 @@ func (w *work) changes(ctx context.Context, plan *engine.Plan, rows []v1alpha1.C
 	if redact == nil {
 		redact = redacted
 	}
-	out, left := &v1alpha1.Changes{Unchanged: unchanged}, maxChangedBytes
+	out, left := &v1alpha1.Changes{Host: plan.Host, Unchanged: unchanged}, maxChangedBytes
 	for _, each := range changed {
 		shown := redact(*each.ChildChange)
 		left = shorten(&shown, left)

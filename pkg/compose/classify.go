@@ -163,7 +163,7 @@ func problemOf(request Request, f finding) *problem {
 		return ofSharedPlane(request, f.key.Target, answer.Status())
 	default:
 		// What failed on the way says where krop's servers are, which is for logs only.
-		return newProblem(http.StatusServiceUnavailable, place(f.key.Target)+" can't be reached now")
+		return newProblem(http.StatusServiceUnavailable, request.place(f.key.Target)+" can't be reached now")
 	}
 }
 
@@ -213,12 +213,12 @@ func ofSharedPlane(request Request, target v1alpha1.Target, said metav1.Status) 
 		return p
 	}
 	code := cmp.Or(said.Code, http.StatusInternalServerError)
-	kind := fmt.Sprintf("the API server of %s answers %d %s", place(target), code, http.StatusText(int(code)))
+	kind := fmt.Sprintf("the API server of %s answers %d %s", request.place(target), code, http.StatusText(int(code)))
 	switch {
 	case code == http.StatusForbidden && strings.Contains(said.Message, "exceeded quota"):
-		kind = fmt.Sprintf("a quota in %s is used up", place(target))
+		kind = fmt.Sprintf("a quota in %s is used up", request.place(target))
 	case code == http.StatusNotFound && said.Details != nil && said.Details.Kind == namespaces.Resource:
-		kind = fmt.Sprintf("its namespace does not exist in %s", place(target))
+		kind = fmt.Sprintf("its namespace does not exist in %s", request.place(target))
 	}
 	return withheld(request, code, kind)
 }
@@ -256,11 +256,14 @@ func reasonOf(code int32) metav1.StatusReason {
 }
 
 func permission(request Request, f finding, denial plane.Denial) string {
-	what := fmt.Sprintf("krop may not %s %s in %s", denial.Verb, denial.Resource, place(f.key.Target))
+	what := fmt.Sprintf("krop may not %s %s in %s", denial.Verb, denial.Resource, request.place(f.key.Target))
 	switch f.key.Target {
 	case v1alpha1.TargetConsumer:
 		return what + ": " + acceptance(request.Program, denial.Resource)
 	case v1alpha1.TargetHost:
+		if request.hostKey().Name != "" {
+			return what + ": the provider has to grant it to krop's user there"
+		}
 		return what + ": grant it to krop's user there, as the output of `krop manifests host` does for Secrets"
 	default:
 		return what + ": grant it to krop's user there"

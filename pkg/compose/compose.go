@@ -90,6 +90,9 @@ type Request struct {
 	// Reads is called before Apply reads objects that the instance only refers to. The caller can then watch them without missing a
 	// change. May be nil.
 	Reads func([]engine.Reference)
+
+	// host is the Host that a plan has chosen. Until then, it is the one in the instance's inventory.
+	host string
 }
 
 func (r Request) instanceKey() v1alpha1.InstanceKey {

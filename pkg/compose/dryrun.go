@@ -43,7 +43,7 @@ func skipped(plan *engine.Plan, node *engine.NodePlan, err error) error {
 		return errNoDryRun
 	case plane.IsNotServed(err) && creates(plan, node.Target, kinds...):
 		return errKindToCome
-	case lacksNamespace(err) && creates(plan, node.Target, namespaces):
+	case lacksNamespace(err) && (node.Isolated || creates(plan, node.Target, namespaces)):
 		return errNamespaceToCome
 	default:
 		return err

@@ -113,7 +113,7 @@ func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory
 }
 
 func (c *Composer) mark(ctx context.Context, request Request, row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource) error {
-	at, err := c.planes.For(ctx, row.Target, request.Program.Export, request.Consumer)
+	at, err := c.plane(ctx, request, row.Target)
 	if err != nil {
 		return err
 	}

@@ -21,9 +21,10 @@ type Names struct {
 	reserved map[objectName]*Reservation
 }
 
-// objectName is a child with the workspace that it is in. On the host, that is none.
+// objectName is a child with the workspace or the host that it is on.
 type objectName struct {
 	cluster logicalcluster.Name
+	host    v1alpha1.HostKey
 	key     v1alpha1.ObjectKey
 }
 
@@ -79,6 +80,8 @@ func (r Request) reserve(key v1alpha1.ObjectKey) error {
 		name.cluster = r.Consumer
 	case v1alpha1.TargetProvider:
 		name.cluster = r.Program.Export.Cluster
+	case v1alpha1.TargetHost:
+		name.host = r.hostKey()
 	}
 	return r.Names.take(name)
 }

@@ -71,7 +71,7 @@ func (w *work) adoptable(a attempt) bool {
 	case releasedBy == "" && w.isWrittenForOther(a.foreign):
 		return false
 	default:
-		return a.node.ConflictPolicy == v1alpha1.ConflictAdopt && (releasedBy == "" || a.child.Key.Target == v1alpha1.TargetConsumer)
+		return a.node.ConflictPolicy == v1alpha1.ConflictAdopt && (releasedBy == "" || a.child.Key.Target == v1alpha1.TargetConsumer || a.node.Isolated)
 	}
 }
 

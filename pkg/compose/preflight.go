@@ -95,9 +95,12 @@ func (w *work) findings(plan *engine.Plan) []finding {
 		key := v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, GroupResource: namespaces, Name: w.request.Instance.GetNamespace()}
 		findings = append(findings, finding{key: key, err: w.request.NamespaceDenied})
 	}
+	if plan.HostError != nil {
+		findings = append(findings, finding{err: plan.HostError})
+	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if node.Err != nil && !w.isBlocked(node) && w.blames(node.Outcome, node.Err) {
+		if node.Err != nil && node.Err != plan.HostError && !w.isBlocked(node) && w.blames(node.Outcome, node.Err) {
 			findings = append(findings, finding{node: node, err: node.Err})
 		}
 	}

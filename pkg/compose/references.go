@@ -45,6 +45,7 @@ func (w *work) plan(ctx context.Context) *engine.Plan {
 func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 	for {
 		plan := w.request.Program.Plan(w.request.Instance, w.request.Consumer, w.observed, w.references)
+		w.request.host = plan.Host
 		unread, references := w.unread(plan)
 		if len(unread) == 0 {
 			return plan

@@ -89,7 +89,7 @@ type located struct {
 }
 
 func (r remover) locate(ctx context.Context, row v1alpha1.ComposedResource) (located, error) {
-	at, err := r.composer.planes.For(ctx, row.Target, r.request.Program.Export, r.request.Consumer)
+	at, err := r.composer.plane(ctx, r.request, row.Target)
 	return located{at: at, child: plane.Object{GVR: r.request.version(row), Kind: row.Kind, Namespace: row.Namespace, Name: row.Name}}, err
 }
 
@@ -101,6 +101,9 @@ func (r remover) find(ctx context.Context, row v1alpha1.ComposedResource) (found
 	switch {
 	case err == nil && r.request.owns(row, found.live):
 		return found, nil
+	case errors.Is(err, plane.ErrHostGone) && deletion.Decide(r.facts(row)).Removes():
+		logger(ctx, r.request).Info("child is left on a host that was given up", "host", r.request.hostKey().Name, "child", childName(row.Key()))
+		return located{}, nil
 	case err == nil, plane.IsGone(err), r.composer.stored().IsGone(ctx, r.request.instanceKey(), row):
 		return located{}, nil
 	default:

@@ -61,7 +61,7 @@ func (w *work) intended(plan *engine.Plan, rows []v1alpha1.ComposedResource) sta
 
 func (w *work) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource) v1alpha1.Composition {
 	return v1alpha1.Composition{
-		GraphRevision: w.request.Program.Revision, Previous: w.request.Previous, Rejected: w.request.Rejected,
+		GraphRevision: w.request.Program.Revision, Previous: w.request.Previous, Rejected: w.request.Rejected, Host: plan.Host,
 		ObservedGeneration: w.request.Instance.GetGeneration(), Resources: rows, References: plan.ComposedReferences(),
 	}
 }

@@ -119,7 +119,7 @@ func (w *work) row(key v1alpha1.ObjectKey) *v1alpha1.ComposedResource {
 }
 
 func (w *work) plane(ctx context.Context, target v1alpha1.Target) (plane.Plane, error) {
-	return w.composer.planes.For(ctx, target, w.request.Program.Export, w.request.Consumer)
+	return w.composer.plane(ctx, w.request, target)
 }
 
 func (w *work) writeOptions() plane.WriteOptions {
@@ -312,7 +312,7 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 	a.child.Object = engine.WithData(a.withCreation(live))
 	switch a.child.Object = a.withRunFinalizer(live); {
 	case live == nil:
-		a.answer, a.err = at.Create(ctx, a.node.GVR, a.child.Object, w.writeOptions())
+		a.answer, a.err = w.create(ctx, at, a)
 	case a.needsReplacement(live):
 	case w.isOnlyNormalized(ctx, at, a):
 		a.answer = live

@@ -63,7 +63,7 @@ func Risks(before, after Edition) map[v1alpha1.NodeID]Risk {
 			continue
 		}
 		risk := RiskReplaced
-		if sameDefaults && next != nil && !next.External {
+		if sameDefaults && next != nil && !next.External && before.Isolates == after.Isolates && next.Isolated == node.Isolated {
 			risk = change.risk(node.ID, sets.KeySet(was[node.ID].on), sets.KeySet(is[next.ID].on))
 		}
 		if risk != RiskNone {

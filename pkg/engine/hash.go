@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -59,8 +60,11 @@ func Defaulted(spec v1alpha1.ResourceGraphDefinitionSpec) v1alpha1.ResourceGraph
 		setDefault(&out.Schema.Group, DefaultGroup)
 		setDefault(&out.Schema.Scope, v1alpha1.ScopeNamespaced)
 	}
+	if out.Hosts != nil && out.Hosts.Namespaces == v1alpha1.NamespacesAsWritten {
+		out.Hosts.Namespaces = ""
+	}
 	for i := range out.Resources {
-		setDefault(&out.Resources[i].Target, v1alpha1.TargetConsumer)
+		setDefault(&out.Resources[i].Target, cmp.Or(out.DefaultTarget, v1alpha1.TargetConsumer))
 		setDefault(&out.Resources[i].ConflictPolicy, v1alpha1.ConflictFail)
 		setDefault(&out.Resources[i].DeletionPolicy, v1alpha1.DeletionDelete)
 	}

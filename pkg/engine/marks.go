@@ -84,7 +84,8 @@ func Released(child *unstructured.Unstructured, instance v1alpha1.InstanceKey, i
 func withoutPrefix(in map[string]string) map[string]string {
 	out := maps.Clone(in)
 	maps.DeleteFunc(out, func(key, _ string) bool {
-		return strings.HasPrefix(key, v1alpha1.Prefix) && !v1alpha1.IsOwnAnnotation(key)
+		isOfNamespace := key == v1alpha1.LabelIsolatedProvider || key == v1alpha1.LabelIsolatedConsumer
+		return strings.HasPrefix(key, v1alpha1.Prefix) && !v1alpha1.IsOwnAnnotation(key) && !isOfNamespace
 	})
 	return out
 }

@@ -34,6 +34,10 @@ type Plan struct {
 	StatusWaiting []*Waiting
 	// StatusError is set when a status expression fails.
 	StatusError error
+	// Host is the instance's Host; empty for the administrator's host.
+	Host string
+	// HostError is set if the instance selects no Host of the blueprint, or another one than it has. All nodes on the host have failed then.
+	HostError *ExpressionError
 
 	evaluation Evaluation
 	observed   Observed

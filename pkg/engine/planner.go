@@ -22,7 +22,10 @@ func (p *Program) Plan(instance *unstructured.Unstructured, consumer logicalclus
 		plan.Nodes[i].Node, plan.Nodes[i].DeletionPolicy = &p.Nodes[i], p.deletionPolicy(&p.Nodes[i], instance)
 	}
 	plan.evaluation = p.Graph.Start(withConsumer(instance, consumer))
+	plan.Host, plan.HostError = p.chooseHost(plan.evaluation, instance)
 	planner := planner{
+		host:       plan.Host,
+		hostError:  plan.HostError,
 		evaluation: plan.evaluation,
 		naming:     naming{program: p, consumer: consumer, instance: instance},
 		observed:   observed,
@@ -74,6 +77,8 @@ func (p *Plan) Node(id v1alpha1.NodeID) *NodePlan {
 // planner visits a program's nodes in order.
 type planner struct {
 	evaluation Evaluation
+	host       string
+	hostError  *ExpressionError
 	naming     naming
 	observed   Observed
 	read       ReadResults
@@ -94,6 +99,9 @@ func (p *planner) visit(node *NodePlan) {
 		return
 	case ignored:
 		node.Outcome = Ignored
+		return
+	case node.Target == v1alpha1.TargetHost && p.hostError != nil:
+		node.decide(p.hostError)
 		return
 	case node.External:
 		p.planReference(node)
@@ -120,10 +128,13 @@ func (p *planner) addChildren(node *NodePlan, objects []*unstructured.Unstructur
 	}
 	node.Children = make([]Child, 0, len(objects))
 	for _, object := range objects {
-		switch {
-		case object.GetName() == "":
+		if object.GetName() == "" {
 			return errors.New("metadata.name is empty")
-		case node.Namespaced && object.GetNamespace() == "":
+		}
+		if err := p.naming.placeChild(node.Node, object); err != nil {
+			return err
+		}
+		if node.Namespaced && object.GetNamespace() == "" {
 			return errors.New("metadata.namespace is empty")
 		}
 		object.SetName(p.naming.child(node.Node, object.GetName()))
@@ -228,11 +239,16 @@ func (n *NodePlan) setElementReadiness(elements []error) {
 // nothing.
 func (p *planner) planReference(node *NodePlan) {
 	reference, err := p.evaluation.Reference(node.ID)
+	if err == nil {
+		err = p.naming.place(node.Node, &reference.Namespace, &reference.Name)
+	}
 	if err != nil {
 		node.decide(err)
 		return
 	}
-	reference.Target, reference.GVR = node.Target, node.GVR
+	if reference.Target, reference.GVR = node.Target, node.GVR; node.Target == v1alpha1.TargetHost {
+		reference.Host = p.host
+	}
 	node.Reference = reference
 	reading, tried := p.read[reference.Key()]
 	read := tried && reading.Failure == ""

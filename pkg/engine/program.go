@@ -35,6 +35,11 @@ type Program struct {
 	// Nodes are in topological order: a node comes after all that it depends on.
 	Nodes []Node
 
+	// Hosts are the provider's Hosts that instances can be on. Without any, they are on the administrator's host.
+	Hosts []string
+	// Isolates says that each namespace of each consumer has its own namespace on the host.
+	Isolates bool
+
 	// TeardownOnly says that the program stands in for a blueprint that doesn't compile. It can't plan.
 	TeardownOnly bool
 	// Graph evaluates the blueprint's expressions.
@@ -77,8 +82,12 @@ type Node struct {
 	// StatusReads are the fields of a status that expressions may read, for a node with the update policy RunOnce.
 	StatusReads []string
 	// Data is what the author says about HoldsData; nil if nothing.
-	Data           *bool
-	Naming         v1alpha1.Naming
+	Data   *bool
+	Naming v1alpha1.Naming
+	// Isolated says that the node's objects are in isolated namespaces of the consumer, or are such namespaces.
+	Isolated bool
+	// Namespace is that of the template, if it has no expression.
+	Namespace      string
 	ExternalFields []FieldPath // set when a child is created, and then left to others
 	// Origin is the export that the child's kind comes from, if the kind is bound from one. If krop serves that export, the
 	// children are instances themselves.

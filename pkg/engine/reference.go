@@ -12,7 +12,9 @@ import (
 // Reference is what an external node reads: one object by name, or those that a selector picks.
 type Reference struct {
 	Target v1alpha1.Target
-	GVR    schema.GroupVersionResource
+	// Host is the instance's Host, if the target is the host.
+	Host string
+	GVR  schema.GroupVersionResource
 	// Namespace of the object. Empty for cluster-scoped kinds and, with a selector, for all namespaces.
 	Namespace string
 	// Name of the object, empty with a selector.

@@ -12,6 +12,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -19,6 +20,7 @@ import (
 type candidate struct {
 	export   v1alpha1.ExportKey
 	target   v1alpha1.Target
+	host     string // the provider's Host, if the child is on one
 	object   plane.Object
 	uid      types.UID
 	instance types.UID
@@ -35,7 +37,7 @@ func (c candidate) key() v1alpha1.ObjectKey {
 func (k *servedKind) candidateOf(of planeResource, child metav1.Object) candidate {
 	labels := child.GetLabels()
 	return candidate{
-		export: k.export, target: of.target, uid: child.GetUID(),
+		export: k.export, target: of.target, host: of.host, uid: child.GetUID(),
 		object:   plane.Object{GVR: of.gvr, Namespace: child.GetNamespace(), Name: child.GetName()},
 		instance: types.UID(labels[v1alpha1.LabelInstanceUID]), consumer: logicalcluster.Name(labels[v1alpha1.LabelConsumerCluster]),
 	}
@@ -43,7 +45,7 @@ func (k *servedKind) candidateOf(of planeResource, child metav1.Object) candidat
 
 func (k *servedKind) candidateOfRow(instance *unstructured.Unstructured, row v1alpha1.ComposedResource) candidate {
 	return candidate{
-		export: k.export, target: row.Target, uid: row.UID,
+		export: k.export, target: row.Target, host: resourceOn(row.Target, row.GVR(), engine.HostOf(instance)).host, uid: row.UID,
 		object:   plane.Object{GVR: row.GVR(), Namespace: row.Namespace, Name: row.Name},
 		instance: instance.GetUID(), consumer: logicalcluster.From(instance),
 	}
@@ -55,7 +57,7 @@ func candidateOfRecord(spec v1alpha1.OrphanSpec) candidate {
 	c := candidate{export: id.Export, uid: id.UID, instance: spec.Instance.UID, consumer: logicalcluster.Name(spec.Instance.Cluster)}
 	if child := spec.Child; child != nil {
 		gvr := v1alpha1.ComposedResource{APIVersion: child.APIVersion, Resource: child.Resource}.GVR()
-		c.target, c.object = child.Target, plane.Object{GVR: gvr, Namespace: child.Namespace, Name: child.Name}
+		c.target, c.host, c.object = child.Target, child.Host, plane.Object{GVR: gvr, Namespace: child.Namespace, Name: child.Name}
 	}
 	return c
 }

@@ -56,11 +56,11 @@ func (x *index) sources() sets.Set[planeResource] {
 }
 
 // sourcesOf lists the resources of an instance's inventory, sorted.
-func sourcesOf(rows []v1alpha1.ComposedResource) []planeResource {
+func sourcesOf(rows []v1alpha1.ComposedResource, host string) []planeResource {
 	sources := sets.New[planeResource]()
 	for _, row := range rows {
 		if row.Resource != "" {
-			sources.Insert(planeResource{target: row.Target, gvr: row.GVR()})
+			sources.Insert(resourceOn(row.Target, row.GVR(), host))
 		}
 	}
 	return slices.SortedFunc(maps.Keys(sources), func(a, b planeResource) int { return strings.Compare(a.String(), b.String()) })

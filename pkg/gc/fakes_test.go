@@ -337,7 +337,7 @@ func newSources() *sources {
 }
 
 func (s *sources) Watch(ctx context.Context, target v1alpha1.Target, _ v1alpha1.ExportKey, _ string, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error {
-	of := planeResource{target, gvr}
+	of := planeResource{target: target, gvr: gvr}
 	s.mutex.Lock()
 	s.open[of] = handle
 	s.starts[of]++

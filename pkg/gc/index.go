@@ -1,6 +1,7 @@
 package gc
 
 import (
+	"path"
 	"slices"
 	"sync"
 	"time"
@@ -35,6 +36,7 @@ type index struct {
 // indexed is what is known of an instance.
 type indexed struct {
 	key      v1alpha1.InstanceKey
+	host     string
 	usage    *usage           // nil until the instance itself was put
 	state    v1alpha1.Summary // that the metrics have; empty if none
 	progress progress
@@ -58,11 +60,16 @@ type bindingState struct {
 type planeResource struct {
 	target v1alpha1.Target
 	gvr    schema.GroupVersionResource
+	host   string // the provider's Host, if the resource is on one
 }
 
-// String is "target group/version/resource".
+func resourceOf(reference engine.Reference) planeResource {
+	return resourceOn(reference.Target, reference.GVR, reference.Host)
+}
+
+// String is "target/host group/version/resource".
 func (s planeResource) String() string {
-	return string(s.target) + " " + s.gvr.Group + "/" + s.gvr.Version + "/" + s.gvr.Resource
+	return path.Join(string(s.target), s.host) + " " + s.gvr.Group + "/" + s.gvr.Version + "/" + s.gvr.Resource
 }
 
 // location is where instances find an object that they refer to. With an empty name, they select objects of the source. On
@@ -81,7 +88,7 @@ func locate(s planeResource, cluster logicalcluster.Name, namespace, name string
 }
 
 func (i *indexed) locate(reference engine.Reference) location {
-	of := planeResource{reference.Target, reference.GVR}
+	of := resourceOf(reference)
 	if reference.Selector != nil {
 		return locate(of, i.key.Cluster, "", "")
 	}
@@ -101,13 +108,13 @@ func (x *index) put(instance *unstructured.Unstructured) (key v1alpha1.InstanceK
 	key = v1alpha1.InstanceKey{
 		Export: x.export, Cluster: logicalcluster.From(instance), Namespace: instance.GetNamespace(), Name: instance.GetName(),
 	}
-	rows := inventory(instance)
-	sources, children, now := sourcesOf(rows), childHashes(rows), progressOf(instance)
+	rows, host := inventory(instance), engine.HostOf(instance)
+	sources, children, now := sourcesOf(rows, host), childHashes(rows), progressOf(instance)
 	x.mutex.Lock()
 	defer x.mutex.Unlock()
 	i := x.ensure(key, instance.GetUID())
 	before := i.usage
-	i.children = children
+	i.children, i.host = children, host
 	if !x.closed {
 		i.count(now.state)
 	}
@@ -319,7 +326,7 @@ func (x *index) referring(to location, had []labels.Labels, pause time.Duration)
 
 func (i *indexed) selects(at location, had []labels.Labels) bool {
 	return slices.ContainsFunc(i.references, func(reference engine.Reference) bool {
-		return reference.Selector != nil && reference.Target == at.target && reference.GVR == at.gvr &&
+		return reference.Selector != nil && resourceOf(reference) == at.planeResource &&
 			slices.ContainsFunc(had, func(labels labels.Labels) bool { return reference.Matches(at.namespace, at.name, labels) })
 	})
 }
@@ -337,7 +344,7 @@ func (x *index) referringTo(s planeResource) (keys []v1alpha1.InstanceKey) {
 	x.mutex.RLock()
 	defer x.mutex.RUnlock()
 	for _, i := range x.instances {
-		if slices.ContainsFunc(i.references, func(r engine.Reference) bool { return r.Target == s.target && r.GVR == s.gvr }) {
+		if slices.ContainsFunc(i.references, func(r engine.Reference) bool { return resourceOf(r) == s }) {
 			keys = append(keys, i.key)
 		}
 	}

@@ -113,7 +113,7 @@ func TestAnEventOfAChildBringsAPassAndItsEchoDoesNot(t *testing.T) {
 	}
 	b.stored.put(instance("c", "a", "1"))
 	b.start(t, testProgram("v1", secretNode))
-	of := planeResource{v1alpha1.TargetProvider, testGVR}
+	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
 	b.idle(t)
 	before := b.composer.count("v1 a")
@@ -141,7 +141,7 @@ func TestAChildWithoutItsLabelStillFindsItsInstance(t *testing.T) {
 	b := newBed()
 	b.stored.put(instance("c", "a", uid))
 	b.start(t, testProgram("v1", secretNode))
-	of := planeResource{v1alpha1.TargetProvider, testGVR}
+	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
 	b.idle(t)
 	before := b.composer.count("v1 a")
@@ -159,7 +159,7 @@ func TestAChildWithAnothersLabelStillFindsItsInstance(t *testing.T) {
 	b.stored.put(mine)
 	b.stored.put(others)
 	b.start(t, testProgram("v1", secretNode))
-	of := planeResource{v1alpha1.TargetProvider, testGVR}
+	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
 	b.idle(t)
 	before := b.composer.count("v1 a")
@@ -211,7 +211,7 @@ func TestARequestWithAnOlderProgramIsFollowedByAPass(t *testing.T) {
 func TestAChildsEventThatCameBeforeItsInstanceIsNotLost(t *testing.T) {
 	b := newBed()
 	b.start(t, testProgram("v1", secretNode))
-	of := planeResource{v1alpha1.TargetProvider, testGVR}
+	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
 	unlock, err := b.stored.Lock(t.Context(), testKey("c", "a")) // as a request does
 	if err != nil {
@@ -328,8 +328,8 @@ func TestASwappedProgramReachesEveryInstanceAndTheSameOneNone(t *testing.T) {
 	b.stored.put(instance("c", "a", "1", old))
 	b.stored.put(instance("c", "b", "2"))
 	b.start(t, testProgram("v1", secretNode))
-	secrets := planeResource{v1alpha1.TargetProvider, testGVR}
-	dropped := planeResource{v1alpha1.TargetProvider, old.GVR()}
+	secrets := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
+	dropped := planeResource{target: v1alpha1.TargetProvider, gvr: old.GVR()}
 	eventually(t, "what only an inventory lists is watched too", func() bool { return b.sources.isOpen(secrets) && b.sources.isOpen(dropped) })
 	b.idle(t)
 
@@ -447,7 +447,7 @@ func TestAnEventEndsTheBackoffOfAFailingInstance(t *testing.T) {
 	}
 	b.stored.put(instance("c", "a", "1"))
 	b.start(t, testProgram("v1", secretNode))
-	of := planeResource{v1alpha1.TargetProvider, testGVR}
+	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
 	key := testKey("c", "a")
 	eventually(t, "passes fail", func() bool { return b.failures.NumRequeues(key) >= 3 })

@@ -2,6 +2,7 @@ package gc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -35,7 +36,10 @@ type orphanedChild struct {
 
 // read says whether the child still is what it was when it was found.
 func (s sweep) read(ctx context.Context, o *orphanedChild) (exists bool, err error) {
-	if o.at, err = s.Planes.For(ctx, o.target, o.export, o.consumer); err != nil {
+	if o.at, err = plane.On(s.Planes, o.export.Host(o.host)).For(ctx, o.target, o.export, o.consumer); err != nil {
+		if errors.Is(err, plane.ErrNoSuchHost) || errors.Is(err, plane.ErrHostGone) {
+			return false, nil // if the Host comes back, a watch finds the child again
+		}
 		return false, err
 	}
 	if o.found = o.object; o.target == v1alpha1.TargetConsumer {
@@ -164,7 +168,7 @@ func (s sweep) recordOf(o orphanedChild) v1alpha1.OrphanSpec {
 	}
 	spec.Instance = orphanInstance(o.instanceKey(), o.instance)
 	spec.Child = &v1alpha1.OrphanChild{
-		Target: o.target, APIVersion: o.found.GVR.GroupVersion().String(), Kind: o.live.GetKind(), Resource: o.object.GVR.Resource,
+		Target: o.target, Host: o.host, APIVersion: o.found.GVR.GroupVersion().String(), Kind: o.live.GetKind(), Resource: o.object.GVR.Resource,
 		Namespace: o.object.Namespace, Name: o.object.Name, UID: o.uid,
 	}
 	return spec

@@ -32,7 +32,7 @@ func TestOrphanCandidatesOfAnotherReplicaAreLeftToIt(t *testing.T) {
 		t.Fatal("both clusters are in one slice")
 	}
 	b.start(t, testProgram("v1", secretNode))
-	of := planeResource{v1alpha1.TargetProvider, testGVR}
+	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
 	orphan := child("orphan", "u", "1", "c", "dead")
 	b.place(of, orphan)

@@ -153,7 +153,7 @@ func TestTheFinalizerStaysUntilTeardownIsDone(t *testing.T) {
 	deleted.SetDeletionTimestamp(&now)
 	b.stored.put(deleted)
 	b.start(t, testProgram("v1", secretNode))
-	of := planeResource{v1alpha1.TargetProvider, testGVR}
+	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
 	b.idle(t)
 	if b.gone(testKey("c", "a")) || left != 2 {
@@ -188,7 +188,7 @@ func sweepBed(t *testing.T) (*bed, planeResource) {
 	t.Helper()
 	b := newBed()
 	b.start(t, testProgram("v1", secretNode))
-	of := planeResource{v1alpha1.TargetProvider, testGVR}
+	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
 	return b, of
 }
@@ -268,7 +268,7 @@ func TestChildrenOfALostStorageAreLeft(t *testing.T) {
 	b := newBed()
 	b.InstanceController.config.StorageSince = time.Now().Add(-time.Hour)
 	b.start(t, testProgram("v1", secretNode))
-	of := planeResource{v1alpha1.TargetProvider, testGVR}
+	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
 	created := func(name string, ago time.Duration) *unstructured.Unstructured {
 		object := child(name, "uid-"+name, "1", "c", "dead")
@@ -322,7 +322,7 @@ func TestOnASharedHostOnlyTheProvidersOwnChildrenAreSwept(t *testing.T) {
 	b := newBed()
 	b.InstanceController.config.Installation = "this-krop"
 	b.start(t, testProgram("v1", node))
-	of := planeResource{v1alpha1.TargetHost, testGVR}
+	of := planeResource{target: v1alpha1.TargetHost, gvr: testGVR}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
 	marked := func(name, provider, installation string) *unstructured.Unstructured {
 		object := child(name, "uid-"+name, "1", "c", "dead")

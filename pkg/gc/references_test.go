@@ -21,9 +21,9 @@ var (
 	vpcs      = schema.GroupVersionResource{Group: "net.example.org", Version: "v1", Resource: "vpcs"}
 	vpcNode   = engine.Node{ID: "vpc", Target: v1alpha1.TargetConsumer, GVR: vpcs, External: true}
 	vpcsNode  = engine.Node{ID: "vpcs", Target: v1alpha1.TargetConsumer, GVR: vpcs, External: true, Selects: true}
-	allVPCs   = planeResource{outside(v1alpha1.TargetConsumer), vpcs}
+	allVPCs   = planeResource{target: outside(v1alpha1.TargetConsumer), gvr: vpcs}
 	hostNode  = engine.Node{ID: "image", Target: v1alpha1.TargetHost, GVR: vpcs, External: true}
-	allOnHost = planeResource{outside(v1alpha1.TargetHost), vpcs}
+	allOnHost = planeResource{target: outside(v1alpha1.TargetHost), gvr: vpcs}
 )
 
 // named refers to an object of the consumer's namespace "default".
@@ -357,7 +357,7 @@ func TestWhatAnInstanceReadsIsAnothersChild(t *testing.T) {
 	b.stored.put(instance("c1", "owns", "1"))
 	b.stored.put(instance("c1", "reads", "2"))
 	b.listed(t, testProgram("v1", inside, vpcNode), allVPCs)
-	ofChildren := planeResource{v1alpha1.TargetConsumer, vpcs}
+	ofChildren := planeResource{target: v1alpha1.TargetConsumer, gvr: vpcs}
 	eventually(t, "children are watched", func() bool { return b.sources.isOpen(ofChildren) })
 	changed := child("net", "net", "7", "c1", "1")
 	changed.SetAnnotations(map[string]string{v1alpha1.AnnotationCluster: "c1"})
@@ -372,7 +372,7 @@ func TestAnInstanceOfTheSameNameIsAnother(t *testing.T) {
 	x.willRefer(key, "new", []engine.Reference{named("other")})
 	x.remove("old")
 	at := func(name string) location {
-		return locate(planeResource{v1alpha1.TargetConsumer, vpcs}, "c1", "default", name)
+		return locate(planeResource{target: v1alpha1.TargetConsumer, gvr: vpcs}, "c1", "default", name)
 	}
 	if found := x.referring(at("net"), nil, 0); len(found) != 0 {
 		t.Errorf("what the predecessor read finds %v", found)

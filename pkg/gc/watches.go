@@ -90,16 +90,20 @@ func (w *watches) needed() map[watched]bool {
 		needed[watched{planeResource: of}] = false
 	}
 	programs, _ := w.kind.serving()
-	for _, node := range programs.Current().Nodes {
-		if !node.External {
-			needed[watched{planeResource: planeResource{node.Target, node.GVR}}] = false
+	current := programs.Current()
+	for _, node := range current.Nodes {
+		for _, resource := range resourcesOf(current, node) {
+			if !node.External {
+				needed[watched{planeResource: resource}] = false
+			}
 		}
 	}
 	for _, program := range programs.Loaded() {
 		for _, node := range program.Nodes {
-			if node.External {
-				of := watched{planeResource: planeResource{node.Target, node.GVR}, all: true}
-				needed[of] = needed[of] || node.Selects
+			for _, resource := range resourcesOf(program, node) {
+				if of := (watched{planeResource: resource, all: true}); node.External {
+					needed[of] = needed[of] || node.Selects
+				}
 			}
 		}
 	}
@@ -141,7 +145,10 @@ func (w *watches) watch(ctx context.Context, of watched, selected bool, stopPrev
 }
 
 func (w *watches) follow(ctx context.Context, of watched, handle func(watch.EventType, metav1.Object)) error {
-	sources := w.kind.controller.config.Sources
+	sources, err := sourcesOn(w.kind.controller.config.Sources, w.kind.export.Host(of.host))
+	if err != nil {
+		return err
+	}
 	if of.all {
 		return sources.WatchAll(ctx, of.target, w.kind.export, of.gvr, handle)
 	}

@@ -51,6 +51,8 @@ func (c Commands) advise(instance Instance, owner *Graph, node Node) *Advice {
 		return c.acceptClaims(owner.Instance)
 	case says("the provider's workspace: grant it"):
 		return &Advice{Text: "Ask the provider to give krop this right in its workspace."}
+	case says("the provider has to grant it"):
+		return &Advice{Text: "Ask the provider to give krop this right on its host."}
 	case says("the host cluster: grant it"):
 		return &Advice{Text: "Ask krop's administrator to give krop this right in the host cluster."}
 	case says("exceeded quota"):
@@ -127,7 +129,7 @@ func (n Node) await() *Advice {
 
 // keeper is who looks after the API server that has the object.
 func (n Node) keeper() string {
-	if n.Plane == v1alpha1.TargetProvider {
+	if n.Plane == v1alpha1.TargetProvider || n.Host != "" {
 		return "the provider"
 	}
 	return "krop's administrator"

@@ -1,7 +1,6 @@
 package graph
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 const blueprintKind = "ResourceGraphDefinition"
@@ -21,7 +21,10 @@ const blueprintKind = "ResourceGraphDefinition"
 func OfBlueprint(blueprint *v1alpha1.ResourceGraphDefinition, reads map[string][]string) (*Graph, error) {
 	builder := builder{list: []Node{}, nodes: map[string][]string{}}
 	var composition v1alpha1.Composition
-	for _, resource := range blueprint.Spec.Resources {
+	if hosts := blueprint.Spec.Hosts; hosts != nil {
+		builder.host = strings.Join(hosts.Names, ",")
+	}
+	for _, resource := range engine.Defaulted(blueprint.Spec).Resources {
 		node, err := declaredNode(resource)
 		if err != nil {
 			return nil, fmt.Errorf("resource %s: %w", resource.ID, err)
@@ -54,7 +57,7 @@ func declaredNode(resource v1alpha1.Resource) (Node, error) {
 	if len(resource.IncludeWhen) > 0 {
 		traits = append(traits, "conditional")
 	}
-	node := Node{ID: resource.ID, ResourceID: resource.ID, Plane: cmp.Or(resource.Target, v1alpha1.TargetConsumer), Message: strings.Join(traits, ", ")}
+	node := Node{ID: resource.ID, ResourceID: resource.ID, Plane: resource.Target, Message: strings.Join(traits, ", ")}
 	if reference := resource.ExternalRef; reference != nil {
 		node.APIVersion, node.Kind, node.Name, node.External = reference.APIVersion, reference.Kind, reference.Metadata.Name, true
 		return node, nil
@@ -111,6 +114,8 @@ func (c Commands) adviseBlueprint(blueprint Instance, cause metav1.Condition) *A
 		return &Advice{Text: "Continue the rollout:", Command: krop("rollout resume")}
 	case v1alpha1.ReasonRolloutProgressing:
 		return &Advice{Text: "Wait for the rollout:", Command: krop("rollout status")}
+	case v1alpha1.ReasonHostNotReady:
+		return &Advice{Text: "Repair the Host, its Secret or its cluster. krop tries again by itself:", Command: "kubectl get hosts -o wide"}
 	case v1alpha1.ReasonRolesMissing:
 		return &Advice{Text: "Give krop the rights that it needs in this workspace:", Command: c.Krop + " prepare"}
 	default:

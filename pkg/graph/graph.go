@@ -37,7 +37,7 @@ func Of(instance *unstructured.Unstructured, options Options) (*Graph, error) {
 	if err != nil {
 		return nil, err
 	}
-	builder := builder{options: options, list: []Node{}, nodes: map[string][]string{}}
+	builder := builder{options: options, host: status.Composition.Host, list: []Node{}, nodes: map[string][]string{}}
 	builder.addReferences(status.Composition) // first: they are there before the instance
 	for rows := range byResource(status.Composition.Resources) {
 		if err := builder.add(rows); err != nil {
@@ -148,12 +148,16 @@ func byResource(rows []v1alpha1.ComposedResource) func(yield func([]v1alpha1.Com
 // builder collects nodes.
 type builder struct {
 	options Options
+	host    string
 	list    []Node
 	// nodes are the ids of the nodes of each resource.
 	nodes map[string][]string
 }
 
 func (b *builder) append(node Node) {
+	if node.Plane == v1alpha1.TargetHost {
+		node.Host = b.host
+	}
 	b.list = append(b.list, node)
 	b.nodes[node.ResourceID] = append(b.nodes[node.ResourceID], node.ID)
 }

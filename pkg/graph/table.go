@@ -75,7 +75,7 @@ func (t *Table) addNodes(nodes []Node, indent string) {
 		t.add(line{cells: [columns]string{
 			columnTree:    indent + branch + node.ResourceID,
 			columnObject:  objectText(node),
-			columnPlane:   string(node.Plane),
+			columnPlane:   strings.TrimSpace(string(node.Plane) + " " + node.Host),
 			columnState:   stateText(node),
 			columnAge:     t.age(node.CreatedAt),
 			columnMessage: t.message(node),

@@ -63,9 +63,11 @@ type Node struct {
 	// ResourceID is the id of the resource in the blueprint.
 	ResourceID string `json:"resourceId"`
 	// Plane is where the object lives.
-	Plane      v1alpha1.Target `json:"plane"`
-	APIVersion string          `json:"apiVersion,omitempty"`
-	Kind       string          `json:"kind,omitempty"`
+	Plane v1alpha1.Target `json:"plane"`
+	// Host is the provider's Host that has the object. In the graph of a blueprint, it has all names, separated by commas.
+	Host       string `json:"host,omitempty"`
+	APIVersion string `json:"apiVersion,omitempty"`
+	Kind       string `json:"kind,omitempty"`
 	// Resource is the plural name of the kind.
 	Resource  string `json:"resource,omitempty"`
 	Namespace string `json:"namespace,omitempty"`

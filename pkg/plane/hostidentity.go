@@ -48,6 +48,8 @@ type hostIdentity struct {
 	client   rest.Interface
 	pins     HostPins
 	accepted string // by the administrator; may be empty
+	// ofProvider says that the identity is that of a Host, which the administrator's flag doesn't change.
+	ofProvider bool
 
 	turn     *semaphore.Weighted // guards the rest
 	pinned   string
@@ -132,6 +134,8 @@ func (h *hostIdentity) admit(ctx context.Context, found string) error {
 	switch {
 	case found == "" && expected == "":
 		return ErrHostNotPinned
+	case h.ofProvider && found != expected:
+		return fmt.Errorf("%w: it has not shown the identity %s", ErrWrongHost, expected)
 	case found == "":
 		return fmt.Errorf("%w: krop may not read its identity, which has to be %s: check that it is the right cluster, and apply the output of `krop manifests host` there", ErrWrongHost, expected)
 	case found == h.pinned:

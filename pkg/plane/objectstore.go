@@ -32,6 +32,18 @@ type subscriber struct {
 	handle func(watch.EventType, metav1.Object)
 }
 
+// serialized gets one event at a time, even from several stores.
+func (s subscriber) serialized() subscriber {
+	var handling sync.Mutex
+	handle := s.handle
+	s.handle = func(event watch.EventType, object metav1.Object) {
+		handling.Lock()
+		defer handling.Unlock()
+		handle(event, object)
+	}
+	return s
+}
+
 // storedObject is small, since there is one for each child: values that many children share are interned.
 type storedObject struct {
 	version string

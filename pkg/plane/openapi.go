@@ -20,6 +20,7 @@ import (
 	"k8s.io/kube-openapi/pkg/spec3"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
 
@@ -50,6 +51,8 @@ type location struct {
 type documentKind struct {
 	location
 	gvk schema.GroupVersionKind
+	// host has served the document, if a provider has chosen the server. Such a one can claim any hash.
+	host v1alpha1.HostKey
 }
 
 // hashedSchema is a schema with what identifies its content.

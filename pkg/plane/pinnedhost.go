@@ -3,14 +3,9 @@ package plane
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"strings"
 	"time"
-
-	"golang.org/x/sync/semaphore"
-	"k8s.io/client-go/discovery"
-	"k8s.io/client-go/rest"
 )
 
 // WithPinnedHost returns the same planes, but only one cluster counts as the host: the one in pins, or else the first one that
@@ -20,19 +15,17 @@ func (s *Set) WithPinnedHost(pins HostPins) (*Set, error) {
 	if s.host == nil {
 		return s, nil
 	}
-	client, err := discovery.NewDiscoveryClientForConfig(s.host)
-	if err != nil {
-		return nil, fmt.Errorf("client for %s: %w", s.host.Host, err)
-	}
-	identity := &hostIdentity{client: client.RESTClient(), pins: pins, accepted: s.acceptedHost, turn: semaphore.NewWeighted(1)}
-	host := rest.CopyConfig(s.host)
-	host.Wrap(func(next http.RoundTripper) http.RoundTripper { return pinnedHost{next, identity} })
-	pinned, err := New(Config{Kcp: s.kcp, Host: host, HostIdentity: s.acceptedHost, Consumers: s.consumers, Limits: s.limits})
+	host, identity, err := pinnedTo(s.host.config, pins)
 	if err != nil {
 		return nil, err
 	}
+	pinned := *s
+	if pinned.host, err = newHostConnection(host, s.host.namespaces, s.limits); err != nil {
+		return nil, err
+	}
+	identity.accepted = s.acceptedHost
 	pinned.hostIdentity = identity
-	return pinned, nil
+	return &pinned, nil
 }
 
 // VerifyHost checks the host's identity now. It fails with ErrWrongHost, with ErrHostNotPinned, or because the host or the pins can't be

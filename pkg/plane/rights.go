@@ -33,10 +33,12 @@ const (
 	rightsPoll     = 200 * time.Millisecond
 )
 
-// Right is verbs on a resource, in all namespaces.
+// Right is verbs on a resource.
 type Right struct {
 	schema.GroupResource
 	Verbs []string
+	// Namespace and Name narrow it. Empty ones stand for all.
+	Namespace, Name string
 }
 
 // Denied are those of the rights that krop's user lacks on the provider's plane or on the host, as that plane's
@@ -108,17 +110,19 @@ func askRights(ctx context.Context, client authorizationclient.AuthorizationV1In
 	running.SetLimit(maxReviews)
 	type question struct {
 		schema.GroupResource
-		verb string
+		namespace, name, verb string
 	}
 	var allowed sync.Map
 	for _, right := range rights {
 		for _, verb := range right.Verbs {
 			running.Go(func() error {
-				answer, err := ask(ctx, client, &authorizationv1.ResourceAttributes{Group: right.Group, Resource: right.Resource, Verb: verb})
+				answer, err := ask(ctx, client, &authorizationv1.ResourceAttributes{
+					Group: right.Group, Resource: right.Resource, Namespace: right.Namespace, Name: right.Name, Verb: verb,
+				})
 				if err != nil {
 					return fmt.Errorf("asking who may %s %s: %w", verb, right, err)
 				}
-				allowed.Store(question{right.GroupResource, verb}, answer.Allowed && !answer.Denied)
+				allowed.Store(question{right.GroupResource, right.Namespace, right.Name, verb}, answer.Allowed && !answer.Denied)
 				return nil
 			})
 		}
@@ -128,7 +132,7 @@ func askRights(ctx context.Context, client authorizationclient.AuthorizationV1In
 	}
 	for _, right := range rights {
 		right.Verbs = slices.DeleteFunc(slices.Clone(right.Verbs), func(verb string) bool {
-			is, _ := allowed.Load(question{right.GroupResource, verb})
+			is, _ := allowed.Load(question{right.GroupResource, right.Namespace, right.Name, verb})
 			return is == true
 		})
 		if len(right.Verbs) > 0 {

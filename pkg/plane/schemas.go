@@ -43,6 +43,7 @@ func (e *UnknownKindError) Error() string {
 // compilation. Not safe for concurrent use.
 type Schemas struct {
 	target    v1alpha1.Target
+	host      v1alpha1.HostKey
 	discovery discovery.DiscoveryInterface
 	documents *documents
 
@@ -75,6 +76,9 @@ func (s *Set) Schemas(ctx context.Context, target v1alpha1.Target, export v1alph
 		resources: map[schema.GroupVersion][]metav1.APIResource{},
 		parsed:    map[location]*document{},
 	}
+	if target == v1alpha1.TargetHost {
+		schemas.host = s.on
+	}
 	if schemas.index, err = readIndex(ctx, client.RESTClient()); err != nil {
 		return nil, reach(err)
 	}
@@ -97,6 +101,15 @@ func (s *Schemas) Resolve(ctx context.Context, gvk schema.GroupVersionKind) (*Re
 		Namespaced: resource.Namespaced,
 		Hash:       fmt.Sprintf("%s/%t/%s", resource.Name, resource.Namespaced, resolved.hash),
 	}, nil
+}
+
+// Resource is Resolve without the schema.
+func (s *Schemas) Resource(ctx context.Context, gvk schema.GroupVersionKind) (gvr schema.GroupVersionResource, namespaced bool, err error) {
+	resource, err := s.resource(ctx, gvk)
+	if err != nil {
+		return gvr, false, err
+	}
+	return gvk.GroupVersion().WithResource(resource.Name), resource.Namespaced, nil
 }
 
 // Document identifies what the plane's OpenAPI says of the group version as a whole; empty if it says nothing, or
@@ -182,7 +195,7 @@ func (s *Schemas) schema(ctx context.Context, gvk schema.GroupVersionKind) (*has
 	if !ok {
 		return nil, &UnknownKindError{GVK: gvk, Target: s.target}
 	}
-	if known, ok := s.documents.schemas.Get(documentKind{at, gvk}); ok {
+	if known, ok := s.documents.schemas.Get(documentKind{at, gvk, s.host}); ok {
 		return known.(*hashedSchema), nil
 	}
 	doc, err := s.document(ctx, at)
@@ -204,7 +217,7 @@ func (s *Schemas) schema(ctx context.Context, gvk schema.GroupVersionKind) (*has
 		return nil, err
 	}
 	if at.hash != "" {
-		s.documents.schemas.add(documentKind{at, gvk}, found)
+		s.documents.schemas.add(documentKind{at, gvk, s.host}, found)
 	}
 	return found, nil
 }

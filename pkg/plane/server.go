@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -40,6 +41,8 @@ type server struct {
 	slots    *budget.FairSemaphore // of all consumers that use the plane
 	consumer logicalcluster.Name
 	target   v1alpha1.Target
+	// namespaces are the only ones in which krop creates objects, since it watches no others. If there are none, it uses all.
+	namespaces []string
 }
 
 var _ Plane = &server{}
@@ -68,6 +71,10 @@ func (s *server) Create(ctx context.Context, gvr schema.GroupVersionResource, ob
 	at := locate(gvr, object)
 	if err := checkName(at); err != nil {
 		return nil, err
+	}
+	if at.Namespace != "" && len(s.namespaces) > 0 && !slices.Contains(s.namespaces, at.Namespace) {
+		confined := field.Forbidden(field.NewPath("metadata", "namespace"), "krop is confined to other namespaces there")
+		return nil, apierrors.NewInvalid(object.GroupVersionKind().GroupKind(), at.Name, field.ErrorList{confined})
 	}
 	return s.write(ctx, s.client.Post().SetHeader("Content-Type", runtime.ContentTypeJSON).AbsPath(resourcePath(gvr, at.Namespace)...), object, options)
 }

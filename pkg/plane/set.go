@@ -37,6 +37,8 @@ type Config struct {
 	Host *rest.Config
 	// HostIdentity is that of a cluster that may replace the pinned host; see WithPinnedHost.
 	HostIdentity string
+	// HostNamespaces confines krop to these namespaces of the host. If there are none, it uses all.
+	HostNamespaces []string
 	// Consumers reaches the consumers' workspaces.
 	Consumers Consumers
 	// Limits bound what consumers may ask of a plane, and how much is read of one.
@@ -46,8 +48,11 @@ type Config struct {
 // Set is all planes that krop can reach. Safe for concurrent use.
 type Set struct {
 	kcp       *rest.Config
-	host      *rest.Config // nil if there is none
+	host      *HostConnection // the administrator's; nil if there is none
 	consumers Consumers
+
+	hosts Hosts            // nil if providers have none
+	on    v1alpha1.HostKey // that the target host stands for
 
 	acceptedHost string
 	hostIdentity *hostIdentity // nil unless the host is pinned
@@ -55,7 +60,7 @@ type Set struct {
 	limits    budget.Limits
 	servers   *lru.Cache // base URL -> *server
 	documents *documents
-	children  sharedWatches
+	children  *sharedWatches
 }
 
 var (
@@ -78,21 +83,30 @@ func New(config Config) (*Set, error) {
 		consumers: config.Consumers,
 		limits:    config.Limits,
 		servers:   lru.New(maxPlanes),
-		children:  sharedWatches{running: map[sharedResource]*sharedWatch{}},
+		children:  newSharedWatches(),
 		documents: &documents{limits: config.Limits, schemas: newSchemaCache(maxCachedFields), parsing: budget.NewFairSemaphore(1, 1, math.MaxInt)},
 	}
 	if config.Host == nil {
 		return set, nil
 	}
 	set.acceptedHost = config.HostIdentity
-	if set.host, err = identity(config.Host); err != nil {
-		return nil, fmt.Errorf("host client configuration: %w", err)
+	if set.host, err = newHostConnection(config.Host, config.HostNamespaces, config.Limits); err != nil {
+		return nil, err
 	}
 	return set, nil
 }
 
 // For implements Planes.
 func (s *Set) For(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, consumer logicalcluster.Name) (Plane, error) {
+	if target == v1alpha1.TargetHost {
+		connection, err := s.hostConnection(ctx)
+		if err != nil {
+			return nil, err
+		}
+		own := *connection.server
+		own.consumer = consumer
+		return &own, nil
+	}
 	config, err := s.Config(ctx, target, export, consumer)
 	if err != nil {
 		return nil, err
@@ -130,10 +144,7 @@ func (s *Set) Config(ctx context.Context, target v1alpha1.Target, export v1alpha
 	case v1alpha1.TargetProvider:
 		return at(s.kcp, s.kcp.Host+"/clusters/"+export.Cluster.String()), nil
 	case v1alpha1.TargetHost:
-		if s.host == nil {
-			return nil, ErrNoHost
-		}
-		return s.host, nil
+		return s.hostConfig(ctx)
 	default:
 		return nil, fmt.Errorf("unknown target %q", target)
 	}

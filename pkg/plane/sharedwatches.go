@@ -2,6 +2,7 @@ package plane
 
 import (
 	"context"
+	"path"
 	"sync"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -17,10 +18,15 @@ type sharedWatches struct {
 	running map[sharedResource]*sharedWatch
 }
 
-// sharedResource is a resource of a provider's workspace or of the host, which has none.
+func newSharedWatches() *sharedWatches {
+	return &sharedWatches{running: map[sharedResource]*sharedWatch{}}
+}
+
+// sharedResource is a resource of a provider's workspace or of a host.
 type sharedResource struct {
 	target    v1alpha1.Target
 	workspace logicalcluster.Name
+	namespace string // empty for all
 	gvr       schema.GroupVersionResource
 }
 
@@ -32,7 +38,7 @@ type sharedWatch struct {
 
 // String names the watch in logs.
 func (r sharedResource) String() string {
-	return string(r.target) + " " + r.gvr.String() + " " + r.workspace.String()
+	return string(r.target) + " " + r.gvr.String() + " " + path.Join(r.workspace.String(), r.namespace)
 }
 
 // join gives the subscriber the events of a resource until ctx ends. The first one starts the watch of the source, and the last one

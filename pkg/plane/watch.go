@@ -2,7 +2,6 @@ package plane
 
 import (
 	"context"
-	"sync"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,15 +29,14 @@ func (s *Set) Watch(ctx context.Context, target v1alpha1.Target, export v1alpha1
 	if target == v1alpha1.TargetConsumer {
 		return s.watchConsumers(ctx, export, selected.String(), gvr, *to)
 	}
+	if target == v1alpha1.TargetHost {
+		return s.watchHost(ctx, gvr, true, *to)
+	}
 	source, err := s.source(ctx, target, export, v1alpha1.LabelBlueprint, gvr)
 	if err != nil {
 		return err
 	}
-	of := sharedResource{target: target, gvr: gvr}
-	if target == v1alpha1.TargetProvider {
-		of.workspace = export.Cluster
-	}
-	s.children.join(ctx, of, source, to)
+	s.children.join(ctx, sharedResource{target: target, workspace: export.Cluster, gvr: gvr}, source, to)
 	return nil
 }
 
@@ -47,6 +45,9 @@ func (s *Set) WatchAll(ctx context.Context, target v1alpha1.Target, export v1alp
 	to := subscriber{labels: markLabelsOf(nil), handle: handle}
 	if target == v1alpha1.TargetConsumer {
 		return s.watchConsumers(ctx, export, "", gvr, to)
+	}
+	if target == v1alpha1.TargetHost {
+		return s.watchHost(ctx, gvr, false, to)
 	}
 	source, err := s.source(ctx, target, export, "", gvr)
 	if err != nil {
@@ -73,13 +74,7 @@ func (s *Set) watchConsumers(ctx context.Context, export v1alpha1.ExportKey, sel
 	if err := s.consumers.WaitBound(ctx, export); err != nil && ctx.Err() == nil {
 		return err
 	}
-	var handling sync.Mutex
-	handle := to.handle
-	to.handle = func(event watch.EventType, object metav1.Object) {
-		handling.Lock()
-		defer handling.Unlock()
-		handle(event, object)
-	}
+	to = to.serialized()
 	s.EachShard(ctx, export, func(ctx context.Context, url string, consumers metadata.Interface) {
 		store := newObjectStore(&to)
 		store.bookmark = selector == ""
@@ -88,7 +83,7 @@ func (s *Set) watchConsumers(ctx context.Context, export v1alpha1.ExportKey, sel
 	return nil
 }
 
-// source lists and watches the objects of a resource that the selector picks.
+// source lists and watches the objects in a provider's workspace that the selector picks.
 func (s *Set) source(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, selector string, gvr schema.GroupVersionResource) (*cache.ListWatch, error) {
 	config, err := s.Config(ctx, target, export, allConsumers)
 	if err != nil {
@@ -98,11 +93,7 @@ func (s *Set) source(ctx context.Context, target v1alpha1.Target, export v1alpha
 	if err != nil {
 		return nil, err
 	}
-	source := listWatch(client.Resource(gvr), selector)
-	if target == v1alpha1.TargetProvider {
-		source = Movable(source)
-	}
-	return source, nil
+	return Movable(listWatch(client.Resource(gvr), selector)), nil
 }
 
 func listWatch(objects metadata.ResourceInterface, selector string) *cache.ListWatch {

@@ -14,10 +14,23 @@ import (
 // TakenNames returns those exact names of an instance's children that the inventory of another instance lists. That one may not have
 // created its child yet, so that no dry run finds it.
 func (c *Catalog) TakenNames(ctx context.Context, instance v1alpha1.InstanceKey, names sets.Set[v1alpha1.ObjectKey]) (taken sets.Set[v1alpha1.ObjectKey], err error) {
+	return c.TakenNamesOn(ctx, instance, "", names)
+}
+
+// TakenNamesOn is TakenNames for an instance on one of its provider's Hosts.
+func (c *Catalog) TakenNamesOn(ctx context.Context, instance v1alpha1.InstanceKey, host string, names sets.Set[v1alpha1.ObjectKey]) (taken sets.Set[v1alpha1.ObjectKey], err error) {
 	taken, all := sets.New[v1alpha1.ObjectKey](), names.UnsortedList()
+	// No other provider and no other consumer can have a child in an isolated namespace.
+	isolation, consumers := engine.Isolation{Provider: instance.Export.Cluster, Consumer: instance.Cluster}, etcd.Wildcard
+	isShared := slices.ContainsFunc(all, func(name v1alpha1.ObjectKey) bool {
+		return name.Target != v1alpha1.TargetHost || !isolation.Has(name.Namespace)
+	})
+	if !isShared {
+		consumers = instance.Cluster
+	}
 	c.Range(func(served *Served) bool {
 		shares := func(target v1alpha1.Target) bool {
-			return target == v1alpha1.TargetHost || served.Export.Cluster == instance.Export.Cluster
+			return target == v1alpha1.TargetHost && host == "" && isShared || served.Export.Cluster == instance.Export.Cluster
 		}
 		if served.Programs == nil || !slices.ContainsFunc(all, func(name v1alpha1.ObjectKey) bool { return shares(name.Target) }) {
 			return true
@@ -30,10 +43,11 @@ func (c *Catalog) TakenNames(ctx context.Context, instance v1alpha1.InstanceKey,
 		if known && !competes {
 			return true
 		}
-		others, failure := served.instancesIn(ctx, etcd.Wildcard, "")
+		others, failure := served.instancesIn(ctx, consumers, "")
 		for i := range others {
 			for child := range engine.WantedChildren(&others[i]) {
-				if names.Has(child) && shares(child.Target) && KeyOf(served.Export, &others[i]) != instance {
+				isElsewhere := child.Target == v1alpha1.TargetHost && engine.HostOf(&others[i]) != host
+				if names.Has(child) && shares(child.Target) && !isElsewhere && KeyOf(served.Export, &others[i]) != instance {
 					taken.Insert(child)
 				}
 			}

@@ -55,6 +55,13 @@ func (r *Records) Create(ctx context.Context, object *unstructured.Unstructured)
 	return err
 }
 
+// Update stores other metadata or another spec of an object, and returns the object as it is then.
+func (r *Records) Update(ctx context.Context, object *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	updated, _, err := r.store.Main.Update(writing(ctx, object), object.GetName(), rest.DefaultUpdatedObjectInfo(object),
+		rest.ValidateAllObjectFunc, rest.ValidateAllObjectUpdateFunc, false, &metav1.UpdateOptions{})
+	return AsObject(updated), err
+}
+
 // Record implements compose.StatusWriter.
 func (r *Records) Record(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	owned := &unstructured.Unstructured{Object: next.Object}
@@ -70,8 +77,7 @@ func (r *Records) Record(ctx context.Context, stored, next *unstructured.Unstruc
 func (r *Records) Finalize(ctx context.Context, instance *unstructured.Unstructured) error {
 	released := instance.DeepCopy()
 	released.SetFinalizers(v1alpha1.OthersFinalizers(released))
-	_, _, err := r.store.Main.Update(writing(ctx, released), released.GetName(), rest.DefaultUpdatedObjectInfo(released),
-		rest.ValidateAllObjectFunc, rest.ValidateAllObjectUpdateFunc, false, &metav1.UpdateOptions{})
+	_, err := r.Update(ctx, released)
 	if apierrors.IsNotFound(err) {
 		return nil
 	}

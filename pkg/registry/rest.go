@@ -3,6 +3,8 @@ package registry
 import (
 	"context"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -49,6 +51,20 @@ func NewReadOnlyREST(store *kind.Store) *ReadOnlyREST {
 
 // Destroy implements rest.Storage. The store belongs to whoever opened it.
 func (*ReadOnlyREST) Destroy() {}
+
+// DeleteEach is DeleteCollection for a storage of a cluster-scoped kind whose Delete has checks of its own.
+func DeleteEach(ctx context.Context, storage rest.StandardStorage, validate rest.ValidateObjectFunc, options *metav1.DeleteOptions, listOptions *metainternalversion.ListOptions) (runtime.Object, error) {
+	listed, err := storage.List(ctx, listOptions)
+	if err != nil {
+		return nil, err
+	}
+	for _, object := range listed.(*unstructured.UnstructuredList).Items { // as kind.NewStore makes lists
+		if _, _, err := storage.Delete(ctx, object.GetName(), validate, options.DeepCopy()); err != nil && !apierrors.IsNotFound(err) {
+			return nil, err
+		}
+	}
+	return listed, nil
+}
 
 // Mutation writes an object to a store, and lets Mutate change the object after validation, right before it is stored. The store
 // has no hook for that: its validation functions get copies of the object. Mutation calls Mutate from there, with the original

@@ -55,6 +55,7 @@ type blueprintDetails struct {
 type blueprintNode struct {
 	ID          string          `json:"id"`
 	Plane       v1alpha1.Target `json:"plane"`
+	Host        string          `json:"host,omitempty"`
 	APIVersion  string          `json:"apiVersion"`
 	Kind        string          `json:"kind"`
 	Name        string          `json:"name,omitempty"`
@@ -164,7 +165,7 @@ func draw(blueprint *v1alpha1.ResourceGraphDefinition) (*blueprintDetails, error
 		}
 		node := g.Nodes[i]
 		out.Nodes = append(out.Nodes, blueprintNode{
-			ID: node.ID, Plane: node.Plane, APIVersion: node.APIVersion, Kind: node.Kind, Name: node.Name, External: node.External,
+			ID: node.ID, Plane: node.Plane, Host: node.Host, APIVersion: node.APIVersion, Kind: node.Kind, Name: node.Name, External: node.External,
 			Collection: len(resource.ForEach) > 0, Conditional: len(resource.IncludeWhen) > 0, YAML: string(text),
 		})
 	}

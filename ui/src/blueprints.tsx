@@ -83,6 +83,7 @@ function toCard(node: BlueprintNode): Card {
   return {
     id: node.id,
     plane: node.plane,
+    host: node.host,
     kind: node.kind,
     title: node.id,
     name: node.name,

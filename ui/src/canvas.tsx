@@ -12,6 +12,8 @@ import { useKeys } from './keys'
 export interface Card {
   id: string
   plane: Plane
+  /** The provider's Host that has the object, or all that may have it. */
+  host?: string
   kind: string
   /** The id in the blueprint, by which other cards speak of this one. */
   title: string
@@ -30,6 +32,11 @@ const PLANE_NAMES: Record<Plane, string> = {
   consumer: "Consumer's workspace",
   provider: "Provider's workspace",
   host: 'Host cluster',
+}
+
+function laneName(plane: Plane, cards: Card[]): string {
+  const host = cards.find((card) => card.plane === plane)?.host
+  return host ? `${PLANE_NAMES[plane]} ${host.split(',').join(' or ')}` : PLANE_NAMES[plane]
 }
 
 const ZOOM = { least: 0.15, most: 2, readable: 0.7, step: 1.3, duration: 180, margin: 24 }
@@ -77,7 +84,7 @@ export function Canvas({ label, cards, edges, filter, selected, onSelect }: Prop
       <div class="world" ref={world} role="group" aria-label={label}>
         {layout.lanes.map((lane) => (
           <div class="lane" key={lane.plane} style={boxStyle(lane)}>
-            <h2>{PLANE_NAMES[lane.plane]}</h2>
+            <h2>{laneName(lane.plane, cards)}</h2>
           </div>
         ))}
         <svg width={layout.width} height={layout.height} aria-hidden="true">

@@ -77,6 +77,7 @@ function toCard(node: Node): Card {
   return {
     id: node.id,
     plane: node.plane,
+    host: node.host,
     kind: node.kind ?? '',
     title: node.resourceId,
     name: node.name,

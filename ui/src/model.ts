@@ -23,6 +23,7 @@ export interface Node {
   id: string
   resourceId: string
   plane: Plane
+  host?: string
   apiVersion?: string
   kind?: string
   resource?: string
@@ -119,6 +120,7 @@ export interface BlueprintDetails {
 export interface BlueprintNode {
   id: string
   plane: Plane
+  host?: string
   apiVersion: string
   kind: string
   name?: string

@@ -42,7 +42,7 @@ func (s Stage) Compile(blueprint *v1alpha1.ResourceGraphDefinition, export v1alp
 
 // outline returns a program of the nodes whose kinds are known.
 func (c *compilation) outline() *engine.Program {
-	out := &engine.Program{}
+	out := &engine.Program{Hosts: c.hosts().Names}
 	for _, r := range c.resources {
 		if r.kind != nil {
 			out.Nodes = append(out.Nodes, r.node())
@@ -111,6 +111,8 @@ type resource struct {
 	// kind and types are nil if the kind isn't known.
 	kind  *Kind
 	types *kindType
+	// isolated is engine.Node.Isolated.
+	isolated bool
 }
 
 func newCompilation(blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas, limits Limits) *compilation {
@@ -146,10 +148,11 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		c.reject(field.Invalid(field.NewPath("spec"), field.OmitValueType{}, err.Error()))
 		return nil
 	}
-	graph := &compiledGraph{limits: c.limits, nodes: make(map[v1alpha1.NodeID]*node, len(c.resources)), instance: checker.instance}
+	graph := &compiledGraph{provider: export.Cluster, limits: c.limits, nodes: make(map[v1alpha1.NodeID]*node, len(c.resources)), instance: checker.instance}
 	for _, r := range c.resources {
 		graph.nodes[v1alpha1.NodeID(r.ID)] = checker.compileResource(r)
 	}
+	graph.host, graph.isolates = checker.compileHostSelection(), c.hosts().Namespaces == v1alpha1.NamespacesIsolated
 	var status *apiextensionsv1.JSONSchemaProps
 	graph.status, status = checker.compileStatus()
 	graph.conditions = checker.compileConditions()
@@ -167,9 +170,11 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		SpecHash:  engine.SpecHash(c.spec),
 		CRD:       crd,
 		Nodes:     nodes,
+		Hosts:     c.hosts().Names,
+		Isolates:  graph.isolates,
 		Graph:     graph,
 		Limits:    c.limits,
-		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns()),
+		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts()),
 
 		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,
@@ -244,6 +249,10 @@ func (r *resource) node() engine.Node {
 	}
 	if r.kind != nil {
 		out.GVR, out.Namespaced = r.kind.GVR, r.kind.Namespaced
+	}
+	out.Isolated, out.Namespace = r.isolated, r.literalMetadata("namespace")
+	if r.isolated && r.isNamespace() && !out.External {
+		shareNamespace(&out)
 	}
 	return out
 }

@@ -161,6 +161,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 		Properties: map[string]apiextensionsv1.JSONSchemaProps{
 			"graphRevision":      describedInteger("The revision of the blueprint that the children were last planned with: a GraphRevision's spec.revision."),
 			"observedGeneration": describedInteger("The generation of the instance that the children were last planned for."),
+			"host":               describedString("The provider's Host that has the children with target host; absent for the administrator's host."),
 			"previous": {
 				Type: "object", Description: "What the instance was before it got this revision.", Required: []string{"revision"},
 				Properties: map[string]apiextensionsv1.JSONSchemaProps{

@@ -18,8 +18,10 @@ type evaluation struct {
 	instance *unstructured.Unstructured
 	// schema is the value of the variable of this name: the instance without status.
 	schema any
-	states map[v1alpha1.NodeID]*state
-	meter  meter
+	// schemaOnHost has that variable with the isolated namespace; nil until it is needed.
+	schemaOnHost map[string]any
+	states       map[v1alpha1.NodeID]*state
+	meter        meter
 }
 
 // state holds the results for one node. They are computed once, so that a graph with many paths between two nodes takes no

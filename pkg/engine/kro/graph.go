@@ -3,6 +3,7 @@ package kro
 import (
 	"slices"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	"github.com/kubernetes-sigs/kro/pkg/graph"
 	"github.com/kubernetes-sigs/kro/pkg/graph/fieldpath"
 	"github.com/kubernetes-sigs/kro/pkg/graph/schema"
@@ -15,9 +16,14 @@ import (
 
 // compiledGraph is a compiled blueprint in the form that evaluations need. Immutable.
 type compiledGraph struct {
-	limits Limits
-	nodes  map[v1alpha1.NodeID]*node
-	status *template
+	provider logicalcluster.Name
+	// host selects the instance's Host; nil if the blueprint has no such expression.
+	host *hostSelection
+	// isolates says that templates on the host see the isolated namespace as the instance's.
+	isolates bool
+	limits   Limits
+	nodes    map[v1alpha1.NodeID]*node
+	status   *template
 	// conditions are the author's, each giving a condition or a list of them.
 	conditions []*expression
 	// instance is the blueprint's own kind, without status.
@@ -125,6 +131,9 @@ func (g *compiledGraph) metadataReads() [][]string {
 // expressions returns all expressions of the program.
 func (g *compiledGraph) expressions() []*expression {
 	all := slices.Clone(g.conditions)
+	if g.host != nil {
+		all = append(all, g.host.expression)
+	}
 	templates := []*template{g.status}
 	for _, n := range g.nodes {
 		all = append(all, slices.Concat(n.include, n.ready)...)

@@ -32,6 +32,7 @@ func (c *compilation) resolveKinds() {
 			c.resolveKind(r, gvk)
 		}
 		if r.kind != nil {
+			r.isolated = c.isIsolated(r)
 			c.checkNamespace(r)
 		}
 	}
@@ -89,7 +90,9 @@ func (c *compilation) checkNamespace(r *resource) {
 	switch {
 	case !r.kind.Namespaced && set:
 		c.reject(field.Forbidden(path, c.about(r, "", fmt.Sprintf("%s is cluster-scoped", r.gvk().Kind))))
-	case !r.kind.Namespaced || r.selects() || namespace != nil && namespace != "":
+	case r.isolated && r.Naming != nil:
+		c.reject(field.Forbidden(r.path.Child("naming"), c.about(r, "", "in isolated namespaces, children always have the names in the template")))
+	case !r.kind.Namespaced || r.selects() || r.isolated || namespace != nil && namespace != "":
 	case r.Target != v1alpha1.TargetConsumer:
 		c.reject(field.Required(path, c.about(r, "", fmt.Sprintf("the %s plane doesn't have the instance's namespace", r.Target))))
 	case c.spec.Schema.Scope == v1alpha1.ScopeCluster:

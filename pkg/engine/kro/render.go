@@ -107,7 +107,7 @@ func (n *node) empty() any {
 
 // combinations returns a scope for each object: one, or one per combination of forEach values. The last axis changes fastest.
 func (ev *evaluation) combinations(n *node) ([]*scope, error) {
-	scopes := []*scope{{evaluation: ev}}
+	scopes := []*scope{ev.templateScope(n)}
 	for _, axis := range n.axes {
 		values, err := ev.valuesOf(n, axis.list)
 		if err != nil {
@@ -134,7 +134,7 @@ func (ev *evaluation) combinations(n *node) ([]*scope, error) {
 
 // valuesOf returns the values of an axis.
 func (ev *evaluation) valuesOf(n *node, axis *expression) ([]any, error) {
-	scope := &scope{evaluation: ev}
+	scope := ev.templateScope(n)
 	result, err := axis.eval(scope)
 	if err != nil {
 		return nil, ev.failure(n.ID, axis, scope, err)

@@ -41,6 +41,7 @@ var reservedNames = sets.New(strings.Fields(`
 func (c *compilation) checkStructure() {
 	c.checkSchema()
 	c.checkDataPolicy()
+	c.checkHosts()
 	ids := make(map[string]*resource)
 	for _, r := range c.resources {
 		c.checkID(r, ids)

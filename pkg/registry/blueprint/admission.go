@@ -10,15 +10,17 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// followAdmission stores the condition AdmissionEnforced. Like followRouting, it does so in every state of the blueprint, and returns
+// followDependencies stores the conditions AdmissionEnforced and HostsReady. Like followRouting, it does so in every state of the blueprint, and returns
 // the error that decides when to try again.
-func (r *Reconciler) followAdmission(ctx context.Context, key v1alpha1.InstanceKey, ensured error) error {
-	if r.Policies == nil {
+func (r *Reconciler) followDependencies(ctx context.Context, key v1alpha1.InstanceKey, ensured error) error {
+	if r.Policies == nil && r.Hosts == nil {
 		return ensured
 	}
 	stored, err := r.get(ctx, key) // without what a failed advance has left in the status
-	if err == nil && r.setAdmission(stored) {
-		err = r.updateStatus(ctx, stored)
+	if err == nil {
+		if rules, hosts := r.setAdmission(stored), r.setHostsReady(ctx, stored); rules || hosts {
+			err = r.updateStatus(ctx, stored)
+		}
 	}
 	if err != nil && !apierrors.IsNotFound(err) && (ensured == nil || errors.Is(ensured, errPaused) || apierrors.IsInvalid(ensured)) {
 		return err
@@ -27,6 +29,9 @@ func (r *Reconciler) followAdmission(ctx context.Context, key v1alpha1.InstanceK
 }
 
 func (r *Reconciler) setAdmission(blueprint *v1alpha1.ResourceGraphDefinition) (changed bool) {
+	if r.Policies == nil {
+		return false
+	}
 	condition := r.Policies.Condition(r.keyOf(blueprint).Cluster, blueprint.Name)
 	if condition.Type == "" {
 		return meta.RemoveStatusCondition(&blueprint.Status.Conditions, v1alpha1.ConditionAdmissionEnforced)

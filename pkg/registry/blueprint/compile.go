@@ -58,9 +58,9 @@ func (c *Compiler) Compile(ctx context.Context, workspace logicalcluster.Name, b
 func (c *Compiler) compileAt(ctx context.Context, stage kro.Stage, workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.Limits.Of(budget.CompileSeconds))*time.Second)
 	defer cancel()
-	schemas, err := c.Schemas(ctx, workspace)
+	schemas, err := c.schemasOf(ctx, workspace, blueprint)
 	if err != nil {
-		return nil, registry.Unavailable(fmt.Sprintf("the kinds that workspace %s serves can't be read", workspace), err)
+		return nil, err
 	}
 	kinds := &usedKinds{planes: schemas, known: map[kindKey]usedKind{}}
 	program, errs, err := c.program(ctx, stage, workspace, blueprint, kinds)
@@ -87,6 +87,18 @@ func (c *Compiler) compileAt(ctx context.Context, stage kro.Stage, workspace log
 		return nil, err
 	}
 	return &Compiled{Program: program, kinds: kinds.ofRevision(program), mayLoseData: blueprint.AllowedDataLoss()}, nil
+}
+
+// schemasOf reads the kinds of a blueprint's planes.
+func (c *Compiler) schemasOf(ctx context.Context, workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition) (Schemas, error) {
+	schemas, err := c.Schemas(ctx, workspace)
+	if err != nil {
+		return nil, registry.Unavailable(fmt.Sprintf("the kinds that workspace %s serves can't be read", workspace), err)
+	}
+	if ofPlanes, ok := schemas.(*planeSchemas); ok {
+		ofPlanes.planes = ofPlanes.planes.On(firstHost(workspace, blueprint))
+	}
+	return schemas, nil
 }
 
 // CompileRevision compiles a revision as it was accepted. It asks no plane. If it is urgent, it takes a core at once.
@@ -161,6 +173,7 @@ func (c *Compiler) outline(ctx context.Context, workspace logicalcluster.Name, b
 		Export:    v1alpha1.ExportKey{Cluster: workspace, Name: blueprint.Status.ExportedAPI},
 		CRD:       &apiextensionsv1.CustomResourceDefinition{},
 		Nodes:     nodes,
+		Hosts:     hostNames(blueprint),
 		Kinds:     kinds.all(),
 	}
 	if err := c.addOrigins(ctx, outline); err != nil {

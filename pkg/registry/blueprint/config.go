@@ -13,6 +13,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
+	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/instance"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -85,9 +86,11 @@ type Config struct {
 	// Instances makes the storage of the kinds that blueprints define.
 	Instances *instance.Builder
 	// Previews plans instances with blueprints that are not stored yet.
-	Previews   Previewer
-	Publisher  Publisher
-	Rights     Rights
+	Previews  Previewer
+	Publisher Publisher
+	Rights    Rights
+	// Hosts reaches the hosts of blueprints. If it is nil, only the kinds and rights of the administrator's host are checked.
+	Hosts      *plane.Set
 	Controller InstanceController
 	Consumers  Consumers
 	Routing    Routing

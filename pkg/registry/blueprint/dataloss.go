@@ -25,7 +25,7 @@ func (w *write) checkEdit(ctx context.Context, old *unstructured.Unstructured, a
 	}
 	edited := asRevision(compiled.Program, history(revisions).next(after.Spec, compiled.mayLoseData))
 	edited.Revision = 0 // by which pkg/compose knows a preview
-	if errs := checkRenames(ctx, revisions, engine.Edition{Program: edited, Resources: after.Spec.Resources}); len(errs) > 0 {
+	if errs := checkRenames(ctx, revisions, engine.Edition{Program: edited, Resources: engine.Defaulted(after.Spec).Resources}); len(errs) > 0 {
 		return invalid(after.Name, errs)
 	}
 	return w.checkInstances(ctx, old, after, edited, revisions)
@@ -52,6 +52,9 @@ func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructur
 	candidates, err := p.candidates(ctx)
 	if err != nil {
 		return err
+	}
+	if errs := p.checkMoves(candidates); len(errs) > 0 {
+		return invalid(after.Name, errs)
 	}
 	sum := newSummary(candidates)
 	if w.dryRun {

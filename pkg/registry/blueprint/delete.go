@@ -56,16 +56,7 @@ func (r *REST) Delete(ctx context.Context, name string, validate rest.ValidateOb
 
 // DeleteCollection deletes one by one, as Delete does.
 func (r *REST) DeleteCollection(ctx context.Context, validate rest.ValidateObjectFunc, options *metav1.DeleteOptions, listOptions *metainternalversion.ListOptions) (runtime.Object, error) {
-	listed, err := r.Store.List(ctx, listOptions)
-	if err != nil {
-		return nil, err
-	}
-	for _, blueprint := range listed.(*unstructured.UnstructuredList).Items { // as kind.NewStore makes lists
-		if _, _, err := r.Delete(ctx, blueprint.GetName(), validate, options.DeepCopy()); err != nil && !apierrors.IsNotFound(err) {
-			return nil, err
-		}
-	}
-	return listed, nil
+	return registry.DeleteEach(ctx, r, validate, options, listOptions)
 }
 
 // checkUnused fails if instances exist. It returns the gate that it has closed; the caller opens it if the blueprint stays.

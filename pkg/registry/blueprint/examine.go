@@ -52,6 +52,9 @@ func (w *write) checkSize(stage kro.Stage, object, old *unstructured.Unstructure
 // examine compiles the blueprint that is about to be stored, and runs all other checks. old is the stored blueprint; nil for a
 // create. It doesn't stop at the first error, so that authors learn of all errors at once.
 func (w *write) examine(ctx context.Context, object, old *unstructured.Unstructured, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
+	if err := w.checkFirstHost(ctx, blueprint); err != nil {
+		return nil, err
+	}
 	compiled, rejected := w.compile(ctx, stageOf(blueprint, old), blueprint)
 	if compiled == nil {
 		return nil, rejected
@@ -64,7 +67,7 @@ func (w *write) examine(ctx context.Context, object, old *unstructured.Unstructu
 		found = append(found, w.checkCompatible(ctx, old, object, blueprint, fieldsOf(program.CRD)), w.checkCycle(program, at), w.checkPublishing(ctx, program),
 			w.checkRoundTrips(ctx, old, blueprint, program))
 	}
-	found = append(found, CheckRights(ctx, w.Rights, program, at))
+	found = append(found, w.checkHosts(ctx, old, program, at), CheckRights(ctx, w.Rights, program, at))
 	return compiled, joinRejections(blueprint.Name, found)
 }
 

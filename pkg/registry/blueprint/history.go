@@ -21,10 +21,10 @@ func (h history) newest() v1alpha1.GraphRevisionSpec {
 	return h[len(h)-1].Spec
 }
 
-// resourcesOf returns the resources of a revision; nil if it isn't stored.
+// resourcesOf returns the resources of a revision, with their defaults; nil if it isn't stored.
 func (h history) resourcesOf(number int64) []v1alpha1.Resource {
 	if i := slices.IndexFunc(h, func(revision *v1alpha1.GraphRevision) bool { return revision.Spec.Revision == number }); i >= 0 {
-		return h[i].Spec.Graph.Resources
+		return engine.Defaulted(h[i].Spec.Graph).Resources
 	}
 	return nil
 }

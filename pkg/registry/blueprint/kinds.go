@@ -78,6 +78,9 @@ func (s *planeSchemas) on(target v1alpha1.Target) (*plane.Schemas, error) {
 	if errors.Is(err, plane.ErrNoHost) {
 		return nil, &kro.NoPlaneError{Target: target, Remedy: plane.ErrNoHost.Error()}
 	}
+	if isMissingHost(err) {
+		return nil, &kro.NoPlaneError{Target: target, Remedy: err.Error()}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -100,6 +103,9 @@ func unchanged(now Schemas, kinds engine.UsedKinds, thorough bool) (bool, error)
 			continue
 		}
 		is, err := now.Resolve(was.Target, was.GVK)
+		if isHostError(err) {
+			continue // the blueprint goes on for its other hosts, and is looked at when this one is back
+		}
 		if err != nil && !isNotServed(err) {
 			return false, err
 		}

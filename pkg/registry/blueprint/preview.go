@@ -61,7 +61,7 @@ func (w *write) newPreview(served *registry.Served, before, after *v1alpha1.Reso
 		// The stored blueprint may be ahead of what is served, for example while it is paused.
 		atRisk: engine.Risks(
 			engine.Edition{Program: served.Program, Resources: revisions.resourcesOf(served.Program.Revision)},
-			engine.Edition{Program: edited, Resources: after.Spec.Resources}),
+			engine.Edition{Program: edited, Resources: engine.Defaulted(after.Spec).Resources}),
 	}, nil
 }
 
@@ -133,6 +133,8 @@ type effect struct {
 	lost []string
 	// exact are the children outside of the consumer's workspace whose names krop doesn't make unique.
 	exact []v1alpha1.ObjectKey
+	// host is the instance's Host with the edit.
+	host string
 	// failure is why the instance can't get the new revision.
 	failure error
 }
@@ -154,9 +156,17 @@ func (p *preview) run(ctx context.Context, candidates []candidate, each func(eff
 		}
 		_ = group.Wait()
 	}()
-	users := map[v1alpha1.ObjectKey]string{}
+	type placed struct {
+		v1alpha1.ObjectKey
+		host string
+	}
+	users := map[placed]string{}
 	for done := range effects {
-		for _, key := range done.exact {
+		for _, child := range done.exact {
+			key := placed{ObjectKey: child}
+			if child.Target == v1alpha1.TargetHost {
+				key.host = done.host
+			}
 			if other, isTaken := users[key]; isTaken && done.failure == nil {
 				done.failure = fmt.Errorf("%s %s is also a child of %s: with naming.exact, the template has to make names unique", key.GroupResource, key.Name, other)
 			} else {
@@ -179,7 +189,7 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	out.examined, out.failure = true, err
 	if result != nil {
 		out.lost = resourcesOf(slices.DeleteFunc(slices.Clone(of.data), func(row v1alpha1.ComposedResource) bool { return p.keeps(result.Plan, of.instance, row) }))
-		out.exact = exactChildren(result.Plan)
+		out.exact, out.host = exactChildren(result.Plan), result.Plan.Host
 	}
 	if err == nil {
 		out.changes = result.Changes

@@ -69,11 +69,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, key v1alpha1.InstanceKey) (e
 	// Serve, publish and roll out, or withdraw.
 	err = r.advance(ctx, blueprint, nil)
 
-	// Whatever came of that, see whether kcp routes the kind, the provider is still there, and its admission rules apply. Each step
-	// returns the error that decides when to try again.
+	// Whatever came of that, see whether kcp routes the kind, the provider is still there, its admission rules apply, and its hosts are
+	// ready. Each step returns the error that decides when to try again.
 	err = r.followRouting(ctx, blueprint, err)
 	err = r.followWorkspace(ctx, blueprint, err)
-	err = r.followAdmission(ctx, key, err)
+	err = r.followDependencies(ctx, key, err)
 	if errors.Is(err, errPaused) {
 		return true, nil
 	}

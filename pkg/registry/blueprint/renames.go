@@ -15,7 +15,7 @@ import (
 // checkRenames compares the ids of an edit with those of the stored revisions.
 func checkRenames(ctx context.Context, revisions history, after engine.Edition) field.ErrorList {
 	newest, known := revisions.newest(), revisions.ids()
-	before := engine.Edition{Program: &engine.Program{FirstIDs: newest.FirstIDs}, Resources: newest.Graph.Resources}
+	before := engine.Edition{Program: &engine.Program{FirstIDs: newest.FirstIDs}, Resources: revisions.resourcesOf(newest.Revision)}
 	errs := checkFirstIDs(after)
 	for i, resource := range after.Resources {
 		at := field.NewPath("spec", "resources").Index(i)

@@ -2,7 +2,6 @@ package blueprint
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -10,7 +9,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
-	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 // renew compiles the blueprint again if its spec or a kind that it uses has changed, and stores the result as a new revision. If
@@ -42,9 +40,9 @@ func (r *Reconciler) isCurrent(ctx context.Context, blueprint *v1alpha1.Resource
 		return false, nil
 	}
 	workspace := program.Export.Cluster
-	schemas, err := r.Compiler.Schemas(ctx, workspace)
+	schemas, err := r.Compiler.schemasOf(ctx, workspace, blueprint)
 	if err != nil {
-		return false, registry.Unavailable(fmt.Sprintf("the kinds that workspace %s serves can't be read", workspace), err)
+		return false, err
 	}
 	_, changing := r.Changes.Changed(workspace, program.Kinds)
 	unchanged, err := unchanged(schemas, program.Kinds, changing)

@@ -31,24 +31,16 @@ type Rights interface {
 
 var _ Rights = &plane.Set{}
 
-// grantedPlanes are those whose owners grant krop's user rights, kind by kind. Consumers accept claims instead.
-var grantedPlanes = []v1alpha1.Target{v1alpha1.TargetProvider, v1alpha1.TargetHost}
-
 // CheckRights fails with Forbidden unless krop's user may do on planes what the program needs there: otherwise consumers would
 // be rejected for what the provider or the host's operator has to grant. In the provider's workspace the blueprint's author needs the
 // same rights, if the author is known: krop's user may have more. at is the place of a resource in the blueprint.
 func CheckRights(ctx context.Context, rights Rights, program *engine.Program, at func(v1alpha1.NodeID) *field.Path) error {
 	found := denials{program: program, at: at}
-	for _, target := range grantedPlanes {
-		needed := neededRights(program, target)
-		if len(needed) == 0 {
-			continue
-		}
-		denied, err := rights.Denied(ctx, target, program.Export, needed)
-		if err != nil {
-			return registry.Unavailable(fmt.Sprintf("the rights of krop's user on the %s plane can't be read now", target), err)
-		}
-		found.add(target, denied, kropLacks)
+	if err := found.addKrops(ctx, rights, v1alpha1.TargetProvider, neededRights(program, v1alpha1.TargetProvider), kropLacks); err != nil {
+		return err
+	}
+	if err := found.addHosts(ctx, rights); err != nil {
+		return err
 	}
 	if err := found.addAuthors(ctx, rights); err != nil {
 		return err
@@ -64,8 +56,60 @@ type denials struct {
 	causes    []metav1.StatusCause
 }
 
-// add adds what somebody lacks on a plane. say makes a sentence of it.
-func (d *denials) add(target v1alpha1.Target, lacking []plane.Right, say func(*engine.Program, v1alpha1.Target, ...plane.Right) string) {
+// sentence says that rights are lacking on a plane.
+type sentence func(*engine.Program, v1alpha1.Target, ...plane.Right) string
+
+// addKrops adds what krop's user lacks on a plane.
+func (d *denials) addKrops(ctx context.Context, rights Rights, target v1alpha1.Target, needed []plane.Right, say sentence) error {
+	if len(needed) == 0 {
+		return nil
+	}
+	denied, err := rights.Denied(ctx, target, d.program.Export, needed)
+	if err != nil {
+		return registry.Unavailable(fmt.Sprintf("the rights of krop's user on the %s plane can't be read now", target), err)
+	}
+	d.add(target, denied, say)
+	return nil
+}
+
+// addHosts adds what krop's user lacks on the first host on which it lacks anything. Hosts that can't be used now are left to checkHosts.
+func (d *denials) addHosts(ctx context.Context, rights Rights) error {
+	before := len(d.causes)
+	for _, host := range d.program.HostKeys() {
+		on, needed := rights, neededRights(d.program, v1alpha1.TargetHost)
+		if set, ok := rights.(*plane.Set); ok {
+			confined, err := set.On(host).HostNamespaces(ctx)
+			if isHostError(err) {
+				continue
+			}
+			on, needed = set.On(host), confine(d.program, needed, confined)
+		}
+		if err := d.addKrops(ctx, on, v1alpha1.TargetHost, needed, kropLacksOn(host)); err != nil || len(d.causes) > before {
+			return err
+		}
+	}
+	return nil
+}
+
+// confine turns each right on a namespaced kind into one for each of the namespaces, if there are any.
+func confine(program *engine.Program, rights []plane.Right, to []string) (confined []plane.Right) {
+	for _, right := range rights {
+		isNamespaced := func(node engine.Node) bool {
+			return node.Target == v1alpha1.TargetHost && node.Namespaced && node.GVR.GroupResource() == right.GroupResource
+		}
+		if len(to) == 0 || !slices.ContainsFunc(program.Nodes, isNamespaced) {
+			confined = append(confined, right)
+			continue
+		}
+		for _, right.Namespace = range to {
+			confined = append(confined, right)
+		}
+	}
+	return confined
+}
+
+// add adds what somebody lacks on a plane.
+func (d *denials) add(target v1alpha1.Target, lacking []plane.Right, say sentence) {
 	for _, right := range lacking {
 		d.causes = append(d.causes, metav1.StatusCause{
 			Type: metav1.CauseTypeForbidden, Field: d.at(firstNeeding(d.program, target, right)).String(), Message: say(d.program, target, right),
@@ -119,11 +163,26 @@ func kropLacks(program *engine.Program, target v1alpha1.Target, rights ...plane.
 		list(rights), where, target, manifest, target)
 }
 
+// kropLacksOn is kropLacks for one host.
+func kropLacksOn(host v1alpha1.HostKey) sentence {
+	if host.Name == "" {
+		return kropLacks
+	}
+	return func(_ *engine.Program, target v1alpha1.Target, rights ...plane.Right) string {
+		return fmt.Sprintf("the user of the Host %q may not %s, as the blueprint's resources with target %s need; "+
+			"grant it on that cluster, as the output of `krop manifests host` and `krop manifests workloads` does", host.Name, list(rights), target)
+	}
+}
+
 // list names verbs and resources.
 func list(rights []plane.Right) string {
 	all := make([]string, 0, len(rights))
 	for _, right := range rights {
-		all = append(all, strings.Join(right.Verbs, ", ")+" "+right.String())
+		text := strings.Join(right.Verbs, ", ") + " " + right.String()
+		if right.Namespace != "" {
+			text += " in the namespace " + right.Namespace
+		}
+		all = append(all, text)
 	}
 	return strings.Join(all, "; nor ")
 }
@@ -131,10 +190,12 @@ func list(rights []plane.Right) string {
 // firstNeeding is the first resource, in the order of the program, that needs a right.
 func firstNeeding(program *engine.Program, target v1alpha1.Target, right plane.Right) v1alpha1.NodeID {
 	i := slices.IndexFunc(program.Nodes, func(node engine.Node) bool {
-		return node.Target == target && node.GVR.GroupResource() == right.GroupResource
+		return node.Target == target && (node.GVR.GroupResource() == right.GroupResource || node.Isolated && right.GroupResource == namespaces)
 	})
 	return program.Nodes[i].ID
 }
+
+var namespaces = schema.GroupResource{Resource: "namespaces"}
 
 // neededRights is what the program needs on a plane, by resource; sorted.
 func neededRights(program *engine.Program, target v1alpha1.Target) []plane.Right {
@@ -148,6 +209,10 @@ func neededRights(program *engine.Program, target v1alpha1.Target) []plane.Right
 		case wanted[resource] == nil:
 			wanted[resource] = plane.ReadVerbs
 		}
+	}
+	createsNamespaces := func(node engine.Node) bool { return node.Target == target && node.Isolated && !node.External }
+	if slices.ContainsFunc(program.Nodes, createsNamespaces) && !slices.Contains(wanted[namespaces], "create") {
+		wanted[namespaces] = append(slices.Clone(wanted[namespaces]), "create")
 	}
 	rights := make([]plane.Right, 0, len(wanted))
 	for resource, verbs := range wanted {

@@ -31,7 +31,7 @@ func (w *write) checkNames(ctx context.Context, plan *engine.Plan, old *unstruct
 	}
 	names := sets.KeySet(nodes)
 	return w.guard.Check(ctx, func(ctx context.Context) error {
-		taken, err := w.config.Catalog.TakenNames(ctx, w.key, names)
+		taken, err := w.config.Catalog.TakenNamesOn(ctx, w.key, plan.Host, names)
 		if err != nil {
 			// The cause may name another provider's API, so it is only logged.
 			return registry.Unavailable("the names of other instances' children can't be read now", errors.New(err.Error()))

@@ -56,6 +56,8 @@ func DescribeActions(counts map[ChangeAction]int) (texts []string) {
 //
 // +kubebuilder:object:generate=false
 type Changes struct {
+	// host is the provider's Host that the instance is on, or would be.
+	Host string `json:"host,omitempty"`
 	// children that would change, or that wait.
 	Children []ChildChange `json:"children,omitempty"`
 	// unchanged is the number of all others.

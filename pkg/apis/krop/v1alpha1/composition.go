@@ -63,6 +63,9 @@ type Composition struct {
 	// observedGeneration is the instance's generation that the children were last planned for.
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
+	// host is the provider's Host that has the instance's children with target host. Empty means the administrator's host.
+	Host string `json:"host,omitempty"`
+
 	// resources has a row per child, and one for each node that has none yet.
 	//
 	// +listType=atomic

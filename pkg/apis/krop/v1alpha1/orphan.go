@@ -98,6 +98,11 @@ type OrphanChild struct {
 	// target is the plane that the child lives on.
 	Target Target `json:"target"`
 
+	// host is the provider's Host that has the child, if it is on one.
+	//
+	// +optional
+	Host string `json:"host,omitempty"`
+
 	// apiVersion of the child.
 	APIVersion string `json:"apiVersion"`
 

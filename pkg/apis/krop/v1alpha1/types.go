@@ -20,7 +20,7 @@ const (
 	TargetConsumer Target = "consumer"
 	// TargetProvider is the workspace in which the blueprint lives.
 	TargetProvider Target = "provider"
-	// TargetHost is the host cluster that krop was started with.
+	// TargetHost is a Host that the blueprint names, or else the host cluster that krop was started with.
 	TargetHost Target = "host"
 )
 
@@ -109,6 +109,17 @@ type ResourceGraphDefinitionSpec struct {
 	// +optional
 	// +listType=atomic
 	Resources []Resource `json:"resources,omitempty"`
+
+	// defaultTarget is the target of resources that have none. The default is consumer.
+	//
+	// +optional
+	DefaultTarget Target `json:"defaultTarget,omitempty"`
+
+	// hosts says on which cluster, and in which namespaces, the resources with target host are.
+	//
+	// +optional
+	// +structType=atomic
+	Hosts *Hosts `json:"hosts,omitempty"`
 
 	// dataPolicy says what happens to objects that hold data when the instance no longer wants them, and what consumers may choose.
 	//
@@ -285,8 +296,8 @@ type Resource struct {
 	// +optional
 	PreviousID string `json:"previousId,omitempty"`
 
-	// target is the plane on which the resource lives: the consumer's workspace (the default), the
-	// provider's workspace, or the host cluster.
+	// target is the plane on which the resource lives: the consumer's workspace, the provider's workspace, or the host
+	// cluster. The default is the blueprint's defaultTarget.
 	//
 	// +optional
 	Target Target `json:"target,omitempty"`

@@ -1,0 +1,71 @@
+apiVersion: krop.opendefense.cloud/v1alpha1
+kind: ResourceGraphDefinition
+metadata:
+  name: postgresdatabases
+spec:
+  schema:
+    group: regions.example.org
+    apiVersion: v1alpha1
+    kind: PostgresDatabase
+    shortNames: [pg]
+    spec:
+      region: string | required=true enum="eu,us"
+      version: string | default="17" enum="16,17"
+    status:
+      secretName: ${connection.metadata.name}
+  hosts:
+    names: [eu, us]
+    select: ${schema.spec.region}
+    namespaces: Isolated
+  defaultTarget: host
+  resources:
+  - id: credentials
+    holdsData: true
+    template:
+      apiVersion: v1
+      kind: Secret
+      metadata: {name: "${schema.metadata.name}-credentials"}
+      stringData:
+        # Whoever can read the instance can compute this. A real offering lets an operator choose the password.
+        POSTGRES_PASSWORD: ${random.seededString(24, schema.metadata.uid)}
+  - id: service
+    template:
+      apiVersion: v1
+      kind: Service
+      metadata: {name: "${schema.metadata.name}"}
+      spec:
+        clusterIP: None
+        selector: {database: "${schema.metadata.name}"}
+        ports: [{name: postgres, port: 5432}]
+  - id: server
+    readyWhen:
+    - ${server.status.?readyReplicas.orValue(0) > 0}
+    template:
+      apiVersion: apps/v1
+      kind: StatefulSet
+      metadata: {name: "${schema.metadata.name}"}
+      spec:
+        serviceName: ${service.metadata.name}
+        selector:
+          matchLabels: {database: "${schema.metadata.name}"}
+        template:
+          metadata:
+            labels: {database: "${schema.metadata.name}"}
+          spec:
+            containers:
+            # The playground has no volumes. A real offering adds volumeClaimTemplates.
+            - name: postgres
+              image: postgres:${schema.spec.version}
+              envFrom:
+              - secretRef: {name: "${credentials.metadata.name}"}
+  - id: connection
+    target: consumer
+    template:
+      apiVersion: v1
+      kind: Secret
+      metadata: {name: "${schema.metadata.name}-connection"}
+      stringData:
+        host: ${server.metadata.name}.${server.metadata.namespace}.${schema.spec.region}.example.org
+        username: postgres
+      data:
+        password: ${credentials.data.POSTGRES_PASSWORD}

@@ -1,0 +1,13 @@
+apiVersion: krop.opendefense.cloud/v1alpha1
+kind: Host
+metadata:
+  name: eu
+spec:
+  kubeconfigSecretRef: {namespace: default, name: eu}
+---
+apiVersion: krop.opendefense.cloud/v1alpha1
+kind: Host
+metadata:
+  name: us
+spec:
+  kubeconfigSecretRef: {namespace: default, name: us}

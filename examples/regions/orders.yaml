@@ -1,0 +1,6 @@
+apiVersion: regions.example.org/v1alpha1
+kind: PostgresDatabase
+metadata:
+  name: orders
+spec:
+  region: eu

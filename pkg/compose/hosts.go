@@ -1,0 +1,53 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// namespaceManager is the field manager of isolated namespaces, which belong to no instance.
+const namespaceManager = "krop"
+
+func (r Request) hostKey() v1alpha1.HostKey {
+	return r.Program.Export.Host(cmp.Or(r.host, engine.HostOf(r.Instance)))
+}
+
+// plane is what a target means for the request's instance.
+func (c *Composer) plane(ctx context.Context, request Request, target v1alpha1.Target) (plane.Plane, error) {
+	return plane.On(c.planes, request.hostKey()).For(ctx, target, request.Program.Export, request.Consumer)
+}
+
+// place is the function place, with the name of the instance's Host.
+func (r Request) place(target v1alpha1.Target) string {
+	if host := r.hostKey().Name; target == v1alpha1.TargetHost && host != "" {
+		return place(target) + " " + strconv.Quote(host)
+	}
+	return place(target)
+}
+
+// create creates a child, and its isolated namespace if that is absent. The namespace is no child: other instances use it too, and it may
+// hold retained data.
+func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstructured.Unstructured, error) {
+	created, err := at.Create(ctx, a.node.GVR, a.child.Object, w.writeOptions())
+	if w.dryRun || !a.node.Isolated || !lacksNamespace(err) {
+		return created, err
+	}
+	namespace := &unstructured.Unstructured{}
+	namespace.SetAPIVersion("v1")
+	namespace.SetKind("Namespace")
+	namespace.SetName(a.child.Key.Namespace)
+	namespace.SetLabels(engine.Isolation{Provider: w.request.Program.Export.Cluster, Consumer: w.request.Consumer}.Labels())
+	_, err = at.Create(ctx, namespaces.WithVersion("v1"), namespace, plane.WriteOptions{FieldManager: namespaceManager})
+	if err != nil && !apierrors.IsAlreadyExists(err) {
+		return nil, err
+	}
+	return at.Create(ctx, a.node.GVR, a.child.Object, w.writeOptions())
+}

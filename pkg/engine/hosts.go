@@ -1,0 +1,104 @@
+package engine
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// HostSelector is an Evaluation of a blueprint that may have an expression in spec.hosts.select.
+type HostSelector interface {
+	// SelectHost evaluates it. The result is zero if there is none.
+	SelectHost() (HostSelection, error)
+}
+
+// HostSelection is the result of that expression.
+type HostSelection struct {
+	Name string
+	// Fields are those of the instance that the expression reads.
+	Fields []string
+}
+
+// HostOf is the Host that an instance's inventory names; empty for the administrator's host.
+func HostOf(instance *unstructured.Unstructured) string {
+	host, _, _ := unstructured.NestedString(instance.Object, "status", "composition", "host")
+	return host
+}
+
+// HasHostChildren says whether an instance's inventory names an object on its host.
+func HasHostChildren(instance *unstructured.Unstructured) bool {
+	composition, err := CompositionOf(instance)
+	return err != nil || slices.ContainsFunc(composition.Resources, func(row v1alpha1.ComposedResource) bool {
+		return row.Target == v1alpha1.TargetHost && row.Name != ""
+	})
+}
+
+// UsesHost says whether the program has a resource with target host.
+func (p *Program) UsesHost() bool {
+	return slices.ContainsFunc(p.Nodes, func(node Node) bool { return node.Target == v1alpha1.TargetHost })
+}
+
+// HostKeys are the hosts that instances can be on.
+func (p *Program) HostKeys() []v1alpha1.HostKey {
+	if len(p.Hosts) == 0 {
+		return []v1alpha1.HostKey{{}}
+	}
+	keys := make([]v1alpha1.HostKey, 0, len(p.Hosts))
+	for _, name := range p.Hosts {
+		keys = append(keys, p.Export.Host(name))
+	}
+	return keys
+}
+
+// CheckHost returns the HostError that a plan of the instance would have.
+func (p *Program) CheckHost(instance *unstructured.Unstructured, consumer logicalcluster.Name) *ExpressionError {
+	_, failure := p.chooseHost(p.Graph.Start(withConsumer(instance, consumer)), instance)
+	return failure
+}
+
+// chooseHost returns the instance's host. Once it has one, that is the answer whatever it selects: its children are there.
+func (p *Program) chooseHost(evaluation Evaluation, instance *unstructured.Unstructured) (string, *ExpressionError) {
+	has := HostOf(instance)
+	if !p.UsesHost() {
+		return has, nil
+	}
+	selected, err := p.selectHost(evaluation)
+	switch {
+	case err != nil:
+		return has, expressionError("", err)
+	case selected.Name != has && (has != "" || HasHostChildren(instance)):
+		message := fmt.Sprintf("the instance is on %s and can't move to %s", DescribeHost(has), DescribeHost(selected.Name))
+		return has, &ExpressionError{Fields: selected.Fields, Message: message}
+	default:
+		return selected.Name, nil
+	}
+}
+
+func (p *Program) selectHost(evaluation Evaluation) (selected HostSelection, err error) {
+	if selector, ok := evaluation.(HostSelector); ok {
+		selected, err = selector.SelectHost()
+	}
+	if err == nil && selected.Name == "" && len(p.Hosts) > 0 {
+		selected.Name = p.Hosts[0]
+	}
+	return selected, err
+}
+
+// DescribeHost names a host for people.
+func DescribeHost(name string) string {
+	if name == "" {
+		return "the administrator's host"
+	}
+	return "host " + strconv.Quote(name)
+}
+
+// UnknownHost is the message for a selection that is none of the names.
+func UnknownHost(selected string, names []string) string {
+	return fmt.Sprintf("there is no host %s, expected one of: %s", Truncated(strconv.Quote(selected)), strings.Join(names, ", "))
+}

@@ -1,0 +1,62 @@
+package gc
+
+import (
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// resourceOn is a resource on a plane of an instance that has this Host.
+func resourceOn(target v1alpha1.Target, gvr schema.GroupVersionResource, host string) planeResource {
+	if target != v1alpha1.TargetHost {
+		host = ""
+	}
+	return planeResource{target: target, gvr: gvr, host: host}
+}
+
+// resourcesOf are those that a node's objects can be in: one for each of the program's hosts.
+func resourcesOf(program *engine.Program, node engine.Node) (resources []planeResource) {
+	for _, host := range program.HostKeys() {
+		resources = append(resources, resourceOn(node.Target, node.GVR, host.Name))
+	}
+	return resources
+}
+
+// sourcesOn returns the sources in which the target host is this one.
+func sourcesOn(sources plane.Sources, host v1alpha1.HostKey) (plane.Sources, error) {
+	if host.Name == "" {
+		return sources, nil
+	}
+	if set, ok := sources.(*plane.Set); ok {
+		return set.On(host), nil
+	}
+	return nil, &plane.HostError{Host: host, Cause: plane.ErrNoSuchHost}
+}
+
+// HostChanged asks for a pass over the instances on a Host, and for a look at its orphans. It is called when the Host has another
+// connection, since changes may have been missed, and when it has none, so that their status says it.
+func (l *InstanceController) HostChanged(host v1alpha1.HostKey) {
+	for _, kind := range l.allKinds() {
+		if kind.export.Cluster != host.Cluster {
+			continue
+		}
+		for _, key := range kind.index.onHost(host.Name) {
+			l.resetBackoff(key)
+			l.enqueue(key, resync)
+		}
+	}
+	l.checkRecords(func(of v1alpha1.ExportKey) bool { return of.Cluster == host.Cluster })
+}
+
+func (x *index) onHost(host string) (keys []v1alpha1.InstanceKey) {
+	x.mutex.RLock()
+	defer x.mutex.RUnlock()
+	for _, i := range x.instances {
+		if i.host == host {
+			keys = append(keys, i.key)
+		}
+	}
+	return keys
+}

@@ -1,0 +1,166 @@
+package blueprint
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/apiserver/pkg/warning"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry"
+)
+
+func hostsPath() *field.Path { return field.NewPath("spec", "hosts") }
+
+func hostNames(blueprint *v1alpha1.ResourceGraphDefinition) []string {
+	if blueprint.Spec.Hosts == nil {
+		return nil
+	}
+	return blueprint.Spec.Hosts.Names
+}
+
+// firstHost is the one that a blueprint is compiled against.
+func firstHost(workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition) v1alpha1.HostKey {
+	if names := hostNames(blueprint); len(names) > 0 {
+		return v1alpha1.HostKey{Cluster: workspace, Name: names[0]}
+	}
+	return v1alpha1.HostKey{}
+}
+
+func isMissingHost(err error) bool {
+	return errors.Is(err, plane.ErrNoSuchHost) || errors.Is(err, plane.ErrHostGone)
+}
+
+func isHostError(err error) bool {
+	_, is := errors.AsType[*plane.HostError](err)
+	return is
+}
+
+// checkFirstHost says why a blueprint can't be compiled now, which only its provider may know.
+func (w *write) checkFirstHost(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
+	if w.Hosts == nil {
+		return nil
+	}
+	if _, err := w.Hosts.On(firstHost(w.key.Cluster, blueprint)).HostNamespaces(ctx); isHostError(err) && !isMissingHost(err) {
+		return registry.TryAgain(fmt.Sprintf("the blueprint is compiled against the first of spec.hosts.names, and %v", err))
+	}
+	return nil
+}
+
+// checkHosts rejects a blueprint that doesn't fit one of its hosts. A Host that is down, or that has gone since an earlier edit, must
+// not keep the provider from serving the others.
+func (w *write) checkHosts(ctx context.Context, old *unstructured.Unstructured, program *engine.Program, at func(v1alpha1.NodeID) *field.Path) error {
+	if w.Hosts == nil {
+		return nil
+	}
+	var named []string
+	if old != nil {
+		named, _, _ = unstructured.NestedStringSlice(old.Object, "spec", "hosts", "names")
+	}
+	var errs field.ErrorList
+	for i, key := range program.HostKeys() {
+		host := hostCheck{planes: w.Hosts.On(key), name: key.Name, program: program, at: at}
+		found, err := host.run(ctx, i > 0)
+		switch errs = append(errs, found...); {
+		case isMissingHost(err) && !slices.Contains(named, key.Name):
+			errs = append(errs, field.Invalid(hostsPath().Child("names").Index(i), key.Name, "this workspace has no such Host"))
+		case isHostError(err):
+			warning.AddWarning(ctx, "", "not all hosts are checked: "+err.Error())
+		case err != nil && !errors.Is(err, plane.ErrNoHost):
+			warning.AddWarning(ctx, "", fmt.Sprintf("not all hosts are checked: the kinds of %s can't be read now", engine.DescribeHost(key.Name)))
+		}
+	}
+	if len(errs) > 0 {
+		return invalid(w.key.Name, errs)
+	}
+	return nil
+}
+
+// hostCheck compares a program with one of its hosts.
+type hostCheck struct {
+	planes  *plane.Set
+	name    string
+	program *engine.Program
+	at      func(v1alpha1.NodeID) *field.Path
+}
+
+func (h hostCheck) run(ctx context.Context, withKinds bool) (errs field.ErrorList, err error) {
+	confined, err := h.planes.HostNamespaces(ctx)
+	if err != nil {
+		return nil, err
+	}
+	nodes := slices.DeleteFunc(slices.Clone(h.program.Nodes), func(node engine.Node) bool { return node.Target != v1alpha1.TargetHost })
+	if len(confined) > 0 {
+		errs = h.checkNamespaces(nodes, confined)
+	}
+	if !withKinds || len(nodes) == 0 {
+		return errs, nil
+	}
+	lacking, err := h.checkKinds(ctx, nodes)
+	return append(errs, lacking...), err
+}
+
+func (h hostCheck) checkNamespaces(nodes []engine.Node, confined []string) (errs field.ErrorList) {
+	only := fmt.Sprintf("on %s, krop is confined to the namespaces %s", engine.DescribeHost(h.name), strings.Join(confined, ", "))
+	if slices.ContainsFunc(nodes, func(node engine.Node) bool { return node.Isolated }) {
+		return field.ErrorList{field.Invalid(hostsPath().Child("namespaces"), v1alpha1.NamespacesIsolated, only)}
+	}
+	for _, node := range nodes {
+		if node.Namespace != "" && !slices.Contains(confined, node.Namespace) {
+			errs = append(errs, field.Invalid(h.at(node.ID), node.Namespace, only))
+		}
+	}
+	return errs
+}
+
+// checkKinds only compares names and scopes. Preflight finds differences of schemas.
+func (h hostCheck) checkKinds(ctx context.Context, nodes []engine.Node) (errs field.ErrorList, _ error) {
+	schemas, err := h.planes.Schemas(ctx, v1alpha1.TargetHost, h.program.Export)
+	if err != nil {
+		return nil, err
+	}
+	for _, node := range nodes {
+		resource, namespaced, err := schemas.Resource(ctx, node.GVK)
+		_, isUnknown := errors.AsType[*plane.UnknownKindError](err)
+		switch {
+		case isUnknown:
+			errs = append(errs, field.Invalid(h.at(node.ID), node.GVK.Kind, fmt.Sprintf("%s serves no %s", engine.DescribeHost(h.name), node.GVK)))
+		case err != nil:
+			return errs, err
+		case resource != node.GVR || namespaced != node.Namespaced:
+			errs = append(errs, field.Invalid(h.at(node.ID), node.GVK.Kind, engine.DescribeHost(h.name)+" serves this kind with another plural or scope than the first host"))
+		}
+	}
+	return errs, nil
+}
+
+// checkMoves rejects an edit with which an instance would select another host than the one that has its children.
+func (p *preview) checkMoves(candidates []candidate) field.ErrorList {
+	var moving int
+	var example string
+	for _, each := range candidates {
+		if engine.HostOf(each.instance) == "" && (len(p.edited.Hosts) == 0 || !engine.HasHostChildren(each.instance)) {
+			continue
+		}
+		instance, err := p.kind.Adopt(each.instance.DeepCopy())
+		if err != nil {
+			continue // it can't get the revision anyway
+		}
+		if failure := p.edited.CheckHost(instance, logicalcluster.From(instance)); failure != nil {
+			moving, example = moving+1, describeInstance(instance)+": "+failure.Message
+		}
+	}
+	if moving == 0 {
+		return nil
+	}
+	return field.ErrorList{field.Forbidden(hostsPath(),
+		fmt.Sprintf("an instance keeps its host, and %s would not, for example %s", v1alpha1.Count(moving, "instance"), example))}
+}
