@@ -62,6 +62,9 @@ func (b *Bed) prepareHost(ctx context.Context) error {
 	return err
 }
 
+// hostTokenKey signs the tokens of the host's ServiceAccounts.
+const hostTokenKey = "host-service-account"
+
 // hostArgs are the flags of the kube-apiserver.
 func (b *Bed) hostArgs() ([]string, error) {
 	args, err := b.apiServerArgs(b.ports.host, b.ports.hostEtcd)
@@ -82,7 +85,7 @@ func (b *Bed) apiServerArgs(port, etcdPort int) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	tokens, err := b.pki.SigningKey("host-service-account")
+	tokens, err := b.pki.SigningKey(hostTokenKey)
 	if err != nil {
 		return nil, err
 	}

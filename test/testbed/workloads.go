@@ -37,6 +37,7 @@ var hostControllers = []string{
 	"resourcequota-controller",
 	"root-ca-certificate-publisher-controller",
 	"serviceaccount-controller",
+	"serviceaccount-token-controller",
 	"statefulset-controller",
 	"ttl-after-finished-controller",
 }
@@ -57,8 +58,12 @@ func (b *Bed) startWorkloads(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	tokens, err := b.pki.SigningKey(hostTokenKey)
+	if err != nil {
+		return err
+	}
 	var starts []func(context.Context) error
-	for _, spec := range b.workloadProcesses() {
+	for _, spec := range b.workloadProcesses(tokens) {
 		starts = append(starts, func(ctx context.Context) error { return b.startHostClient(ctx, spec, probe.completed) })
 	}
 	if err := concurrently(ctx, starts...); err != nil {
@@ -68,12 +73,13 @@ func (b *Bed) startWorkloads(ctx context.Context) error {
 }
 
 // workloadProcesses listen on no port. They elect no leader, or they would end when a test stops the kube-apiserver.
-func (b *Bed) workloadProcesses() []process.Spec {
+func (b *Bed) workloadProcesses(tokenKeyFile string) []process.Spec {
 	return []process.Spec{
 		{Name: controllerManagerBinary, Args: []string{
 			"--secure-port=0",
 			"--leader-elect=false",
 			"--controllers=" + strings.Join(hostControllers, ","),
+			"--service-account-private-key-file=" + tokenKeyFile,
 			"--horizontal-pod-autoscaler-sync-period=5s",
 		}},
 		{Name: schedulerBinary, Args: []string{"--secure-port=0", "--leader-elect=false"}},

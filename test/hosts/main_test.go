@@ -1,0 +1,151 @@
+package hosts
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"golang.org/x/sync/errgroup"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"go.opendefense.cloud/krop/pkg/plane/planetest"
+	"go.opendefense.cloud/krop/test/testbed"
+)
+
+var (
+	bed *testbed.Bed
+	// The Host eu is the test bed's cluster, and us is second.
+	second *planetest.Server
+	// These are the administrators of workspaces and clusters.
+	provider, consumer, consumer2, eu, us actor
+	// folder is the working directory of commands. It has the examples.
+	folder string
+	// bin has krop and kubectl.
+	bin string
+)
+
+func TestMain(m *testing.M) {
+	code, err := run(m)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		code = 1
+	}
+	os.Exit(code)
+}
+
+func run(m *testing.M) (code int, err error) {
+	ctx := context.Background()
+	var starts errgroup.Group
+	starts.Go(func() (err error) {
+		bed, err = testbed.Start(ctx, testbed.Options{Workloads: true, KropFlags: []string{"--resync=1h", "--provider-grace-period=5s"}})
+		return err
+	})
+	starts.Go(func() (err error) { second, err = planetest.Start(ctx); return err })
+	err = starts.Wait()
+	if second != nil {
+		defer second.Stop()
+	}
+	if bed != nil {
+		defer func() { err = errors.Join(err, bed.Stop()) }()
+	}
+	if err != nil {
+		return 1, err
+	}
+	if err := errors.Join(prepare(), addHosts(ctx)); err != nil {
+		return 1, err
+	}
+	if code = m.Run(); code == 0 {
+		_, err = bed.Settled(ctx)
+	}
+	return code, err
+}
+
+func prepare() error {
+	checkout, err := filepath.Abs("../..")
+	if err != nil {
+		return err
+	}
+	folder, bin = filepath.Join(bed.Dir(), "work"), filepath.Join(checkout, "bin")
+	provider, consumer, consumer2, eu = actorOf(testbed.Provider), actorOf(testbed.Consumer), actorOf(testbed.Consumer2), actorOf(testbed.Host)
+	us = actor(filepath.Join(folder, "us-admin.kubeconfig"))
+	admin, err := kubeconfigOfSecond(second.Admin.Host, second.Admin.BearerToken)
+	return errors.Join(err, os.Mkdir(folder, 0o700), os.Symlink(filepath.Join(checkout, "examples"), filepath.Join(folder, "examples")),
+		os.WriteFile(string(us), []byte(admin), 0o600))
+}
+
+// addHosts follows docs/hosts.md, and then leads the Host us to the second cluster.
+func addHosts(ctx context.Context) error {
+	blocks, err := commandsOfTheGuide()
+	if err != nil {
+		return err
+	}
+	if _, err := eu.try(ctx, "", blocks[0]); err != nil {
+		return err
+	}
+	if _, err := us.try(ctx, "", "krop manifests host | kubectl apply -f -; krop manifests workloads | kubectl apply -f -"); err != nil {
+		return err
+	}
+	kubeconfig, err := kubeconfigOfSecond(second.Krop.Host, second.Krop.BearerToken)
+	if err != nil {
+		return err
+	}
+	script := strings.Replace(blocks[1], "generic us --from-file=kubeconfig=eu.kubeconfig", "generic us --from-file=kubeconfig=/dev/stdin", 1)
+	_, err = provider.try(ctx, kubeconfig, script+"kubectl wait --for=condition=Ready host/eu host/us")
+	return err
+}
+
+// commandsOfTheGuide are the blocks of commands in docs/hosts.md.
+func commandsOfTheGuide() (blocks []string, _ error) {
+	page, err := os.ReadFile("../../docs/hosts.md")
+	for paragraph := range strings.SplitSeq(string(page), "\n\n") {
+		if strings.HasPrefix(paragraph, "    k") {
+			blocks = append(blocks, paragraph+"\n")
+		}
+	}
+	return blocks, err
+}
+
+// kubeconfigOfSecond leads to the second cluster, which may be behind a proxy at the given address.
+func kubeconfigOfSecond(server, token string) (string, error) {
+	connection, err := tls.Dial("tcp", strings.TrimPrefix(second.Admin.Host, "https://"), &tls.Config{InsecureSkipVerify: true}) // only to learn its certificate
+	if err != nil {
+		return "", err
+	}
+	var authority []byte
+	for _, certificate := range connection.ConnectionState().PeerCertificates {
+		authority = append(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw})...)
+	}
+	text, err := clientcmd.Write(clientcmdapi.Config{
+		Clusters:       map[string]*clientcmdapi.Cluster{"second": {Server: server, CertificateAuthorityData: authority}},
+		AuthInfos:      map[string]*clientcmdapi.AuthInfo{"user": {Token: token}},
+		Contexts:       map[string]*clientcmdapi.Context{"second": {Cluster: "second", AuthInfo: "user"}},
+		CurrentContext: "second",
+	})
+	return string(text), errors.Join(err, connection.Close())
+}
+
+// actor is the kubeconfig of somebody who types commands.
+type actor string
+
+func actorOf(user testbed.User) actor { return actor(bed.Kubeconfig(user)) }
+
+// try runs a script, and returns all that it has printed.
+func (a actor) try(ctx context.Context, stdin, script string) (string, error) {
+	command := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
+	command.Dir, command.Stdin = folder, strings.NewReader(stdin)
+	command.Env = append(os.Environ(), "KUBECONFIG="+string(a), "KUBECACHEDIR="+filepath.Join(folder, "cache"), "GOGC=off",
+		"PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	output, err := command.CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%s: %w:\n%s", script, err, output)
+	}
+	return string(output), err
+}
