@@ -115,8 +115,8 @@ func IsUnlisted(spec v1alpha1.OrphanSpec) bool {
 }
 
 // Review records an object that the rule makes an orphan, and adds to its facts what the record says: whether the grace period is
-// over, and whether somebody has deleted the Orphan. The period counts from when the cause was first stored. left is the time until
-// it ends; zero if there is nothing to wait for.
+// over, and whether somebody has deleted the Orphan. The period counts from when the cause was first stored, or from when it
+// was proven. left is the time until it ends; zero if there is nothing to wait for.
 func (l *Ledger) Review(ctx context.Context, spec v1alpha1.OrphanSpec, facts deletion.Facts, grace time.Duration) (_ deletion.Facts, left time.Duration, err error) {
 	decided := deletion.Decide(facts)
 	if decided.Verdict != deletion.Orphan {
@@ -127,12 +127,13 @@ func (l *Ledger) Review(ctx context.Context, spec v1alpha1.OrphanSpec, facts del
 		return deletion.Facts{}, 0, fmt.Errorf("reading the record of an orphan: %w", err)
 	}
 	spec.Cause, spec.Kept, spec.Since, spec.DeleteAfter = facts.Cause, decided.Kept, metav1.Now().Rfc3339Copy(), nil
-	if stored != nil && stored.Spec.Cause == spec.Cause && !isNewlyProven(stored.Spec, facts) {
+	expires := decided.Kept == "" || spec.Child == nil && losesChildren(facts)
+	if stored != nil && stored.Spec.Cause == spec.Cause && !beginsAnew(stored.Spec, facts, expires) {
 		spec.Since = stored.Spec.Since
 	}
 	end := metav1.NewTime(spec.Since.Add(grace)).Rfc3339Copy()
 	facts.Expired = !time.Now().Before(end.Time)
-	if decided.Kept == "" || spec.Child == nil && losesChildren(facts) {
+	if expires {
 		spec.DeleteAfter, left = &end, max(0, time.Until(end.Time))
 	}
 	if err := l.write(ctx, stored, spec); err != nil {
@@ -221,7 +222,18 @@ func (l *Ledger) unindex(id ID, spec v1alpha1.OrphanSpec) {
 	}
 }
 
-// isNewlyProven says that the grace period begins now. A shard that was missing for a day may come back empty, to be restored.
-func isNewlyProven(stored v1alpha1.OrphanSpec, facts deletion.Facts) bool {
-	return stored.Cause == v1alpha1.CauseBindingAbsent && stored.Kept == v1alpha1.KeptUnproven && !facts.Unproven
+// beginsAnew says that the grace period begins now, since the absence may have been unproven until now. A shard that was missing or
+// empty for a day may be in use again before it is restored.
+func beginsAnew(stored v1alpha1.OrphanSpec, facts deletion.Facts, expires bool) bool {
+	if stored.Cause != v1alpha1.CauseBindingAbsent && stored.Cause != v1alpha1.CauseProviderAbsent {
+		return false
+	}
+	switch stored.Kept {
+	case v1alpha1.KeptUnproven:
+		return !facts.Unproven
+	case v1alpha1.KeptData, v1alpha1.KeptProtected: // these come first, so only the lack of a deadline shows it
+		return stored.DeleteAfter == nil && expires
+	default:
+		return false
+	}
 }
