@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -56,6 +57,9 @@ func parseAddress(address string) (*url.URL, error) {
 	parsed, err := url.Parse(address)
 	if err != nil || parsed.Scheme != "https" || !isHost(parsed.Hostname()) {
 		return nil, fmt.Errorf("expected https://host:port, got %q", address)
+	}
+	if port, err := strconv.ParseUint(parsed.Port(), 10, 16); parsed.Port() != "" && (err != nil || port == 0) {
+		return nil, fmt.Errorf("expected a port from 1 to 65535, got %q", address)
 	}
 	return parsed, nil
 }

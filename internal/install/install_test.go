@@ -66,7 +66,7 @@ func TestAnExistingKeyLeavesTheFolderAsItWas(t *testing.T) {
 }
 
 func TestAWrongAddressNamesItsFlag(t *testing.T) {
-	for _, address := range []string{"", "example.org:6443", "http://example.org", "https://:6443", "https://a,b", "https://a:port"} {
+	for _, address := range []string{"", "example.org:6443", "http://example.org", "https://:6443", "https://a,b", "https://a:port", "https://a:65536", "https://a:0"} {
 		for flag, err := range map[string]error{
 			"--kcp-url": WriteCertificates(t.TempDir(), address, kropURL), "--external-url": WriteCertificates(t.TempDir(), kcpURL, address),
 		} {
