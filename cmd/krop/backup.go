@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -26,19 +28,20 @@ func newBackupCommand() *cobra.Command {
 		Long: `Save a snapshot of krop's etcd to FILE, or to standard output if FILE is -. krop may be running.
 
 The file has the objects of all tenants, and only you can read it. Encrypted objects stay encrypted.
+If FILE exists, it is replaced once the new backup is complete and verified.
 
 The command takes all flags of krop serve, and uses those below. With an embedded etcd, run it on krop's machine
 and as krop's user.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, args []string) error {
-			return saveBackup(command.Context(), options.Etcd, args[0], command.OutOrStdout())
+			return saveBackup(command.Context(), options.Etcd, args[0], command.OutOrStdout(), command.ErrOrStderr())
 		},
 	}
 	acceptServeFlags(command, options, "storage")
 	return command
 }
 
-func saveBackup(ctx context.Context, options apiserver.Etcd, file string, out io.Writer) error {
+func saveBackup(ctx context.Context, options apiserver.Etcd, file string, out, warnings io.Writer) error {
 	if file == standardStream && cli.IsTerminal(out) {
 		return errors.New("a terminal would damage the backup: redirect the output, and run kubectl exec without -t")
 	}
@@ -58,8 +61,12 @@ func saveBackup(ctx context.Context, options apiserver.Etcd, file string, out io
 	if file == standardStream {
 		return backup.Write(ctx, storage.Client(), out)
 	}
+	former, absent := os.Lstat(file)
 	if err := backup.Save(ctx, storage.Client(), file); err != nil {
 		return err
+	}
+	if absent == nil && former.Size() > 0 {
+		_, _ = fmt.Fprintf(warnings, "Warning: replaced the file %s of %s.\n", file, former.ModTime().Format(time.RFC3339)) // the backup is saved
 	}
 	_, err = fmt.Fprintf(out, "Saved the backup to %s.\n", file)
 	return err

@@ -130,6 +130,18 @@ func TestBackupOfAClusterRestoresAMemberOrAnEmbeddedEtcd(t *testing.T) {
 	}
 }
 
+func TestBackupSaysThatItHasReplacedAFile(t *testing.T) {
+	options, file := apiserver.Etcd{DataDir: t.TempDir()}, filepath.Join(t.TempDir(), "backup")
+	openedStorage(t, options)
+	for _, replaces := range []bool{false, true} {
+		var out, warnings bytes.Buffer
+		succeeds(t, saveBackup(t.Context(), options, file, &out, &warnings))
+		if strings.Contains(warnings.String(), "replaced the file "+file) != replaces || out.String() != "Saved the backup to "+file+".\n" {
+			t.Errorf("replacing %t: it prints %q, and warns %q", replaces, &out, &warnings)
+		}
+	}
+}
+
 func TestFailedBackupKeepsTheFormerFile(t *testing.T) {
 	closed, dir := openedStorage(t, apiserver.Etcd{DataDir: t.TempDir()}), t.TempDir()
 	closed.Close()
