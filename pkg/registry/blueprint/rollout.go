@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -126,6 +127,10 @@ func setRollout(blueprint *v1alpha1.ResourceGraphDefinition, state *v1alpha1.Rol
 		status, reason = metav1.ConditionFalse, v1alpha1.ReasonRolloutStopped
 	}
 	set(blueprint, v1alpha1.ConditionRolledOut, status, reason, state.Message)
+	ready := meta.FindStatusCondition(blueprint.Status.Conditions, v1alpha1.ConditionReady)
+	if ready != nil && ready.ObservedGeneration == blueprint.Generation && (ready.Reason == v1alpha1.ReasonComplete || ready.Reason == v1alpha1.ReasonRolloutStopped) {
+		setReady(blueprint)
+	}
 }
 
 // StepEnds is the time until the present step of a blueprint's rollout times out; false if nothing can time out.

@@ -3,6 +3,8 @@ package blueprint_test
 import (
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -65,4 +67,24 @@ func TestARolloutMovesOnWithoutAskingKcp(t *testing.T) {
 	if now := s.get(t).Status.Rollout; now.State != v1alpha1.RolloutComplete || now.Revision != 3 {
 		t.Errorf("the rollout is %+v", now)
 	}
+
+	// kubectl get shows the reason of Ready beside the state of the rollout.
+	wantReady := func(reason string) {
+		t.Helper()
+		if got := meta.FindStatusCondition(s.get(t).Status.Conditions, v1alpha1.ConditionReady); got.Status != metav1.ConditionTrue || got.Reason != reason {
+			t.Errorf("got %+v, want the reason %s", got, reason)
+		}
+	}
+	if _, err := s.edit(t, false, `"${schema.spec.size}"`, `"${schema.spec.size + '.'}"`); err != nil {
+		t.Fatal(err)
+	}
+	record(ready(map[string]any{"graphRevision": int64(2), "rejected": map[string]any{"revision": int64(4), "message": "invalid"}}))
+	if err := s.reconciler.RollOut(t.Context(), key); err != nil {
+		t.Fatal(err)
+	}
+	wantReady(v1alpha1.ReasonRolloutStopped)
+	if _, err := s.edit(t, false, `"${schema.spec.size}"`, `"${schema.spec.size + ','}"`); err != nil {
+		t.Fatal(err)
+	}
+	wantReady(v1alpha1.ReasonComplete)
 }

@@ -177,7 +177,16 @@ func summarize(blueprint *v1alpha1.ResourceGraphDefinition) {
 		set(blueprint, v1alpha1.ConditionReady, metav1.ConditionFalse, found.Reason, found.Message)
 		return
 	}
-	set(blueprint, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonComplete, "compiled and published")
+	setReady(blueprint)
+}
+
+// setReady says that the API is served. kubectl get shows the reason, which therefore tells of a rollout that has stopped.
+func setReady(blueprint *v1alpha1.ResourceGraphDefinition) {
+	reason, message := v1alpha1.ReasonComplete, "compiled and published"
+	if rolloutOf(blueprint).State == v1alpha1.RolloutStopped {
+		reason, message = v1alpha1.ReasonRolloutStopped, "compiled and published, but the rollout has stopped"
+	}
+	set(blueprint, v1alpha1.ConditionReady, metav1.ConditionTrue, reason, message)
 }
 
 // maxMessage is how long the message of a condition may be, as its schema says. The errors of a blueprint with
