@@ -6,6 +6,7 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -63,9 +64,9 @@ func (w workspace) find(ctx context.Context, by *v1alpha1.UsedObject) (user User
 		if !isBound && !slices.ContainsFunc(w.collections, func(c Collection) bool { return c.Export == export }) {
 			continue
 		}
-		key := v1alpha1.InstanceKey{Export: export, Cluster: w.cluster, Namespace: by.ResourceRef.Namespace, Name: by.ResourceRef.Name}
-		switch found, err := w.stored.Get(ctx, key); {
+		switch found, err := w.get(ctx, export, by.ResourceRef); {
 		case err == nil:
+			key := v1alpha1.InstanceKey{Export: export, Cluster: w.cluster, Namespace: found.GetNamespace(), Name: found.GetName()}
 			return User{Key: key, Instance: found}, false, nil
 		case isBound && apierrors.IsNotFound(err):
 			isGone = true
@@ -74,4 +75,19 @@ func (w workspace) find(ctx context.Context, by *v1alpha1.UsedObject) (user User
 		}
 	}
 	return User{}, isGone, nil
+}
+
+// get reads an instance to which ref refers.
+func (w workspace) get(ctx context.Context, export v1alpha1.ExportKey, ref v1alpha1.ResourceRef) (*unstructured.Unstructured, error) {
+	if ref.Namespace != "" {
+		return w.stored.Get(ctx, v1alpha1.InstanceKey{Export: export, Cluster: w.cluster, Namespace: ref.Namespace, Name: ref.Name})
+	}
+	instances, err := instancesOf(ctx, w.stored, w.collections, export)
+	if err != nil {
+		return nil, err
+	}
+	if i := indexOf(instances, ref); i >= 0 {
+		return &instances[i], nil
+	}
+	return nil, apierrors.NewNotFound(schema.ParseGroupResource(export.Name), ref.Name)
 }

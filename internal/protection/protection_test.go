@@ -8,6 +8,7 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -32,15 +33,51 @@ func (r *replica) wantUnused(cluster logicalcluster.Name) {
 	must(r.t, err)
 }
 
+func named(kind, namespace, name string) v1alpha1.UsedObject {
+	return v1alpha1.UsedObject{APIVersion: "example.org/v1", Kind: kind, ResourceRef: v1alpha1.ResourceRef{Namespace: namespace, Name: name}}
+}
+
+func usage(of v1alpha1.UsedObject, by *v1alpha1.UsedObject) v1alpha1.Usage {
+	return v1alpha1.Usage{ObjectMeta: metav1.ObjectMeta{Name: "audit"}, Spec: v1alpha1.UsageSpec{Of: of, By: by}}
+}
+
+func TestAUsageWithAMistakeProtectsOrWarns(t *testing.T) {
+	t.Parallel()
+	r := newReplica(t, newEtcd(t), databases, apps)
+	r.runIndex()
+	r.write(put(databases, consumer, "main", ""), put(databases, consumer, "other", ""), put(apps, consumer, "shop", ""))
+	main := named("Database", "default", "main")
+	for name, test := range map[string]struct {
+		usage           v1alpha1.Usage
+		protects, warns bool
+	}{
+		"no namespace":            {usage: usage(named("Database", "", "main"), nil), protects: true},
+		"no namespace of a user":  {usage: usage(main, new(named("App", "", "shop"))), protects: true},
+		"such a user is gone":     {usage: usage(main, new(named("App", "", "gone")))},
+		"a wrong name":            {usage: usage(named("Database", "default", "mian"), nil), warns: true},
+		"a wrong namespace":       {usage: usage(named("Database", "other", "main"), nil), warns: true},
+		"another instance":        {usage: usage(named("Database", "default", "other"), nil)},
+		"the name, of other kind": {usage: usage(named("App", "", "main"), nil)},
+	} {
+		r.kcp.usages = []v1alpha1.Usage{test.usage}
+		_, err := r.tryDelete(databases, consumer, "main")
+		if apierrors.IsConflict(err) != test.protects || err != nil && !test.protects {
+			t.Errorf("%s: %v", name, err)
+		}
+		if strings.Contains(strings.Join(r.warned, ""), "Usage audit protects nothing") != test.warns {
+			t.Errorf("%s: the warnings are %q", name, r.warned)
+		}
+	}
+}
+
 // The other tenants have kinds and instances of the same names.
 func TestTheWorkOfADeleteDoesNotGrowWithOtherTenants(t *testing.T) {
 	t.Parallel()
 	r := newReplica(t, newEtcd(t), databases, apps)
 	r.runIndex()
 	r.write(put(databases, consumer, "main", ""), put(apps, consumer, "shop", hasMain))
-	r.kcp.usages = []v1alpha1.Usage{{Spec: v1alpha1.UsageSpec{By: &v1alpha1.UsedObject{
-		APIVersion: "example.org/v1", Kind: "App", ResourceRef: v1alpha1.ResourceRef{Namespace: "default", Name: "gone"},
-	}}}}
+	gone := named("App", "default", "gone")
+	r.kcp.usages = []v1alpha1.Usage{usage(named("App", "default", "shop"), &gone), usage(named("Database", "default", "main"), &gone)}
 	// The store reads the instance twice. Finding its child takes two reads, and the users of each of them three.
 	want := work{etcdReads: 10, etcdKeys: 3, lists: 1, instances: 1}
 	takesThat := func() bool { // once the watches have caught up

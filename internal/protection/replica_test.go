@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
+	"k8s.io/apiserver/pkg/warning"
 	"k8s.io/utils/ptr"
 
 	"go.opendefense.cloud/krop/internal/protection"
@@ -113,8 +114,11 @@ func (w *workspaces) SeenBound(export v1alpha1.ExportKey, _ logicalcluster.Name)
 	return export.Cluster == apps.Cluster
 }
 
-func (w *workspaces) Usages(context.Context, logicalcluster.Name, *unstructured.Unstructured) ([]v1alpha1.Usage, error) {
-	return w.usages, nil
+func (w *workspaces) EachUsage(_ context.Context, _, _ logicalcluster.Name, visit func(v1alpha1.Usage)) error {
+	for _, usage := range w.usages {
+		visit(usage)
+	}
+	return nil
 }
 
 // replica is the storage of one krop, on a real etcd.
@@ -125,7 +129,11 @@ type replica struct {
 	catalog *registry.Catalog
 	builder *instance.Builder
 	kcp     workspaces
+	warned  []string // by the last request
 }
+
+// AddWarning implements warning.Recorder.
+func (r *replica) AddWarning(_, text string) { r.warned = append(r.warned, text) }
 
 func newEtcd(t *testing.T) (url string) { return etcdtest.URL(etcdtest.Run(t)) }
 
@@ -222,6 +230,7 @@ func put(export v1alpha1.ExportKey, cluster logicalcluster.Name, name, compositi
 func (r *replica) tryDelete(export v1alpha1.ExportKey, cluster logicalcluster.Name, name string) (work, error) {
 	var done work
 	ctx := genericapirequest.WithNamespace(etcd.WithCluster(context.WithValue(r.t.Context(), workKey{}, &done), cluster), "default")
+	ctx, r.warned = warning.WithWarningRecorder(ctx, r), nil
 	served := r.catalog.Storage(export)
 	deleter := served.Storage[served.Kind.GVR().Resource].(rest.GracefulDeleter)
 	_, _, err := deleter.Delete(ctx, name, rest.ValidateAllObjectFunc, &metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}})

@@ -44,34 +44,44 @@ const usagesPerRead = 100
 
 // Usages reads what the users of a workspace have declared about an instance there. home is krop's own workspace. They are read from kcp
 // itself, so that one that was just created counts. Workspaces that haven't bound the kind cost no read.
-func (b *UsageReader) Usages(ctx context.Context, home logicalcluster.Name, used *unstructured.Unstructured) ([]v1alpha1.Usage, error) {
-	export, cluster := usagesOf(home), logicalcluster.From(used)
-	if bound, err := b.hasBound(ctx, export, cluster); !bound || err != nil {
-		return nil, err
-	}
-	w, err := b.client.consumer(ctx, export, cluster)
+func (b *UsageReader) Usages(ctx context.Context, home logicalcluster.Name, used *unstructured.Unstructured) (usages []v1alpha1.Usage, _ error) {
+	err := b.EachUsage(ctx, home, logicalcluster.From(used), func(usage v1alpha1.Usage) {
+		if usage.Spec.Of.Names(used) {
+			usages = append(usages, usage)
+		}
+	})
 	if err != nil {
 		return nil, err
 	}
+	return usages, nil
+}
+
+// EachUsage reads all Usages of a workspace in the same way. If it fails, it may have left some out.
+func (b *UsageReader) EachUsage(ctx context.Context, home, cluster logicalcluster.Name, visit func(v1alpha1.Usage)) error {
+	export := usagesOf(home)
+	if bound, err := b.hasBound(ctx, export, cluster); !bound || err != nil {
+		return err
+	}
+	w, err := b.client.consumer(ctx, export, cluster)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
-	var usages []v1alpha1.Usage
 	for options := (metav1.ListOptions{Limit: usagesPerRead}); ; {
 		list, err := w.dynamic.Resource(v1alpha1.GroupVersion.WithResource("usages")).List(ctx, options)
 		if err != nil {
-			return nil, fmt.Errorf("reading usages: %w", err)
+			return fmt.Errorf("reading usages: %w", err)
 		}
 		for i := range list.Items {
 			var usage v1alpha1.Usage
 			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(list.Items[i].Object, &usage); err != nil {
-				return nil, fmt.Errorf("usage %s: %w", list.Items[i].GetName(), err)
+				return fmt.Errorf("usage %s: %w", list.Items[i].GetName(), err)
 			}
-			if usage.Spec.Of.Names(used) {
-				usages = append(usages, usage)
-			}
+			visit(usage)
 		}
 		if options.Continue = list.GetContinue(); options.Continue == "" {
-			return usages, nil
+			return nil
 		}
 	}
 }
