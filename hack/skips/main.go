@@ -13,8 +13,6 @@ import (
 
 // allowed are texts in the output of tests that may skip.
 var allowed = []string{
-	// The message of a long test, which that command runs.
-	"make test-long",
 	// Kubernetes' storage suite skips two cases for a watch cache, which ignores the limit at version 0.
 	"SKIP: TestSlowUpstreamSuites/List/cache/test_List_with_limit_at_resource_version_0",
 }

@@ -29,6 +29,7 @@ import (
 	"go.opendefense.cloud/krop/internal/policy"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -232,6 +233,10 @@ func TestMain(m *testing.M) {
 }
 
 func runTests(m *testing.M) (code int, err error) {
+	// The CPU slots belong to the process, and two cores have one. Here, parallel tests run many servers in one process, and a large
+	// body in one test would make another test's server answer 429.
+	const servers = 64
+	budget.CPU = budget.NewCPUSlots(servers)
 	dir, err := os.MkdirTemp("", "krop-apiserver-")
 	if err != nil {
 		return 0, err
