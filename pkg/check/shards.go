@@ -79,21 +79,21 @@ func (l *look) checkMissingShards(ctx context.Context) {
 
 // checkEmptyShards names the shards without any binding on which workspaces with instances were last seen.
 func (l *look) checkEmptyShards() {
-	empty := sets.New[string]()
+	missing, used := sets.New[logicalcluster.Name](), sets.New[string]()
 	for _, i := range l.instances {
 		bindings, known := l.bindings[i.export]
 		if _, bound := bindings[i.at.cluster]; known && !bound {
-			empty.Insert(l.config.Published.LastShardOf(i.at.cluster))
+			missing.Insert(i.at.cluster)
 		}
 	}
 	for _, bindings := range l.bindings {
 		for _, binding := range bindings {
-			empty.Delete(binding.Shard)
+			used.Insert(binding.Shard)
 		}
 	}
-	for shard := range empty.Delete("") {
+	for shard, err := range l.config.Published.EmptyShards(maps.Keys(missing), used.Has) {
 		l.record(Difference{
-			Problem: ShardDown, Plane: "kcp", Object: "shard " + shard, Message: (&kcp.ShardError{Shard: shard, Err: kcp.ErrShardEmpty}).Error(),
+			Problem: ShardDown, Plane: "kcp", Object: "shard " + shard, Message: err.Error(),
 			Action: "restore it, or delete the orphans of its workspaces; until then krop keeps them",
 		})
 	}

@@ -8,7 +8,6 @@ import (
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 // legacySlices is the custom kind that earlier releases have defined in each workspace. krop writes it where it has no rights on kcp's
@@ -58,9 +57,4 @@ func (p *publication) ensureLegacySlice(ctx context.Context, address string) err
 		return unprepared(p.cluster, fmt.Sprintf("its %s are of an earlier release of krop", resource), resource, errors.New("the field shards was dropped"))
 	}
 	return nil
-}
-
-func endpointsOf(slice *unstructured.Unstructured) []any {
-	found, _, _ := unstructured.NestedSlice(slice.Object, "status", "endpoints")
-	return found
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -32,9 +31,8 @@ func (c *Client) serviceURL(ctx context.Context, export v1alpha1.ExportKey) (str
 	if err != nil {
 		return "", fmt.Errorf("krop's address for shards (see krop bootstrap, or set --external-url): %w", err)
 	}
-	for _, endpoint := range endpointsOf(slice) {
-		url, _, _ := unstructured.NestedString(endpoint.(map[string]any), "url")
-		if external, _, found := strings.Cut(url, ServicePrefix+"/"); found {
+	for _, endpoint := range statusOf(slice).Endpoints {
+		if external, _, found := strings.Cut(endpoint.URL, ServicePrefix+"/"); found {
 			return ServiceURL(external, export), nil
 		}
 	}

@@ -1,14 +1,32 @@
 package kcp
 
-import "github.com/kcp-dev/logicalcluster/v3"
+import (
+	"iter"
+	"maps"
+	"slices"
 
-// IsOnEmptyShard says that a workspace has not unbound, and was last seen on one of several shards that shows no binding at all.
-// That proves no absence: the shard may have started without its data.
+	"github.com/kcp-dev/logicalcluster/v3"
+)
+
+// EmptyShards returns a *ShardError for each shard on which one of the missing workspaces was last seen, and that is one of several
+// and has no binding at all. That proves no absence: the shard may have started without its data.
+func (c *Client) EmptyShards(missing iter.Seq[logicalcluster.Name], hasBindings func(shard string) bool) map[string]error {
+	empty, asked := map[string]error{}, map[string]bool{"": true}
+	for cluster := range missing {
+		shard := c.LastShardOf(cluster)
+		if !asked[shard] && !hasBindings(shard) {
+			empty[shard] = &ShardError{Shard: shard, Err: ErrShardEmpty}
+		}
+		asked[shard] = true
+	}
+	return empty
+}
+
+// IsOnEmptyShard says that EmptyShards has the shard of a workspace.
 func (b *Endpoints) IsOnEmptyShard(cluster logicalcluster.Name) bool {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
-	shard := b.client.LastShardOf(cluster)
-	return shard != "" && b.isEmpty(shard)
+	return len(b.client.EmptyShards(slices.Values([]logicalcluster.Name{cluster}), b.hasBindingsOn)) > 0
 }
 
 // LastShardOf is empty if the workspace's shard is unknown or the only one, or if the workspace has unbound.
@@ -20,24 +38,20 @@ func (c *Client) LastShardOf(cluster logicalcluster.Name) string {
 	return last.shard
 }
 
-// isEmpty says that no binding is known on a shard. The caller holds the lock.
-func (b *bindingStore) isEmpty(shard string) bool {
+// hasBindingsOn says that a binding to any export is known on a shard. The caller holds the lock.
+func (b *bindingStore) hasBindingsOn(shard string) bool {
 	for _, tracked := range b.exports {
 		if on := tracked.shards[shard]; on != nil && len(on.clusters) > 0 {
-			return false
+			return true
 		}
 	}
-	return true
+	return false
 }
 
-// emptyShards returns the errors of the empty shards on which consumers are missing, by name. The caller holds the lock.
+// emptyShards leaves out those that have not been listed. The caller holds the lock.
 func (t *trackedExport) emptyShards() map[string]error {
-	empty := map[string]error{}
-	for cluster := range t.missing {
-		name := t.bindings.client.LastShardOf(cluster)
-		if on := t.shards[name]; name != "" && empty[name] == nil && on != nil && on.listed && t.bindings.isEmpty(name) {
-			empty[name] = &ShardError{Shard: name, Err: ErrShardEmpty}
-		}
-	}
-	return empty
+	return t.bindings.client.EmptyShards(maps.Keys(t.missing), func(shard string) bool {
+		on := t.shards[shard]
+		return on == nil || !on.listed || t.bindings.hasBindingsOn(shard)
+	})
 }

@@ -87,9 +87,17 @@ func unambiguous(address string, shards []Shard) (kept []Shard) {
 func withoutShardNames(endpoints []endpoint) (plain []endpoint) {
 	for _, e := range endpoints {
 		if e.Shards == nil || e.Shards.MatchAll {
-			e.URL = e.URL[:strings.LastIndex(e.URL, HomeExport)+len(HomeExport)]
+			e.URL = withoutShardName(e.URL)
 			plain = append(plain, e)
 		}
 	}
 	return plain
+}
+
+// withoutShardName undoes askedBy for an address of krop's own export. A shard's name may be anything without a slash.
+func withoutShardName(address string) string {
+	if plain, isAsked := strings.CutSuffix(address[:strings.LastIndex(address, "/")+1], "/"+HomeExport+"/"+ShardSegment+"/"); isAsked {
+		return plain + "/" + HomeExport
+	}
+	return address
 }

@@ -25,6 +25,7 @@ func TestEachShardFindsOneAddress(t *testing.T) {
 		"two shards":                     {of(v32, beta, root), `[{url:kcp-1/shards/root},{url:kcp-2/shards/beta}]`},
 		"a URL that begins with another": {of(v32, longer, root), `[{url:kcp-1/shards/root}]`},
 		"for an earlier release":         {withoutShardNames(of(v32, beta, root)), `[{url:kcp-1},{url:kcp-2}]`},
+		"a shard named like the export":  {withoutShardNames(of(v32, Shard{Name: HomeExport, VirtualWorkspaceURL: "https://kcp-2"}, root)), `[{url:kcp-1},{url:kcp-2}]`},
 		"v0.33 for an earlier release":   {withoutShardNames(of(v33, beta, root)), `[{url:kcp-1,shards:{matchAll:true}}]`},
 		"v0.33": {of(v33, beta, root), `[{url:kcp-1,shards:{matchAll:true}},{url:kcp-1/shards/beta,shards:{selector:{matchLabels:{name:beta}}}},` +
 			`{url:kcp-1/shards/root,shards:{selector:{matchLabels:{name:root}}}}]`},
