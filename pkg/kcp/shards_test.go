@@ -103,7 +103,10 @@ func TestAShardThatIsDownConcernsOnlyItsOwnConsumers(t *testing.T) {
 // storedNames are Values in memory.
 type storedNames map[string]int64
 
-func (s storedNames) Put(_ context.Context, name string, _ []byte) error { s[name]++; return nil }
+func (s storedNames) Put(_ context.Context, name string, _ []byte) error {
+	s[name] = slices.Max(append(slices.Collect(maps.Values(s)), 0)) + 1
+	return nil
+}
 
 func (s storedNames) Delete(_ context.Context, name string, _ int64) error {
 	delete(s, name)
@@ -146,6 +149,35 @@ func TestAnUnlistedShardIsMissedAfterARestart(t *testing.T) {
 	if err := after.Unavailable(testExport); !errors.As(err, &named) || named.Shard != "b" || !errors.Is(err, ErrShardUnlisted) {
 		t.Errorf("got %v", err)
 	}
+}
+
+func TestAWatchIsNotResumedFromBeforeAMove(t *testing.T) {
+	b, from, to := onTwoShards()
+	stored := storedNames{"another,a": 10}
+	if err := b.client.LoadConsumerShards(t.Context(), stored); err != nil {
+		t.Fatal(err)
+	}
+	to.Listed()
+	want := func(when string, holds map[string]bool) {
+		t.Helper()
+		view, err := b.ViewOf(t.Context(), testExport, "b")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for version, want := range holds {
+			if view.HoldsSince(t.Context(), version) != want {
+				t.Errorf("%s: want a watch from version %s to be resumed: %t", when, version, want)
+			}
+		}
+	}
+	b.saveLocations(t.Context())
+	want("before the move", map[string]bool{"10": false, "11": true})
+	to.Put(apiBinding("consumer1", "1"))
+	from.Remove(plane.ObjectID{Cluster: "consumer1", Name: "webapps"}, nil)
+	want("until it is stored", map[string]bool{"11": false})
+	b.saveLocations(t.Context())
+	clear(stored) // nothing is read
+	want("afterwards", map[string]bool{"11": false, "12": true})
 }
 
 func TestAShardIsWatchedOnlyFromItsFirstBinding(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -46,10 +47,18 @@ type locations struct {
 	values   Values // nil if they are only kept in memory
 	restored bool   // values had some
 	unsaved  sets.Set[logicalcluster.Name]
+	// placed is the version of krop's storage at which each bound workspace's shard was stored, or notStored.
+	placed map[logicalcluster.Name]int64
 }
 
+// notStored is later than all versions.
+const notStored = math.MaxInt64
+
 func newLocations() *locations {
-	return &locations{bound: map[logicalcluster.Name]location{}, unbound: lru.New(maxUnbound), unsaved: sets.New[logicalcluster.Name]()}
+	return &locations{
+		bound: map[logicalcluster.Name]location{}, unbound: lru.New(maxUnbound),
+		unsaved: sets.New[logicalcluster.Name](), placed: map[logicalcluster.Name]int64{},
+	}
 }
 
 func (l *locations) of(cluster logicalcluster.Name) location {
@@ -86,11 +95,25 @@ func (l *locations) replace(cluster logicalcluster.Name, old location, shard str
 func (l *locations) put(cluster logicalcluster.Name, now location) {
 	if now.shard != "" && (now.unbound || l.bound[cluster].shard != now.shard) {
 		l.unsaved.Insert(cluster)
+		l.placed[cluster] = notStored
 	}
 	if l.bound[cluster] = now; now.unbound {
 		delete(l.bound, cluster)
+		delete(l.placed, cluster)
 		l.unbound.Add(cluster, now)
 	}
+}
+
+// placedAfter says whether one of the workspaces that count has got its shard after a version of krop's storage.
+func (l *locations) placedAfter(version int64, counts func(logicalcluster.Name) bool) bool {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for cluster, placed := range l.placed {
+		if placed > version && l.values != nil && counts(cluster) {
+			return true
+		}
+	}
+	return false
 }
 
 // Values are named values in krop's storage. etcd.Values implements it.
@@ -120,6 +143,7 @@ func (c *Client) LoadConsumerShards(ctx context.Context, values Values) error {
 	for _, name := range slices.SortedFunc(maps.Keys(stored), func(a, b string) int { return cmp.Compare(stored[a], stored[b]) }) {
 		cluster, shard, _ := strings.Cut(name, ",")
 		l.bound[logicalcluster.Name(cluster)] = location{shard: shard}
+		l.placed[logicalcluster.Name(cluster)] = stored[name]
 		used.Insert(shard)
 	}
 	c.shards.mu.Lock()
@@ -157,13 +181,27 @@ func (l *locations) saveOne(ctx context.Context, cluster logicalcluster.Name) er
 		return err
 	}
 	if now := l.of(cluster); now.shard != "" && !now.unbound {
-		if err := l.values.Put(ctx, prefix+now.shard, nil); err != nil {
+		if err := l.store(ctx, cluster, prefix+now.shard); err != nil {
 			return err
 		}
 		delete(outdated, prefix+now.shard)
 	}
 	for name, version := range outdated {
 		err = errors.Join(err, l.values.Delete(ctx, name, version))
+	}
+	return err
+}
+
+// store writes the name of a workspace with its shard, and notes the version.
+func (l *locations) store(ctx context.Context, cluster logicalcluster.Name, name string) error {
+	if err := l.values.Put(ctx, name, nil); err != nil {
+		return err
+	}
+	stored, err := l.values.Versions(ctx, name)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err == nil && !l.unsaved.Has(cluster) { // or else it has changed again
+		l.placed[cluster] = stored[name]
 	}
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -94,21 +93,17 @@ func (v *ShardView) Shows(ctx context.Context, consumer logicalcluster.Name) (bo
 	return v.shown[consumer], nil
 }
 
-// HoldsSince says whether a watch may be resumed: no consumer has got its shard after that version of krop's storage.
-func (v *ShardView) HoldsSince(ctx context.Context, resourceVersion string) bool {
-	stored := v.bindings.client.locations.values
+// HoldsSince says whether a watch may be resumed: no consumer has got its shard after that version of krop's storage. A move that this
+// replica has yet to see ends the watch later, by Outdated.
+func (v *ShardView) HoldsSince(_ context.Context, resourceVersion string) bool {
 	since, err := strconv.ParseInt(resourceVersion, 10, 64)
-	if err != nil || since == 0 || v.shard.Name == "" || stored == nil {
+	if _, several := v.bindings.client.shards.current(); err != nil || since == 0 || v.shard.Name == "" || !several {
 		return true
 	}
-	placed, err := stored.Versions(ctx, "")
-	for name, version := range placed {
-		consumer, _, _ := strings.Cut(name, ",")
-		if _, isOfExport := v.shown[logicalcluster.Name(consumer)]; version > since && (isOfExport || len(v.shown) == 0) {
-			return false
-		}
-	}
-	return err == nil
+	return !v.bindings.client.locations.placedAfter(since, func(consumer logicalcluster.Name) bool {
+		_, isOfExport := v.shown[consumer]
+		return isOfExport || len(v.shown) == 0
+	})
 }
 
 // Outdated says that the reader has to list again: a consumer has come from another shard or left for one, or a second shard has joined,
