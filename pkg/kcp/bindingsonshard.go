@@ -25,16 +25,18 @@ type shardBindings struct {
 	stop  context.CancelFunc
 	// wakeUp has an element if somebody has asked for a list since the last one began.
 	wakeUp chan struct{}
-	// idle says that the shard has had no binding yet. It then has no watch and no goroutine, and is listed again by wake.
+	// idle says that the shard has no binding. It then has no watch and no goroutine, and is listed again by wake.
 	idle atomic.Bool
 	// listing says that bindings come from a list, so that changes before it may have been missed.
 	listing atomic.Bool
 
 	// The lock of the store guards the rest.
 	clusters map[logicalcluster.Name]map[string]*ConsumerBinding
-	listed   bool // all bindings are known
-	inUse    bool // from the first binding that is bound until the last one is gone
-	running  bool // followBindings
+	listed   bool               // all bindings are known
+	inUse    bool               // from the first binding that is bound until the last one is gone
+	running  bool               // followBindings
+	endWatch context.CancelFunc // ends the present attempt of followBindings
+	resting  *time.Timer        // calls rest
 }
 
 var _ plane.Observer[*apisv1alpha2.APIBinding] = &shardBindings{}
@@ -65,6 +67,38 @@ func (s *shardBindings) mayRest() bool {
 	defer s.of.bindings.mu.Unlock()
 	s.running = len(s.wakeUp) > 0
 	return !s.running
+}
+
+// restDelay is how long a shard is watched after its last unbinding. By then kcp has dropped it from the export's endpoint slice, so
+// that the next binding is a hint again.
+const restDelay = slicePatience
+
+// restSoon ends the watch, unless the shard gets a binding. The caller holds the lock of the store.
+func (s *shardBindings) restSoon() {
+	if s.resting == nil {
+		s.resting = time.AfterFunc(restDelay, s.rest)
+	}
+	s.resting.Reset(restDelay)
+}
+
+// rest makes a shard without bindings idle. followBindings lists it once more before it ends.
+func (s *shardBindings) rest() {
+	s.change(func() *Event {
+		if len(s.clusters) == 0 && s.of.mayIdle() && !s.idle.Swap(true) && s.endWatch != nil {
+			s.endWatch()
+		}
+		return nil
+	})
+}
+
+// listAndWatch is one attempt, which rest can end.
+func (s *shardBindings) listAndWatch(ctx context.Context, reflector *cache.Reflector) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	s.of.bindings.mu.Lock()
+	s.endWatch = cancel
+	s.of.bindings.mu.Unlock()
+	return reflector.ListAndWatchWithContext(ctx)
 }
 
 // errIdle ends a reflector after its list.
@@ -100,7 +134,7 @@ func (s *shardBindings) followBindings(ctx context.Context, source *cache.ListWa
 	for ; ctx.Err() == nil; s.backOff(ctx, delay()) {
 		s.listing.Store(true)
 		began := time.Now()
-		err := reflector.ListAndWatchWithContext(ctx)
+		err := s.listAndWatch(ctx, reflector)
 		if errors.Is(err, errIdle) && s.mayRest() {
 			return
 		}
@@ -167,6 +201,9 @@ func (s *shardBindings) Remove(id plane.ObjectID, _ *apisv1alpha2.APIBinding) {
 			delete(s.clusters, cluster)
 			s.inUse = s.inUse && len(s.clusters) > 0
 			s.of.left(cluster, s, last.deleting)
+			if len(s.clusters) == 0 {
+				s.restSoon()
+			}
 		}
 		return &Event{Type: BindingRemoved, Cluster: cluster}
 	})

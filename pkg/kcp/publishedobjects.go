@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
@@ -22,8 +21,17 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// rightsPoll is how soon exports leave their legacy slices after krop prepare has run.
-const rightsPoll = 5 * time.Second
+const (
+	// rightsPoll is how soon exports leave their legacy slices after krop prepare has run.
+	rightsPoll = 5 * time.Second
+	// slowRightsPoll is what that grows to, by a tenth of the time without the rights: providers may take weeks to run it.
+	slowRightsPoll, rightsPollShare = 5 * time.Minute, 10
+)
+
+// rightsPause is the pause between two tries, when the rights have been missing for some time.
+func rightsPause(missing time.Duration) time.Duration {
+	return min(max(rightsPoll, missing/rightsPollShare), slowRightsPoll)
+}
 
 // everyExport stands for the names of all exports of a workspace.
 const everyExport = ""
@@ -85,19 +93,22 @@ func (b *Bindings) exportsChanged(matches func(v1alpha1.ExportKey) bool) {
 func (w *publishedWatch) followSlices(ctx context.Context, untilAllowed func(context.Context)) {
 	forbidden, allowed := context.WithCancel(ctx)
 	fallBack := sync.OnceFunc(func() { go untilAllowed(forbidden) })
-	late := false
-	err := wait.PollUntilContextCancel(ctx, rightsPoll, true, func(ctx context.Context) (bool, error) {
+	defer allowed()
+	for began, late := time.Now(), false; ctx.Err() == nil; late = true {
+		pause := rightsPoll
 		resource, err := w.sliceResource(ctx)
 		if err == nil {
 			if _, err = w.metadata.Resource(resource).List(ctx, metav1.ListOptions{Limit: 1}); apierrors.IsForbidden(err) {
 				fallBack()
+				pause = rightsPause(time.Since(began))
 			}
 		}
-		late = late || err != nil
-		return err == nil, nil
-	})
-	if allowed(); err == nil {
-		plane.Reflect(ctx, "endpoint slices of "+w.cluster.String(), w.source(w.sliceResource), w.observer(late))
+		if err == nil {
+			allowed()
+			plane.Reflect(ctx, "endpoint slices of "+w.cluster.String(), w.source(w.sliceResource), w.observer(late))
+			return
+		}
+		sleep(ctx, pause)
 	}
 }
 

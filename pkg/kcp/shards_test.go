@@ -180,13 +180,16 @@ func TestAWatchIsNotResumedFromBeforeAMove(t *testing.T) {
 	want("afterwards", map[string]bool{"11": false, "12": true})
 }
 
-func TestAShardIsWatchedOnlyFromItsFirstBinding(t *testing.T) {
+func TestAShardIsWatchedOnlyWhileItHasBindings(t *testing.T) {
+	t.Parallel()
 	var hasBinding atomic.Bool
 	var watches atomic.Int32
+	unbound := make(chan string)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("watch") {
 			watches.Add(1)
-			<-r.Context().Done()
+			defer watches.Add(-1)
+			sendDeletions(w, r, unbound)
 			return
 		}
 		list := apisv1alpha2.APIBindingList{ListMeta: metav1.ListMeta{ResourceVersion: "1"}}
@@ -213,12 +216,36 @@ func TestAShardIsWatchedOnlyFromItsFirstBinding(t *testing.T) {
 			t.Fatalf("got %d watches, want %d and no other goroutine", watches.Load(), want)
 		}
 	}
-	awaitWatches(0)
-	hasBinding.Store(true)
-	if bound, known := b.Bound(t.Context(), testExport, "consumer1"); !bound || !known {
-		t.Errorf("bound %t, known %t", bound, known)
+	binds := func() {
+		t.Helper()
+		awaitWatches(0)
+		hasBinding.Store(true)
+		if bound, known := b.Bound(t.Context(), testExport, "consumer1"); !bound || !known {
+			t.Errorf("bound %t, known %t", bound, known)
+		}
+		awaitWatches(1)
 	}
-	awaitWatches(1)
+	binds()
+	hasBinding.Store(false)
+	unbound <- "consumer1"
+	unbound <- "consumer2"
+	binds()
+}
+
+// sendDeletions answers a watch of bindings.
+func sendDeletions(w http.ResponseWriter, r *http.Request, consumers <-chan string) {
+	w.Header().Set("Content-Type", "application/json")
+	for {
+		w.(http.Flusher).Flush()
+		select {
+		case <-r.Context().Done():
+			return
+		case consumer := <-consumers:
+			binding := apiBinding(consumer, "2")
+			binding.APIVersion, binding.Kind = apisv1alpha2.SchemeGroupVersion.String(), "APIBinding"
+			_ = json.NewEncoder(w).Encode(map[string]any{"type": "DELETED", "object": binding}) // the client may have left
+		}
+	}
 }
 
 func TestASecondCopyOfAWorkspaceIsNotBelieved(t *testing.T) {

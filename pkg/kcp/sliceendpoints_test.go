@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/client-go/rest"
 )
@@ -60,5 +61,15 @@ func TestAProbeShowsWhoHasAskedAndAnswered(t *testing.T) {
 		if err := checkProbeToken(Shard{Name: "beta"}, token); errors.Is(err, ErrRouteLost) != lost {
 			t.Errorf("%q: got %v", token, err)
 		}
+	}
+}
+
+func TestMissingRightsAreTriedLessAndLessOften(t *testing.T) {
+	tries := 0
+	for missing := time.Duration(0); missing < 24*time.Hour; missing += rightsPause(missing) {
+		tries++
+	}
+	if first, last := rightsPause(0), rightsPause(24*time.Hour); tries > 400 || first != rightsPoll || last != slowRightsPoll {
+		t.Errorf("%d tries in a day, with pauses from %s to %s", tries, first, last)
 	}
 }

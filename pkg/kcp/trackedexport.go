@@ -113,13 +113,21 @@ func (t *trackedExport) setShards(shards []Shard) {
 		}
 	}
 	for _, shard := range shards {
-		if t.shards[shard.Name] == nil {
-			// krop's own exports are always watched: nothing else tells of a first Usage in time.
-			t.shards[shard.Name] = newShardBindings(t, shard, len(shards) > 1 && isPublished(t.export))
+		if on := t.shards[shard.Name]; on == nil {
+			t.shards[shard.Name] = newShardBindings(t, shard, t.mayIdle())
 			t.shards[shard.Name].wake()
+		} else if len(on.clusters) == 0 && !on.idle.Load() { // it may have been the only shard
+			on.restSoon()
 		}
 	}
 	t.offerAll()
+}
+
+// mayIdle says that hints tell of the export's first binding on a shard. krop's own exports are always watched: nothing else tells of
+// a first Usage in time.
+func (t *trackedExport) mayIdle() bool {
+	shards, _ := t.bindings.client.shards.current()
+	return len(shards) > 1 && isPublished(t.export)
 }
 
 func (t *trackedExport) stop() {
