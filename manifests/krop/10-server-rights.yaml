@@ -26,6 +26,10 @@ rules:
   resources: [partitions]
   resourceNames: [krop-no-shard]
   verbs: [get, create, patch]
+# To know which shard this workspace is on.
+- apiGroups: [core.kcp.io]
+  resources: [logicalclusters]
+  verbs: [get]
 # To know the address that shards reach krop at.
 - apiGroups: [endpoints.krop.opendefense.cloud]
   resources: [blueprintendpointslices]

@@ -24,7 +24,7 @@ type Config struct {
 	// ExternalURL is where kcp's shards reach krop. Empty means where krop bootstrap has said.
 	ExternalURL string
 	// VirtualWorkspacesURL is where krop reaches kcp's own virtual workspaces. Empty means the host of REST.
-	// Several shards are reached where their Shard objects say.
+	// Of several shards, that counts for the one that has Home. The others are reached where their Shard objects say.
 	VirtualWorkspacesURL string
 	// Home is the path of krop's own workspace. Empty means DefaultHome.
 	Home logicalcluster.Path

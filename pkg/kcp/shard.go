@@ -21,6 +21,7 @@ type Shard struct {
 	VirtualWorkspaceURL string
 
 	address string // where krop reaches its virtual workspaces
+	base    string // the address of the shard itself, which krop may not be able to reach
 }
 
 // ExportURL is the address of an export's virtual workspace on the shard.

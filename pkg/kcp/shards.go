@@ -129,7 +129,7 @@ func (c *Client) refreshShards(ctx context.Context, maxAge time.Duration) (versi
 	switch {
 	case err == nil:
 		version = list.ResourceVersion
-		known, err = c.shardsOf(list.Items, several)
+		known, err = c.shardsOf(list.Items, several, c.configuredShardName(ctx, list.Items, known, several))
 		d.set(known)
 	case len(known) == 0 && (errors.Is(err, ErrShardsForbidden) || apierrors.IsNotFound(err) || apierrors.IsUnauthorized(err)):
 		d.set([]Shard{c.configuredShard()})
@@ -160,17 +160,18 @@ func (c *Client) listShards(ctx context.Context) (*corev1alpha1.ShardList, error
 	}
 }
 
-// shardsOf decides where krop reaches each shard. The configured address counts if it is certain which shard it leads to. Of shards
+// shardsOf decides where krop reaches each shard. The configured address counts for the shard that it is known to lead to. Of shards
 // that share an address, it returns the oldest, and ErrSeveralShards.
-func (c *Client) shardsOf(objects []corev1alpha1.Shard, wereSeveral bool) (shards []Shard, err error) {
+func (c *Client) shardsOf(objects []corev1alpha1.Shard, wereSeveral bool, configured string) (shards []Shard, err error) {
 	slices.SortStableFunc(objects, func(a, b corev1alpha1.Shard) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	for _, object := range objects {
-		advertised := strings.TrimRight(cmp.Or(object.Spec.VirtualWorkspaceURL, object.Spec.BaseURL), "/")
-		shard := Shard{Name: object.Name, VirtualWorkspaceURL: advertised, address: advertised}
-		if strings.TrimRight(object.Spec.BaseURL, "/") == c.virtual {
-			shard.address = c.virtual // the advertised address may be krop's own
+		shard := advertisedShard(object)
+		if shard.base == c.virtual || shard.Name == configured {
+			shard.address = c.virtual // the advertised address may be krop's own, or out of its reach
 		}
-		if i := slices.IndexFunc(shards, func(s Shard) bool { return s.VirtualWorkspaceURL == advertised || s.address == shard.address }); i >= 0 {
+		if i := slices.IndexFunc(shards, func(s Shard) bool {
+			return s.VirtualWorkspaceURL == shard.VirtualWorkspaceURL || s.address == shard.address
+		}); i >= 0 {
 			err = fmt.Errorf("%w (shards %q and %q)", ErrSeveralShards, shards[i].Name, shard.Name)
 			continue
 		}
@@ -181,6 +182,12 @@ func (c *Client) shardsOf(objects []corev1alpha1.Shard, wereSeveral bool) (shard
 	}
 	slices.SortFunc(shards, func(a, b Shard) int { return strings.Compare(a.Name, b.Name) })
 	return shards, err
+}
+
+func advertisedShard(object corev1alpha1.Shard) Shard {
+	base := strings.TrimRight(object.Spec.BaseURL, "/")
+	advertised := cmp.Or(strings.TrimRight(object.Spec.VirtualWorkspaceURL, "/"), base)
+	return Shard{Name: object.Name, VirtualWorkspaceURL: advertised, address: advertised, base: base}
 }
 
 // watchShards keeps the list up to date until ctx ends. Shards are few and rarely change, so each event leads to a new list.

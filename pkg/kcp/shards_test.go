@@ -32,18 +32,67 @@ func TestWhereShardsAreReached(t *testing.T) {
 	for name, test := range map[string]struct {
 		shards      []corev1alpha1.Shard
 		wereSeveral bool
+		configured  string
 		want        []string
 		err         error
 	}{
-		"one":               {shards: []corev1alpha1.Shard{a}, want: []string{"flag"}},
-		"two":               {shards: []corev1alpha1.Shard{b, a}, want: []string{"router-a", "router-b"}},
-		"one is left":       {shards: []corev1alpha1.Shard{b}, wereSeveral: true, want: []string{"router-b"}},
-		"the flag names it": {shards: []corev1alpha1.Shard{a, shard("b", "flag", "krop")}, want: []string{"router-a", "flag"}},
-		"one address":       {shards: []corev1alpha1.Shard{a, shard("b", "base-b", "router-a")}, want: []string{"flag"}, err: ErrSeveralShards},
+		"one":                   {shards: []corev1alpha1.Shard{a}, want: []string{"flag"}},
+		"two":                   {shards: []corev1alpha1.Shard{b, a}, want: []string{"router-a", "router-b"}},
+		"the flag leads to one": {shards: []corev1alpha1.Shard{b, a}, configured: "a", want: []string{"flag", "router-b"}},
+		"one is left":           {shards: []corev1alpha1.Shard{b}, wereSeveral: true, want: []string{"router-b"}},
+		"the flag names it":     {shards: []corev1alpha1.Shard{a, shard("b", "flag", "krop")}, want: []string{"router-a", "flag"}},
+		"one address":           {shards: []corev1alpha1.Shard{a, shard("b", "base-b", "router-a")}, want: []string{"flag"}, err: ErrSeveralShards},
 	} {
-		shards, err := (&Client{virtual: "flag"}).shardsOf(test.shards, test.wereSeveral)
+		shards, err := (&Client{virtual: "flag"}).shardsOf(test.shards, test.wereSeveral, test.configured)
 		if !errors.Is(err, test.err) || !slices.EqualFunc(shards, test.want, func(s Shard, want string) bool { return s.address == want }) {
 			t.Errorf("%s: got %v, %v", name, shards, err)
+		}
+	}
+}
+
+// oneWitness is a kcp whose configured address shows a workspace. krop's own is on the shard a.
+func oneWitness(t *testing.T, shown *atomic.Value) *Client {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var answer any = metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{
+			logicalcluster.AnnotationKey: "home", corev1alpha1.LogicalClusterShardAnnotationKey: "a",
+		}}}
+		if cluster := shown.Load().(string); cluster == "" {
+			http.Error(w, "down", http.StatusBadGateway)
+			return
+		} else if strings.HasSuffix(r.URL.Path, "/apibindings") {
+			answer = apisv1alpha2.APIBindingList{ListMeta: metav1.ListMeta{ResourceVersion: "1"}, Items: []apisv1alpha2.APIBinding{*apiBinding(cluster, "1")}}
+		}
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(answer) // the client may have left
+	}))
+	t.Cleanup(server.Close)
+	client, err := New(Config{REST: &rest.Config{Host: server.URL}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return client
+}
+
+func TestTheConfiguredAddressStaysWithItsShardWhenASecondOneJoins(t *testing.T) {
+	var shown atomic.Value
+	c, objects := oneWitness(t, &shown), make([]corev1alpha1.Shard, 2)
+	for i, name := range []string{"a", "b"} {
+		objects[i].Name, objects[i].Spec.BaseURL = name, "out-of-reach-"+name
+	}
+	alone := []Shard{{Name: "a", address: c.virtual}}
+	for name, test := range map[string]struct {
+		before      []Shard
+		shown, want string
+	}{
+		"krop starts":                   {shown: "home", want: "a"},
+		"krop starts, and kcp fails":    {},
+		"krop runs":                     {before: alone, shown: "home", want: "a"},
+		"krop runs, and kcp fails":      {before: alone, want: "a"},
+		"it leads to another shard now": {before: alone, shown: "provider"},
+	} {
+		shown.Store(test.shown)
+		if got := c.configuredShardName(t.Context(), objects, test.before, false); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
 	}
 }

@@ -129,6 +129,7 @@ func (f *shardFollower) probe(ctx context.Context, shard Shard) {
 				f.client.probeHealth(ctx, shard, tracked.export)
 			}
 		}
+		f.client.retryConfigured(ctx, shard)
 	}, healthPeriod)
 }
 
