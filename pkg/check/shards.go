@@ -40,6 +40,9 @@ func (l *look) checkShards(ctx context.Context) {
 		case kcp.RouteShardDown:
 			found.Problem, found.Action = ShardDown, "start it and its router; krop keeps what its workspaces have"
 			l.record(found)
+		case kcp.RouteRouterDown:
+			found.Problem, found.Action = NotRouted, "start its router, and check that krop can reach its --shard-virtual-workspace-url"
+			l.record(found)
 		case kcp.RouteBroken:
 			found.Problem, found.Action = NotRouted, "check its router, its feature gate CacheAPIs, and krop's --shard-names and --shard-router-names"
 			l.record(found)

@@ -96,6 +96,9 @@ func bindingOf(from *apisv1alpha2.APIBinding, before *ConsumerBinding) *Consumer
 	return result
 }
 
+// serves says that the export's kinds can be used through the binding.
+func (b *ConsumerBinding) serves() bool { return b.Bound && !b.deleting }
+
 // same says whether nothing has changed that krop cares about.
 func (b *ConsumerBinding) same(other *ConsumerBinding) bool {
 	return b.UID == other.UID && b.Bound == other.Bound && b.deleting == other.deleting && b.orphaning == other.orphaning &&

@@ -115,6 +115,23 @@ func (b *bindingStore) hasAnyBinding(cluster logicalcluster.Name) bool {
 	return false
 }
 
+// seenOn is Client.BindingsOn, without a read if the watch has listed the shard.
+func (b *bindingStore) seenOn(ctx context.Context, shard Shard, export v1alpha1.ExportKey) (seen []ConsumerBinding, err error) {
+	b.mu.RLock()
+	tracked := b.exports[export]
+	if tracked == nil || tracked.shards[shard.Name] == nil || !tracked.shards[shard.Name].listed {
+		b.mu.RUnlock()
+		return b.client.BindingsOn(ctx, shard, export)
+	}
+	defer b.mu.RUnlock()
+	for _, bindings := range tracked.shards[shard.Name].clusters {
+		for _, binding := range bindings {
+			seen = append(seen, *binding)
+		}
+	}
+	return seen, b.client.shards.checkUp(shard.Name)
+}
+
 func (b *bindingStore) allTracked() []*trackedExport {
 	b.mu.RLock()
 	defer b.mu.RUnlock()

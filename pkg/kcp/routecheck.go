@@ -28,6 +28,8 @@ const (
 	RouteWorks RouteState = "routes to krop"
 	// RouteShardDown says that the shard's virtual workspaces don't answer.
 	RouteShardDown RouteState = "does not answer"
+	// RouteRouterDown says that the shard answers, and the address of its virtual workspaces doesn't.
+	RouteRouterDown RouteState = "runs, but its router does not answer"
 	// RouteBroken says that the shard answers, and its requests don't reach krop.
 	RouteBroken RouteState = "does not route to krop"
 	// RouteUnknown says that no shard reaches krop, which may be stopped.
@@ -51,9 +53,16 @@ func (r ShardRoute) String() string { return fmt.Sprintf("the shard %s %s", r.Sh
 
 // CheckRoutes checks all shards at once. It has no result for a kcp with one shard: see ProveRouting.
 //
-// kcp routes a kind only where it is bound. So on a shard without a provider only the router is checked, and the shard's own
-// certificate and feature gate are checked with the first binding there (see Routed).
+// kcp routes a kind only where it is bound. So on a shard without a provider only the router is checked, unless a RouteMonitor has
+// its trial workspace there.
 func (c *Client) CheckRoutes(ctx context.Context, home v1alpha1.ExportKey) ([]ShardRoute, error) {
+	return c.checkRoutes(ctx, home, c.BindingsOn)
+}
+
+// bindingsOn is Client.BindingsOn, or something that saves its read.
+type bindingsOn func(ctx context.Context, shard Shard, export v1alpha1.ExportKey) ([]ConsumerBinding, error)
+
+func (c *Client) checkRoutes(ctx context.Context, home v1alpha1.ExportKey, bindings bindingsOn) ([]ShardRoute, error) {
 	shards := c.knownShards(ctx)
 	if len(shards) <= 1 {
 		return nil, nil
@@ -66,7 +75,10 @@ func (c *Client) CheckRoutes(ctx context.Context, home v1alpha1.ExportKey) ([]Sh
 	var checking sync.WaitGroup
 	for i, shard := range shards {
 		checking.Go(func() {
-			state, err := p.checkShard(ctx, shard, shards, address)
+			state, err := p.checkShard(ctx, shard, shards, address, bindings)
+			if state == RouteShardDown && c.isRouterDown(ctx, shard) {
+				state = RouteRouterDown
+			}
 			routes[i] = ShardRoute{shard.Name, state, err}
 		})
 	}
@@ -100,19 +112,19 @@ func (c *Client) homePublication(ctx context.Context, home v1alpha1.ExportKey) (
 	return p, endpoints[0].URL, err
 }
 
-func (p *publication) checkShard(ctx context.Context, shard Shard, all []Shard, address string) (RouteState, error) {
+func (p *publication) checkShard(ctx context.Context, shard Shard, all []Shard, address string, bindings bindingsOn) (RouteState, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	if !p.on.selectsShards && !slices.Contains(unambiguous(address, all), shard) {
 		return RouteBroken, errors.New("its --shard-virtual-workspace-url and another shard's begin with each other")
 	}
-	providers, err := p.client.BindingsOn(ctx, shard, p.export)
+	providers, err := bindings(ctx, shard, p.export)
 	if err != nil {
 		return RouteShardDown, err
 	}
-	providers = slices.DeleteFunc(providers, func(b ConsumerBinding) bool { return !b.Bound || b.deleting })
+	providers = slices.DeleteFunc(providers, func(b ConsumerBinding) bool { return !b.serves() })
 	for _, provider := range providers[:min(len(providers), maxProbedProviders)] {
-		if err = p.client.probeOn(ctx, shard, p.export, provider.Cluster, blueprintResource.WithVersion(v1alpha1.GroupVersion.Version)); err == nil {
+		if err = p.client.probeBlueprints(ctx, shard, p.export, provider.Cluster); err == nil {
 			return RouteWorks, nil
 		} else if errors.Is(err, ErrRouteLost) {
 			return RouteBroken, err
@@ -127,21 +139,52 @@ func (p *publication) checkShard(ctx context.Context, shard Shard, all []Shard, 
 	return p.client.ping(ctx, strings.TrimSuffix(addressOn(shard, address), ServiceURL("", p.export)))
 }
 
-// ping sends a request to krop through a shard's router.
-func (c *Client) ping(ctx context.Context, router string) (RouteState, error) {
+func (c *Client) probeBlueprints(ctx context.Context, shard Shard, home v1alpha1.ExportKey, provider logicalcluster.Name) error {
+	return c.probeOn(ctx, shard, home, provider, blueprintResource.WithVersion(v1alpha1.GroupVersion.Version))
+}
+
+// isRouterDown says that the shard itself answers, and nothing does at the address of its virtual workspaces.
+func (c *Client) isRouterDown(ctx context.Context, shard Shard) bool {
+	answers := func(address string) bool {
+		ctx, cancel := context.WithTimeout(ctx, shardProbeTimeout)
+		defer cancel()
+		_, err := c.knock(ctx, address+"/livez")
+		return err == nil
+	}
+	return shard.base != shard.address && answers(shard.base) && !answers(shard.address)
+}
+
+// answer is a response without its body.
+type answer struct {
+	Status     string
+	StatusCode int
+	Header     http.Header
+}
+
+// knock sends a GET.
+func (c *Client) knock(ctx context.Context, url string) (answer, error) {
 	client, err := rest.HTTPClientFor(c.config)
 	if err != nil {
-		return RouteUnknown, err
+		return answer{}, err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, router+PingPath, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return RouteUnknown, err
+		return answer{}, err
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return RouteUnknown, err
+		return answer{}, err
 	}
 	_ = response.Body.Close() // the headers say it all
+	return answer{response.Status, response.StatusCode, response.Header}, nil
+}
+
+// ping sends a request to krop through a shard's router.
+func (c *Client) ping(ctx context.Context, router string) (RouteState, error) {
+	response, err := c.knock(ctx, router+PingPath)
+	if err != nil {
+		return RouteUnknown, err
+	}
 	switch arrived := response.Header.Get(HeaderServedBy) != ""; {
 	case arrived && response.StatusCode == http.StatusUnauthorized:
 		return RouteBroken, fmt.Errorf("krop doesn't accept the certificate of %s: see --shard-router-names", router)

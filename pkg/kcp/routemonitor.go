@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// routePeriod is how soon krop notices that a shard no longer routes to it. A check takes two requests for each shard.
+	// routePeriod is how soon krop notices that a shard no longer routes to it. A check takes one request for each shard.
 	routePeriod = 15 * time.Second
 	// routeRetry is the pause before a failure is confirmed: a new shard gets its address a moment after krop has seen it.
 	routeRetry = 3 * time.Second
@@ -125,7 +125,7 @@ func (c *Client) ensureHomeSlice(ctx context.Context, home v1alpha1.ExportKey) e
 func (m *RouteMonitor) keepChecking(ctx context.Context, home v1alpha1.ExportKey) {
 	for confirming := false; ctx.Err() == nil; {
 		shardsChanged, pause := m.client.ShardsChanged(), routePeriod
-		routes, err := m.client.CheckRoutes(ctx, home)
+		routes, err := m.client.checkRoutes(ctx, home, m.seenOn)
 		confirming = !confirming && slices.ContainsFunc(routes, m.isNewProblem)
 		if confirming {
 			shardsChanged, pause = nil, routeRetry

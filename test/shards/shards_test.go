@@ -77,7 +77,8 @@ func TestAShardComesAndGoes(t *testing.T) {
 	})
 	s.step("its router is down", func(s scene) {
 		shard.Router.Kill()
-		s.awaitNamed(gamma, check.ShardDown, shardUp)
+		s.awaitNamed(gamma, check.NotRouted, shardUp)
+		s.eventually(func() error { return mentions(s.condition("ShardsServing"), "its router does not answer") })
 	})
 	s.step("it routes", func(s scene) {
 		s.must(shard.Route(s.Context(), testbed.Routed))
