@@ -26,6 +26,14 @@ rules:
   resources: [partitions]
   resourceNames: [krop-no-shard]
   verbs: [get, create, patch]
+# To try the route of a shard without providers, by a binding in a workspace below this one.
+- apiGroups: [tenancy.kcp.io]
+  resources: [workspaces]
+  verbs: [get, create, delete]
+- apiGroups: [apis.kcp.io]
+  resources: [apiexports]
+  resourceNames: [krop.opendefense.cloud]
+  verbs: [bind]
 # To know which shard this workspace is on.
 - apiGroups: [core.kcp.io]
   resources: [logicalclusters]

@@ -91,7 +91,9 @@ func (l *look) checkEmptyShards() {
 	}
 	for _, bindings := range l.bindings {
 		for _, binding := range bindings {
-			used.Insert(binding.Shard)
+			if !binding.IsTrial() {
+				used.Insert(binding.Shard)
+			}
 		}
 	}
 	for shard, err := range l.config.Published.EmptyShards(maps.Keys(missing), used.Has) {

@@ -200,7 +200,7 @@ func (s *shardBindings) Remove(id plane.ObjectID, _ *apisv1alpha2.APIBinding) {
 		if last != nil && len(s.clusters[cluster]) == 0 {
 			delete(s.clusters, cluster)
 			s.inUse = s.inUse && len(s.clusters) > 0
-			s.of.left(cluster, s, last.deleting)
+			s.of.left(cluster, s, last.deleting || s.of.isTrial(last))
 			if len(s.clusters) == 0 {
 				s.restSoon()
 			}

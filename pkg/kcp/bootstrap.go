@@ -122,10 +122,7 @@ func (b *bootstrap) ensureWorkspace(ctx context.Context) (logicalcluster.Name, e
 		found, err := workspaces.Get(ctx, name, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) {
 			outcome = outcomeCreated
-			// Of the type that has no children: nothing else should live here.
-			wanted := &tenancyv1alpha1.Workspace{ObjectMeta: metav1.ObjectMeta{Name: name}}
-			wanted.Spec.Type = &tenancyv1alpha1.WorkspaceTypeReference{Name: "universal", Path: logicalcluster.NewPath("root").String()}
-			found, err = workspaces.Create(ctx, wanted, metav1.CreateOptions{FieldManager: fieldManager})
+			found, err = workspaces.Create(ctx, universalWorkspace(name), metav1.CreateOptions{FieldManager: fieldManager})
 		}
 		if apierrors.IsAlreadyExists(err) {
 			return false, nil
@@ -138,6 +135,12 @@ func (b *bootstrap) ensureWorkspace(ctx context.Context) (logicalcluster.Name, e
 	})
 	b.own.said("workspace/"+b.home.String(), outcome)
 	return cluster, err
+}
+
+func universalWorkspace(name string) *tenancyv1alpha1.Workspace {
+	wanted := &tenancyv1alpha1.Workspace{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	wanted.Spec.Type = &tenancyv1alpha1.WorkspaceTypeReference{Name: "universal", Path: logicalcluster.NewPath("root").String()}
+	return wanted
 }
 
 // prepare applies what the export builds on.

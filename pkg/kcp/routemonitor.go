@@ -65,6 +65,7 @@ func (m *RouteMonitor) Run(ctx context.Context) error {
 		klog.FromContext(ctx).Info("warning: krop needs its administrator", "reason", ErrLegacyHome.Error())
 	})
 	go m.keepHomeSlice(ctx, home, sliceChanged)
+	go m.keepTrying(ctx, home)
 	m.keepChecking(ctx, home)
 	return ctx.Err()
 }

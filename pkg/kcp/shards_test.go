@@ -297,6 +297,19 @@ func sendDeletions(w http.ResponseWriter, r *http.Request, consumers <-chan stri
 	}
 }
 
+func TestATrialDoesNotShowThatAShardHasItsData(t *testing.T) {
+	b, _, second := onTwoShards()
+	b.client.locations.set("lost", location{shard: "b"})
+	second.Listed()
+	second.Put(apiBinding("trial", "1", func(b *apisv1alpha2.APIBinding) { b.Name = trialName }))
+	if !b.IsOnEmptyShard("lost") {
+		t.Error("a shard with a trial is not empty")
+	}
+	if second.Put(apiBinding("newcomer", "2")); b.IsOnEmptyShard("lost") {
+		t.Error("a shard with a consumer is empty")
+	}
+}
+
 func TestASecondCopyOfAWorkspaceIsNotBelieved(t *testing.T) {
 	b, first, second := onTwoShards()
 	b.client.shards.readAt = time.Now().Add(time.Hour)

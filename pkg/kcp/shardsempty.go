@@ -38,11 +38,17 @@ func (c *Client) LastShardOf(cluster logicalcluster.Name) string {
 	return last.shard
 }
 
-// hasBindingsOn says that a binding to any export is known on a shard. The caller holds the lock.
+// hasBindingsOn says that a binding to any export is known on a shard, other than that of a trial. The caller holds the lock.
 func (b *bindingStore) hasBindingsOn(shard string) bool {
 	for _, tracked := range b.exports {
-		if on := tracked.shards[shard]; on != nil && len(on.clusters) > 0 {
-			return true
+		on := tracked.shards[shard]
+		if on == nil {
+			continue
+		}
+		for _, bindings := range on.clusters {
+			if bindings[trialName] == nil {
+				return true
+			}
 		}
 	}
 	return false

@@ -107,8 +107,8 @@ func (t *trackedExport) setShards(shards []Shard) {
 		if !slices.Contains(shards, on.shard) {
 			on.stop()
 			delete(t.shards, name)
-			for cluster := range on.clusters {
-				t.left(cluster, on, false)
+			for cluster, bindings := range on.clusters {
+				t.left(cluster, on, t.isTrial(bindings[trialName]))
 			}
 		}
 	}
@@ -202,6 +202,11 @@ func (t *trackedExport) left(cluster logicalcluster.Name, from *shardBindings, d
 		t.missing[cluster] = time.Now().Add(movePatience)
 		t.wake()
 	}
+}
+
+// isTrial says that nobody will miss the binding's workspace.
+func (t *trackedExport) isTrial(binding *ConsumerBinding) bool {
+	return t.export.Name == HomeExport && binding != nil && binding.IsTrial()
 }
 
 // wake ends the backoff of all watches, and looks for bindings on the shards that had none.

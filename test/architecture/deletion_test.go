@@ -26,6 +26,7 @@ var deletesOtherThings = map[string]string{
 	"internal/orphan/rest.go Delete":                          "only stores a request; a finalizer holds the object",
 	"internal/orphan/store.go request":                        "only stores a request; a finalizer holds the object",
 	"pkg/kcp/shardsofconsumers.go saveOne":                    "a record of krop's own",
+	"pkg/kcp/routetrial.go end":                               "a workspace that krop has made for one binding of its own",
 	"pkg/gc/unbindings.go forget":                             "a record of krop's own",
 	"internal/orphan/store.go remove":                         "a record of krop's own",
 	"internal/migrate/clients.go remove":                      "what a provider has asked to move, and is saved in a file; never a child",

@@ -105,6 +105,14 @@ func (s scene) kubectl(user testbed.User, args ...string) string {
 	return output.Stdout + output.Stderr
 }
 
+// inKropsWorkspace is kubectl of kcp's administrator there.
+func (s scene) inKropsWorkspace(args ...string) string {
+	s.Helper()
+	config, err := bed.Config(testbed.Admin)
+	s.must(err)
+	return s.kubectl(testbed.Admin, append(args, "--server="+config.Host+":krop")...)
+}
+
 func (s scene) restartKrop(flags ...string) {
 	s.Helper()
 	bed.Krop.Kill()

@@ -80,9 +80,23 @@ func TestAShardComesAndGoes(t *testing.T) {
 		s.awaitNamed(gamma, check.NotRouted, shardUp)
 		s.eventually(func() error { return mentions(s.condition("ShardsServing"), "its router does not answer") })
 	})
-	s.step("it routes", func(s scene) {
+	s.step("it lacks the feature gate, and has no workspace of a user", func(s scene) {
+		shard.Kill()
 		s.must(shard.Route(s.Context(), testbed.Routed))
+		s.must(shard.Start(s.Context(), testbed.WithFlags("--feature-gates=CacheAPIs=false")))
+		s.eventually(func() error { return mentions(s.trials(), gamma) })
+		s.eventually(func() error { return mentions(s.condition("ShardsServing"), gamma+" does not route to krop") })
+		s.awaitNamed(gamma, check.NotRouted, shardRouted)
+	})
+	s.step("it routes", func(s scene) {
+		s.must(restart(s.Context(), gamma))
 		s.awaitNoneNamed()
+		s.eventually(func() error {
+			if left := s.trials(); left != "" {
+				return fmt.Errorf("krop has left a workspace on %s", left)
+			}
+			return nil
+		})
 		s.must(c.join(s.Context()))
 		p = s.order(c, "shop")
 		s.awaitReconciled(p)
@@ -117,6 +131,12 @@ func TestAShardComesAndGoes(t *testing.T) {
 		s.awaitNoneNamed()
 		s.awaitReconciled(p)
 	})
+}
+
+// trials names the shards of the workspaces below krop's own.
+func (s scene) trials() string {
+	s.Helper()
+	return s.inKropsWorkspace("get", "workspaces", "-o=jsonpath={.items[*].spec.location.selector.matchLabels.name}")
 }
 
 func (s scene) awaitSliceWithout(shard *testbed.Shard) {
