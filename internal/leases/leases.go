@@ -32,6 +32,9 @@ const (
 
 	// Folders in etcd, below the prefix of the leases.
 	membersFolder, slicesFolder = "/members/", "/slices/"
+
+	// knowsShards is the value with which a replica registers. Those of earlier releases have none.
+	knowsShards = "shards"
 )
 
 // Leases divide the consumers' clusters among replicas that share an etcd. A single replica has none: nil owns all clusters.
@@ -67,6 +70,23 @@ func (l *Leases) Owns(cluster logicalcluster.Name) bool {
 	l.mutex.RLock()
 	defer l.mutex.RUnlock()
 	return l.owned[SliceOf(cluster)]
+}
+
+// AllKnowShards says that no replica runs which answers 404 at an address with the name of a shard.
+func (l *Leases) AllKnowShards(ctx context.Context) (bool, error) {
+	if l == nil {
+		return true, nil
+	}
+	members, err := l.client.Get(ctx, l.prefix+membersFolder, clientv3.WithPrefix())
+	if err != nil {
+		return false, fmt.Errorf("reading the replicas: %w", err)
+	}
+	for _, member := range members.Kvs {
+		if len(member.Value) == 0 {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 // Subscribe calls gained whenever clusters come to this replica; its argument says which.
@@ -115,7 +135,7 @@ func (l *Leases) hold(ctx context.Context) error {
 func (l *Leases) divide(ctx context.Context, session *concurrency.Session) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	registered, err := l.client.Put(ctx, l.prefix+membersFolder+l.name, "", clientv3.WithLease(session.Lease()))
+	registered, err := l.client.Put(ctx, l.prefix+membersFolder+l.name, knowsShards, clientv3.WithLease(session.Lease()))
 	if err != nil {
 		return fmt.Errorf("registering this replica: %w", err)
 	}

@@ -86,6 +86,20 @@ func TestReplicasDivideTheClusters(t *testing.T) {
 	eventually(t, "what was given back has an owner", func() bool { return a.count() == leaseSlices })
 }
 
+func TestAReplicaOfAnEarlierReleaseIsNoticed(t *testing.T) {
+	t.Parallel()
+	a := startReplica(t, etcdtest.Run(t), "a")
+	eventually(t, "one replica owns all", func() bool { return a.count() == leaseSlices })
+	for _, want := range []bool{true, false} {
+		if got, err := a.AllKnowShards(t.Context()); got != want || err != nil {
+			t.Errorf("got %t, %v; want %t", got, err, want)
+		}
+		if _, err := a.client.Put(t.Context(), a.prefix+membersFolder+"earlier", ""); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestAReplicaThatDiesLosesItsClusters(t *testing.T) {
 	t.Parallel()
 	etcd := etcdtest.Run(t)

@@ -1,6 +1,7 @@
 package kcp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -44,8 +45,21 @@ func NewRouteMonitor(bindings *Bindings) *RouteMonitor {
 	return m
 }
 
-// Run runs until ctx ends. When a route changes, all exports get the event ExportChanged.
-func (m *RouteMonitor) Run(ctx context.Context) error {
+// Replicas are the processes of krop that share its address.
+type Replicas interface {
+	// AllKnowShards says that none of them answers 404 at an address with ShardSegment.
+	AllKnowShards(ctx context.Context) (bool, error)
+}
+
+type noOtherReplica struct{}
+
+func (noOtherReplica) AllKnowShards(context.Context) (bool, error) { return true, nil }
+
+// Run is RunAmong for the only replica.
+func (m *RouteMonitor) Run(ctx context.Context) error { return m.RunAmong(ctx, noOtherReplica{}) }
+
+// RunAmong runs until ctx ends. When a route changes, all exports get the event ExportChanged.
+func (m *RouteMonitor) RunAmong(ctx context.Context, replicas Replicas) error {
 	registerShardRouted()
 	home, err := m.client.WaitHome(ctx)
 	if err != nil {
@@ -64,7 +78,7 @@ func (m *RouteMonitor) Run(ctx context.Context) error {
 	go watched.followSlices(ctx, func(ctx context.Context) {
 		klog.FromContext(ctx).Info("warning: krop needs its administrator", "reason", ErrLegacyHome.Error())
 	})
-	go m.keepHomeSlice(ctx, home, sliceChanged)
+	go m.keepHomeSlice(ctx, home, replicas, sliceChanged)
 	go m.keepTrying(ctx, home)
 	m.keepChecking(ctx, home)
 	return ctx.Err()
@@ -83,10 +97,10 @@ func (m *RouteMonitor) ShardProblems(export v1alpha1.ExportKey) (problems error)
 	return problems
 }
 
-func (m *RouteMonitor) keepHomeSlice(ctx context.Context, home v1alpha1.ExportKey, sliceChanged <-chan struct{}) {
+func (m *RouteMonitor) keepHomeSlice(ctx context.Context, home v1alpha1.ExportKey, replicas Replicas, sliceChanged <-chan struct{}) {
 	for failing := false; ctx.Err() == nil; {
 		shardsChanged := m.client.ShardsChanged()
-		err := m.client.ensureHomeSlice(ctx, home)
+		err := m.client.ensureHomeSlice(ctx, home, replicas)
 		if err != nil && !failing && ctx.Err() == nil {
 			klog.FromContext(ctx).Info("krop's own endpoint slice can't be written; trying again", "err", err)
 		}
@@ -103,8 +117,10 @@ func (m *RouteMonitor) keepHomeSlice(ctx context.Context, home v1alpha1.ExportKe
 	}
 }
 
+var errEarlierReplicas = errors.New("its addresses get the names of shards when no replica of an earlier release runs any more")
+
 // ensureHomeSlice writes nothing until krop bootstrap has made the export refer to the slice.
-func (c *Client) ensureHomeSlice(ctx context.Context, home v1alpha1.ExportKey) error {
+func (c *Client) ensureHomeSlice(ctx context.Context, home v1alpha1.ExportKey, replicas Replicas) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout+slicePatience)
 	defer cancel()
 	if err := c.CheckHomeSlice(ctx, home); errors.Is(err, ErrLegacyHome) {
@@ -120,7 +136,13 @@ func (c *Client) ensureHomeSlice(ctx context.Context, home v1alpha1.ExportKey) e
 	if err != nil {
 		return err
 	}
-	return p.ensureEndpoints(ctx, slice, p.wantedEndpoints(ctx, address, slice))
+	wanted := p.wantedEndpoints(ctx, address, slice)
+	if namesShards(wanted) && !namesShards(statusOf(slice).Endpoints) {
+		if all, err := replicas.AllKnowShards(ctx); !all {
+			return errors.Join(p.ensureEndpoints(ctx, slice, withoutShardNames(wanted)), cmp.Or(err, errEarlierReplicas))
+		}
+	}
+	return p.ensureEndpoints(ctx, slice, wanted)
 }
 
 func (m *RouteMonitor) keepChecking(ctx context.Context, home v1alpha1.ExportKey) {

@@ -101,3 +101,8 @@ func withoutShardName(address string) string {
 	}
 	return address
 }
+
+// namesShards says that earlier releases don't understand these endpoints of krop's own export.
+func namesShards(endpoints []endpoint) bool {
+	return slices.ContainsFunc(endpoints, func(e endpoint) bool { return withoutShardName(e.URL) != e.URL })
+}
