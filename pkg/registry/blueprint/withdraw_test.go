@@ -155,8 +155,18 @@ func TestDeletionWaitsForCreatesNoLongerThanItsRequest(t *testing.T) {
 	}
 	whole := s.ctx
 	var cancel context.CancelFunc
-	s.ctx, cancel = context.WithTimeout(whole, 50*time.Millisecond)
-	defer cancel()
+	s.ctx, cancel = context.WithCancel(whole)
+	go func() { // the request ends once it waits at the gate
+		defer cancel()
+		for whole.Err() == nil {
+			leave, err := served.Gate.Enter()
+			if err != nil {
+				return
+			}
+			leave()
+			time.Sleep(time.Millisecond)
+		}
+	}()
 	if _, err := s.delete(); !apierrors.IsServiceUnavailable(err) {
 		t.Errorf("%v, want 503", err)
 	}
