@@ -41,8 +41,10 @@ func (r *run) swapHost(ctx context.Context) error {
 	if err := r.host.Start(ctx, testbed.WithFlags("--etcd-prefix=/another")); err != nil {
 		return err
 	}
-	_, err = r.bed.Kubectl(testbed.Host).Run(ctx, "apply", "-f", filepath.Join(checkout, manifests.HostFolder))
-	return err
+	if _, err := r.bed.Kubectl(testbed.Host).Run(ctx, "apply", "-f", filepath.Join(checkout, manifests.HostFolder)); err != nil {
+		return err
+	}
+	return r.grant(ctx, r.credentials.rotations.Load())
 }
 
 func (r *run) hostStaysEmpty(ctx context.Context) error {

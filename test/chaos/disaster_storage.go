@@ -72,6 +72,9 @@ func (r *run) loseVolumes(context.Context) (err error) {
 func (r *run) lostVolume(*rand.Rand) []step {
 	republish := func(ctx context.Context) error {
 		for _, p := range r.providers {
+			if err := until(ctx, patience, func(ctx context.Context) error { return r.addHost(ctx, p) }); err != nil {
+				return err
+			}
 			if err := r.publish(ctx, p, p.designs[0].design); err != nil {
 				return err
 			}

@@ -50,6 +50,7 @@ func (r *run) victims() []victim {
 		{troubles("to kcp", proxies.KCP), connectionCalm, faultLasts},
 		{troubles("to the host", proxies.Host), connectionCalm, faultLasts},
 		{append(troubles("to etcd", proxies.Etcd), r.compaction()), connectionCalm, faultLasts},
+		{[]fault{r.rotation()}, serverCalm, faultLasts},
 	}, r.shardedVictims()...)
 }
 

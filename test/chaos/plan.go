@@ -15,7 +15,7 @@ import (
 // preview shows a provider what an edit would do. It must not be stored.
 func (r *run) preview(ctx context.Context, p *provider, next design) error {
 	next.later = next.later || p.later
-	_, err := r.plan(ctx, p.user, next.object(), "--server-side", "--force-conflicts")
+	_, err := r.plan(ctx, p.user, p.blueprintOf(next), "--server-side", "--force-conflicts")
 	return err
 }
 

@@ -41,7 +41,7 @@ const (
 func (p *provider) put(ctx context.Context, next design) answer {
 	next.later = next.later || p.later
 	return p.record(next, func() answer {
-		return p.send(ctx, http.MethodPatch, applyPath, applyPatch, next.object())
+		return p.send(ctx, http.MethodPatch, applyPath, applyPatch, p.blueprintOf(next))
 	})
 }
 

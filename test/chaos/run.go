@@ -44,6 +44,7 @@ type run struct {
 	tally     *tally
 	ledger    *ledger
 	servers
+	credentials credentials
 	// migrated has the shards of the logical clusters that have moved.
 	migrated map[string]string
 

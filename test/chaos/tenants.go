@@ -15,7 +15,7 @@ import (
 
 // The users, each with a workspace. Some of them the test bed has anyway.
 var (
-	providerUsers = []testbed.User{testbed.Provider, "provider2"}
+	providerUsers = []testbed.User{testbed.Provider, hostOwner}
 	consumerUsers = []testbed.User{testbed.Consumer, testbed.Consumer2, "consumer3"}
 )
 
@@ -86,7 +86,10 @@ func (r *run) addProvider(ctx context.Context, p *provider) error {
 				return err
 			}
 		}
-		return r.bed.PrepareProvider(ctx, p.user)
+		if err := r.bed.PrepareProvider(ctx, p.user); err != nil {
+			return err
+		}
+		return r.addHost(ctx, p)
 	})
 }
 
