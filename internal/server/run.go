@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/leases"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -65,7 +66,7 @@ func (k *krop) run(ctx context.Context, server *apiserver.Server, kinds []Kind) 
 	running.Go(func() error { return ignoreEnd(ctx, k.serveOwnKinds(ctx, kinds)) })
 	running.Go(func() error { return endOf(ctx, k.storage.failed()) })
 	running.Go(func() error { return ignoreEnd(ctx, k.logRouting(ctx)) })
-	running.Go(func() error { return ignoreEnd(ctx, k.kcp.routes.Run(ctx)) })
+	running.Go(func() error { return ignoreEnd(ctx, k.kcp.routes.RunAmong(ctx, (*leases.Leases)(k.leases))) })
 	running.Go(func() error { k.kcp.logProblems(ctx); return nil })
 	err := running.Wait()
 	stopCaches(k.catalog)
