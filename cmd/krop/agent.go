@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"runtime/debug"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
@@ -33,7 +34,7 @@ CustomResourceDefinition for each API that a ClusterBinding or a Binding lists. 
 				host, _ := os.Hostname() // only for people who read the Lease
 				config.Replica = host + "_" + string(uuid.NewUUID())
 			}
-			_, _ = memlimit.Set(memlimit.WithProvider(memlimit.FromCgroup)) // without a limit, Go's default stays
+			keepHeapSmall()
 			return agent.Run(command.Context(), config)
 		},
 	}
@@ -45,4 +46,15 @@ CustomResourceDefinition for each API that a ClusterBinding or a Binding lists. 
 	flags.StringVar(&config.ProbeAddress, "probe-address", ":8080", "Where /livez, /readyz and /metrics are served, over plain HTTP.")
 	logsapi.AddFlags(logs, flags)
 	return command
+}
+
+// agentGCPercent is half of Go's default. The agent's heap is so small that collecting it more often costs little.
+const agentGCPercent = 50
+
+// keepHeapSmall yields to the variables GOMEMLIMIT and GOGC.
+func keepHeapSmall() {
+	_, _ = memlimit.Set(memlimit.WithProvider(memlimit.FromCgroup)) // without a limit, there is nothing to set
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(agentGCPercent)
+	}
 }

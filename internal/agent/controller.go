@@ -120,28 +120,6 @@ func resourceOf(binding api.Binding) schema.GroupVersionResource {
 	return api.Bindings
 }
 
-// stopTimeout leaves most of a pod's grace period for the rest.
-const stopTimeout = 5 * time.Second
-
-// reportStop ends Ready of the Connections and bindings. The next leader sets it again, if there is one.
-func (c *controller) reportStop(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
-	defer cancel()
-	stopped := readyUnless(api.Problem{Reason: api.ReasonAgentStopped, Message: "the agent has stopped"}, "")
-	var errs []error
-	for _, connection := range c.directory.allConnections() {
-		connection.ResourceVersion = "" // the cache no longer follows
-		errs = append(errs, c.setReady(ctx, api.Connections, &connection.ObjectMeta, api.Status{}, stopped))
-	}
-	for _, binding := range c.directory.allBindings() {
-		binding.ResourceVersion = ""
-		errs = append(errs, c.setReady(ctx, resourceOf(binding), &binding.ObjectMeta, api.Status{}, stopped))
-	}
-	if err := errors.Join(errs...); err != nil {
-		klog.FromContext(ctx).Error(err, "the agent's own objects can't be written")
-	}
-}
-
 func readyUnless(problem api.Problem, ready api.Reason) metav1.Condition {
 	if problem.Exists() {
 		return metav1.Condition{Type: krop.ConditionReady, Status: metav1.ConditionFalse, Reason: string(problem.Reason), Message: engine.Truncated(problem.Message)}

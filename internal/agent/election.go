@@ -22,7 +22,7 @@ const (
 	renewPeriod   = 2 * time.Second
 )
 
-// runAsLeader runs the controller once this replica leads. It gives up the Lease only after the controller's last write.
+// runAsLeader runs the controller once this replica leads. It gives up the Lease only after the controller has ended.
 func (a *agent) runAsLeader(ctx context.Context, c *controller) error {
 	terms := make(chan context.Context, 1)
 	elector, err := a.newElector(terms)
@@ -46,7 +46,9 @@ func (a *agent) runAsLeader(ctx context.Context, c *controller) error {
 		if term.Err() != nil {
 			return errors.New("this replica has lost its Lease")
 		}
-		c.reportStop(term)
+		resign()
+		election.Wait()
+		c.reportStop(context.WithoutCancel(ctx))
 		return nil
 	}
 }

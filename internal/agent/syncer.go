@@ -15,7 +15,6 @@ import (
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/definition"
 	"go.opendefense.cloud/krop/internal/agent/instance"
-	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -166,11 +165,9 @@ func (s *syncer) ensureSession(ctx context.Context, key sessionKey, installed *a
 	if s.session != nil && s.session.key == key {
 		return nil
 	}
-	status := installed.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["status"]
 	kind := &instance.Kind{
 		Cluster: s.cluster, Resource: s.served.Resource.WithVersion(versionIn(installed)), RemoteVersion: key.remoteVersion,
-		Problem: key.problem, Bindings: bindings,
-		ReportsGeneration: status.Properties[krop.FieldObservedGeneration].Description == engine.ObservedGenerationSchema().Description,
+		Problem: key.problem, Bindings: bindings, ReportsGeneration: reportsGeneration(installed),
 	}
 	if key.workspace != nil {
 		kind.Workspace = key.workspace.objects
@@ -199,4 +196,8 @@ func versionIn(crd *apiextensionsv1.CustomResourceDefinition) string {
 		return ""
 	}
 	return crd.Spec.Versions[0].Name
+}
+
+func reportsGeneration(crd *apiextensionsv1.CustomResourceDefinition) bool {
+	return (&engine.Program{CRD: crd}).ReportsGeneration()
 }

@@ -26,7 +26,7 @@ import (
 
 const (
 	// admissionTimeout is less than the chart's timeoutSeconds, so that the user learns why a write was not checked.
-	admissionTimeout = 12 * time.Second
+	admissionTimeout = 20 * time.Second
 	// maxReviewBytes is room for two of the largest objects that an API server takes.
 	maxReviewBytes = 7 << 20
 )

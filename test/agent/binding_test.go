@@ -89,8 +89,8 @@ func TestLongTheDefinitionFollowsTheBlueprint(t *testing.T) {
 }
 
 func TestLongClusterScopedInstancesNeedAClusterBinding(t *testing.T) {
-	t.Parallel()
 	must(t, offer(t.Context(), "zones", "zones"))
+	t.Parallel()
 	s := newScene(t, "zones", "")
 	s.connect()
 	s.ready("a", "")

@@ -99,10 +99,10 @@ func TestAConnectionKeepsToItsWorkspace(t *testing.T) {
 func TestConnectNamesWhatIsWrong(t *testing.T) {
 	s := shared(t, "connect")
 	for want, args := range map[string][]string{
-		"no API things.example.org of krop, only": {"x", "things.example.org"},
-		`the name "Upper"`:                        {"Upper"},
-		"neither secret/NAME nor configmap/NAME":  {"x", "--send=pod/a"},
-		"expected an https URL":                   {"x", "--workspace-url=http://" + bed.KCP.Address()},
+		"does not serve things.example.org":      {"x", "things.example.org"},
+		`the name "Upper"`:                       {"Upper"},
+		"neither secret/NAME nor configmap/NAME": {"x", "--send=pod/a"},
+		"expected an https URL":                  {"x", "--workspace-url=http://" + bed.KCP.Address()},
 	} {
 		_, err := s.remote.kubectl(append([]string{"krop", "connect"}, args...)...)
 		contains(t, err, want)

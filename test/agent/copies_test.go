@@ -46,8 +46,10 @@ func TestCopiesFollowBothSides(t *testing.T) {
 	s.local.await(api.Secrets, "a-login", password("one"))
 	must(t, s.local.patch(api.ConfigMaps, "a-settings", "{metadata: {labels: {mine: x}}, data: {text: changed}}"))
 	s.local.await(api.ConfigMaps, "a-settings", field("one", "data", "text"), field("x", "metadata", "labels", "mine"))
-	must(t, s.remote.patch(api.ConfigMaps, "a-settings", "data: {added: by a controller}"))
-	s.local.await(api.ConfigMaps, "a-settings", field("by a controller", "data", "added"))
+	must(t, s.remote.patch(api.ConfigMaps, "a-settings", "{metadata: {labels: {theirs: x}}, data: {added: by a controller}}"))
+	s.local.await(api.ConfigMaps, "a-settings", field("by a controller", "data", "added"), field("x", "metadata", "labels", "theirs"))
+	must(t, s.remote.patch(api.ConfigMaps, "a-settings", "metadata: {labels: {theirs: null}}"))
+	s.local.await(api.ConfigMaps, "a-settings", field(nil, "metadata", "labels", "theirs"), field("x", "metadata", "labels", "mine"))
 }
 
 func TestCopiesOverwriteNothing(t *testing.T) {

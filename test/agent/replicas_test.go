@@ -43,8 +43,8 @@ func TestAnotherReplicaTakesOver(t *testing.T) {
 	s.awaitBinding("True/")
 	s.local.hasStore("a", field(local.GetResourceVersion(), "metadata", "resourceVersion"))
 	s.remote.hasStore("a", field(remote.GetResourceVersion(), "metadata", "resourceVersion"))
-	if writes := metric(t, second, "krop_agent_writes_total"); writes > 4 {
-		t.Errorf("taking over took %v writes, though only the Connection and the binding had to be ready again", writes)
+	if writes := metric(t, second, "krop_agent_writes_total"); writes > 0 {
+		t.Errorf("taking over took %v writes, though nothing has changed", writes)
 	}
 
 	// The webhook leads to the first replica, which follows now.
@@ -60,14 +60,21 @@ func TestAnotherReplicaTakesOver(t *testing.T) {
 	must(t, errors.Join(first.Stop(), second.Stop()))
 	s.awaitConnection("False/AgentStopped")
 	s.awaitBinding("False/AgentStopped")
+	s.local.hasStore("a", condition("Ready", "False/AgentStopped"))
 	contains(t, s.local.why("a"), "store/a is not ready", "the agent has stopped")
 	s.remote.hasStore("a", alive(remote))
 	must(t, s.local.edit("b", "text: meanwhile"))
 	must(t, s.local.in(testbed.AgentNamespace).patch(api.Secrets, "krop-agent-webhook", "stringData: {tls.crt: expired}"))
 	must(t, first.Start(context.Background()))
 	s.local.awaitStore("b", isReady, field("meanwhile", "status", "echo"))
+	s.local.awaitStore("a", isReady)
 	s.awaitBinding("True/")
-	contains(t, s.local.edit("b", "tier: no label"), "invalid")
+	eventually(t, func() error {
+		if _, err := s.local.apply("b", "tier: no label", "--dry-run=server"); err == nil {
+			return errors.New("the webhook has no new certificate")
+		}
+		return nil
+	})
 }
 
 // prefixed maps the namespace "mapped" of the cluster to another one.

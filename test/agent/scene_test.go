@@ -51,10 +51,11 @@ func shared(t *testing.T, namespace string) *scene {
 	return newScene(t, sharedAPI, namespace)
 }
 
-// own is an API that is bound in the workspace, and not connected yet.
+// own is an API that is bound in the workspace, and not connected yet. It is bound before the parallel tests begin: while kcp labels a
+// workspace's objects for several bindings at once, a small machine answers too late for the webhook.
 func own(t *testing.T, name string) *scene {
-	t.Parallel()
 	must(t, offer(t.Context(), name, "stores"))
+	t.Parallel()
 	return newScene(t, name, name)
 }
 

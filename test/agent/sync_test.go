@@ -90,6 +90,9 @@ func TestApplyFailsWithKropsFieldErrors(t *testing.T) {
 	s.remote.lacks(s.remote.stores, "a")
 
 	s.ready("a", "")
+	if err := s.local.create("a", ""); !apierrors.IsAlreadyExists(err) {
+		t.Errorf("a second create: %v", err)
+	}
 	if err := s.local.edit("a", "tier: no label"); !apierrors.IsInvalid(err) {
 		t.Errorf("an invalid edit: %v", err)
 	}

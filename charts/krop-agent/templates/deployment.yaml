@@ -41,6 +41,7 @@ spec:
         runAsUser: 65532
         runAsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      terminationGracePeriodSeconds: 60 # the last replica tells all instances that nothing syncs them
       containers:
         - name: agent
           image: {{ include "agent.image" . }}

@@ -11,7 +11,7 @@ webhooks:
     failurePolicy: Ignore
     # It creates the instance's namespace in the workspace.
     sideEffects: NoneOnDryRun
-    timeoutSeconds: 15
+    timeoutSeconds: 25
     matchConditions:
       - name: not-the-agent
         expression: request.userInfo.username != "system:serviceaccount:{{ .Release.Namespace }}:krop-agent"

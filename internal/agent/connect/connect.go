@@ -2,6 +2,7 @@
 package connect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation"
 	corev1apply "k8s.io/client-go/applyconfigurations/core/v1"
 	rbacv1apply "k8s.io/client-go/applyconfigurations/rbac/v1"
@@ -115,16 +117,16 @@ func (o Options) validate() error {
 }
 
 func (o Options) chooseAPIs(ctx context.Context, workspace rest.Interface) ([]string, error) {
-	bound, err := definition.Bound(ctx, workspace)
-	if err != nil || len(o.APIs) == 0 {
-		return bound, err
+	if len(o.APIs) == 0 {
+		return definition.Bound(ctx, workspace)
 	}
 	for _, name := range o.APIs {
-		if len(bound) == 0 {
-			return nil, fmt.Errorf("this workspace has no API %s of krop: run krop bind first", name)
-		}
-		if !slices.Contains(bound, name) {
-			return nil, fmt.Errorf("this workspace has no API %s of krop, only %s", name, strings.Join(bound, ", "))
+		reader := definition.Reader{Resource: schema.ParseGroupResource(name)}
+		if _, err := reader.Read(ctx, workspace, ""); api.IsProblem(err) {
+			bound, failed := definition.Bound(ctx, workspace)
+			return nil, cmp.Or(failed, fmt.Errorf("%w; its APIs of krop are: %s", err, cmp.Or(strings.Join(bound, ", "), "none")))
+		} else if err != nil {
+			return nil, err
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(o.APIs))), nil

@@ -32,6 +32,9 @@ func (k *Kind) Admit(ctx context.Context, request Request) (rejection *metav1.St
 	if (isRejection(err) || apierrors.IsForbidden(err)) && errors.As(err, &answer) {
 		return new(answer.Status()), nil
 	}
+	if err != nil && !api.IsProblem(err) {
+		err = fmt.Errorf("kcp or krop can't be reached now: %w", err)
+	}
 	return nil, err
 }
 
@@ -51,6 +54,11 @@ func (p *pass) admitWrite(ctx context.Context, request Request) error {
 	if err != nil {
 		return err
 	}
+	if request.Old == nil { // admission comes before the API server's AlreadyExists, which says it better than a conflict would
+		if _, err := p.locals().Get(ctx, p.local.GetName(), metav1.GetOptions{}); err == nil {
+			return nil
+		}
+	}
 	if err := p.readRemote(ctx); err != nil {
 		return err
 	}
@@ -65,7 +73,7 @@ func (p *pass) admitWrite(ctx context.Context, request Request) error {
 		return p.inNamespace(ctx, apply)
 	}
 	if err = apply(); lacksNamespace(err) {
-		return fmt.Errorf("the workspace has no namespace %s yet, and a dry run creates none", p.remoteKey.Namespace)
+		return api.Problemf(api.ReasonNotServed, "the workspace has no namespace %s yet, and a dry run creates none", p.remoteKey.Namespace)
 	}
 	return err
 }

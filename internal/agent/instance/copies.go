@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
@@ -172,6 +173,7 @@ type copies struct {
 
 // write keeps labels and annotations that others have added.
 func (c copies) write(ctx context.Context, wanted *unstructured.Unstructured) error {
+	noteKeys(wanted)
 	live, err := c.in.Get(ctx, wanted.GetName(), metav1.GetOptions{})
 	switch {
 	case plane.IsGone(err):
@@ -182,8 +184,9 @@ func (c copies) write(ctx context.Context, wanted *unstructured.Unstructured) er
 		return api.Problemf(api.ReasonCopyFailed, "another object of this name exists")
 	}
 	updated := live.DeepCopy()
-	updated.SetLabels(merged(live.GetLabels(), wanted.GetLabels()))
-	updated.SetAnnotations(merged(live.GetAnnotations(), wanted.GetAnnotations()))
+	noted := live.GetAnnotations()[api.AnnotationCopiedKeys]
+	updated.SetLabels(merged(without(live.GetLabels(), noted), wanted.GetLabels()))
+	updated.SetAnnotations(merged(without(live.GetAnnotations(), noted), wanted.GetAnnotations()))
 	for _, field := range payload {
 		if updated.Object[field] = wanted.Object[field]; updated.Object[field] == nil {
 			delete(updated.Object, field)
@@ -233,8 +236,23 @@ func (c copies) delete(ctx context.Context, live metav1.Object) error {
 	return c.in.Delete(ctx, live.GetName(), metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(live.GetUID()))})
 }
 
+// noteKeys records which labels and annotations come from the source, so that they can go when the source loses them.
+func noteKeys(wanted *unstructured.Unstructured) {
+	if keys := slices.Sorted(maps.Keys(travelling(merged(wanted.GetLabels(), wanted.GetAnnotations())))); len(keys) > 0 {
+		krop.Annotate(wanted, api.AnnotationCopiedKeys, strings.Join(keys, ","))
+	}
+}
+
+func without(values map[string]string, noted string) map[string]string {
+	for key := range strings.SplitSeq(noted, ",") {
+		delete(values, key)
+	}
+	delete(values, api.AnnotationCopiedKeys)
+	return values
+}
+
 func merged(base, more map[string]string) map[string]string {
-	if base == nil {
+	if len(base) == 0 {
 		return more
 	}
 	maps.Copy(base, more)

@@ -48,6 +48,8 @@ const (
 	AnnotationConflict = Prefix + "conflict"
 	// AnnotationDeletionPolicy, on an instance in the cluster, keeps the one in the workspace if its value is Orphan.
 	AnnotationDeletionPolicy = Prefix + "deletion-policy"
+	// AnnotationCopiedKeys, on a copy of a Secret or a ConfigMap, lists the labels and annotations that it has from its source.
+	AnnotationCopiedKeys = Prefix + "copied-keys"
 	// LabelCopyOf, on a Secret or ConfigMap in the cluster, is the UID of the instance there that it was copied for.
 	LabelCopyOf = Prefix + "instance-uid"
 )
