@@ -12,8 +12,8 @@ import (
 )
 
 // addChart does what helm package does, with the version of the release and the time of its commit.
-func (r *release) addChart() error {
-	chart, err := loader.Load("charts/krop")
+func (r *release) addChart(folder string) error {
+	chart, err := loader.Load(folder)
 	if err != nil {
 		return fmt.Errorf("reading the chart: %w", err)
 	}

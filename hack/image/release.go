@@ -49,8 +49,8 @@ func (r *release) write(ctx context.Context, binaries []binary) error {
 		}
 		plugin.add(built, archive, r.url)
 	}
-	progress.Step(ctx, "Packing the image and the chart")
-	if err := errors.Join(r.addImage(binaries), r.addChart(), r.addKrewManifest(plugin)); err != nil {
+	progress.Step(ctx, "Packing the image and the charts")
+	if err := errors.Join(r.addImage(binaries), r.addChart("charts/krop"), r.addChart("charts/krop-agent"), r.addKrewManifest(plugin)); err != nil {
 		return err
 	}
 	_, err := r.add("checksums.txt", r.checksums)

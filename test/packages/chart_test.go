@@ -32,8 +32,10 @@ type rendered struct {
 }
 
 // render does what helm install does before it talks to a cluster.
-func render(chosen values) (rendered, error) {
-	chart, err := loader.Load(chartFolder)
+func render(chosen values) (rendered, error) { return renderChart(chartFolder, chosen) }
+
+func renderChart(folder string, chosen values) (rendered, error) {
+	chart, err := loader.Load(folder)
 	if err != nil {
 		return rendered{}, err
 	}

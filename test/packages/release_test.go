@@ -92,7 +92,8 @@ func TestRelease(t *testing.T) {
 		"checksums":    built.testChecksums,
 		"notices":      func(t *testing.T) { testNotices(t, filepath.Dir(krop)) },
 		"image":        func(t *testing.T) { testImage(t, image) },
-		"chart":        func(t *testing.T) { testPackagedChart(t, built.file(t, "krop-*.tgz"), image) },
+		"chart":        func(t *testing.T) { testPackagedChart(t, built.file(t, "krop-[0-9]*.tgz"), chartFolder, image) },
+		"agent chart":  func(t *testing.T) { testPackagedChart(t, built.file(t, "krop-agent-*.tgz"), agentChartFolder, image) },
 		"installation": func(t *testing.T) { testInstallation(t, krop) },
 		"go install":   func(t *testing.T) { testGoInstall(t, second, krop) },
 		"second build": func(t *testing.T) {
@@ -114,7 +115,7 @@ func (r release) checksums(t *testing.T) string {
 
 func (r release) testChecksums(t *testing.T) {
 	want := ""
-	for _, pattern := range []string{"*.tar.gz", "*_image.tar", "*.tgz", "krop.yaml"} {
+	for _, pattern := range []string{"*.tar.gz", "*_image.tar", "krop-[0-9]*.tgz", "krop-agent-*.tgz", "krop.yaml"} {
 		file := r.file(t, pattern)
 		want += fmt.Sprintf("%x  %s\n", sha256.Sum256(contentOf(t, file)), filepath.Base(file))
 	}
@@ -138,10 +139,10 @@ func testNotices(t *testing.T, folder string) {
 	}
 }
 
-func testPackagedChart(t *testing.T, file, image string) {
+func testPackagedChart(t *testing.T, file, folder, image string) {
 	packaged, err := loader.Load(file)
 	must(t, err)
-	source, err := loader.Load(chartFolder)
+	source, err := loader.Load(folder)
 	must(t, err)
 	if len(packaged.Raw) != len(source.Raw) {
 		t.Errorf("the package has %d files, and the chart %d", len(packaged.Raw), len(source.Raw))
