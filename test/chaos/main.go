@@ -23,11 +23,12 @@ func main() {
 		return err
 	})
 	flag.StringVar((*string)(&o.topology), "topology", "", "sharded for two shards of kcp, two replicas of krop and three members of etcd")
+	only := flag.String("only", "", "play only one part: "+strings.Join(partNames(), ", "))
 	flag.Parse()
 	o.time = time.Duration(*minutes * float64(time.Minute))
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	findings, err := chaos(ctx, o)
+	findings, err := playParts(ctx, o, *only)
 	switch {
 	case err != nil:
 		fmt.Printf("SEED=%d could not be finished: %v\n", o.seed, err)
