@@ -22,6 +22,7 @@ var measures = []measure{
 	{name: "budgets", alone: budgets},
 	{name: "plans", alone: plans},
 	{name: "shards", alone: shards},
+	{name: "agent", alone: agents},
 	{name: "idle", servers: (*bench).idling},
 	{name: "bare", servers: (*bench).bareCreates},
 	{name: "composed", servers: (*bench).composedCreates},
