@@ -212,6 +212,10 @@ func TestOnlyBlueprintsThatUseAKindAreConcernedByIt(t *testing.T) {
 		t.Error("nothing is known of it yet, so it may be")
 	}
 	s.create(t, sized)
+	// Uses reads the watch cache, and says yes to everything until that has the blueprint.
+	for end := time.Now().Add(time.Minute); s.reconciler.Uses(key, v1alpha1.TargetHost, "example.org") && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
+	}
 	for _, test := range []struct {
 		target v1alpha1.Target
 		group  string
