@@ -44,7 +44,7 @@ func (r *run) swapHost(ctx context.Context) error {
 	if _, err := r.bed.Kubectl(testbed.Host).Run(ctx, "apply", "-f", filepath.Join(checkout, manifests.HostFolder)); err != nil {
 		return err
 	}
-	return r.grant(ctx, r.credentials.rotations.Load())
+	return r.grantCurrent(ctx)
 }
 
 func (r *run) hostStaysEmpty(ctx context.Context) error {

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kcp-dev/logicalcluster/v3"
+	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
@@ -27,13 +29,16 @@ const (
 	forcedApply     = "?fieldManager=chaos&force=true"
 )
 
-// credentials of the Host are those of another user after each rotation.
+// credentials of the Host are those of another user after each rotation, in a group that stands for the provider's workspace.
 type credentials struct {
-	rotations atomic.Int64
-	storing   sync.Mutex
+	rotations, workspaces atomic.Int64
+	storing               sync.Mutex
+	// departed has the logical clusters of the provider's earlier workspaces.
+	departed sync.Map
 }
 
-func hostUser(rotation int64) string { return fmt.Sprint("own-", rotation) }
+func hostUser(rotation int64) string   { return fmt.Sprint("own-", rotation) }
+func hostGroup(workspace int64) string { return fmt.Sprint("workspace-", workspace) }
 
 // blueprintOf is a design as this provider applies it.
 func (p *provider) blueprintOf(d design) map[string]any {
@@ -49,7 +54,7 @@ func (r *run) addHost(ctx context.Context, p *provider) error {
 	if p.user != hostOwner {
 		return nil
 	}
-	if err := errors.Join(r.grant(ctx, r.credentials.rotations.Load()), r.storeCredentials(ctx, p)); err != nil {
+	if err := errors.Join(r.grantCurrent(ctx), r.storeCredentials(ctx, p)); err != nil {
 		return err
 	}
 	return p.send(ctx, http.MethodPatch, hostPath+forcedApply, applyPatch, map[string]any{
@@ -63,7 +68,7 @@ func (r *run) rotation() fault {
 	var revoke func()
 	return fault{"the Host's credentials are rotated", func(ctx context.Context) {
 		next := r.credentials.rotations.Load() + 1
-		r.report(until(ctx, patience, func(ctx context.Context) error { return r.grant(ctx, next) }))
+		r.report(until(ctx, patience, func(ctx context.Context) error { return r.grant(ctx, rbacv1.UserKind, hostUser(next)) }))
 		r.credentials.rotations.Store(next)
 		for _, p := range r.providers {
 			if p.user == hostOwner {
@@ -79,14 +84,42 @@ func (r *run) rotation() fault {
 // hostRoles are those of manifests/host.
 var hostRoles = []string{"krop-kinds", "krop-child-kinds"}
 
-func (r *run) grant(ctx context.Context, rotation int64) (err error) {
-	const rbac = "rbac.authorization.k8s.io"
+// depart comes before the deletion of a provider's workspace. Nobody can give krop new credentials after it, so all earlier ones count again.
+func (r *run) depart(ctx context.Context, p *provider) error {
+	if p.user != hostOwner {
+		return nil
+	}
+	group := hostGroup(r.credentials.workspaces.Load())
+	return until(ctx, patience, func(ctx context.Context) error {
+		host := p.get(ctx, hostPath)
+		if err := errors.Join(host.err, r.grant(ctx, rbacv1.GroupKind, group)); err != nil {
+			return err
+		}
+		r.credentials.departed.Store(logicalcluster.From(host.object).String(), true)
+		r.credentials.workspaces.Add(1)
+		return nil
+	})
+}
+
+// isLeftOnHost says whether only the host's administrator may be able to delete a child: a krop that restarts while the provider's
+// workspace is being deleted has no credentials.
+func (r *run) isLeftOnHost(c child) bool {
+	_, departed := r.credentials.departed.Load(c.providerCluster)
+	return departed && c.plane == "host"
+}
+
+func (r *run) grantCurrent(ctx context.Context) error {
+	return r.grant(ctx, rbacv1.UserKind, hostUser(r.credentials.rotations.Load()))
+}
+
+func (r *run) grant(ctx context.Context, subjectKind, subject string) (err error) {
+	const rbac = rbacv1.GroupName
 	for _, role := range hostRoles {
-		name := role + "-" + hostUser(rotation)
+		name := role + "-" + subject
 		err = errors.Join(err, r.onHost.send(ctx, http.MethodPatch, roleBindingPath+name+forcedApply, applyPatch, map[string]any{
 			"apiVersion": rbac + "/v1", "kind": "ClusterRoleBinding", "metadata": map[string]any{"name": name},
 			"roleRef":  map[string]any{"apiGroup": rbac, "kind": "ClusterRole", "name": role},
-			"subjects": []any{map[string]any{"apiGroup": rbac, "kind": "User", "name": hostUser(rotation)}},
+			"subjects": []any{map[string]any{"apiGroup": rbac, "kind": subjectKind, "name": subject}},
 		}).err)
 	}
 	return err
@@ -103,7 +136,7 @@ func (r *run) revoke(ctx context.Context, rotation int64) (err error) {
 func (r *run) storeCredentials(ctx context.Context, p *provider) error {
 	r.credentials.storing.Lock()
 	defer r.credentials.storing.Unlock()
-	kubeconfig, err := r.kubeconfigOf(hostUser(r.credentials.rotations.Load()))
+	kubeconfig, err := r.kubeconfigOf(pki.Identity{Name: hostUser(r.credentials.rotations.Load()), Groups: []string{hostGroup(r.credentials.workspaces.Load())}})
 	if err != nil {
 		return err
 	}
@@ -117,8 +150,8 @@ func (r *run) storeCredentials(ctx context.Context, p *provider) error {
 	return p.send(ctx, http.MethodPut, secretsPath+"/"+hostName, jsonType, secret).err
 }
 
-func (r *run) kubeconfigOf(user string) ([]byte, error) {
-	pair, err := r.bed.PKI().Client(pki.HostClient, pki.Identity{Name: user})
+func (r *run) kubeconfigOf(user pki.Identity) ([]byte, error) {
+	pair, err := r.bed.PKI().Client(pki.HostClient, user)
 	if err != nil {
 		return nil, err
 	}

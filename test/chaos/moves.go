@@ -266,6 +266,9 @@ func (r *run) moveProviderOnce(ctx context.Context, p *provider, next planned) e
 		return r.interrupt(ctx, p, next.design, func() error { return until(ctx, patience, p.withdraw) })
 	default:
 		return r.interrupt(ctx, p, next.design, func() error {
+			if err := r.depart(ctx, p); err != nil {
+				return err
+			}
 			if err := r.removeWorkspace(ctx, p.user); err != nil {
 				return err
 			}

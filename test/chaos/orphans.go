@@ -108,7 +108,7 @@ func (s *survey) isLeftTo(owner *consumer, c child) bool {
 
 // waits says whether a child may exist although no instance wants it.
 func (r *run) waits(s *survey, c child) bool {
-	return s.isOrphaned(c) || slices.ContainsFunc(r.consumers, func(owner *consumer) bool { return s.isLeftTo(owner, c) })
+	return s.isOrphaned(c) || r.isLeftOnHost(c) || slices.ContainsFunc(r.consumers, func(owner *consumer) bool { return s.isLeftTo(owner, c) })
 }
 
 // deleteOrphans has the administrator delete all orphans, and consumers what is left to them.
@@ -124,6 +124,13 @@ func (r *run) deleteOrphans(ctx context.Context) error {
 			r.tally.saw("an orphan is deleted: "+string(o.Spec.Cause), 1)
 			r.ledger.ask(func(e entry) bool { return o.keeps(e.child) })
 			errs = append(errs, r.home.discard(ctx, orphansPath+"/"+o.Name, string(o.UID)))
+		}
+	}
+	for _, each := range s.children {
+		if r.isLeftOnHost(each) && !s.isOrphaned(each) {
+			r.say("the host's administrator deletes %s", each)
+			r.ledger.ask(ofUID(each.uid))
+			errs = append(errs, r.onHost.discard(ctx, each.path(), each.uid))
 		}
 	}
 	for _, owner := range r.consumers {
