@@ -31,7 +31,7 @@ type client struct {
 func newClient(user *rest.Config, side instance.Side) (*client, error) {
 	config := rest.CopyConfig(user)
 	config.QPS, config.UserAgent, config.WarningHandlerWithContext = -1, api.Name, collectWarnings{}
-	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return countWrites{next, side} })
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return countWrites{writeOnce{next}, side} })
 	watches, err := metadata.NewForConfig(config)
 	if err != nil {
 		return nil, err
@@ -63,6 +63,22 @@ func (t countWrites) RoundTrip(request *http.Request) (*http.Response, error) {
 
 // WrappedRoundTripper lets client-go close idle connections.
 func (t countWrites) WrappedRoundTripper() http.RoundTripper { return t.next }
+
+// writeOnce keeps client-go from repeating a write that is answered with Retry-After. That would hold a worker for 20 seconds, while the
+// queue repeats the pass anyway. The webhook's dry runs have no queue.
+type writeOnce struct{ next http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (t writeOnce) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := t.next.RoundTrip(request)
+	if _, isWebhooks := request.Context().Value(warningsKey{}).(*warnings); err == nil && request.Method != http.MethodGet && !isWebhooks {
+		response.Header.Del("Retry-After")
+	}
+	return response, err
+}
+
+// WrappedRoundTripper lets client-go close idle connections.
+func (t writeOnce) WrappedRoundTripper() http.RoundTripper { return t.next }
 
 // warnings are those that the requests of one context have got.
 type warnings struct {

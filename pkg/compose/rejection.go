@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -57,10 +58,16 @@ func reject(request Request, findings []finding) *Rejection {
 		}
 	}
 	status := rejection(request, worst, causes)
-	if slices.ContainsFunc(findings, func(f finding) bool { return plane.TimedOut(f.err) }) {
+	if slices.ContainsFunc(findings, isOutage) {
 		status.ErrStatus.Details.RetryAfterSeconds = 0
 	}
 	return &Rejection{StatusError: status, Local: isLocal}
+}
+
+// isOutage says that a retry within seconds is unlikely to help. kubectl would repeat the request ten times before it says anything.
+func isOutage(f finding) bool {
+	_, isHostDown := errors.AsType[*plane.HostError](f.err)
+	return isHostDown || plane.TimedOut(f.err)
 }
 
 func rejection(request Request, worst *problem, causes []metav1.StatusCause) *apierrors.StatusError {

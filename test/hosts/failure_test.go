@@ -28,8 +28,9 @@ func TestAHostThatIsDownDelaysNoOtherAndComesBack(t *testing.T) {
 		fault[0]()
 		contains(t, relays.post(t, consumer, "new", far), unavailable, `the host cluster \"far\" can't be reached now`)
 		provider.awaitHost(t, "far", "HostUnreachable")
-		// A call that had waited for the host would have no retryAfterSeconds.
-		contains(t, relays.post(t, consumer, "new", far), unavailable, "retryAfterSeconds")
+		if answer := relays.post(t, consumer, "new", far); !strings.Contains(answer, unavailable) || strings.Contains(answer, "retryAfterSeconds") {
+			t.Errorf("want a 503 that kubectl doesn't repeat, got %s", answer)
+		}
 		contains(t, relays.post(t, consumer, name, ""), created)
 		consumer.await(t, "tell the provider", "krop why relay/stays")
 		provider.await(t, `the Host "far" can't be used`, "krop why rgd/relays")
