@@ -1,11 +1,14 @@
 package agent
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 func TestOnlyInstancesWithoutAnOwnerAreAdopted(t *testing.T) {
@@ -39,7 +42,15 @@ func TestOnlyInstancesWithoutAnOwnerAreAdopted(t *testing.T) {
 	must(t, s.remote.delete(s.remote.stores, "going"))
 	s.local.awaitStore("going", isReady, annotation(api.AnnotationConflict, nil), field("ours", "status", "echo"))
 
+	s.remote.annotate("free", krop.AnnotationProtected, "true")
 	s.connect("--adopt")
+	eventually(t, func() error { // the manifest would end the protection
+		if err := s.local.edit("free", "text: unprotected"); err == nil || !strings.Contains(err.Error(), krop.AnnotationProtected) {
+			return fmt.Errorf("the answer doesn't name the protection: %w", err)
+		}
+		return nil
+	})
+	s.local.annotate("free", krop.AnnotationProtected, "true")
 	s.local.awaitStore("free", isReady, annotation(api.AnnotationConflict, nil))
 	s.remote.hasStore("free", alive(free), field("ours", "spec", "text"))
 	contains(t, s.local.edit("marked", "text: again"), "belongs to another cluster")

@@ -2,6 +2,7 @@ package instance
 
 import (
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // ownsRemote says whether the remote instance exists, and has both UIDs of the local one.
@@ -28,10 +29,20 @@ func (p *pass) checkOwner(policy api.ConflictPolicy) error {
 	case hasCluster || hasObject:
 		return api.Problemf(api.ReasonOwnedByAnother, "%s in the workspace belongs to another cluster: %s", p.remoteKey, handOver)
 	case policy != api.ConflictAdopt:
-		return api.Problemf(api.ReasonForeignObjectExists, "the workspace already has %s: to take it over, set the binding's conflictPolicy to Adopt", p.remoteKey)
+		return api.Problemf(api.ReasonForeignObjectExists, "the workspace already has %s: to take it over, set the binding's conflictPolicy to Adopt (krop connect --adopt)", p.remoteKey)
 	default:
-		return nil
+		return p.checkSafeguards()
 	}
+}
+
+// checkSafeguards keeps an adoption from ending a protection or a data policy, which a manifest often lacks.
+func (p *pass) checkSafeguards() error {
+	for _, key := range []string{krop.AnnotationProtected, krop.AnnotationDataPolicy} {
+		if value := p.remote.GetAnnotations()[key]; value != "" && p.local.GetAnnotations()[key] == "" {
+			return api.Problemf(api.ReasonForeignObjectExists, "%s in the workspace has the annotation %s=%s: to take it over, set that here too", p.remoteKey, key, value)
+		}
+	}
+	return nil
 }
 
 func isConflict(reason api.Reason) bool {
