@@ -153,6 +153,9 @@ type binder struct {
 // find is the binding to the export that there is, or else a new one.
 func (b *binder) find(ctx context.Context, export exportName) (*unstructured.Unstructured, error) {
 	list, err := b.bindings.List(ctx, metav1.ListOptions{})
+	if apierrors.IsNotFound(err) {
+		return nil, fmt.Errorf("this is no workspace of kcp. For an ordinary cluster, bind the API in its workspace, and run krop connect: %w", err)
+	}
 	if err != nil {
 		return nil, err
 	}

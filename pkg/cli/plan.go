@@ -193,6 +193,9 @@ func (p *planned) read(answer *unstructured.Unstructured) error {
 		p.Blueprint = &v1alpha1.BlueprintChanges{}
 		return runtime.DefaultUnstructuredConverter.FromUnstructured(changes, p.Blueprint)
 	}
+	if answer.GetAnnotations()[v1alpha1.AnnotationCluster] == "" {
+		return fmt.Errorf("%s %s is not in a workspace of kcp: run krop plan there, or use kubectl diff", answer.GetKind(), answer.GetName())
+	}
 	return fmt.Errorf("%s %s is neither an instance nor a blueprint, or its krop is too old for krop plan: use kubectl diff", answer.GetKind(), answer.GetName())
 }
 

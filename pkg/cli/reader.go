@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	agent "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/graph"
 	"go.opendefense.cloud/krop/pkg/reader"
@@ -86,6 +87,10 @@ func (r *instanceReader) graphOf(ctx context.Context, found *resource.Info) (*gr
 		return r.Graph(ctx, object, graph.Options{Resource: found.Mapping.Resource.Resource, Unfolded: r.unfolded})
 	case object.GetLabels()[agent.LabelCopyOf] != "" && metav1.GetControllerOf(object) != nil:
 		return r.graphOfCopy(ctx, object, metav1.GetControllerOf(object))
+	case object.GroupVersionKind() == v1alpha1.GroupVersion.WithKind("Host"):
+		return nil, fmt.Errorf("%s has no graph: kubectl get hosts -o wide shows how it is", kindAndName(object))
+	case r.connectionName(ctx, found.Mapping.Resource.GroupResource()) != "":
+		return nil, fmt.Errorf("%s has no status from the agent yet: see kubectl get connections,clusterbindings,bindings -A", kindAndName(object))
 	default:
 		return r.graphOfParent(ctx, object)
 	}

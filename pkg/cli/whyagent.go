@@ -41,11 +41,7 @@ func (r *instanceReader) explainAgent(ctx context.Context, explanation *graph.Ex
 
 // connectionOf is the condition Ready of an API's Connection, as far as the user may read it. An agent that stops only says so there.
 func (r *instanceReader) connectionOf(ctx context.Context, resource schema.GroupResource) metav1.Condition {
-	definition, err := r.Objects.Resource(agent.Definitions).Get(ctx, resource.String(), metav1.GetOptions{})
-	if err != nil {
-		return metav1.Condition{}
-	}
-	name := definition.GetAnnotations()[agent.AnnotationConnection]
+	name := r.connectionName(ctx, resource)
 	connection, err := r.Objects.Resource(agent.Connections).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return metav1.Condition{}
@@ -53,6 +49,18 @@ func (r *instanceReader) connectionOf(ctx context.Context, resource schema.Group
 	ready := readyOf(connection)
 	ready.Message = fmt.Sprintf("%sthe Connection %s is not ready: %s", agent.NotSynced, name, ready.Message)
 	return ready
+}
+
+// connectionName is empty unless the user may read that the agent has installed the API.
+func (r *instanceReader) connectionName(ctx context.Context, resource schema.GroupResource) string {
+	if resource.Group == "" {
+		return ""
+	}
+	definition, err := r.Objects.Resource(agent.Definitions).Get(ctx, resource.String(), metav1.GetOptions{})
+	if err != nil {
+		return ""
+	}
+	return definition.GetAnnotations()[agent.AnnotationConnection]
 }
 
 func readyOf(object *unstructured.Unstructured) metav1.Condition {
