@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -25,6 +26,7 @@ func AddTo(root *cobra.Command) {
 	flags := genericclioptions.NewConfigFlags(true)
 	flags.WrapConfigFn = func(config *rest.Config) *rest.Config {
 		config.WarningHandler = rest.NewWarningWriter(root.ErrOrStderr(), rest.WarningWriterOptions{Deduplicate: true})
+		config.Wrap(func(next http.RoundTripper) http.RoundTripper { return interruptible{next, root} })
 		return config
 	}
 	root.AddCommand(newTreeCommand(flags), newWhyCommand(flags), newPlanCommand(flags), newConsumersCommand(flags), newRolloutCommand(flags), newRollbackCommand(flags),
