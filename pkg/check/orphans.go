@@ -101,7 +101,8 @@ func inheritsLabels(at location, object metav1.Object, instances sets.Set[types.
 	byKrop := slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Manager == engine.FieldManager(parent)
 	})
-	return !byKrop && at.cluster.String() != labels[v1alpha1.LabelConsumerCluster] && (instances.Has(parent) || metav1.GetControllerOf(object) != nil)
+	isExplained := instances.Has(parent) || metav1.GetControllerOf(object) != nil || object.GetAnnotations()[v1alpha1.AnnotationInstance] == ""
+	return !byKrop && at.cluster.String() != labels[v1alpha1.LabelConsumerCluster] && isExplained
 }
 
 // checkUnlisted reports an object unless it belongs to another krop that shares the host or kcp.
