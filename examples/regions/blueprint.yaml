@@ -18,16 +18,20 @@ spec:
     select: ${schema.spec.region}
     namespaces: Isolated
   defaultTarget: host
+  dataPolicy:
+    allowed: [Orphan, Retain]
   resources:
   - id: credentials
     holdsData: true
+    # A new instance that takes over kept data must not change its password.
+    externalFields: [data.POSTGRES_PASSWORD]
     template:
       apiVersion: v1
       kind: Secret
       metadata: {name: "${schema.metadata.name}-credentials"}
-      stringData:
+      data:
         # Whoever can read the instance can compute this. A real offering lets an operator choose the password.
-        POSTGRES_PASSWORD: ${random.seededString(24, schema.metadata.uid)}
+        POSTGRES_PASSWORD: ${bytes(random.seededString(24, schema.metadata.uid))}
   - id: service
     template:
       apiVersion: v1

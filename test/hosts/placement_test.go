@@ -20,6 +20,12 @@ func TestTheGuideGivesADatabaseInItsRegion(t *testing.T) {
 	if got := consumer.run(t, "kubectl get secret orders-connection -o jsonpath={.data.password}"); got != password || got == "" {
 		t.Errorf("the consumer has the password %q, and the host %q", got, password)
 	}
+
+	consumer.run(t, `kubectl annotate postgresdatabase/orders krop.opendefense.cloud/data-policy=Orphan; kubectl delete postgresdatabase/orders
+kubectl apply -f examples/regions/orders.yaml; kubectl wait --timeout=2m --for=condition=Ready postgresdatabase/orders`)
+	if got := consumer.run(t, "kubectl get secret orders-connection -o jsonpath={.data.password}"); got != password {
+		t.Errorf("the kept database has got the password %q instead of %q", got, password)
+	}
 }
 
 func TestAnInstanceKeepsTheHostThatItSelects(t *testing.T) {
