@@ -61,6 +61,7 @@ func TestChangesInTheWorkspaceAreReverted(t *testing.T) {
 		return err
 	})
 	s.local.awaitStore("a", isReady)
+	s.local.awaitEvent("a", api.ReasonRecreated)
 }
 
 // The agent relies on this to create an instance without taking one that somebody has created a moment before.

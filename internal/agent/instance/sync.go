@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -154,12 +155,22 @@ func (p *pass) push(ctx context.Context, memory *Memory) error {
 	p.isCurrent = p.remote != nil && hashOf(p.remote) == hashOf(desired) &&
 		(p.remote.GetResourceVersion() == memory.applied || covers(p.remote.Object, desired.Object))
 	if !p.isCurrent {
+		wasLost := p.remote == nil && hasHadChildren(p.local)
 		if err := p.apply(ctx, desired); err != nil {
 			return err
+		}
+		if wasLost {
+			p.Events.Event(p.local, corev1.EventTypeWarning, string(api.ReasonRecreated),
+				"the workspace had lost this instance, and has it anew: children that were deleted with it are new, and empty")
 		}
 	}
 	p.isCurrent, memory.applied = true, p.remote.GetResourceVersion()
 	return nil
+}
+
+func hasHadChildren(local *unstructured.Unstructured) bool {
+	composition, _ := engine.CompositionOf(local) // empty if it can't be read
+	return len(composition.Resources) > 0
 }
 
 // noVersion is a resourceVersion that no instance has. An apply with it creates an absent instance, and conflicts with an existing one.

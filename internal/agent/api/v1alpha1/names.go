@@ -100,6 +100,8 @@ const (
 	ReasonOwnedByAnother      Reason = "OwnedByAnother"
 	ReasonCopyFailed          Reason = "CopyFailed"
 	ReasonDeletionRejected    Reason = "DeletionRejected"
+	// ReasonRecreated is that of an event only.
+	ReasonRecreated Reason = "Recreated"
 )
 
 // Problem is an error that becomes a condition. The zero value means that there is none.
