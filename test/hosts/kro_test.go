@@ -26,10 +26,11 @@ kind: ClusterRoleBinding
 metadata: {name: kro-examples}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: kro-examples}
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: krop}]`)
-	// Two instances need other values than in their files: one has the name of webapp's, and a cluster has each address only once.
+	// Two instances need other values than in their files. One has the name of webapp's. The other defaults to a fixed address, and to
+	// an annotation that the controller of Deployments writes.
 	values := map[string]string{
 		"additionalPrinterColumns": `s/test-app/columns/`,
-		"core-dns":                 `s/service: {}/service: {clusterIP: 10.0.0.1$n, clusterIPs: [10.0.0.1$n]}/`,
+		"core-dns":                 `s/service: {}/service: {clusterIP: 10.0.0.1$n, clusterIPs: [10.0.0.1$n]}/; s/deployment: {}/deployment: {annotations: {team: dns}}/`,
 	}
 	for _, example := range []struct{ folder, blueprint, instance, export string }{
 		{"webapp", "rg.yaml", "instance.yaml", "webapps"},
