@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../../schemas/blueprint.json
 apiVersion: krop.opendefense.cloud/v1alpha1
 kind: ResourceGraphDefinition
 metadata:
