@@ -42,7 +42,7 @@ func TestOnlyInstancesWithoutAnOwnerAreAdopted(t *testing.T) {
 	must(t, s.remote.delete(s.remote.stores, "going"))
 	s.local.awaitStore("going", isReady, annotation(api.AnnotationConflict, nil), field("ours", "status", "echo"))
 
-	s.remote.annotate("free", krop.AnnotationProtected, "true")
+	s.remote.annotate("free", krop.AnnotationProtected, `"true"`)
 	s.connect("--adopt")
 	eventually(t, func() error { // the manifest would end the protection
 		if err := s.local.edit("free", "text: unprotected"); err == nil || !strings.Contains(err.Error(), krop.AnnotationProtected) {
@@ -50,7 +50,7 @@ func TestOnlyInstancesWithoutAnOwnerAreAdopted(t *testing.T) {
 		}
 		return nil
 	})
-	s.local.annotate("free", krop.AnnotationProtected, "true")
+	s.local.annotate("free", krop.AnnotationProtected, `"true"`)
 	s.local.awaitStore("free", isReady, annotation(api.AnnotationConflict, nil))
 	s.remote.hasStore("free", alive(free), field("ours", "spec", "text"))
 	contains(t, s.local.edit("marked", "text: again"), "belongs to another cluster")
