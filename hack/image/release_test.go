@@ -46,7 +46,7 @@ func TestTheKrewManifestFitsTheArchiveForWindows(t *testing.T) {
 	must(t, r.write(t.Context(), []binary{{platform: v1.Platform{OS: "windows", Architecture: "amd64"}, file: "go.mod", info: &debug.BuildInfo{}}}))
 	t.Chdir(r.output)
 	const name = "krop_v1.2.3_windows_amd64.zip"
-	if files, _ := filepath.Glob("*"); !slices.Equal(files, []string{"checksums.txt", "krop-1.2.3.tgz", "krop.yaml", name}) {
+	if files, _ := filepath.Glob("*"); !slices.Equal(files, []string{"checksums.txt", "krop-1.2.3.tgz", "krop-agent-1.2.3.tgz", "krop.yaml", name}) {
 		t.Fatalf("the release has %v", files)
 	}
 	manifest, err := os.ReadFile("krop.yaml")
