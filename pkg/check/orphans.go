@@ -3,7 +3,6 @@ package check
 import (
 	"encoding/json"
 	"errors"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -93,16 +92,12 @@ func (l *look) outlivesBinding(at location, object metav1.Object) bool {
 	return false
 }
 
-// inheritsLabels says whether a controller has copied the labels of a child to an object of its own, as from a Service to its
-// EndpointSlices. The sweep ignores these too. It records them in a consumer's workspace, though.
+// inheritsLabels says whether the sweep ignores the object as one that a controller has made. In a consumer's workspace it records all.
 func inheritsLabels(at location, object metav1.Object, instances sets.Set[types.UID]) bool {
 	labels := object.GetLabels()
 	parent := types.UID(labels[v1alpha1.LabelInstanceUID])
-	byKrop := slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-		return entry.Manager == engine.FieldManager(parent)
-	})
-	isExplained := instances.Has(parent) || metav1.GetControllerOf(object) != nil || object.GetAnnotations()[v1alpha1.AnnotationInstance] == ""
-	return !byKrop && at.cluster.String() != labels[v1alpha1.LabelConsumerCluster] && isExplained
+	namesAbsent := !instances.Has(parent) && object.GetAnnotations()[v1alpha1.AnnotationInstance] != ""
+	return at.cluster.String() != labels[v1alpha1.LabelConsumerCluster] && deletion.InheritsMarks(object, parent, namesAbsent)
 }
 
 // checkUnlisted reports an object unless it belongs to another krop that shares the host or kcp.

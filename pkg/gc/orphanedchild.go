@@ -13,7 +13,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -56,18 +55,11 @@ func (s sweep) read(ctx context.Context, o *orphanedChild) (exists bool, err err
 		return engine.IsChildOf(o.instance, o.consumer, *o.row, o.live), nil
 	case o.target == v1alpha1.TargetHost && o.live.GetLabels()[v1alpha1.LabelInstallation] != s.Installation && !s.isOlderThanStorage(o.live):
 		return false, nil // of another krop
-	case o.target != v1alpha1.TargetConsumer && o.isCopy() && (o.parent != nil || o.instanceKey().Name == "" || metav1.GetControllerOf(o.live) != nil):
-		return false, nil // controllers pass marks on to objects of their own
+	case o.target != v1alpha1.TargetConsumer && deletion.InheritsMarks(o.live, o.instance, o.parent == nil && o.instanceKey().Name != ""):
+		return false, nil
 	default:
 		return isMarked(o.candidate, o.live) && (o.parent == nil || logicalcluster.From(o.parent) == o.consumer), nil
 	}
-}
-
-// isCopy says whether the object has the labels of its instance, but not its field manager, or also that of another instance.
-func (o orphanedChild) isCopy() bool {
-	own := engine.FieldManager(o.instance)
-	return !slices.ContainsFunc(o.live.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == own }) ||
-		slices.ContainsFunc(writersOf(o.live), func(uid types.UID) bool { return uid != o.instance })
 }
 
 // isOutOfReach says whether the child's plane went with a binding or a provider. If it comes back, a watch finds the child again.
@@ -125,7 +117,7 @@ func (s sweep) factsOf(o orphanedChild) deletion.Facts {
 		}
 		return facts
 	}
-	facts.UserWritable, facts.Copied, facts.OlderThanStorage = o.target == v1alpha1.TargetConsumer, o.isCopy(), s.isOlderThanStorage(o.live)
+	facts.UserWritable, facts.Copied, facts.OlderThanStorage = o.target == v1alpha1.TargetConsumer, deletion.IsCopy(o.live, o.instance), s.isOlderThanStorage(o.live)
 	if o.parent != nil {
 		facts.Cause, facts.InstancePaused = v1alpha1.CauseNotInInventory, v1alpha1.PausedBy(o.parent) != ""
 		facts.Protected = facts.Protected || deletion.IsProtected(o.parent)
