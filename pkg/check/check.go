@@ -15,6 +15,7 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/progress"
@@ -90,6 +91,7 @@ func RunWithKinds(ctx context.Context, config Config, kinds []kcp.OwnKind, patie
 type look struct {
 	config Config
 	home   v1alpha1.ExportKey
+	began  time.Time
 
 	own        ownObjects
 	hosts      hostLinks
@@ -103,6 +105,8 @@ type look struct {
 	// bindings by export and workspace; there is no entry for exports whose bindings could not be read
 	bindings map[v1alpha1.ExportKey]map[logicalcluster.Name]kcp.ConsumerBinding
 	labelled map[location]metav1.Object
+	// partlyRead are the planes that may have more labelled objects
+	partlyRead sets.Set[listedPlane]
 
 	mutex  sync.Mutex // guards what concurrent reads add to
 	report Report
@@ -112,7 +116,7 @@ func once(ctx context.Context, config Config, kinds []kcp.OwnKind) (*Report, err
 	l := &look{
 		config: config, schemas: map[string]bool{}, providers: map[logicalcluster.Name]bool{}, exports: map[v1alpha1.ExportKey]kcp.PublishedExport{},
 		bindings: map[v1alpha1.ExportKey]map[logicalcluster.Name]kcp.ConsumerBinding{}, labelled: map[location]metav1.Object{},
-		own: ownObjects{}, report: Report{Differences: []Difference{}},
+		began: time.Now(), partlyRead: sets.New[listedPlane](), own: ownObjects{}, report: Report{Differences: []Difference{}},
 	}
 	var err error
 	if l.home, err = config.Published.Home(ctx); err != nil {

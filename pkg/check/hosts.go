@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -114,14 +117,9 @@ func (l *look) hostPlanes() []listedPlane {
 	return planes
 }
 
-// findUnusedNamespaces lists the isolated namespaces that have no object with krop's labels.
+// findUnusedNamespaces lists the isolated namespaces that have no children.
 func (l *look) findUnusedNamespaces(ctx context.Context) error {
-	namespaces, used := corev1.SchemeGroupVersion.WithResource("namespaces"), sets.New[location]()
-	for at := range l.labelled {
-		if at.cluster == "" {
-			used.Insert(location{host: at.host, name: cmp.Or(at.namespace, at.name)})
-		}
-	}
+	namespaces := corev1.SchemeGroupVersion.WithResource("namespaces")
 	err := each(ctx, l.hostPlanes(), func(ctx context.Context, from listedPlane) {
 		configs, _ := l.configsOf(ctx, from) // readSource has reported the error
 		for _, config := range configs {
@@ -129,17 +127,45 @@ func (l *look) findUnusedNamespaces(ctx context.Context) error {
 			if err != nil && !apierrors.IsForbidden(err) {
 				l.notChecked("the isolated namespaces of "+from.String(), err)
 			}
-			l.mutex.Lock()
-			for i := range found {
-				if at := (location{host: from.host, name: found[i].Name}); !used.Has(at) && found[i].DeletionTimestamp == nil {
-					l.report.UnusedNamespaces = append(l.report.UnusedNamespaces, UnusedNamespace{Plane: l.planeOf(at), Name: at.name})
-				}
-			}
-			l.mutex.Unlock()
+			l.addUnused(from, found)
 		}
 	})
 	slices.SortFunc(l.report.UnusedNamespaces, func(a, b UnusedNamespace) int {
 		return cmp.Or(cmp.Compare(a.Plane, b.Plane), cmp.Compare(a.Name, b.Name))
 	})
 	return err
+}
+
+// addUnused invites the reader to delete namespaces. So it leaves out those whose children the check may have missed: on a host that
+// was not read completely, and in a namespace that is newer than the check.
+func (l *look) addUnused(from listedPlane, namespaces []metav1.PartialObjectMetadata) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	if l.partlyRead.Has(from) {
+		return
+	}
+	used := l.usedNamespaces(from.host)
+	for _, namespace := range namespaces {
+		isOld := namespace.CreationTimestamp.Time.Before(l.began.Truncate(time.Second)) // timestamps have whole seconds
+		if isOld && !used.Has(namespace.Name) && namespace.DeletionTimestamp == nil {
+			l.report.UnusedNamespaces = append(l.report.UnusedNamespaces, UnusedNamespace{Plane: from.String(), Name: namespace.Name})
+		}
+	}
+}
+
+// usedNamespaces are those of a host's children that exist, or that an inventory announces.
+func (l *look) usedNamespaces(host v1alpha1.HostKey) sets.Set[string] {
+	children := slices.Collect(maps.Keys(l.labelled))
+	for _, i := range l.instances {
+		for _, row := range i.Status.Composition.Resources {
+			children = append(children, i.child(row))
+		}
+	}
+	used := sets.New[string]()
+	for _, at := range children {
+		if at.cluster == "" && at.host == host {
+			used.Insert(cmp.Or(at.namespace, at.name))
+		}
+	}
+	return used
 }

@@ -76,7 +76,7 @@ func (l *look) readLabelled(ctx context.Context) error {
 func (l *look) readLabelledAt(ctx context.Context, from listedPlane, config *rest.Config) {
 	resources, err := listable(config)
 	if err != nil {
-		l.notChecked(from.String(), err)
+		l.notRead(from, from.String(), err)
 	}
 	var confined []string
 	if from.target == v1alpha1.TargetHost {
@@ -94,12 +94,20 @@ func (l *look) readLabelledIn(ctx context.Context, from listedPlane, config *res
 			continue // krop can't have written what it may not read
 		}
 		if err != nil {
-			l.notChecked(resource.GroupResource().String()+" of "+from.String(), err)
+			l.notRead(from, resource.GroupResource().String()+" of "+from.String(), err)
 		}
 		for i := range found {
 			l.addLabelled(from, resource.GroupResource(), &found[i])
 		}
 	}
+}
+
+// notRead reports that some labelled objects of a plane could not be listed.
+func (l *look) notRead(from listedPlane, what string, reason error) {
+	l.notChecked(what, reason)
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.partlyRead.Insert(from)
 }
 
 func (l *look) addLabelled(from listedPlane, resource schema.GroupResource, object *metav1.PartialObjectMetadata) {

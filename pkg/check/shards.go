@@ -131,7 +131,7 @@ func (l *look) configsOf(ctx context.Context, from listedPlane) (configs []*rest
 func (l *look) readSource(ctx context.Context, from listedPlane) {
 	configs, err := l.configsOf(ctx, from)
 	if err != nil && !errors.Is(err, plane.ErrNoHost) { // without a host, its children are reported one by one
-		l.notChecked(from.String(), err)
+		l.notRead(from, from.String(), err)
 	}
 	for _, config := range configs {
 		l.readLabelledAt(ctx, from, config)

@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -91,10 +92,16 @@ func TestConsumersHaveTheirOwnNamespaces(t *testing.T) {
 	contains(t, us.run(t, "kubectl get namespace %s --show-labels", first), "Active", "isolated-consumer=")
 	report, err := bed.Check(t.Context(), "--wait=0")
 	must(t, err)
-	contains(t, report.String(), `unused: namespace "`+first+`" on host `)
-	if strings.Contains(report.String(), "krop-default"+tag+`" on host `) {
-		t.Errorf("a namespace with a child counts as unused: %s", report)
+	var unused []string
+	for _, namespace := range report.UnusedNamespaces {
+		if strings.HasSuffix(namespace.Plane, "/us") { // other tests use namespaces of these names on other hosts
+			unused = append(unused, namespace.Name)
+		}
 	}
+	if !slices.Equal(unused, []string{first}) {
+		t.Errorf("the unused namespaces are %v, want only %s", unused, first)
+	}
+	contains(t, report.String(), `unused: namespace "`+first+`" on host `)
 }
 
 func TestOrphansNameTheirHost(t *testing.T) {
