@@ -48,7 +48,7 @@ func (l *Link) Probe(ctx context.Context, expected string) (contact Contact, err
 		}
 	case expected != "" && contact.Identity != expected:
 		return contact, &Problem{Reason: v1alpha1.ReasonIdentityChanged, Message: fmt.Sprintf(
-			"the kubeconfig leads to the cluster %s instead of %s: correct it, or set spec.identity to %[1]s to accept this one. krop then creates the children anew that it lacks",
+			"the kubeconfig leads to the cluster %s instead of %s: correct it, or set spec.identity to %[1]s to accept this one. krop then creates any missing children, empty",
 			contact.Identity, expected)}
 	default:
 		return contact, nil
