@@ -252,6 +252,7 @@ const (
 	// eventTimeout is many times what an event takes to have its effect on a busy machine, and far below the resync.
 	eventTimeout = time.Minute
 	eventPoll    = 20 * time.Millisecond
+	longestPoll  = 400 * time.Millisecond
 )
 
 // eventually waits until a check passes.
@@ -262,14 +263,16 @@ func eventually(t *testing.T, what string, check func() error) {
 	}
 }
 
-// within is nil once a check passes, or what it says when the time is up.
+// within is nil once a check passes, or what it says when the time is up. The pauses grow, since many tests that poll would
+// take the processor from the servers that they wait for.
 func within(patience time.Duration, check func() error) error {
-	deadline := time.Now().Add(patience)
+	began := time.Now()
 	for {
 		err := check()
-		if err == nil || time.Now().After(deadline) {
+		waited := time.Since(began)
+		if err == nil || waited > patience {
 			return err
 		}
-		time.Sleep(eventPoll)
+		time.Sleep(min(eventPoll+waited/8, longestPoll))
 	}
 }

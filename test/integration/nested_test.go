@@ -195,7 +195,7 @@ func TestNestedInstancesGoWhenTheOuterKindIsUnbound(t *testing.T) {
 const nestedBurst = 60
 
 func TestABurstOfNestedInstancesIsComposed(t *testing.T) {
-	t.Parallel()
+	alone(t) // beside it, other nested creates may run out of time
 	consumer := newGrower(t, "forests")
 	failures := make(chan error, nestedBurst)
 	var creates sync.WaitGroup
