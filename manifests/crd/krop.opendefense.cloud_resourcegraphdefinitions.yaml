@@ -163,6 +163,75 @@ spec:
                     minimum: 0
                     type: integer
                 type: object
+              pipeline:
+                description: pipeline computes objects with composition functions.
+                  Resources with produced say where these objects go.
+                properties:
+                  reads:
+                    description: reads are the ids of the resources whose objects
+                      functions may ask for. Functions can't read anything else.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  steps:
+                    description: steps run in this order. Each one gets what the one
+                      before has returned.
+                    items:
+                      description: PipelineStep is one call of a function.
+                      properties:
+                        credentials:
+                          additionalProperties:
+                            type: string
+                          description: credentials maps the name of a credential to
+                            the id of a resource that is one Secret. The function
+                            gets its data.
+                          type: object
+                        function:
+                          description: function is the name of a Function in the blueprint's
+                            workspace.
+                          type: string
+                        includeWhen:
+                          description: includeWhen are ${} expressions that must all
+                            be true for the step to run.
+                          items:
+                            type: string
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        input:
+                          description: input is passed to the function as it is. krop
+                            evaluates no ${} in it.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                        name:
+                          description: name identifies the step in messages. It is
+                            unique in the pipeline.
+                          type: string
+                        requiredResources:
+                          additionalProperties:
+                            type: string
+                          description: requiredResources maps the name of a requirement
+                            to the id of a resource. The function gets its objects
+                            without asking.
+                          type: object
+                        requiredSchemas:
+                          additionalProperties:
+                            type: string
+                          description: |-
+                            requiredSchemas maps the name of a requirement to the id of a resource, or to "schema" for the instance. The function gets the
+                            OpenAPI schema of its kind without asking.
+                          type: object
+                      required:
+                      - function
+                      - name
+                      type: object
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - steps
+                type: object
+                x-kubernetes-map-type: atomic
               resources:
                 description: |-
                   resources are the objects that an instance is composed of. They may refer to each other with
@@ -283,6 +352,41 @@ spec:
                       description: previousId is an id that the resource had before
                         it was renamed. With it, the resource keeps its children.
                       type: string
+                    produced:
+                      description: produced takes objects of one kind from the pipeline.
+                        In expressions, the resource is a list of them, sorted by
+                        key.
+                      properties:
+                        after:
+                          description: |-
+                            after are the ids of resources that must exist and satisfy their readyWhen before these objects are written. They are deleted
+                            after these objects.
+                          items:
+                            type: string
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        apiVersion:
+                          description: apiVersion of the objects, such as v1 or apps/v1.
+                          type: string
+                        keys:
+                          description: keys are patterns for the names under which
+                            the pipeline returns the objects. * stands for any text.
+                            The default is all keys.
+                          items:
+                            type: string
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        kind:
+                          description: kind of the objects.
+                          type: string
+                        namespace:
+                          description: namespace of the objects, whatever the function
+                            says; by default the instance's. May hold ${} expressions.
+                          type: string
+                      required:
+                      - apiVersion
+                      - kind
+                      type: object
                     readyWhen:
                       description: |-
                         readyWhen are ${} expressions over this resource that must all be true before resources that
@@ -319,8 +423,10 @@ spec:
                   - id
                   type: object
                   x-kubernetes-validations:
-                  - message: exactly one of template or externalRef must be set
-                    rule: has(self.template) != has(self.externalRef)
+                  - message: exactly one of template, externalRef or produced must
+                      be set
+                    rule: 'has(self.produced) ? !has(self.template) && !has(self.externalRef)
+                      : has(self.template) != has(self.externalRef)'
                 type: array
                 x-kubernetes-list-type: atomic
               rollout:

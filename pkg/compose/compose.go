@@ -161,12 +161,21 @@ type NestedInstances interface {
 	StoredChild(ctx context.Context, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource) (v1alpha1.InstanceKey, *unstructured.Unstructured, error)
 }
 
+// Functions runs the pipelines of blueprints. Safe for concurrent use.
+type Functions interface {
+	// Run runs all steps of a call, or returns an answer to the same call whose TTL has not passed. Neither side changes the call or
+	// the answer. Errors are *engine.FatalError, *engine.BadAnswerError or *engine.UnavailableError; any other counts as the last.
+	Run(ctx context.Context, call *engine.Call) (*engine.Answer, error)
+}
+
 // Composer acts on plans. Safe for concurrent use; callers hold a lock per instance, so that no two calls are about the same one.
 type Composer struct {
 	// Events records what an instance's user may not expect; may be nil. It must not be changed once the composer is used.
 	Events *events.Recorder
 	// Nested reads nested instances; may be nil. It must not be changed once the composer is used.
 	Nested NestedInstances
+	// Functions runs pipelines. If it is nil, they are unavailable. It must not be changed once the composer is used.
+	Functions Functions
 
 	planes    plane.Planes
 	consumers Consumers

@@ -38,6 +38,12 @@ type Plan struct {
 	Host string
 	// HostError is set if the instance selects no Host of the blueprint, or another one than it has. All nodes on the host have failed then.
 	HostError *ExpressionError
+	// Call is set if the plan lacks the reply to it. The produced nodes are Pending until it is in PlanInput.Replies.
+	Call *Call
+	// Answer is the pipeline's answer that the plan follows; nil if there is none.
+	Answer *Answer
+	// PipelineError is set if the pipeline has failed or its answer can't be used. All produced nodes have failed then.
+	PipelineError *ExpressionError
 
 	evaluation Evaluation
 	observed   Observed
@@ -69,6 +75,8 @@ type NodePlan struct {
 // Child is one object that should exist.
 type Child struct {
 	Key v1alpha1.ObjectKey
+	// ProducedKey is the key under which the pipeline has returned the child; empty for children of templates.
+	ProducedKey string
 	// Object is what to apply: named, marked, and carrying AnnotationDesiredHash.
 	Object *unstructured.Unstructured
 	// Observed is the object as it exists, nil if it isn't known to.

@@ -17,6 +17,13 @@ import (
 // The instance needs name, namespace, uid, creationTimestamp and generation. It is not changed. If a node is Pending or Failed,
 // only the nodes that depend on it have to wait.
 func (p *Program) Plan(instance *unstructured.Unstructured, consumer logicalcluster.Name, observed Observed, read ReadResults) *Plan {
+	return p.PlanWith(instance, consumer, PlanInput{Observed: observed, Read: read})
+}
+
+// PlanWith is Plan for programs that may have a pipeline. While the plan has a Call, the caller runs it, adds the reply to the input
+// under the call's hash, and plans again.
+func (p *Program) PlanWith(instance *unstructured.Unstructured, consumer logicalcluster.Name, input PlanInput) *Plan {
+	observed, read := input.Observed, input.Read
 	plan := &Plan{Nodes: make([]NodePlan, len(p.Nodes)), observed: observed}
 	for i := range p.Nodes {
 		plan.Nodes[i].Node, plan.Nodes[i].DeletionPolicy = &p.Nodes[i], p.deletionPolicy(&p.Nodes[i], instance)

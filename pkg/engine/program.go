@@ -71,6 +71,7 @@ type Node struct {
 	Namespaced     bool
 	Collection     bool // has forEach
 	External       bool // externalRef: read, never written
+	Produced       bool // the pipeline returns its objects; Collection is set too
 	Selects        bool // External by selector: a list in expressions, as Collection is
 	HasReadyWhen   bool // otherwise the children's own status says whether the instance has to wait for them
 	DependsOn      []v1alpha1.NodeID

@@ -28,6 +28,9 @@ const (
 	StateOrphaned State = "Orphaned"
 )
 
+// ReasonNameTaken is the reason of a row whose child can't be created, since another object has its name.
+const ReasonNameTaken = "NameTaken"
+
 // FieldBlockedBy is the field of an instance's status that says, in one short phrase, what keeps it from being ready,
 // or from being gone.
 const FieldBlockedBy = "blockedBy"
@@ -94,6 +97,8 @@ type ComposedResource struct {
 	Namespace string `json:"namespace,omitempty"`
 	// name of the child; empty while it isn't known.
 	Name string `json:"name,omitempty"`
+	// key under which the pipeline has returned the child; empty for children of templates.
+	ProducedKey string `json:"key,omitempty"`
 	// uid of the child; empty until it has been written once.
 	UID types.UID `json:"uid,omitempty"`
 	// creation is the annotation of that name of a child in the consumer's workspace.
@@ -102,6 +107,8 @@ type ComposedResource struct {
 	State State `json:"state"`
 	// waitingFor names node and path that a pending child waits for.
 	WaitingFor string `json:"waitingFor,omitempty"`
+	// reason names some causes of state for programs: NameTaken, FunctionUnavailable or PipelineFailed. Otherwise it is empty.
+	Reason string `json:"reason,omitempty"`
 	// message explains state.
 	Message string `json:"message,omitempty"`
 	// deletionPolicy as it was when the child was last applied; empty means Delete.

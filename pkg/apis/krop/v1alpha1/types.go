@@ -110,6 +110,12 @@ type ResourceGraphDefinitionSpec struct {
 	// +listType=atomic
 	Resources []Resource `json:"resources,omitempty"`
 
+	// pipeline computes objects with composition functions. Resources with produced say where these objects go.
+	//
+	// +optional
+	// +structType=atomic
+	Pipeline *Pipeline `json:"pipeline,omitempty"`
+
 	// defaultTarget is the target of resources that have none. The default is consumer.
 	//
 	// +optional
@@ -281,7 +287,7 @@ type SchemaMetadata struct {
 
 // Resource is one node of the graph: an object that krop writes, or one that it only reads.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.template) != has(self.externalRef)",message="exactly one of template or externalRef must be set"
+// +kubebuilder:validation:XValidation:rule="has(self.produced) ? !has(self.template) && !has(self.externalRef) : has(self.template) != has(self.externalRef)",message="exactly one of template, externalRef or produced must be set"
 type Resource struct {
 	// The engine fills in defaults, and not the schema: kubectl apply compares lists as a whole, and would
 	// take a value that the server has filled in for a difference, each time.
@@ -352,6 +358,11 @@ type Resource struct {
 	//
 	// +optional
 	ExternalRef *ExternalRef `json:"externalRef,omitempty"`
+
+	// produced takes objects of one kind from the pipeline. In expressions, the resource is a list of them, sorted by key.
+	//
+	// +optional
+	Produced *Produced `json:"produced,omitempty"`
 
 	// readyWhen are ${} expressions over this resource that must all be true before resources that
 	// depend on it are written. Without any, those are written as soon as it exists, and the instance is Ready when the
