@@ -26,6 +26,8 @@ const (
 	OrphanCRD = "crd/krop.opendefense.cloud_orphans.yaml"
 	// HostCRD defines the kind for providers' clusters, likewise.
 	HostCRD = "crd/krop.opendefense.cloud_hosts.yaml"
+	// FunctionCRD defines the kind for composition functions, likewise.
+	FunctionCRD = "crd/krop.opendefense.cloud_functions.yaml"
 	// UsageCRD defines the kind by which users say what uses an instance, likewise.
 	UsageCRD = "crd/krop.opendefense.cloud_usages.yaml"
 	// ServerRights is what krop's user may do in krop's own workspace.

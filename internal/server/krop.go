@@ -13,6 +13,8 @@ import (
 	"go.opendefense.cloud/krop/internal/blueprintloop"
 	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/fence"
+	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/internal/functionkind"
 	"go.opendefense.cloud/krop/internal/hostaccess"
 	"go.opendefense.cloud/krop/internal/hosts"
 	"go.opendefense.cloud/krop/internal/orphan"
@@ -44,6 +46,8 @@ type krop struct {
 	orphans    *orphan.Ledger
 	policies   *policy.Enforcer
 	hosts      *hosts.Controller
+	functions  *functionkind.Controller
+	pipelines  *function.Runner
 	blueprints *blueprintloop.Queue
 	instances  *gc.InstanceController
 	builder    *instance.Builder
@@ -57,6 +61,10 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	if err != nil {
 		return nil, err
 	}
+	allowedPlaintext, err := dialer.Parse(options.AllowedPlaintextAddresses)
+	if err != nil {
+		return nil, err
+	}
 	fences, leases, recorder := fencesOf(storage), leasesOf(storage), events.New(to.planes, bindings)
 	providerHosts := hosts.New(hosts.Config{
 		Connector: &hostaccess.Connector{Planes: to.planes, Allowed: allowed}, Providers: to.publisher, GivenUp: storage.Values(givenUpHostsFolder),
@@ -64,13 +72,18 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	})
 	planes := to.planes.WithHosts(providerHosts)
 	to.planes = planes
+	functions := functionkind.New(functionkind.Config{
+		Planes: planes, Allowed: allowed, AllowedPlaintext: allowedPlaintext, Providers: to.publisher,
+		Owns: leases.Owns, Events: recorder, Limits: options.Limits, GracePeriod: options.ProviderGracePeriod,
+	})
+	pipelines := &function.Runner{Functions: functions, Limits: options.Limits, Cache: function.NewCache(options.Limits)}
 	index := protection.NewIndex(storage.Backend)
 	catalog, locks, orphans := &registry.Catalog{Index: index}, &registry.Locks{}, orphan.NewLedger()
 	blueprints := blueprintloop.NewQueue(catalog)
 	users := protection.NewFinder(catalog.Instances(), bindings)
 	namespaces := instance.NewPlaneNamespaces(planes)
 	composer := compose.New(planes, bindings)
-	composer.Events, composer.Nested = recorder, catalog
+	composer.Events, composer.Nested, composer.Functions = recorder, catalog, pipelines
 	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})
 
 	since, err := enforcingSince(ctx, storage.Values(admissionFolder))
@@ -103,6 +116,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
 		orphans: orphans, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
+		functions: functions, pipelines: pipelines,
 	}, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"go.opendefense.cloud/krop/internal/blueprintloop"
+	"go.opendefense.cloud/krop/internal/functionkind"
 	"go.opendefense.cloud/krop/internal/hosts"
 	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/internal/protection"
@@ -21,6 +22,8 @@ const schemasFolder = "schemas"
 func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error) {
 	options, planes, publisher, bindings := h.config.Options, h.kcp.planes, h.kcp.publisher, h.kcp.bindings
 	changes := followKinds(planes)
+	previews := compose.New(plane.ForPreview(planes), bindings)
+	previews.Functions = h.pipelines
 	storage, reconciler := blueprint.New(blueprint.Config{
 		Export: h.export, Blueprints: store, Locks: h.locks, Catalog: h.catalog,
 		Revisions: blueprint.NewRevisions(h.records(h.stores["GraphRevision"]), h.storage.Values(schemasFolder)),
@@ -28,9 +31,9 @@ func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error
 			Schemas: blueprint.PlaneSchemas(planes), Claims: publisher.Claims, Origins: publisher.Origins,
 			Installation: h.storage.Installation, Limits: options.Limits,
 		},
-		Instances: h.builder, Controller: gc.NewExports(h.instances, bindings), Previews: compose.New(plane.ForPreview(planes), bindings),
+		Instances: h.builder, Controller: gc.NewExports(h.instances, bindings), Previews: previews,
 		Publisher: publisher, Consumers: bindings, Routing: h.kcp.routes, Rights: planes, Hosts: planes, Changes: changes,
-		Orphans: h.orphans, GracePeriod: options.ProviderGracePeriod, Events: h.events, Policies: h.policies,
+		Orphans: h.orphans, GracePeriod: options.ProviderGracePeriod, Events: h.events, Policies: h.policies, Functions: h.functions,
 	})
 	controller := blueprintloop.New(blueprintloop.Config{Queue: h.blueprints, Reconciler: reconciler, Kinds: changes, Resync: options.Resync})
 	return parts{
@@ -54,6 +57,13 @@ func openHosts(ctx context.Context, h *home, store *kind.Store) (parts, error) {
 	h.hosts.Open(ctx, h.records(store), users)
 	storage := hosts.NewREST(h.hosts, store, h.config.Options.Limits)
 	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.hosts.Run}, nil
+}
+
+func openFunctions(ctx context.Context, h *home, store *kind.Store) (parts, error) {
+	users := functionkind.Users{Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Revisions: h.records(h.stores["GraphRevision"])}
+	h.functions.Open(ctx, h.records(store), users)
+	storage := functionkind.NewREST(h.functions, store)
+	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.functions.Run}, nil
 }
 
 // openUsages begins to follow who has bound the kind before any instance can be deleted.

@@ -65,6 +65,8 @@ type Options struct {
 	MonitoringNames []string
 	// AllowedAddresses are those that tenants may make krop call.
 	AllowedAddresses []string
+	// AllowedPlaintextAddresses are those of functions that krop may call without TLS.
+	AllowedPlaintextAddresses []string
 
 	Kubeconfig string
 	// HostKubeconfig is that of the host cluster; HostInCluster says that krop runs in it. At most one is set.

@@ -46,6 +46,9 @@ func (o *Options) validateTrust() []error {
 		required("client-ca-file", o.ClientCAFile),
 		authorities("client-ca-file", o.ClientCAFile),
 		authorities("requestheader-client-ca-file", o.RequestHeader.ClientCAFile))
+	if _, err := dialer.Parse(o.AllowedPlaintextAddresses); err != nil {
+		problems = append(problems, fmt.Errorf("--allowed-plaintext-addresses has an invalid entry: %w", err))
+	}
 	if _, err := dialer.Parse(o.AllowedAddresses); err != nil {
 		problems = append(problems, fmt.Errorf("--allowed-addresses has an invalid entry: %w", err))
 	}

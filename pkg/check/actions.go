@@ -12,6 +12,7 @@ var actions = map[Problem]string{
 	NoBinding:     "bind the API again to keep it; krop deletes it or lists it in krop orphans while it runs; if not, see its finalizers and krop's log",
 	NoNamespace:   "create the namespace again to keep it; krop lists it in krop orphans while it runs; if not, see krop's log",
 	NoExport:      "krop publishes it again while it runs; if not, see the blueprint's conditions",
+	NoFunction:    "apply the Function again; until then, krop neither changes nor repairs produced children",
 	MissingClaim:  "krop corrects the export while it runs; if not, see the blueprint's conditions",
 	UnneededClaim: "krop corrects the export while it runs; if not, see the blueprint's conditions",
 	Unreadable:    "restore it from a backup of krop's etcd",

@@ -31,6 +31,7 @@ func (l *look) checkNewest(b *blueprint) {
 		l.add(Stale, b.at, nil, "it is published, and no revision of it is stored")
 		return
 	}
+	l.checkFunctions(b.at, b.revisions[len(b.revisions)-1])
 	newest := b.revisions[len(b.revisions)-1].Spec
 	if newest.SpecHash != engine.SpecHash(b.Spec) {
 		l.add(Stale, b.at, nil, "its newest revision has another spec")
@@ -60,6 +61,7 @@ func (l *look) checkRevisionOf(i *instance, of *blueprint) {
 		l.add(Stale, i.at, nil, "the revision that its children follow isn't stored")
 		return
 	}
+	l.checkFunctions(i.at, own)
 	state := of.Status.Rollout
 	if state == nil { // by an earlier release
 		state = rollout.Completed(of.Status.Revision)

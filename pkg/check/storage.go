@@ -82,6 +82,8 @@ func (l *look) decode(exportCluster logicalcluster.Name, at location, value []by
 		}
 	case at.GroupResource == hostKinds:
 		err = l.hosts.add(value)
+	case at.GroupResource == functionKinds:
+		l.functions = append(l.functions, v1alpha1.FunctionKey{Cluster: at.cluster, Name: at.name})
 	case at.GroupResource == orphanKinds:
 		err = l.addOrphan(value)
 	case at.GroupResource == revisionKinds:

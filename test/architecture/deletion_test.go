@@ -22,6 +22,8 @@ var deletesOtherThings = map[string]string{
 	"pkg/registry/rest.go DeleteEach":                         "passes on a user's request",
 	"internal/hosts/rest.go Delete":                           "a user's request for a Host, which deletes nothing on its cluster",
 	"internal/hosts/rest.go DeleteCollection":                 "passes on a user's request",
+	"internal/functionkind/rest.go Delete":                    "a user's request for a Function, which holds no data",
+	"internal/functionkind/rest.go DeleteCollection":          "passes on a user's request",
 	"internal/hosts/departure.go forgetGivenUp":               "a record of krop's own",
 	"internal/orphan/rest.go Delete":                          "only stores a request; a finalizer holds the object",
 	"internal/orphan/store.go request":                        "only stores a request; a finalizer holds the object",

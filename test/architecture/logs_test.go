@@ -18,6 +18,7 @@ var logKeys = map[string]bool{
 
 	"connection": true, // of the agent
 
+	"function":  true, // of a provider
 	"host":      true, // of a provider
 	"instances": true, // how many
 	"manager":   true, // field manager of a change

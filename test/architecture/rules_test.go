@@ -135,6 +135,22 @@ var rules = []rule{
 		reason:    "requests and controllers share them",
 	},
 	{
+		packages:  product,
+		except:    []string{module + "/internal/function"},
+		forbidden: []string{"github.com/crossplane"},
+		reason:    "the protocol of functions is one package: the rest knows calls and answers",
+	},
+	{
+		packages:  []string{module + "/internal/function"},
+		forbidden: []string{module + "/pkg/compose", module + "/pkg/registry", module + "/pkg/plane"},
+		reason:    "a function gets what the plan has put into the call: running it reads nothing, so that krop render can do the same",
+	},
+	{
+		packages:  []string{module + "/internal/functionkind"},
+		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp", module + "/pkg/registry/blueprint"},
+		reason:    "requests and controllers share the connections to functions",
+	},
+	{
 		packages:  []string{module + "/internal/informer"},
 		forbidden: []string{module + "/pkg/registry", module + "/pkg/engine", module + "/internal/deletion"},
 		reason:    "it says what was seen, of any kind, and decides nothing",

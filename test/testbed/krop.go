@@ -94,6 +94,9 @@ func (b *Bed) kropArgs() ([]string, error) {
 	if exists(filepath.Join(b.options.Checkout, "internal", "dialer")) { // an older krop doesn't know the flag
 		args = append(args, "--allowed-addresses=127.0.0.1,::1")
 	}
+	if exists(filepath.Join(b.options.Checkout, "internal", "functionkind")) {
+		args = append(args, "--allowed-plaintext-addresses=127.0.0.1,::1")
+	}
 	if b.options.proxied() {
 		args = append(args, "--shard-router-names="+routerName)
 	}

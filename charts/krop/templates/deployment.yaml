@@ -121,6 +121,9 @@ spec:
             {{- with $v.providerGracePeriod }}
             - --provider-grace-period={{ . }}
             {{- end }}
+            {{- with $v.allowedPlaintextAddresses }}
+            - {{ printf "--allowed-plaintext-addresses=%s" (join "," .) | quote }}
+            {{- end }}
             {{- with $v.allowedAddresses }}
             - {{ printf "--allowed-addresses=%s" (join "," .) | quote }}
             {{- end }}

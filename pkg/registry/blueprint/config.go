@@ -103,6 +103,8 @@ type Config struct {
 	Events *events.Recorder
 	// Policies follows the admission rules of providers; may be nil.
 	Policies *policy.Enforcer
+	// Functions may be nil. The names in pipelines are not checked then.
+	Functions Functions
 }
 
 // New makes the REST storage of blueprints, and the reconciler to which it hands what it has stored. It starts nothing.

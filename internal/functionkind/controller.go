@@ -1,0 +1,190 @@
+// Package functionkind serves the kind Function, and keeps a connection to each function. REST admits and stores Functions. The Controller
+// has a goroutine for each stored Function, which reads its Secret and probes it, so that one that hangs delays no other.
+package functionkind
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"go.opendefense.cloud/krop/internal/dialer"
+	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/internal/informer"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/events"
+	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry"
+)
+
+// Providers knows what has become of providers' workspaces. *kcp.Client is one. Both methods return false if they can't tell.
+type Providers interface {
+	IsEnding(ctx context.Context, cluster logicalcluster.Name) bool
+	HasLeft(ctx context.Context, cluster logicalcluster.Name) bool
+}
+
+// Images runs the Functions that have an image. Except for Admit, an error should be a *function.Problem in words for the provider.
+type Images interface {
+	// Admit checks a new Function. The error is a Status.
+	Admit(ctx context.Context, f *v1alpha1.Function) error
+	// Ensure creates, repairs and renews what the function needs. One replica calls it every few seconds.
+	Ensure(ctx context.Context, f *v1alpha1.Function) error
+	// Endpoint says how to reach the function. All replicas call it every few seconds.
+	Endpoint(ctx context.Context, f *v1alpha1.Function) (function.Endpoint, error)
+	// Remove deletes what Ensure has created, and returns nil once that is gone.
+	Remove(ctx context.Context, f *v1alpha1.Function) error
+}
+
+// Config is what a Controller is made from.
+type Config struct {
+	// Planes reads Secrets and the rights of authors.
+	Planes *plane.Set
+	// Allowed has the addresses that may be called with TLS, and AllowedPlaintext those that may be called without.
+	Allowed, AllowedPlaintext dialer.AllowList
+	// Images may be nil. Functions with an image are then rejected.
+	Images    Images
+	Providers Providers
+	// Owns says whether this replica writes the status of a workspace's Functions. All replicas connect to them.
+	Owns   func(logicalcluster.Name) bool
+	Events *events.Recorder
+	Limits budget.Limits
+	// GracePeriod is how long krop keeps the Functions of a provider whose workspace it has lost.
+	GracePeriod time.Duration
+}
+
+// Controller implements function.Connections. Safe for concurrent use.
+type Controller struct {
+	Config
+	// records and users are set before anything runs.
+	records *registry.Records
+	users   Users
+
+	mutex     sync.Mutex
+	running   context.Context // followers run under it; nil before Open and after Run
+	followers map[v1alpha1.FunctionKey]*follower
+	ended     sync.WaitGroup
+}
+
+var _ function.Connections = &Controller{}
+
+// New makes a controller that knows no Function before Open.
+func New(config Config) *Controller {
+	function.RegisterMetrics()
+	return &Controller{Config: config, followers: map[v1alpha1.FunctionKey]*follower{}}
+}
+
+// Open gives the controller the stored Functions. ctx ends with the server.
+func (c *Controller) Open(ctx context.Context, records *registry.Records, users Users) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.running, c.records, c.users = ctx, records, users
+}
+
+// Run follows all stored Functions until ctx ends, and returns ctx's error when their connections are closed.
+func (c *Controller) Run(ctx context.Context) error {
+	err := informer.Run(ctx, c.records.ListerWatcher(), functionEvents{c})
+	c.mutex.Lock()
+	for _, f := range c.followers {
+		f.stop()
+	}
+	c.running = nil
+	c.mutex.Unlock()
+	c.ended.Wait()
+	return err
+}
+
+// functionEvents only say which Function to look at.
+type functionEvents struct{ *Controller }
+
+func (functionEvents) Decode(object *unstructured.Unstructured) v1alpha1.FunctionKey {
+	return v1alpha1.FunctionKey{Cluster: logicalcluster.From(object), Name: object.GetName()}
+}
+
+func (e functionEvents) Put(key v1alpha1.FunctionKey)  { e.follow(key) }
+func (e functionEvents) Gone(key v1alpha1.FunctionKey) { e.follow(key) }
+func (functionEvents) Synced()                         {}
+
+// follow starts the follower of a Function, or wakes it. It returns nil if the controller doesn't run.
+func (c *Controller) follow(key v1alpha1.FunctionKey) *follower {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if f, known := c.followers[key]; known {
+		f.wake()
+		return f
+	}
+	if c.running == nil {
+		return nil
+	}
+	ctx, stop := context.WithCancel(c.running)
+	f := newFollower(c, key, stop)
+	c.followers[key] = f
+	c.ended.Go(func() { f.run(ctx) })
+	return f
+}
+
+var (
+	errMissing = &function.Problem{Reason: v1alpha1.ReasonFunctionUnreachable, Message: "the provider's workspace has no such Function"}
+	errUnread  = &function.Problem{Reason: v1alpha1.ReasonFunctionUnreachable, Message: "krop can't read the Function now"}
+)
+
+// Connection implements function.Connections. It only waits until the Function's endpoint has been read once.
+func (c *Controller) Connection(ctx context.Context, key v1alpha1.FunctionKey) (*function.Connection, error) {
+	c.mutex.Lock()
+	f, isOpen := c.followers[key], c.running != nil
+	c.mutex.Unlock()
+	if f == nil && isOpen { // its event may be on the way
+		switch _, _, err := c.get(ctx, key); {
+		case apierrors.IsNotFound(err):
+			return nil, errMissing
+		case err == nil:
+			f = c.follow(key)
+		}
+	}
+	if f == nil {
+		return nil, errUnread
+	}
+	select {
+	case <-f.started:
+		now := f.state.Load()
+		return now.connection, now.problem
+	case <-ctx.Done():
+		return nil, errUnread
+	}
+}
+
+// Exists says whether a Function is stored, and is not being deleted.
+func (c *Controller) Exists(ctx context.Context, key v1alpha1.FunctionKey) (bool, error) {
+	_, f, err := c.get(ctx, key)
+	if apierrors.IsNotFound(err) {
+		return false, nil
+	}
+	return err == nil && f.DeletionTimestamp == nil, err
+}
+
+// get reads a Function from etcd.
+func (c *Controller) get(ctx context.Context, key v1alpha1.FunctionKey) (*unstructured.Unstructured, *v1alpha1.Function, error) {
+	stored, err := c.records.Get(ctx, recordKey(key))
+	if err != nil {
+		return nil, nil, err
+	}
+	f, err := decode[v1alpha1.Function](stored)
+	return stored, f, err
+}
+
+func recordKey(key v1alpha1.FunctionKey) v1alpha1.InstanceKey {
+	return v1alpha1.InstanceKey{Cluster: key.Cluster, Name: key.Name}
+}
+
+func keyOf(f *v1alpha1.Function) v1alpha1.FunctionKey {
+	return v1alpha1.FunctionKey{Cluster: logicalcluster.From(f), Name: f.Name}
+}
+
+func decode[T any](object *unstructured.Unstructured) (*T, error) {
+	typed := new(T)
+	return typed, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, typed)
+}

@@ -1,0 +1,108 @@
+package functionkind
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/klog/v2"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// providerPeriod is how often krop asks kcp whether the provider of a Function is still there.
+const providerPeriod = 30 * time.Second
+
+// providerState is what a follower knows of its provider's workspace.
+type providerState struct {
+	checked time.Time
+	// ending says that the workspace was seen being deleted.
+	ending bool
+	// lostAt is nil unless the workspace is being deleted, or no longer uses krop.
+	lostAt *metav1.Time
+}
+
+// removeIfDue goes on with the deletion of a Function that somebody has deleted, or whose provider is lost.
+func (f *follower) removeIfDue(ctx context.Context, stored *v1alpha1.Function) (isLeaving bool, err error) {
+	f.checkProvider(ctx, stored)
+	if stored.DeletionTimestamp != nil {
+		return true, f.finalize(ctx, stored)
+	}
+	if f.provider.lostAt == nil {
+		return false, nil
+	}
+	facts := deletion.Facts{Cause: v1alpha1.CauseProviderAbsent, Data: v1alpha1.DataNone, Expired: f.isOverdue()}
+	if f.provider.ending {
+		facts.Cause = v1alpha1.CauseProviderDeleted
+	}
+	users, err := f.users.of(ctx, f.key)
+	if facts.NotEmpty = err != nil || len(users) > 0; !deletion.Decide(facts).Removes() {
+		return false, nil
+	}
+	// kcp deletes none of krop's kinds with a workspace. krop's own deletions count as forced, so the image goes first.
+	return true, deletion.Run(facts, func() error {
+		if err := f.removeImage(ctx, stored, f.isOverdue()); err != nil {
+			return err
+		}
+		klog.FromContext(ctx).Info("deleting function", "reason", facts.Cause)
+		return f.records.DeleteExactly(ctx, recordKey(f.key), stored.UID)
+	})
+}
+
+func (f *follower) checkProvider(ctx context.Context, stored *v1alpha1.Function) {
+	p := &f.provider
+	if time.Since(p.checked) < providerPeriod {
+		return
+	}
+	p.checked, p.ending = time.Now(), p.ending || f.Providers.IsEnding(ctx, f.key.Cluster)
+	if p.ending || f.Providers.HasLeft(ctx, f.key.Cluster) {
+		p.lostAt = cmp.Or(p.lostAt, stored.Status.ProviderLostAt, new(metav1.Now().Rfc3339Copy()))
+	} else {
+		p.lostAt = nil
+	}
+}
+
+func (f *follower) isOverdue() bool {
+	return f.provider.lostAt != nil && time.Since(f.provider.lostAt.Time) > f.GracePeriod
+}
+
+// finalize takes krop's finalizer off once the image no longer runs. Others' finalizers go too if they can't reach the Function any more.
+func (f *follower) finalize(ctx context.Context, deleted *v1alpha1.Function) error {
+	if slices.Contains(deleted.Finalizers, v1alpha1.Finalizer) {
+		if err := f.removeImage(ctx, deleted, isForced(deleted) || f.isOverdue()); err != nil {
+			return err
+		}
+	}
+	stored, _, err := f.get(ctx, f.key)
+	if err != nil || stored.GetUID() != deleted.UID {
+		return err
+	}
+	if f.provider.ending || f.isOverdue() {
+		stored.SetFinalizers(nil)
+	}
+	return f.records.Finalize(ctx, stored)
+}
+
+// removeImage reports a failure in the status. If isLastTry is set, it only logs it.
+func (f *follower) removeImage(ctx context.Context, stored *v1alpha1.Function, isLastTry bool) error {
+	if stored.Spec.Image == "" || f.Images == nil {
+		return nil
+	}
+	err := f.Images.Remove(ctx, stored)
+	switch {
+	case err != nil && isLastTry:
+		klog.FromContext(ctx).Info("objects of a deleted function may remain on its host", "err", err)
+		return nil
+	case err != nil:
+		f.report(ctx, stored, function.ProblemOf(err))
+	}
+	return err
+}
+
+func isForced(f metav1.Object) bool {
+	return f.GetAnnotations()[v1alpha1.AnnotationForceDelete] == "true"
+}
