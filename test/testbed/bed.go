@@ -45,6 +45,7 @@ type Bed struct {
 	mu        sync.Mutex
 	servers   []*Server // in the order of their start
 	keep      bool      // the folder, though it is a temporary one
+	functions []*Function
 	etcds     []*embed.Etcd
 	shards    map[string]*Shard
 	placement map[User]string
@@ -186,7 +187,10 @@ func (b *Bed) Stop() error {
 		}
 		errs = append(errs, b.servers[i].Stop())
 	}
-	b.servers = nil
+	for _, function := range b.functions {
+		errs = append(errs, function.Close())
+	}
+	b.servers, b.functions = nil, nil
 	b.stopEtcd()
 	errs = append(errs, b.Proxies.close())
 	for _, member := range b.EtcdMembers {

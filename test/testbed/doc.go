@@ -25,7 +25,8 @@
 // are written, and a namespace that is deleted stays terminating. Options.Workloads adds kube-controller-manager,
 // kube-scheduler and nodes that kwok simulates. With Options.HostInKCP a workspace stands for it.
 //
-// [Bed.StartCluster] adds an ordinary cluster of a consumer, with krop agent.
+// [Bed.StartCluster] adds an ordinary cluster of a consumer, with krop agent. [Bed.StartFunction] adds a composition function,
+// and [StartFunction] starts one without anything else.
 //
 // Not promised: that two test beds in one folder exclude each other on file systems without locks, and that
 // the data of a folder outlives a crash of the machine when it was written by a test.

@@ -34,6 +34,8 @@ type Server struct {
 	ready   func(context.Context) error
 	// stateless says that nothing is lost by ending the server at once.
 	stateless bool
+	// prepare runs before each start, unless it is nil.
+	prepare func() error
 
 	mu      sync.Mutex
 	process *process.Process
@@ -70,6 +72,11 @@ func (s *Server) start(with []StartOption) (*process.Process, error) {
 	defer s.mu.Unlock()
 	if s.process != nil && s.process.Running() {
 		return nil, fmt.Errorf("%s runs already", s.spec.Name)
+	}
+	if s.prepare != nil {
+		if err := s.prepare(); err != nil {
+			return nil, fmt.Errorf("start %s: %w", s.spec.Name, err)
+		}
 	}
 	spec := s.spec
 	spec.Args, spec.Env = append([]string{}, spec.Args...), append([]string{}, spec.Env...)

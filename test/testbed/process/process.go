@@ -26,6 +26,8 @@ type Spec struct {
 	Dir string
 	// LogFile takes its output, after what is there already.
 	LogFile string
+	// WithoutNetwork keeps whatever it listens at off the machine's interfaces. Unix sockets in the file system work. It needs Linux.
+	WithoutNetwork bool
 }
 
 // Process is a child process that was started. It may be used concurrently.
@@ -43,11 +45,6 @@ func Start(spec Spec) (*Process, error) {
 		return nil, fmt.Errorf("start %s: %w", spec.Name, err)
 	}
 	p := &Process{spec: spec, exited: make(chan struct{})}
-	p.cmd = exec.Command(spec.Path, spec.Args...)
-	p.cmd.Dir = spec.Dir
-	p.cmd.Env = append(os.Environ(), spec.Env...)
-	p.cmd.Stdout, p.cmd.Stderr = log, log
-	p.cmd.SysProcAttr = attributes()
 	started := make(chan error)
 	go p.run(log, started)
 	if err := <-started; err != nil {
@@ -62,13 +59,30 @@ func (p *Process) run(log *os.File, started chan<- error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	defer func() { _ = log.Close() }()
-	err := p.cmd.Start()
+	var err error
+	p.cmd, err = p.spec.start(log)
 	started <- err
 	if err != nil {
 		return
 	}
 	p.err = p.cmd.Wait()
 	close(p.exited)
+}
+
+func (s Spec) start(log *os.File) (*exec.Cmd, error) {
+	command := func() *exec.Cmd {
+		cmd := exec.Command(s.Path, s.Args...)
+		cmd.Dir = s.Dir
+		cmd.Env = append(os.Environ(), s.Env...)
+		cmd.Stdout, cmd.Stderr = log, log
+		cmd.SysProcAttr = attributes()
+		return cmd
+	}
+	if s.WithoutNetwork {
+		return startWithoutNetwork(command)
+	}
+	cmd := command()
+	return cmd, cmd.Start()
 }
 
 func openLog(file string) (*os.File, error) {

@@ -8,6 +8,7 @@ package proxy
 import (
 	"fmt"
 	"net"
+	"path/filepath"
 	"sync"
 	"time"
 )
@@ -24,7 +25,8 @@ type Proxy struct {
 	connections map[*connection]struct{}
 }
 
-// Listen starts a proxy at an address, in front of a server. Port 0 takes a free one.
+// Listen starts a proxy at an address, in front of a server. Port 0 takes a free one. A server that is given as an absolute path is a
+// Unix socket.
 func Listen(address, server string) (*Proxy, error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
@@ -134,7 +136,11 @@ func (p *Proxy) pass(client net.Conn) {
 	p.mu.Lock()
 	address := p.server
 	p.mu.Unlock()
-	server, err := net.Dial("tcp", address)
+	network := "tcp"
+	if filepath.IsAbs(address) {
+		network = "unix"
+	}
+	server, err := net.Dial(network, address)
 	if err != nil {
 		_ = client.Close()
 		return
