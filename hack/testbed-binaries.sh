@@ -3,8 +3,9 @@
 # kept outside the checkout, in ${KROP_CACHE:-${XDG_CACHE_HOME:-~/.cache}/krop}, so that a fresh clone need not compile
 # them again.
 # usage: testbed-binaries.sh BIN COMPONENT...
-#   kcp   kcp, kcp-front-proxy, virtual-workspaces and kubectl
-#   kube  kube-apiserver, kube-controller-manager, kube-scheduler, and kwok with its stages
+#   kcp        kcp, kcp-front-proxy, virtual-workspaces and kubectl
+#   kube       kube-apiserver, kube-controller-manager, kube-scheduler, and kwok with its stages
+#   functions  function-go-templating and function-patch-and-transform, with their modules
 set -euo pipefail
 export GOWORK=off # the components have their own versions of libraries
 
@@ -73,6 +74,7 @@ for component; do
   case $component in
     kcp) provide kcp 'kcp v0.32.3 (kcp, kcp-front-proxy, virtual-workspaces) and kubectl: about 7 minutes.' ;;
     kube) provide kube 'Kubernetes v1.36.3 (kube-apiserver, kube-controller-manager, kube-scheduler) and kwok v0.8.0: about 6 minutes.' ;;
+    functions) provide functions 'function-go-templating v0.13.3 and function-patch-and-transform v0.11.3, with Go 1.27: about 3 minutes.' ;;
     *) echo "there is no component $component" >&2; exit 1 ;;
   esac
 done
