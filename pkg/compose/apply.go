@@ -38,7 +38,16 @@ func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, 
 	if stored.GetDeletionTimestamp() != nil {
 		return &Result{Instance: stored.DeepCopy(), Plan: plan}, nil
 	}
-	for next := w.next(plan); len(next) > 0; next = w.next(plan) {
+	plan = w.checkAfterFailure(ctx, plan)
+	for {
+		next := w.next(plan)
+		if len(next) == 0 && w.showStatus(plan) {
+			plan = w.plan(ctx)
+			next = w.next(plan)
+		}
+		if len(next) == 0 {
+			return w.conclude(ctx, plan, stored, statuses)
+		}
 		for _, a := range next {
 			if a.foreign != nil && w.adoptable(a) {
 				w.forgetUID(a.child.Key)
@@ -55,7 +64,6 @@ func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, 
 		}
 		plan = w.plan(ctx)
 	}
-	return w.conclude(ctx, plan, stored, statuses)
 }
 
 // recordIdentities adds all children of the plan to the stored inventory before any of them is written. Even after a crash, the
@@ -84,7 +92,7 @@ func (w *work) hasNew(rows []v1alpha1.ComposedResource) bool {
 
 // conclude stores what has become of the children.
 func (w *work) conclude(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (result *Result, err error) {
-	result = &Result{Plan: plan, Seen: w.seen()}
+	result = &Result{Plan: plan, Seen: w.seen(), Again: again(plan)}
 	if missing := w.request.Unaccepted; len(missing) > 0 {
 		w.composer.record(w.request, events.Event{
 			Warning: true, Reason: v1alpha1.ReasonClaimNotAccepted, Message: DescribeUnaccepted(w.request.Program, missing),
@@ -123,8 +131,9 @@ func recordStatus(ctx context.Context, statuses StatusWriter, stored *unstructur
 // since others may remove the cause. A failed expression isn't: it only succeeds after something that it reads has changed, which
 // is an event.
 func (w *work) failures(ctx context.Context, plan *engine.Plan) (warnings []string, first error) {
+	warnings, first = w.reportPipeline(ctx, plan)
 	for i := range plan.Nodes {
-		if node := &plan.Nodes[i]; node.Err != nil && !w.isBlocked(node) {
+		if node := &plan.Nodes[i]; node.Err != nil && node.Err != plan.PipelineError && !w.isBlocked(node) {
 			warnings = append(warnings, node.Err.Error())
 			w.composer.record(w.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: node.Err.Error()})
 			if first == nil && budget.IsBusy(node.Err) {

@@ -60,7 +60,7 @@ func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 		return
 	}
 	earlier := w.planBefore(ctx)
-	if earlier == nil {
+	if earlier == nil || isUnavailable(earlier) { // then data stays, as if nobody had asked
 		return
 	}
 	before := earlier.Demands()

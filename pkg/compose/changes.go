@@ -202,13 +202,15 @@ func (c *changing) written(child engine.Child, state *childState, change *v1alph
 }
 
 // secretive returns the nodes whose templates copy values of Secrets, or of nodes that do so. Whoever may create an instance may not
-// be allowed to read these. Metadata and status of a Secret or a copy are no such values.
+// be allowed to read these. Metadata and status of a Secret or a copy are no such values. Functions may copy all that they see.
 func secretive(nodes []engine.Node) map[v1alpha1.NodeID]bool {
 	secrets, copies := map[v1alpha1.NodeID]bool{}, map[v1alpha1.NodeID]bool{}
+	secret := corev1.SchemeGroupVersion.WithKind("Secret")
+	producesSecrets := slices.ContainsFunc(nodes, func(node engine.Node) bool { return node.Produced && node.GVK == secret })
 	for _, node := range nodes {
-		secrets[node.ID] = node.GVK == corev1.SchemeGroupVersion.WithKind("Secret")
-		copies[node.ID] = slices.ContainsFunc(node.DependsOn, func(on v1alpha1.NodeID) bool {
-			return (secrets[on] || copies[on]) && readsContent(node, on)
+		secrets[node.ID] = node.GVK == secret
+		copies[node.ID] = node.Produced && producesSecrets || slices.ContainsFunc(node.DependsOn, func(on v1alpha1.NodeID) bool {
+			return (secrets[on] || copies[on]) && (node.Produced || readsContent(node, on))
 		})
 	}
 	return copies

@@ -131,6 +131,8 @@ func problemOf(request Request, f finding) *problem {
 	own := f.key.Target == v1alpha1.TargetConsumer
 	isOver := errors.As(f.err, &over)
 	switch {
+	case engine.IsPipelineError(f.err):
+		return pipelineProblem(f.err)
 	case budget.IsBusy(f.err):
 		return newProblem(http.StatusTooManyRequests, over.Error())
 	case errors.As(f.err, &expression):

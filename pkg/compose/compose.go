@@ -24,6 +24,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/utils/lru"
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -127,6 +128,8 @@ type Result struct {
 	Warnings []string
 	// Contested says that another manager keeps changing a child, as the status says. It has to be renewed after ContestMemory.
 	Contested bool
+	// Again is when the pipeline has to run again without an event; 0 if it needn't. Only Apply sets it.
+	Again time.Duration
 	// Err is the first error that is worth a retry; nil if all writable children are up to date.
 	Err error
 }
@@ -184,6 +187,8 @@ type Composer struct {
 	contests *contests
 	// normalized has the keys of that type.
 	normalized *cache.LRUExpireCache
+	// reported has a hash of the functions' last results, by the instance's UID.
+	reported *lru.Cache
 }
 
 // New makes a composer. If consumers is nil, children in consumers' workspaces have no owner, and all claims count as accepted.
@@ -191,7 +196,7 @@ func New(planes plane.Planes, consumers Consumers) *Composer {
 	registerMetrics()
 	return &Composer{
 		planes: planes, consumers: consumers, logged: cache.NewLRUExpireCache(maxLogged), contests: newContests(),
-		normalized: cache.NewLRUExpireCache(maxNormalized),
+		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported),
 	}
 }
 

@@ -59,6 +59,9 @@ func (w *work) isStalled(plan *engine.Plan, rows []v1alpha1.ComposedResource) bo
 		return true
 	}
 	failures := w.failedChildren(plan)
+	if plan.PipelineError != nil {
+		failures = append(failures, finding{err: plan.PipelineError})
+	}
 	for i := range plan.Nodes {
 		if node := &plan.Nodes[i]; node.Err != nil && !w.isBlocked(node) {
 			failures = append(failures, finding{node: node, err: node.Err})

@@ -98,9 +98,12 @@ func (w *work) findings(plan *engine.Plan) []finding {
 	if plan.HostError != nil {
 		findings = append(findings, finding{err: plan.HostError})
 	}
+	if plan.PipelineError != nil {
+		findings = append(findings, finding{err: plan.PipelineError})
+	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if node.Err != nil && node.Err != plan.HostError && !w.isBlocked(node) && w.blames(node.Outcome, node.Err) {
+		if node.Err != nil && node.Err != plan.HostError && node.Err != plan.PipelineError && !w.isBlocked(node) && w.blames(node.Outcome, node.Err) {
 			findings = append(findings, finding{node: node, err: node.Err})
 		}
 	}
@@ -139,7 +142,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 	result := &Result{Instance: instance, Plan: plan, Seen: w.seen(), Warnings: append(warnings, w.skippedWarnings(plan)...)}
 	var next status
 	if w.request.DryRun {
-		next = w.status(plan, rows)
+		next, result.Warnings = w.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)
 		if w.request.Changes {
 			result.Changes = w.changes(ctx, plan, rows)
 		}

@@ -41,13 +41,16 @@ func (w *work) plan(ctx context.Context) *engine.Plan {
 }
 
 // readAndPlan makes a plan from the observed children. It also reads the objects that the instance only refers to, and plans again, since
-// they may determine further objects to read. It reads each object once.
+// they may determine further objects to read. It reads each object once. Then it does the same with calls of the pipeline.
 func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 	for {
-		plan := w.request.Program.Plan(w.request.Instance, w.request.Consumer, w.observed, w.references)
+		plan := w.request.Program.PlanWith(w.request.Instance, w.request.Consumer, w.planInput())
 		w.request.host = plan.Host
 		unread, references := w.unread(plan)
 		if len(unread) == 0 {
+			if w.followPipeline(ctx, plan) {
+				continue
+			}
 			return plan
 		}
 		if w.request.Reads != nil {

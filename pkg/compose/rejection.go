@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -67,7 +68,7 @@ func reject(request Request, findings []finding) *Rejection {
 // isOutage says that a retry within seconds is unlikely to help. kubectl would repeat the request ten times before it says anything.
 func isOutage(f finding) bool {
 	_, isHostDown := errors.AsType[*plane.HostError](f.err)
-	return isHostDown || plane.TimedOut(f.err)
+	return isHostDown || engine.IsUnavailable(f.err) && !budget.IsBusy(f.err) || plane.TimedOut(f.err)
 }
 
 func rejection(request Request, worst *problem, causes []metav1.StatusCause) *apierrors.StatusError {
@@ -114,6 +115,9 @@ func outcome(code int32) string {
 // causesOf is a finding by field: the instance's field that an expression has read, or else the field of the child, below its
 // node.
 func causesOf(f finding, p *problem) []metav1.StatusCause {
+	if engine.IsPipelineError(f.err) {
+		return []metav1.StatusCause{{Type: causeType(p.code), Field: "spec", Message: p.reason}}
+	}
 	if failures := expressionErrors(f.err); len(failures) > 0 {
 		return []metav1.StatusCause{{Type: metav1.CauseTypeFieldValueInvalid, Field: fieldOf(f, failures[0]), Message: p.reason}}
 	}

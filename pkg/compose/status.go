@@ -44,7 +44,7 @@ type status struct {
 func (w *work) status(plan *engine.Plan, rows []v1alpha1.ComposedResource) status {
 	s := w.composer.evaluated(w.request, plan, w.composition(plan, rows))
 	s.plan, s.stalled = plan, s.stalled || s.health.Summary == v1alpha1.SummaryError && w.isStalled(plan, rows)
-	s.partial = len(w.unreadable) > 0 || plan.StatusError != nil
+	s.partial = len(w.unreadable) > 0 || plan.StatusError != nil || plan.PipelineError != nil
 	for _, state := range w.children {
 		s.partial = s.partial || state.err != nil
 	}
@@ -176,6 +176,9 @@ func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 		row.State, row.WaitingFor = v1alpha1.StateFailed, ""
 		if w.awaitsClaim(key.Target, state.err) {
 			row.State = v1alpha1.StatePending
+		}
+		if errors.As(state.err, new(*existsError)) {
+			row.Reason = v1alpha1.ReasonNameTaken
 		}
 		row.Message = engine.Truncated(classify(w.request, finding{node: nodeOf(*row), key: key, err: state.err}).reason)
 	case state.skipped != nil:

@@ -45,6 +45,7 @@ type work struct {
 	// owners are references to the consumer's bindings. unbound is the error if they can't be determined.
 	owners  []metav1.OwnerReference
 	unbound error
+	calls   calls
 }
 
 // childState is what is known about one child.
@@ -65,6 +66,8 @@ type childState struct {
 	replaces bool
 	// err is why the child could not be read or written. skipped is why its dry run was skipped.
 	err, skipped error
+	// rejected is the hash of the produced object whose write has failed. The next answer may have a better one.
+	rejected string
 }
 
 func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*work, error) {
@@ -242,11 +245,17 @@ func (w *work) next(plan *engine.Plan) []attempt {
 			if row := w.row(child.Key); row != nil {
 				try.row = *row
 			}
+			if state.rejected != "" && state.rejected != try.hash() {
+				state.err, state.rejected, state.attempts = nil, "", 1
+			}
 			switch {
 			case state.err != nil, try.awaitsSuccessor():
 				w.unsettled[node.ID] = true
 			case !w.isSettled(state, try):
 				w.unsettled[node.ID] = true
+				if w.dryRun && node.Produced && child.Observed != nil && child.Observed.GetUID() == "" { // it still doesn't exist
+					try.child.Observed, try.foreign = nil, state.live
+				}
 				next = append(next, try)
 			}
 		}
@@ -367,7 +376,9 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 	case lacksNamespace(a.err) && creates(plan, a.node.Target, namespaces) && again:
 		// The namespace was written at the same time. It exists when this child is tried again.
 	default:
-		state.err = a.err
+		if state.err = a.err; a.node.Produced && apierrors.IsInvalid(a.err) {
+			state.rejected = a.hash()
+		}
 	}
 }
 

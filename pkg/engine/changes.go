@@ -8,9 +8,9 @@ import (
 )
 
 // ChangesPlan says whether an update of an instance may change its plan. That is so if the generation changes, as it does with
-// every change outside of metadata and status, or if expressions read the changed metadata.
+// every change outside of metadata and status, or if expressions or functions read the changed metadata.
 func (p *Program) ChangesPlan(old, updated *unstructured.Unstructured) bool {
-	return old.GetGeneration() != updated.GetGeneration() || Depth(old) != Depth(updated) ||
+	return old.GetGeneration() != updated.GetGeneration() || Depth(old) != Depth(updated) || p.Pipeline.seesChange(old, updated) ||
 		slices.ContainsFunc(p.MetadataReads, func(path []string) bool {
 			return !equality.Semantic.DeepEqual(metadataAt(old, path), metadataAt(updated, path))
 		})

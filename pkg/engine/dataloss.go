@@ -84,6 +84,9 @@ type objectIdentity struct {
 func identityOf(resource *v1alpha1.Resource) objectIdentity {
 	var template metav1.PartialObjectMetadata
 	_ = json.Unmarshal(resource.Template.Raw, &template) // it has compiled
+	if produced := resource.Produced; produced != nil {
+		template.APIVersion, template.Kind, template.Namespace = produced.APIVersion, produced.Kind, produced.Namespace
+	}
 	target := resource.Target
 	setDefault(&target, v1alpha1.TargetConsumer)
 	return objectIdentity{
@@ -99,6 +102,12 @@ type edit struct {
 	reshaped bool
 }
 
+// changesPipeline leaves out the resources that the pipeline reads: the produced ones depend on them.
+func (e edit) changesPipeline() bool {
+	was, is := e.before.Pipeline, e.after.Pipeline
+	return was != nil && (is == nil || was.Hash != is.Hash)
+}
+
 // risk says what the edit may do to a resource that both editions have. had and has are all its dependencies in each.
 func (e edit) risk(id v1alpha1.NodeID, had, has sets.Set[v1alpha1.NodeID]) Risk {
 	was, is := e.before.resource(id), e.after.resource(e.after.CurrentID(id))
@@ -109,6 +118,10 @@ func (e edit) risk(id v1alpha1.NodeID, had, has sets.Set[v1alpha1.NodeID]) Risk 
 	changed := e.reshaped || slices.ContainsFunc(dependencies, func(id v1alpha1.NodeID) bool {
 		return !equality.Semantic.DeepEqual(e.before.resource(id), e.after.resource(id))
 	})
+	isProduced := func(id v1alpha1.NodeID) bool { node := e.before.node(id); return node != nil && node.Produced }
+	if changed = changed || e.changesPipeline() && (isProduced(id) || slices.ContainsFunc(dependencies, isProduced)); changed && isProduced(id) {
+		return RiskReplaced // only a call can tell
+	}
 	// If an expression reads one dependency, each change of any of them counts.
 	mayDiffer := func(expression string) bool {
 		readsSpec := strings.Count(expression, "schema") > strings.Count(expression, "schema.metadata")

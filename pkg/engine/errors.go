@@ -25,6 +25,8 @@ type Waiting struct {
 	Missing string
 	// Schemaless is set where Path lies under a field without a schema, so that it may be a typo.
 	Schemaless bool
+	// Unread says that the pipeline is not called, since one of Node's children could not be read.
+	Unread bool
 }
 
 // String is what status shows as waitingFor: "server.status.endpoint", "server (readyWhen …)", "server".

@@ -81,6 +81,7 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 func (p *Plan) childRow(node *NodePlan, child Child) v1alpha1.ComposedResource {
 	row := p.row(node)
 	row.Namespace, row.Name, row.HoldsData = child.Key.Namespace, child.Key.Name, DataMarkOf(node.Node)
+	row.ProducedKey = child.ProducedKey
 	return row
 }
 
@@ -95,6 +96,12 @@ func (p *Plan) describeObserved(row *v1alpha1.ComposedResource, node *NodePlan, 
 	row.State = observedState(node)
 	switch {
 	case node.Err != nil:
+	case !node.HasReadyWhen && child.verdict == VerdictReady:
+		row.State, row.WaitingFor, row.Message = v1alpha1.StateReady, "", ""
+	case !node.HasReadyWhen && child.verdict == VerdictNotReady:
+		if reportReadiness(row, child.Observed); row.State == v1alpha1.StateReady {
+			row.State, row.Message = v1alpha1.StateApplied, Describe(*row)+" is not ready yet (says the pipeline)"
+		}
 	case !node.HasReadyWhen:
 		reportReadiness(row, child.Observed)
 	case child.Ready:
@@ -124,7 +131,7 @@ func (p *Plan) earlierRows(previous []v1alpha1.ComposedResource, wanted map[v1al
 			continue
 		}
 		node := writer(p, row)
-		switch {
+		switch row.Reason = ""; {
 		case row.State == v1alpha1.StateOrphaned: // until it is wanted again
 		case stale(p, row, wanted):
 			row = deleting(row)
@@ -133,7 +140,10 @@ func (p *Plan) earlierRows(previous []v1alpha1.ComposedResource, wanted map[v1al
 			if successor := node.unwritten(); successor >= 0 && current.Message == "" {
 				current.Message = notWritten(p.childRow(node, node.Children[successor]))
 			}
-			row.State, row.WaitingFor, row.Message = current.State, current.WaitingFor, current.Message
+			if !node.undecided() && p.keepsForPipeline(node, row) {
+				current.State, current.WaitingFor, current.Message = v1alpha1.StatePending, "", keptForPipeline(row)
+			}
+			row.State, row.WaitingFor, row.Reason, row.Message = current.State, current.WaitingFor, current.Reason, current.Message
 			p.noteResult(&row, node)
 		}
 		if node == nil {
@@ -181,6 +191,7 @@ func (p *Plan) row(n *NodePlan) v1alpha1.ComposedResource {
 	}
 	if n.Err != nil {
 		row.Message = Truncated(n.failure()) // the row itself says which node it is about
+		row.Reason = p.pipelineReason(n.Err)
 	}
 	return row
 }
@@ -216,7 +227,7 @@ func stale(plan *Plan, row v1alpha1.ComposedResource, wanted map[v1alpha1.Object
 		return true
 	}
 	if node := writer(plan, row); node != nil {
-		return node.Outcome == Ignored || node.Outcome == Desired && node.isWritten()
+		return (node.Outcome == Ignored || node.Outcome == Desired && node.isWritten()) && !plan.keepsForPipeline(node, row)
 	}
 	for i := range plan.Nodes {
 		if node := &plan.Nodes[i]; (node.undecided() || !node.isWritten()) && node.couldRender(row) {

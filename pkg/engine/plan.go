@@ -47,6 +47,11 @@ type Plan struct {
 
 	evaluation Evaluation
 	observed   Observed
+	// called says that the plan depends on a call of the pipeline. pipelineWaiting is why it has neither an answer nor an error.
+	called          bool
+	pipelineWaiting *Waiting
+	// incomplete are the produced nodes and their dependents, while the answer may lack objects that a later one has.
+	incomplete map[v1alpha1.NodeID]bool
 }
 
 // NodePlan is the plan for one node.
@@ -90,4 +95,6 @@ type Child struct {
 
 	// hashed is Object as it was when it got its hash; nil unless an update may replace the child.
 	hashed *unstructured.Unstructured
+	// verdict is what the pipeline says about a produced child.
+	verdict Verdict
 }

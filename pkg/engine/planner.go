@@ -23,39 +23,57 @@ func (p *Program) Plan(instance *unstructured.Unstructured, consumer logicalclus
 // PlanWith is Plan for programs that may have a pipeline. While the plan has a Call, the caller runs it, adds the reply to the input
 // under the call's hash, and plans again.
 func (p *Program) PlanWith(instance *unstructured.Unstructured, consumer logicalcluster.Name, input PlanInput) *Plan {
-	observed, read := input.Observed, input.Read
-	plan := &Plan{Nodes: make([]NodePlan, len(p.Nodes)), observed: observed}
+	plan, produced := p.plan(instance, consumer, input, nil)
+	if produced != nil && produced.dropsAll() {
+		plan, _ = p.plan(instance, consumer, input, ErrEmptyAnswer)
+	}
+	return plan
+}
+
+// plan visits all nodes. If override isn't nil, the pipeline fails with it. The production is nil without a pipeline.
+func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalcluster.Name, input PlanInput, override error) (*Plan, *production) {
+	plan := &Plan{Nodes: make([]NodePlan, len(p.Nodes)), observed: input.Observed}
 	for i := range p.Nodes {
 		plan.Nodes[i].Node, plan.Nodes[i].DeletionPolicy = &p.Nodes[i], p.deletionPolicy(&p.Nodes[i], instance)
 	}
 	plan.evaluation = p.Graph.Start(withConsumer(instance, consumer))
 	plan.Host, plan.HostError = p.chooseHost(plan.evaluation, instance)
-	planner := planner{
+	planner := &planner{
 		host:       plan.Host,
 		hostError:  plan.HostError,
 		evaluation: plan.evaluation,
 		naming:     naming{program: p, consumer: consumer, instance: instance},
-		observed:   observed,
-		read:       read,
+		observed:   input.Observed,
+		read:       input.Read,
 		identities: make(map[v1alpha1.ObjectKey]v1alpha1.NodeID),
 		limits:     p.Limits,
 		nodes:      plan.Nodes,
 	}
+	if evaluation, ok := plan.evaluation.(PipelineEvaluation); ok && p.Pipeline != nil {
+		planner.production = &production{Pipeline: p.Pipeline, planner: planner, evaluation: evaluation, plan: plan, input: input, override: override}
+	}
 	for i := range plan.Nodes {
 		planner.visit(&plan.Nodes[i])
 	}
+	if planner.production != nil {
+		planner.production.finish()
+	}
 	plan.keepNamespaces()
 	plan.Status, plan.StatusWaiting, plan.StatusError = plan.evaluation.Status()
-	return plan
+	return plan, planner.production
 }
 
-// Conditions evaluates the author's conditions. own are krop's conditions, which they can read. If some can't be evaluated, unknown
+// Conditions evaluates the author's conditions, and adds those of functions. own are krop's conditions, which they can read. If some can't be evaluated, unknown
 // has the status and the reason for all conditions that are missing in the result. err says which ones failed.
 func (p *Plan) Conditions(own []Condition) (conditions []Condition, unknown *Condition, err error) {
 	conditions, pending, err := p.evaluation.Conditions(own)
 	switch {
 	case err != nil:
 		unknown = UnknownCondition(v1alpha1.ReasonFailed, err.Error())
+	case p.PipelineError != nil:
+		unknown = UnknownCondition(v1alpha1.ReasonFailed, p.PipelineError.Error())
+	case p.pipelineWaiting != nil:
+		unknown = UnknownCondition(v1alpha1.ReasonPending, p.Explain(p.pipelineWaiting))
 	case len(pending) > 0:
 		reasons := make([]string, 0, len(pending))
 		for _, waiting := range pending {
@@ -63,7 +81,7 @@ func (p *Plan) Conditions(own []Condition) (conditions []Condition, unknown *Con
 		}
 		unknown = UnknownCondition(v1alpha1.ReasonPending, several(reasons))
 	}
-	return conditions, unknown, err
+	return p.Answer.joinConditions(conditions), unknown, err
 }
 
 // UnknownCondition is what becomes of conditions that can't be evaluated, without their type.
@@ -96,6 +114,8 @@ type planner struct {
 	nodes     []NodePlan
 	// stored is the instance's inventory; nil until it is needed.
 	stored map[v1alpha1.ObjectKey]v1alpha1.ComposedResource
+	// production is nil if the program has no pipeline.
+	production *production
 }
 
 func (p *planner) visit(node *NodePlan) {
@@ -114,11 +134,7 @@ func (p *planner) visit(node *NodePlan) {
 		p.planReference(node)
 		return
 	}
-	objects, err := p.evaluation.Desired(node.ID)
-	if err == nil {
-		err = p.addChildren(node, objects)
-	}
-	if err != nil {
+	if err := p.addChildren(node); err != nil {
 		node.Children = nil
 		node.decide(err)
 		return
@@ -127,47 +143,72 @@ func (p *planner) visit(node *NodePlan) {
 	p.observe(node)
 }
 
-// addChildren names and labels rendered objects. It does so in place, since other expressions may read them.
-func (p *planner) addChildren(node *NodePlan, objects []*unstructured.Unstructured) error {
-	// Nodes are counted in the program's order.
-	if err := p.limits.Check(budget.Children, len(p.identities)+len(objects)); err != nil {
+func (p *planner) addChildren(node *NodePlan) error {
+	if node.Produced {
+		return p.production.addChildren(node)
+	}
+	objects, err := p.evaluation.Desired(node.ID)
+	if err != nil {
 		return err
 	}
-	node.Children = make([]Child, 0, len(objects))
-	for _, object := range objects {
-		if object.GetName() == "" {
-			return errors.New("metadata.name is empty")
-		}
-		if err := p.naming.placeChild(node.Node, object); err != nil {
-			return err
-		}
-		if node.Namespaced && object.GetNamespace() == "" {
-			return errors.New("metadata.namespace is empty")
-		}
-		object.SetName(p.naming.child(node.Node, object.GetName()))
-		key := v1alpha1.ObjectKey{
-			Target:        node.Target,
-			GroupResource: node.GVR.GroupResource(),
-			Namespace:     object.GetNamespace(),
-			Name:          object.GetName(),
-		}
-		if err := p.checkIdentity(node, key); err != nil {
-			return err
-		}
-		if err := p.cleanMetadata(node, key, object); err != nil {
-			return err
-		}
-		child := Child{Key: key, Object: object, Observed: p.observed[key], Run: runOf(node.Node, object)}
-		p.naming.mark(node.Node, object)
-		if err := p.checkSize(node, object); err != nil {
-			return err
-		}
-		if node.UpdatePolicy.Replaces() {
-			child.hashed = node.WithExternal(object, nil).DeepCopy()
-		}
-		p.planRun(node.Node, &child)
-		node.Children = append(node.Children, child)
+	if err := p.checkCount(node, len(objects)); err != nil {
+		return err
 	}
+	for _, object := range objects {
+		if err := p.addChild(node, Child{Object: object}, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkCount makes room for the children of a node, unless the instance would have too many. Nodes are counted in the program's order.
+func (p *planner) checkCount(node *NodePlan, children int) error {
+	if err := p.limits.Check(budget.Children, len(p.identities)+children); err != nil {
+		return err
+	}
+	node.Children = make([]Child, 0, children)
+	return nil
+}
+
+// addChild names and labels the child's object. It does so in place, since other expressions may read it. A final name gets no hash.
+func (p *planner) addChild(node *NodePlan, child Child, isFinal bool) error {
+	object := child.Object
+	if object.GetName() == "" {
+		return errors.New("metadata.name is empty")
+	}
+	if err := p.naming.placeChild(node.Node, object); err != nil {
+		return err
+	}
+	if node.Namespaced && object.GetNamespace() == "" {
+		return errors.New("metadata.namespace is empty")
+	}
+	if !isFinal {
+		object.SetName(p.naming.child(node.Node, object.GetName()))
+	}
+	key := v1alpha1.ObjectKey{
+		Target:        node.Target,
+		GroupResource: node.GVR.GroupResource(),
+		Namespace:     object.GetNamespace(),
+		Name:          object.GetName(),
+	}
+	if err := p.checkIdentity(node, key); err != nil {
+		return err
+	}
+	if err := p.cleanMetadata(node, key, object); err != nil {
+		return err
+	}
+	child.Key, child.Observed, child.Run = key, p.observed[key], runOf(node.Node, object)
+	p.naming.mark(node.Node, object)
+	p.inventory += len(child.ProducedKey)
+	if err := p.checkSize(node, object); err != nil {
+		return err
+	}
+	if node.UpdatePolicy.Replaces() {
+		child.hashed = node.WithExternal(object, nil).DeepCopy()
+	}
+	p.planRun(node.Node, &child)
+	node.Children = append(node.Children, child)
 	return nil
 }
 

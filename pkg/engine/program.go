@@ -35,6 +35,9 @@ type Program struct {
 	// Nodes are in topological order: a node comes after all that it depends on.
 	Nodes []Node
 
+	// Pipeline is nil if the blueprint has none.
+	Pipeline *Pipeline
+
 	// Hosts are the provider's Hosts that instances can be on. Without any, they are on the administrator's host.
 	Hosts []string
 	// Isolates says that each namespace of each consumer has its own namespace on the host.

@@ -19,6 +19,8 @@ func (p *Plan) Explain(waiting *Waiting) string {
 		return waiting.Error()
 	}
 	switch {
+	case waiting.Unread:
+		return "the pipeline waits until " + node.object("") + " can be read"
 	case waiting.Path != "":
 		return fmt.Sprintf("%s has no %s yet", node.object(waiting.Path), fieldOfObject(waiting.Path))
 	case waiting.ReadyWhen:

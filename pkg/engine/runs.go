@@ -63,6 +63,10 @@ func (p *planner) planRun(node *Node, child *Child) {
 }
 
 func (p *planner) storedRow(key v1alpha1.ObjectKey) v1alpha1.ComposedResource {
+	return p.storedRows()[key]
+}
+
+func (p *planner) storedRows() map[v1alpha1.ObjectKey]v1alpha1.ComposedResource {
 	if p.stored == nil {
 		composition, _ := CompositionOf(p.naming.instance) // whoever acts on the plan has read it before
 		p.stored = make(map[v1alpha1.ObjectKey]v1alpha1.ComposedResource, len(composition.Resources))
@@ -70,7 +74,7 @@ func (p *planner) storedRow(key v1alpha1.ObjectKey) v1alpha1.ComposedResource {
 			p.stored[row.Key()] = row
 		}
 	}
-	return p.stored[key]
+	return p.stored
 }
 
 // HasOtherTemplate says whether krop has made an object from another template, for a child whose update policy replaces it. The labels

@@ -142,7 +142,9 @@ func summarizeRows(plan *Plan, rows []v1alpha1.ComposedResource) *rowSummary {
 	for _, row := range slices.Concat(referenceRows(plan), rows) {
 		switch row.State {
 		case v1alpha1.StateFailed:
-			v.failures = append(v.failures, failure(row))
+			if plan == nil || row.Reason == "" || row.Reason != plan.pipelineReason(plan.PipelineError) { // that is said once
+				v.failures = append(v.failures, failure(row))
+			}
 		case v1alpha1.StateUnhealthy:
 			v.unhealthy = append(v.unhealthy, row.Message)
 		case v1alpha1.StatePending, v1alpha1.StateUnverified:
@@ -156,6 +158,7 @@ func summarizeRows(plan *Plan, rows []v1alpha1.ComposedResource) *rowSummary {
 	}
 	v.reasons = reasonsOf(waiting)
 	if plan != nil {
+		v.addPipeline(plan)
 		for _, missing := range plan.StatusWaiting {
 			v.incomplete = append(v.incomplete, Truncated(plan.Explain(missing)))
 		}

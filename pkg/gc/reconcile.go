@@ -115,6 +115,7 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	if applied.Contested {
 		r.controller.enqueueAfter(r.key, resync, compose.ContestMemory)
 	}
+	r.controller.enqueueAtTTL(r.key, applied)
 
 	// Prune the children that the plan no longer wants, and write the status again if that has changed it.
 	pruned, err := r.controller.config.Composer.Prune(ctx, r.request(applied.Instance), applied.Plan, r.instances)
@@ -134,6 +135,13 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		return resultWaiting, nil
 	}
 	return resultSynced, nil
+}
+
+// enqueueAtTTL asks for a pass when the answer of the instance's pipeline has expired.
+func (l *InstanceController) enqueueAtTTL(key v1alpha1.InstanceKey, applied *compose.Result) {
+	if applied.Again > 0 {
+		l.enqueueAfter(key, resync, wait.Jitter(applied.Again, delayJitter))
+	}
 }
 
 // work takes keys from the queue until it is shut down.

@@ -236,6 +236,7 @@ func (k *servedKind) composed(result *compose.Result) bool {
 		k.index.refers(result.Instance.GetUID(), result.Plan.References())
 	}
 	k.controller.observed.addChildren(key, result.Seen)
+	k.controller.enqueueAtTTL(key, result)
 	program, _ := k.current()
 	made := composition(result.Instance)
 	k.checkChildrenOf(result.Instance, made.Resources)

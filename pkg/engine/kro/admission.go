@@ -33,7 +33,8 @@ func (c *compilation) admit() {
 		c.checkNaming(r)
 		c.checkUpdatePolicy(r)
 		c.checkOwners(r)
-		if r.object != nil && r.ExternalRef == nil {
+		c.checkReachable(r)
+		if r.object != nil && r.ExternalRef == nil && r.Produced == nil {
 			c.checkMetadata(r, r.path.Child("template", "metadata"))
 		}
 	}

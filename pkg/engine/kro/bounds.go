@@ -10,6 +10,7 @@ import (
 	"github.com/kubernetes-sigs/kro/pkg/simpleschema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -38,6 +39,13 @@ func (c *compilation) checkExpressions() bool {
 	written := map[string]any{"resources": c.spec.Resources}
 	if c.spec.Schema != nil {
 		written["schema"] = map[string]any{"status": c.spec.Schema.Status, "previousVersions": c.spec.Schema.PreviousVersions}
+	}
+	if c.spec.Pipeline != nil { // inputs have no expressions
+		steps := make([]v1alpha1.PipelineStep, len(c.spec.Pipeline.Steps))
+		for i := range steps {
+			steps[i].IncludeWhen = c.spec.Pipeline.Steps[i].IncludeWhen
+		}
+		written["pipeline"] = v1alpha1.Pipeline{Steps: steps}
 	}
 	var tree any
 	raw, err := json.Marshal(written)

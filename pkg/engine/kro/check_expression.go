@@ -224,6 +224,8 @@ func (x *checker) unreadable(e *checked, name string) string {
 			return ""
 		}
 		return "runtime is only for conditions in the status"
+	case name == pipelineName && x.spec.Pipeline != nil && x.byID[name] == nil:
+		return unreadablePipeline(e)
 	case name == graph.EachVarName:
 		return "each is only for readyWhen of resources with forEach or a selector"
 	case e.resource != nil && name == e.resource.ID:

@@ -99,9 +99,13 @@ func (x *checker) readySite(r *resource) site {
 
 // compileBooleans compiles includeWhen or readyWhen.
 func (x *checker) compileBooleans(at site, texts []string) []*checked {
+	return x.compileBooleansAt(at.resource.path.Child(at.role), at, texts)
+}
+
+func (x *checker) compileBooleansAt(path *field.Path, at site, texts []string) []*checked {
 	var out []*checked
 	for i, text := range texts {
-		at.path = at.resource.path.Child(at.role).Index(i)
+		at.path = path.Index(i)
 		source := x.standalone(at, text)
 		if source == nil {
 			continue

@@ -37,7 +37,7 @@ func (x *checker) templateExpressions(r *resource) []templateExpression {
 	w := &templateWalk{checker: x, resource: r}
 	var schema *spec.Schema
 	switch {
-	case r.ExternalRef != nil:
+	case r.ExternalRef != nil, r.Produced != nil:
 		schema, w.owner = referenceSchema, "a label selector" // whose are the only fields that the author chooses
 	case r.isCRD():
 		schema = anyObject()

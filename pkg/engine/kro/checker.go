@@ -97,6 +97,9 @@ func (x *checker) declareVariables() error {
 		}
 		options = append(options, cel.Variable(id, r.observedType()))
 	}
+	if x.spec.Pipeline != nil && x.byID[pipelineName] == nil {
+		options = append(options, cel.Variable(pipelineName, cel.MapType(cel.StringType, cel.DynType)))
+	}
 	provider := krocel.NewDeclTypeProvider(slices.Collect(maps.Values(declared))...)
 	provider.SetRecognizeKeywordAsFieldName(true)
 	var err error

@@ -159,6 +159,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	crd := c.definition(spec, status)
 	conversion := c.previousVersions(crd)
 	c.declarePaths(crd)
+	pipeline := checker.compilePipeline(graph, crd)
 	nodes := c.nodes(graph)
 	if len(c.errs) > 0 {
 		return nil
@@ -170,6 +171,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		SpecHash:  engine.SpecHash(c.spec),
 		CRD:       crd,
 		Nodes:     nodes,
+		Pipeline:  pipeline,
 		Hosts:     c.hosts().Names,
 		Isolates:  graph.isolates,
 		Graph:     graph,
@@ -235,7 +237,8 @@ func (r *resource) node() engine.Node {
 		ID:             v1alpha1.NodeID(r.ID),
 		Target:         r.Target,
 		GVK:            r.gvk(),
-		Collection:     len(r.ForEach) > 0,
+		Collection:     len(r.ForEach) > 0 || r.Produced != nil,
+		Produced:       r.Produced != nil,
 		External:       r.ExternalRef != nil,
 		Selects:        r.selects(),
 		HasReadyWhen:   len(r.ReadyWhen) > 0,
@@ -260,6 +263,7 @@ func (r *resource) node() engine.Node {
 // reject records an error.
 func (c *compilation) reject(err *field.Error) {
 	err.Detail = selfType.ReplaceAllString(err.Detail, "self")
+	err.Field = strings.Replace(err.Field, "].produced.metadata.", "].produced.", 1) // it is checked like a template
 	c.errs = append(c.errs, err)
 }
 

@@ -94,7 +94,7 @@ func (ev *evaluation) Ignored(id v1alpha1.NodeID) (bool, error) {
 func (ev *evaluation) excluded(n *node) (bool, error) {
 	// If one dependency is ignored, the others don't matter.
 	var undecided error
-	for _, dependency := range n.DependsOn {
+	for _, dependency := range n.required() {
 		s := ev.state(dependency)
 		if s.ignored {
 			return true, nil

@@ -28,6 +28,8 @@ type compiledGraph struct {
 	conditions []*expression
 	// instance is the blueprint's own kind, without status.
 	instance *kindType
+	// steps are those of the pipeline. If there is one, nodes also has one that stands for its variable.
+	steps []compiledStep
 }
 
 // node is one resource with its expressions. Immutable.
@@ -38,6 +40,8 @@ type node struct {
 	include  []*expression
 	ready    []*expression
 	axes     []axis
+	// reads are the nodes that the expressions of a produced node read, and after those that it waits for.
+	reads, after []v1alpha1.NodeID
 }
 
 // isList says whether other nodes see a list in this one.

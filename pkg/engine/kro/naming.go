@@ -38,8 +38,14 @@ func (c *compilation) openToAdoption() []engine.Warning {
 	var warnings []engine.Warning
 	for _, r := range c.resources {
 		name, _, _ := unstructured.NestedString(r.object, "metadata", "name")
-		if r.Naming == nil || !r.Naming.Exact || r.ConflictPolicy != v1alpha1.ConflictAdopt ||
-			!strings.Contains(name, "schema.") || strings.Contains(name, v1alpha1.AnnotationConsumerCluster) {
+		if r.Naming == nil || !r.Naming.Exact || r.ConflictPolicy != v1alpha1.ConflictAdopt {
+			continue
+		}
+		if r.Produced != nil {
+			warnings = append(warnings, engine.Warning{Field: r.path.Child("naming", "exact").String(), Message: c.about(r, "", fmt.Sprintf(
+				"if a function takes names from the instance, consumers can adopt any %s there that no instance owns", r.gvk().Kind))})
+		}
+		if !strings.Contains(name, "schema.") || strings.Contains(name, v1alpha1.AnnotationConsumerCluster) {
 			continue
 		}
 		warnings = append(warnings, engine.Warning{Field: r.body().Child("metadata", "name").String(), Message: c.about(r, "", fmt.Sprintf(

@@ -28,10 +28,13 @@ func (ev *evaluation) Desired(id v1alpha1.NodeID) ([]*unstructured.Unstructured,
 }
 
 func (ev *evaluation) render(n *node) ([]*unstructured.Unstructured, error) {
-	for _, dependency := range n.DependsOn {
+	for _, dependency := range n.required() {
 		if err := ev.available(dependency); err != nil {
 			return nil, err
 		}
+	}
+	if err := ev.awaitAfter(n); err != nil {
+		return nil, err
 	}
 	scopes, err := ev.combinations(n)
 	if err != nil {

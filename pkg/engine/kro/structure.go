@@ -42,6 +42,7 @@ func (c *compilation) checkStructure() {
 	c.checkSchema()
 	c.checkDataPolicy()
 	c.checkHosts()
+	c.checkPipeline()
 	ids := make(map[string]*resource)
 	for _, r := range c.resources {
 		c.checkID(r, ids)

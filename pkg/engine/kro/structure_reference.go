@@ -22,10 +22,13 @@ func (r *resource) selects() bool {
 }
 
 // isList reports whether the resource is a list of objects in other resources' expressions.
-func (r *resource) isList() bool { return r.selects() || len(r.ForEach) > 0 }
+func (r *resource) isList() bool { return r.selects() || len(r.ForEach) > 0 || r.Produced != nil }
 
-// body is the path of the template or externalRef.
+// body is the path of the template, externalRef or produced.
 func (r *resource) body() *field.Path {
+	if r.Produced != nil {
+		return r.path.Child("produced")
+	}
 	if r.ExternalRef != nil {
 		return r.path.Child("externalRef")
 	}

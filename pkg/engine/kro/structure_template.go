@@ -14,6 +14,9 @@ func (c *compilation) checkTemplate(r *resource) {
 	path := r.path.Child("template")
 	hasTemplate := !isAbsent(r.Template)
 	switch {
+	case r.Produced != nil:
+		c.checkProduced(r)
+		return
 	case r.ExternalRef != nil && hasTemplate:
 		c.reject(field.Invalid(r.path, field.OmitValueType{}, c.about(r, "", "expected exactly one of template and externalRef, found both")))
 		return

@@ -1,0 +1,304 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"reflect"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/events"
+)
+
+const (
+	// MinTTL is the least time after which a pipeline runs again without an event. Consumers can set the TTL of some functions.
+	MinTTL = time.Minute
+	// maxCalls is how often one Preflight or Apply runs the pipeline, plus once for each node. Each call may add children that need those
+	// of the call before.
+	maxCalls = 32
+	// maxChanges is how often answers may change an object, or drop objects, only because the answer before was written.
+	maxChanges = 3
+	// maxReported bounds the memory of the results that were reported, at some 150 bytes for each instance.
+	maxReported = 1 << 16
+)
+
+// calls is what a work knows of the pipeline.
+type calls struct {
+	replies map[string]engine.Reply
+	// status has the author's fields that functions get before these are stored.
+	status map[string]any
+	// stopped is the reply to all further calls: a function is down, or its output doesn't settle.
+	stopped error
+	// acceptsEmpty says that the update has caused an empty answer. It is only known once triedEmpty is set.
+	acceptsEmpty, triedEmpty bool
+
+	// last is the last answer, and observed are the keys of the children that its call had.
+	last     *engine.Answer
+	observed []string
+	// changes counts how often each object has changed while no child was added, and drops the answers that lack an object of the one before.
+	changes map[string]int
+	drops   int
+}
+
+func (w *work) planInput() engine.PlanInput {
+	input := engine.PlanInput{
+		Observed: w.observed, Read: w.references, Replies: w.calls.replies, Status: w.calls.status, AcceptEmpty: w.calls.acceptsEmpty,
+	}
+	if w.request.Program.Pipeline == nil {
+		return input
+	}
+	for i := range w.rows {
+		row := &w.rows[i]
+		if state := w.children[row.Key()]; row.UID != "" && state != nil && state.err != nil && state.live == nil {
+			input.Unread = append(input.Unread, row.Key())
+		}
+	}
+	return input
+}
+
+// followPipeline runs the plan's call, or finds out whether its empty answer is wanted. It says whether a new plan is needed.
+func (w *work) followPipeline(ctx context.Context, plan *engine.Plan) bool {
+	switch {
+	case w.request.Instance.GetDeletionTimestamp() != nil:
+		return false
+	case plan.Call != nil:
+		if w.calls.replies == nil {
+			w.calls.replies, w.calls.changes = map[string]engine.Reply{}, map[string]int{}
+		}
+		w.calls.replies[plan.Call.Hash] = w.call(ctx, plan.Call)
+		return true
+	case isEmptyAnswer(plan) && w.request.Before != nil && !w.calls.triedEmpty:
+		w.calls.triedEmpty = true
+		switch earlier := w.planBefore(ctx); {
+		case earlier == nil, isEmptyAnswer(earlier):
+		case isUnavailable(earlier):
+			w.stop(earlier.PipelineError.Cause)
+		default:
+			w.calls.acceptsEmpty = true
+		}
+		return true
+	default:
+		return false
+	}
+}
+
+func isEmptyAnswer(plan *engine.Plan) bool {
+	return plan.PipelineError != nil && errors.Is(plan.PipelineError, engine.ErrEmptyAnswer)
+}
+
+func isUnavailable(plan *engine.Plan) bool {
+	return plan.PipelineError != nil && engine.IsUnavailable(plan.PipelineError)
+}
+
+// stop makes all further plans fail.
+func (w *work) stop(err error) {
+	w.calls.stopped = err
+	clear(w.calls.replies)
+}
+
+func (w *work) call(ctx context.Context, call *engine.Call) engine.Reply {
+	if w.calls.stopped != nil {
+		return engine.Reply{Err: w.calls.stopped}
+	}
+	answer, err := w.composer.run(ctx, w.request, call)
+	if err == nil {
+		err = w.calls.checkSettling(call, answer, maxCalls+len(w.request.Program.Nodes))
+	}
+	if engine.IsUnavailable(err) || errors.As(err, new(unsettledOutput)) {
+		w.calls.stopped = err
+	}
+	for _, state := range w.children { // attempts only count against one answer
+		if state.settled != "" {
+			state.attempts = min(state.attempts, 1)
+		}
+	}
+	return engine.Reply{Answer: answer, Err: err}
+}
+
+// run returns an answer, or one of the errors that engine.IsPipelineError knows.
+func (c *Composer) run(ctx context.Context, request Request, call *engine.Call) (*engine.Answer, error) {
+	if c.Functions == nil {
+		return nil, &engine.UnavailableError{Message: "this krop can't call functions"}
+	}
+	answer, err := c.Functions.Run(ctx, call)
+	if err == nil && answer != nil {
+		return answer, nil
+	}
+	if !engine.IsPipelineError(err) {
+		err = &engine.UnavailableError{Message: "its functions can't be called now", Cause: err}
+	}
+	if down, is := errors.AsType[*engine.UnavailableError](err); is && down.Cause != nil && ctx.Err() == nil {
+		about := fmt.Sprint(call.Export, down)
+		if _, known := c.logged.Get(about); !known {
+			c.logged.Add(about, struct{}{}, logInterval)
+			logger(ctx, request).Info("function unavailable", "step", down.Step, "err", engine.Truncated(down.Cause.Error()))
+		}
+	}
+	return nil, err
+}
+
+// unsettledOutput is the error of a pipeline that answers each write with another one.
+type unsettledOutput struct{ *engine.BadAnswerError }
+
+func (e unsettledOutput) Unwrap() error { return e.BadAnswerError }
+
+func doesNotSettle(why string) error {
+	return unsettledOutput{&engine.BadAnswerError{Message: "its output does not settle: " + why}}
+}
+
+// checkSettling compares an answer with the one before.
+func (c *calls) checkSettling(call *engine.Call, answer *engine.Answer, limit int) error {
+	last, observed := c.last, slices.Sorted(maps.Keys(call.Children))
+	hasSameChildren := slices.Equal(observed, c.observed)
+	if c.last, c.observed = answer, observed; last == nil {
+		return nil
+	}
+	dropped := false
+	for _, key := range slices.Sorted(maps.Keys(last.Objects)) {
+		next, kept := answer.Objects[key]
+		if dropped = dropped || !kept; !kept || !hasSameChildren || reflect.DeepEqual(next.Object, last.Objects[key].Object) {
+			continue
+		}
+		if c.changes[key]++; c.changes[key] >= maxChanges {
+			return doesNotSettle(fmt.Sprintf("object %q differs in each answer. Take random values and times from the observed object once it exists", key))
+		}
+	}
+	if dropped {
+		c.drops++
+	}
+	if c.drops >= maxChanges {
+		return doesNotSettle("each answer has other keys")
+	}
+	if len(c.replies) >= limit {
+		return doesNotSettle(fmt.Sprintf("it still changes after %d calls", limit))
+	}
+	return nil
+}
+
+// checkAfterFailure dry-runs the children before any is written, if the pipeline has failed in the last pass. Otherwise, output that
+// doesn't settle would be written several times in each pass. It returns the plan to go on with.
+func (w *work) checkAfterFailure(ctx context.Context, plan *engine.Plan) *engine.Plan {
+	hasFailed := func(row v1alpha1.ComposedResource) bool { return row.Reason == v1alpha1.ReasonPipelineFailed }
+	if plan.Answer == nil || !slices.ContainsFunc(w.stored, hasFailed) || len(w.next(plan)) == 0 {
+		return plan
+	}
+	request := w.request
+	request.Seen, request.Names = w.seen(), nil
+	trial, err := w.composer.begin(ctx, request, true)
+	if err != nil {
+		return plan // the work has read the same inventory
+	}
+	maps.Copy(trial.references, w.references)
+	trial.observe(ctx)
+	if trial.checkAll(ctx, trial.plan(ctx)); !errors.As(trial.calls.stopped, new(unsettledOutput)) {
+		return plan
+	}
+	w.stop(trial.calls.stopped)
+	return w.plan(ctx)
+}
+
+// showStatus lets the next call see the status that is about to be stored, and says whether that is news. Compositions pass values from
+// one child to another through the status, and krop's own write of it causes no pass.
+func (w *work) showStatus(plan *engine.Plan) bool {
+	if plan.Answer == nil || !plan.CallsFunctions() {
+		return false
+	}
+	shown := w.calls.status
+	if shown == nil {
+		shown, _ = w.request.Instance.Object["status"].(map[string]any)
+	}
+	for name, value := range plan.Status {
+		if !equality.Semantic.DeepEqual(shown[name], value) {
+			w.calls.status = plan.Status
+			return true
+		}
+	}
+	return false
+}
+
+// again is Result.Again.
+func again(plan *engine.Plan) time.Duration {
+	switch {
+	case !plan.CallsFunctions():
+		return 0
+	case plan.Answer == nil:
+		return MinTTL
+	default:
+		return max(plan.Answer.TTL, MinTTL)
+	}
+}
+
+// pipelineProblem describes an error of the pipeline to the instance's user.
+func pipelineProblem(err error) *problem {
+	switch {
+	case budget.IsBusy(err):
+		return newProblem(http.StatusTooManyRequests, engine.Truncated(err.Error()))
+	case engine.IsUnavailable(err):
+		return newProblem(http.StatusServiceUnavailable, engine.Truncated(err.Error()))
+	default:
+		return newProblem(http.StatusUnprocessableEntity, engine.Truncated(err.Error()))
+	}
+}
+
+// pipelineWarnings are the warnings of functions that are meant for the instance's user.
+func pipelineWarnings(plan *engine.Plan) (warnings []string) {
+	if plan.Answer == nil {
+		return nil
+	}
+	for _, result := range plan.Answer.Results {
+		if result.Warning && result.ForConsumer {
+			warnings = append(warnings, describeResult(result))
+		}
+	}
+	return warnings
+}
+
+func describeResult(result engine.StepResult) string {
+	return engine.Truncated(fmt.Sprintf("step %q: %s", result.Step, result.Message))
+}
+
+// reportPipeline records events about the pipeline of a stored instance. It returns warnings, and an error that is worth a retry.
+func (w *work) reportPipeline(ctx context.Context, plan *engine.Plan) (warnings []string, retry error) {
+	if failure := plan.PipelineError; failure != nil {
+		reason, message := v1alpha1.ReasonPipelineFailed, engine.Truncated(failure.Error())
+		if engine.IsUnavailable(failure) || budget.IsBusy(failure) {
+			reason, retry = v1alpha1.ReasonFunctionUnavailable, failure
+		}
+		w.composer.record(w.request, events.Event{Warning: true, Reason: reason, Message: message})
+		return []string{message}, retry
+	}
+	if plan.Answer != nil {
+		w.composer.reportResults(ctx, w.request, plan.Answer.Results)
+	}
+	return pipelineWarnings(plan), nil
+}
+
+// reportResults turns results into events or log lines, unless they are the same as last time: an idle instance causes no write.
+func (c *Composer) reportResults(ctx context.Context, request Request, results []engine.StepResult) {
+	uid := request.Instance.GetUID()
+	if len(results) == 0 {
+		c.reported.Remove(uid)
+		return
+	}
+	hash := engine.HashOf(results)
+	if last, _ := c.reported.Get(uid); last == hash {
+		return
+	}
+	c.reported.Add(uid, hash)
+	for _, result := range results {
+		if result.ForConsumer {
+			c.record(request, events.Event{Warning: result.Warning, Reason: cmp.Or(result.Reason, v1alpha1.ReasonFunctionResult), Message: describeResult(result)})
+		} else {
+			logger(ctx, request).Info("function result", "step", result.Step, "warning", result.Warning, "message", engine.Truncated(result.Message))
+		}
+	}
+}
