@@ -31,7 +31,7 @@ type client struct {
 func newClient(user *rest.Config, side instance.Side) (*client, error) {
 	config := rest.CopyConfig(user)
 	config.QPS, config.UserAgent, config.WarningHandlerWithContext = -1, api.Name, collectWarnings{}
-	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return countWrites{writeOnce{next}, side} })
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return writeTransport{next, side} })
 	watches, err := metadata.NewForConfig(config)
 	if err != nil {
 		return nil, err
@@ -48,37 +48,35 @@ func newClient(user *rest.Config, side instance.Side) (*client, error) {
 	return &client{config: config, objects: objects, raw: apis.RESTClient(), metadata: watches}, nil
 }
 
-type countWrites struct {
+// writeTransport counts writes, and keeps client-go from repeating one that is answered with Retry-After. That would hold a worker for
+// 20 seconds, while the queue repeats the pass anyway.
+type writeTransport struct {
 	next http.RoundTripper
 	side instance.Side
 }
 
 // RoundTrip implements http.RoundTripper.
-func (t countWrites) RoundTrip(request *http.Request) (*http.Response, error) {
-	if request.Method != http.MethodGet {
-		writes.WithLabelValues(string(t.side)).Inc()
+func (t writeTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	if request.Method == http.MethodGet {
+		return t.next.RoundTrip(request)
 	}
-	return t.next.RoundTrip(request)
-}
-
-// WrappedRoundTripper lets client-go close idle connections.
-func (t countWrites) WrappedRoundTripper() http.RoundTripper { return t.next }
-
-// writeOnce keeps client-go from repeating a write that is answered with Retry-After. That would hold a worker for 20 seconds, while the
-// queue repeats the pass anyway. The webhook's dry runs have no queue.
-type writeOnce struct{ next http.RoundTripper }
-
-// RoundTrip implements http.RoundTripper.
-func (t writeOnce) RoundTrip(request *http.Request) (*http.Response, error) {
+	writes.WithLabelValues(string(t.side)).Inc()
 	response, err := t.next.RoundTrip(request)
-	if _, isWebhooks := request.Context().Value(warningsKey{}).(*warnings); err == nil && request.Method != http.MethodGet && !isWebhooks {
+	if err == nil && request.Context().Value(retriesKey{}) == nil {
 		response.Header.Del("Retry-After")
 	}
 	return response, err
 }
 
 // WrappedRoundTripper lets client-go close idle connections.
-func (t writeOnce) WrappedRoundTripper() http.RoundTripper { return t.next }
+func (t writeTransport) WrappedRoundTripper() http.RoundTripper { return t.next }
+
+type retriesKey struct{}
+
+// withRetries lets client-go repeat the writes of a caller that has no queue.
+func withRetries(ctx context.Context) context.Context {
+	return context.WithValue(ctx, retriesKey{}, true)
+}
 
 // warnings are those that the requests of one context have got.
 type warnings struct {

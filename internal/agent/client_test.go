@@ -14,7 +14,7 @@ import (
 	"go.opendefense.cloud/krop/internal/agent/instance"
 )
 
-func TestOnlyTheWebhookRepeatsAWrite(t *testing.T) {
+func TestAWriteIsOnlyRepeatedOnRequest(t *testing.T) {
 	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		requests.Add(1)
@@ -27,11 +27,11 @@ func TestOnlyTheWebhookRepeatsAWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	secrets := c.objects.Resource(api.Secrets).Namespace("default")
-	if err := secrets.Delete(t.Context(), "a", metav1.DeleteOptions{}); !apierrors.IsServiceUnavailable(err) || requests.Load() != 1 {
+	ctx, _ := withWarnings(t.Context())
+	if err := secrets.Delete(ctx, "a", metav1.DeleteOptions{}); !apierrors.IsServiceUnavailable(err) || requests.Load() != 1 {
 		t.Errorf("a pass has sent %d requests: %v", requests.Load(), err)
 	}
-	ctx, _ := withWarnings(t.Context())
-	if err := secrets.Delete(ctx, "a", metav1.DeleteOptions{}); !apierrors.IsServiceUnavailable(err) || requests.Load() <= 2 {
+	if err := secrets.Delete(withRetries(ctx), "a", metav1.DeleteOptions{}); !apierrors.IsServiceUnavailable(err) || requests.Load() <= 2 {
 		t.Errorf("the webhook has sent %d requests: %v", requests.Load()-1, err)
 	}
 }

@@ -60,7 +60,7 @@ func (a *agent) review(w http.ResponseWriter, r *http.Request) {
 
 // answer accepts what can't be checked, and says so. The syncer reports a rejection later.
 func (a *agent) answer(ctx context.Context, request *admissionv1.AdmissionRequest) *admissionv1.AdmissionResponse {
-	ctx, collected := withWarnings(ctx)
+	ctx, collected := withWarnings(withRetries(ctx))
 	rejection, unchecked := a.admit(ctx, request)
 	response := &admissionv1.AdmissionResponse{UID: request.UID, Allowed: rejection == nil, Result: rejection, Warnings: slices.Compact(collected.texts)}
 	result := "allowed"
