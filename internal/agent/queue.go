@@ -46,6 +46,8 @@ type entry struct {
 	// result is that of the last pass; empty before the first.
 	result string
 	memory instance.Memory
+	// escaped goes into memory when the next pass begins.
+	escaped *unstructured.Unstructured
 }
 
 // version is one state of one object.
@@ -87,10 +89,24 @@ func (q *queue) addLater(key instance.Key) {
 func (q *queue) add(key instance.Key, side instance.Side, changed metav1.Object) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	q.entryOf(key)
+	q.announce(key, side, changed)
+}
+
+func (q *queue) entryOf(key instance.Key) *entry {
 	if q.entries[key] == nil {
 		q.entries[key] = &entry{}
 	}
-	q.announce(key, side, changed)
+	return q.entries[key]
+}
+
+// noteDeletion keeps the last state of an instance that has escaped the finalizer, for the next pass.
+func (q *queue) noteDeletion(last metav1.Object) {
+	if escaped := instance.Escaped(last); escaped != nil {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		q.entryOf(keyOf(last)).escaped = escaped
+	}
 }
 
 // addKnown announces a change of an object that belongs to an instance, if the cluster has that instance.
@@ -159,14 +175,16 @@ func (q *queue) begin(key instance.Key) *entry {
 		q.keys.AddAfter(key, remaining) // the queue keeps only the earliest time of a key, which may have been this one
 		return nil
 	}
-	e.seen = nil
+	if e.seen = nil; e.escaped != nil {
+		e.memory.Escaped, e.escaped = e.escaped, nil
+	}
 	return e
 }
 
 func (q *queue) end(key instance.Key, e *entry, outcome instance.Outcome) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if outcome.Gone && len(e.announced) == 0 {
+	if outcome.Gone && len(e.announced) == 0 && e.escaped == nil {
 		q.setResult(e, "")
 		delete(q.entries, key)
 		return

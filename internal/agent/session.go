@@ -46,6 +46,7 @@ func (s *session) open(cluster *client, installed *apiextensionsv1.CustomResourc
 		side: instance.InCluster, resource: s.kind.Resource,
 		listed:  func(object metav1.Object) { s.queue.addLater(keyOf(object)) },
 		changed: func(object metav1.Object) { s.queue.add(keyOf(object), instance.InCluster, object) },
+		deleted: s.queue.noteDeletion,
 	}}
 	if s.key.workspace != nil {
 		sources = append(sources, source{side: instance.InWorkspace, resource: s.kind.RemoteResource(), changed: func(object metav1.Object) {

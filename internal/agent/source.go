@@ -31,6 +31,8 @@ type source struct {
 	listed func(metav1.Object)
 	// changed gets each object that is created, changed or deleted afterwards.
 	changed func(metav1.Object)
+	// deleted gets the last state of an object before changed does. It may be nil.
+	deleted func(metav1.Object)
 }
 
 func (s source) objects() metadata.ResourceInterface {
@@ -112,6 +114,9 @@ func (s source) drain(events stream, version string) (string, error) {
 				return version, nil
 			}
 			return "", err
+		}
+		if event.Type == watch.Deleted && s.deleted != nil {
+			s.deleted(object)
 		}
 		if version = object.ResourceVersion; event.Type != watch.Bookmark {
 			s.changed(object)

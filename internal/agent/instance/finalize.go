@@ -16,9 +16,6 @@ import (
 
 // finalize deletes the remote instance of a deleted local one, and removes the finalizer once it is gone. It needs no binding.
 func (p *pass) finalize(ctx context.Context) error {
-	if !p.hasFinalizer() {
-		return nil
-	}
 	// Deleting a definition deletes its objects, which is how the agent or an API is removed. Nobody has asked for their data then.
 	keep, err := p.isEnding(ctx, api.Definitions, p.Resource.GroupResource().String())
 	if err != nil {
@@ -112,7 +109,7 @@ func (p *pass) pushMetadata(ctx context.Context) error {
 	if p.isCurrent = hashOf(desired) == hashOf(p.remote); p.isCurrent {
 		return nil
 	}
-	desired.SetAPIVersion(p.remote.GetAPIVersion())
+	desired.SetGroupVersionKind(p.remote.GroupVersionKind())
 	unstructured.RemoveNestedField(desired.Object, "spec")
 	if spec, has := p.remote.Object["spec"]; has {
 		desired.Object["spec"] = spec

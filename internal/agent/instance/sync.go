@@ -19,8 +19,10 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// Memory is what one pass over an instance leaves for the next. Losing it costs a write at most.
+// Memory is what one pass over an instance leaves for the next.
 type Memory struct {
+	// Escaped is an earlier object of this name whose remote instance is yet to be deleted.
+	Escaped *unstructured.Unstructured
 	// applied is the resourceVersion of the remote instance when it was last known to be as desired. It spares writes if a provider's
 	// mutating rule changes what the agent sends.
 	applied string
@@ -67,7 +69,11 @@ func (p *pass) remotes() dynamic.ResourceInterface {
 
 // Sync makes one pass over an instance. Calls for the same instance must not overlap.
 func (k *Kind) Sync(ctx context.Context, key Key, memory *Memory, observe Observer) Outcome {
+	unfinished := k.finalizeEscaped(ctx, memory)
 	local, err := k.Objects.Resource(k.Resource).Namespace(key.Namespace).Get(ctx, key.Name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) && unfinished != nil {
+		return Outcome{Problem: problemOf(unfinished)}
+	}
 	if err != nil {
 		return Outcome{Gone: apierrors.IsNotFound(err), Problem: problemOf(err)}
 	}
@@ -75,6 +81,8 @@ func (k *Kind) Sync(ctx context.Context, key Key, memory *Memory, observe Observ
 	p := k.newPass(local, observe)
 	if local.GetDeletionTimestamp() == nil {
 		err = p.sync(ctx, memory)
+	} else if !p.hasFinalizer() {
+		return Outcome{}
 	} else if err = p.finalize(ctx); err == nil && !p.hasFinalizer() {
 		return Outcome{}
 	}
