@@ -65,10 +65,13 @@ func Run(ctx context.Context, config Config) error {
 	events.StartRecordingToSink(&coreclient.EventSinkImpl{Interface: a.typed.CoreV1().Events("")})
 	a.cluster.Events = events.NewRecorder(scheme.Scheme, corev1.EventSource{Component: api.Name})
 
+	// The caches are filled even if a server fails at once, since reportStop needs them.
+	caching, stopCaches := context.WithCancel(ctx)
+	defer stopCaches()
 	parts, ctx := errgroup.WithContext(ctx)
 	parts.Go(func() error { return serve(ctx, &http.Server{Addr: a.ProbeAddress, Handler: a.probes()}) })
 	parts.Go(func() error { return serve(ctx, a.webhookServer()) })
-	if a.directory.start(ctx) {
+	if a.directory.start(caching) {
 		parts.Go(func() error { a.connections.run(ctx); return nil })
 		parts.Go(func() error { return a.runAsLeader(ctx, newController(a)) })
 	}

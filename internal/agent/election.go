@@ -17,13 +17,15 @@ import (
 
 // These are the values of Kubernetes' own controllers.
 const (
-	leaseDuration = 15 * time.Second
+	leaseDuration = api.LeaseDuration
 	renewDeadline = 10 * time.Second
 	renewPeriod   = 2 * time.Second
 )
 
-// runAsLeader runs the controller once this replica leads. It gives up the Lease only after the controller has ended.
+// runAsLeader runs the controller once this replica leads. It gives up the Lease only after the controller has ended. However it ends,
+// the objects are told if nobody else leads.
 func (a *agent) runAsLeader(ctx context.Context, c *controller) error {
+	defer c.reportStop(context.WithoutCancel(ctx))
 	terms := make(chan context.Context, 1)
 	elector, err := a.newElector(terms)
 	if err != nil {
@@ -42,13 +44,11 @@ func (a *agent) runAsLeader(ctx context.Context, c *controller) error {
 		defer stop()
 		defer context.AfterFunc(ctx, stop)()
 		isLeader.Set(1)
+		defer isLeader.Set(0)
 		c.run(leading)
 		if term.Err() != nil {
 			return errors.New("this replica has lost its Lease")
 		}
-		resign()
-		election.Wait()
-		c.reportStop(context.WithoutCancel(ctx))
 		return nil
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -25,20 +26,28 @@ const (
 
 var stopped = api.Problem{Reason: api.ReasonAgentStopped, Message: "the agent has stopped"}
 
-// reportStop ends Ready of all objects, unless another replica takes the Lease that this one has given up. A leader that comes later
-// gets each of these writes as an event, and reverts it.
+// reportStop ends Ready of all objects, unless another replica leads. A leader that comes later gets each of these writes as an event,
+// and reverts it.
 func (c *controller) reportStop(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
+	first, err := c.otherLeader(ctx)
+	if err != nil {
+		return
+	}
 	go func() {
+		defer cancel()
 		for pause(ctx, successorPoll) {
-			lease, err := c.typed.CoordinationV1().Leases(c.Namespace).Get(ctx, api.Name, metav1.GetOptions{})
-			if err != nil || lease.Spec.HolderIdentity != nil && *lease.Spec.HolderIdentity != "" {
-				cancel()
+			if now, err := c.otherLeader(ctx); err != nil || now != "" && now != first {
+				return
 			}
 		}
 	}()
-	if !pause(ctx, successorWait) {
+	patience := successorWait
+	if first != "" { // it has crashed, unless it renews the Lease
+		patience = leaseDuration
+	}
+	if !pause(ctx, patience) {
 		return
 	}
 	var errs []error
@@ -56,6 +65,24 @@ func (c *controller) reportStop(ctx context.Context) {
 	if err := errors.Join(errs...); err != nil && !errors.Is(ctx.Err(), context.Canceled) {
 		klog.FromContext(ctx).Error(err, "not all objects say that the agent has stopped")
 	}
+}
+
+// otherLeader returns the Lease's resourceVersion if another replica holds it. All replicas have the same rights, so none can lead if
+// the Lease is forbidden.
+func (c *controller) otherLeader(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	lease, err := c.typed.CoordinationV1().Leases(c.Namespace).Get(ctx, api.Name, metav1.GetOptions{})
+	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	if holder := lease.Spec.HolderIdentity; holder == nil || *holder == "" || *holder == c.Replica {
+		return "", nil
+	}
+	return lease.ResourceVersion, nil
 }
 
 func (c *controller) stopInstances(ctx context.Context, name string) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -39,9 +40,19 @@ func (r *instanceReader) explainAgent(ctx context.Context, explanation *graph.Ex
 	}
 }
 
-// connectionOf is the condition Ready of an API's Connection, as far as the user may read it. An agent that stops only says so there.
+// connectionOf is the condition Ready of an API's Connection, as far as the user may read it. An agent that has crashed can't say so
+// there, but no longer renews its Lease.
 func (r *instanceReader) connectionOf(ctx context.Context, resource schema.GroupResource) metav1.Condition {
 	name := r.connectionName(ctx, resource)
+	if name == "" {
+		return metav1.Condition{}
+	}
+	if renewed := r.lastRenewal(ctx); !renewed.IsZero() && time.Since(renewed) > agentSilence {
+		return metav1.Condition{
+			Status: metav1.ConditionFalse, Reason: string(agent.ReasonAgentStopped),
+			Message: fmt.Sprintf("%sno agent has renewed its Lease since %s, so the status may be out of date", agent.NotSynced, renewed.UTC().Format(time.RFC3339)),
+		}
+	}
 	connection, err := r.Objects.Resource(agent.Connections).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return metav1.Condition{}
@@ -49,6 +60,24 @@ func (r *instanceReader) connectionOf(ctx context.Context, resource schema.Group
 	ready := readyOf(connection)
 	ready.Message = fmt.Sprintf("%sthe Connection %s is not ready: %s", agent.NotSynced, name, ready.Message)
 	return ready
+}
+
+// agentSilence leaves room for a change of the leader, and for clocks that differ.
+const agentSilence = 2 * agent.LeaseDuration
+
+// lastRenewal is zero unless the user may list the agent's Lease, which can be in any namespace.
+func (r *instanceReader) lastRenewal(ctx context.Context) (last time.Time) {
+	leases, err := r.Objects.Resource(agent.Leases).List(ctx, metav1.ListOptions{FieldSelector: metav1.ObjectNameField + "=" + agent.Name})
+	if err != nil {
+		return last
+	}
+	for _, lease := range leases.Items {
+		text, _, _ := unstructured.NestedString(lease.Object, "spec", "renewTime")
+		if renewed, err := time.Parse(time.RFC3339, text); err == nil && renewed.After(last) {
+			last = renewed
+		}
+	}
+	return last
 }
 
 // connectionName is empty unless the user may read that the agent has installed the API.
@@ -85,6 +114,8 @@ func adviseAgent(reason agent.Reason) *graph.Advice {
 	case agent.ReasonDeletionRejected:
 		return &graph.Advice{Text: "The deletion continues when the reason ends. To keep the instance in the workspace instead, set the annotation " +
 			agent.AnnotationDeletionPolicy + "=Orphan."}
+	case agent.ReasonAgentStopped:
+		return &graph.Advice{Text: "Nothing is synced until the agent runs again. The cluster's administrator sees more here:", Command: "kubectl get pods -A -l app.kubernetes.io/name=" + agent.Name}
 	case agent.ReasonForbidden:
 		return &graph.Advice{Text: "Tell the administrator of the workspace. The agent tries again by itself."}
 	default:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"testing"
 
@@ -75,6 +76,45 @@ func TestAnotherReplicaTakesOver(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// TestLongReadyEndsWithoutAnOrderlyStop runs alone, since it kills the agent.
+func TestLongReadyEndsWithoutAnOrderlyStop(t *testing.T) {
+	s := newScene(t, sharedAPI, "crashes")
+	first, second, home := cluster.Agents[0], cluster.Agents[1], s.local.in(testbed.AgentNamespace)
+	isStopped := condition("Ready", "False/AgentStopped")
+	local := s.ready("a", "")
+
+	// A follower that stops beside a living leader writes nothing.
+	must(t, cluster.StartAgent(t.Context(), 1))
+	must(t, second.Stop())
+	s.local.hasStore("a", field(local.GetResourceVersion(), "metadata", "resourceVersion"))
+
+	// After a crash, only the Lease tells.
+	contains(t, s.local.why("a"), "store/a is ready")
+	first.Kill()
+	must(t, home.patch(api.Leases, api.Name, `spec: {renewTime: "2020-01-01T00:00:00.000000Z"}`))
+	contains(t, s.local.why("a"), "store/a is not ready", "no agent has renewed its Lease since 2020-01-01")
+
+	// A replica that fails before it leads says so.
+	taken, err := net.Listen("tcp", second.WebhookAddress)
+	must(t, err)
+	if err := second.Start(t.Context()); err == nil { // it may have been ready for a moment
+		<-second.Exited()
+	}
+	must(t, taken.Close())
+	s.local.hasStore("a", isStopped)
+	must(t, first.Start(context.Background()))
+	s.local.awaitStore("a", isReady)
+
+	// So does a leader that can't renew its Lease.
+	home.prints("patch", "role", api.Name, "--type=json", `--patch=[{"op": "replace", "path": "/rules/3/resourceNames", "value": ["another"]}]`)
+	s.local.awaitStore("a", isStopped)
+	<-first.Exited()
+	home.prints("patch", "role", api.Name, "--type=json", `--patch=[{"op": "replace", "path": "/rules/3/resourceNames", "value": ["krop-agent"]}]`)
+	must(t, first.Start(context.Background()))
+	s.local.awaitStore("a", isReady)
+	s.awaitBinding("True/")
 }
 
 // prefixed maps the namespace "mapped" of the cluster to another one.

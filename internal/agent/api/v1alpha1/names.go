@@ -3,6 +3,7 @@ package v1alpha1
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -22,6 +23,7 @@ var (
 	ConfigMaps      = schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}
 	Namespaces      = schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}
 	Definitions     = schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
+	Leases          = schema.GroupVersionResource{Group: "coordination.k8s.io", Version: "v1", Resource: "leases"}
 	LogicalClusters = schema.GroupVersionResource{Group: "core.kcp.io", Version: "v1alpha1", Resource: "logicalclusters"}
 )
 
@@ -32,6 +34,8 @@ const (
 	LogicalCluster = "cluster"
 	// KubeconfigKey is the default key of a Connection's Secret.
 	KubeconfigKey = "kubeconfig"
+	// LeaseDuration is how long the replicas wait for a leader that doesn't renew its Lease.
+	LeaseDuration = 15 * time.Second
 )
 
 // Marks that the agent reads and writes. They don't have krop's own prefix, which a workspace reserves for krop.
