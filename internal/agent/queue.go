@@ -9,6 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/workqueue"
 
@@ -33,6 +34,8 @@ type queue struct {
 
 	mu      sync.Mutex
 	entries map[instance.Key]*entry
+	// parents has the instance whose last pass has read a nested instance, by the UID of that.
+	parents map[types.UID]instance.Key
 	// backlog waits for its first pass. It enters keys little by little, so that a new instance needn't wait for thousands of old ones.
 	backlog []instance.Key
 }
@@ -46,6 +49,8 @@ type entry struct {
 	// result is that of the last pass; empty before the first.
 	result string
 	memory instance.Memory
+	// nested are its keys in parents.
+	nested []types.UID
 	// escaped goes into memory when the next pass begins.
 	escaped *unstructured.Unstructured
 }
@@ -74,7 +79,7 @@ func (e *entry) hasNews() bool {
 }
 
 func newQueue(api string) *queue {
-	return &queue{api: api, keys: workqueue.NewTypedDelayingQueue[instance.Key](), entries: map[instance.Key]*entry{}}
+	return &queue{api: api, keys: workqueue.NewTypedDelayingQueue[instance.Key](), entries: map[instance.Key]*entry{}, parents: map[types.UID]instance.Key{}}
 }
 
 // addLater adds an instance to the backlog.
@@ -114,6 +119,23 @@ func (q *queue) addKnown(key instance.Key, side instance.Side, changed metav1.Ob
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.announce(key, side, changed)
+}
+
+// setParent is called during a pass, and holds until the next one.
+func (q *queue) setParent(nested types.UID, key instance.Key) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.parents[nested] = key
+	q.entries[key].nested = append(q.entries[key].nested, nested)
+}
+
+// addParent announces a change of a nested instance, or of one of its children.
+func (q *queue) addParent(nested types.UID, changed metav1.Object) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if key, isKnown := q.parents[nested]; isKnown {
+		q.announce(key, instance.InWorkspace, changed)
+	}
 }
 
 // addNeighbours announces a change of an object in the cluster to all instances of its namespace.
@@ -175,7 +197,12 @@ func (q *queue) begin(key instance.Key) *entry {
 		q.keys.AddAfter(key, remaining) // the queue keeps only the earliest time of a key, which may have been this one
 		return nil
 	}
-	if e.seen = nil; e.escaped != nil {
+	for _, nested := range e.nested {
+		if q.parents[nested] == key {
+			delete(q.parents, nested)
+		}
+	}
+	if e.seen, e.nested = nil, nil; e.escaped != nil {
 		e.memory.Escaped, e.escaped = e.escaped, nil
 	}
 	return e

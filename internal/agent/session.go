@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/klog/v2"
 
@@ -32,11 +33,16 @@ type session struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+
+	following sync.Mutex
+	// followed are the resources of nested instances that are watched.
+	followed sets.Set[schema.GroupVersionResource]
 }
 
 func newSession(ctx context.Context, key sessionKey, kind *instance.Kind) *session {
-	s := &session{key: key, kind: kind, queue: newQueue(kind.Resource.GroupResource().String())}
+	s := &session{key: key, kind: kind, queue: newQueue(kind.Resource.GroupResource().String()), followed: sets.New[schema.GroupVersionResource]()}
 	s.ctx, s.cancel = context.WithCancel(ctx)
+	kind.Follow = s.follow
 	return s
 }
 
@@ -52,30 +58,59 @@ func (s *session) open(cluster *client, installed *apiextensionsv1.CustomResourc
 		sources = append(sources, source{side: instance.InWorkspace, resource: s.kind.RemoteResource(), changed: func(object metav1.Object) {
 			s.remoteChanged(keyOf(object), object)
 		}})
-		if installed.Spec.Scope == apiextensionsv1.NamespaceScoped && len(s.kind.Bindings) > 0 {
-			sources = slices.Concat(sources, s.sourcesOfCopies(installed.Spec.Names.Kind), s.sourcesOfRelated())
+		switch {
+		case len(s.kind.Bindings) == 0:
+		case installed.Spec.Scope == apiextensionsv1.NamespaceScoped:
+			sources = slices.Concat(sources, s.sourcesOfCopies(installed), s.sourcesOfRelated())
+		case s.kind.Bindings[0].Namespace == "": // a ClusterBinding
+			sources = append(sources, s.sourcesOfCopies(installed)...)
 		}
 	}
 	for _, from := range sources {
 		if from.client = cluster; from.side == instance.InWorkspace {
 			from.client = s.key.workspace
 		}
-		follow, err := from.open(s.ctx)
-		if err != nil {
+		if err := s.watch(from); err != nil {
 			return err
 		}
-		s.running.Go(func() {
-			if err := follow(); s.ctx.Err() == nil {
-				klog.FromContext(s.ctx).V(1).Info("a watch has ended", "err", err)
-			}
-			s.cancel()
-		})
 	}
 	return nil
 }
 
+// watch opens a source, whose end is that of the session.
+func (s *session) watch(from source) error {
+	follow, err := from.open(s.ctx)
+	if err != nil {
+		return err
+	}
+	s.running.Go(func() {
+		if err := follow(); s.ctx.Err() == nil {
+			klog.FromContext(s.ctx).V(1).Info("a watch has ended", "err", err)
+		}
+		s.cancel()
+	})
+	return nil
+}
+
+// follow watches the kind of a nested instance from its first use on. Only inventories tell which kinds are nested.
+func (s *session) follow(local instance.Key, nested krop.ComposedResource) error {
+	s.queue.setParent(nested.UID, local)
+	s.following.Lock()
+	defer s.following.Unlock()
+	if s.followed.Has(nested.GVR()) {
+		return nil
+	}
+	err := s.watch(source{client: s.key.workspace, side: instance.InWorkspace, resource: nested.GVR(), changed: func(object metav1.Object) {
+		s.queue.addParent(object.GetUID(), object)
+	}})
+	if err == nil {
+		s.followed.Insert(nested.GVR())
+	}
+	return err
+}
+
 // sourcesOfCopies are the Secrets and ConfigMaps of instances on both sides. In the cluster, only bound namespaces are watched.
-func (s *session) sourcesOfCopies(kind string) (sources []source) {
+func (s *session) sourcesOfCopies(installed *apiextensionsv1.CustomResourceDefinition) (sources []source) {
 	namespaces := sets.New[string]()
 	for _, binding := range s.kind.Bindings {
 		namespaces.Insert(binding.Namespace)
@@ -84,8 +119,12 @@ func (s *session) sourcesOfCopies(kind string) (sources []source) {
 		namespaces = sets.New(metav1.NamespaceAll)
 	}
 	copyChanged := func(object metav1.Object) {
-		if owner := metav1.GetControllerOfNoCopy(object); owner != nil && owner.Kind == kind {
-			s.queue.addKnown(instance.Key{Namespace: object.GetNamespace(), Name: owner.Name}, instance.InCluster, object)
+		if owner := metav1.GetControllerOfNoCopy(object); owner != nil && owner.Kind == installed.Spec.Names.Kind {
+			key := instance.Key{Name: owner.Name}
+			if installed.Spec.Scope == apiextensionsv1.NamespaceScoped {
+				key.Namespace = object.GetNamespace()
+			}
+			s.queue.addKnown(key, instance.InCluster, object)
 		}
 	}
 	for _, resource := range instance.Copied {
@@ -120,6 +159,7 @@ func (s *session) remoteChanged(remote instance.Key, changed metav1.Object) {
 
 // childChanged reads the child's mark: <provider>/<export>|<consumer>|<namespace>/<name>. An export has the name of its API.
 func (s *session) childChanged(child metav1.Object) {
+	s.queue.addParent(types.UID(child.GetLabels()[krop.LabelInstanceUID]), child)
 	parts := strings.Split(child.GetAnnotations()[krop.AnnotationInstance], "|")
 	_, export, _ := strings.Cut(parts[0], "/")
 	namespace, name, _ := strings.Cut(parts[len(parts)-1], "/")

@@ -133,7 +133,11 @@ func (r *instanceReader) graphOfCopy(ctx context.Context, copied *unstructured.U
 	if err != nil {
 		return nil, err
 	}
-	instance, err := r.Objects.Resource(mapping.Resource).Namespace(copied.GetNamespace()).Get(ctx, owner.Name, metav1.GetOptions{})
+	namespace := copied.GetNamespace()
+	if mapping.Scope.Name() == meta.RESTScopeNameRoot {
+		namespace = ""
+	}
+	instance, err := r.Objects.Resource(mapping.Resource).Namespace(namespace).Get(ctx, owner.Name, metav1.GetOptions{})
 	if err != nil {
 		return nil, err
 	}

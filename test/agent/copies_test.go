@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed"
@@ -16,26 +17,27 @@ func password(text string) check {
 	return field(base64.StdEncoding.EncodeToString([]byte(text)), "data", "password")
 }
 
+// writtenBefore relies on the cluster's one etcd, whose resourceVersions give the order of all writes.
+func writtenBefore(t *testing.T, copied, instance *unstructured.Unstructured) {
+	t.Helper()
+	a, b := copied.GetResourceVersion(), instance.GetResourceVersion()
+	if len(a) > len(b) || len(a) == len(b) && a > b {
+		t.Errorf("%s was written at %s, and Ready at %s", copied.GetName(), a, b)
+	}
+	if !metav1.IsControlledBy(copied, instance) {
+		t.Errorf("%s has the owners %v", copied.GetName(), copied.GetOwnerReferences())
+	}
+}
+
 func TestCopiesAreWrittenBeforeReady(t *testing.T) {
 	s := shared(t, "copies")
-	// The cluster has one etcd, so resourceVersions give the order of all writes.
-	isBefore := func(copied, instance *unstructured.Unstructured) {
-		t.Helper()
-		a, b := copied.GetResourceVersion(), instance.GetResourceVersion()
-		if len(a) > len(b) || len(a) == len(b) && a > b {
-			t.Errorf("%s was written at %s, and Ready at %s", copied.GetName(), a, b)
-		}
-		if !metav1.IsControlledBy(copied, instance) {
-			t.Errorf("%s has the owners %v", copied.GetName(), copied.GetOwnerReferences())
-		}
-	}
 	instance := s.ready("a", "text: one, extra: true")
-	isBefore(s.local.has(api.Secrets, "a-login", password("one")), instance)
-	isBefore(s.local.has(api.ConfigMaps, "a-extra"), instance)
+	writtenBefore(t, s.local.has(api.Secrets, "a-login", password("one")), instance)
+	writtenBefore(t, s.local.has(api.ConfigMaps, "a-extra"), instance)
 
 	must(t, s.local.edit("a", "text: two, extra: false"))
 	instance = s.local.awaitStore("a", isReady)
-	isBefore(s.local.has(api.Secrets, "a-login", password("two")), instance)
+	writtenBefore(t, s.local.has(api.Secrets, "a-login", password("two")), instance)
 	s.local.awaitGone(api.ConfigMaps, "a-extra")
 }
 
@@ -92,4 +94,33 @@ func TestLongOnlyWhatIsMeantForTheClusterIsCopied(t *testing.T) {
 	s.local.await(api.ConfigMaps, "a-output", field("two", "data", "text"))
 	must(t, s.local.delete(api.ConfigMaps, "listed"))
 	s.remote.awaitGone(api.ConfigMaps, "listed")
+}
+
+func TestLongNestedInstancesHaveTheirCopiesToo(t *testing.T) {
+	_, err := bed.Kubectl(testbed.Provider).Run(t.Context(), "krop", "bind", "root:provider:stores."+sharedAPI+".example.org", "--timeout="+patience.String())
+	must(t, err)
+	must(t, offer(t.Context(), "nesting", "nesting"))
+	t.Parallel()
+	s := newScene(t, "nesting", "nesting")
+	s.connect() // only the outer API
+	instance := s.ready("a", "text: one")
+	writtenBefore(t, s.local.has(api.Secrets, "a-inner-login", password("one")), instance)
+	s.local.has(api.ConfigMaps, "a-own")
+
+	// These changes don't show in the outer instance.
+	must(t, s.remote.patch(api.ConfigMaps, "a-inner-settings", "data: {added: later}"))
+	s.local.await(api.ConfigMaps, "a-inner-settings", field("later", "data", "added"))
+	inner := schema.GroupVersionResource{Group: sharedAPI + ".example.org", Version: "v1alpha1", Resource: "stores"}
+	must(t, s.remote.patch(inner, "a-inner", "spec: {extra: true}"))
+	s.local.await(api.ConfigMaps, "a-inner-extra")
+	must(t, s.remote.patch(inner, "a-inner", "spec: {extra: false}"))
+	s.local.awaitGone(api.ConfigMaps, "a-inner-extra")
+
+	must(t, s.local.edit("a", "text: two"))
+	instance = s.local.awaitStore("a", isReady)
+	writtenBefore(t, s.local.has(api.Secrets, "a-inner-login", password("two")), instance)
+	must(t, s.local.edit("a", "nests: false"))
+	s.local.awaitGone(api.Secrets, "a-inner-login")
+	s.local.awaitGone(api.ConfigMaps, "a-inner-settings")
+	s.local.has(api.ConfigMaps, "a-own")
 }

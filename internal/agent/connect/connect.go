@@ -71,10 +71,14 @@ func Prepare(ctx context.Context, user *rest.Config, o Options) (*Result, error)
 	if err != nil {
 		return nil, err
 	}
-	if o.APIs, err = o.chooseAPIs(ctx, workspace.Discovery().RESTClient()); err != nil {
+	bound, err := definition.Bound(ctx, workspace.Discovery().RESTClient())
+	if err != nil {
 		return nil, err
 	}
-	if err := o.grant(ctx, workspace); err != nil {
+	if o.APIs, err = o.chooseAPIs(ctx, workspace.Discovery().RESTClient(), bound); err != nil {
+		return nil, err
+	}
+	if err := o.grant(ctx, workspace, bound); err != nil {
 		return nil, err
 	}
 	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(o.Duration.Seconds()))}}
@@ -116,15 +120,14 @@ func (o Options) validate() error {
 	return errors.Join(errs...)
 }
 
-func (o Options) chooseAPIs(ctx context.Context, workspace rest.Interface) ([]string, error) {
+func (o Options) chooseAPIs(ctx context.Context, workspace rest.Interface, bound []string) ([]string, error) {
 	if len(o.APIs) == 0 {
-		return definition.Bound(ctx, workspace)
+		return bound, nil
 	}
 	for _, name := range o.APIs {
 		reader := definition.Reader{Resource: schema.ParseGroupResource(name)}
 		if _, err := reader.Read(ctx, workspace, ""); api.IsProblem(err) {
-			bound, failed := definition.Bound(ctx, workspace)
-			return nil, cmp.Or(failed, fmt.Errorf("%w; its APIs of krop are: %s", err, cmp.Or(strings.Join(bound, ", "), "none")))
+			return nil, fmt.Errorf("%w; its APIs of krop are: %s", err, cmp.Or(strings.Join(bound, ", "), "none"))
 		} else if err != nil {
 			return nil, err
 		}
@@ -133,10 +136,10 @@ func (o Options) chooseAPIs(ctx context.Context, workspace rest.Interface) ([]st
 }
 
 // grant writes the ServiceAccount and its rights. Tokens name the account's UID, so a new account revokes them.
-func (o Options) grant(ctx context.Context, workspace kubernetes.Interface) error {
+func (o Options) grant(ctx context.Context, workspace kubernetes.Interface, bound []string) error {
 	accounts, options := workspace.CoreV1().ServiceAccounts(accountNamespace), metav1.ApplyOptions{FieldManager: "krop-connect", Force: true}
 	role := rbacv1apply.ClusterRole(o.role())
-	for _, rule := range o.rightsInWorkspace() {
+	for _, rule := range o.rightsInWorkspace(bound) {
 		role.WithRules(rbacv1apply.PolicyRule().WithAPIGroups(rule.APIGroups...).WithResources(rule.Resources...).WithResourceNames(rule.ResourceNames...).WithVerbs(rule.Verbs...))
 	}
 	if _, err := workspace.RbacV1().ClusterRoles().Apply(ctx, role, options); err != nil {

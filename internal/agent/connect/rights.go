@@ -1,6 +1,8 @@
 package connect
 
 import (
+	"slices"
+
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -11,8 +13,9 @@ func rule(resource schema.GroupResource, names []string, verbs ...string) rbacv1
 	return rbacv1.PolicyRule{APIGroups: []string{resource.Group}, Resources: []string{resource.Resource}, ResourceNames: names, Verbs: verbs}
 }
 
-// rightsInWorkspace can't be narrowed to the Secrets and ConfigMaps of instances, whose names are not known yet.
-func (o Options) rightsInWorkspace() []rbacv1.PolicyRule {
+// rightsInWorkspace can't be narrowed to the Secrets and ConfigMaps of instances, whose names are not known yet. Instances of any
+// bound API may be nested in those of the connected ones.
+func (o Options) rightsInWorkspace(bound []string) []rbacv1.PolicyRule {
 	rules := []rbacv1.PolicyRule{rule(api.LogicalClusters.GroupResource(), []string{api.LogicalCluster}, "get")}
 	if len(o.APIs) == 0 {
 		return rules
@@ -23,6 +26,11 @@ func (o Options) rightsInWorkspace() []rbacv1.PolicyRule {
 		rule(api.ConfigMaps.GroupResource(), nil, "get", "list", "watch"))
 	for _, name := range o.APIs {
 		rules = append(rules, rule(schema.ParseGroupResource(name), nil, "get", "list", "watch", "create", "patch", "delete"))
+	}
+	for _, name := range bound {
+		if !slices.Contains(o.APIs, name) {
+			rules = append(rules, rule(schema.ParseGroupResource(name), nil, "get", "list", "watch"))
+		}
 	}
 	for _, related := range o.Related {
 		resource := schema.GroupResource{Resource: related.Resource}

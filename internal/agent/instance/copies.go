@@ -1,15 +1,11 @@
 package instance
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -20,7 +16,6 @@ import (
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -29,96 +24,6 @@ var Copied = []schema.GroupVersionResource{api.Secrets, api.ConfigMaps}
 
 // payload are the fields of Secrets and ConfigMaps.
 var payload = []string{"data", "binaryData", "type", "immutable"}
-
-// parallelCopies bounds the requests of one instance at a time.
-const parallelCopies = 8
-
-// copyDown gives the cluster the Secrets and ConfigMaps that the remote instance has in its own namespace, and deletes the copies of
-// those that it no longer lists.
-func (p *pass) copyDown(ctx context.Context) error {
-	if p.local.GetNamespace() == "" || !engine.IsInstance(p.remote) {
-		return nil
-	}
-	rows, err := copiedRows(p.remote, p.remoteKey.Namespace)
-	if err != nil {
-		return err
-	}
-	before, err := copiedRows(p.local, p.remoteKey.Namespace)
-	if err != nil {
-		return err
-	}
-	failures := make([]error, len(rows)+len(before)) // in a fixed order, so that the status doesn't change from pass to pass
-	var copies errgroup.Group
-	copies.SetLimit(parallelCopies)
-	for i, row := range rows {
-		copies.Go(func() error { failures[i] = describe(row, p.copyChild(ctx, row)); return nil })
-	}
-	for i, row := range before {
-		if !slices.ContainsFunc(rows, func(now krop.ComposedResource) bool { return now.Key() == row.Key() }) {
-			copies.Go(func() error { failures[len(rows)+i] = describe(row, p.dropCopy(ctx, row)); return nil })
-		}
-	}
-	_ = copies.Wait() // the errors are in failures
-	if cmp.Or(failures[len(rows):]...) != nil {
-		p.remote = nil // the local status keeps the rows whose copies are yet to be deleted
-	}
-	return cmp.Or(failures...)
-}
-
-func copiedRows(instance *unstructured.Unstructured, namespace string) ([]krop.ComposedResource, error) {
-	composition, err := engine.CompositionOf(instance)
-	return slices.DeleteFunc(composition.Resources, func(row krop.ComposedResource) bool {
-		return row.Target != krop.TargetConsumer || !slices.Contains(Copied, row.GVR()) || row.Namespace != namespace || row.Name == ""
-	}), err
-}
-
-func describe(row krop.ComposedResource, err error) error {
-	switch {
-	case err == nil, isOutdated(err):
-		return err
-	case api.IsProblem(err), isRejection(err), apierrors.IsForbidden(err):
-		return api.Problemf(api.ReasonCopyFailed, "%s %s can't be copied to this cluster: %v", row.Kind, row.Name, err)
-	default:
-		return fmt.Errorf("copying %s %s: %w", row.Kind, row.Name, err)
-	}
-}
-
-func (p *pass) copyChild(ctx context.Context, row krop.ComposedResource) error {
-	if row.UID == "" {
-		return nil // krop is yet to create it, and the instance isn't ready
-	}
-	source, err := p.Workspace.Resource(row.GVR()).Namespace(row.Namespace).Get(ctx, row.Name, metav1.GetOptions{})
-	switch {
-	case plane.IsGone(err) || err == nil && source.GetUID() != row.UID:
-		if row.State == krop.StateReady {
-			return errors.New("the workspace doesn't have the object that the instance lists")
-		}
-		return nil
-	case err != nil:
-		return err
-	}
-	p.observe(InWorkspace, source)
-	if isCredentialOfCluster(source) {
-		return nil
-	}
-	wanted := counterpart(source, Key{Namespace: p.local.GetNamespace(), Name: row.Name}, payload...)
-	wanted.SetLabels(merged(wanted.GetLabels(), map[string]string{api.LabelCopyOf: string(p.local.GetUID())}))
-	wanted.SetOwnerReferences([]metav1.OwnerReference{{
-		APIVersion: p.local.GetAPIVersion(), Kind: p.local.GetKind(), Name: p.local.GetName(), UID: p.local.GetUID(), Controller: new(true),
-	}})
-	return p.copiesInCluster(row).write(ctx, wanted)
-}
-
-func (p *pass) dropCopy(ctx context.Context, row krop.ComposedResource) error {
-	return p.copiesInCluster(row).drop(ctx, row.Name)
-}
-
-func (p *pass) copiesInCluster(row krop.ComposedResource) copies {
-	return copies{
-		in: p.Objects.Resource(row.GVR()).Namespace(p.local.GetNamespace()), side: InCluster, observe: p.observe,
-		isOwn: func(object metav1.Object) bool { return metav1.IsControlledBy(object, p.local) },
-	}
-}
 
 // isCredentialOfCluster says whether a Secret would make an API server issue or accept a token.
 func isCredentialOfCluster(object *unstructured.Unstructured) bool {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/tools/record"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // Key names an object. The namespace is empty for a cluster-scoped one.
@@ -59,6 +60,8 @@ type Kind struct {
 	Bindings []api.Binding
 	// ReportsGeneration says that status.observedGeneration is krop's field, and none of the blueprint's.
 	ReportsGeneration bool
+	// Follow is called before a nested instance is read for a local one, which needs a pass whenever it or one of its children changes.
+	Follow func(local Key, nested krop.ComposedResource) error
 }
 
 // RemoteResource is the resource in the workspace.

@@ -9,9 +9,10 @@ spec:
     scope: Cluster
     spec:
       text: string | default="first"
+      namespace: string | default="default"
   resources:
   - id: settings
     template:
       apiVersion: v1
       kind: ConfigMap
-      metadata: {namespace: default, name: "${schema.metadata.name}-settings"}
+      metadata: {namespace: "${schema.spec.namespace}", name: "${schema.metadata.name}-settings"}

@@ -56,6 +56,8 @@ const (
 	AnnotationCopiedKeys = Prefix + "copied-keys"
 	// LabelCopyOf, on a Secret or ConfigMap in the cluster, is the UID of the instance there that it was copied for.
 	LabelCopyOf = Prefix + "instance-uid"
+	// LabelCopies, on a namespace of the cluster, says with true or false whether it gets the copies of cluster-scoped instances.
+	LabelCopies = Prefix + "copies"
 )
 
 // kube-bind's marks mean the same here, so that a cluster can change from its konnector to the agent.
