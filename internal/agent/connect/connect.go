@@ -72,7 +72,7 @@ func Prepare(ctx context.Context, user *rest.Config, o Options) (*Result, error)
 		return nil, err
 	}
 	bound, err := definition.Bound(ctx, workspace.Discovery().RESTClient())
-	if err != nil {
+	if err != nil && len(o.APIs) == 0 { // otherwise, an instance says so if the agent lacks the right to read a nested one
 		return nil, err
 	}
 	if o.APIs, err = o.chooseAPIs(ctx, workspace.Discovery().RESTClient(), bound); err != nil {

@@ -2,6 +2,7 @@ package definition
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -12,7 +13,8 @@ import (
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 )
 
-// Bound returns the APIs of krop that a workspace has bound, sorted. The user has to be allowed to list its APIBindings.
+// Bound returns the APIs of krop that a workspace has bound, sorted. The user has to be allowed to list its APIBindings. If some
+// can't be read, it returns the others with the error.
 func Bound(ctx context.Context, workspace rest.Interface) ([]string, error) {
 	var bindings struct {
 		Items []struct {
@@ -29,6 +31,7 @@ func Bound(ctx context.Context, workspace rest.Interface) ([]string, error) {
 		return nil, err
 	}
 	var names []string
+	var unread []error
 	for _, binding := range bindings.Items {
 		for _, bound := range binding.Status.BoundResources {
 			reader := Reader{Resource: schema.GroupResource(bound)}
@@ -36,10 +39,10 @@ func Bound(ctx context.Context, workspace rest.Interface) ([]string, error) {
 			case err == nil:
 				names = append(names, reader.Resource.String())
 			case !api.IsProblem(err):
-				return nil, fmt.Errorf("%s: %w", reader.Resource, err)
+				unread = append(unread, fmt.Errorf("%s: %w", reader.Resource, err))
 			}
 		}
 	}
 	slices.Sort(names)
-	return slices.Compact(names), nil
+	return slices.Compact(names), errors.Join(unread...)
 }
