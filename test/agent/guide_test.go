@@ -70,8 +70,7 @@ func TestLongTheGuidesLeadFromAClusterToAHost(t *testing.T) {
 	const hosts, clusters = "hosts.md", "clusters.md"
 	r.types("host", r.block(hosts, "set-credentials"))
 	r.types("provider", r.block(hosts, "regions/hosts.yaml"), r.block(hosts, "regions/blueprint.yaml"))
-	bind, order, _ := strings.Cut(r.block(hosts, "regions/orders.yaml"), "\n")
-	contains(t, r.types("consumer", bind, r.block(hosts, "krop connect"), order, `echo "$KUBECONFIG"`), "orders-connection", "cluster.kubeconfig")
+	contains(t, r.types("provider", r.block(clusters, "regions/orders.yaml")), "orders-connection")
 
 	contains(t, r.types("cluster", "kubectl get postgresdatabase orders -o jsonpath={.status.composition.host}"), "eu")
 	namespace := r.types("host", "kubectl get statefulsets -A --field-selector=metadata.name=orders -o jsonpath='{.items[?(@.status.readyReplicas==1)].metadata.namespace}'")
