@@ -18,10 +18,15 @@ type Users struct {
 	Blueprints *registry.Records
 	Catalog    *registry.Catalog
 	Orphans    *orphan.Ledger
+	// Functions may be nil.
+	Functions *registry.Records
 }
 
-// of describes the blueprints that name a Host, and counts the instances and orphans that are on it. It fails unless it knows them all.
+// of describes the Functions and blueprints that name a Host, and counts the instances and orphans that are on it. It fails unless it knows them all.
 func (u *Users) of(ctx context.Context, key v1alpha1.HostKey) (users []string, err error) {
+	if users, err = u.functionsOn(ctx, key); err != nil {
+		return nil, err
+	}
 	blueprints, err := u.Blueprints.ListIn(ctx, key.Cluster)
 	if err != nil {
 		return nil, err
@@ -40,6 +45,19 @@ func (u *Users) of(ctx context.Context, key v1alpha1.HostKey) (users []string, e
 	})
 	if len(orphans) > 0 {
 		users = append(users, v1alpha1.Count(len(orphans), "orphan"))
+	}
+	return users, err
+}
+
+func (u *Users) functionsOn(ctx context.Context, key v1alpha1.HostKey) (users []string, _ error) {
+	if u.Functions == nil {
+		return nil, nil
+	}
+	functions, err := u.Functions.ListIn(ctx, key.Cluster)
+	for _, function := range functions {
+		if host, _, _ := unstructured.NestedString(function.Object, "spec", "host"); host == key.Name {
+			users = append(users, fmt.Sprintf("Function %q", function.GetName()))
+		}
 	}
 	return users, err
 }
