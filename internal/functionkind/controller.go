@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apiserver/pkg/authentication/user"
 
 	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/function"
@@ -28,6 +29,12 @@ type Providers interface {
 	HasLeft(ctx context.Context, cluster logicalcluster.Name) bool
 }
 
+// Planes reaches providers' workspaces. *plane.Set is one.
+type Planes interface {
+	plane.Planes
+	DeniedTo(ctx context.Context, who user.Info, export v1alpha1.ExportKey, rights []plane.Right) ([]plane.Right, error)
+}
+
 // Images runs the Functions that have an image. Except for Admit, an error should be a *function.Problem in words for the provider.
 type Images interface {
 	// Admit checks a new Function. The error is a Status.
@@ -43,7 +50,7 @@ type Images interface {
 // Config is what a Controller is made from.
 type Config struct {
 	// Planes reads Secrets and the rights of authors.
-	Planes *plane.Set
+	Planes Planes
 	// Allowed has the addresses that may be called with TLS, and AllowedPlaintext those that may be called without.
 	Allowed, AllowedPlaintext dialer.AllowList
 	// Images may be nil. Functions with an image are then rejected.

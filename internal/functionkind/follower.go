@@ -36,7 +36,7 @@ type follower struct {
 	key   v1alpha1.FunctionKey
 	stop  context.CancelFunc
 	woken chan struct{}
-	// started is closed by start, once there is a state. Only run writes that.
+	// started is closed by start, once the first state is known or overdue. Only run writes the state.
 	started chan struct{}
 	start   func()
 	state   atomic.Pointer[state]
@@ -58,6 +58,7 @@ func newFollower(c *Controller, key v1alpha1.FunctionKey, stop context.CancelFun
 	f := &follower{Controller: c, key: key, stop: stop, woken: make(chan struct{}, 1), started: make(chan struct{})}
 	f.start = sync.OnceFunc(func() { close(f.started) })
 	f.state.Store(&state{problem: errUnread})
+	time.AfterFunc(callTime(c.Limits), f.start) // calls must not wait longer for a Secret than for a function
 	return f
 }
 
@@ -182,9 +183,13 @@ func (f *follower) set(next state) {
 	f.start()
 }
 
+func callTime(limits budget.Limits) time.Duration {
+	return time.Duration(limits.Of(budget.FunctionSeconds)) * time.Second
+}
+
 // close lets the calls end that are under way.
 func (s *state) close(limits budget.Limits) {
 	if s.connection != nil {
-		time.AfterFunc(2*time.Duration(limits.Of(budget.FunctionSeconds))*time.Second, s.connection.Close)
+		time.AfterFunc(2*callTime(limits), s.connection.Close)
 	}
 }
