@@ -90,9 +90,6 @@ type Problem struct {
 // Error is the message.
 func (p *Problem) Error() string { return p.Message }
 
-// Timeout tells callers not to ask for a quick retry, as it does for net.Error.
-func (p *Problem) Timeout() bool { return p.Slow }
-
 // ProblemOf returns the Problem that an error is. It is nil for nil.
 func ProblemOf(err error) *Problem {
 	if problem, ok := errors.AsType[*Problem](err); ok || err == nil {

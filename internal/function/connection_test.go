@@ -145,7 +145,7 @@ func TestAFunctionThatIsDownIsUnavailableUntilItIsBack(t *testing.T) {
 	first.grpc.Stop()
 	for range 2 {
 		down := fails[*engine.UnavailableError](t, runner, call, `step "a"`, `function "a"`, "can't be reached")
-		equal(t, ProblemOf(down).Timeout(), false)
+		equal(t, ProblemOf(down).Slow, false)
 	}
 	behind.Store(second)
 	succeeds(t, wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
@@ -194,6 +194,6 @@ func TestAProbeReplacesADeadConnection(t *testing.T) {
 	answers := func(ctx context.Context) (bool, error) { return connection.Probe(ctx) == nil, nil }
 	succeeds(t, wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, answers))
 	latest.Load().Store(true)
-	equal(t, ProblemOf(connection.Probe(t.Context())).Timeout(), true)
+	equal(t, ProblemOf(connection.Probe(t.Context())).Slow, true)
 	succeeds(t, wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, answers))
 }

@@ -29,7 +29,7 @@ func TestASlowFunctionTimesOut(t *testing.T) {
 	s, _, _ := hanging(t)
 	connection := s.connect(t, budget.Limits{budget.FunctionSeconds: 1})
 	err := fails[*engine.UnavailableError](t, &Runner{Functions: Static{"a": connection}}, callOf(t, "a"), "within 1s", "--function-seconds")
-	equal(t, []bool{ProblemOf(err).Timeout(), connection.breaker.slow != nil}, []bool{true, true})
+	equal(t, []bool{ProblemOf(err).Slow, connection.breaker.slow != nil}, []bool{true, true})
 }
 
 func TestACallerThatGivesUpDoesNotMakeTheFunctionSlow(t *testing.T) {
@@ -38,7 +38,7 @@ func TestACallerThatGivesUpDoesNotMakeTheFunctionSlow(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	_, err := runner.Run(ctx, call)
-	equal(t, []bool{ProblemOf(err).Timeout(), runner.Functions.(Static)["a"].breaker.slow != nil}, []bool{false, false})
+	equal(t, []bool{ProblemOf(err).Slow, runner.Functions.(Static)["a"].breaker.slow != nil}, []bool{false, false})
 }
 
 func TestAfterATimeoutMostCallsFailWithoutWaiting(t *testing.T) {
