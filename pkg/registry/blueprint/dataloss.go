@@ -2,11 +2,13 @@ package blueprint
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
@@ -104,6 +106,9 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 	if w.dryRun {
 		w.warnOfChanges(ctx)
 	}
+	if !slices.ContainsFunc(missing, func(id string) bool { return !sum.lost[id].isOutage() }) {
+		return apierrors.NewServiceUnavailable(losses[0].Error()) // nobody should allow the loss of data to get past an outage
+	}
 	return invalid(after.Name, append(losses, field.Forbidden(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowDataLoss),
 		fmt.Sprintf("the change deletes objects that hold data: keep these resources with their names and targets, or set this annotation to %q",
 			strings.Join(append(allowed, missing...), ",")))))
@@ -113,10 +118,22 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 type loss struct {
 	certain, possible int
 	example           string
+	// pipelineError is why the pipeline has given no answer for the example, if that is what keeps its fate unknown.
+	pipelineError error
+}
+
+// isOutage says that nothing is known to be lost, and that a function is down.
+func (l *loss) isOutage() bool {
+	_, isDown := errors.AsType[*engine.UnavailableError](l.pipelineError)
+	return l.certain == 0 && isDown
 }
 
 // String is the detail of a field error.
 func (l *loss) String() string {
+	if l.certain == 0 && l.pipelineError != nil {
+		return fmt.Sprintf("krop could not find out whether the change deletes the data of %s, since the pipeline fails for %s: %s",
+			v1alpha1.Count(l.possible, "instance"), l.example, engine.Truncated(l.pipelineError.Error()))
+	}
 	if l.certain == 0 {
 		return fmt.Sprintf("krop could not find out in time whether the change deletes the data of %s, for example %s", v1alpha1.Count(l.possible, "instance"), l.example)
 	}

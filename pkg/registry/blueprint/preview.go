@@ -137,6 +137,8 @@ type effect struct {
 	host string
 	// failure is why the instance can't get the new revision.
 	failure error
+	// pipelineError is set if that is because the edited pipeline has given no usable answer.
+	pipelineError error
 }
 
 // run looks at instances until the time is up.
@@ -190,6 +192,9 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	if result != nil {
 		out.lost = resourcesOf(slices.DeleteFunc(slices.Clone(of.data), func(row v1alpha1.ComposedResource) bool { return p.keeps(result.Plan, of.instance, row) }))
 		out.exact, out.host = exactChildren(result.Plan), result.Plan.Host
+		if failure := result.Plan.PipelineError; failure != nil {
+			out.pipelineError = failure
+		}
 	}
 	if err == nil {
 		out.changes = result.Changes

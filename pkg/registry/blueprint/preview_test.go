@@ -33,6 +33,9 @@ func (p *previews) Preflight(ctx context.Context, request compose.Request) (*com
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
+	if failure := p.plan.PipelineError; failure != nil {
+		return &compose.Result{Plan: &p.plan}, failure
+	}
 	change := v1alpha1.ChildChange{ID: "a", Target: v1alpha1.TargetHost, Kind: "ConfigMap", Action: v1alpha1.ActionUpdate}
 	return &compose.Result{Plan: &p.plan, Changes: &v1alpha1.Changes{Children: []v1alpha1.ChildChange{change}}}, nil
 }

@@ -436,6 +436,7 @@ type setup struct {
 	dryRun     []string
 	limits     budget.Limits // from the next renew on
 	previews   previews
+	functions  functions
 }
 
 func start(t *testing.T) *setup {
@@ -510,6 +511,7 @@ func (s *setup) newMain(t *testing.T, newStore func(*kind.Kind, v1alpha1.ExportK
 	return blueprint.New(blueprint.Config{
 		Export: home, Blueprints: store, Revisions: s.revisions, Locks: locks, Catalog: s.catalog, Instances: builder,
 		Previews: &s.previews, Publisher: s.publisher, Rights: &s.rights, Controller: s.loop, Consumers: &s.holders, Routing: s.routing, Changes: s.kinds,
+		Functions: &s.functions,
 		Compiler: &blueprint.Compiler{
 			Limits: s.limits,
 			Schemas: func(context.Context, logicalcluster.Name) (blueprint.Schemas, error) {

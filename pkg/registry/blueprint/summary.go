@@ -55,7 +55,7 @@ func (s *summary) add(e effect) {
 	for _, id := range e.lost {
 		of := s.lost[id]
 		if of == nil {
-			of = &loss{example: describeInstance(e.instance)}
+			of = &loss{example: describeInstance(e.instance), pipelineError: e.pipelineError}
 			s.lost[id] = of
 		}
 		if e.changes != nil {

@@ -1,0 +1,74 @@
+package blueprint_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// functions are the names of the provider's Functions.
+type functions []string
+
+func (f *functions) Exists(_ context.Context, key v1alpha1.FunctionKey) (bool, error) {
+	return key.Cluster == provider && slices.Contains(*f, key.Name), nil
+}
+
+const piped = widgets + `
+  pipeline:
+    steps: [{name: first, function: one}, {name: second, function: two}]
+  resources:
+  - {id: config, holdsData: true, produced: {apiVersion: v1, kind: ConfigMap}}
+`
+
+func TestOnlyANewRevisionNeedsItsFunctions(t *testing.T) {
+	s := start(t)
+	s.functions = functions{"one"}
+	_, err := s.tryCreate(t, piped)
+	if found := causes(err); !apierrors.IsInvalid(err) || len(found) != 1 || found[0].Field != "spec.pipeline.steps[1].function" {
+		t.Fatalf("a blueprint with a missing Function: %v", err)
+	}
+	s.functions = functions{"one", "two"}
+	s.create(t, piped)
+
+	s.functions = nil
+	s.renew()
+	err = s.ensure(t)
+	if served, ok := s.catalog.Lookup(export); err != nil || !ok || served.TeardownOnly {
+		t.Errorf("it is not served after a restart: %v", err)
+	}
+}
+
+func TestAnEditWhosePipelineFailsSaysWhyItsDataIsAtRisk(t *testing.T) {
+	s := start(t)
+	s.functions = functions{"one", "two", "three"}
+	s.create(t, piped)
+	instances := s.addInstance(t)
+	stored, err := instances.List(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	next := stored[0].DeepCopy()
+	_ = unstructured.SetNestedMap(next.Object, map[string]any{"graphRevision": int64(1), "resources": []any{map[string]any{
+		"id": "config", "key": "a", "target": "consumer", "apiVersion": "v1", "kind": "ConfigMap", "resource": "configmaps", "name": "a", "uid": "1", "state": "Ready",
+	}}}, "status", "composition")
+	if _, err := instances.Record(t.Context(), &stored[0], next); err != nil {
+		t.Fatal(err)
+	}
+	for failure, is := range map[error]func(error) bool{
+		&engine.FatalError{Step: "second", Message: "broken"}:     apierrors.IsInvalid,
+		&engine.UnavailableError{Step: "second", Message: "down"}: apierrors.IsServiceUnavailable,
+	} {
+		s.previews.plan.PipelineError = &engine.ExpressionError{Message: failure.Error(), Cause: failure}
+		_, err := s.edit(t, false, sized, strings.Replace(piped, "function: two", "function: three", 1))
+		if !is(err) || !strings.Contains(err.Error(), "could not find out whether") || !strings.Contains(err.Error(), failure.Error()) {
+			t.Errorf("with %v: %v", failure, err)
+		}
+	}
+}
