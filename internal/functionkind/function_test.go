@@ -162,6 +162,18 @@ func TestAnImageIsRemovedBeforeItsFunction(t *testing.T) {
 	s.await("patient", gone)
 }
 
+func TestAForcedDeletionLeavesNothingOnAHostThatAnswers(t *testing.T) {
+	s := start(t, nil)
+	s.addRevision()
+	s.podsEnding.Store(true)
+	s.must(s.create("used", image))
+	s.await("used", "runs: true")
+	s.must(errors.Join(s.update("used", force), s.remove("used")))
+	s.await("used", "its pods are ending")
+	s.podsEnding.Store(false)
+	s.await("used", gone)
+}
+
 func TestFunctionsGoWithTheirWorkspaceOnceUnused(t *testing.T) {
 	s := start(t, nil)
 	revision := s.addRevision()

@@ -47,10 +47,10 @@ type setup struct {
 	address    string
 
 	// secret is what reading any Secret gives: an object or an error.
-	secret                 atomic.Pointer[any]
-	ending, left, hostDown atomic.Bool
-	running                sync.Map // the names of the Functions whose images run
-	warnings               string
+	secret                             atomic.Pointer[any]
+	ending, left, hostDown, podsEnding atomic.Bool
+	running                            sync.Map // the names of the Functions whose images run
+	warnings                           string
 }
 
 func start(t *testing.T, change func(*Config)) *setup {
@@ -146,6 +146,9 @@ func (s *setup) Endpoint(context.Context, *v1alpha1.Function) (function.Endpoint
 func (s *setup) Remove(_ context.Context, f *v1alpha1.Function) error {
 	if s.hostDown.Load() {
 		return &function.Problem{Reason: v1alpha1.ReasonHostUnreachable, Message: "the host is down"}
+	}
+	if s.podsEnding.Load() {
+		return &function.Problem{Reason: v1alpha1.ReasonPodsNotReady, Message: "its pods are ending"}
 	}
 	s.running.Delete(f.Name)
 	return nil

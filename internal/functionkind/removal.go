@@ -87,14 +87,14 @@ func (f *follower) finalize(ctx context.Context, deleted *v1alpha1.Function) err
 	return f.records.Finalize(ctx, stored)
 }
 
-// removeImage reports a failure in the status. If isLastTry is set, it only logs it.
-func (f *follower) removeImage(ctx context.Context, stored *v1alpha1.Function, isLastTry bool) error {
+// removeImage reports a failure in the status. If mayGiveUp is set, it only waits for pods that are ending, and logs other failures.
+func (f *follower) removeImage(ctx context.Context, stored *v1alpha1.Function, mayGiveUp bool) error {
 	if stored.Spec.Image == "" || f.Images == nil {
 		return nil
 	}
 	err := f.Images.Remove(ctx, stored)
 	switch {
-	case err != nil && isLastTry:
+	case err != nil && mayGiveUp && function.ProblemOf(err).Reason != v1alpha1.ReasonPodsNotReady:
 		klog.FromContext(ctx).Info("objects of a deleted function may remain on its host", "err", err)
 		return nil
 	case err != nil:
