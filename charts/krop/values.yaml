@@ -91,6 +91,8 @@ host:
   kubeconfigSecret: ""
   # Accepts another cluster as the host than the one that krop has used so far: the UID of its namespace kube-system.
   identity: ""
+  # An existing namespace in which krop runs the images of all providers' Functions. With inCluster, the chart grants the rights there.
+  functionNamespace: ""
 
 # How long krop keeps orphans without data, such as 72h. 24h if empty. The first period is for an absent binding, namespace or instance,
 # the second for an absent provider.

@@ -14,6 +14,7 @@ import (
 	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/fence"
 	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/internal/functionimage"
 	"go.opendefense.cloud/krop/internal/functionkind"
 	"go.opendefense.cloud/krop/internal/hostaccess"
 	"go.opendefense.cloud/krop/internal/hosts"
@@ -75,6 +76,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	functions := functionkind.New(functionkind.Config{
 		Planes: planes, Allowed: allowed, AllowedPlaintext: allowedPlaintext, Providers: to.publisher,
 		Owns: leases.Owns, Events: recorder, Limits: options.Limits, GracePeriod: options.ProviderGracePeriod,
+		Images: &functionimage.Runner{Planes: planes, Namespace: options.FunctionNamespace, Allowed: allowed},
 	})
 	pipelines := &function.Runner{Functions: functions, Limits: options.Limits, Cache: function.NewCache(options.Limits)}
 	index := protection.NewIndex(storage.Backend)

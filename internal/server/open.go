@@ -53,7 +53,9 @@ func openOrphans(ctx context.Context, h *home, store *kind.Store) (parts, error)
 }
 
 func openHosts(ctx context.Context, h *home, store *kind.Store) (parts, error) {
-	users := &hosts.Users{Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Catalog: h.catalog, Orphans: h.orphans}
+	users := &hosts.Users{
+		Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Functions: h.records(h.stores["Function"]), Catalog: h.catalog, Orphans: h.orphans,
+	}
 	h.hosts.Open(ctx, h.records(store), users)
 	storage := hosts.NewREST(h.hosts, store, h.config.Options.Limits)
 	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.hosts.Run}, nil

@@ -71,13 +71,14 @@ spec:
                 maxLength: 260
                 type: string
               host:
-                description: host names the Host of this workspace that runs the image.
-                  By default, the administrator's host does. It is immutable.
+                description: host names the Host of this workspace that runs the image,
+                  in its namespace krop-functions. By default, the administrator's
+                  host does. It is immutable.
                 maxLength: 253
                 type: string
               image:
-                description: image is a container image that krop runs on a host.
-                  It is immutable.
+                description: image is a container image that krop runs on a host,
+                  as REPOSITORY@sha256:DIGEST. It is immutable.
                 maxLength: 512
                 type: string
               plaintext:

@@ -82,6 +82,8 @@ func (o *Options) addClients(flags *pflag.FlagSet) {
 		"Accept another cluster as the host: the UID of its namespace kube-system. Without it, any cluster but the first one counts as unreachable.")
 	flags.StringSliceVar(&o.HostNamespaces, "host-namespaces", o.HostNamespaces,
 		"Confine krop to these namespaces of the host, so that it needs no rights in others. By default, it uses all.")
+	flags.StringVar(&o.FunctionNamespace, "function-namespace", o.FunctionNamespace,
+		"Existing namespace of the host in which krop runs the images of all providers' Functions. krop has to reach its Services. If you change it, delete the old one. By default, no image runs there.")
 	flags.StringVar(&o.VirtualWorkspaces.URL, "virtual-workspaces-url", o.VirtualWorkspaces.URL,
 		"https://host:port at which kcp itself serves virtual workspaces. Set it if the shard's --shard-virtual-workspace-url points at krop.")
 	flags.StringVar(&o.VirtualWorkspaces.ProxyCertFile, "proxy-client-cert-file", o.VirtualWorkspaces.ProxyCertFile,

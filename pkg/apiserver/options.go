@@ -76,6 +76,8 @@ type Options struct {
 	HostIdentity string
 	// HostNamespaces confines krop to these namespaces of the host.
 	HostNamespaces []string
+	// FunctionNamespace is the namespace of the host in which the images of Functions run. If it is empty, none runs there.
+	FunctionNamespace string
 	// Workspace is the path of krop's own workspace. Empty means root:krop.
 	Workspace string
 	// ExternalURL is the address that shards reach krop at. Empty means the one that krop bootstrap was given.

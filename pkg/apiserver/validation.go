@@ -113,8 +113,26 @@ func (o *Options) validateHost() error {
 			return fmt.Errorf("--host-namespaces: %q is not the name of a namespace", namespace)
 		}
 	}
+	if err := o.validateFunctionNamespace(); err != nil {
+		return err
+	}
 	_, err := o.host()
 	return err
+}
+
+func (o *Options) validateFunctionNamespace() error {
+	switch namespace := o.FunctionNamespace; {
+	case namespace == "":
+		return nil
+	case len(content.IsDNS1123Label(namespace)) > 0:
+		return fmt.Errorf("--function-namespace: %q is not the name of a namespace", namespace)
+	case !o.HostInCluster && o.HostKubeconfig == "":
+		return errors.New("--function-namespace needs --host-in-cluster or --host-kubeconfig: without them there is no host")
+	case len(o.HostNamespaces) > 0 && !slices.Contains(o.HostNamespaces, namespace):
+		return fmt.Errorf("--function-namespace: add %q to --host-namespaces", namespace)
+	default:
+		return nil
+	}
 }
 
 // etcdPrefix is a path without empty segments, . or .., which would put keys somewhere else than the flag says.

@@ -13,7 +13,7 @@ func withOptions(t *testing.T) values {
 	t.Helper()
 	return with(t, "one-replica", values{
 		"kcp.workspace": "root:platform:krop", "storage.prefix": "/second", "storage.encryptionSecret": "keys",
-		"host.kubeconfigSecret": "host", "host.identity": "4f1c", "orphanGracePeriod": "72h", "providerGracePeriod": "1h30m",
+		"host.kubeconfigSecret": "host", "host.identity": "4f1c", "host.functionNamespace": "functions", "orphanGracePeriod": "72h", "providerGracePeriod": "1h30m",
 		"allowedPlaintextAddresses": []any{"*.functions.svc:9443"},
 		"allowedAddresses":          []any{"*.example.org:443", "10.8.0.0/16"},
 		"bootstrap":                 values{"enabled": true, "kubeconfigSecret": "admin"},
@@ -25,7 +25,7 @@ func TestValuesBecomeFlags(t *testing.T) {
 	chart := mustRender(t, withOptions(t))
 	pods := podsOf(t, chart)
 	for i, flags := range [][]string{
-		{"serve", workspace, "--etcd-prefix=/second", "--host-identity=4f1c", "--orphan-grace-period=72h", "--provider-grace-period=1h30m", "--allowed-plaintext-addresses=*.functions.svc:9443", "--allowed-addresses=*.example.org:443,10.8.0.0/16"},
+		{"serve", workspace, "--etcd-prefix=/second", "--host-identity=4f1c", "--function-namespace=functions", "--orphan-grace-period=72h", "--provider-grace-period=1h30m", "--allowed-plaintext-addresses=*.functions.svc:9443", "--allowed-addresses=*.example.org:443,10.8.0.0/16"},
 		{"bootstrap", workspace},
 	} {
 		for _, flag := range flags {

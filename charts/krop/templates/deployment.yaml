@@ -112,6 +112,9 @@ spec:
             {{- if $v.host.kubeconfigSecret }}
             - --host-kubeconfig=/etc/krop/host/kubeconfig
             {{- end }}
+            {{- with $v.host.functionNamespace }}
+            - --function-namespace={{ . }}
+            {{- end }}
             {{- with $v.host.identity }}
             - --host-identity={{ . }}
             {{- end }}

@@ -61,13 +61,13 @@ type FunctionSpec struct {
 	// +optional
 	Plaintext bool `json:"plaintext,omitempty"`
 
-	// image is a container image that krop runs on a host. It is immutable.
+	// image is a container image that krop runs on a host, as REPOSITORY@sha256:DIGEST. It is immutable.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Image string `json:"image,omitempty"`
 
-	// host names the Host of this workspace that runs the image. By default, the administrator's host does. It is immutable.
+	// host names the Host of this workspace that runs the image, in its namespace krop-functions. By default, the administrator's host does. It is immutable.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
