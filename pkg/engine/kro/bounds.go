@@ -20,6 +20,9 @@ func (c *compilation) checkSize() bool {
 	if c.stage != Submitted {
 		return true
 	}
+	if pipeline := c.spec.Pipeline; pipeline != nil && !c.within(pipelinePath().Child("steps"), budget.PipelineSteps, len(pipeline.Steps)) {
+		return false
+	}
 	path := field.NewPath("spec", "resources")
 	return c.within(path, budget.Resources, len(c.resources)) && c.checkExpandedSchema() && c.checkExpressions()
 }
