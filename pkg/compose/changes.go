@@ -248,5 +248,10 @@ func (c *changing) unmarked(object *unstructured.Unstructured) *unstructured.Uns
 	if object == nil {
 		return nil
 	}
-	return engine.Unmarked(object, c.request.Instance.GetUID())
+	out := engine.Unmarked(object, c.request.Instance.GetUID())
+	if _, isProduced := out.GetAnnotations()[v1alpha1.AnnotationProducedKey]; isProduced {
+		unstructured.RemoveNestedField(out.Object, "metadata", "annotations", v1alpha1.AnnotationProducedKey)
+		unstructured.RemoveNestedField(out.Object, "metadata", "labels", v1alpha1.LabelComposite)
+	}
+	return out
 }

@@ -11,13 +11,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -485,6 +489,57 @@ func TestReadinessConditionsResultsAndTTL(t *testing.T) {
 	}
 }
 
+// ownEvents writes events to the test's API server.
+type ownEvents struct{}
+
+func (ownEvents) Config(context.Context, v1alpha1.Target, v1alpha1.ExportKey, logicalcluster.Name) (*rest.Config, error) {
+	return rest.CopyConfig(server.Admin), nil
+}
+
+func TestResultsBecomeEventsWhenTheyChange(t *testing.T) {
+	f, fn := newPipeline(t, produced, "a")
+	f.composer.Events = events.New(ownEvents{}, unaccepted(""))
+	go f.composer.Events.Run(t.Context())
+	result := engine.StepResult{Step: "render", Message: "first", ForConsumer: true}
+	fn.edit(func(_ *engine.Call, answer *engine.Answer) {
+		answer.Results = []engine.StepResult{{Step: "render", Message: "internal"}, result}
+	})
+	f.write()
+	f.reconcile()
+	result.Reason, result.Message, result.Warning = "Deprecated", "second", true
+	f.reconcile()
+
+	var got []string
+	err := wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+		list, err := f.client.CoreV1().Events(f.consumerNamespace).List(ctx, metav1.ListOptions{})
+		if got = nil; err != nil {
+			return false, err
+		}
+		for _, event := range list.Items {
+			got = append(got, fmt.Sprintf("%s %s %dx %s", event.Type, event.Reason, event.Count, event.Message))
+		}
+		slices.Sort(got)
+		return len(got) >= 2, nil // they are written in order
+	})
+	if want := []string{`Normal FunctionResult 1x step "render": first`, `Warning Deprecated 1x step "render": second`}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("events are %q: %v", got, err)
+	}
+}
+
+func TestAProducedChildTakesNoObjectOfOthers(t *testing.T) {
+	f, fn := newPipeline(t, produced, "a")
+	f.write()
+	f.put(f.consumerNamespace, "theirs", nil, map[string]string{"owner": "somebody"})
+	if err := f.update(names("a", "theirs")); !apierrors.IsAlreadyExists(err) {
+		t.Errorf("an update gives %v", err)
+	}
+	fn.edit(func(_ *engine.Call, answer *engine.Answer) { answer.Objects["b"] = desiredMap("theirs", nil) })
+	f.reconcile()
+	if row := rows(t, f.store.get())["configs"][1]; row.Reason != v1alpha1.ReasonNameTaken || row.UID != "" {
+		t.Errorf("row is %+v", row)
+	}
+}
+
 func TestChangesHideWhatAPipelineMayHaveCopiedFromASecret(t *testing.T) {
 	const secret = "  - id: token\n    template: {apiVersion: v1, kind: Secret, metadata: {name: token}, stringData: {key: hunter2}}\n"
 	for name, test := range map[string]struct {
@@ -504,6 +559,9 @@ func TestChangesHideWhatAPipelineMayHaveCopiedFromASecret(t *testing.T) {
 			changes, _ := f.changes()
 			at := slices.IndexFunc(changes.Children, func(change v1alpha1.ChildChange) bool { return change.ID == "configs" })
 			shown := slices.ContainsFunc(changes.Children[at].Fields, func(field v1alpha1.FieldChange) bool { return strings.Contains(string(field.New), "hunter2") })
+			if slices.ContainsFunc(changes.Children[at].Fields, func(field v1alpha1.FieldChange) bool { return strings.HasPrefix(field.Path, "metadata") }) {
+				t.Errorf("marks are listed: %+v", changes.Children[at].Fields)
+			}
 			if shown == test.hidden || changes.Children[at].Action != v1alpha1.ActionCreate {
 				t.Errorf("the value is shown: %v, in %+v", shown, changes.Children[at])
 			}

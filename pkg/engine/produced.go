@@ -231,6 +231,20 @@ func (r *production) dropsAll() bool {
 	return false
 }
 
+// AwaitsPipeline says whether it is too early to say that a child is dropped, although the plan doesn't have it: the pipeline has
+// failed, or has returned the child's key for a node that has to wait. id is that of the child's node in the plan's program.
+func (p *Plan) AwaitsPipeline(id v1alpha1.NodeID, row v1alpha1.ComposedResource) bool {
+	node := p.Node(id)
+	switch {
+	case node == nil || !p.incomplete[id] || !node.undecided() || !node.couldRender(row):
+		return false
+	case p.PipelineError != nil:
+		return !errors.Is(p.PipelineError, ErrEmptyAnswer)
+	default:
+		return node.Produced && node.Outcome == Pending && p.Answer != nil && p.Answer.Objects[row.ProducedKey].Object != nil
+	}
+}
+
 // CallsFunctions says whether the plan depends on the reply to a call.
 func (p *Plan) CallsFunctions() bool { return p.called }
 

@@ -296,6 +296,22 @@ func TestAnyChangeOfThePipelinePutsItsDataAtRisk(t *testing.T) {
 	}
 }
 
+func TestAChildIsNotDroppedWhileThePipelineFailsOrItsNodeWaits(t *testing.T) {
+	program, instance := compilePiped(t).Program, pipedInstance(t, "plain")
+	row := v1alpha1.ComposedResource{Target: v1alpha1.TargetConsumer, APIVersion: "v1", Resource: "secrets", Name: "root", ProducedKey: "admin"}
+	const server = "web: {apiVersion: apps/v1, kind: Deployment}\n"
+	for text, want := range map[string]bool{
+		server + "admin: {apiVersion: v1, kind: Secret}": true,
+		server + "admin: {apiVersion: v1, kind: Other}":  true,
+		server: false,
+		"{}":   false,
+	} {
+		if got := planAnswered(program, instance, nil, answerOf(t, text)).AwaitsPipeline("logins", row); got != want {
+			t.Errorf("%q: got %v", text, got)
+		}
+	}
+}
+
 func TestAPipelineHasBounds(t *testing.T) {
 	for want, edit := range map[string]func(*v1alpha1.ResourceGraphDefinitionSpec){
 		"spec.pipeline.steps": func(spec *v1alpha1.ResourceGraphDefinitionSpec) {
