@@ -59,9 +59,9 @@ demo: build kcp-binaries ## Start a real kcp and krop, play the story of a provi
 	@hack/progress.sh "Compiling the demo" go build -o bin/krop-demo ./test/demo
 	@exec bin/krop-demo
 
-playground: build kcp-binaries host-binaries ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster
+playground: build kcp-binaries host-binaries $(if $(filter 1,$(FUNCTIONS)),function-binaries) ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster, FUNCTIONS=1 two composition functions
 	@hack/progress.sh "Compiling the playground" go build -o bin/krop-playground ./cmd/krop-playground
-	@exec bin/krop-playground run --end-with-parent --dir "$(PLAYGROUND_DIR)" --port "$(PLAYGROUND_PORT)" $(topology) $(if $(filter 1,$(CLUSTER)),--cluster)
+	@exec bin/krop-playground run --end-with-parent --dir "$(PLAYGROUND_DIR)" --port "$(PLAYGROUND_PORT)" $(topology) $(if $(filter 1,$(CLUSTER)),--cluster) $(if $(filter 1,$(FUNCTIONS)),--functions)
 
 playground-clean: ## Forget the data of the playground
 	@go run ./cmd/krop-playground clean --dir "$(PLAYGROUND_DIR)"
@@ -122,7 +122,7 @@ fuzz: ## Run each fuzzer for FUZZ_TIME=5m; FUZZ=FuzzPlan runs one
 chromium:
 	@hack/chromium.sh
 
-chaos: build testbed-binaries ## Use krop while its servers and connections fail, for MINUTES=5; SEED= repeats a run, ONLY=agent plays one part, RACE=1 looks for data races in krop
+chaos: build testbed-binaries ## Use krop while its servers and connections fail, for MINUTES=5; SEED= repeats a run, ONLY=agent or ONLY=functions plays one part, RACE=1 looks for data races in krop
 	@hack/progress.sh "Compiling the chaos test" go build -o bin/krop-chaos ./test/chaos
 	@exec $(if $(race),hack/races.sh) bin/krop-chaos --minutes="$(MINUTES)" $(topology) $(if $(SEED),--seed="$(SEED)") $(if $(SKIP),--skip="$(SKIP)") $(if $(ONLY),--only="$(ONLY)")
 

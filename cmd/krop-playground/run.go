@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 
@@ -17,7 +18,8 @@ const readyLine = "playground ready"
 
 func runCommand() *cobra.Command {
 	var options testbed.Options
-	var endWithParent, withCluster bool
+	var endWithParent bool
+	var with extras
 	command := &cobra.Command{
 		Use:   "run",
 		Short: "Start everything and stay until interrupted",
@@ -34,7 +36,7 @@ func runCommand() *cobra.Command {
 			}
 			options.Checkout = filepath.Dir(filepath.Dir(executable)) // it lies in bin/
 			options.Progress = os.Stderr
-			return run(command.Context(), withHost(options), withCluster)
+			return run(command.Context(), withHost(options), with)
 		},
 	}
 	flags := command.Flags()
@@ -45,24 +47,22 @@ func runCommand() *cobra.Command {
 		fmt.Sprintf("%s, %s for kcp behind its proxies, or %s for two shards, which take %d more ports",
 			testbed.TwoProcesses, testbed.Production, testbed.Sharded, testbed.ShardPortCount))
 	flags.BoolVar(&options.WithoutKrop, "without-krop", false, "leave out krop")
-	flags.BoolVar(&withCluster, "cluster", false, "add an ordinary cluster that is connected to the consumer's workspace, at free ports")
+	flags.BoolVar(&with.cluster, "cluster", false, "add an ordinary cluster that is connected to the consumer's workspace, at free ports")
+	flags.BoolVar(&with.functions, "functions", false, fmt.Sprintf(
+		"add the provider's Functions go-templating and patch-and-transform, at --port plus %d and %d (Linux)", functionPortOffset, functionPortOffset+1))
 	flags.BoolVar(&endWithParent, "end-with-parent", false, "end when the process that started this one ends (Linux)")
 	return command
 }
 
 // run returns nil when it was interrupted, and an error when a server could not be started or ended by itself.
-func run(ctx context.Context, options testbed.Options, withCluster bool) error {
+func run(ctx context.Context, options testbed.Options, with extras) error {
 	bed, err := testbed.Start(ctx, options)
 	if err != nil {
 		return explained(err)
 	}
-	restarted := map[*testbed.Server]string{bed.Krop: "krop"}
-	if withCluster {
-		agent, err := addCluster(ctx, bed)
-		if err != nil {
-			return errors.Join(err, bed.Stop())
-		}
-		restarted[agent] = "the agent"
+	restarted, err := with.add(ctx, bed, options.BasePort)
+	if err != nil {
+		return errors.Join(err, bed.Stop())
 	}
 	fmt.Printf("kubeconfigs are in %s\n%s\n", bed.Dir(), readyLine)
 	err = stay(ctx, bed, restarted)
@@ -70,7 +70,30 @@ func run(ctx context.Context, options testbed.Options, withCluster bool) error {
 	return errors.Join(err, bed.Stop())
 }
 
-// stay starts krop or the agent again when it has ended, so that one can see what a crash does. It returns at an interrupt,
+// extras are what a playground has only on request.
+type extras struct{ cluster, functions bool }
+
+// add starts them, and returns the servers that are started again when they end, with their names.
+func (e extras) add(ctx context.Context, bed *testbed.Bed, basePort int) (map[*testbed.Server]string, error) {
+	restarted := map[*testbed.Server]string{bed.Krop: "krop"}
+	if e.functions {
+		functions, err := addFunctions(ctx, bed, basePort)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(restarted, functions)
+	}
+	if e.cluster {
+		agent, err := addCluster(ctx, bed)
+		if err != nil {
+			return nil, err
+		}
+		restarted[agent] = "the agent"
+	}
+	return restarted, nil
+}
+
+// stay starts krop, the agent or a function again when it has ended, so that one can see what a crash does. It returns at an interrupt,
 // or when another server has ended.
 func stay(ctx context.Context, bed *testbed.Bed, restarted map[*testbed.Server]string) error {
 	for {
