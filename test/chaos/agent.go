@@ -66,7 +66,7 @@ func (r *agentRun) prepareCluster(ctx context.Context) (err error) {
 	if err := r.bed.Apply(ctx, testbed.Provider, vaultsBlueprint); err != nil {
 		return err
 	}
-	if _, err := r.bed.Kubectl(testbed.Consumer).Run(ctx, "krop", "bind", "root:provider:"+vaults.GroupResource().String(), "--timeout=2m"); err != nil {
+	if err := r.bed.Bind(ctx, testbed.Consumer, vaults.Resource, vaults.GroupResource().String()); err != nil {
 		return err
 	}
 	if r.cluster, err = r.bed.StartCluster(ctx, "cluster"); err != nil {

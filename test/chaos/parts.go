@@ -14,6 +14,7 @@ var allParts = []struct {
 }{
 	{"krop", chaos},
 	{"agent", agentChaos},
+	{"functions", functionChaos},
 }
 
 func partNames() (names []string) {
