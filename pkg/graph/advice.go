@@ -47,6 +47,8 @@ func (c Commands) advise(instance Instance, owner *Graph, node Node) *Advice {
 		return false
 	}
 	switch {
+	case node.blamesPipeline(): // first: a function can say anything
+		return advisePipeline(instance, node.Reason)
 	case says(engine.AcceptClaim):
 		return c.acceptClaims(owner.Instance)
 	case says("the provider's workspace: grant it"):
@@ -102,6 +104,8 @@ func (c Commands) acceptClaims(owner Instance) *Advice {
 // adviseInstance is for causes that are of no child.
 func (c Commands) adviseInstance(instance Instance) *Advice {
 	switch {
+	case ofPipeline.MatchString(instance.Message):
+		return advisePipeline(instance, "")
 	case strings.Contains(instance.Message, "finalizers"):
 		return &Advice{Text: removeFinalizers, Command: instance.edit()}
 	case strings.HasPrefix(instance.Message, "status: "):

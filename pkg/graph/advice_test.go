@@ -1,6 +1,7 @@
 package graph_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -42,6 +43,32 @@ func TestAdviceNamesWhereABadValueComesFrom(t *testing.T) {
 			},
 			Edges: []graph.Edge{{From: "net", To: "map", Label: "spec.size, status.range"}, {From: "far", To: "map", Label: "data.net"}},
 		}, want)
+	}
+}
+
+func TestATakenNameIsNotBlamedOnWhatTheChildReads(t *testing.T) {
+	wantExplained(t, &graph.Graph{
+		Instance: graph.Instance{Kind: "App", Name: "web", Ready: metav1.ConditionFalse},
+		Nodes: []graph.Node{
+			{ID: "net", ResourceID: "net", Kind: "Net", Health: graph.Healthy},
+			{ID: "map", ResourceID: "map", Kind: "ConfigMap", State: v1alpha1.StateFailed, Health: graph.Unhealthy, Reason: v1alpha1.ReasonNameTaken, Message: "taken"},
+		},
+		Edges: []graph.Edge{{From: "net", To: "map"}},
+	}, "Correct the instance, so that")
+}
+
+func TestAProducedResourceFollowsWhatThePipelineReads(t *testing.T) {
+	blueprint := &v1alpha1.ResourceGraphDefinition{}
+	if err := yaml.Unmarshal([]byte(`{spec: {pipeline: {reads: [sizes], steps: [{credentials: {api: token}}]}, resources: [
+  {id: sizes, externalRef: {kind: ConfigMap}}, {id: token, externalRef: {kind: Secret}}, {id: servers, produced: {kind: StatefulSet, after: [sizes]}}]}}`), blueprint); err != nil {
+		t.Fatal(err)
+	}
+	g, err := graph.OfBlueprint(blueprint, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := []graph.Edge{{From: "sizes", To: "servers"}, {From: "token", To: "servers"}}; !slices.Equal(g.Edges, want) || g.Nodes[2].Kind != "StatefulSet" {
+		t.Errorf("%+v", g)
 	}
 }
 

@@ -30,7 +30,7 @@ func OfBlueprint(blueprint *v1alpha1.ResourceGraphDefinition, reads map[string][
 			return nil, fmt.Errorf("resource %s: %w", resource.ID, err)
 		}
 		builder.append(node)
-		composition.Resources = append(composition.Resources, v1alpha1.ComposedResource{ID: resource.ID, DependsOn: reads[resource.ID]})
+		composition.Resources = append(composition.Resources, v1alpha1.ComposedResource{ID: resource.ID, DependsOn: slices.Concat(reads[resource.ID], pipelineInputs(blueprint.Spec.Pipeline, resource))})
 	}
 	root := Instance{
 		APIVersion: v1alpha1.GroupVersion.String(), Kind: blueprintKind, Resource: "resourcegraphdefinitions", Name: blueprint.Name,
@@ -57,9 +57,16 @@ func declaredNode(resource v1alpha1.Resource) (Node, error) {
 	if len(resource.IncludeWhen) > 0 {
 		traits = append(traits, "conditional")
 	}
+	if resource.Produced != nil {
+		traits = append(traits, "produced by the pipeline")
+	}
 	node := Node{ID: resource.ID, ResourceID: resource.ID, Plane: resource.Target, Message: strings.Join(traits, ", ")}
 	if reference := resource.ExternalRef; reference != nil {
 		node.APIVersion, node.Kind, node.Name, node.External = reference.APIVersion, reference.Kind, reference.Metadata.Name, true
+		return node, nil
+	}
+	if produced := resource.Produced; produced != nil {
+		node.APIVersion, node.Kind = produced.APIVersion, produced.Kind
 		return node, nil
 	}
 	var template unstructured.Unstructured // no ObjectMeta: labels may be one expression

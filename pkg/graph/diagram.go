@@ -13,7 +13,7 @@ var planes = []v1alpha1.Target{v1alpha1.TargetConsumer, v1alpha1.TargetProvider,
 
 // Label is what a node is called in a diagram: its resource, and the object below.
 func (n Node) Label() []string {
-	lines := []string{n.ResourceID}
+	lines := []string{n.title()}
 	if object := n.Object(); object != "" {
 		lines = append(lines, object)
 	}

@@ -186,7 +186,7 @@ func nodeOf(row v1alpha1.ComposedResource) Node {
 	return Node{
 		ID: row.ID, ResourceID: row.ID, Plane: row.Target,
 		APIVersion: row.APIVersion, Kind: row.Kind, Resource: row.Resource, Namespace: row.Namespace, Name: row.Name,
-		State: row.State, Health: healthOf(row.State), Message: row.Message, WaitingFor: row.WaitingFor,
+		State: row.State, Health: healthOf(row.State), Message: row.Message, WaitingFor: row.WaitingFor, Reason: row.Reason, Key: row.ProducedKey,
 	}
 }
 
@@ -233,10 +233,10 @@ func folded(rows []v1alpha1.ComposedResource) Node {
 	})
 	node := Node{
 		ID: first.ID, ResourceID: first.ID, Plane: first.Target, APIVersion: first.APIVersion, Kind: first.Kind, Resource: first.Resource,
-		State: first.State, Health: healthOf(first.State), Message: first.Message, WaitingFor: first.WaitingFor,
+		State: first.State, Health: healthOf(first.State), Message: first.Message, WaitingFor: first.WaitingFor, Reason: first.Reason,
 		Collection: &Collection{Total: len(rows)},
 	}
-	if first.State == v1alpha1.StateFailed {
+	if first.State == v1alpha1.StateFailed && !node.blamesPipeline() {
 		node.Message = engine.Describe(first) + ": " + first.Message
 	}
 	for _, row := range rows {

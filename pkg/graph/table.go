@@ -73,7 +73,7 @@ func (t *Table) addNodes(nodes []Node, indent string) {
 			branch, below = "└─ ", "   "
 		}
 		t.add(line{cells: [columns]string{
-			columnTree:    indent + branch + node.ResourceID,
+			columnTree:    indent + branch + node.title(),
 			columnObject:  objectText(node),
 			columnPlane:   strings.TrimSpace(string(node.Plane) + " " + node.Host),
 			columnState:   stateText(node),

@@ -77,6 +77,10 @@ type Node struct {
 	Health     Health         `json:"health"`
 	Message    string         `json:"message,omitempty"`
 	WaitingFor string         `json:"waitingFor,omitempty"`
+	// Reason names some causes of the state, as the inventory does.
+	Reason string `json:"reason,omitempty"`
+	// Key is the name under which a function has returned the object.
+	Key string `json:"key,omitempty"`
 	// CreatedAt is only known of objects that the reader may see.
 	CreatedAt *metav1.Time `json:"createdAt,omitempty"`
 	// Collection is set if the node stands for many children, or for the objects that a selector finds.

@@ -67,14 +67,14 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 		return out
 	}
 	for _, other := range causes[1:] {
-		if other.ResourceID != causes[0].ResourceID {
+		if other.ResourceID != causes[0].ResourceID && !other.blamesPipeline() {
 			out.Others = append(out.Others, other.ResourceID)
 		}
 	}
 	out.Others = slices.Compact(out.Others)
 	out.Waiting = g.waitingFor(causes[0])
 	for owner, cause := g, &causes[0]; cause != nil; owner, cause = cause.Graph, cause.Graph.cause() {
-		out.Path = append(out.Path, Step{ResourceID: cause.ResourceID, Message: cause.sentence()})
+		out.Path = append(out.Path, cause.step())
 		out.Advice = commands.advise(g.Instance, owner, *cause)
 	}
 	return out
@@ -168,6 +168,8 @@ func (g *Graph) waitingFor(node Node) []string {
 // rank orders causes: failures, then what the reader alone can resolve, then what somebody else is expected to do.
 func (n Node) rank() int {
 	switch {
+	case n.blamesPipeline():
+		return -1
 	case n.Health == Unhealthy:
 		return 0
 	case strings.Contains(n.Message, engine.AcceptClaim):

@@ -44,6 +44,7 @@ type blueprintList struct {
 
 // blueprintDetails are what the page of one blueprint shows.
 type blueprintDetails struct {
+	Steps      []pipelineStep     `json:"steps,omitempty"`
 	Blueprint  blueprintSummary   `json:"blueprint"`
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 	Nodes      []blueprintNode    `json:"nodes"`
@@ -62,7 +63,15 @@ type blueprintNode struct {
 	External    bool            `json:"external,omitempty"`
 	Collection  bool            `json:"collection,omitempty"`
 	Conditional bool            `json:"conditional,omitempty"`
+	Produced    bool            `json:"produced,omitempty"`
 	YAML        string          `json:"yaml"`
+}
+
+// pipelineStep is a step without its input, which may be long.
+type pipelineStep struct {
+	Name        string `json:"name"`
+	Function    string `json:"function"`
+	Conditional bool   `json:"conditional,omitempty"`
 }
 
 // revision is one of a blueprint, with the number of instances that follow it: nil if the user may not count them.
@@ -166,8 +175,13 @@ func draw(blueprint *v1alpha1.ResourceGraphDefinition) (*blueprintDetails, error
 		node := g.Nodes[i]
 		out.Nodes = append(out.Nodes, blueprintNode{
 			ID: node.ID, Plane: node.Plane, Host: node.Host, APIVersion: node.APIVersion, Kind: node.Kind, Name: node.Name, External: node.External,
-			Collection: len(resource.ForEach) > 0, Conditional: len(resource.IncludeWhen) > 0, YAML: string(text),
+			Collection: len(resource.ForEach) > 0, Conditional: len(resource.IncludeWhen) > 0, Produced: resource.Produced != nil, YAML: string(text),
 		})
+	}
+	if pipeline := blueprint.Spec.Pipeline; pipeline != nil {
+		for _, step := range pipeline.Steps {
+			out.Steps = append(out.Steps, pipelineStep{Name: step.Name, Function: step.Function, Conditional: len(step.IncludeWhen) > 0})
+		}
 	}
 	return out, nil
 }

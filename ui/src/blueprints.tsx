@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { Canvas, type Card } from './canvas'
 import { Details } from './details'
 import { useLive } from './live'
-import type { Blueprint as Summary, BlueprintDetails, BlueprintList, BlueprintNode, Revision } from './model'
+import type { Blueprint as Summary, BlueprintDetails, BlueprintList, BlueprintNode, PipelineStep, Revision } from './model'
 import { Badge, Conditions, Filter, Notice, Yaml } from './parts'
 import { blueprintLink } from './route'
 import { age } from './text'
@@ -70,6 +70,7 @@ export function Blueprint({ name }: { name: string }) {
         ) : (
           <aside class="details" aria-label="Revisions">
             <section><h3>Revisions</h3><Revisions revisions={value.revisions} /></section>
+            {value.steps && <section><h3>Pipeline</h3><Steps steps={value.steps} /></section>}
             {value.conditions?.length ? <section><h3>Conditions</h3><Conditions conditions={value.conditions} /></section> : null}
           </aside>
         )}
@@ -79,7 +80,7 @@ export function Blueprint({ name }: { name: string }) {
 }
 
 function toCard(node: BlueprintNode): Card {
-  const traits = [node.external && 'Only read', node.collection && 'One for each element', node.conditional && 'Conditional']
+  const traits = [node.external && 'Only read', node.collection && 'One for each element', node.produced && 'Produced by the pipeline', node.conditional && 'Conditional']
   return {
     id: node.id,
     plane: node.plane,
@@ -91,6 +92,22 @@ function toCard(node: BlueprintNode): Card {
     dashed: node.external,
     stack: node.collection ? 'forEach' : undefined,
   }
+}
+
+function Steps({ steps }: { steps: PipelineStep[] }) {
+  return (
+    <table class="list">
+      <thead><tr><th>Step</th><th>Function</th></tr></thead>
+      <tbody>
+        {steps.map((step) => (
+          <tr key={step.name}>
+            <td>{step.name}{step.conditional && <span class="muted"> (conditional)</span>}</td>
+            <td>{step.function}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
 }
 
 function Revisions({ revisions }: { revisions: Revision[] }) {

@@ -79,7 +79,7 @@ function toCard(node: Node): Card {
     plane: node.plane,
     host: node.host,
     kind: node.kind ?? '',
-    title: node.resourceId,
+    title: node.key ? `${node.resourceId}[${node.key}]` : node.resourceId,
     name: node.name,
     note: note(node),
     health: node.health,
@@ -95,6 +95,7 @@ function NodeSummary({ node }: { node: Node }) {
       {node.message && <p>{node.message}</p>}
       <dl>
         {node.name && <><dt>Name</dt><dd>{node.name}</dd></>}
+        {node.key && <><dt>Key in the pipeline</dt><dd>{node.key}</dd></>}
         {node.namespace && <><dt>Namespace</dt><dd>{node.namespace}</dd></>}
       </dl>
       {node.graph && <p><a href={instanceLink(node.graph.instance)}>Show what it consists of</a></p>}

@@ -33,6 +33,8 @@ export interface Node {
   health: Health
   message?: string
   waitingFor?: string
+  reason?: string
+  key?: string
   createdAt?: string
   collection?: { ready: number; total: number }
   external?: boolean
@@ -109,7 +111,14 @@ export interface BlueprintList {
   blueprints: Blueprint[]
 }
 
+export interface PipelineStep {
+  name: string
+  function: string
+  conditional?: boolean
+}
+
 export interface BlueprintDetails {
+  steps?: PipelineStep[]
   blueprint: Blueprint
   conditions?: Condition[]
   nodes: BlueprintNode[]
@@ -127,5 +136,6 @@ export interface BlueprintNode {
   external?: boolean
   collection?: boolean
   conditional?: boolean
+  produced?: boolean
   yaml: string
 }

@@ -27,6 +27,8 @@ function waiting(node: Node, value: string): string {
 
 /** What a card says below the name of an object. */
 export function note(node: Node): string {
+  if (node.reason === 'FunctionUnavailable') return 'A function is unavailable'
+  if (node.reason === 'PipelineFailed') return 'The pipeline has failed'
   if (node.waitingFor && !node.external) return waiting(node, node.waitingFor)
   return [node.external && 'Only read', node.state || node.message].filter(Boolean).join(' · ')
 }
