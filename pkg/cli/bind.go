@@ -349,6 +349,10 @@ func (b *binder) list(object *unstructured.Unstructured, export exportName) erro
 	if err := table.Flush(); err != nil {
 		return err
 	}
+	// Of every API: the provider can add functions to a blueprint without asking again.
+	if schema.ParseGroupResource(export.Name).Group != v1alpha1.GroupVersion.Group {
+		_, _ = fmt.Fprintln(b.out, "\nThe provider, and any functions that it calls, can see your instances, their children, and what they read.")
+	}
 	_, err = fmt.Fprintln(b.out)
 	return err
 }
