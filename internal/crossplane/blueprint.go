@@ -1,0 +1,131 @@
+package crossplane
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/cli/kinds"
+)
+
+// Options say where a blueprint's resources go.
+type Options struct {
+	// Target is consumer or host. If it is empty, it is host unless a workspace serves all kinds.
+	Target v1alpha1.Target
+	// Kinds are those whose definitions are known.
+	Kinds *kinds.Set
+	// Composites are the kinds that krop serves itself. Their objects stay in the consumer's workspace.
+	Composites sets.Set[schema.GroupKind]
+}
+
+// builder makes one blueprint.
+type builder struct {
+	*API
+	Options
+	spec     v1alpha1.ResourceGraphDefinitionSpec
+	found    []Note
+	ids      sets.Set[string]
+	idOfKind map[schema.GroupVersionKind]string
+}
+
+// reservedIDs are those of the compiler's reserved words that an id could become here.
+var reservedIDs = []string{"dependencies", "externalRefs", "externalReferences", "items", "resources", "variables", "vars"}
+
+// Blueprint returns the blueprint as YAML, from all that is known so far.
+func (a *API) Blueprint(options Options) (string, []Note, error) {
+	b := &builder{
+		API: a, Options: options, found: slices.Clone(a.notes), ids: sets.New(reservedIDs...), idOfKind: map[schema.GroupVersionKind]string{},
+		spec: v1alpha1.ResourceGraphDefinitionSpec{Pipeline: &v1alpha1.Pipeline{}},
+	}
+	if b.Target == v1alpha1.TargetHost || b.Target == "" && slices.ContainsFunc(a.kinds(), b.needsCluster) {
+		b.spec.DefaultTarget, b.spec.Hosts = v1alpha1.TargetHost, &v1alpha1.Hosts{Namespaces: v1alpha1.NamespacesIsolated}
+	}
+	var err error
+	if b.spec.Schema, err = b.schema(); err != nil {
+		return "", nil, err
+	}
+	for _, gvk := range a.required {
+		b.addRequired(gvk)
+	}
+	for _, kind := range a.produced {
+		b.addProduced(kind)
+	}
+	for _, c := range a.compositions {
+		if err := b.addSteps(c); err != nil {
+			return "", nil, err
+		}
+	}
+	text, err := write("ResourceGraphDefinition", a.name(), b.spec)
+	return text, b.found, err
+}
+
+// name is the definition's, which has the group: two kinds of one name can be imported together.
+func (a *API) name() string {
+	guessed, _ := meta.UnsafeGuessKindToResource(a.GVK())
+	return cmp.Or(a.definition.Spec.Names.Plural, guessed.Resource) + "." + guessed.Group
+}
+
+// kinds are all that the functions produce or read.
+func (a *API) kinds() []schema.GroupVersionKind {
+	all := slices.Clone(a.required)
+	for _, kind := range a.produced {
+		all = append(all, kind.gvk)
+	}
+	for _, c := range a.compositions {
+		for _, s := range c.Spec.Pipeline {
+			for _, r := range s.Requirements.Resources {
+				all = append(all, r.gvk())
+			}
+		}
+	}
+	return all
+}
+
+func (b *builder) needsCluster(gvk schema.GroupVersionKind) bool {
+	return !b.Composites.Has(gvk.GroupKind()) && (!kinds.IsBuiltIn(gvk) || kinds.NeedsCluster(gvk))
+}
+
+// targetOf is empty for the blueprint's default.
+func (b *builder) targetOf(gvk schema.GroupVersionKind) v1alpha1.Target {
+	if b.spec.DefaultTarget != "" && b.Composites.Has(gvk.GroupKind()) {
+		return v1alpha1.TargetConsumer
+	}
+	return ""
+}
+
+func (b *builder) note(object *unstructured.Unstructured, at, message string) {
+	b.found = append(b.found, Note{Object: object, Field: at, Message: message})
+}
+
+// notePipeline is for what no single step is the cause of.
+func (b *builder) notePipeline(format string, args ...any) {
+	b.note(b.compositions[0].object, "spec.pipeline", fmt.Sprintf(format, args...))
+}
+
+// add gives the resource an id that is like the name, and returns it.
+func (b *builder) add(name string, resource v1alpha1.Resource) string {
+	resource.ID = unique(name, b.ids.Has)
+	b.ids.Insert(resource.ID)
+	b.spec.Resources = append(b.spec.Resources, resource)
+	return resource.ID
+}
+
+// plural is an id for objects of a kind.
+func plural(kind string) string {
+	id := identifier(kind, "kind")
+	switch {
+	case strings.HasSuffix(id, "s"), strings.HasSuffix(id, "x"), strings.HasSuffix(id, "ch"):
+		return id + "es"
+	case strings.HasSuffix(id, "y") && len(id) > 1 && !strings.ContainsAny(id[len(id)-2:], "aeou"):
+		return id[:len(id)-1] + "ies"
+	default:
+		return id + "s"
+	}
+}
