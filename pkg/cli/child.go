@@ -25,11 +25,14 @@ import (
 // instanceMark is the form of v1alpha1.InstanceKey as text.
 var instanceMark = regexp.MustCompile(`^([\w:-]+)/([\w.-]+)\|([\w:-]+)\|([\w-]*)/([\w.-]+)$`)
 
+// errUnmarked follows the name of an object that has no mark of an instance.
+var errUnmarked = errors.New("is no instance, no child of one and no blueprint")
+
 // graphOfParent is the graph of the instance that a child names. Anybody can copy an annotation, so the instance has to list the child.
 func (r *instanceReader) graphOfParent(ctx context.Context, child *unstructured.Unstructured) (*graph.Graph, error) {
 	mark := instanceMark.FindStringSubmatch(child.GetAnnotations()[v1alpha1.AnnotationInstance])
 	if mark == nil {
-		return nil, fmt.Errorf("%s is no instance, no child of one and no blueprint", kindAndName(child))
+		return nil, fmt.Errorf("%s %w", kindAndName(child), errUnmarked)
 	}
 	key := v1alpha1.InstanceKey{
 		Export:  v1alpha1.ExportKey{Cluster: logicalcluster.Name(mark[1]), Name: mark[2]},

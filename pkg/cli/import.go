@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -9,66 +11,92 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"go.opendefense.cloud/krop/internal/crossplane"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 type importOptions struct {
 	files, schemas []string
 	target         string
+	// examples, produces and functions are for Compositions.
+	examples, produces []string
+	functions          functionAddresses
 }
+
+var errNothingToImport = errors.New("no blueprint found: expected a ResourceGraphDefinition, or a Composition of Crossplane")
 
 func newImportCommand() *cobra.Command {
 	options := importOptions{}
 	command := &cobra.Command{
 		Use:   "import -f FILE",
-		Short: "Print a blueprint of kro as one of krop",
-		Long: `Print a blueprint of kro as one of krop, with its comments. No server is needed, and no file is changed.
+		Short: "Convert a blueprint of kro or a Composition of Crossplane",
+		Long: `Print a blueprint of kro as one of krop, with its comments. Or print a blueprint and its Functions for a
+CompositeResourceDefinition of Crossplane and its Compositions. No server is needed, and no file is changed.
 
-What needs a decision goes to standard error, such as kinds that a workspace does not serve. The exit code is 1 if a blueprint has
-errors. It is printed all the same.`,
+What needs a decision or is not carried over goes to standard error, such as kinds that a workspace does not serve. The exit code is
+1 if a blueprint has errors. It is printed all the same.`,
 		Example: `  krop import -f rgd.yaml > blueprint.yaml
 
   # With the kinds that it uses, so that all of it is checked
   krop import -f rgd.yaml --schemas crds/
 
   # As an offering for many tenants: each consumer's objects go into its own namespaces on the host
-  krop import -f rgd.yaml --target host`,
+  krop import -f rgd.yaml --target host
+
+  # From Crossplane
+  krop import -f xrd.yaml -f composition.yaml
+
+  # Run a function to find the kinds that it produces and reads
+  krop import -f xrd.yaml -f composition.yaml --example xr.yaml --function function-python=localhost:9443`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			return options.run(command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
+			return options.run(command.Context(), command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
-	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints of kro; - for standard input.")
+	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints of kro, or with definitions, Compositions and Functions of Crossplane; - for standard input.")
 	own.StringSliceVar(&options.schemas, "schemas", nil, "Files and folders that define more kinds: CustomResourceDefinitions, APIResourceSchemas and other blueprints.")
-	own.StringVar(&options.target, "target", string(v1alpha1.TargetConsumer), "Where the resources go: consumer, or host for isolated namespaces on the host.")
+	own.StringVar(&options.target, "target", "", "Where the resources go: consumer, or host for isolated namespaces on the host. The default is consumer, "+
+		"but host for a Composition of kinds that workspaces don't serve.")
+	own.StringSliceVar(&options.examples, "example", nil, "Files and folders with composite resources, and with objects that their functions observe or read.")
+	own.StringSliceVar(&options.produces, "produces", nil, "More kinds that the functions of a Composition return, such as apps/v1/Deployment.")
+	options.functions.addTo(own, "NAME=HOST:PORT of a function that runs without TLS. The examples are run to find kinds.")
 	describe(command, own, nil)
 	_ = command.MarkFlagRequired("filename")
 	return command
 }
 
-func (o importOptions) applyTarget(in *inputs) ([]problem, error) {
-	switch v1alpha1.Target(o.target) {
-	case v1alpha1.TargetConsumer:
-		return nil, nil
-	case v1alpha1.TargetHost:
-		return in.moveToHost()
-	default:
-		return nil, fmt.Errorf("--target: %q is neither consumer nor host", o.target)
+func (o importOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.Writer) error {
+	if !slices.Contains([]v1alpha1.Target{"", v1alpha1.TargetConsumer, v1alpha1.TargetHost}, v1alpha1.Target(o.target)) {
+		return fmt.Errorf("--target: %q is neither consumer nor host", o.target)
 	}
-}
-
-func (o importOptions) run(stdin io.Reader, out, stderr io.Writer) error {
 	in, err := readInputs(o.files, o.schemas, stdin)
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(in.documents, func(d *document) bool { return isBlueprint(d.Object) }) {
-		return errNoBlueprint
+	switch {
+	case slices.ContainsFunc(in.documents, func(d *document) bool { return isBlueprint(d.Object) }):
+		return o.fromKro(in, out, stderr)
+	case slices.ContainsFunc(in.documents, func(d *document) bool { return crossplane.Converts(d.Object) }):
+		examples, err := readAll(o.examples, stdin)
+		if err != nil {
+			return err
+		}
+		return o.fromCrossplane(ctx, in, examples, out, stderr)
+	default:
+		return errNothingToImport
 	}
-	problems, err := o.applyTarget(in)
-	if err != nil {
-		return err
+}
+
+func (o importOptions) fromKro(in *inputs, out, stderr io.Writer) (err error) {
+	if len(o.examples)+len(o.produces)+len(o.functions) > 0 {
+		return errors.New("--example, --produces and --function are for Compositions: import those without blueprints of kro")
+	}
+	var problems []problem
+	if v1alpha1.Target(o.target) == v1alpha1.TargetHost {
+		if problems, err = in.moveToHost(); err != nil {
+			return err
+		}
 	}
 	problems = append(problems, in.ignored()...)
 	for i, d := range in.documents {

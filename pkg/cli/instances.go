@@ -95,6 +95,9 @@ func (d *document) failuresOf(plan *engine.Plan, instance *unstructured.Unstruct
 	if plan.HostError != nil {
 		return []problem{d.problem(cmp.Or(plan.HostError.Fields...), plan.HostError.Error())}
 	}
+	if plan.PipelineError != nil {
+		return []problem{d.problem("", plan.PipelineError.Error())}
+	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		if node.Err != nil {

@@ -53,7 +53,7 @@ func (b *blueprint) usedKinds() (used []usedKind) {
 	for i, resource := range resources {
 		fields, _ := resource.(map[string]any)
 		target, _ := fields["target"].(string)
-		for _, name := range []string{"template", "externalRef"} {
+		for _, name := range []string{"template", "externalRef", "produced"} {
 			body, _ := fields[name].(map[string]any)
 			if gvk := (&unstructured.Unstructured{Object: body}).GroupVersionKind(); gvk.Kind != "" {
 				used = append(used, usedKind{gvk, cmp.Or(v1alpha1.Target(target), v1alpha1.Target(standard), v1alpha1.TargetConsumer), fmt.Sprintf("spec.resources[%d].%s.kind", i, name)})

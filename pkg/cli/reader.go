@@ -89,11 +89,14 @@ func (r *instanceReader) graphOf(ctx context.Context, found *resource.Info) (*gr
 		return r.graphOfCopy(ctx, object, metav1.GetControllerOf(object))
 	case object.GroupVersionKind() == v1alpha1.GroupVersion.WithKind("Host"):
 		return nil, fmt.Errorf("%s has no graph: kubectl get hosts -o wide shows how it is", kindAndName(object))
-	case r.connectionName(ctx, found.Mapping.Resource.GroupResource()) != "":
-		return nil, fmt.Errorf("%s has no status from the agent yet: see kubectl get connections,clusterbindings,bindings -A", kindAndName(object))
-	default:
-		return r.graphOfParent(ctx, object)
+	case isFunction(object):
+		return nil, fmt.Errorf("%s has no graph: kubectl get functions -o wide shows how it is", kindAndName(object))
 	}
+	g, err := r.graphOfParent(ctx, object)
+	if errors.Is(err, errUnmarked) && r.connectionName(ctx, found.Mapping.Resource.GroupResource()) != "" {
+		return nil, fmt.Errorf("%s has no status from the agent yet: see kubectl get connections,clusterbindings,bindings -A", kindAndName(object))
+	}
+	return g, err
 }
 
 // printNotes prints nothing in formats that programs read.

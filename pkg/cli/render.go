@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/function"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -21,6 +24,8 @@ import (
 type renderOptions struct {
 	files, schemas []string
 	output         string
+	functions      functionAddresses
+	verbose        bool
 }
 
 func newRenderCommand() *cobra.Command {
@@ -31,26 +36,33 @@ func newRenderCommand() *cobra.Command {
 		Long: `Show the children that a blueprint makes of an instance. No server is needed, and nothing is written.
 
 Some children need values of others that a controller sets, and objects that are only read. Give these in another file: take an
-object as it was printed, and add its status.`,
+object as it was printed, and add its status.
+
+A blueprint with a pipeline needs its functions. Start each with --insecure, and give its address.`,
 		Example: `  krop render -f blueprint.yaml -f instance.yaml
 
   # As it will be once the server has an endpoint
-  krop render -f blueprint.yaml -f instance.yaml -f observed.yaml`,
+  krop render -f blueprint.yaml -f instance.yaml -f observed.yaml
+
+  # With a pipeline, and what each of its steps changes
+  krop render -f blueprint.yaml -f instance.yaml --function go-templating=localhost:9443 -v`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			return options.run(command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
+			return options.run(command.Context(), command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints, their instances, and objects that exist; - for standard input.")
 	own.StringSliceVar(&options.schemas, "schemas", nil, "Files and folders that define more kinds: CustomResourceDefinitions, APIResourceSchemas and other blueprints.")
 	own.StringVarP(&options.output, "output", "o", "yaml", "Output format: yaml or json.")
+	options.functions.addTo(own, "NAME=HOST:PORT of a function that the pipeline calls. It is called without TLS.")
+	own.BoolVarP(&options.verbose, "verbose", "v", false, "Print what each step of a pipeline changes, to standard error.")
 	describe(command, own, nil)
 	_ = command.MarkFlagRequired("filename")
 	return command
 }
 
-func (o renderOptions) run(stdin io.Reader, out, stderr io.Writer) error {
+func (o renderOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.Writer) error {
 	in, err := readInputs(o.files, o.schemas, stdin)
 	if err != nil {
 		return err
@@ -65,7 +77,15 @@ func (o renderOptions) run(stdin io.Reader, out, stderr io.Writer) error {
 	if err := errorsIn(problems); err != nil {
 		return err
 	}
-	all, problems := in.render()
+	functions, err := o.functions.connect()
+	if err != nil {
+		return err
+	}
+	defer functions.close()
+	all, problems := in.render(ctx, functions)
+	if o.verbose {
+		printSteps(stderr, all)
+	}
 	report(stderr, problems)
 	if err := errorsIn(problems); err != nil {
 		return err
@@ -80,12 +100,13 @@ func (o renderOptions) run(stdin io.Reader, out, stderr io.Writer) error {
 type rendered struct {
 	instance *unstructured.Unstructured
 	plan     *engine.Plan
+	steps    []function.StepTrace
 }
 
 type objectSet = sets.Set[*unstructured.Unstructured]
 
 // render validates all instances. It plans those that are neither a child of an earlier one nor read by it.
-func (in *inputs) render() (all []rendered, problems []problem) {
+func (in *inputs) render(ctx context.Context, functions *localFunctions) (all []rendered, problems []problem) {
 	used := objectSet{}
 	for _, d := range in.documents {
 		b := in.blueprintFor(d.Object.GroupVersionKind())
@@ -96,46 +117,65 @@ func (in *inputs) render() (all []rendered, problems []problem) {
 		if problems = append(problems, d.problems(errs)...); len(errs) > 0 || b.isSchema || used.Has(d.Object) {
 			continue
 		}
-		plan := planWith(b.program, instance, in.others(d), used.Insert(d.Object))
-		all, problems = append(all, rendered{instance, plan}), append(problems, d.failuresOf(plan, instance)...)
+		plan := planner{objects: in.others(d), used: used.Insert(d.Object), functions: functions}.plan(ctx, b.program, instance)
+		all, problems = append(all, rendered{instance, plan, functions.traces}), append(problems, d.failuresOf(plan, instance)...)
 	}
 	if len(problems) > 0 {
-		return nil, problems
+		return all, problems
 	}
 	for _, d := range in.documents {
-		if !used.Has(d.Object) && !isBlueprint(d.Object) && !d.definesKind() {
+		if !used.Has(d.Object) && !isBlueprint(d.Object) && !d.definesKind() && !isFunction(d.Object) {
 			problems = append(problems, d.warning("", fmt.Sprintf("%s is not used: no child and nothing that is read has its apiVersion, kind, namespace and name", d.title())))
 		}
 	}
 	return all, problems
 }
 
-// planWith plans with the given objects. What is known of some children decides which others there are, so that it plans until no
-// more of the objects are found. It adds those that it finds to used.
-func planWith(program *engine.Program, instance *unstructured.Unstructured, objects []*unstructured.Unstructured, used objectSet) *engine.Plan {
-	observed, read := engine.Observed{}, engine.ReadResults{}
+// planner plans with the objects of files.
+type planner struct {
+	objects []*unstructured.Unstructured
+	// used gets those of them that are found.
+	used objectSet
+	// functions may be nil. Produced resources wait then.
+	functions *localFunctions
+}
+
+// plan plans until no more of the objects are found, since what is known of some children decides which others there are.
+func (p planner) plan(ctx context.Context, program *engine.Program, instance *unstructured.Unstructured) *engine.Plan {
+	input := engine.PlanInput{Observed: observeProduced(program, instance, p.objects, p.used), Read: engine.ReadResults{}, Replies: map[string]engine.Reply{}, AcceptEmpty: true}
+	if p.functions != nil {
+		p.functions.traces = nil
+	}
 	for {
-		plan := program.Plan(instance, offlineConsumer, observed, read)
-		known := len(observed) + len(read)
+		plan := program.PlanWith(instance, offlineConsumer, input)
+		known := len(input.Observed) + len(input.Read)
 		for i := range plan.Nodes {
-			node := &plan.Nodes[i]
-			for _, child := range node.Children {
-				for _, object := range objects {
-					if object.GroupVersionKind() == node.GVK && object.GetName() == child.Key.Name && object.GetNamespace() == child.Key.Namespace {
-						observed[child.Key] = object
-						used.Insert(object)
-					}
-				}
-			}
-			if node.Reference != nil {
-				found := matching(node, objects)
-				read[node.Reference.Key()] = engine.ReadResult{Objects: found}
-				used.Insert(found...)
-			}
+			p.find(&plan.Nodes[i], input)
 		}
-		if len(observed)+len(read) == known {
+		switch {
+		case len(input.Observed)+len(input.Read) > known:
+		case plan.Call != nil && p.functions != nil:
+			input.Replies[plan.Call.Hash] = p.functions.run(ctx, plan.Call)
+		default:
 			return plan
 		}
+	}
+}
+
+// find adds the objects that are children of a node, or that it reads.
+func (p planner) find(node *engine.NodePlan, input engine.PlanInput) {
+	for _, child := range node.Children {
+		for _, object := range p.objects {
+			if object.GroupVersionKind() == node.GVK && object.GetName() == child.Key.Name && object.GetNamespace() == child.Key.Namespace {
+				input.Observed[child.Key] = cmp.Or(input.Observed[child.Key], object)
+				p.used.Insert(object)
+			}
+		}
+	}
+	if node.Reference != nil {
+		found := matching(node, p.objects)
+		input.Read[node.Reference.Key()] = engine.ReadResult{Objects: found}
+		p.used.Insert(found...)
 	}
 }
 
@@ -170,7 +210,7 @@ func (r rendered) addTo(text *strings.Builder, list *unstructured.UnstructuredLi
 			fmt.Fprintf(text, "---\n# %s: %s\n%s", node.ID, placeOf(plan, node), written)
 		}
 	}
-	return nil
+	return addOutcome(text, plan)
 }
 
 func (o renderOptions) print(out io.Writer, all []rendered) error {
@@ -228,6 +268,8 @@ func remarkOn(node *engine.NodePlan) string {
 		return "left out, since an includeWhen is false"
 	case node.Outcome == engine.Pending && node.Waiting != nil:
 		return "waits for " + node.Waiting.String()
+	case node.Produced && len(node.Children) == 0:
+		return "the pipeline returns no such object"
 	case node.External && len(node.Found) == 0:
 		return "no object to read is given"
 	case !node.External && len(node.Children) == 0:

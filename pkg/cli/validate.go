@@ -111,12 +111,14 @@ func (o validateOptions) check(ctx context.Context, in *inputs, d *document) (pr
 		return problems, fmt.Sprintf("%s: %s is valid", d.File, d.name()), err
 	case d.definesKind():
 		return nil, fmt.Sprintf("%s: %s defines a kind", d.File, d.title()), nil
+	case isFunction(d.Object):
+		return checkFunction(d), fmt.Sprintf("%s: %s has valid fields", d.File, d.title()), nil
 	case b == nil:
 		return []problem{d.warning("", fmt.Sprintf("%s is not checked: no blueprint here defines this kind in %s", d.title(), d.Object.GetAPIVersion()))}, "", nil
 	case b.program == nil:
 		return []problem{d.warning("", fmt.Sprintf("%s is not checked: its blueprint does not compile with these files", d.title()))}, "", nil
 	default:
-		return in.checkInstance(b, d), fmt.Sprintf("%s: %s is valid", d.File, d.title()), nil
+		return in.checkInstance(ctx, b, d), fmt.Sprintf("%s: %s is valid", d.File, d.title()), nil
 	}
 }
 
@@ -131,12 +133,16 @@ func (o validateOptions) checkBlueprint(ctx context.Context, in *inputs, b *blue
 	return append(problems, found...), err
 }
 
-func (in *inputs) checkInstance(b *blueprint, d *document) []problem {
+func (in *inputs) checkInstance(ctx context.Context, b *blueprint, d *document) []problem {
 	instance, errs := b.prepare(d.Object)
 	if len(errs) > 0 {
 		return d.problems(errs)
 	}
-	problems := d.failuresOf(planWith(b.program, instance, in.others(d), objectSet{}), instance)
+	plan := planner{objects: in.others(d), used: objectSet{}}.plan(ctx, b.program, instance)
+	problems := d.failuresOf(plan, instance)
+	if plan.Call != nil {
+		problems = append(problems, d.warning("", "the functions are not called: krop render does that"))
+	}
 	if deprecated := b.kind.In(d.Object.GroupVersionKind().Version).Deprecated(); deprecated != "" {
 		problems = append(problems, d.warning("apiVersion", deprecated))
 	}

@@ -1,0 +1,265 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"go.opendefense.cloud/krop/internal/crossplane"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/cli/kinds"
+)
+
+// outputFile stands for what krop import prints, in the errors of compiling that.
+const outputFile = "output"
+
+// maxExampleRuns ends the search for kinds. Each run finds what one more step asks for, and pipelines are shorter.
+const maxExampleRuns = 20
+
+// crossplaneImport is krop import for the files of Crossplane.
+type crossplaneImport struct {
+	in       *inputs
+	examples []*document
+	apis     []*crossplane.API
+	options  crossplane.Options
+}
+
+// draft is the blueprints, from all that is known so far.
+type draft struct {
+	text  string
+	notes []crossplane.Note
+	// compiled has the blueprints as its documents.
+	compiled *inputs
+}
+
+func objectsOf(documents []*document) (objects []*unstructured.Unstructured) {
+	for _, d := range documents {
+		objects = append(objects, d.Object)
+	}
+	return objects
+}
+
+func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples []*document, out, stderr io.Writer) error {
+	apis, notes := crossplane.Read(objectsOf(in.documents), objectsOf(slices.Concat(examples, in.documents)))
+	c := &crossplaneImport{in: in, examples: examples, apis: apis}
+	c.options = crossplane.Options{Target: v1alpha1.Target(o.target), Kinds: in.kinds, Composites: sets.New[schema.GroupKind]()}
+	for _, b := range in.blueprints {
+		c.options.Composites.Insert(b.defines())
+	}
+	for _, api := range apis {
+		c.options.Composites.Insert(api.GVK().GroupKind())
+	}
+	if err := c.learnKinds(o.produces); err != nil {
+		return err
+	}
+	result, problems, err := c.runExamples(ctx, o.functions)
+	if err != nil {
+		return err
+	}
+	problems = slices.Concat(in.ignored(), c.problemsOf(append(notes, result.notes...)), problems, c.unused())
+	stubs, missing, err := c.functionsOf(result)
+	if err != nil {
+		return err
+	}
+	if _, err := io.WriteString(out, result.text+stubs); err != nil {
+		return err
+	}
+	problems = slices.Concat(problems, c.decisions(result), missing)
+	report(stderr, problems)
+	if len(apis) == 0 {
+		return cmp.Or(errorsIn(problems), errNothingToImport)
+	}
+	return errorsIn(problems)
+}
+
+// learnKinds takes kinds from --produces, and from objects that a Composition has produced.
+func (c *crossplaneImport) learnKinds(produces []string) error {
+	for _, named := range produces {
+		cut := strings.LastIndex(named, "/")
+		version, err := schema.ParseGroupVersion(named[:max(cut, 0)])
+		if err != nil || version.Version == "" || cut == len(named)-1 {
+			return fmt.Errorf("--produces: expected APIVERSION/KIND, such as apps/v1/Deployment or v1/Secret, found %q", named)
+		}
+		for _, api := range c.apis {
+			api.Produces(version.WithKind(named[cut+1:]), "", "")
+		}
+	}
+	for _, d := range c.examples {
+		if key := d.Object.GetAnnotations()[v1alpha1.AnnotationProducedKey]; key != "" && len(c.apis) == 1 {
+			c.apis[0].Produces(d.Object.GroupVersionKind(), d.Object.GetNamespace(), key)
+		}
+	}
+	return nil
+}
+
+func (c *crossplaneImport) draft() (*draft, error) {
+	var texts []string
+	result := &draft{compiled: &inputs{}}
+	known, err := kinds.New()
+	if err != nil {
+		return nil, err
+	}
+	for _, api := range c.apis {
+		text, notes, err := api.Blueprint(c.options)
+		if err != nil {
+			return nil, err
+		}
+		texts, result.notes = append(texts, text), append(result.notes, notes...)
+		for _, standIn := range api.StandIns(c.options) {
+			_ = known.Add(standIn) // the compiler says what is wrong with such a kind
+		}
+	}
+	result.text = strings.Join(texts, "---\n")
+	documents, err := readAll([]string{"-"}, strings.NewReader(result.text))
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range documents {
+		d.File = outputFile
+	}
+	result.compiled.documents, result.compiled.kinds = documents, known
+	result.compiled.blueprints, err = compileAll(slices.Concat(documents, c.in.documents, c.in.schemas), known)
+	return result, err
+}
+
+// runExamples runs the pipelines until they show no more kinds. Without functions, it only checks the examples against the schema.
+func (c *crossplaneImport) runExamples(ctx context.Context, addresses functionAddresses) (*draft, []problem, error) {
+	renamed := functionAddresses{}
+	for name, address := range addresses {
+		renamed[crossplane.FunctionName(name)] = address
+	}
+	functions, err := renamed.connect()
+	if err != nil {
+		return nil, nil, err
+	}
+	defer functions.close()
+	var problems []problem
+	for run, last := 0, ""; ; run++ {
+		result, err := c.draft()
+		if err != nil || result.text == last || run == maxExampleRuns {
+			return result, problems, err
+		}
+		last, problems = result.text, nil
+		for _, api := range c.apis {
+			for _, d := range slices.Concat(c.examples, c.in.documents) {
+				if b := result.compiled.blueprintFor(api.GVK()); b != nil && b.program != nil && isInstanceOf(api, d) {
+					problems = append(problems, c.runExample(ctx, example{d, api, b}, functions)...)
+				}
+			}
+		}
+	}
+}
+
+func isInstanceOf(api *crossplane.API, d *document) bool {
+	return d.Object.GroupVersionKind().GroupKind() == api.GVK().GroupKind() && d.Object.GetAnnotations()[v1alpha1.AnnotationProducedKey] == ""
+}
+
+// example is a composite resource with its API and the blueprint of that.
+type example struct {
+	*document
+	api       *crossplane.API
+	blueprint *blueprint
+}
+
+// runExample only returns warnings: the blueprint may be right all the same.
+func (c *crossplaneImport) runExample(ctx context.Context, e example, functions *localFunctions) (problems []problem) {
+	instance, errs := e.blueprint.prepare(e.api.Instance(e.Object))
+	if problems = e.problems(errs); len(errs) == 0 && len(functions.connections) > 0 {
+		others := slices.DeleteFunc(objectsOf(slices.Concat(c.examples, c.in.documents)), func(o *unstructured.Unstructured) bool { return o == e.Object })
+		plan := planner{objects: others, used: objectSet{}, functions: functions}.plan(ctx, e.blueprint.program, instance)
+		if problems = e.failuresOf(plan, instance); plan.Answer == nil && len(problems) == 0 {
+			problems = append(problems, e.problem("", "the pipeline was not run, since it waits for an object: add that by --example"))
+		}
+		for _, trace := range functions.traces {
+			for _, gvk := range trace.RequiredKinds {
+				e.api.Requires(gvk)
+			}
+		}
+		if last := len(functions.traces) - 1; last >= 0 {
+			state := functions.traces[last].After
+			for _, key := range sets.List(sets.KeySet(state.Resources)) {
+				if object := (&unstructured.Unstructured{Object: state.Resources[key]}); object.GetKind() != "" {
+					e.api.Produces(object.GroupVersionKind(), object.GetNamespace(), key)
+				}
+			}
+			e.api.Reports(state.Status)
+		}
+	}
+	for i := range problems {
+		problems[i].Warning = true
+	}
+	return problems
+}
+
+func (c *crossplaneImport) problemsOf(notes []crossplane.Note) (problems []problem) {
+	documents := c.in.documents
+	for _, d := range documents {
+		first := len(problems)
+		for _, note := range notes {
+			if note.Object == d.Object {
+				found := d.problem(note.Field, note.Message)
+				found.Warning = !note.Fatal
+				problems = append(problems, found)
+			}
+		}
+		slices.SortStableFunc(problems[first:], func(a, b problem) int { return cmp.Compare(a.Line, b.Line) })
+	}
+	return problems
+}
+
+// unused warns of the objects that are neither converted nor examples.
+func (c *crossplaneImport) unused() (warnings []problem) {
+	for _, d := range c.in.documents {
+		if !crossplane.Converts(d.Object) && !d.definesKind() && !c.options.Composites.Has(d.Object.GroupVersionKind().GroupKind()) {
+			warnings = append(warnings, d.warning("", d.title()+" is not converted: it is no definition, Composition or Function of Crossplane"))
+		}
+	}
+	return warnings
+}
+
+// decisions are the errors of the blueprints, and the kinds that are left to define or to bind.
+func (c *crossplaneImport) decisions(result *draft) (problems []problem) {
+	for _, d := range result.compiled.documents {
+		b := result.compiled.blueprintIn(d)
+		problems = append(problems, result.compiled.decisions(b)...)
+		for _, used := range b.usedKinds() {
+			if _, err := c.in.kinds.Resolve(used.target, used.gvk); err != nil && !c.options.Composites.Has(used.gvk.GroupKind()) {
+				problems = append(problems, b.warning(used.field, fmt.Sprintf(
+					"the scope of %s is guessed, and its objects are not checked: give the file that defines it by --schemas", used.gvk.GroupKind())))
+			}
+		}
+	}
+	return problems
+}
+
+// functionsOf returns the Functions that the blueprints call, and a warning for each that is only a comment.
+func (c *crossplaneImport) functionsOf(result *draft) (text string, warnings []problem, err error) {
+	seen := sets.New[string]()
+	for _, d := range result.compiled.documents {
+		steps, _, _ := unstructured.NestedSlice(d.Object.Object, "spec", "pipeline", "steps")
+		for i, step := range steps {
+			fields, _ := step.(map[string]any)
+			name, _ := fields["function"].(string)
+			if seen.Has(name) {
+				continue
+			}
+			seen.Insert(name)
+			stub, complete, err := crossplane.Function(name, objectsOf(c.in.documents))
+			if err != nil {
+				return "", nil, err
+			}
+			if text += "---\n" + stub; !complete {
+				warnings = append(warnings, d.warning(fmt.Sprintf("spec.pipeline.steps[%d].function", i), fmt.Sprintf(
+					"your workspace needs the Function %q: complete the comment at the end with the image's digest, or with an address", name)))
+			}
+		}
+	}
+	return text, warnings, nil
+}

@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"sigs.k8s.io/yaml"
+
+	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+func printSteps(out io.Writer, all []rendered) {
+	var text planText
+	for _, r := range all {
+		if len(all) > 1 && len(r.steps) > 0 {
+			fmt.Fprintf(&text, "%s:\n", kindAndName(r.instance))
+		}
+		for _, trace := range r.steps {
+			text.step(trace)
+		}
+	}
+	fmt.Fprint(out, text.String())
+}
+
+// step shows what a step has changed in the desired state and in the context.
+func (t *planText) step(trace function.StepTrace) {
+	fmt.Fprintf(t, "step %q, function %q, %s\n", trace.Step, trace.Function, v1alpha1.Count(trace.Calls, "call"))
+	length := t.Len()
+	for _, requirement := range trace.Requirements {
+		fmt.Fprintf(t, "  requires %s\n", requirement)
+	}
+	before, after := trace.Before, trace.After
+	for _, key := range sets.List(sets.KeySet(before.Resources).Union(sets.KeySet(after.Resources))) {
+		t.desired(key, before, after)
+	}
+	t.fields("  ", engine.Diff(stateOf(before), stateOf(after)), 0)
+	for _, result := range trace.Results {
+		fmt.Fprintf(t, "  %s\n", result)
+	}
+	if t.Len() == length {
+		t.WriteString("  no changes\n")
+	}
+}
+
+func (t *planText) desired(key string, before, after function.State) {
+	old, now := &unstructured.Unstructured{Object: before.Resources[key]}, &unstructured.Unstructured{Object: after.Resources[key]}
+	action := v1alpha1.ActionUpdate
+	switch {
+	case now.Object == nil:
+		t.line(v1alpha1.ActionDelete, key+"   "+strings.ToLower(old.GetKind()))
+		return
+	case old.Object == nil:
+		action, old.Object = v1alpha1.ActionCreate, map[string]any{"apiVersion": now.GetAPIVersion(), "kind": now.GetKind()}
+	}
+	text, fields := key+"   "+strings.ToLower(now.GetKind()), engine.Diff(old, now)
+	wasReady, wasSaid := before.Ready[key]
+	if ready, said := after.Ready[key]; said && (!wasSaid || ready != wasReady) {
+		text += fmt.Sprintf(", ready: %t", ready)
+	} else if action == v1alpha1.ActionUpdate && len(fields) == 0 {
+		return
+	}
+	t.line(action, text)
+	t.fields("      ", fields, 0)
+}
+
+// stateOf has all of a state but its objects. engine.Diff would skip a status at the top.
+func stateOf(state function.State) *unstructured.Unstructured {
+	return &unstructured.Unstructured{Object: map[string]any{"context": state.Context, "pipeline": map[string]any{"status": state.Status}}}
+}
+
+// outcome is what a pipeline gives beside children.
+type outcome struct {
+	Status     map[string]any `json:"status,omitempty"`
+	Conditions []string       `json:"conditions,omitempty"`
+	Results    []string       `json:"results,omitempty"`
+}
+
+// addOutcome adds that as a comment, so that all objects of the output are children.
+func addOutcome(text *strings.Builder, plan *engine.Plan) error {
+	if plan.Answer == nil {
+		return nil
+	}
+	out := outcome{Status: plan.Status}
+	for _, c := range plan.Answer.Conditions {
+		out.Conditions = append(out.Conditions, strings.Join(slices.DeleteFunc([]string{c.Type + "=" + c.Status, c.Reason, c.Message}, isEmpty), ", "))
+	}
+	for _, result := range plan.Answer.Results {
+		out.Results = append(out.Results, fmt.Sprintf("step %s says %s", result.Step, result.Message))
+	}
+	if len(out.Status)+len(out.Conditions)+len(out.Results) == 0 {
+		return nil
+	}
+	written, err := yaml.Marshal(out)
+	text.WriteString("---\n")
+	for line := range strings.Lines(string(written)) {
+		text.WriteString("# " + line)
+	}
+	return err
+}
+
+func isEmpty(text string) bool { return text == "" }
