@@ -48,7 +48,7 @@ MINUTES ?= 5
 build kcp-binaries host-binaries function-binaries testbed-binaries verify-vet: export GOGC = off
 build kcp-binaries host-binaries function-binaries testbed-binaries verify-vet: export GOMEMLIMIT = 2GiB
 
-SOURCES := cmd hack internal manifests pkg test
+SOURCES := cmd examples hack internal manifests pkg test
 
 # The tests of test/upgrade that make verify runs, and that make test therefore leaves out.
 PROMISES := ^TestPromised

@@ -1,0 +1,45 @@
+package crossplane
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"go.opendefense.cloud/krop/test/golden"
+)
+
+// TestCommandsWithFunctions reads testdata/*.txt: commands, what they print, and the files that they read. Each command gets the addresses
+// of both functions. What it writes to a file by > is shown too.
+func TestCommandsWithFunctions(t *testing.T) {
+	functions := start(t)
+	golden.Run(t, "testdata/*.txt", func(t *testing.T, archive *txtar.Archive) {
+		t.Chdir(t.TempDir())
+		save := func(name string, content []byte) {
+			if err := os.WriteFile(name, content, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, file := range archive.Files {
+			save(file.Name, file.Data)
+		}
+		var transcript []string
+		for line := range strings.Lines(string(archive.Comment)) {
+			typed, isCommand := strings.CutPrefix(strings.TrimSpace(line), "$ krop ")
+			if !isCommand {
+				continue
+			}
+			typed, file, redirected := strings.Cut(typed, " > ")
+			out, said, err := krop(append(strings.Fields(typed), functions...)...)
+			if redirected {
+				save(file, []byte(out))
+			}
+			if err != nil {
+				out += "Error: " + err.Error() + "\n"
+			}
+			transcript = append(transcript, line+said+out)
+		}
+		golden.Check(t, "commands", &archive.Comment, strings.Join(transcript, "\n"))
+	})
+}
