@@ -79,7 +79,7 @@ func (a *API) choose(compositions []*composition) *Note {
 	a.versionIndex = slices.IndexFunc(d.Spec.Versions, func(v version) bool { return v.Name == wanted })
 	for _, c := range a.compositions {
 		if a.versionIndex < 0 {
-			return fatal(c.object, "spec.compositeTypeRef.apiVersion", "the definition has no such version")
+			return fatal(c.object, "spec.compositeTypeRef.apiVersion", fmt.Sprintf("the definition has no version %q in spec.versions", wanted))
 		}
 		if c.Spec.CompositeTypeRef.gvk().Version != wanted {
 			return fatal(c.object, "spec.compositeTypeRef.apiVersion", "an earlier Composition is for the version "+wanted+": all need the same")

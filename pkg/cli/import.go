@@ -74,15 +74,16 @@ func (o importOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 	if err != nil {
 		return err
 	}
+	has := func(is func(*document) bool) bool { return slices.ContainsFunc(in.documents, is) }
 	switch {
-	case slices.ContainsFunc(in.documents, func(d *document) bool { return isBlueprint(d.Object) }):
-		return o.fromKro(in, out, stderr)
-	case slices.ContainsFunc(in.documents, func(d *document) bool { return crossplane.Converts(d.Object) }):
+	case has(func(d *document) bool { return crossplane.Converts(d.Object) }) && !has(func(d *document) bool { return d.fromKro }):
 		examples, err := readAll(o.examples, stdin)
 		if err != nil {
 			return err
 		}
 		return o.fromCrossplane(ctx, in, examples, out, stderr)
+	case has(func(d *document) bool { return isBlueprint(d.Object) }):
+		return o.fromKro(in, out, stderr)
 	default:
 		return errNothingToImport
 	}

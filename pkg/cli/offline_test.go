@@ -70,6 +70,7 @@ func TestExamplesAreValidWithoutAServer(t *testing.T) {
 		{"-f", examples + "project/blueprint-v2.yaml"},
 		{"-f", examples + "application/blueprint.yaml"},
 		{"-f", examples + "regions/blueprint.yaml"},
+		{"-f", examples + "function"},
 		{"-f", examples + "database/provider"},
 		{"-f", examples + "database/broken", "--schemas", examples + "database/provider/10-server-crd.yaml"},
 		{"-f", examples + "vm/provider", "--schemas", examples + "vm/host"},

@@ -10,6 +10,23 @@ import (
 	"go.opendefense.cloud/krop/test/golden"
 )
 
+func TestTheGuidesCompositionRenders(t *testing.T) {
+	const example = "../../examples/crossplane"
+	blueprint, said, err := krop("import", "-f", example)
+	if err != nil {
+		t.Fatal(err, said)
+	}
+	// The second import finds the first one's output among its files.
+	file := write(t, "websites.yaml", blueprint)
+	if again, said, err := krop("import", "-f", example, "-f", file); again != blueprint {
+		t.Error(err, said, again)
+	}
+	out, said, err := krop(append([]string{"render", "-f", file, "-f", example + "/blog.yaml"}, start(t)...)...)
+	if err != nil || !strings.Contains(out, "# deployments: on the host") || !strings.Contains(out, "replicas: 2") {
+		t.Error(err, said, out)
+	}
+}
+
 // TestCommandsWithFunctions reads testdata/*.txt: commands, what they print, and the files that they read. Each command gets the addresses
 // of both functions. What it writes to a file by > is shown too.
 func TestCommandsWithFunctions(t *testing.T) {
