@@ -73,6 +73,9 @@ func offer(ctx context.Context, name, file string) error {
 	if err := bed.Apply(ctx, testbed.Provider, blueprint(name, file)); err != nil {
 		return err
 	}
+	if _, err := bed.Kubectl(testbed.Provider).Run(ctx, "wait", "--for=condition=Ready", "rgd/"+name, "--timeout="+patience.String()); err != nil {
+		return err
+	}
 	_, err := bed.Kubectl(testbed.Consumer).Run(ctx, "krop", "bind", "root:provider:stores."+name+".example.org", "--name="+name, "--timeout="+patience.String())
 	return err
 }
