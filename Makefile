@@ -17,7 +17,7 @@ import-paths = $(patsubst ./%,$(MODULE)/%,$(patsubst %/,%,$(1)))
 list = $(shell go list -e -find $(call import-paths,$(1)))
 
 # Long topologies and soak runs, for make test-long. make test leaves them out, unless PACKAGES names them.
-LONG_PACKAGES ?= ./test/absence ./test/shards ./test/chaos ./test/connections
+LONG_PACKAGES ?= ./test/absence ./test/shards ./test/chaos ./test/connections ./test/images
 
 # Tests of other packages that only make test-long runs.
 LONG_TESTS := ^TestLong
