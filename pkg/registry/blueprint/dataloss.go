@@ -2,13 +2,11 @@ package blueprint
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
@@ -106,9 +104,6 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 	if w.dryRun {
 		w.warnOfChanges(ctx)
 	}
-	if !slices.ContainsFunc(missing, func(id string) bool { return !sum.lost[id].isOutage() }) {
-		return apierrors.NewServiceUnavailable(losses[0].Error()) // nobody should allow the loss of data to get past an outage
-	}
 	return invalid(after.Name, append(losses, field.Forbidden(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowDataLoss),
 		fmt.Sprintf("the change deletes objects that hold data: keep these resources with their names and targets, or set this annotation to %q",
 			strings.Join(append(allowed, missing...), ",")))))
@@ -122,16 +117,10 @@ type loss struct {
 	pipelineError error
 }
 
-// isOutage says that nothing is known to be lost, and that a function is down.
-func (l *loss) isOutage() bool {
-	_, isDown := errors.AsType[*engine.UnavailableError](l.pipelineError)
-	return l.certain == 0 && isDown
-}
-
 // String is the detail of a field error.
 func (l *loss) String() string {
 	if l.certain == 0 && l.pipelineError != nil {
-		return fmt.Sprintf("krop could not find out whether the change deletes the data of %s, since the pipeline fails for %s: %s",
+		return fmt.Sprintf("the change may delete the data of %s, for example %s: %s",
 			v1alpha1.Count(l.possible, "instance"), l.example, engine.Truncated(l.pipelineError.Error()))
 	}
 	if l.certain == 0 {

@@ -45,7 +45,7 @@ func TestOnlyANewRevisionNeedsItsFunctions(t *testing.T) {
 	}
 }
 
-func TestAnEditWhosePipelineFailsSaysWhyItsDataIsAtRisk(t *testing.T) {
+func TestAnEditWhosePipelineAnswersNothingSaysWhyItsDataIsAtRisk(t *testing.T) {
 	s := start(t)
 	s.functions = functions{"one", "two", "three"}
 	s.create(t, piped)
@@ -61,14 +61,9 @@ func TestAnEditWhosePipelineFailsSaysWhyItsDataIsAtRisk(t *testing.T) {
 	if _, err := instances.Record(t.Context(), &stored[0], next); err != nil {
 		t.Fatal(err)
 	}
-	for failure, is := range map[error]func(error) bool{
-		&engine.FatalError{Step: "second", Message: "broken"}:     apierrors.IsInvalid,
-		&engine.UnavailableError{Step: "second", Message: "down"}: apierrors.IsServiceUnavailable,
-	} {
-		s.previews.plan.PipelineError = &engine.ExpressionError{Message: failure.Error(), Cause: failure}
-		_, err := s.edit(t, false, sized, strings.Replace(piped, "function: two", "function: three", 1))
-		if !is(err) || !strings.Contains(err.Error(), "could not find out whether") || !strings.Contains(err.Error(), failure.Error()) {
-			t.Errorf("with %v: %v", failure, err)
-		}
+	s.previews.plan.PipelineError = &engine.ExpressionError{Message: engine.ErrEmptyAnswer.Error(), Cause: engine.ErrEmptyAnswer}
+	_, err = s.edit(t, false, sized, strings.Replace(piped, "function: two", "function: three", 1))
+	if !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "may delete the data") || !strings.Contains(err.Error(), engine.ErrEmptyAnswer.Error()) {
+		t.Errorf("the edit: %v", err)
 	}
 }

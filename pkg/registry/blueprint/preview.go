@@ -119,9 +119,11 @@ func (p *preview) risk(instance *unstructured.Unstructured, row v1alpha1.Compose
 	return p.atRisk[p.served.Program.CurrentID(v1alpha1.NodeID(row.ID))]
 }
 
-// keeps says whether a child stays with the edit, also if its resource has to wait for a new dependency.
+// keeps says whether a child stays with the edit, also if its resource has to wait for a new dependency. If the edited pipeline fails,
+// the instance keeps its revision.
 func (p *preview) keeps(plan *engine.Plan, instance *unstructured.Unstructured, row v1alpha1.ComposedResource) bool {
-	return plan.Wants(row.Key()) || p.risk(instance, row) == engine.RiskExcluded && plan.Includes(p.edited.CurrentID(v1alpha1.NodeID(row.ID)))
+	id := p.edited.CurrentID(v1alpha1.NodeID(row.ID))
+	return plan.Wants(row.Key()) || p.risk(instance, row) == engine.RiskExcluded && plan.Includes(id) || plan.AwaitsPipeline(id, row)
 }
 
 // effect is what the edit does to one instance.
