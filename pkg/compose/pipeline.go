@@ -140,7 +140,7 @@ func (c *Composer) run(ctx context.Context, request Request, call *engine.Call) 
 		about := fmt.Sprint(call.Export, down)
 		if _, known := c.logged.Get(about); !known {
 			c.logged.Add(about, struct{}{}, logInterval)
-			logger(ctx, request).Info("function unavailable", "step", down.Step, "err", engine.Truncated(down.Cause.Error()))
+			logger(ctx, request).Info("function unavailable", "reason", down.Error(), "err", engine.Truncated(down.Cause.Error()))
 		}
 	}
 	return nil, err
@@ -298,7 +298,11 @@ func (c *Composer) reportResults(ctx context.Context, request Request, results [
 		if result.ForConsumer {
 			c.record(request, events.Event{Warning: result.Warning, Reason: cmp.Or(result.Reason, v1alpha1.ReasonFunctionResult), Message: describeResult(result)})
 		} else {
-			logger(ctx, request).Info("function result", "step", result.Step, "warning", result.Warning, "message", engine.Truncated(result.Message))
+			log := logger(ctx, request)
+			if !result.Warning {
+				log = log.V(2)
+			}
+			log.Info("function result", "reason", describeResult(result))
 		}
 	}
 }
