@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestLongCommandsExist(t *testing.T) {
+func TestCommandsWithProgressExist(t *testing.T) {
 	for path := range longCommands {
 		if command, rest, err := newRootCommand().Find(strings.Fields(path)); err != nil || len(rest) > 0 || command.RunE == nil {
 			t.Errorf("there is no command krop %s: %v", path, err)

@@ -8,7 +8,7 @@ import (
 )
 
 // TestCrashOnceSomethingIsStoredOrAnswered kills krop at the moments of a create that lie in krop's own storage,
-// and that TestCrashAtEveryMoment can't see between krop and kcp: as soon as the intent is stored, as soon as the
+// and that TestLongCrashAtEveryMoment can't see between krop and kcp: as soon as the intent is stored, as soon as the
 // status is, and as soon as the answer is there.
 func TestCrashOnceSomethingIsStoredOrAnswered(t *testing.T) {
 	alone(t)

@@ -21,10 +21,10 @@ const (
 	laterWrites = 3 * time.Second
 )
 
-// TestCrashAtEveryMoment kills krop before and after each of its writes to kcp, dry runs included, while an
+// TestLongCrashAtEveryMoment kills krop before and after each of its writes to kcp, dry runs included, while an
 // instance is created, changed and deleted. Whatever the moment: nothing that was acknowledged is lost, what was
 // not is there as a whole or not at all, and no child is without an instance.
-func TestCrashAtEveryMoment(t *testing.T) {
+func TestLongCrashAtEveryMoment(t *testing.T) {
 	alone(t)
 	provider := theOffers(t)
 	provider.kubectl("apply", "-f", testdata("pairs.yaml"))

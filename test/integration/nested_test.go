@@ -194,7 +194,7 @@ func TestNestedInstancesGoWhenTheOuterKindIsUnbound(t *testing.T) {
 // nestedBurst is many times what one consumer may write at one time.
 const nestedBurst = 60
 
-func TestABurstOfNestedInstancesIsComposed(t *testing.T) {
+func TestLongABurstOfNestedInstancesIsComposed(t *testing.T) {
 	alone(t) // beside it, other nested creates may run out of time
 	consumer := newGrower(t, "forests")
 	failures := make(chan error, nestedBurst)

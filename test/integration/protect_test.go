@@ -266,8 +266,8 @@ func TestNothingHoldsAWorkspaceOrABlueprintForEver(t *testing.T) {
 	must(t, nothingOf(leaf, as(t, leaves.provider)))
 }
 
-// TestReplicasAgreeOnWhatIsUsedAndPaused has one replica asked right after the other has stored what matters.
-func TestReplicasAgreeOnWhatIsUsedAndPaused(t *testing.T) {
+// TestLongReplicasAgreeOnWhatIsUsedAndPaused has one replica asked right after the other has stored what matters.
+func TestLongReplicasAgreeOnWhatIsUsedAndPaused(t *testing.T) {
 	alone(t)
 	provider, consumer := theOffers(t), newGazer(t, "agreed")
 	must(t, bed.AllowBinding(t.Context(), offers, consumer.user))

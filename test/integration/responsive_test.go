@@ -14,7 +14,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-func TestEndlessChangesAreNamedAndNotLostAndTheInstanceRecovers(t *testing.T) {
+func TestLongEndlessChangesAreNamedAndNotLostAndTheInstanceRecovers(t *testing.T) {
 	alone(t) // a kcp that is busy with other tests takes the changes too slowly for them to count as endless
 	meters := schema.GroupVersionResource{Group: "restless.example.org", Version: "v1alpha1", Resource: "meters"}
 	provider, a := theOffers(t), newUser(t, "restless")

@@ -17,7 +17,7 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-func TestEncryptedStorageIsBackedUpCheckedAndRestored(t *testing.T) {
+func TestLongEncryptedStorageIsBackedUpCheckedAndRestored(t *testing.T) {
 	alone(t)
 	const key, identity = "{secretbox: {keys: [{name: one, secret: YWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWE=}]}}", "{identity: {}}"
 	const rewritten = "the other keys can be removed"

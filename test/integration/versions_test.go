@@ -276,8 +276,8 @@ func TestAMoveToANewVersionSurvivesARestart(t *testing.T) {
 	eventually(t, "its children follow", func() error { return consumer.has(configMaps, "stored", "Lovelace", "data", "owner") })
 }
 
-// TestReplicasLoseNothingWhileOneKnowsANewVersionAlready writes through one krop right after the other has accepted the new version.
-func TestReplicasLoseNothingWhileOneKnowsANewVersionAlready(t *testing.T) {
+// TestLongReplicasLoseNothingWhileOneKnowsANewVersionAlready writes through one krop right after the other has accepted the new version.
+func TestLongReplicasLoseNothingWhileOneKnowsANewVersionAlready(t *testing.T) {
 	alone(t)
 	provider, consumer, v := theOffers(t), newConsumer(t, "skewed"), vaultsOf("skewed")
 	v.publish(provider, vaultsV1alpha1)

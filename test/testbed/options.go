@@ -48,6 +48,9 @@ type Options struct {
 	Workloads bool
 	// AuditHost has the host record krop's requests for Bed.HostRequests.
 	AuditHost bool
+	// PlainWorkspaces gives the users that tests add a type of workspace without kcp's APIs for tenancy and topology. kcp needs less than
+	// half of the processor time for those. Provider, Consumer and Consumer2 always have the type universal.
+	PlainWorkspaces bool
 	// WithoutKrop leaves out krop, and with it what a provider applies to use it.
 	WithoutKrop bool
 	// Faults prepares what tests need to disturb the servers: krop keeps its data in an etcd of its own (Bed.Etcd), a

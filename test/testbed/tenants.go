@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"text/template"
 	"time"
 
@@ -41,6 +42,11 @@ var (
 
 // addWorkspaces makes those that every test bed has.
 func (b *Bed) addWorkspaces(ctx context.Context) error {
+	if b.options.PlainWorkspaces {
+		if err := b.applySetup(ctx, Admin, rootWorkspace, "plain-type.yaml", Admin); err != nil {
+			return err
+		}
+	}
 	all, ctx := errgroup.WithContext(ctx)
 	for _, user := range []User{Provider, Consumer, Consumer2} {
 		all.Go(func() error { return b.AddUser(ctx, user) })
@@ -65,6 +71,13 @@ func (b *Bed) AddUser(ctx context.Context, user User) error {
 		return err
 	}
 	return b.awaitAccess(ctx, user)
+}
+
+func (b *Bed) workspaceType(user User) string {
+	if b.options.PlainWorkspaces && !slices.Contains([]User{Provider, Consumer, Consumer2, Host, kropUser}, user) {
+		return "plain"
+	}
+	return "universal"
 }
 
 // PrepareProvider applies manifests/provider as a provider does, and returns when the provider can publish.
@@ -129,7 +142,7 @@ func (b *Bed) applySetup(ctx context.Context, as User, workspace, name string, u
 		return fmt.Errorf("set up %s: %w", name, err)
 	}
 	var manifests bytes.Buffer
-	if err := parsed.Execute(&manifests, map[string]string{"User": string(user), "Shard": b.Placement(user)}); err != nil {
+	if err := parsed.Execute(&manifests, map[string]string{"User": string(user), "Shard": b.Placement(user), "Type": b.workspaceType(user)}); err != nil {
 		return fmt.Errorf("set up %s: %w", name, err)
 	}
 	client, err := b.client(as, workspace)

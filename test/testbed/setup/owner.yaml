@@ -11,3 +11,10 @@ subjects:
 - apiGroup: rbac.authorization.k8s.io
   kind: User
   name: {{.User}}
+{{- if eq .Type "plain"}}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: default
+{{- end}}

@@ -5,7 +5,7 @@ metadata:
   name: {{.User}}
 spec:
   type:
-    name: universal
+    name: {{.Type}}
     path: root
   {{- with .Shard}}
   location:
