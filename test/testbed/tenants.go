@@ -31,6 +31,8 @@ const (
 	// bindingName and cachedResourceName are those in manifests/provider.
 	bindingName        = "krop.opendefense.cloud"
 	cachedResourceName = "krop-endpoints"
+	// plainType is that of setup/plain-type.yaml.
+	plainType = "plain"
 )
 
 var (
@@ -75,7 +77,7 @@ func (b *Bed) AddUser(ctx context.Context, user User) error {
 
 func (b *Bed) workspaceType(user User) string {
 	if b.options.PlainWorkspaces && !slices.Contains([]User{Provider, Consumer, Consumer2, Host, kropUser}, user) {
-		return "plain"
+		return plainType
 	}
 	return "universal"
 }
@@ -83,6 +85,9 @@ func (b *Bed) workspaceType(user User) string {
 // PrepareProvider applies manifests/provider as a provider does, and returns when the provider can publish.
 func (b *Bed) PrepareProvider(ctx context.Context, provider User) error {
 	b.say("preparing %s with manifests/provider", provider.Workspace())
+	if err := b.bindTopology(ctx, provider); err != nil {
+		return err
+	}
 	folder := filepath.Join(b.options.Checkout, manifests.ProviderFolder)
 	apply := []string{"apply", "-f", folder}
 	if forVersion := filepath.Join(folder, kcpVersion); exists(forVersion) { // only in some older checkouts
@@ -97,6 +102,17 @@ func (b *Bed) PrepareProvider(ctx context.Context, provider User) error {
 		}
 	}
 	return b.Await(ctx, provider, bindings, bindingName, phaseIs("Bound"))
+}
+
+// bindTopology gives a plain workspace the API that manifests/provider needs.
+func (b *Bed) bindTopology(ctx context.Context, provider User) error {
+	if b.workspaceType(provider) != plainType {
+		return nil
+	}
+	if err := b.applySetup(ctx, Admin, provider.Workspace(), "topology.yaml", provider); err != nil {
+		return err
+	}
+	return b.Await(ctx, provider, bindings, "topology.kcp.io", phaseIs("Bound"))
 }
 
 func exists(path string) bool {
