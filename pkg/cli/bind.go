@@ -179,7 +179,7 @@ func (b *binder) ask(ctx context.Context, object *unstructured.Unstructured) (*u
 			return nil, nil, errors.New("you may not read the APIExport, so that what it asks for is only known once it is bound: leave out --dry-run, or ask the provider for an APIBinding")
 		}
 		var err error
-		if object, err = b.bindings.Create(ctx, object, metav1.CreateOptions{}); err != nil {
+		if object, err = b.create(ctx, object); err != nil {
 			return nil, nil, err
 		}
 		b.created = true
@@ -302,7 +302,7 @@ func (b *binder) store(ctx context.Context, object *unstructured.Unstructured) (
 	case b.dryRun == "client":
 		return applicable(object), "configured", nil
 	case isNew:
-		written, err := b.bindings.Create(ctx, object, metav1.CreateOptions{DryRun: dryRun})
+		written, err := b.create(ctx, object)
 		return written, "created", err
 	default:
 		// A patch of the spec: kcp may write the status at any moment, and an update would conflict with that.

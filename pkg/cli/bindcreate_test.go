@@ -1,0 +1,29 @@
+package cli
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/dynamic/fake"
+	clienttesting "k8s.io/client-go/testing"
+)
+
+func TestBindWaitsAMomentForKcpToKnowANewExport(t *testing.T) {
+	for refusals, isBound := range map[int]bool{2: true, 100: false} {
+		synctest.Test(t, func(t *testing.T) {
+			client := fake.NewSimpleDynamicClient(runtime.NewScheme())
+			client.PrependReactor("create", "*", func(clienttesting.Action) (bool, runtime.Object, error) {
+				refusals--
+				return refusals >= 0, nil, apierrors.NewForbidden(apiBindings.GroupResource(), "new", errors.New("no permission to bind"))
+			})
+			b := &binder{bindOptions: bindOptions{dryRun: "none"}, bindings: client.Resource(apiBindings)}
+			_, err := b.create(t.Context(), newBinding("new", exportName{Path: "root:provider", Name: "new.example.org"}))
+			if isBound != (err == nil) || isBound == apierrors.IsForbidden(err) {
+				t.Errorf("bound should be %t: %v", isBound, err)
+			}
+		})
+	}
+}
