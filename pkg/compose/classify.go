@@ -155,6 +155,8 @@ func problemOf(request Request, f finding) *problem {
 		return newProblem(http.StatusForbidden, permission(request, f, denial))
 	case errors.Is(f.err, plane.ErrNoHost):
 		return newProblem(http.StatusServiceUnavailable, fmt.Sprintf("krop has no %s plane: %v", f.key.Target, plane.ErrNoHost))
+	case errors.Is(f.err, plane.ErrHostGone):
+		return newProblem(http.StatusServiceUnavailable, "the provider has given up "+request.place(f.key.Target))
 	case plane.IsNotServed(f.err):
 		return newProblem(http.StatusServiceUnavailable, notServed(f.key))
 	case errors.As(f.err, &answer) && own && plane.IsTransient(f.err):

@@ -65,6 +65,8 @@ func (c Commands) advise(instance Instance, owner *Graph, node Node) *Advice {
 		return &Advice{Text: "Send this reference to krop's administrator, who finds the details in krop's log: " + logEntry.FindStringSubmatch(node.Message)[1]}
 	case says("bind the APIExport"):
 		return &Advice{Text: "krop tries again by itself. If it stays so, bind the API that has this kind. The provider knows its name."}
+	case says("has given up"):
+		return &Advice{Text: "This host will not come back. Delete the instance, and create another on a host that the provider offers."}
 	case says("can't be reached", "does not serve"):
 		return &Advice{Text: "krop tries again by itself. If it stays so, tell " + node.keeper() + "."}
 	case says("finalizers"):

@@ -113,7 +113,7 @@ func TestAClusterThatIsGoneIsGivenUpByForce(t *testing.T) {
 	provider.fails(t, "", "kubectl delete host gone", "2 instances", "force-delete=true")
 	provider.run(t, "kubectl annotate host gone krop.opendefense.cloud/force-delete=true; kubectl delete host gone")
 	consumer.run(t, "kubectl wait --for=delete ruin/first --timeout=90s; kubectl get ruin second")
-	contains(t, ruins.post(t, consumer, "new", ""), unavailable)
+	contains(t, ruins.post(t, consumer, "new", ""), unavailable, "the provider has given up")
 	eu.hasNoNote(t, "second") // the administrator's host is no fallback
 	consumer.run(t, "kubectl delete ruin second")
 	provider.run(t, "kubectl delete rgd ruins")
