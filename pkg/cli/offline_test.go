@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/tools/txtar"
+	"k8s.io/component-base/logs"
 
 	"go.opendefense.cloud/krop/pkg/cli"
 	"go.opendefense.cloud/krop/test/golden"
@@ -47,6 +48,7 @@ func session(transcript string) string {
 func run(args ...string) string {
 	root := &cobra.Command{Use: "krop", SilenceUsage: true, SilenceErrors: true}
 	cli.AddTo(root)
+	logs.AddFlags(root.PersistentFlags()) // as in the binary
 	var out bytes.Buffer
 	root.SetOut(&out)
 	root.SetErr(&out)
@@ -60,6 +62,21 @@ func run(args ...string) string {
 func TestHelpHasNoEmptySection(t *testing.T) {
 	if help := run("rollout", "pause", "--help"); strings.Contains(help, "Flags:\n\n") || !strings.Contains(help, "Flags of kubectl:") {
 		t.Error(help)
+	}
+}
+
+func TestRenderTakesVWithAndWithoutALevel(t *testing.T) {
+	render := []string{"render", "-f", "../../examples/project/blueprint.yaml", "-f", "../../examples/project/shop.yaml"}
+	for _, flag := range []string{"-v", "-v=4", "-v 4", "-v10", "--v=4", "--v 4"} {
+		if said := run(append(strings.Fields(flag), render...)...); flag != "-v" && strings.Contains(said, "Error") {
+			t.Errorf("%s before the command: %s", flag, said)
+		}
+		if said := run(append(render, strings.Fields(flag)...)...); !strings.Contains(said, "kind: ConfigMap") {
+			t.Errorf("%s: %s", flag, said)
+		}
+	}
+	if said := run(append(render, "-v", "shop.yaml")...); !strings.Contains(said, "Error") {
+		t.Error(said)
 	}
 }
 

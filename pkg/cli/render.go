@@ -25,7 +25,7 @@ type renderOptions struct {
 	files, schemas []string
 	output         string
 	functions      functionAddresses
-	verbose        bool
+	verbosity      int
 }
 
 func newRenderCommand() *cobra.Command {
@@ -46,7 +46,7 @@ A blueprint with a pipeline needs its functions. Start each with --insecure, and
 
   # With a pipeline, and what each of its steps changes
   krop render -f blueprint.yaml -f instance.yaml --function go-templating=localhost:9443 -v`,
-		Args: cobra.NoArgs,
+		Args: onlyALevel,
 		RunE: func(command *cobra.Command, _ []string) error {
 			return options.run(command.Context(), command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
 		},
@@ -56,7 +56,7 @@ A blueprint with a pipeline needs its functions. Start each with --insecure, and
 	own.StringSliceVar(&options.schemas, "schemas", nil, "Files and folders that define more kinds: CustomResourceDefinitions, APIResourceSchemas and other blueprints.")
 	own.StringVarP(&options.output, "output", "o", "yaml", "Output format: yaml or json.")
 	options.functions.addTo(own, "NAME=HOST:PORT of a function that the pipeline calls. It is called without TLS.")
-	own.BoolVarP(&options.verbose, "verbose", "v", false, "Print what each step of a pipeline changes, to standard error.")
+	addVerbosity(own, &options.verbosity)
 	describe(command, own, nil)
 	_ = command.MarkFlagRequired("filename")
 	return command
@@ -83,7 +83,7 @@ func (o renderOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 	}
 	defer functions.close()
 	all, problems := in.render(ctx, functions)
-	if o.verbose {
+	if o.verbosity > 0 {
 		printSteps(stderr, all)
 	}
 	report(stderr, problems)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/yaml"
@@ -14,6 +16,24 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
+
+// addVerbosity takes the place of the -v that all commands have, and needs no level. -v=4, -v 4 and -v4 still work.
+func addVerbosity(flags *pflag.FlagSet, level *int) {
+	flags.IntVarP(level, "v", "v", 0, "Print what each step of a pipeline changes, to standard error.")
+	flags.Lookup("v").NoOptDefVal = "1"
+	for _, digit := range strings.Split("0123456789", "") { // pflag reads -v4 as -v -4
+		flags.BoolP(digit, digit, false, "")
+		flags.Lookup(digit).Hidden = true
+	}
+}
+
+// onlyALevel allows no argument but the level of -v 4.
+func onlyALevel(command *cobra.Command, args []string) error {
+	if len(args) == 1 && command.Flags().Changed("v") && command.Flags().Set("v", args[0]) == nil {
+		return nil
+	}
+	return cobra.NoArgs(command, args)
+}
 
 func printSteps(out io.Writer, all []rendered) {
 	var text planText
