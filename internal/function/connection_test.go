@@ -144,7 +144,7 @@ func TestAFunctionThatIsDownIsUnavailableUntilItIsBack(t *testing.T) {
 	behind.Store(nil)
 	first.grpc.Stop()
 	for range 2 {
-		down := fails[*engine.UnavailableError](t, runner, call, `step "a"`, `function "a"`, "can't be reached")
+		down := failure[*engine.UnavailableError](t, runner, call, `step "a"`, `function "a"`, "can't be reached")
 		equal(t, ProblemOf(down).Slow, false)
 	}
 	behind.Store(second)
@@ -158,7 +158,7 @@ func TestTheTextOfAGRPCErrorIsOnlyForTheLog(t *testing.T) {
 	runner, call := pipeline(t, serve(t, func(context.Context, *request) (*response, error) {
 		return nil, status.Error(codes.Internal, "KeyError in /app/main.py")
 	}))
-	err := fails[*engine.UnavailableError](t, runner, call, "gRPC error Internal")
+	err := failure[*engine.UnavailableError](t, runner, call, "gRPC error Internal")
 	if strings.Contains(err.Error(), "KeyError") || !strings.Contains(err.Cause.Error(), "KeyError") {
 		t.Errorf("the consumer gets %q, and the log %q", err, err.Cause)
 	}

@@ -156,7 +156,13 @@ func answerOf(t *testing.T, answers ...string) *engine.Answer {
 }
 
 // fails runs the call, and wants an error of a type whose message has all parts.
-func fails[E error](t *testing.T, runner *Runner, call *engine.Call, parts ...string) E {
+func fails[E error](t *testing.T, runner *Runner, call *engine.Call, parts ...string) {
+	t.Helper()
+	_ = failure[E](t, runner, call, parts...)
+}
+
+// failure is like fails, and returns the error.
+func failure[E error](t *testing.T, runner *Runner, call *engine.Call, parts ...string) E {
 	t.Helper()
 	answer, err := runner.Run(t.Context(), call)
 	typed, ok := errors.AsType[E](err)

@@ -28,7 +28,7 @@ func TestASlowFunctionTimesOut(t *testing.T) {
 	t.Parallel()
 	s, _, _ := hanging(t)
 	connection := s.connect(t, budget.Limits{budget.FunctionSeconds: 1})
-	err := fails[*engine.UnavailableError](t, &Runner{Functions: Static{"a": connection}}, callOf(t, "a"), "within 1s", "--function-seconds")
+	err := failure[*engine.UnavailableError](t, &Runner{Functions: Static{"a": connection}}, callOf(t, "a"), "within 1s", "--function-seconds")
 	equal(t, []bool{ProblemOf(err).Slow, connection.breaker.slow != nil}, []bool{true, true})
 }
 

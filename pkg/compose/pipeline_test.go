@@ -347,7 +347,11 @@ func TestAFunctionThatIsDownIsTemporary(t *testing.T) {
 	f.store.put(instance)
 	calls = fn.calls
 	f.apply()
-	if done := f.teardown() || f.teardown() || f.teardown(); !done || fn.calls != calls {
+	var done bool
+	for range 3 {
+		done = done || f.teardown()
+	}
+	if !done || fn.calls != calls {
 		t.Errorf("teardown is done: %v, after %d calls", done, fn.calls-calls)
 	}
 	f.expectChildren(0)
@@ -570,7 +574,8 @@ func TestChangesHideWhatAPipelineMayHaveCopiedFromASecret(t *testing.T) {
 }
 
 func TestAPipelineWithoutProducedResourcesCanRejectAWrite(t *testing.T) {
-	f, fn := newPipeline(t, produced[:strings.Index(produced, "      configs:")]+"  pipeline: {steps: [{name: check, function: checker}]}\n")
+	head, _, _ := strings.Cut(produced, "      configs:")
+	f, fn := newPipeline(t, head+"  pipeline: {steps: [{name: check, function: checker}]}\n")
 	fn.fail(&engine.FatalError{Step: "check", Message: "no"})
 	f.expectInvalid(`step "check": no`)
 	fn.answer = byNames
