@@ -23,6 +23,7 @@ var measures = []measure{
 	{name: "plans", alone: plans},
 	{name: "shards", alone: shards},
 	{name: "agent", alone: agents},
+	{name: "functions", alone: functions},
 	{name: "idle", servers: (*bench).idling},
 	{name: "bare", servers: (*bench).bareCreates},
 	{name: "composed", servers: (*bench).composedCreates},
