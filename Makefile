@@ -107,7 +107,7 @@ testbed-binaries: kcp-binaries host-binaries function-binaries ## Put all of the
 test test-long: export KUBE_WATCHCACHE_CONSISTENCY_CHECKER = true
 test: ## Run the tests, against a real kcp and kube-apiserver where one is needed (PACKAGES=./pkg/engine/... runs some)
 test-long: ## Run the long topologies and soak runs
-test-long: PACKAGES = $(LONG_PACKAGES) ./test/agent
+test-long: PACKAGES = $(LONG_PACKAGES) ./test/agent ./test/functions
 test-long: skipped = $(PROMISES)
 test: skipped = $(PROMISES)|$(LONG_TESTS)
 test test-long: build testbed-binaries
