@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -178,7 +179,7 @@ func failureIn(next *v1alpha1.RolloutStatus, reached []Instance, in Situation) *
 
 func problemOf(next *v1alpha1.RolloutStatus, i Instance, timeout time.Duration, isLate bool) string {
 	switch {
-	case isRejected(next, i) && wasReady(next, i.Composition, i.Health == Ready) && (isLate || !i.Composition.Rejected.Temporary):
+	case isHeldBack(next, i) && (isLate || !i.Composition.Rejected.Temporary):
 		return fmt.Sprintf("%s can't get revision %d: %s", i.Name, next.Revision, i.Composition.Rejected.Message)
 	case !isBroken(next, i):
 		return ""
@@ -202,7 +203,7 @@ func goesOnWithout(next *v1alpha1.RolloutStatus, workspace string, queue []Insta
 func waitingFor(next *v1alpha1.RolloutStatus, reached []Instance) string {
 	var unfinished []Instance
 	for _, i := range reached {
-		isRetried := isRejected(next, i) && i.Composition.Rejected.Temporary && wasReady(next, i.Composition, i.Health == Ready)
+		isRetried := isHeldBack(next, i) && i.Composition.Rejected.Temporary
 		if isBroken(next, i) || isRetried || i.Composition.GraphRevision < next.Revision && !isRejected(next, i) {
 			unfinished = append(unfinished, i)
 		}
@@ -213,6 +214,8 @@ func waitingFor(next *v1alpha1.RolloutStatus, reached []Instance) string {
 	example := unfinished[0].Name
 	if isBroken(next, unfinished[0]) {
 		example += ": " + unfinished[0].Reason
+	} else if isRejected(next, unfinished[0]) {
+		example += ": " + unfinished[0].Composition.Rejected.Message
 	}
 	return fmt.Sprintf("waiting for %d of %d instances that may have revision %d, for example %s",
 		len(unfinished), len(reached), next.Revision, example)
@@ -223,6 +226,19 @@ func isBroken(next *v1alpha1.RolloutStatus, i Instance) bool {
 	before := i.Composition.Previous
 	return i.Composition.GraphRevision >= next.Revision && before != nil && before.Ready && i.Health != Ready
 }
+
+// isHeldBack says whether an instance can't get the rollout's revision, and may be sound otherwise. An outage also fails the revision
+// that the instance has, so that its health says nothing until the outage is over.
+func isHeldBack(next *v1alpha1.RolloutStatus, i Instance) bool {
+	if !isRejected(next, i) {
+		return false
+	}
+	isOutage := i.Health == Failing && i.Composition.Rejected.Temporary && !strings.Contains(i.Composition.Rejected.Message, hostGivenUp)
+	return wasReady(next, i.Composition, i.Health == Ready) || isOutage || WaitsForFunction(i.Composition)
+}
+
+// hostGivenUp is in the message about a host that will not come back. Such a rejection is marked as temporary, too.
+const hostGivenUp = "the provider has given up "
 
 func isRejected(next *v1alpha1.RolloutStatus, i Instance) bool {
 	rejected := i.Composition.Rejected

@@ -120,7 +120,21 @@ func Previous(status *v1alpha1.RolloutStatus, composition v1alpha1.Composition, 
 	if wasReady(status, composition, ready) && !ready {
 		return composition.Previous
 	}
-	return &v1alpha1.PreviousRevision{Revision: composition.GraphRevision, Ready: ready}
+	return &v1alpha1.PreviousRevision{Revision: composition.GraphRevision, Ready: ready || WaitsForFunction(composition)}
+}
+
+// WaitsForFunction says whether an instance fails only because a function doesn't answer.
+func WaitsForFunction(composition v1alpha1.Composition) bool {
+	waits := false
+	for _, row := range composition.Resources {
+		switch {
+		case row.Reason == v1alpha1.ReasonFunctionUnavailable:
+			waits = true
+		case row.State == v1alpha1.StateFailed, row.State == v1alpha1.StateUnhealthy:
+			return false
+		}
+	}
+	return waits
 }
 
 // Passed is what to remember of an instance once its user changes it while it is ready. If it fails afterwards, its revision is not to
