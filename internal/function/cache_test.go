@@ -39,6 +39,17 @@ func TestAnAnswerIsReusedForTheSameFunctionConsumerAndCall(t *testing.T) {
 	}
 }
 
+func TestAFreshCallReusesNoAnswer(t *testing.T) {
+	s := serve(t, answering(t, `{meta: {ttl: 3600s}}`))
+	runner, call := pipeline(t, s)
+	runner.Cache, call.Fresh = NewCache(nil), true
+	mustRun(t, runner, call)
+	mustRun(t, runner, call)
+	call.Fresh = false
+	mustRun(t, runner, call)
+	equal(t, len(s.requests()), 2)
+}
+
 func TestSomeAnswersAreNotReused(t *testing.T) {
 	for name, answer := range map[string]string{
 		"no ttl":      `{}`,

@@ -45,7 +45,7 @@ func (p *run) exchange(ctx context.Context, connection *Connection, request *fnv
 		return reply{}, err
 	}
 	key := cacheKey{connection: connection.id, consumer: p.call.Consumer, call: p.call.Hash, rest: sha256.Sum256(rest)}
-	if entry, found := p.Cache.get(key); found {
+	if entry, found := p.Cache.get(key); found && !p.call.Fresh {
 		response, err := decode(entry.answer, p.Limits)
 		return reply{RunFunctionResponse: response, ttl: max(1, time.Until(entry.expires)), isCached: true}, err
 	}

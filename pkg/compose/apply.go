@@ -38,7 +38,7 @@ func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, 
 	if stored.GetDeletionTimestamp() != nil {
 		return &Result{Instance: stored.DeepCopy(), Plan: plan}, nil
 	}
-	plan = w.checkAfterFailure(ctx, plan)
+	plan = w.rehearse(ctx, plan)
 	for {
 		next := w.next(plan)
 		if len(next) == 0 && w.showStatus(plan) {

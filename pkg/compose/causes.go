@@ -126,6 +126,7 @@ func (w *work) planBefore(ctx context.Context) *engine.Plan {
 	if err != nil {
 		return nil
 	}
+	stored.calls.compares = true
 	maps.Copy(stored.references, w.references)
 	stored.observe(ctx)
 	return stored.checkAll(ctx, stored.plan(ctx))

@@ -40,6 +40,9 @@ type calls struct {
 	stopped error
 	// acceptsEmpty says that the update has caused an empty answer. It is only known once triedEmpty is set.
 	acceptsEmpty, triedEmpty bool
+	// compares says that the answers are compared with those for another state of the instance, to find what an update has caused. A
+	// cached one may be from before the function has changed.
+	compares bool
 
 	// last is the last answer, and observed are the keys of the children that its call had.
 	last     *engine.Answer
@@ -109,6 +112,7 @@ func (w *work) call(ctx context.Context, call *engine.Call) engine.Reply {
 	if w.calls.stopped != nil {
 		return engine.Reply{Err: w.calls.stopped}
 	}
+	call.Fresh = w.calls.compares || w.dryRun && w.request.Before != nil
 	answer, err := w.composer.run(ctx, w.request, call)
 	if err == nil {
 		err = w.calls.checkSettling(call, answer, maxCalls+len(w.request.Program.Nodes))
@@ -184,11 +188,10 @@ func (c *calls) checkSettling(call *engine.Call, answer *engine.Answer, limit in
 	return nil
 }
 
-// checkAfterFailure dry-runs the children before any is written, if the pipeline has failed in the last pass. Otherwise, output that
-// doesn't settle would be written several times in each pass. It returns the plan to go on with.
-func (w *work) checkAfterFailure(ctx context.Context, plan *engine.Plan) *engine.Plan {
-	hasFailed := func(row v1alpha1.ComposedResource) bool { return row.Reason == v1alpha1.ReasonPipelineFailed }
-	if plan.Answer == nil || !slices.ContainsFunc(w.stored, hasFailed) || len(w.next(plan)) == 0 {
+// rehearse dry-runs what a pass is about to write, as Preflight has done for a request. Otherwise, output that doesn't settle would
+// overwrite the children before it is noticed. It returns the plan to go on with.
+func (w *work) rehearse(ctx context.Context, plan *engine.Plan) *engine.Plan {
+	if plan.Answer == nil || !plan.CallsFunctions() || w.request.Admission || len(w.next(plan)) == 0 {
 		return plan
 	}
 	request := w.request

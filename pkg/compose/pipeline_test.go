@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -254,6 +255,55 @@ func TestDataThatAFunctionDropsByItselfIsKeptAndTakenBack(t *testing.T) {
 	}
 }
 
+func TestAnUpdateIsNotBlamedForAFunctionThatHasChangedSinceItsCachedAnswer(t *testing.T) {
+	for name, remaining := range map[string][]string{"one object less": {"a"}, "no object": nil} {
+		t.Run(name, func(t *testing.T) {
+			f, fn := newPipeline(t, produced, "a", "data-1")
+			cache, answer := map[string]*engine.Answer{}, byNames
+			fn.answer = func(call *engine.Call) (_ *engine.Answer, err error) {
+				if cache[call.Hash] == nil || call.Fresh {
+					cache[call.Hash], err = answer(call)
+				}
+				return cache[call.Hash], err
+			}
+			f.write()
+			f.reconcile()
+			answer = func(call *engine.Call) (*engine.Answer, error) {
+				all, err := byNames(call)
+				maps.DeleteFunc(all.Objects, func(key string, _ engine.DesiredObject) bool { return !slices.Contains(remaining, key) })
+				return all, err
+			}
+			if err := f.update(map[string]any{"note": "unrelated"}); apierrors.IsInvalid(err) != (remaining == nil) {
+				t.Errorf("the update: %v", err)
+			}
+			f.reconcile()
+			f.expectChildren(1, "a", "copy-a")
+		})
+	}
+}
+
+func TestAChildIsObservedUnderANewKeyBeforeItIsWritten(t *testing.T) {
+	f, fn := newPipeline(t, produced)
+	key := "data-old"
+	fn.edit(func(call *engine.Call, answer *engine.Answer) {
+		password := strconv.Itoa(fn.calls)
+		if observed := call.Children[key]; observed != nil {
+			password, _, _ = unstructured.NestedString(observed.Object, "data", "password")
+		}
+		answer.Objects[key] = desiredMap("login", map[string]any{"password": password})
+	})
+	f.write()
+	before := f.child("volumes")
+	key = "data-new"
+	for range 2 {
+		f.reconcile()
+		after, row := f.child("volumes"), rows(t, f.store.get())["volumes"][0]
+		if after.UID != before.UID || after.Data["password"] != before.Data["password"] || row.ProducedKey != key || row.State != v1alpha1.StateReady {
+			t.Errorf("%v has become %v, with the row %+v", before.Data, after.Data, row)
+		}
+	}
+}
+
 func TestNoFunctionIsCalledWhileAChildIsUnreadable(t *testing.T) {
 	f, fn := newPipeline(t, produced, "a", "b", "data-1")
 	fn.edit(func(call *engine.Call, answer *engine.Answer) {
@@ -401,17 +451,17 @@ func TestOutputThatDoesNotSettleIsNamed(t *testing.T) {
 			fn.answer = byNames
 			f.write()
 			fn.edit(varying)
-			f.reconcile()
-			f.expectBlocked(v1alpha1.SummaryError, "output does not settle")
 			rejectWrites := func(request *http.Request) bool {
 				if request.Method != http.MethodGet && request.URL.Query().Get("dryRun") == "" {
-					t.Errorf("the next pass sends %s %s", request.Method, request.URL.Path)
+					t.Errorf("a pass sends %s %s", request.Method, request.URL.Path)
 				}
 				return false
 			}
 			f.providerProxy.Fail(failing(rejectWrites))
-			f.reconcile()
-			f.expectBlocked(v1alpha1.SummaryError, "output does not settle")
+			for range 2 {
+				f.reconcile()
+				f.expectBlocked(v1alpha1.SummaryError, "output does not settle")
+			}
 		})
 	}
 }

@@ -28,6 +28,9 @@ type PlanInput struct {
 	// AcceptEmpty says that somebody has asked for an answer without objects. Otherwise, such an answer is an error while the
 	// instance has produced children.
 	AcceptEmpty bool
+
+	// rekeyed are existing children that an answer has returned under these keys, which their rows don't have.
+	rekeyed map[string]v1alpha1.ObjectKey
 }
 
 // Reply is what came of a call: an answer or an error.
@@ -54,7 +57,9 @@ type Call struct {
 	Reads map[schema.GroupVersionKind][]*unstructured.Unstructured
 	// Schemas are those of the instance's kind and of all resources of the blueprint. They have no references.
 	Schemas map[schema.GroupVersionKind]*spec.Schema
-	// Hash is the same for calls that can share an answer. It covers all other fields, except for the conditions and the state in the
+	// Fresh says that no earlier answer may be reused.
+	Fresh bool
+	// Hash is the same for calls that can share an answer. It covers what functions see, except for the conditions and the state in the
 	// instance's status, which follow from the answer.
 	Hash string
 }

@@ -24,7 +24,14 @@ func (p *Program) Plan(instance *unstructured.Unstructured, consumer logicalclus
 // under the call's hash, and plans again.
 func (p *Program) PlanWith(instance *unstructured.Unstructured, consumer logicalcluster.Name, input PlanInput) *Plan {
 	plan, produced := p.plan(instance, consumer, input, nil)
-	if produced != nil && produced.dropsAll() {
+	if produced == nil {
+		return plan
+	}
+	// The functions took such children for missing, and may have given them new passwords. So they are asked again.
+	if input.rekeyed = produced.rekeyed(); len(input.rekeyed) > 0 {
+		plan, produced = p.plan(instance, consumer, input, nil)
+	}
+	if produced.dropsAll() {
 		plan, _ = p.plan(instance, consumer, input, ErrEmptyAnswer)
 	}
 	return plan

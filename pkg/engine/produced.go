@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -121,7 +122,24 @@ func (r *production) knownChildren() map[string]v1alpha1.ObjectKey {
 			add(row.ProducedKey, child, leaving)
 		}
 	}
+	for key, child := range r.input.rekeyed {
+		maps.DeleteFunc(known, func(_ string, other v1alpha1.ObjectKey) bool { return other == child })
+		known[key] = child
+	}
 	return known
+}
+
+// rekeyed finds the planned children that exist, but were not sent to the functions under their keys.
+func (r *production) rekeyed() map[string]v1alpha1.ObjectKey {
+	found := map[string]v1alpha1.ObjectKey{}
+	for i := range r.plan.Nodes {
+		for _, child := range r.plan.Nodes[i].Children {
+			if child.ProducedKey != "" && child.Observed != nil && r.known[child.ProducedKey] != child.Key {
+				found[child.ProducedKey] = child.Key
+			}
+		}
+	}
+	return found
 }
 
 func compareKeys(a, b v1alpha1.ObjectKey) int {
