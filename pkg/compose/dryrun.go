@@ -99,7 +99,7 @@ func (w *work) checkElsewhere(ctx context.Context, a attempt) (*unstructured.Uns
 	var answer *unstructured.Unstructured
 	for _, name := range []string{a.child.Key.Name, sampleName} { // another object may have the first name there
 		object.SetName(name)
-		if answer, err = at.Create(ctx, a.node.GVR, object, w.writeOptions()); !apierrors.IsAlreadyExists(err) {
+		if answer, err = at.Create(ctx, a.node.GVR, object, w.createOptions(a.node.Node)); !apierrors.IsAlreadyExists(err) {
 			break
 		}
 	}

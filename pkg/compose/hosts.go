@@ -36,7 +36,7 @@ func (r Request) place(target v1alpha1.Target) string {
 // create creates a child, and its isolated namespace if that is absent. The namespace is no child: other instances use it too, and it may
 // hold retained data.
 func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstructured.Unstructured, error) {
-	created, err := at.Create(ctx, a.node.GVR, a.child.Object, w.writeOptions())
+	created, err := at.Create(ctx, a.node.GVR, a.child.Object, w.createOptions(a.node.Node))
 	if w.dryRun || !a.node.Isolated || !lacksNamespace(err) {
 		return created, err
 	}
@@ -49,5 +49,5 @@ func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstruct
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return nil, err
 	}
-	return at.Create(ctx, a.node.GVR, a.child.Object, w.writeOptions())
+	return at.Create(ctx, a.node.GVR, a.child.Object, w.createOptions(a.node.Node))
 }

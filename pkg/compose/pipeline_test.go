@@ -304,6 +304,20 @@ func TestAChildIsObservedUnderANewKeyBeforeItIsWritten(t *testing.T) {
 	}
 }
 
+func TestAFieldThatAProducedKindLacksIsNamed(t *testing.T) {
+	f, fn := newPipeline(t, produced, "data-1")
+	misspelt := func(_ *engine.Call, answer *engine.Answer) { answer.Objects["data-1"].Object.Object["dta"] = "x" }
+	fn.edit(misspelt)
+	f.expectInvalid("dta")
+
+	fn.answer = byNames
+	f.write()
+	fn.edit(misspelt)
+	if err := f.update(map[string]any{"note": "x"}); !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "dta") {
+		t.Errorf("an update: %v", err)
+	}
+}
+
 func TestNoFunctionIsCalledWhileAChildIsUnreadable(t *testing.T) {
 	f, fn := newPipeline(t, produced, "a", "b", "data-1")
 	fn.edit(func(call *engine.Call, answer *engine.Answer) {

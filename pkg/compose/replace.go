@@ -62,7 +62,9 @@ func (w *work) checkSuccessor(ctx context.Context, at plane.Plane, a attempt) er
 	if a.row.Nested {
 		successor.SetName(sampleName)
 	}
-	_, err := at.Create(ctx, a.node.GVR, successor, w.dryRunOptions())
+	options := w.dryRunOptions()
+	options.Strict = a.node.Produced || a.node.UpdatePolicy == v1alpha1.UpdateReplace // an unknown field is no reason to replace a child
+	_, err := at.Create(ctx, a.node.GVR, successor, options)
 	if apierrors.IsAlreadyExists(err) && !a.row.Nested {
 		return nil
 	}

@@ -129,6 +129,13 @@ func (w *work) writeOptions() plane.WriteOptions {
 	return plane.WriteOptions{FieldManager: engine.FieldManager(w.request.Instance.GetUID()), DryRun: w.dryRun}
 }
 
+// createOptions has the API server check the fields of a produced object. Those of a template were checked when it was compiled.
+func (w *work) createOptions(node *engine.Node) plane.WriteOptions {
+	options := w.writeOptions()
+	options.Strict = node.Produced
+	return options
+}
+
 func (w *work) dryRunOptions() plane.WriteOptions {
 	options := w.writeOptions()
 	options.DryRun = true

@@ -67,6 +67,8 @@ type WriteOptions struct {
 	FieldManager string
 	// DryRun asks for the answer without the effect.
 	DryRun bool
+	// Strict rejects fields that the kind lacks, which a Create would drop. An Apply always rejects them.
+	Strict bool
 	// Disown are fields that the manager no longer owns after an Apply. They keep their values. May be nil.
 	Disown *fieldpath.Set
 }

@@ -94,7 +94,11 @@ func (s *server) write(ctx context.Context, request *rest.Request, object *unstr
 	if options.DryRun {
 		request.Param("dryRun", metav1.DryRunAll)
 	}
-	return s.send(ctx, request, body)
+	if options.Strict {
+		request.Param("fieldValidation", metav1.FieldValidationStrict)
+	}
+	written, err := s.send(ctx, request, body)
+	return written, asInvalid(object, err)
 }
 
 // send makes a request about one object, and returns the object of the answer. A dynamic client does the same, but it parses each answer
