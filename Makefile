@@ -21,6 +21,7 @@ LONG_PACKAGES ?= ./test/absence ./test/shards ./test/chaos ./test/connections ./
 
 # Tests of other packages that only make test-long runs.
 LONG_TESTS := ^TestLong
+LONG_TESTS_IN ?= $(sort $(addprefix ./,$(dir $(shell git grep -l '^func TestLong' -- '*_test.go'))))
 
 # What make test runs, and how. Most tests wait for servers most of the time, so several run at once, whatever the number
 # of cores. Packages boot servers of their own: two at a time leave each of them enough of a small machine. Those that take
@@ -105,13 +106,14 @@ testbed-binaries: kcp-binaries host-binaries function-binaries ## Put all of the
 
 # kube-apiserver's check that watch caches and etcd agree, which panics if they don't.
 test test-long: export KUBE_WATCHCACHE_CONSISTENCY_CHECKER = true
-test: ## Run the tests, against a real kcp and kube-apiserver where one is needed (PACKAGES=./pkg/engine/... runs some)
-test-long: ## Run the long topologies and soak runs
-test-long: PACKAGES = $(LONG_PACKAGES) ./test/agent ./test/functions
-test-long: skipped = $(PROMISES)
-test: skipped = $(PROMISES)|$(LONG_TESTS)
-test test-long: build testbed-binaries
-	@$(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(PACKAGES))" $(if $(race),-race) $(TEST_FLAGS) -skip '$(skipped)'
+run-tests = $(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(1))" $(if $(race),-race) $(TEST_FLAGS)
+
+test: build testbed-binaries ## Run the tests, against a real kcp and kube-apiserver where one is needed (PACKAGES=./pkg/engine/... runs some)
+	@$(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)'
+
+test-long: build testbed-binaries ## Run the long topologies and soak runs
+	@$(call run-tests,$(LONG_PACKAGES))
+	@$(call run-tests,$(LONG_TESTS_IN)) -run '$(LONG_TESTS)'
 
 test-unit: ## Run the tests that need no other server, with the race detector
 	@hack/test.sh "$(UNIT_PACKAGES)" -race $(TEST_FLAGS)
