@@ -139,6 +139,7 @@ func (t *planText) paint(colour, text string) string {
 func (t *planText) fields(indent string, fields []v1alpha1.FieldChange, more int) {
 	for _, field := range fields {
 		colour, sign, value := yellow, "~", ""
+		lines := t.changedLines(indent+"    ", field)
 		switch before, after := valueText(field.Old), valueText(field.New); {
 		case before == "":
 			colour, sign, value = green, "+", after
@@ -146,13 +147,15 @@ func (t *planText) fields(indent string, fields []v1alpha1.FieldChange, more int
 			colour, sign, value = red, "-", before
 		case before == after: // hidden, or too long to be shown as a whole
 			value = after
+		case lines != "":
+			value = "in these lines"
 		default:
 			value = before + " → " + after
 		}
 		if field.Anyway {
 			value += " (anyway)"
 		}
-		fmt.Fprintf(t, "%s%s %s: %s\n", indent, t.paint(colour, sign), field.Path, value)
+		fmt.Fprintf(t, "%s%s %s: %s\n%s", indent, t.paint(colour, sign), field.Path, value, lines)
 	}
 	if more > 0 {
 		fmt.Fprintf(t, "%sand %s\n", indent, v1alpha1.Count(more, "more field"))
