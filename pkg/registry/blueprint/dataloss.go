@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
@@ -91,6 +92,11 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 			allowed = append(allowed, id)
 			continue
 		}
+		if outage := sum.outageOf(id); outage != nil { // no advice of the annotation: it would also allow what nobody has seen
+			return apierrors.NewServiceUnavailable(fmt.Sprintf(
+				"krop can't tell whether the change deletes data of resource %q while a function or a plane does not answer; try again when it does: %s",
+				id, engine.Truncated(outage.Error())))
+		}
 		missing = append(missing, id)
 		losses = append(losses, field.Forbidden(field.NewPath("spec", "resources").Key(id), sum.lost[id].String()))
 	}
@@ -115,6 +121,8 @@ type loss struct {
 	example           string
 	// pipelineError is why the pipeline has given no answer for the example, if that is what keeps its fate unknown.
 	pipelineError error
+	// outage is what has kept krop from planning one of the instances.
+	outage error
 }
 
 // String is the detail of a field error.

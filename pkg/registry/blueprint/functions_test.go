@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 // functions are the names of the provider's Functions.
@@ -45,7 +47,9 @@ func TestOnlyANewRevisionNeedsItsFunctions(t *testing.T) {
 	}
 }
 
-func TestAnEditWhosePipelineAnswersNothingSaysWhyItsDataIsAtRisk(t *testing.T) {
+// startWithProducedData has an instance whose produced child holds data.
+func startWithProducedData(t *testing.T) *setup {
+	t.Helper()
 	s := start(t)
 	s.functions = functions{"one", "two", "three"}
 	s.create(t, piped)
@@ -61,8 +65,38 @@ func TestAnEditWhosePipelineAnswersNothingSaysWhyItsDataIsAtRisk(t *testing.T) {
 	if _, err := instances.Record(t.Context(), &stored[0], next); err != nil {
 		t.Fatal(err)
 	}
+	return s
+}
+
+func TestAnOutageIsNotTakenForALossOfData(t *testing.T) {
+	t.Parallel()
+	down := &engine.UnavailableError{Message: "no connection"}
+	for name, fail := range map[string]func(*previews){
+		"down": func(p *previews) { p.plan.PipelineError = &engine.ExpressionError{Message: down.Error(), Cause: down} },
+		"slow": func(p *previews) { p.hangs = 1 },
+	} {
+		for request, isPlan := range map[string]bool{"plan": true, "apply": false} {
+			t.Run(name+"/"+request, func(t *testing.T) {
+				t.Parallel()
+				s := startWithProducedData(t)
+				fail(&s.previews)
+				var dryRun []string
+				if isPlan {
+					s.ctx, dryRun = registry.AskingForChanges(s.ctx), []string{metav1.DryRunAll}
+				}
+				err := s.apply(t, strings.Replace(piped, "function: two", "function: three", 1), dryRun...)
+				if !apierrors.IsServiceUnavailable(err) || !strings.Contains(err.Error(), "try again") || strings.Contains(err.Error(), "annotation") {
+					t.Errorf("the edit: %v", err)
+				}
+			})
+		}
+	}
+}
+
+func TestAnEditWhosePipelineAnswersNothingSaysWhyItsDataIsAtRisk(t *testing.T) {
+	s := startWithProducedData(t)
 	s.previews.plan.PipelineError = &engine.ExpressionError{Message: engine.ErrEmptyAnswer.Error(), Cause: engine.ErrEmptyAnswer}
-	_, err = s.edit(t, false, sized, strings.Replace(piped, "function: two", "function: three", 1))
+	_, err := s.edit(t, false, sized, strings.Replace(piped, "function: two", "function: three", 1))
 	if !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "may delete the data") || !strings.Contains(err.Error(), engine.ErrEmptyAnswer.Error()) {
 		t.Errorf("the edit: %v", err)
 	}

@@ -19,6 +19,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
+	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
@@ -141,6 +143,25 @@ type effect struct {
 	failure error
 	// pipelineError is set if that is because the edited pipeline has given no usable answer.
 	pipelineError error
+}
+
+// outage says what has kept krop from planning the instance; nil if no function and no plane is known to be down.
+func (e effect) outage() error {
+	switch {
+	case engine.IsUnavailable(e.pipelineError):
+		return e.pipelineError
+	case plane.IsTransient(e.failure):
+		return e.failure
+	case !e.examined && waitsForFunction(e.instance):
+		return errors.New(readyMessage(e.instance))
+	default:
+		return nil
+	}
+}
+
+func waitsForFunction(instance *unstructured.Unstructured) bool {
+	composition, _ := engine.CompositionOf(instance) // krop has written it
+	return rollout.WaitsForFunction(composition)
 }
 
 // run looks at instances until the time is up.

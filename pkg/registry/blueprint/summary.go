@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -62,6 +63,9 @@ func (s *summary) add(e effect) {
 			of.certain++
 		} else {
 			of.possible++
+			if of.outage == nil {
+				of.outage = e.outage()
+			}
 		}
 	}
 	if !e.examined {
@@ -88,6 +92,18 @@ func (s *summary) add(e effect) {
 	if shown.severity > 0 {
 		s.Affected++
 		s.keep(shown)
+	}
+}
+
+// outageOf is why nobody can tell now whether a resource loses data; nil if trying again would not tell more.
+func (s *summary) outageOf(id string) error {
+	switch of := s.lost[id]; {
+	case of.certain > 0:
+		return nil
+	case of.outage == nil && s.Examined == 0:
+		return errors.New("no answer came in time")
+	default:
+		return of.outage
 	}
 }
 
@@ -118,7 +134,7 @@ func (s *summary) result() *v1alpha1.BlueprintChanges {
 	slices.SortFunc(out.Resources, func(a, b v1alpha1.ResourceChanges) int {
 		return cmp.Or(cmp.Compare(severities[b.Action], severities[a.Action]), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Action, b.Action))
 	})
-	out.LostData = slices.Sorted(maps.Keys(s.lost))
+	out.LostData = slices.DeleteFunc(slices.Sorted(maps.Keys(s.lost)), func(id string) bool { return s.outageOf(id) != nil })
 	for _, each := range s.examples {
 		out.Examples = append(out.Examples, each.InstanceChanges)
 	}
