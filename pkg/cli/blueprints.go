@@ -2,11 +2,14 @@ package cli
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
+	"k8s.io/cli-runtime/pkg/resource"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -15,8 +18,22 @@ import (
 func blueprintOf(kubectl *genericclioptions.ConfigFlags, args []string) (*v1alpha1.ResourceGraphDefinition, error) {
 	found, _, err := find(kubectl, args)
 	if err != nil {
-		return nil, err
+		return nil, withTypeHint(err, args)
 	}
+	blueprint, err := onlyBlueprint(found)
+	return blueprint, withTypeHint(err, args)
+}
+
+// withTypeHint is for those who give only the name of a blueprint, which kubectl takes for a type.
+func withTypeHint(err error, args []string) error {
+	if err == nil || len(args) != 1 || strings.Contains(args[0], "/") || slices.Contains([]string{"rgd", "rgds"}, args[0]) ||
+		strings.HasPrefix(args[0], "resourcegraphdefinition") {
+		return err
+	}
+	return fmt.Errorf("%w; if that is the name of a blueprint, write rgd/%s", err, args[0])
+}
+
+func onlyBlueprint(found []*resource.Info) (*v1alpha1.ResourceGraphDefinition, error) {
 	if len(found) != 1 {
 		return nil, fmt.Errorf("name one blueprint: there are %d", len(found))
 	}

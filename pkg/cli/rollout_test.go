@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -34,5 +35,14 @@ func TestABlueprintWhoseUsersChooseTheRevisionIsNotRolledOut(t *testing.T) {
 	var out strings.Builder
 	if said, err := printRollout(&out, blueprint, ""); err != nil || said != "" || out.String() != "rgd/ is published: users choose\n" {
 		t.Errorf("%q, %v, and waits because of %q", out.String(), err, said)
+	}
+}
+
+func TestABareNameOfABlueprintGetsAHint(t *testing.T) {
+	for typed, want := range map[string]bool{"vaults": true, "rgd/vaults": false, "rgd vaults": false, "rgd": false} {
+		err := withTypeHint(errors.New("no such type"), strings.Fields(typed))
+		if strings.Contains(err.Error(), "write rgd/"+typed) != want {
+			t.Errorf("%s: %v", typed, err)
+		}
 	}
 }
