@@ -98,7 +98,7 @@ type look struct {
 	blueprints []*blueprint
 	revisions  []*revision // the newest last
 	instances  []*instance
-	functions  []v1alpha1.FunctionKey
+	functions  []*function
 	schemas    map[string]bool              // names of those that are stored
 	unreadable bool                         // some stored objects can't be decoded
 	providers  map[logicalcluster.Name]bool // workspaces that may have blueprints, and whether their exports could be read

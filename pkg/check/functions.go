@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -14,11 +16,26 @@ const NoFunction Problem = "NoFunction"
 
 var functionKinds = schema.GroupResource{Group: v1alpha1.GroupVersion.Group, Resource: "functions"}
 
+type function struct {
+	v1alpha1.Function
+	at location
+}
+
 // checkFunctions is for a revision that the object at a location uses. The Functions of unused revisions may be deleted by force.
 func (l *look) checkFunctions(at location, used *revision) {
 	for _, name := range used.Spec.Graph.Pipeline.Functions() {
-		if !slices.Contains(l.functions, v1alpha1.FunctionKey{Cluster: used.at.cluster, Name: name}) {
+		stored := slices.IndexFunc(l.functions, func(f *function) bool { return f.at.cluster == used.at.cluster && f.at.name == name })
+		if stored < 0 {
 			l.add(NoFunction, at, nil, fmt.Sprintf("revision %d names the Function %q, which isn't stored", used.Spec.Revision, name))
+			continue
+		}
+		if ready := meta.FindStatusCondition(l.functions[stored].Status.Conditions, v1alpha1.ConditionReady); ready != nil && ready.Status == metav1.ConditionFalse {
+			l.notChecked(fmt.Sprintf("what the Function %q of %s produces", name, used.at.cluster), fmt.Errorf("it is not ready: %s", ready.Message))
 		}
 	}
+}
+
+// awaitsPipeline says whether a produced child can't be written now. Its row has no UID once krop has seen that it is gone.
+func awaitsPipeline(row v1alpha1.ComposedResource) bool {
+	return row.RunResult == "" && (row.Reason == v1alpha1.ReasonFunctionUnavailable || row.Reason == v1alpha1.ReasonPipelineFailed)
 }

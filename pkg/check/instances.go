@@ -100,8 +100,7 @@ func (i *instance) isProtected() bool {
 func (l *look) checkRow(ctx context.Context, i *instance, row v1alpha1.ComposedResource) {
 	at := i.child(row)
 	found, labelled := l.labelled[at]
-	neverWritten := row.UID == "" && row.Message != engine.NotWrittenYet
-	if !labelled && neverWritten {
+	if !labelled && isUnwritten(row) {
 		return // the row says why
 	}
 	if !labelled {
@@ -116,11 +115,18 @@ func (l *look) checkRow(ctx context.Context, i *instance, row v1alpha1.ComposedR
 	}
 }
 
+// isUnwritten says whether the row explains why its child doesn't exist.
+func isUnwritten(row v1alpha1.ComposedResource) bool {
+	return row.UID == "" && row.Message != engine.NotWrittenYet && !awaitsPipeline(row)
+}
+
 // compare says what is wrong with a child; found is nil if it doesn't exist.
 func (l *look) compare(i *instance, row v1alpha1.ComposedResource, found metav1.Object) (Problem, string) {
 	switch {
 	case found == nil && row.State == v1alpha1.StateDeleting:
 		return Stale, "it is deleted, and still in the inventory"
+	case found == nil && awaitsPipeline(row):
+		return Lost, "it doesn't exist, and krop can't write it while the pipeline fails"
 	case found == nil && row.UID == "":
 		return Lost, "it was about to be written, and doesn't exist"
 	case found == nil:

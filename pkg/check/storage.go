@@ -83,7 +83,8 @@ func (l *look) decode(exportCluster logicalcluster.Name, at location, value []by
 	case at.GroupResource == hostKinds:
 		err = l.hosts.add(value)
 	case at.GroupResource == functionKinds:
-		l.functions = append(l.functions, v1alpha1.FunctionKey{Cluster: at.cluster, Name: at.name})
+		f := &function{at: at}
+		l.functions, err = append(l.functions, f), json.Unmarshal(value, &f.Function)
 	case at.GroupResource == orphanKinds:
 		err = l.addOrphan(value)
 	case at.GroupResource == revisionKinds:

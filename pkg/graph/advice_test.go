@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -78,6 +79,9 @@ func TestABlueprintIsExplainedByItsConditions(t *testing.T) {
 		{``, "rgd/apps is not ready. krop has not looked at it yet"},
 		{ready + `{type: Serving, status: Unknown}, {type: Stalled, status: "False"}`, "rgd/apps is ready."},
 		{ready + `{type: InstancesHealthy, status: "False", message: failed}`, "krop consumers rgd/apps"},
+		{ready + `{type: InstancesHealthy, status: "False", reason: FunctionUnavailable}`, "kubectl get functions -o wide"},
+		{ready + `{type: InstancesHealthy, status: "False", reason: FunctionUnavailable}, {type: RolledOut, status: Unknown, reason: ` + v1alpha1.ReasonRolloutProgressing + `}`,
+			"kubectl get functions -o wide"},
 		{ready + `{type: InstancesHealthy, status: "False", message: failed}, {type: RolledOut, status: "False", reason: RolloutStopped, message: stopped}`,
 			"is ready, but: stopped failed Correct the blueprint, or return to the last revision: krop rollback rgd/apps"},
 		{`{type: Compiled, status: "False", message: typo}, {type: Ready, status: "False", reason: CompileFailed, message: typo}`, "is not ready. typo Correct the blueprint"},
@@ -94,5 +98,29 @@ func TestABlueprintIsExplainedByItsConditions(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantExplained(t, g, c.want)
+	}
+}
+
+func TestAChildThatIsDeletedDuringAnOutageIsNamed(t *testing.T) {
+	for _, intact := range []string{"a", "abcdefg"} { // the second are folded
+		row := func(name, uid string) any {
+			return map[string]any{
+				"id": "front", "target": "consumer", "apiVersion": "v1", "kind": "Secret", "resource": "secrets", "name": name, "uid": uid,
+				"state": "Failed", "reason": v1alpha1.ReasonFunctionUnavailable, "message": "no answer",
+			}
+		}
+		rows := []any{row("gone", "")}
+		for _, name := range strings.Split(intact, "") {
+			rows = append(rows, row(name, name))
+		}
+		g, err := graph.Of(&unstructured.Unstructured{Object: map[string]any{"status": map[string]any{"composition": map[string]any{"resources": rows}}}}, graph.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantExplained(t, g, "Missing until the pipeline works again: Secret gone Children that exist")
+		var tree strings.Builder
+		if err := new(graph.Table).Write(&tree, []*graph.Graph{g}); err != nil || strings.Count(tree.String(), "Failed, Missing") != 1 {
+			t.Errorf("%v:\n%s", err, &tree)
+		}
 	}
 }

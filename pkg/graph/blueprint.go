@@ -87,11 +87,20 @@ func (g *Graph) explainBlueprint(commands Commands) *Explanation {
 		}
 	}
 	if len(conditions) > 0 {
-		out.Advice = commands.adviseBlueprint(g.Instance, conditions[0])
+		out.Advice = commands.adviseBlueprint(g.Instance, adviceIsOn(conditions))
 	} else if g.Instance.Ready != metav1.ConditionTrue {
 		out.Path = append(out.Path, Step{Message: notSeenYet})
 	}
 	return out
+}
+
+// adviceIsOn is the first condition, unless that is a rollout which can't go on before a function answers.
+func adviceIsOn(conditions []metav1.Condition) metav1.Condition {
+	outage := slices.IndexFunc(conditions, func(c metav1.Condition) bool { return c.Reason == v1alpha1.ReasonFunctionUnavailable })
+	if outage >= 0 && conditions[0].Reason == v1alpha1.ReasonRolloutProgressing {
+		return conditions[outage]
+	}
+	return conditions[0]
 }
 
 func needsAttention(condition metav1.Condition) bool {
@@ -107,6 +116,9 @@ func needsAttention(condition metav1.Condition) bool {
 
 func (c Commands) adviseBlueprint(blueprint Instance, cause metav1.Condition) *Advice {
 	krop := func(command string) string { return c.Krop + " " + command + " " + word(blueprint.reference()) }
+	if cause.Reason == v1alpha1.ReasonFunctionUnavailable {
+		return &Advice{Text: "Instances wait for a function. krop tries again by itself. See which one does not answer:", Command: "kubectl get functions -o wide"}
+	}
 	if cause.Type == v1alpha1.ConditionInstancesHealthy || cause.Reason == v1alpha1.ReasonDeleting {
 		return &Advice{Text: "See which workspaces have these instances:", Command: krop("consumers")}
 	}

@@ -167,7 +167,9 @@ func (b *builder) add(rows []v1alpha1.ComposedResource) error {
 	wanted := slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool { return row.State == v1alpha1.StateOrphaned })
 	if len(wanted) >= foldFrom && !b.options.Unfolded {
 		b.append(folded(wanted)) // orphans would look like children that are not ready
-		rows = slices.DeleteFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.State != v1alpha1.StateOrphaned })
+		rows = slices.DeleteFunc(rows, func(row v1alpha1.ComposedResource) bool {
+			return row.State != v1alpha1.StateOrphaned && !isMissing(row)
+		})
 	}
 	for _, row := range rows {
 		node, err := b.node(row)
@@ -187,6 +189,7 @@ func nodeOf(row v1alpha1.ComposedResource) Node {
 		ID: row.ID, ResourceID: row.ID, Plane: row.Target,
 		APIVersion: row.APIVersion, Kind: row.Kind, Resource: row.Resource, Namespace: row.Namespace, Name: row.Name,
 		State: row.State, Health: healthOf(row.State), Message: row.Message, WaitingFor: row.WaitingFor, Reason: row.Reason, Key: row.ProducedKey,
+		Missing: isMissing(row),
 	}
 }
 

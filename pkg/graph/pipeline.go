@@ -26,6 +26,23 @@ func (n Node) blamesPipeline() bool {
 	return n.Reason == v1alpha1.ReasonFunctionUnavailable || n.Reason == v1alpha1.ReasonPipelineFailed
 }
 
+// isMissing says whether a produced child waits for the pipeline to be written. krop removes the UID from the row of a child that is gone.
+func isMissing(row v1alpha1.ComposedResource) bool {
+	return row.Name != "" && row.UID == "" && row.RunResult == "" && Node{Reason: row.Reason}.blamesPipeline()
+}
+
+func (g *Graph) missing() (names []string) {
+	for _, node := range g.Nodes {
+		if node.Missing {
+			names = append(names, node.describe())
+		}
+		if node.Graph != nil {
+			names = append(names, node.Graph.missing()...)
+		}
+	}
+	return names
+}
+
 // step is the node on the way to a cause.
 func (n Node) step() Step {
 	if n.blamesPipeline() {
@@ -34,12 +51,14 @@ func (n Node) step() Step {
 	return Step{ResourceID: n.ResourceID, Message: n.sentence()}
 }
 
+const childrenStay = "The children stay as they are"
+
 func advisePipeline(instance Instance, reason string) *Advice {
 	switch reason {
 	case v1alpha1.ReasonFunctionUnavailable:
-		return &Advice{Text: "The children stay as they are, and krop tries again by itself. If it stays so, tell the provider."}
+		return &Advice{Text: childrenStay + ", and krop tries again by itself. If it stays so, tell the provider."}
 	case v1alpha1.ReasonPipelineFailed:
-		return &Advice{Text: "The children stay as they are. Send this message to the provider, unless it names a value that you can correct:", Command: instance.edit()}
+		return &Advice{Text: childrenStay + ". Send this message to the provider, unless it names a value that you can correct:", Command: instance.edit()}
 	default:
 		return &Advice{Text: "krop tries again by itself. Send this message to the provider, unless it names a value that you can correct."}
 	}

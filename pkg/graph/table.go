@@ -124,6 +124,9 @@ func stateText(node Node) string {
 	if node.Collection != nil {
 		return fmt.Sprintf("%d/%d Ready", node.Collection.Ready, node.Collection.Total)
 	}
+	if node.Missing {
+		return string(node.State) + ", Missing"
+	}
 	return string(node.State)
 }
 

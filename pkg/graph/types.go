@@ -81,6 +81,8 @@ type Node struct {
 	Reason string `json:"reason,omitempty"`
 	// Key is the name under which a function has returned the object.
 	Key string `json:"key,omitempty"`
+	// Missing says that the produced child doesn't exist, and can't be written while the pipeline fails.
+	Missing bool `json:"missing,omitempty"`
 	// CreatedAt is only known of objects that the reader may see.
 	CreatedAt *metav1.Time `json:"createdAt,omitempty"`
 	// Collection is set if the node stands for many children, or for the objects that a selector finds.

@@ -24,6 +24,8 @@ type Explanation struct {
 	Others []string `json:"others,omitempty"`
 	// Orphans are children with data that the instance no longer needs. They don't keep it from being ready.
 	Orphans []string `json:"orphans,omitempty"`
+	// Missing are produced children that don't exist, and can't be written while the pipeline fails.
+	Missing []string `json:"missing,omitempty"`
 	// Advice is what the reader can do about the cause.
 	Advice *Advice `json:"advice,omitempty"`
 }
@@ -39,7 +41,7 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 	if g.Instance.isBlueprint() {
 		return g.explainBlueprint(commands)
 	}
-	out := &Explanation{Instance: g.Instance, Path: []Step{}, Orphans: g.orphans()}
+	out := &Explanation{Instance: g.Instance, Path: []Step{}, Orphans: g.orphans(), Missing: g.missing()}
 	if g.Instance.Orphaned {
 		out.Path = append(out.Path, Step{Message: g.Instance.Message})
 		out.Advice = &Advice{Text: "The instance continues with its children when what is missing is back. The provider sees in krop orphans how long it is kept."}
@@ -76,6 +78,9 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 	for owner, cause := g, &causes[0]; cause != nil; owner, cause = cause.Graph, cause.Graph.cause() {
 		out.Path = append(out.Path, cause.step())
 		out.Advice = commands.advise(g.Instance, owner, *cause)
+	}
+	if len(out.Missing) > 0 && out.Advice != nil {
+		out.Advice.Text = strings.Replace(out.Advice.Text, childrenStay, "Children that exist stay as they are", 1)
 	}
 	return out
 }
@@ -243,6 +248,9 @@ func (e *Explanation) Write(w io.Writer) error {
 	}
 	if len(e.Others) > 0 {
 		fmt.Fprintf(&b, "  Not ready for other reasons: %s\n", strings.Join(e.Others, ", "))
+	}
+	if len(e.Missing) > 0 {
+		fmt.Fprintf(&b, "  Missing until the pipeline works again: %s\n", strings.Join(e.Missing, ", "))
 	}
 	if e.Advice != nil {
 		fmt.Fprintf(&b, "\n%s\n", e.Advice.Text)

@@ -101,3 +101,27 @@ func TestAnEditWhosePipelineAnswersNothingSaysWhyItsDataIsAtRisk(t *testing.T) {
 		t.Errorf("the edit: %v", err)
 	}
 }
+
+func TestABlueprintSaysThatItsInstancesWaitForAFunction(t *testing.T) {
+	s := start(t)
+	s.functions = functions{"one", "two"}
+	s.create(t, piped)
+	instances := s.addInstance(t)
+	stored, err := instances.List(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	next := stored[0].DeepCopy()
+	_ = unstructured.SetNestedMap(next.Object, map[string]any{"state": "ERROR", "composition": map[string]any{"graphRevision": int64(1), "resources": []any{
+		map[string]any{"id": "config", "target": "consumer", "state": "Failed", "reason": v1alpha1.ReasonFunctionUnavailable},
+	}}}, "status")
+	if _, err := instances.Record(t.Context(), &stored[0], next); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.reconciler.RollOut(t.Context(), key); err != nil {
+		t.Fatal(err)
+	}
+	if got := s.condition(t, v1alpha1.ConditionInstancesHealthy); got.Reason != v1alpha1.ReasonFunctionUnavailable {
+		t.Errorf("got %+v", got)
+	}
+}

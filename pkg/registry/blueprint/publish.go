@@ -73,6 +73,7 @@ func (r *Reconciler) updateHealth(ctx context.Context, blueprint *v1alpha1.Resou
 type needs struct {
 	instances, failed int
 	example           string // of a failed instance
+	waitForFunction   bool   // some have failed only for that
 	revisions         sets.Set[int64]
 	consumers         sets.Set[logicalcluster.Name]
 	// children are the resources of children in consumers' workspaces.
@@ -95,6 +96,7 @@ func needsOf(instances []unstructured.Unstructured) needs {
 			}
 		}
 		if engine.HasFailed(instance) {
+			u.waitForFunction = u.waitForFunction || rollout.WaitsForFunction(composition)
 			if u.failed++; u.failed == 1 {
 				u.example = describeInstance(instance) + ": " + readyMessage(instance)
 			}
@@ -110,7 +112,11 @@ func (u needs) setHealthy(blueprint *v1alpha1.ResourceGraphDefinition) {
 		set(blueprint, v1alpha1.ConditionInstancesHealthy, metav1.ConditionTrue, v1alpha1.ReasonComplete, "no instance has failed")
 		return
 	}
-	set(blueprint, v1alpha1.ConditionInstancesHealthy, metav1.ConditionFalse, v1alpha1.ReasonFailed,
+	reason := v1alpha1.ReasonFailed
+	if u.waitForFunction {
+		reason = v1alpha1.ReasonFunctionUnavailable
+	}
+	set(blueprint, v1alpha1.ConditionInstancesHealthy, metav1.ConditionFalse, reason,
 		fmt.Sprintf("%d of %d instances have failed, for example %s", u.failed, u.instances, u.example))
 }
 
