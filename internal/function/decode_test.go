@@ -90,7 +90,7 @@ func TestTextsAndTheirNumberAreBounded(t *testing.T) {
 	equal(t, answer.Results[most].Message, "a [2J  b")
 
 	runner, call := pipeline(t, serve(t, answering(t, `results: [{severity: SEVERITY_FATAL, message: `+strings.Repeat("ä", 1<<16)+`}]`)))
-	checkText(t, fails[*engine.FatalError](t, runner, call).Message)
+	checkText(t, failure[*engine.FatalError](t, runner, call).Message)
 }
 
 func checkText(t *testing.T, written string) {

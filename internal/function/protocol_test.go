@@ -207,7 +207,7 @@ requirements: {resources: {r: {apiVersion: v1, kind: Node}}}
 results: [{severity: SEVERITY_WARNING, message: odd}, {severity: SEVERITY_FATAL, message: too small}, {severity: SEVERITY_FATAL, message: later}]`))
 	b := serve(t, answering(t, `{}`))
 	runner, call := pipeline(t, a, b)
-	equal(t, fails[*engine.FatalError](t, runner, call), &engine.FatalError{Step: "a", Message: "too small"})
+	equal(t, failure[*engine.FatalError](t, runner, call), &engine.FatalError{Step: "a", Message: "too small"})
 	equal(t, []int{len(a.requests()), len(b.requests())}, []int{1, 0})
 }
 
