@@ -4,18 +4,18 @@ package functionkind
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/authentication/user"
 
 	"go.opendefense.cloud/krop/internal/dialer"
+	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/internal/function"
-	"go.opendefense.cloud/krop/internal/informer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/events"
@@ -71,10 +71,7 @@ type Controller struct {
 	records *registry.Records
 	users   Users
 
-	mutex     sync.Mutex
-	running   context.Context // followers run under it; nil before Open and after Run
-	followers map[v1alpha1.FunctionKey]*follower
-	ended     sync.WaitGroup
+	followers *follow.Set[v1alpha1.FunctionKey, *follower]
 }
 
 var _ function.Connections = &Controller{}
@@ -82,56 +79,20 @@ var _ function.Connections = &Controller{}
 // New makes a controller that knows no Function before Open.
 func New(config Config) *Controller {
 	function.RegisterMetrics()
-	return &Controller{Config: config, followers: map[v1alpha1.FunctionKey]*follower{}}
+	c := &Controller{Config: config}
+	c.followers = follow.NewSet(func(f *unstructured.Unstructured) v1alpha1.FunctionKey { return keyOf(f) }, c.newFollower)
+	return c
 }
 
 // Open gives the controller the stored Functions. ctx ends with the server.
 func (c *Controller) Open(ctx context.Context, records *registry.Records, users Users) {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	c.running, c.records, c.users = ctx, records, users
+	c.records, c.users = records, users
+	c.followers.Open(ctx)
 }
 
 // Run follows all stored Functions until ctx ends, and returns ctx's error when their connections are closed.
 func (c *Controller) Run(ctx context.Context) error {
-	err := informer.Run(ctx, c.records.ListerWatcher(), functionEvents{c})
-	c.mutex.Lock()
-	for _, f := range c.followers {
-		f.stop()
-	}
-	c.running = nil
-	c.mutex.Unlock()
-	c.ended.Wait()
-	return err
-}
-
-// functionEvents only say which Function to look at.
-type functionEvents struct{ *Controller }
-
-func (functionEvents) Decode(object *unstructured.Unstructured) v1alpha1.FunctionKey {
-	return v1alpha1.FunctionKey{Cluster: logicalcluster.From(object), Name: object.GetName()}
-}
-
-func (e functionEvents) Put(key v1alpha1.FunctionKey)  { e.follow(key) }
-func (e functionEvents) Gone(key v1alpha1.FunctionKey) { e.follow(key) }
-func (functionEvents) Synced()                         {}
-
-// follow starts the follower of a Function, or wakes it. It returns nil if the controller doesn't run.
-func (c *Controller) follow(key v1alpha1.FunctionKey) *follower {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	if f, known := c.followers[key]; known {
-		f.wake()
-		return f
-	}
-	if c.running == nil {
-		return nil
-	}
-	ctx, stop := context.WithCancel(c.running)
-	f := newFollower(c, key, stop)
-	c.followers[key] = f
-	c.ended.Go(func() { f.run(ctx) })
-	return f
+	return c.followers.Run(ctx, c.records.ListerWatcher())
 }
 
 var (
@@ -141,18 +102,16 @@ var (
 
 // Connection implements function.Connections. It only waits until the Function's endpoint has been read once.
 func (c *Controller) Connection(ctx context.Context, key v1alpha1.FunctionKey) (*function.Connection, error) {
-	c.mutex.Lock()
-	f, isOpen := c.followers[key], c.running != nil
-	c.mutex.Unlock()
-	if f == nil && isOpen { // its event may be on the way
+	f, isFollowed := c.followers.Get(key)
+	if !isFollowed && c.followers.IsOpen() { // its event may be on the way
 		switch _, _, err := c.get(ctx, key); {
 		case apierrors.IsNotFound(err):
 			return nil, errMissing
 		case err == nil:
-			f = c.follow(key)
+			f, isFollowed = c.followers.Follow(key)
 		}
 	}
-	if f == nil {
+	if !isFollowed {
 		return nil, errUnread
 	}
 	select {
@@ -187,8 +146,8 @@ func recordKey(key v1alpha1.FunctionKey) v1alpha1.InstanceKey {
 	return v1alpha1.InstanceKey{Cluster: key.Cluster, Name: key.Name}
 }
 
-func keyOf(f *v1alpha1.Function) v1alpha1.FunctionKey {
-	return v1alpha1.FunctionKey{Cluster: logicalcluster.From(f), Name: f.Name}
+func keyOf(f metav1.Object) v1alpha1.FunctionKey {
+	return v1alpha1.FunctionKey{Cluster: logicalcluster.From(f), Name: f.GetName()}
 }
 
 func decode[T any](object *unstructured.Unstructured) (*T, error) {

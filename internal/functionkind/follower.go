@@ -10,9 +10,9 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/internal/function"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -23,25 +23,21 @@ const (
 	probePeriod = 10 * time.Second
 	// retryPeriod is the pause after a first failure. It doubles up to probePeriod.
 	retryPeriod = 500 * time.Millisecond
-	// minPause bounds how often a tenant can make krop look at a Function.
-	minPause = 250 * time.Millisecond
 	// checkTimeout bounds one look, if kcp, a host or etcd hang.
 	checkTimeout = time.Minute
-	pauseJitter  = 0.2
 )
 
 // follower keeps the connection to one function.
 type follower struct {
 	*Controller
-	key   v1alpha1.FunctionKey
-	stop  context.CancelFunc
-	woken chan struct{}
-	// started is closed by start, once the first state is known or overdue. Only run writes the state.
+	key  v1alpha1.FunctionKey
+	loop *follow.Loop
+	// started is closed by start, once the first state is known or overdue. Only Run writes the state.
 	started chan struct{}
 	start   func()
 	state   atomic.Pointer[state]
 
-	// Only run uses the rest.
+	// Only Run uses the rest.
 	uid      types.UID
 	endpoint function.Endpoint // of the connection
 	provider providerState
@@ -54,57 +50,28 @@ type state struct {
 	problem    error
 }
 
-func newFollower(c *Controller, key v1alpha1.FunctionKey, stop context.CancelFunc) *follower {
-	f := &follower{Controller: c, key: key, stop: stop, woken: make(chan struct{}, 1), started: make(chan struct{})}
+func (c *Controller) newFollower(key v1alpha1.FunctionKey, loop *follow.Loop) *follower {
+	f := &follower{Controller: c, key: key, loop: loop, started: make(chan struct{})}
 	f.start = sync.OnceFunc(func() { close(f.started) })
 	f.state.Store(&state{problem: errUnread})
 	time.AfterFunc(callTime(c.Limits), f.start) // calls must not wait longer for a Secret than for a function
 	return f
 }
 
-func (f *follower) wake() {
-	select {
-	case f.woken <- struct{}{}:
-	default:
-	}
-}
-
-func (f *follower) run(ctx context.Context) {
+// Run implements follow.Follower.
+func (f *follower) Run(ctx context.Context) {
 	ctx = klog.NewContext(ctx, klog.FromContext(ctx).WithValues("cluster", f.key.Cluster, "function", f.key.Name))
-	defer f.stop()
 	defer f.set(state{problem: errMissing})
-	for retry := retryPeriod; ctx.Err() == nil; {
-		pause, err := probePeriod, f.check(ctx)
-		f.start()
-		switch {
-		case errors.Is(err, errMissing) && f.leave():
-			return
-		case err != nil:
+	retry := retryPeriod
+	f.loop.Repeat(ctx, func(ctx context.Context) (pause time.Duration, exists bool) {
+		err := f.check(ctx)
+		if f.start(); err == nil {
+			pause, retry = probePeriod, retryPeriod
+		} else {
 			pause, retry = retry, min(2*retry, probePeriod)
-		default:
-			retry = retryPeriod
 		}
-		sleep(ctx, minPause, nil)
-		sleep(ctx, wait.Jitter(pause, pauseJitter), f.woken)
-	}
-}
-
-func sleep(ctx context.Context, pause time.Duration, woken <-chan struct{}) {
-	select {
-	case <-time.After(pause):
-	case <-woken:
-	case <-ctx.Done():
-	}
-}
-
-// leave removes the follower of a Function that is gone, unless an event has come since: it may have been created again.
-func (f *follower) leave() bool {
-	f.mutex.Lock()
-	defer f.mutex.Unlock()
-	if len(f.woken) == 0 {
-		delete(f.followers, f.key)
-	}
-	return f.followers[f.key] == nil
+		return pause, !errors.Is(err, errMissing)
+	})
 }
 
 // check brings connection and status up to date. An error asks for another check soon.

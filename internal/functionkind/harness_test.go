@@ -209,7 +209,7 @@ func (s *setup) await(name string, parts ...string) {
 	s.Helper()
 	var last error
 	if wait.PollUntilContextTimeout(s.ctx, 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
-		s.controller.follow(keyNamed(name))
+		s.controller.followers.Follow(keyNamed(name))
 		last = lacks(s.describe(name), parts...)
 		return last == nil, nil
 	}) != nil {

@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/internal/hostaccess"
-	"go.opendefense.cloud/krop/internal/informer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -50,11 +50,9 @@ type Controller struct {
 	records     *registry.Records
 	users       *Users
 
+	followers *follow.Set[v1alpha1.HostKey, *follower]
 	mutex     sync.Mutex
-	running   context.Context // followers run under it; nil before Open and after Run
-	followers map[v1alpha1.HostKey]*follower
 	changed   chan struct{} // closed and replaced when the state of any Host changes
-	ended     sync.WaitGroup
 }
 
 var _ plane.Hosts = &Controller{}
@@ -62,7 +60,11 @@ var _ plane.Hosts = &Controller{}
 // New makes a controller that knows no Host before Open.
 func New(config Config) *Controller {
 	registerMetrics()
-	return &Controller{Config: config, followers: map[v1alpha1.HostKey]*follower{}, changed: make(chan struct{})}
+	c := &Controller{Config: config, changed: make(chan struct{})}
+	c.followers = follow.NewSet(keyOf, func(key v1alpha1.HostKey, loop *follow.Loop) *follower {
+		return &follower{Controller: c, key: key, loop: loop}
+	})
+	return c
 }
 
 // Subscribe adds a function that is called when a Host has another connection, has lost it, or is gone. It must return quickly.
@@ -73,52 +75,16 @@ func (c *Controller) Subscribe(changed func(v1alpha1.HostKey)) {
 
 // Open gives the controller the stored Hosts. ctx ends with the server.
 func (c *Controller) Open(ctx context.Context, records *registry.Records, users *Users) {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	c.running, c.records, c.users = ctx, records, users
+	c.records, c.users = records, users
+	c.followers.Open(ctx)
 }
 
 // Run follows all stored Hosts until ctx ends, and returns ctx's error when their connections are closed.
 func (c *Controller) Run(ctx context.Context) error {
-	c.ended.Go(func() { wait.UntilWithContext(ctx, c.forgetGivenUp, forgetPeriod) })
-	err := informer.Run(ctx, c.records.ListerWatcher(), hostEvents{c})
-	c.mutex.Lock()
-	for _, f := range c.followers {
-		f.stop()
-	}
-	c.running = nil
-	c.mutex.Unlock()
-	c.ended.Wait()
-	return err
-}
-
-// hostEvents only say which Host to look at.
-type hostEvents struct{ *Controller }
-
-func (hostEvents) Decode(object *unstructured.Unstructured) v1alpha1.HostKey {
-	return v1alpha1.HostKey{Cluster: logicalcluster.From(object), Name: object.GetName()}
-}
-
-func (e hostEvents) Put(key v1alpha1.HostKey)  { e.follow(key) }
-func (e hostEvents) Gone(key v1alpha1.HostKey) { e.follow(key) }
-func (hostEvents) Synced()                     {}
-
-// follow starts the follower of a Host, or wakes it. It returns false if the controller doesn't run.
-func (c *Controller) follow(key v1alpha1.HostKey) bool {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	if f, known := c.followers[key]; known {
-		f.wake()
-		return true
-	}
-	if c.running == nil {
-		return false
-	}
-	ctx, stop := context.WithCancel(c.running)
-	f := &follower{Controller: c, key: key, stop: stop, woken: make(chan struct{}, 1)}
-	c.followers[key] = f
-	c.ended.Go(func() { f.run(ctx) })
-	return true
+	var forgetting sync.WaitGroup
+	defer forgetting.Wait()
+	forgetting.Go(func() { wait.UntilWithContext(ctx, c.forgetGivenUp, forgetPeriod) })
+	return c.followers.Run(ctx, c.records.ListerWatcher())
 }
 
 // state is what is known of a Host. Both fields are nil until its first probe has ended.
@@ -130,14 +96,14 @@ type state struct {
 func (c *Controller) stateOf(key v1alpha1.HostKey) (_ state, followed bool, changed <-chan struct{}) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	if f, known := c.followers[key]; known {
+	if f, known := c.followers.Get(key); known {
 		return f.state, true, c.changed
 	}
 	return state{}, false, c.changed
 }
 
 // publish makes a change, and tells all who wait for one. change is called with the mutex, and says whether it has changed anything.
-func (c *Controller) publish(key v1alpha1.HostKey, change func() bool) bool {
+func (c *Controller) publish(key v1alpha1.HostKey, change func() bool) {
 	c.mutex.Lock()
 	changed := change()
 	if changed {
@@ -150,7 +116,6 @@ func (c *Controller) publish(key v1alpha1.HostKey, change func() bool) bool {
 			tell(key)
 		}
 	}
-	return changed
 }
 
 // Connection implements plane.Hosts. It only waits for the first probe of a Host.
@@ -181,20 +146,19 @@ var (
 
 // find looks for a Host of which no event has come yet, and follows it. Otherwise it says why there is none.
 func (c *Controller) find(ctx context.Context, key v1alpha1.HostKey) error {
-	c.mutex.Lock()
-	isOpen := c.running != nil
-	c.mutex.Unlock()
-	if !isOpen {
+	if !c.followers.IsOpen() {
 		return errUnread
 	}
 	switch _, _, err := c.get(ctx, key); {
 	case apierrors.IsNotFound(err):
 		return c.whyMissing(ctx, key)
-	case err != nil || !c.follow(key):
+	case err != nil:
 		return errUnread
-	default:
-		return nil
 	}
+	if _, isFollowed := c.followers.Follow(key); !isFollowed {
+		return errUnread
+	}
+	return nil
 }
 
 // Await implements plane.Hosts.
@@ -220,6 +184,10 @@ func (c *Controller) get(ctx context.Context, key v1alpha1.HostKey) (*unstructur
 	}
 	host, err := decode(stored)
 	return stored, host, err
+}
+
+func keyOf(host *unstructured.Unstructured) v1alpha1.HostKey {
+	return v1alpha1.HostKey{Cluster: logicalcluster.From(host), Name: host.GetName()}
 }
 
 func recordKey(key v1alpha1.HostKey) v1alpha1.InstanceKey {

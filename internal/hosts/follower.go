@@ -9,10 +9,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/internal/hostaccess"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -25,25 +25,21 @@ const (
 	retryPeriod = 2 * time.Second
 	// lostPeriod is that for a provider that krop has lost. Each look lists bindings.
 	lostPeriod = 30 * time.Second
-	// minPause bounds how often a tenant can make krop connect anew.
-	minPause = 250 * time.Millisecond
 	// drainTime is how long calls may go on with credentials that were replaced. No call to a plane takes longer.
 	drainTime = 15 * time.Second
 	// checkTimeout bounds one look, if kcp or etcd hang.
 	checkTimeout = 30 * time.Second
-	pauseJitter  = 0.2
 )
 
 // follower keeps the connection to one Host.
 type follower struct {
 	*Controller
-	key   v1alpha1.HostKey
-	stop  context.CancelFunc
-	woken chan struct{}
-	// state is guarded by the controller's mutex. Only run writes it.
+	key  v1alpha1.HostKey
+	loop *follow.Loop
+	// state is guarded by the controller's mutex. Only Run writes it.
 	state state
 
-	// Only run uses the rest.
+	// Only Run uses the rest.
 	secret secretWatch
 	// kubeconfig is the last one that was read from the watched Secret.
 	kubeconfig []byte
@@ -62,47 +58,14 @@ type session struct {
 	spec       v1alpha1.HostSpec
 }
 
-func (f *follower) wake() {
-	select {
-	case f.woken <- struct{}{}:
-	default:
-	}
-}
-
-func (f *follower) run(ctx context.Context) {
+// Run implements follow.Follower.
+func (f *follower) Run(ctx context.Context) {
 	ctx = klog.NewContext(ctx, klog.FromContext(ctx).WithValues("cluster", f.key.Cluster, "host", f.key.Name))
-	defer func() {
-		f.stop()
-		f.replace(nil)
-		f.count("")
-	}()
-	for {
-		pause, exists := f.check(ctx)
-		if !exists && f.leave() || !sleep(ctx, minPause, nil) || !sleep(ctx, wait.Jitter(pause, pauseJitter), f.woken) {
-			return
-		}
+	if isGone := f.loop.Repeat(ctx, f.check); isGone {
+		f.publish(f.key, func() bool { return true })
 	}
-}
-
-// sleep returns false if ctx has ended.
-func sleep(ctx context.Context, pause time.Duration, woken <-chan struct{}) bool {
-	select {
-	case <-ctx.Done():
-	case <-woken:
-	case <-time.After(pause):
-	}
-	return ctx.Err() == nil
-}
-
-// leave removes the follower of a Host that is gone, unless an event has come since: it may have been created again.
-func (f *follower) leave() bool {
-	return f.publish(f.key, func() bool {
-		if len(f.woken) > 0 {
-			return false
-		}
-		delete(f.followers, f.key)
-		return true
-	})
+	f.replace(nil)
+	f.count("")
 }
 
 // check brings connection and status up to date, and returns the time until the next check.
@@ -120,7 +83,7 @@ func (f *follower) check(running context.Context) (pause time.Duration, exists b
 	}
 
 	// Follow its Secret, and probe the cluster with it.
-	if f.secret.follow(running, f.Connector.Planes, host, f.wake) {
+	if f.secret.follow(running, f.Connector.Planes, host, f.loop.Wake) {
 		f.kubeconfig = nil
 	}
 	isLost, err := f.renewKubeconfig(ctx, host)
@@ -202,7 +165,7 @@ func (f *follower) pin(ctx context.Context, stored *unstructured.Unstructured, h
 		pinned, err = f.records.Update(ctx, pinned)
 	}
 	if err != nil {
-		f.wake() // another replica may have been first
+		f.loop.Wake() // another replica may have been first
 		return &hostaccess.Problem{Reason: v1alpha1.ReasonIdentityUnknown, Message: "the cluster's identity is not stored yet"}
 	}
 	host.Spec.Identity, host.Generation = identity, pinned.GetGeneration()
@@ -212,7 +175,7 @@ func (f *follower) pin(ctx context.Context, stored *unstructured.Unstructured, h
 // use makes the link the Host's connection.
 func (f *follower) use(link *hostaccess.Link, spec v1alpha1.HostSpec) error {
 	user := rest.CopyConfig(link.Config)
-	user.Wrap(reportingTrouble(f.wake))
+	user.Wrap(reportingTrouble(f.loop.Wake))
 	connection, err := f.Connector.Planes.ConnectHost(user, spec)
 	if err == nil {
 		f.set(&session{HostConnection: connection, link: link, kubeconfig: f.kubeconfig, spec: spec}, nil)

@@ -151,7 +151,7 @@ var rules = []rule{
 		reason:    "requests and controllers share the connections to functions",
 	},
 	{
-		packages:  []string{module + "/internal/informer"},
+		packages:  []string{module + "/internal/informer", module + "/internal/follow"},
 		forbidden: []string{module + "/pkg/registry", module + "/pkg/engine", module + "/internal/deletion"},
 		reason:    "it says what was seen, of any kind, and decides nothing",
 	},
