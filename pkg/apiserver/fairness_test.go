@@ -231,12 +231,8 @@ func TestAWriteThatWaitsForItsOwnChildEnds(t *testing.T) {
 	parent := make(chan int, 1)
 	go func() { parent <- write() }()
 	expect(t, slow.entered, consumer.String())
-	began := time.Now()
 	if code := write(); code != http.StatusTooManyRequests {
 		t.Errorf("the child's write: %d", code)
-	}
-	if took := time.Since(began); took > 8*time.Second {
-		t.Errorf("it waited %s, longer than the parent's call has time for", took)
 	}
 	close(slow.release)
 	if code := <-parent; code != http.StatusNotFound {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -229,27 +230,29 @@ func TestAChildsEventThatCameBeforeItsInstanceIsNotLost(t *testing.T) {
 }
 
 func TestAConflictStartsOverAtOnceFromFreshReads(t *testing.T) {
-	b := newBed()
-	var versions []string
-	b.composer.apply = func(request compose.Request) (*compose.Result, error) {
-		versions = append(versions, request.Instance.GetResourceVersion())
-		if len(versions) == 1 {
-			b.stored.put(request.Instance) // somebody else writes
-			return nil, fmt.Errorf("recording: %w", apierrors.NewConflict(testResource, "a", nil))
+	synctest.Test(t, func(t *testing.T) {
+		b := newBed()
+		var versions []string
+		b.composer.apply = func(request compose.Request) (*compose.Result, error) {
+			versions = append(versions, request.Instance.GetResourceVersion())
+			if len(versions) == 1 {
+				b.stored.put(request.Instance) // somebody else writes
+				return nil, fmt.Errorf("recording: %w", apierrors.NewConflict(testResource, "a", nil))
+			}
+			return &compose.Result{Instance: request.Instance, Plan: &engine.Plan{}}, nil
 		}
-		return &compose.Result{Instance: request.Instance, Plan: &engine.Plan{}}, nil
-	}
-	b.stored.put(instance("c", "a", "1"))
-	began := time.Now()
-	b.start(t, testProgram("v1"))
-	eventually(t, "it composes again", func() bool { return len(b.composer.passes()) >= 2 })
-	if took := time.Since(began); took > retryFirst {
-		t.Errorf("started over after %s: that was a retry", took)
-	}
-	b.idle(t)
-	if versions[0] == versions[1] {
-		t.Error("composed again from what had been read before")
-	}
+		b.stored.put(instance("c", "a", "1"))
+		began := time.Now()
+		b.start(t, testProgram("v1"))
+		eventually(t, "it composes again", func() bool { return len(b.composer.passes()) >= 2 })
+		if took := time.Since(began); took > retryFirst {
+			t.Errorf("started over after %s: that was a retry", took)
+		}
+		b.idle(t)
+		if versions[0] == versions[1] {
+			t.Error("composed again from what had been read before")
+		}
+	})
 }
 
 // TestAFailedPassIsTriedAgainLessAndLessOften has each attempt store another status, which is an event.
@@ -268,42 +271,44 @@ func TestAFailedPassIsTriedAgainLessAndLessOften(t *testing.T) {
 }
 
 func TestAFailingOrHangingInstanceDoesNotDelayOthers(t *testing.T) {
-	b := newBed()
-	hang := make(chan struct{})
-	defer close(hang)
-	b.composer.apply = func(request compose.Request) (*compose.Result, error) {
-		switch request.Instance.GetName() {
-		case "fails":
-			return nil, errors.New("no")
-		case "panics":
-			panic("no")
-		case "hangs":
-			<-hang
-		}
-		return &compose.Result{Instance: request.Instance, Plan: &engine.Plan{}}, nil
-	}
-	for i, name := range []string{"fails", "panics", "hangs"} {
-		b.stored.put(instance("bad", name, fmt.Sprint("bad", i)))
-	}
-	b.start(t, testProgram("v1"))
-	eventually(t, "the failing ones are retried", func() bool {
-		return b.composer.count("v1 fails") >= 3 && b.composer.count("v1 panics") >= 3 && b.composer.count("v1 hangs") == 1
-	})
-	for i := range 50 {
-		b.stored.put(instance("good", fmt.Sprint("good", i), fmt.Sprint("good", i)))
-	}
-	began := time.Now()
-	eventually(t, "the others have a pass", func() bool {
-		for i := range 50 {
-			if b.composer.count(fmt.Sprint("v1 good", i)) == 0 {
-				return false
+	synctest.Test(t, func(t *testing.T) {
+		b := newBed()
+		hang := make(chan struct{})
+		defer close(hang)
+		b.composer.apply = func(request compose.Request) (*compose.Result, error) {
+			switch request.Instance.GetName() {
+			case "fails":
+				return nil, errors.New("no")
+			case "panics":
+				panic("no")
+			case "hangs":
+				<-hang
 			}
+			return &compose.Result{Instance: request.Instance, Plan: &engine.Plan{}}, nil
 		}
-		return true
+		for i, name := range []string{"fails", "panics", "hangs"} {
+			b.stored.put(instance("bad", name, fmt.Sprint("bad", i)))
+		}
+		b.start(t, testProgram("v1"))
+		eventually(t, "the failing ones are retried", func() bool {
+			return b.composer.count("v1 fails") >= 3 && b.composer.count("v1 panics") >= 3 && b.composer.count("v1 hangs") == 1
+		})
+		for i := range 50 {
+			b.stored.put(instance("good", fmt.Sprint("good", i), fmt.Sprint("good", i)))
+		}
+		began := time.Now()
+		eventually(t, "the others have a pass", func() bool {
+			for i := range 50 {
+				if b.composer.count(fmt.Sprint("v1 good", i)) == 0 {
+					return false
+				}
+			}
+			return true
+		})
+		if took := time.Since(began); took > time.Second {
+			t.Errorf("the others took %s", took)
+		}
 	})
-	if took := time.Since(began); took > time.Second {
-		t.Errorf("the others took %s", took)
-	}
 }
 
 func TestABusyInstanceDoesNotHoldAWorker(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -142,30 +143,32 @@ func TestARebindBeforeTheReclaimKeepsTheInstance(t *testing.T) {
 }
 
 func TestTheFinalizerStaysUntilTeardownIsDone(t *testing.T) {
-	b := newBed()
-	left := 3
-	b.composer.teardown = func(_ context.Context, request compose.Request, _ compose.StatusWriter) (bool, *compose.Result, error) {
-		left--
-		return left == 0, &compose.Result{Instance: request.Instance}, nil
-	}
-	deleted := instance("c", "a", "1")
-	now := metav1.Now()
-	deleted.SetDeletionTimestamp(&now)
-	b.stored.put(deleted)
-	b.start(t, testProgram("v1", secretNode))
-	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
-	eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
-	b.idle(t)
-	if b.gone(testKey("c", "a")) || left != 2 {
-		t.Fatalf("%d steps are left after the first, gone is %t", left, b.gone(testKey("c", "a")))
-	}
-	began := time.Now()
-	b.sources.tell(of, watch.Deleted, child("s", "child", "2", "c", "1"))
-	eventually(t, "the event of a child's end brings the next step", func() bool { b.idle(t); return left == 1 })
-	if took := time.Since(began); took > recheckFirst/2 {
-		t.Errorf("the next step came after %s: that was the timer", took)
-	}
-	eventually(t, "without any event the instance goes in the end", func() bool { return b.gone(testKey("c", "a")) })
+	synctest.Test(t, func(t *testing.T) {
+		b := newBed()
+		left := 3
+		b.composer.teardown = func(_ context.Context, request compose.Request, _ compose.StatusWriter) (bool, *compose.Result, error) {
+			left--
+			return left == 0, &compose.Result{Instance: request.Instance}, nil
+		}
+		deleted := instance("c", "a", "1")
+		now := metav1.Now()
+		deleted.SetDeletionTimestamp(&now)
+		b.stored.put(deleted)
+		b.start(t, testProgram("v1", secretNode))
+		of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
+		eventually(t, "children are watched", func() bool { return b.sources.isOpen(of) })
+		b.idle(t)
+		if b.gone(testKey("c", "a")) || left != 2 {
+			t.Fatalf("%d steps are left after the first, gone is %t", left, b.gone(testKey("c", "a")))
+		}
+		began := time.Now()
+		b.sources.tell(of, watch.Deleted, child("s", "child", "2", "c", "1"))
+		eventually(t, "the event of a child's end brings the next step", func() bool { b.idle(t); return left == 1 })
+		if took := time.Since(began); took > recheckFirst/2 {
+			t.Errorf("the next step came after %s: that was the timer", took)
+		}
+		eventually(t, "without any event the instance goes in the end", func() bool { return b.gone(testKey("c", "a")) })
+	})
 }
 
 func TestSomebodyElsesFinalizerKeepsTheInstanceWithoutPasses(t *testing.T) {
