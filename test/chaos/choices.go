@@ -191,7 +191,7 @@ func (c *consumer) endWhims(ctx context.Context) error {
 		}
 		k := key{instances[i].GetNamespace(), instances[i].GetName()}
 		a := c.send(ctx, http.MethodPatch, k.path(firstVersion), mergePatch, map[string]any{"metadata": map[string]any{"annotations": none}})
-		if a.err != nil && a.code != http.StatusNotFound {
+		if a.err != nil && !a.missing() {
 			return fmt.Errorf("%s of %s: %w", k, c.user, a.err)
 		}
 	}

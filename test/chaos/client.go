@@ -90,6 +90,9 @@ func (a answer) looked() bool {
 		!apierrors.HasStatusCause(&apierrors.StatusError{ErrStatus: failed.Status}, metav1.CauseTypeUnexpectedServerResponse)
 }
 
+// missing says whether the object does not exist. A kcp that starts answers 404 for all objects of a kind that it doesn't serve yet.
+func (a answer) missing() bool { return a.code == http.StatusNotFound && a.looked() }
+
 // send sends a request. The body, if any, is sent as JSON of the content type, which is that of patches too.
 func (c *client) send(ctx context.Context, method, path string, contentType types.PatchType, body any) answer {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
@@ -186,7 +189,7 @@ func (c *client) list(ctx context.Context, path string) ([]unstructured.Unstruct
 // delete asks for an object's deletion, and says what is wrong unless it is gone.
 func (c *client) delete(ctx context.Context, path string) error {
 	a := c.send(ctx, http.MethodDelete, path, jsonType, nil)
-	if a.code == http.StatusNotFound && (a.looked() || strings.Contains(path, "/workspaces/")) { // a kcp that starts finds no workspace yet
+	if a.missing() || a.code == http.StatusNotFound && strings.Contains(path, "/workspaces/") { // a kcp that starts finds no workspace yet
 		return nil
 	}
 	if a.err != nil {

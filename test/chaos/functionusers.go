@@ -79,7 +79,7 @@ func (u *albumUser) act(ctx context.Context, name string, spec albumSpec, move i
 		return until(ctx, requestTimeout, func(ctx context.Context) error { return u.consumer.delete(ctx, path) })
 	case 1, 2: // drift, which has the controller call the function
 		edit := u.consumer.send(ctx, http.MethodPatch, pagesPath+"/"+name+"-0", mergePatch, map[string]map[string]string{"data": {"text": "drift"}})
-		if edit.code == http.StatusNotFound { // checkLasting knows whether it may be missing
+		if edit.missing() { // checkLasting knows whether it may be missing
 			return nil
 		}
 		return edit.err
@@ -114,7 +114,7 @@ func (u *albumUser) checkLasting(ctx context.Context, name string) error {
 	lasting := u.albums[name].lasting
 	for _, path := range []string{coversPath + "/" + name, pagesPath + "/" + name + "-0"} {
 		switch got := u.consumer.get(ctx, path); {
-		case got.code == http.StatusNotFound && lasting[path] == "": // the function has not asked for it yet
+		case got.missing() && lasting[path] == "": // the function has not asked for it yet
 		case got.err != nil:
 			return fmt.Errorf("%s: %w", path, got.err)
 		case lasting[path] != "" && lasting[path] != got.object.GetUID():

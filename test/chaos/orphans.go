@@ -148,7 +148,7 @@ func (r *run) deleteOrphans(ctx context.Context) error {
 // discard asks for the deletion of an object, if it still has this UID.
 func (c *client) discard(ctx context.Context, path, uid string) error {
 	a := c.send(ctx, http.MethodDelete, path, jsonType, metav1.NewPreconditionDeleteOptions(uid))
-	if a.err != nil && a.code != http.StatusNotFound {
+	if a.err != nil && !a.missing() {
 		return fmt.Errorf("DELETE %s: %w", path, a.err)
 	}
 	return nil

@@ -150,7 +150,7 @@ func (p *provider) ready(ctx context.Context) error {
 func (p *provider) withdraw(ctx context.Context) error {
 	force := map[string]any{"metadata": map[string]any{"annotations": map[string]any{v1alpha1.AnnotationForceDelete: "true"}}}
 	a := p.send(ctx, http.MethodPatch, blueprintPath, mergePatch, force)
-	if a.code == http.StatusNotFound {
+	if a.missing() {
 		return nil
 	}
 	if a.err != nil {

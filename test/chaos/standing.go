@@ -153,7 +153,7 @@ func (r *run) tidy(ctx context.Context) error {
 	}
 	for p, paths := range left {
 		for _, path := range paths {
-			if a := p.send(ctx, http.MethodDelete, path, jsonType, nil); a.err != nil && a.code != http.StatusNotFound {
+			if a := p.send(ctx, http.MethodDelete, path, jsonType, nil); a.err != nil && !a.missing() {
 				return a.err
 			}
 		}
