@@ -8,9 +8,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -124,8 +126,10 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 	if errs := rollout.Validate(blueprint.Spec.Rollout, field.NewPath("spec", "rollout")); len(errs) > 0 {
 		return invalid(blueprint.Name, errs)
 	}
-	if stage == kro.Admitted && isCompiled(blueprint) {
-		return nil // only metadata and settings have changed, which needs no plane
+	// A change of metadata or settings needs no plane, and is how a failing blueprint is paused or deleted. A write that changes
+	// nothing in a failing blueprint tries it again, and answers with what is wrong.
+	if stage == kro.Admitted && (isCompiled(blueprint) || changesSettings(object, old)) {
+		return nil
 	}
 	w.examined = true
 	compiled, err := w.examine(ctx, object, old, blueprint)
@@ -152,6 +156,12 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 func hasSameGraph(blueprint *v1alpha1.ResourceGraphDefinition, old *unstructured.Unstructured) bool {
 	before, err := decode(old)
 	return err == nil && engine.SpecHash(before.Spec) == engine.SpecHash(blueprint.Spec)
+}
+
+// changesSettings says whether a write with the same graph changes anything else that users set.
+func changesSettings(object, old *unstructured.Unstructured) bool {
+	return !maps.Equal(object.GetAnnotations(), old.GetAnnotations()) || !maps.Equal(object.GetLabels(), old.GetLabels()) ||
+		!slices.Equal(object.GetFinalizers(), old.GetFinalizers()) || !equality.Semantic.DeepEqual(object.Object["spec"], old.Object["spec"])
 }
 
 // finish has the stored blueprint published, and returns it with its new status. If that fails, the status says so, the response has a
