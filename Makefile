@@ -46,8 +46,8 @@ race = $(filter 1,$(RACE))
 MINUTES ?= 5
 
 # Go's compiler spends a fifth of its time on collecting garbage. Its processes are short, and may use memory instead.
-build kcp-binaries host-binaries function-binaries testbed-binaries verify-vet: export GOGC = off
-build kcp-binaries host-binaries function-binaries testbed-binaries verify-vet: export GOMEMLIMIT = 2GiB
+build kcp-binaries host-binaries function-binaries registry-binary testbed-binaries verify-vet: export GOGC = off
+build kcp-binaries host-binaries function-binaries registry-binary testbed-binaries verify-vet: export GOMEMLIMIT = 2GiB
 
 SOURCES := cmd examples hack internal manifests pkg test
 
@@ -99,7 +99,10 @@ host-binaries: ## Put the host cluster there: Kubernetes' API server, controller
 function-binaries: ## Put two public composition functions there: function-go-templating and function-patch-and-transform
 	@hack/testbed-binaries.sh bin functions
 
-testbed-binaries: kcp-binaries host-binaries function-binaries ## Put all of these there, and etcd, which only tests need
+registry-binary: ## Put an OCI registry there, for packages
+	@hack/testbed-binaries.sh bin registry
+
+testbed-binaries: kcp-binaries host-binaries function-binaries registry-binary ## Put all of these there, and etcd, which only tests need
 	@hack/progress.sh "Compiling etcd" go build -o bin/etcd ./test/testbed/etcd
 
 ##@ Check
@@ -188,6 +191,6 @@ help: ## List these commands
 		/^##@ / {printf "\n%s\n", substr($$0, 5)} \
 		/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-.PHONY: demo playground playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update \
+.PHONY: demo playground playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary testbed-binaries test test-long test-unit fuzz chaos bench verify update \
 	verify-lint verify-scripts verify-ui verify-modules update-modules \
 	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated help

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -43,9 +44,9 @@ type Bed struct {
 	reserved   []net.PacketConn
 
 	mu        sync.Mutex
-	servers   []*Server // in the order of their start
-	keep      bool      // the folder, though it is a temporary one
-	functions []*Function
+	servers   []*Server   // in the order of their start
+	keep      bool        // the folder, though it is a temporary one
+	closers   []io.Closer // functions and registries, which hold a port
 	etcds     []*embed.Etcd
 	shards    map[string]*Shard
 	placement map[User]string
@@ -187,10 +188,10 @@ func (b *Bed) Stop() error {
 		}
 		errs = append(errs, b.servers[i].Stop())
 	}
-	for _, function := range b.functions {
-		errs = append(errs, function.Close())
+	for _, closer := range b.closers {
+		errs = append(errs, closer.Close())
 	}
-	b.servers, b.functions = nil, nil
+	b.servers, b.closers = nil, nil
 	b.stopEtcd()
 	errs = append(errs, b.Proxies.close())
 	for _, member := range b.EtcdMembers {

@@ -72,7 +72,7 @@ func (b *Bed) StartFunction(ctx context.Context, options FunctionOptions) (*Func
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.servers, b.functions = append(b.servers, f.Server), append(b.functions, f)
+	b.servers, b.closers = append(b.servers, f.Server), append(b.closers, f)
 	return f, nil
 }
 
