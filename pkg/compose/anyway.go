@@ -34,14 +34,10 @@ func (w *work) markAnyway(ctx context.Context, changed []compared) {
 
 // changesAnyway is what krop would do for the stored instance.
 func (w *work) changesAnyway(ctx context.Context) []compared {
-	request := w.request
-	request.Instance, request.Before = request.Before, nil
-	stored, err := w.composer.begin(ctx, request, true)
-	if err != nil {
+	stored, plan := w.trial(ctx, w.request.stored(), false)
+	if stored == nil {
 		return nil // its inventory can't be read, which the caller has noticed
 	}
-	stored.observe(ctx)
-	plan := stored.checkAll(ctx, stored.plan(ctx))
 	changed, _ := stored.compare(plan, stored.describeRows(plan))
 	return changed
 }

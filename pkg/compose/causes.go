@@ -3,7 +3,6 @@ package compose
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -120,16 +119,8 @@ func plannedHash(plan *engine.Plan, row v1alpha1.ComposedResource) string {
 // planBefore plans the stored instance with the objects that the work has read. It dry-runs what krop would write anyway, since other
 // children may depend on that. It returns nil if the stored inventory can't be read.
 func (w *work) planBefore(ctx context.Context) *engine.Plan {
-	request := w.request
-	request.Instance, request.Before, request.Seen, request.Names = request.Before, nil, w.seen(), nil
-	stored, err := w.composer.begin(ctx, request, true)
-	if err != nil {
-		return nil
-	}
-	stored.calls.compares = true
-	maps.Copy(stored.references, w.references)
-	stored.observe(ctx)
-	return stored.checkAll(ctx, stored.plan(ctx))
+	_, plan := w.trial(ctx, w.request.stored(), true)
+	return plan
 }
 
 // causeOf says why the plan no longer has the row's child.

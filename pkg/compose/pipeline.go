@@ -36,6 +36,8 @@ type calls struct {
 	replies map[string]engine.Reply
 	// status has the author's fields that functions get before these are stored.
 	status map[string]any
+	// adoptions are the objects that are in the place of produced children, and that the instance may take.
+	adoptions map[string]engine.Adoption
 	// stopped is the reply to all further calls: a function is down, or its output doesn't settle.
 	stopped error
 	// acceptsEmpty says that the update has caused an empty answer. It is only known once triedEmpty is set.
@@ -59,6 +61,8 @@ func (w *work) planInput() engine.PlanInput {
 	if w.request.Program.Pipeline == nil {
 		return input
 	}
+	maps.DeleteFunc(w.calls.adoptions, func(_ string, a engine.Adoption) bool { return w.child(a.Child).foreign != a.Object })
+	input.Adoptions = w.calls.adoptions
 	for i := range w.rows {
 		row := &w.rows[i]
 		if state := w.children[row.Key()]; row.UID != "" && state != nil && state.err != nil && state.live == nil {
@@ -68,16 +72,19 @@ func (w *work) planInput() engine.PlanInput {
 	return input
 }
 
-// followPipeline runs the plan's call, or finds out whether its empty answer is wanted. It says whether a new plan is needed.
+// followPipeline runs the plan's call, finds objects that functions have yet to see, or finds out whether an empty answer is wanted. It says
+// whether a new plan is needed.
 func (w *work) followPipeline(ctx context.Context, plan *engine.Plan) bool {
 	switch {
 	case w.request.Instance.GetDeletionTimestamp() != nil:
 		return false
 	case plan.Call != nil:
 		if w.calls.replies == nil {
-			w.calls.replies, w.calls.changes = map[string]engine.Reply{}, map[string]int{}
+			w.calls.replies, w.calls.changes, w.calls.adoptions = map[string]engine.Reply{}, map[string]int{}, map[string]engine.Adoption{}
 		}
 		w.calls.replies[plan.Call.Hash] = w.call(ctx, plan.Call)
+		return true
+	case w.noteAdoptions(plan):
 		return true
 	case isEmptyAnswer(plan) && w.request.Before != nil && !w.calls.triedEmpty:
 		w.calls.triedEmpty = true
@@ -92,6 +99,24 @@ func (w *work) followPipeline(ctx context.Context, plan *engine.Plan) bool {
 	default:
 		return false
 	}
+}
+
+// noteAdoptions finds the objects that produced children would take over, and says whether one is new. The functions took such a child for
+// missing, and may have given it a new password. They never see an object that the instance may not take.
+func (w *work) noteAdoptions(plan *engine.Plan) (found bool) {
+	for i := range plan.Nodes {
+		node := &plan.Nodes[i]
+		if !node.Produced {
+			continue
+		}
+		for _, child := range node.Children {
+			_, known := w.calls.adoptions[child.ProducedKey]
+			if try := w.attemptOf(node, child); !known && try.foreign != nil && w.adoptable(try) {
+				w.calls.adoptions[child.ProducedKey], found = engine.Adoption{Child: child.Key, Object: try.foreign}, true
+			}
+		}
+	}
+	return found
 }
 
 func isEmptyAnswer(plan *engine.Plan) bool {
@@ -188,25 +213,30 @@ func (c *calls) checkSettling(call *engine.Call, answer *engine.Answer, limit in
 	return nil
 }
 
-// rehearse dry-runs what a pass is about to write, as Preflight has done for a request. Otherwise, output that doesn't settle would
-// overwrite the children before it is noticed. It returns the plan to go on with.
+// rehearse dry-runs what a pass is about to write, as Preflight has done for a request. Otherwise, children would be written before it is
+// noticed that the output doesn't settle, or that the functions have not seen an existing object. It returns the plan to go on with.
 func (w *work) rehearse(ctx context.Context, plan *engine.Plan) *engine.Plan {
 	if plan.Answer == nil || !plan.CallsFunctions() || w.request.Admission || len(w.next(plan)) == 0 {
 		return plan
 	}
-	request := w.request
-	request.Seen, request.Names = w.seen(), nil
-	trial, err := w.composer.begin(ctx, request, true)
-	if err != nil {
+	trial, _ := w.trial(ctx, w.request, false)
+	if trial == nil {
 		return plan // the work has read the same inventory
 	}
-	maps.Copy(trial.references, w.references)
-	trial.observe(ctx)
-	if trial.checkAll(ctx, trial.plan(ctx)); !errors.As(trial.calls.stopped, new(unsettledOutput)) {
-		return plan
+	isOutdated := errors.As(trial.calls.stopped, new(unsettledOutput))
+	if isOutdated {
+		w.stop(trial.calls.stopped)
 	}
-	w.stop(trial.calls.stopped)
-	return w.plan(ctx)
+	for key, object := range trial.seen() {
+		if state := w.child(key); state.live == nil && state.err == nil {
+			w.recordRead(reading{key: key, object: object})
+			isOutdated = true
+		}
+	}
+	if isOutdated {
+		return w.plan(ctx)
+	}
+	return plan
 }
 
 // showStatus lets the next call see the status that is about to be stored, and says whether that is news. Compositions pass values from

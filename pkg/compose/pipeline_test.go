@@ -1,9 +1,11 @@
 package compose_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"slices"
@@ -465,13 +467,13 @@ func TestOutputThatDoesNotSettleIsNamed(t *testing.T) {
 			fn.answer = byNames
 			f.write()
 			fn.edit(varying)
-			rejectWrites := func(request *http.Request) bool {
+			rejectWrites := func(_ http.ResponseWriter, request *http.Request) bool {
 				if request.Method != http.MethodGet && request.URL.Query().Get("dryRun") == "" {
 					t.Errorf("a pass sends %s %s", request.Method, request.URL.Path)
 				}
 				return false
 			}
-			f.providerProxy.Fail(failing(rejectWrites))
+			f.providerProxy.Fail(rejectWrites)
 			for range 2 {
 				f.reconcile()
 				f.expectBlocked(v1alpha1.SummaryError, "output does not settle")
@@ -651,4 +653,77 @@ func TestAPipelineWithoutProducedResourcesCanRejectAWrite(t *testing.T) {
 		t.Error("no retry without functions")
 	}
 	f.expectBlocked(v1alpha1.SummaryError, "can't call functions")
+}
+
+// inventPassword makes a function that takes its password from the child data-1 if it sees that, and copies it to the child a.
+func inventPassword(fn *function) {
+	fn.edit(func(call *engine.Call, answer *engine.Answer) {
+		password := "invented-for-" + string(call.Instance.GetUID())
+		if observed := call.Children["data-1"]; observed != nil {
+			password, _, _ = unstructured.NestedString(observed.Object, "data", "password")
+		}
+		answer.Objects["data-1"] = desiredMap("login", map[string]any{"password": password})
+		answer.Objects["a"] = desiredMap("a", map[string]any{"password": password})
+	})
+}
+
+func TestAFunctionSeesKeptDataBeforeANewInstanceTakesItBack(t *testing.T) {
+	for name, create := range map[string]func(*fixture){
+		"a request": func(f *fixture) {
+			seen := f.admit().Seen
+			request := f.request()
+			request.Seen, request.Admission = seen, true
+			if _, err := f.composer.Apply(f.Context(), request, f.store); err != nil {
+				f.Fatal(err)
+			}
+		},
+		"a pass after a crash": func(f *fixture) { f.admit(); f.reconcile() },
+		"a pass alone":         func(f *fixture) { f.reconcile() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, fn := newPipeline(t, produced)
+			inventPassword(fn)
+			next := f.store.get()
+			f.write()
+			kept := f.child("volumes")
+			f.remove(f.consumerNamespace, "a")
+			f.remove(f.consumerNamespace, "copy-a")
+
+			next.SetUID("successor-" + next.GetUID())
+			f.store.put(next)
+			writesInvented := func(_ http.ResponseWriter, request *http.Request) bool {
+				body, _ := io.ReadAll(request.Body)
+				request.Body = io.NopCloser(bytes.NewReader(body))
+				if request.URL.Query().Get("dryRun") == "" && bytes.Contains(body, []byte("invented-for-successor")) {
+					t.Errorf("%s %s has a new password", request.Method, request.URL.Path)
+				}
+				return false
+			}
+			f.providerProxy.Fail(writesInvented)
+			f.consumerProxy.Fail(writesInvented)
+			create(f)
+			for _, id := range []string{"volumes", "configs"} {
+				if got := f.child(id).Data["password"]; got != kept.Data["password"] {
+					t.Errorf("%s has the password %q, want %q", id, got, kept.Data["password"])
+				}
+			}
+			if f.child("volumes").UID != kept.UID || !engine.IsReady(f.store.get()) {
+				t.Errorf("the child was not taken back: %v", f.store.get().Object["status"])
+			}
+		})
+	}
+}
+
+func TestAFunctionDoesNotSeeAnObjectThatTheInstanceMayNotTake(t *testing.T) {
+	f, fn := newPipeline(t, produced, "theirs")
+	f.put(f.consumerNamespace, "theirs", nil, map[string]string{"owner": "somebody"})
+	fn.edit(func(call *engine.Call, _ *engine.Answer) {
+		if len(call.Children) > 0 {
+			t.Errorf("the function sees %v", call.Children)
+		}
+	})
+	if status := f.refused(); status.Code != http.StatusConflict {
+		t.Errorf("got %v", status)
+	}
+	f.reconcile()
 }

@@ -176,7 +176,8 @@ func (w *work) seen() map[v1alpha1.ObjectKey]*unstructured.Unstructured {
 func (w *work) observe(ctx context.Context) {
 	var written []reading
 	for _, row := range w.rows {
-		if row.Name == "" || row.UID == "" && row.RunResult == "" || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !w.dryRun {
+		isFound := row.ProducedKey != "" && w.request.Seen[row.Key()] != nil // by a dry run: functions must see it before anything is written
+		if row.Name == "" || row.UID == "" && row.RunResult == "" && !isFound || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !w.dryRun {
 			continue
 		}
 		r := reading{key: row.Key(), gvr: w.request.version(row), object: w.request.Seen[row.Key()]}
@@ -233,6 +234,14 @@ type attempt struct {
 	err      error
 }
 
+func (w *work) attemptOf(node *engine.NodePlan, child engine.Child) attempt {
+	a := attempt{node: node, child: child, foreign: w.child(child.Key).foreign}
+	if row := w.row(child.Key); row != nil {
+		a.row = *row
+	}
+	return a
+}
+
 func (a attempt) hash() string { return hashOf(a.child.Object) }
 
 // next returns the children that are not up to date and can be written now, since all dependencies of their nodes are settled. It
@@ -247,11 +256,7 @@ func (w *work) next(plan *engine.Plan) []attempt {
 			continue
 		}
 		for _, child := range node.Children {
-			state := w.child(child.Key)
-			try := attempt{node: node, child: child, foreign: state.foreign}
-			if row := w.row(child.Key); row != nil {
-				try.row = *row
-			}
+			state, try := w.child(child.Key), w.attemptOf(node, child)
 			if state.rejected != "" && state.rejected != try.hash() {
 				state.err, state.rejected, state.attempts = nil, "", 1
 			}

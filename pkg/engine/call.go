@@ -90,6 +90,8 @@ func (r *production) call() (*Call, error) {
 	for key, child := range r.known {
 		if observed := r.input.Observed[child]; observed != nil {
 			call.Children[key] = r.sent(observed)
+		} else if adoption := r.input.Adoptions[key]; adoption.Child == child {
+			call.Children[key] = r.sent(adoption.Object)
 		}
 	}
 	call.Instance = r.sentInstance()

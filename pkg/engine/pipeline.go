@@ -23,6 +23,9 @@ type PlanInput struct {
 	// Unread are children that may exist but could not be read. If one of them is produced, the plan has no Call: a function would
 	// take the child for missing.
 	Unread []v1alpha1.ObjectKey
+	// Adoptions are existing objects that the instance is about to take for produced children, by key. Functions get them like children,
+	// so that they keep values such as passwords.
+	Adoptions map[string]Adoption
 	// Status has the author's status fields that functions get instead of the stored ones; nil for the stored ones.
 	Status map[string]any
 	// AcceptEmpty says that somebody has asked for an answer without objects. Otherwise, such an answer is an error while the
@@ -31,6 +34,12 @@ type PlanInput struct {
 
 	// rekeyed are existing children that an answer has returned under these keys, which their rows don't have.
 	rekeyed map[string]v1alpha1.ObjectKey
+}
+
+// Adoption is an object that exists under the name of a child, and that the instance may take.
+type Adoption struct {
+	Child  v1alpha1.ObjectKey
+	Object *unstructured.Unstructured
 }
 
 // Reply is what came of a call: an answer or an error.

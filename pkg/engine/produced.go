@@ -28,7 +28,7 @@ type production struct {
 	evaluation PipelineEvaluation
 	plan       *Plan
 	input      PlanInput
-	// known is the child of each key that exists or is an orphan.
+	// known is the child of each key that exists, is an orphan, or is about to be adopted.
 	known map[string]v1alpha1.ObjectKey
 	// done says that run has set objects or err.
 	done    bool
@@ -121,6 +121,9 @@ func (r *production) knownChildren() map[string]v1alpha1.ObjectKey {
 		if row.State == v1alpha1.StateOrphaned {
 			add(row.ProducedKey, child, leaving)
 		}
+	}
+	for key, adoption := range r.input.Adoptions {
+		add(key, adoption.Child, unrecorded)
 	}
 	for key, child := range r.input.rekeyed {
 		maps.DeleteFunc(known, func(_ string, other v1alpha1.ObjectKey) bool { return other == child })

@@ -1,0 +1,28 @@
+package compose
+
+import (
+	"context"
+	"maps"
+
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// trial dry-runs a request in a work of its own, from the objects that this one has read. It reserves no names. If fresh is set, it uses no
+// cached answer of a function. Both results are nil if the inventory can't be read.
+func (w *work) trial(ctx context.Context, request Request, fresh bool) (*work, *engine.Plan) {
+	request.Seen, request.Names = w.seen(), nil
+	trial, err := w.composer.begin(ctx, request, true)
+	if err != nil {
+		return nil, nil
+	}
+	trial.calls.compares = fresh
+	maps.Copy(trial.references, w.references)
+	trial.observe(ctx)
+	return trial, trial.checkAll(ctx, trial.plan(ctx))
+}
+
+// stored is the request for the instance as it was before the update.
+func (r Request) stored() Request {
+	r.Instance, r.Before = r.Before, nil
+	return r
+}
