@@ -7,7 +7,7 @@ version=3.0.4
 kept=${KROP_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/krop}/cosign-$version
 
 for program in "$kept/bin/cosign" cosign; do
-  if [[ $("$program" version --json 2>/dev/null) == *\"gitVersion\":\ \"v$version[\"+-]* ]]; then
+  if [[ $("$program" version --json 2>/dev/null) == *\"gitVersion\":\ \"v${version}[\"+-]* ]]; then
     command -v "$program"
     exit
   fi
