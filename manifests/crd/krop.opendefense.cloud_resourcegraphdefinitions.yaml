@@ -968,6 +968,11 @@ spec:
                     - Latest
                     - Manual
                     type: string
+                  temporary:
+                    description: |-
+                      temporary says that the rollout has stopped since a function or a plane did not answer for a whole step. The instances of that
+                      step keep trying, and the rollout continues when the outage is over.
+                    type: boolean
                 required:
                 - revision
                 - state

@@ -32,6 +32,8 @@ type Rejection struct {
 	// Local says that only something in the consumer's workspace is in the way, which the blueprint can't know: an existing object, or
 	// what somebody has to allow, such as a quota.
 	Local bool
+	// HostGone says that the provider has given up the instance's host, so that trying again doesn't help.
+	HostGone bool
 }
 
 // Unwrap is for clients of the Status.
@@ -62,7 +64,8 @@ func reject(request Request, findings []finding) *Rejection {
 	if slices.ContainsFunc(findings, isOutage) {
 		status.ErrStatus.Details.RetryAfterSeconds = 0
 	}
-	return &Rejection{StatusError: status, Local: isLocal}
+	isHostGone := slices.ContainsFunc(findings, func(f finding) bool { return errors.Is(f.err, plane.ErrHostGone) })
+	return &Rejection{StatusError: status, Local: isLocal, HostGone: isHostGone}
 }
 
 // isOutage says that a retry within seconds is unlikely to help. kubectl would repeat the request ten times before it says anything.

@@ -74,6 +74,9 @@ func without(rows []v1alpha1.ComposedResource, removals []removal) []v1alpha1.Co
 		}
 		if tried {
 			row.State, row.WaitingFor, row.Message = v1alpha1.StateDeleting, "", engine.Truncated(removal.message)
+			if row.Reason = ""; errors.Is(removal.err, plane.ErrHostGone) {
+				row.Reason = v1alpha1.ReasonHostGivenUp
+			}
 		}
 		left = append(left, row)
 	}

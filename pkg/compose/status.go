@@ -18,6 +18,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // status is what an instance's status is made from.
@@ -179,6 +180,8 @@ func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 		}
 		if errors.As(state.err, new(*existsError)) {
 			row.Reason = v1alpha1.ReasonNameTaken
+		} else if errors.Is(state.err, plane.ErrHostGone) {
+			row.Reason = v1alpha1.ReasonHostGivenUp
 		}
 		row.Message = engine.Truncated(classify(w.request, finding{node: nodeOf(*row), key: key, err: state.err}).reason)
 	case state.skipped != nil:

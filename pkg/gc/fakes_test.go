@@ -265,6 +265,7 @@ func instance(cluster, name, uid string, rows ...v1alpha1.ComposedResource) *uns
 
 // composer is a Composer that does what a test says.
 type composer struct {
+	dryRun    func(compose.Request) (*compose.Result, error)
 	mutex     sync.Mutex
 	apply     func(compose.Request) (*compose.Result, error)
 	teardown  func(context.Context, compose.Request, compose.StatusWriter) (bool, *compose.Result, error)
@@ -291,6 +292,9 @@ func (c *composer) Preflight(_ context.Context, request compose.Request) (*compo
 		if err := preflight(request); err != nil {
 			return nil, err
 		}
+	}
+	if request.DryRun && c.dryRun != nil {
+		return c.dryRun(request)
 	}
 	return &compose.Result{Instance: request.Instance, Plan: &engine.Plan{}}, nil
 }

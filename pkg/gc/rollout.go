@@ -16,6 +16,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 const (
@@ -41,17 +42,31 @@ func (r *reconciler) tryRevision(ctx context.Context, instance *unstructured.Uns
 	tried, rejected := r.controller.config.Composer.Preflight(trying, r.request(instance))
 	if rejected == nil {
 		r.seen = tried.Seen
+		r.renewPrevious(trying, kept, instance)
 		return nil, nil
 	}
 	var why *compose.Rejection
 	isEnding := apierrors.HasStatusCause(rejected, corev1.NamespaceTerminatingCause) // and the instance will be deleted with it
 	isLocal := errors.As(rejected, &why) && why.Local || isEnding
 	kept.Rejected = &v1alpha1.RejectedRevision{Revision: r.Program.Revision, Message: engine.Truncated(rejected.Error()), Local: isLocal}
-	if plane.IsTransient(rejected) || trying.Err() != nil {
+	if isHostGone := why != nil && why.HostGone; !isHostGone && (plane.IsTransient(rejected) || trying.Err() != nil) {
 		kept.Rejected.Temporary, retry = true, rejected
 	}
 	r.Choice = kept
 	return retry, nil
+}
+
+// renewPrevious finds out whether an instance that is about to be moved would be ready with the revision that it has. Its status is that of
+// its last pass, for example during an outage that is over by now. If it counted as not ready, the rollout would not wait for it.
+func (r *reconciler) renewPrevious(ctx context.Context, kept registry.Choice, instance *unstructured.Unstructured) {
+	if r.Previous == nil || r.Previous.Ready {
+		return
+	}
+	request := r.request(instance)
+	request.Program, request.Previous, request.DryRun, request.Reads = kept.Program, kept.Previous, true, nil
+	result, err := r.controller.config.Composer.Preflight(ctx, request)
+	waitsForFunction := result != nil && result.Plan.PipelineError != nil && engine.IsUnavailable(result.Plan.PipelineError)
+	r.Previous = &v1alpha1.PreviousRevision{Revision: r.Previous.Revision, Ready: waitsForFunction || err == nil && engine.IsReady(result.Instance)}
 }
 
 // openedBy are the instances that may be moved after a change of the rollout, and could not before.

@@ -3,6 +3,7 @@ package gc
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -43,6 +44,7 @@ func TestAnInstanceOnlyGetsARevisionThatPassesADryRun(t *testing.T) {
 		"accepted":                     {[]error{nil}, 2, false},
 		"rejected":                     {[]error{invalid}, 1, true},
 		"a plane that is away a while": {[]error{apierrors.NewServiceUnavailable("away"), nil}, 2, false},
+		"a host that is given up":      {[]error{&compose.Rejection{StatusError: apierrors.NewServiceUnavailable("gone"), HostGone: true}}, 1, true},
 		"a namespace that is deleted":  {[]error{ending}, 1, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -72,8 +74,51 @@ func TestAnInstanceOnlyGetsARevisionThatPassesADryRun(t *testing.T) {
 			eventually(t, "the instance is composed with its revision", func() bool {
 				mutex.Lock()
 				defer mutex.Unlock()
-				return last.Program != nil && last.Program.Revision == test.want && (last.Rejected != nil) == test.rejected
+				return last.Program != nil && last.Program.Revision == test.want && (last.Rejected != nil) == test.rejected &&
+					(last.Rejected == nil || !last.Rejected.Temporary)
 			})
+		})
+	}
+}
+
+// TestAnInstanceIsNotJudgedByItsStatusFromAnOutage since a rollout only waits for instances that were ready.
+func TestAnInstanceIsNotJudgedByItsStatusFromAnOutage(t *testing.T) {
+	down := &engine.ExpressionError{Cause: &engine.UnavailableError{}}
+	for name, test := range map[string]struct {
+		state    string // with the earlier revision, now
+		pipeline *engine.ExpressionError
+		wasReady bool
+	}{
+		"the outage is over":           {"ACTIVE", nil, true},
+		"the earlier function is down": {"ERROR", down, true},
+		"it is still not ready":        {"IN_PROGRESS", nil, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBed()
+			b.composer.dryRun = func(request compose.Request) (*compose.Result, error) {
+				if request.Program.Revision != 1 {
+					t.Errorf("revision %d is asked", request.Program.Revision)
+				}
+				if test.pipeline != nil {
+					return &compose.Result{Plan: &engine.Plan{PipelineError: test.pipeline}}, test.pipeline
+				}
+				now := request.Instance.DeepCopy()
+				return &compose.Result{Instance: now, Plan: &engine.Plan{}}, unstructured.SetNestedField(now.Object, test.state, "status", "state")
+			}
+			var moved atomic.Pointer[compose.Request]
+			b.composer.apply = func(request compose.Request) (*compose.Result, error) {
+				moved.Store(&request)
+				return &compose.Result{Instance: request.Instance, Plan: &engine.Plan{}}, nil
+			}
+			old := instance("c", "a", "1")
+			old.Object["status"] = map[string]any{"state": "ERROR", "composition": map[string]any{"graphRevision": int64(1)}}
+			b.stored.put(old)
+			run(t, b.InstanceController)
+			b.Serve(testExport, registry.NewPrograms(testProgram("v2"), nil, earlier{testProgram("v1")}), b.stored)
+			eventually(t, "the instance is moved", func() bool { return moved.Load() != nil })
+			if got := moved.Load(); got.Program.Revision != 2 || got.Previous.Ready != test.wasReady {
+				t.Errorf("it gets revision %d after %+v", got.Program.Revision, got.Previous)
+			}
 		})
 	}
 }

@@ -137,7 +137,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"state": enumerated("How the child is.", v1alpha1.StatePending, v1alpha1.StateApplied, v1alpha1.StateReady, v1alpha1.StateUnhealthy, v1alpha1.StateIgnored,
 				v1alpha1.StateUnverified, v1alpha1.StateFailed, v1alpha1.StateDeleting, v1alpha1.StateOrphaned),
 			"waitingFor":     describedString("The resource and field that a pending child waits for."),
-			"reason":         describedString("Names some causes of the state for programs: NameTaken, FunctionUnavailable or PipelineFailed."),
+			"reason":         describedString("Names some causes of the state for programs: NameTaken, HostGivenUp, FunctionUnavailable or PipelineFailed."),
 			"message":        describedString("Why the child is in this state."),
 			"deletionPolicy": enumerated("What happens to the child when it is no longer wanted.", v1alpha1.DeletionDelete, v1alpha1.DeletionOrphan, v1alpha1.DeletionRetain),
 			"holdsData":      describedString("Whether the child holds data: true, false, or assumed for kinds from an APIExport."),

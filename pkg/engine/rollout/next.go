@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -71,14 +70,17 @@ func Next(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus 
 	next := begin(stored, in)
 	next.Instances = count(in.Instances)
 	if next.State == v1alpha1.RolloutStopped {
-		return next
+		if !next.Temporary || hasOutage(next, in.Instances) {
+			return next
+		}
+		next.State, next.Temporary, next.StepStartTime = v1alpha1.RolloutProgressing, false, &metav1.Time{Time: in.Now}
 	}
 	for next.State != v1alpha1.RolloutComplete {
 		queue := queueOf(next, in.Instances)
 		reached := reached(next, queue)
-		if failed := failureIn(next, queue[:reached], in); failed != nil {
+		if failed, isTemporary := failureIn(next, queue[:reached], in); failed != nil {
 			if !goesOnWithout(next, failed.Workspace, queue, in.Settings) {
-				next.State, next.Message = v1alpha1.RolloutStopped, failed.Message
+				stop(next, failed.Message, isTemporary)
 				return next
 			}
 			next.FailedConsumers = append(next.FailedConsumers, *failed)
@@ -102,6 +104,13 @@ func Next(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus 
 	return next
 }
 
+func stop(next *v1alpha1.RolloutStatus, message string, isTemporary bool) {
+	next.State, next.Message, next.Temporary = v1alpha1.RolloutStopped, message, isTemporary
+	if isTemporary {
+		next.Message += "; the rollout continues by itself when this outage is over"
+	}
+}
+
 // Pause returns the state of a rollout whose blueprint is paused, like all of its instances. Next continues it, and gives the step its
 // whole time again.
 func Pause(stored *v1alpha1.RolloutStatus) *v1alpha1.RolloutStatus {
@@ -122,11 +131,12 @@ func begin(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus
 		next.Revision, next.State, next.Position, next.FailedConsumers = in.Newest, v1alpha1.RolloutProgressing, 0, nil
 	}
 	switch {
-	case settings.paused && next.State == v1alpha1.RolloutProgressing:
+	case settings.paused && (next.State == v1alpha1.RolloutProgressing || next.Temporary):
 		next.State = v1alpha1.RolloutPaused
 	case !settings.paused && next.State == v1alpha1.RolloutPaused:
 		next.State, next.StepStartTime = v1alpha1.RolloutProgressing, &metav1.Time{Time: in.Now}
 	}
+	next.Temporary = next.Temporary && next.State == v1alpha1.RolloutStopped
 	return next
 }
 
@@ -165,16 +175,31 @@ func nextPosition(next *v1alpha1.RolloutStatus, queue []Instance, steps []step) 
 	return positions
 }
 
-// failureIn returns the first of these instances that was ready, and is not any more, or can't get the revision; nil if there is none.
-func failureIn(next *v1alpha1.RolloutStatus, reached []Instance, in Situation) *v1alpha1.FailedConsumer {
+// failureIn returns the first of these instances that was ready, and is not any more, or can't get the revision; nil if there is none. One
+// that only waits for the end of an outage comes last, and doesn't count while the rollout is paused.
+func failureIn(next *v1alpha1.RolloutStatus, reached []Instance, in Situation) (failed *v1alpha1.FailedConsumer, isTemporary bool) {
 	timeout := settingsOf(in.Settings).stepTimeout
 	isLate := !in.Now.Before(deadline(next, timeout, in.Since))
 	for _, i := range reached {
-		if problem := problemOf(next, i, timeout, isLate); problem != "" {
-			return &v1alpha1.FailedConsumer{Workspace: i.Consumer.String(), Message: problem}
+		switch problem := problemOf(next, i, timeout, isLate); {
+		case problem == "":
+		case !isInOutage(next, i):
+			return &v1alpha1.FailedConsumer{Workspace: i.Consumer.String(), Message: problem}, false
+		case failed == nil && next.State != v1alpha1.RolloutPaused:
+			failed = &v1alpha1.FailedConsumer{Workspace: i.Consumer.String(), Message: problem}
 		}
 	}
-	return nil
+	return failed, failed != nil
+}
+
+// isInOutage says whether a step only waits for an instance because a function or a plane doesn't answer.
+func isInOutage(next *v1alpha1.RolloutStatus, i Instance) bool {
+	return isHeldBack(next, i) && i.Composition.Rejected.Temporary || isBroken(next, i) && WaitsForFunction(i.Composition)
+}
+
+func hasOutage(next *v1alpha1.RolloutStatus, instances []Instance) bool {
+	queue := queueOf(next, instances)
+	return slices.ContainsFunc(queue[:reached(next, queue)], func(i Instance) bool { return isInOutage(next, i) })
 }
 
 func problemOf(next *v1alpha1.RolloutStatus, i Instance, timeout time.Duration, isLate bool) string {
@@ -233,12 +258,9 @@ func isHeldBack(next *v1alpha1.RolloutStatus, i Instance) bool {
 	if !isRejected(next, i) {
 		return false
 	}
-	isOutage := i.Health == Failing && i.Composition.Rejected.Temporary && !strings.Contains(i.Composition.Rejected.Message, hostGivenUp)
+	isOutage := i.Health == Failing && i.Composition.Rejected.Temporary
 	return wasReady(next, i.Composition, i.Health == Ready) || isOutage || WaitsForFunction(i.Composition)
 }
-
-// hostGivenUp is in the message about a host that will not come back. Such a rejection is marked as temporary, too.
-const hostGivenUp = "the provider has given up "
 
 func isRejected(next *v1alpha1.RolloutStatus, i Instance) bool {
 	rejected := i.Composition.Rejected

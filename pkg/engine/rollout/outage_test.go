@@ -76,8 +76,76 @@ func TestAnOutageDoesNotExcuseARevisionWithAnotherFunction(t *testing.T) {
 func TestNoRolloutWaitsForAHostThatIsGivenUp(t *testing.T) {
 	f := failingFleet(failedChild)
 	for i := range f.instances {
-		f.instances[i].Composition.Rejected = &v1alpha1.RejectedRevision{Revision: 2, Message: "a: the provider has given up its host", Temporary: true}
+		f.instances[i].Composition.Rejected = &v1alpha1.RejectedRevision{Revision: 2, Message: "a: the provider has given up its host"}
 	}
 	f.settle()
 	f.expect(t, v1alpha1.RolloutComplete, "0 of 3 instances")
+}
+
+// stoppedByOutage has a rollout whose first instance could not try the revision for a whole step.
+func stoppedByOutage(t *testing.T) *fleet {
+	f := failingFleet(functionDown)
+	f.unreachable = "consumer"
+	f.settle()
+	f.now = f.now.Add(time.Hour)
+	f.settle()
+	f.expect(t, v1alpha1.RolloutStopped, "continues by itself")
+	return f
+}
+
+// endOutage lets all instances try again.
+func (f *fleet) endOutage() {
+	f.unreachable = ""
+	for i := range f.instances {
+		instance := &f.instances[i]
+		instance.Health, instance.Composition.Resources = rollout.Ready, nil
+		if rollout.Goal(f.state, instance.Consumer, instance.UID, instance.Choice, 1) == 2 {
+			instance.Composition.Rejected = nil
+		}
+	}
+}
+
+func TestARolloutThatAnOutageHasStoppedContinuesAfterIt(t *testing.T) {
+	f := stoppedByOutage(t)
+	f.endOutage()
+	f.settle()
+	f.expect(t, v1alpha1.RolloutComplete, "all instances have revision 2")
+
+	f = stoppedByOutage(t)
+	f.broken[2] = rollout.NotReady
+	f.endOutage()
+	f.settle()
+	f.expect(t, v1alpha1.RolloutProgressing, "waiting for 1 of 1 instances")
+	f.now = f.now.Add(time.Hour)
+	f.settle()
+	f.expect(t, v1alpha1.RolloutStopped, "was ready, and is not ready")
+	if f.endOutage(); f.settle() != nil || f.with(2) != 1 || f.state.State != v1alpha1.RolloutStopped {
+		t.Errorf("%d instances have the broken revision, and the rollout is %s", f.with(2), f.state.State)
+	}
+}
+
+func TestAnOutageAfterTheMoveOnlyStopsARolloutWhileItLasts(t *testing.T) {
+	f := newFleet(3)
+	f.newest, f.broken[2] = 2, rollout.Failing
+	f.settle()
+	for i := range f.instances {
+		f.instances[i].Health, f.instances[i].Composition.Resources = rollout.Failing, []v1alpha1.ComposedResource{functionDown}
+	}
+	f.now = f.now.Add(time.Hour)
+	f.settle()
+	f.expect(t, v1alpha1.RolloutStopped, "continues by itself")
+	delete(f.broken, 2)
+	f.endOutage()
+	f.settle()
+	f.expect(t, v1alpha1.RolloutComplete, "all instances have revision 2")
+}
+
+func TestAPauseOutlastsAnOutage(t *testing.T) {
+	f := stoppedByOutage(t)
+	f.settings.Paused = true
+	f.settle()
+	f.endOutage()
+	if f.settle(); f.with(2) != 0 || f.state.State != v1alpha1.RolloutPaused {
+		t.Errorf("%d instances were moved, and the rollout is %s", f.with(2), f.state.State)
+	}
 }

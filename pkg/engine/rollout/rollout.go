@@ -43,6 +43,8 @@ func isOpen(status *v1alpha1.RolloutStatus, uid types.UID) bool {
 		return true
 	case v1alpha1.RolloutProgressing:
 		return position(status, uid) < status.Position
+	case v1alpha1.RolloutStopped:
+		return status.Temporary && position(status, uid) < status.Position
 	default:
 		return false
 	}

@@ -31,6 +31,9 @@ const (
 // ReasonNameTaken is the reason of a row whose child can't be created, since another object has its name.
 const ReasonNameTaken = "NameTaken"
 
+// ReasonHostGivenUp is the reason of a row whose child is on a Host that the provider has deleted by force.
+const ReasonHostGivenUp = "HostGivenUp"
+
 // FieldBlockedBy is the field of an instance's status that says, in one short phrase, what keeps it from being ready,
 // or from being gone.
 const FieldBlockedBy = "blockedBy"
@@ -107,7 +110,7 @@ type ComposedResource struct {
 	State State `json:"state"`
 	// waitingFor names node and path that a pending child waits for.
 	WaitingFor string `json:"waitingFor,omitempty"`
-	// reason names some causes of state for programs: NameTaken, FunctionUnavailable or PipelineFailed. Otherwise it is empty.
+	// reason names some causes of state for programs: NameTaken, HostGivenUp, FunctionUnavailable or PipelineFailed. Otherwise it is empty.
 	Reason string `json:"reason,omitempty"`
 	// message explains state.
 	Message string `json:"message,omitempty"`

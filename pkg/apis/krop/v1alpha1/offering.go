@@ -96,6 +96,8 @@ type BlueprintChanges struct {
 	// lostData names the resources whose objects hold data and would be deleted. The edit is rejected unless AnnotationAllowDataLoss
 	// allows it.
 	LostData []string `json:"lostData,omitempty"`
+	// lostStatus names the fields of the status that some instance has now, and would lack until something gives them a value again.
+	LostStatus []string `json:"lostStatus,omitempty"`
 	// awaiting is the number of consumers that have to accept claims before their instances change.
 	Awaiting int `json:"awaiting,omitempty"`
 	// claims that they have to accept.
@@ -145,6 +147,9 @@ func (c *BlueprintChanges) Describe() []string {
 		if counts := c.countOn(target); counts != "" {
 			texts = append(texts, fmt.Sprintf("objects on the %s plane: %s", target, counts))
 		}
+	}
+	if len(c.LostStatus) > 0 {
+		texts = append(texts, "fields of status that would lose their value, at least until new children have one: "+strings.Join(c.LostStatus, ", "))
 	}
 	if c.Failed > 0 {
 		texts = append(texts, fmt.Sprintf("%s can't get the new revision%s", Count(c.Failed, "instance"), c.failedExample()))

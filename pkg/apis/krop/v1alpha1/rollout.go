@@ -87,6 +87,12 @@ type RolloutStatus struct {
 	// state is Complete, Progressing, Paused or Stopped.
 	State RolloutState `json:"state"`
 
+	// temporary says that the rollout has stopped since a function or a plane did not answer for a whole step. The instances of that
+	// step keep trying, and the rollout continues when the outage is over.
+	//
+	// +optional
+	Temporary bool `json:"temporary,omitempty"`
+
 	// strategy that the state was computed for.
 	//
 	// +optional
