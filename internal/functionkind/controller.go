@@ -4,6 +4,7 @@ package functionkind
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -130,6 +131,18 @@ func (c *Controller) Exists(ctx context.Context, key v1alpha1.FunctionKey) (bool
 		return false, nil
 	}
 	return err == nil && f.DeletionTimestamp == nil, err
+}
+
+// Names returns the sorted names of a workspace's Functions that are not being deleted.
+func (c *Controller) Names(ctx context.Context, cluster logicalcluster.Name) (names []string, _ error) {
+	stored, err := c.records.ListIn(ctx, cluster)
+	for i := range stored {
+		if stored[i].GetDeletionTimestamp() == nil {
+			names = append(names, stored[i].GetName())
+		}
+	}
+	slices.Sort(names)
+	return names, err
 }
 
 // get reads a Function from etcd.

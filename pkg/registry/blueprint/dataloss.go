@@ -92,10 +92,8 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 			allowed = append(allowed, id)
 			continue
 		}
-		if outage := sum.outageOf(id); outage != nil { // no advice of the annotation: it would also allow what nobody has seen
-			return apierrors.NewServiceUnavailable(fmt.Sprintf(
-				"krop can't tell whether the change deletes data of resource %q while a function or a plane does not answer; try again when it does: %s",
-				id, engine.Truncated(outage.Error())))
+		if doubt := sum.doubtOf(id); doubt != "" { // no advice of the annotation: it would also allow what nobody has seen
+			return apierrors.NewServiceUnavailable(fmt.Sprintf("krop can't tell whether the change deletes data of resource %q%s", id, doubt))
 		}
 		missing = append(missing, id)
 		losses = append(losses, field.Forbidden(field.NewPath("spec", "resources").Key(id), sum.lost[id].String()))
@@ -118,7 +116,9 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 // loss is how many instances lose the data of one resource.
 type loss struct {
 	certain, possible int
-	example           string
+	// unexamined are those of the possible ones for which there was no time.
+	unexamined int
+	example    string
 	// pipelineError is why the pipeline has given no answer for the example, if that is what keeps its fate unknown.
 	pipelineError error
 	// outage is what has kept krop from planning one of the instances.
@@ -132,7 +132,7 @@ func (l *loss) String() string {
 			v1alpha1.Count(l.possible, "instance"), l.example, engine.Truncated(l.pipelineError.Error()))
 	}
 	if l.certain == 0 {
-		return fmt.Sprintf("krop could not find out in time whether the change deletes the data of %s, for example %s", v1alpha1.Count(l.possible, "instance"), l.example)
+		return fmt.Sprintf("the change may delete the data of %s, for example %s", v1alpha1.Count(l.possible, "instance"), l.example)
 	}
 	return fmt.Sprintf("the change deletes the data of %s, for example %s", v1alpha1.Count(l.certain+l.possible, "instance"), l.example)
 }

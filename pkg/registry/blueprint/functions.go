@@ -2,7 +2,9 @@ package blueprint
 
 import (
 	"context"
+	"strings"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -16,6 +18,14 @@ type Functions interface {
 	// Exists is false for a Function that is being deleted.
 	Exists(ctx context.Context, key v1alpha1.FunctionKey) (bool, error)
 }
+
+// functionLister is a Functions that can name those of a workspace.
+type functionLister interface {
+	Names(ctx context.Context, cluster logicalcluster.Name) ([]string, error)
+}
+
+// maxNamedFunctions is how many Functions a message lists.
+const maxNamedFunctions = 10
 
 // checkFunctions rejects steps that name a missing Function. Compiling doesn't look, so that stored revisions load without them.
 func (w *write) checkFunctions(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
@@ -34,10 +44,26 @@ func (w *write) checkFunctions(ctx context.Context, blueprint *v1alpha1.Resource
 			}
 		}
 		at := field.NewPath("spec", "pipeline", "steps").Index(i).Child("function")
-		errs = append(errs, field.Invalid(at, step.Function, "this workspace has no such Function"))
+		errs = append(errs, field.Invalid(at, step.Function, "this workspace has no such Function"+w.existingFunctions(ctx)))
 	}
 	if len(errs) > 0 {
 		return invalid(w.key.Name, errs)
 	}
 	return nil
+}
+
+// existingFunctions ends a message about a missing Function; empty if there is no other, or if that isn't known.
+func (w *write) existingFunctions(ctx context.Context) string {
+	lister, canList := w.Functions.(functionLister)
+	if !canList {
+		return ""
+	}
+	names, err := lister.Names(ctx, w.key.Cluster)
+	if err != nil || len(names) == 0 {
+		return ""
+	}
+	if len(names) > maxNamedFunctions {
+		names = append(names[:maxNamedFunctions], "…")
+	}
+	return "; it has " + strings.Join(names, ", ")
 }

@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -22,6 +24,8 @@ func (f *functions) Exists(_ context.Context, key v1alpha1.FunctionKey) (bool, e
 	return key.Cluster == provider && slices.Contains(*f, key.Name), nil
 }
 
+func (f *functions) Names(context.Context, logicalcluster.Name) ([]string, error) { return *f, nil }
+
 const piped = widgets + `
   pipeline:
     steps: [{name: first, function: one}, {name: second, function: two}]
@@ -33,7 +37,8 @@ func TestOnlyANewRevisionNeedsItsFunctions(t *testing.T) {
 	s := start(t)
 	s.functions = functions{"one"}
 	_, err := s.tryCreate(t, piped)
-	if found := causes(err); !apierrors.IsInvalid(err) || len(found) != 1 || found[0].Field != "spec.pipeline.steps[1].function" {
+	if found := causes(err); !apierrors.IsInvalid(err) || len(found) != 1 || found[0].Field != "spec.pipeline.steps[1].function" ||
+		!strings.HasSuffix(found[0].Message, "it has one") {
 		t.Fatalf("a blueprint with a missing Function: %v", err)
 	}
 	s.functions = functions{"one", "two"}
@@ -53,19 +58,26 @@ func startWithProducedData(t *testing.T) *setup {
 	s := start(t)
 	s.functions = functions{"one", "two", "three"}
 	s.create(t, piped)
+	s.addProducedData(t)
+	return s
+}
+
+func (s *setup) addProducedData(t *testing.T) {
+	t.Helper()
 	instances := s.addInstance(t)
 	stored, err := instances.List(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	next := stored[0].DeepCopy()
-	_ = unstructured.SetNestedMap(next.Object, map[string]any{"graphRevision": int64(1), "resources": []any{map[string]any{
-		"id": "config", "key": "a", "target": "consumer", "apiVersion": "v1", "kind": "ConfigMap", "resource": "configmaps", "name": "a", "uid": "1", "state": "Ready",
-	}}}, "status", "composition")
-	if _, err := instances.Record(t.Context(), &stored[0], next); err != nil {
-		t.Fatal(err)
+	for i := range stored {
+		next := stored[i].DeepCopy()
+		_ = unstructured.SetNestedMap(next.Object, map[string]any{"graphRevision": int64(1), "resources": []any{map[string]any{
+			"id": "config", "key": "a", "target": "consumer", "apiVersion": "v1", "kind": "ConfigMap", "resource": "configmaps", "name": "a", "uid": "1", "state": "Ready",
+		}}}, "status", "composition")
+		if _, err := instances.Record(t.Context(), &stored[i], next); err != nil {
+			t.Fatal(err)
+		}
 	}
-	return s
 }
 
 func TestAnOutageIsNotTakenForALossOfData(t *testing.T) {
@@ -74,11 +86,16 @@ func TestAnOutageIsNotTakenForALossOfData(t *testing.T) {
 	for name, fail := range map[string]func(*previews){
 		"down": func(p *previews) { p.plan.PipelineError = &engine.ExpressionError{Message: down.Error(), Cause: down} },
 		"slow": func(p *previews) { p.hangs = 1 },
+		"only in time for one instance": func(p *previews) {
+			kept := v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, GroupResource: schema.GroupResource{Resource: "configmaps"}, Name: "a"}
+			p.hangs, p.plan.Nodes = 2, []engine.NodePlan{{Node: &engine.Node{ID: "config", Target: kept.Target}, Children: []engine.Child{{Key: kept}}}}
+		},
 	} {
 		for request, isPlan := range map[string]bool{"plan": true, "apply": false} {
 			t.Run(name+"/"+request, func(t *testing.T) {
 				t.Parallel()
 				s := startWithProducedData(t)
+				s.addProducedData(t)
 				fail(&s.previews)
 				var dryRun []string
 				if isPlan {

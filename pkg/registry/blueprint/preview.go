@@ -135,6 +135,8 @@ type effect struct {
 	changes  *v1alpha1.Changes
 	// lost names the resources that lose data, or may do so if that can't be found out.
 	lost []string
+	// lostStatus names the fields of the status that would have no value any more.
+	lostStatus []string
 	// exact are the children outside of the consumer's workspace whose names krop doesn't make unique.
 	exact []v1alpha1.ObjectKey
 	// host is the instance's Host with the edit.
@@ -220,10 +222,25 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 		}
 	}
 	if err == nil {
-		out.changes = result.Changes
+		out.changes, out.lostStatus = result.Changes, lostStatus(of.instance, result.Instance)
 		p.countClaimed(of.instance, out.changes)
 	}
 	return out
+}
+
+// lostStatus compares the author's fields. Without an instance, nothing is known of them.
+func lostStatus(before, after *unstructured.Unstructured) (lost []string) {
+	if after == nil {
+		return nil
+	}
+	had, _ := before.Object["status"].(map[string]any)
+	has, _ := after.Object["status"].(map[string]any)
+	for name := range had {
+		if _, stays := has[name]; !stays && name != v1alpha1.FieldBlockedBy {
+			lost = append(lost, name)
+		}
+	}
+	return lost
 }
 
 // exactChildren may collide with those of other instances, which no dry run finds as long as none exists.

@@ -25,6 +25,7 @@ type previews struct {
 	hangs int32
 	last  atomic.Pointer[unstructured.Unstructured] // instance that was planned
 	plan  engine.Plan
+	after *unstructured.Unstructured // the instance of each result
 }
 
 func (p *previews) Preflight(ctx context.Context, request compose.Request) (*compose.Result, error) {
@@ -37,7 +38,7 @@ func (p *previews) Preflight(ctx context.Context, request compose.Request) (*com
 		return &compose.Result{Plan: &p.plan}, failure
 	}
 	change := v1alpha1.ChildChange{ID: "a", Target: v1alpha1.TargetHost, Kind: "ConfigMap", Action: v1alpha1.ActionUpdate}
-	return &compose.Result{Plan: &p.plan, Changes: &v1alpha1.Changes{Children: []v1alpha1.ChildChange{change}}}, nil
+	return &compose.Result{Instance: p.after, Plan: &p.plan, Changes: &v1alpha1.Changes{Children: []v1alpha1.ChildChange{change}}}, nil
 }
 
 // addField adds a field to the schema of the stored blueprint.
@@ -166,5 +167,25 @@ func TestARepairingEditDoesNotDeleteDataEither(t *testing.T) {
 	}
 	if _, err := s.edit(t, false, sized[len(widgets):], "\n  resources: []\n"); !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "deletes the data of 1 instance") {
 		t.Errorf("an edit that deletes data: %v", err)
+	}
+}
+
+func TestADryRunNamesStatusFieldsThatWouldGo(t *testing.T) {
+	s := start(t)
+	s.create(t, strings.Replace(widgets, "{size: string}", `{size: string}, status: {endpoint: "${schema.spec.size}", port: "${size(schema.spec.size)}"}`, 1))
+	instances := s.addInstance(t)
+	stored, err := instances.List(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	next := stored[0].DeepCopy()
+	next.Object["status"] = map[string]any{"state": "IN_PROGRESS", "blockedBy": "a", "endpoint": "db:5432", "port": int64(5432)}
+	if _, err := instances.Record(t.Context(), &stored[0], next); err != nil {
+		t.Fatal(err)
+	}
+	s.previews.after = &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{"state": "ACTIVE", "port": int64(1)}}}
+	_, heard := s.addField(s.ctx, t, &metav1.UpdateOptions{DryRun: []string{metav1.DryRunAll}})
+	if last := heard[len(heard)-1]; !strings.HasPrefix(last, "fields of status") || !strings.HasSuffix(last, ": endpoint") {
+		t.Errorf("warnings: %q", heard)
 	}
 }

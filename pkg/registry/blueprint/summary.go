@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -32,9 +31,10 @@ const (
 // summary adds up what an edit does to instances. It keeps only the worst ones.
 type summary struct {
 	v1alpha1.BlueprintChanges
-	resources map[v1alpha1.ResourceChanges]int // without their count
-	lost      map[string]*loss
-	examples  []example
+	resources  map[v1alpha1.ResourceChanges]int // without their count
+	lost       map[string]*loss
+	lostStatus sets.Set[string]
+	examples   []example
 }
 
 type example struct {
@@ -43,7 +43,7 @@ type example struct {
 }
 
 func newSummary(candidates []candidate) *summary {
-	s := &summary{resources: map[v1alpha1.ResourceChanges]int{}, lost: map[string]*loss{}}
+	s := &summary{resources: map[v1alpha1.ResourceChanges]int{}, lost: map[string]*loss{}, lostStatus: sets.New[string]()}
 	workspaces := sets.New[logicalcluster.Name]()
 	for _, each := range candidates {
 		workspaces.Insert(logicalcluster.From(each.instance))
@@ -63,6 +63,9 @@ func (s *summary) add(e effect) {
 			of.certain++
 		} else {
 			of.possible++
+			if !e.examined {
+				of.unexamined++
+			}
 			if of.outage == nil {
 				of.outage = e.outage()
 			}
@@ -82,6 +85,7 @@ func (s *summary) add(e effect) {
 		return
 	}
 	shown.Changes = *e.changes
+	s.lostStatus.Insert(e.lostStatus...)
 	for _, child := range e.changes.Children {
 		s.resources[v1alpha1.ResourceChanges{ID: child.ID, Target: child.Target, Kind: child.Kind, Action: child.Action}]++
 		shown.severity = max(shown.severity, severities[child.Action])
@@ -95,15 +99,20 @@ func (s *summary) add(e effect) {
 	}
 }
 
-// outageOf is why nobody can tell now whether a resource loses data; nil if trying again would not tell more.
-func (s *summary) outageOf(id string) error {
+// doubtOf says why nobody can tell now whether a resource loses data; empty if trying again would not tell more.
+func (s *summary) doubtOf(id string) string {
+	const during = " while a function or a plane does not answer; try again when it does: "
 	switch of := s.lost[id]; {
 	case of.certain > 0:
-		return nil
-	case of.outage == nil && s.Examined == 0:
-		return errors.New("no answer came in time")
+		return ""
+	case of.outage != nil:
+		return during + engine.Truncated(of.outage.Error())
+	case s.Examined == 0:
+		return during + "no answer came in time"
+	case of.unexamined == of.possible:
+		return fmt.Sprintf(": there was no time to look at %s, and the others keep it; try again", v1alpha1.Count(of.unexamined, "instance"))
 	default:
-		return of.outage
+		return ""
 	}
 }
 
@@ -134,7 +143,8 @@ func (s *summary) result() *v1alpha1.BlueprintChanges {
 	slices.SortFunc(out.Resources, func(a, b v1alpha1.ResourceChanges) int {
 		return cmp.Or(cmp.Compare(severities[b.Action], severities[a.Action]), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Action, b.Action))
 	})
-	out.LostData = slices.DeleteFunc(slices.Sorted(maps.Keys(s.lost)), func(id string) bool { return s.outageOf(id) != nil })
+	out.LostData = slices.DeleteFunc(slices.Sorted(maps.Keys(s.lost)), func(id string) bool { return s.doubtOf(id) != "" })
+	out.LostStatus = sets.List(s.lostStatus)
 	for _, each := range s.examples {
 		out.Examples = append(out.Examples, each.InstanceChanges)
 	}
