@@ -22,8 +22,6 @@ const (
 	messagesPerLevel = 3
 	// envelopeDepth is that of the messages around a desired object.
 	envelopeDepth = 4
-	// maxWhole is the largest number up to which a double has all integers.
-	maxWhole = 1 << 53
 )
 
 var (
@@ -104,14 +102,13 @@ func valueOf(value *structpb.Value) (_ any, err error) {
 }
 
 func numberOf(number float64) (any, error) {
-	switch {
-	case math.IsNaN(number), math.IsInf(number, 0):
+	if math.IsNaN(number) || math.IsInf(number, 0) {
 		return nil, errNotFinite
-	case number == math.Trunc(number) && math.Abs(number) <= maxWhole:
-		return int64(number), nil
-	default:
-		return number, nil
 	}
+	if whole, is := engine.WholeNumber(number); is {
+		return whole, nil
+	}
+	return number, nil
 }
 
 // text makes one bounded line of what a function has written, for headers, terminals and status.

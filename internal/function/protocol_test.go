@@ -49,6 +49,17 @@ func TestEachAnswerReplacesDesiredStateAndContext(t *testing.T) {
 	equal(t, answer.Status, map[string]any{"url": "z"})
 }
 
+// TestConnectionDetailsOnlyPassFromStepToStep as they do for Crossplane's composites of v2.
+func TestConnectionDetailsOnlyPassFromStepToStep(t *testing.T) {
+	const details = `desired: {composite: {connectionDetails: {password: aHVudGVyMg==}}, resources: {db: {resource: {kind: A}, connectionDetails: {user: YWRtaW4=}}}}`
+	a, b := serve(t, answering(t, details)), serve(t, answering(t, details))
+	runner, call := pipeline(t, a, b)
+	answer := mustRun(t, runner, call)
+	equal(t, b.requests()[0].GetDesired(), parse(t, &response{}, details).GetDesired())
+	equal(t, answer.Objects, map[string]engine.DesiredObject{"db": {Object: object(t, `kind: A`)}})
+	equal(t, len(answer.Status), 0)
+}
+
 func TestInputAndCredentialsOnlyReachTheirStep(t *testing.T) {
 	a, b := serve(t, answering(t, `{}`)), serve(t, answering(t, `{}`))
 	runner, call := pipeline(t, a, b)

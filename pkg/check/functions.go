@@ -23,19 +23,25 @@ type function struct {
 
 // checkFunctions is for a revision that the object at a location uses. The Functions of unused revisions may be deleted by force.
 func (l *look) checkFunctions(at location, used *revision) {
-	for _, name := range used.Spec.Graph.Pipeline.Functions() {
-		stored := slices.IndexFunc(l.functions, func(f *function) bool { return f.at.cluster == used.at.cluster && f.at.name == name })
-		if stored < 0 {
-			l.add(NoFunction, at, nil, fmt.Sprintf("revision %d names the Function %q, which isn't stored", used.Spec.Revision, name))
-			continue
-		}
-		if ready := meta.FindStatusCondition(l.functions[stored].Status.Conditions, v1alpha1.ConditionReady); ready != nil && ready.Status == metav1.ConditionFalse {
-			l.notChecked(fmt.Sprintf("what the Function %q of %s produces", name, used.at.cluster), fmt.Errorf("it is not ready: %s", ready.Message))
-		}
+	if !used.functionsChecked {
+		used.functionsChecked, used.missingFunctions = true, l.missingFunctions(used)
+	}
+	for _, name := range used.missingFunctions {
+		l.add(NoFunction, at, nil, fmt.Sprintf("revision %d names the Function %q, which isn't stored", used.Spec.Revision, name))
 	}
 }
 
-// awaitsPipeline says whether a produced child can't be written now. Its row has no UID once krop has seen that it is gone.
-func awaitsPipeline(row v1alpha1.ComposedResource) bool {
-	return row.RunResult == "" && (row.Reason == v1alpha1.ReasonFunctionUnavailable || row.Reason == v1alpha1.ReasonPipelineFailed)
+// missingFunctions also reports the Functions that are not ready.
+func (l *look) missingFunctions(of *revision) (missing []string) {
+	for _, name := range of.Spec.Graph.Pipeline.Functions() {
+		stored := slices.IndexFunc(l.functions, func(f *function) bool { return f.at.cluster == of.at.cluster && f.at.name == name })
+		if stored < 0 {
+			missing = append(missing, name)
+			continue
+		}
+		if ready := meta.FindStatusCondition(l.functions[stored].Status.Conditions, v1alpha1.ConditionReady); ready != nil && ready.Status == metav1.ConditionFalse {
+			l.notChecked(fmt.Sprintf("what the Function %q of %s produces", name, of.at.cluster), fmt.Errorf("it is not ready: %s", ready.Message))
+		}
+	}
+	return missing
 }

@@ -30,6 +30,7 @@ func TestAFunctionThatIsNotReadyIsNamed(t *testing.T) {
 			t.Fatal(err)
 		}
 		l.checkFunctions(used.at, used)
+		l.checkFunctions(location{cluster: "consumer"}, used)
 		if got := l.report.NotChecked; len(got) != want || len(l.report.Differences) > 0 || want > 0 && got[0].Reason != "it is not ready: refused" {
 			t.Errorf("Ready=%s: %+v", status, l.report)
 		}

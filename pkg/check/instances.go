@@ -117,7 +117,7 @@ func (l *look) checkRow(ctx context.Context, i *instance, row v1alpha1.ComposedR
 
 // isUnwritten says whether the row explains why its child doesn't exist.
 func isUnwritten(row v1alpha1.ComposedResource) bool {
-	return row.UID == "" && row.Message != engine.NotWrittenYet && !awaitsPipeline(row)
+	return row.UID == "" && row.Message != engine.NotWrittenYet && !engine.WaitsForPipeline(row)
 }
 
 // compare says what is wrong with a child; found is nil if it doesn't exist.
@@ -125,7 +125,7 @@ func (l *look) compare(i *instance, row v1alpha1.ComposedResource, found metav1.
 	switch {
 	case found == nil && row.State == v1alpha1.StateDeleting:
 		return Stale, "it is deleted, and still in the inventory"
-	case found == nil && awaitsPipeline(row):
+	case found == nil && engine.WaitsForPipeline(row):
 		return Lost, "it doesn't exist, and krop can't write it while the pipeline fails"
 	case found == nil && row.UID == "":
 		return Lost, "it was about to be written, and doesn't exist"

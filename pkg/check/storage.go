@@ -25,6 +25,9 @@ type blueprint struct {
 type revision struct {
 	v1alpha1.GraphRevision
 	at location
+	// missingFunctions is only known once functionsChecked is set.
+	functionsChecked bool
+	missingFunctions []string
 }
 
 // instance is what is compared of a stored instance.

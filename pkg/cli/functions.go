@@ -106,14 +106,13 @@ func observeProduced(program *engine.Program, instance *unstructured.Unstructure
 	if program.Pipeline == nil {
 		return observed
 	}
-	routes := program.Pipeline.Routes
 	for _, object := range objects {
 		key := object.GetAnnotations()[v1alpha1.AnnotationProducedKey]
-		i := slices.IndexFunc(routes, func(route engine.Route) bool { return route.GVK == object.GroupVersionKind() })
-		if key == "" || i < 0 || isOfAnother(object, instance, objects) {
+		id, isTaken := program.Pipeline.NodeFor(object.GroupVersionKind(), key)
+		if key == "" || !isTaken || isOfAnother(object, instance, objects) {
 			continue
 		}
-		node := &program.Nodes[slices.IndexFunc(program.Nodes, func(node engine.Node) bool { return node.ID == routes[i].Node })]
+		node := &program.Nodes[slices.IndexFunc(program.Nodes, func(node engine.Node) bool { return node.ID == id })]
 		child := object.DeepCopy()
 		child.SetLabels(labels.Merge(child.GetLabels(), labels.Set{v1alpha1.LabelNode: string(node.ID)}))
 		if child.GetName() == "" {

@@ -727,3 +727,9 @@ func TestAFunctionDoesNotSeeAnObjectThatTheInstanceMayNotTake(t *testing.T) {
 	}
 	f.reconcile()
 }
+
+func TestTwoKeysOfOneObjectAreNamed(t *testing.T) {
+	f, fn := newPipeline(t, produced, "a")
+	fn.edit(func(_ *engine.Call, answer *engine.Answer) { answer.Objects["twin"] = desiredMap("a", nil) })
+	f.expectInvalid(`the keys "a" and "twin"`)
+}

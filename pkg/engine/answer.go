@@ -25,6 +25,16 @@ type Route struct {
 	Keys []string
 }
 
+// NodeFor returns the node that takes an object of an answer; false if none does.
+func (p *Pipeline) NodeFor(kind schema.GroupVersionKind, key string) (v1alpha1.NodeID, bool) {
+	for _, route := range p.Routes {
+		if route.takes(kind, key) {
+			return route.Node, true
+		}
+	}
+	return "", false
+}
+
 func (r Route) takes(kind schema.GroupVersionKind, key string) bool {
 	return r.GVK == kind && (len(r.Keys) == 0 || slices.ContainsFunc(r.Keys, func(pattern string) bool { return matchesKey(pattern, key) }))
 }
@@ -75,9 +85,9 @@ func (r *production) routeOne(key string, desired DesiredObject) (v1alpha1.NodeI
 		return "", producedObject{}, errors.New("it has no apiVersion or no kind")
 	}
 	kind := desired.Object.GroupVersionKind()
-	at := slices.IndexFunc(r.Routes, func(route Route) bool { return route.takes(kind, key) })
+	node, isTaken := r.NodeFor(kind, key)
 	switch {
-	case at >= 0:
+	case isTaken:
 	case slices.ContainsFunc(r.Routes, func(route Route) bool { return route.GVK == kind }):
 		return "", producedObject{}, fmt.Errorf("no resource of the blueprint takes a %s with this key: add it to produced.keys", kind.Kind)
 	default:
@@ -86,7 +96,7 @@ func (r *production) routeOne(key string, desired DesiredObject) (v1alpha1.NodeI
 	}
 	object := &unstructured.Unstructured{Object: copyObject(desired.Object.Object)}
 	produced := producedObject{key: key, object: object, ready: desired.Ready, generateName: object.GetGenerateName()}
-	return r.Routes[at].Node, produced, r.clean(object)
+	return node, produced, r.clean(object)
 }
 
 // serverMetadata are the fields that an API server sets. A function may have copied them from an observed object.
@@ -169,11 +179,19 @@ func copyValue(value any) any {
 		}
 		return out
 	case float64:
-		if v == math.Trunc(v) && math.Abs(v) <= maxExactNumber {
-			return int64(v)
+		if whole, is := WholeNumber(v); is {
+			return whole
 		}
 	}
 	return value
+}
+
+// WholeNumber returns the integer that a double of the protocol stands for; false if it has a fraction, or is too large to be exact.
+func WholeNumber(number float64) (int64, bool) {
+	if number != math.Trunc(number) || math.Abs(number) > maxExactNumber {
+		return 0, false
+	}
+	return int64(number), true
 }
 
 // ignoredConditions are the types that functions can't set: krop's own, and those that Crossplane ignores.

@@ -199,7 +199,7 @@ func (p *planner) addChild(node *NodePlan, child Child, isFinal bool) error {
 		Namespace:     object.GetNamespace(),
 		Name:          object.GetName(),
 	}
-	if err := p.checkIdentity(node, key); err != nil {
+	if err := p.checkIdentity(node, key, child.ProducedKey); err != nil {
 		return err
 	}
 	if err := p.cleanMetadata(node, key, object); err != nil {
@@ -220,12 +220,27 @@ func (p *planner) addChild(node *NodePlan, child Child, isFinal bool) error {
 }
 
 // checkIdentity rejects a second child with the same identity, since two nodes would overwrite each other's changes forever.
-func (p *planner) checkIdentity(node *NodePlan, key v1alpha1.ObjectKey) error {
+func (p *planner) checkIdentity(node *NodePlan, key v1alpha1.ObjectKey, producedKey string) error {
 	if other, taken := p.identities[key]; taken {
+		if first := p.producedKeyOf(key); first != "" && producedKey != "" {
+			return fmt.Errorf("the keys %q and %q of the pipeline's answer are the same object: %s %s on the %s plane", first, producedKey, key.GroupResource, objectName(key), key.Target)
+		}
 		return fmt.Errorf("creates %s %s on the %s plane, but resource %q creates the same object", key.GroupResource, objectName(key), key.Target, other)
 	}
 	p.identities[key] = node.ID
 	return nil
+}
+
+// producedKeyOf is empty unless the child is planned and produced.
+func (p *planner) producedKeyOf(key v1alpha1.ObjectKey) string {
+	for i := range p.nodes {
+		for _, child := range p.nodes[i].Children {
+			if child.Key == key {
+				return child.ProducedKey
+			}
+		}
+	}
+	return ""
 }
 
 // checkSize rejects a child that is too large for API servers, or for which the inventory has no room.

@@ -281,11 +281,22 @@ func (p *Plan) pipelineReason(err *ExpressionError) string {
 	}
 }
 
+// WaitsForPipeline says whether a row's child can't be written while the pipeline fails. If it is gone, its row has no UID.
+func WaitsForPipeline(row v1alpha1.ComposedResource) bool {
+	return row.RunResult == "" && IsPipelineReason(row.Reason)
+}
+
+// IsPipelineReason says whether the reason of a row or of the condition Synced blames the pipeline.
+func IsPipelineReason(reason string) bool {
+	return reason == v1alpha1.ReasonFunctionUnavailable || reason == v1alpha1.ReasonPipelineFailed
+}
+
 // addPipeline adds what keeps the instance from being ready, whether or not it has produced nodes.
 func (v *rowSummary) addPipeline(plan *Plan) {
 	switch {
 	case plan.PipelineError != nil:
 		v.failures = slices.Insert(v.failures, 0, Truncated(plan.PipelineError.Error()))
+		v.pipelineReason = plan.pipelineReason(plan.PipelineError)
 	case len(v.reasons) > 0:
 	case plan.pipelineWaiting != nil:
 		v.pending, v.reasons = true, []string{Truncated(plan.Explain(plan.pipelineWaiting))}

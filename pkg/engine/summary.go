@@ -134,6 +134,8 @@ type rowSummary struct {
 	pending bool
 	// incomplete are the reasons why status fields of the author are missing.
 	incomplete []string
+	// pipelineReason is set if the pipeline has failed.
+	pipelineReason string
 }
 
 func summarizeRows(plan *Plan, rows []v1alpha1.ComposedResource) *rowSummary {
@@ -308,7 +310,7 @@ func (v *rowSummary) progressing() Condition {
 
 func (v *rowSummary) synced() Condition {
 	if len(v.failures) > 0 {
-		return Condition{v1alpha1.ConditionSynced, conditionFalse, v1alpha1.ReasonFailed, several(v.failures)}
+		return Condition{v1alpha1.ConditionSynced, conditionFalse, cmp.Or(v.pipelineReason, v1alpha1.ReasonFailed), several(v.failures)}
 	}
 	return Condition{v1alpha1.ConditionSynced, conditionTrue, v1alpha1.ReasonComplete, "all writable children are up to date"}
 }

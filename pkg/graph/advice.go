@@ -3,6 +3,7 @@ package graph
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -37,7 +38,7 @@ const removeFinalizers = "A controller removes its finalizer when it has cleaned
 const expressionFails = "Tell the provider: an expression of the blueprint fails."
 
 // advise is about a cause. If that is a child of a nested instance, owner is that one.
-func (c Commands) advise(instance Instance, owner *Graph, node Node) *Advice {
+func (c Commands) advise(g *Graph, owner *Graph, node Node) *Advice {
 	says := func(parts ...string) bool {
 		for _, part := range parts {
 			if strings.Contains(node.Message, part) {
@@ -48,7 +49,7 @@ func (c Commands) advise(instance Instance, owner *Graph, node Node) *Advice {
 	}
 	switch {
 	case node.blamesPipeline(): // first: a function can say anything
-		return advisePipeline(instance, node.Reason)
+		return g.advisePipeline(node.Reason)
 	case says(engine.AcceptClaim):
 		return c.acceptClaims(owner.Instance)
 	case says("the provider's workspace: grant it"):
@@ -65,7 +66,7 @@ func (c Commands) advise(instance Instance, owner *Graph, node Node) *Advice {
 		return &Advice{Text: "Send this reference to krop's administrator, who finds the details in krop's log: " + logEntry.FindStringSubmatch(node.Message)[1]}
 	case says("bind the APIExport"):
 		return &Advice{Text: "krop tries again by itself. If it stays so, bind the API that has this kind. The provider knows its name."}
-	case says("has given up"):
+	case node.Plane == v1alpha1.TargetHost && owner.hasLostHost():
 		return &Advice{Text: "This host will not come back. Delete the instance, and create another on a host that the provider offers."}
 	case says("can't be reached", "does not serve"):
 		return &Advice{Text: "krop tries again by itself. If it stays so, tell " + node.keeper() + "."}
@@ -76,7 +77,7 @@ func (c Commands) advise(instance Instance, owner *Graph, node Node) *Advice {
 	case says("already exists"):
 		return node.inspect("Use another name for the instance, or delete the object if nobody needs it.", "get", " -o yaml")
 	case node.State == v1alpha1.StateFailed || readFields.MatchString(node.Message):
-		return adviseFailure(instance, owner, node)
+		return adviseFailure(g.Instance, owner, node)
 	case node.External && node.Plane == v1alpha1.TargetConsumer && says("does not exist"):
 		return &Advice{Text: "Create this object, or correct the field of the instance that names it."}
 	case says(engine.NotWrittenYet, engine.CreatedAgain) || node.State == v1alpha1.StateDeleting:
@@ -84,6 +85,11 @@ func (c Commands) advise(instance Instance, owner *Graph, node Node) *Advice {
 	default:
 		return node.await()
 	}
+}
+
+// hasLostHost says whether the provider has given up the instance's host. Only children have a reason, and objects that are read have none.
+func (g *Graph) hasLostHost() bool {
+	return slices.ContainsFunc(g.Nodes, func(node Node) bool { return node.Reason == v1alpha1.ReasonHostGivenUp })
 }
 
 // adviseResume says how to end a pause.
@@ -104,10 +110,10 @@ func (c Commands) acceptClaims(owner Instance) *Advice {
 }
 
 // adviseInstance is for causes that are of no child.
-func (c Commands) adviseInstance(instance Instance) *Advice {
-	switch {
-	case ofPipeline.MatchString(instance.Message):
-		return advisePipeline(instance, "")
+func (c Commands) adviseInstance(g *Graph) *Advice {
+	switch instance := g.Instance; {
+	case instance.PipelineReason != "":
+		return g.advisePipeline(instance.PipelineReason)
 	case strings.Contains(instance.Message, "finalizers"):
 		return &Advice{Text: removeFinalizers, Command: instance.edit()}
 	case strings.HasPrefix(instance.Message, "status: "):

@@ -124,3 +124,39 @@ func TestAChildThatIsDeletedDuringAnOutageIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceGoesByReasons(t *testing.T) {
+	for status, want := range map[string]string{
+		`{conditions: [{type: Ready, status: "False", message: anything}, {type: Synced, status: "False", reason: FunctionUnavailable}]}`: "The children stay as they are, and krop tries again",
+		`{composition: {resources: [{id: a, target: host, name: a, state: Failed, reason: HostGivenUp, message: anything}]}}`:             "This host will not come back",
+		`{composition: {resources: [{id: a, target: host, name: a, state: Unhealthy, message: the job has given up}]}}`:                   "Only the provider can repair this",
+	} {
+		instance := &unstructured.Unstructured{}
+		if err := yaml.Unmarshal([]byte("{kind: App, status: "+status+"}"), instance); err != nil {
+			t.Fatal(err)
+		}
+		g, err := graph.Of(instance, graph.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantExplained(t, g, want)
+	}
+}
+
+func TestTheTreeOfABlueprintShowsItsPipeline(t *testing.T) {
+	blueprint := &v1alpha1.ResourceGraphDefinition{}
+	if err := yaml.Unmarshal([]byte(`{spec: {resources: [{id: servers, produced: {kind: StatefulSet}}],
+  pipeline: {steps: [{name: render, function: templates}, {name: patch, function: patches, includeWhen: ["${true}"]}]}}}`), blueprint); err != nil {
+		t.Fatal(err)
+	}
+	g, err := graph.OfBlueprint(blueprint, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var tree strings.Builder
+	err = new(graph.Table).Write(&tree, []*graph.Graph{g})
+	const want = "├─ pipeline │ ├─ render function/templates │ └─ patch function/patches conditional └─ servers"
+	if err != nil || !strings.Contains(strings.Join(strings.Fields(tree.String()), " "), want) {
+		t.Errorf("%v:\n%s", err, &tree)
+	}
+}

@@ -42,7 +42,7 @@ func OfBlueprint(blueprint *v1alpha1.ResourceGraphDefinition, reads map[string][
 	if blueprint.DeletionTimestamp != nil {
 		root.State = v1alpha1.SummaryDeleting
 	}
-	return &Graph{Instance: root, Nodes: builder.list, Edges: builder.edges(composition), Conditions: blueprint.Status.Conditions}, nil
+	return &Graph{Instance: root, Nodes: builder.list, Edges: builder.edges(composition), Conditions: blueprint.Status.Conditions, Pipeline: stepsOf(blueprint.Spec.Pipeline)}, nil
 }
 
 func (i Instance) isBlueprint() bool {

@@ -99,6 +99,9 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 		if condition.Type == v1alpha1.ConditionResponsive && condition.Reason == v1alpha1.ReasonChangesTooOften {
 			out.Throttled = condition.Message
 		}
+		if condition.Type == v1alpha1.ConditionSynced && engine.IsPipelineReason(condition.Reason) {
+			out.PipelineReason = condition.Reason
+		}
 		if condition.Reason == v1alpha1.ReasonOrphaned {
 			out.Orphaned, out.Message = true, condition.Message
 			return out

@@ -2,16 +2,12 @@ package graph
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
-
-// ofPipeline begins the message of an instance whose pipeline has failed. Without produced resources, no row has a reason.
-var ofPipeline = regexp.MustCompile(`^(step ".*?"|pipeline): `)
 
 // title is the node's resource, and the key of a produced child.
 func (n Node) title() string {
@@ -23,12 +19,12 @@ func (n Node) title() string {
 
 // blamesPipeline says whether the node's state is only that of the pipeline. All produced nodes have the same then.
 func (n Node) blamesPipeline() bool {
-	return n.Reason == v1alpha1.ReasonFunctionUnavailable || n.Reason == v1alpha1.ReasonPipelineFailed
+	return engine.IsPipelineReason(n.Reason)
 }
 
 // isMissing says whether a produced child waits for the pipeline to be written. krop removes the UID from the row of a child that is gone.
 func isMissing(row v1alpha1.ComposedResource) bool {
-	return row.Name != "" && row.UID == "" && row.RunResult == "" && Node{Reason: row.Reason}.blamesPipeline()
+	return row.Name != "" && row.UID == "" && engine.WaitsForPipeline(row)
 }
 
 func (g *Graph) missing() (names []string) {
@@ -51,16 +47,42 @@ func (n Node) step() Step {
 	return Step{ResourceID: n.ResourceID, Message: n.sentence()}
 }
 
-const childrenStay = "The children stay as they are"
+func (g *Graph) advisePipeline(reason string) *Advice {
+	stay := "The children stay as they are"
+	if len(g.missing()) > 0 {
+		stay = "Children that exist stay as they are"
+	}
+	if reason == v1alpha1.ReasonFunctionUnavailable {
+		return &Advice{Text: stay + ", and krop tries again by itself. If it stays so, tell the provider."}
+	}
+	return &Advice{Text: stay + ". Send this message to the provider, unless it names a value that you can correct:", Command: g.Instance.edit()}
+}
 
-func advisePipeline(instance Instance, reason string) *Advice {
-	switch reason {
-	case v1alpha1.ReasonFunctionUnavailable:
-		return &Advice{Text: childrenStay + ", and krop tries again by itself. If it stays so, tell the provider."}
-	case v1alpha1.ReasonPipelineFailed:
-		return &Advice{Text: childrenStay + ". Send this message to the provider, unless it names a value that you can correct:", Command: instance.edit()}
-	default:
-		return &Advice{Text: "krop tries again by itself. Send this message to the provider, unless it names a value that you can correct."}
+// stepsOf is nil without a pipeline.
+func stepsOf(pipeline *v1alpha1.Pipeline) (steps []PipelineStep) {
+	if pipeline == nil {
+		return nil
+	}
+	for _, step := range pipeline.Steps {
+		steps = append(steps, PipelineStep{Name: step.Name, Function: step.Function, Conditional: len(step.IncludeWhen) > 0})
+	}
+	return steps
+}
+
+// addPipeline adds a branch with the steps, before those of the resources.
+func (t *Table) addPipeline(g *Graph) {
+	if len(g.Pipeline) == 0 {
+		return
+	}
+	branch, below := branchOf(len(g.Nodes) == 0)
+	t.add(line{cells: [columns]string{columnTree: branch + string(engine.PipelineID)}})
+	for i, step := range g.Pipeline {
+		branch, _ := branchOf(i == len(g.Pipeline)-1)
+		cells := [columns]string{columnTree: below + branch + step.Name, columnObject: "function/" + step.Function}
+		if step.Conditional {
+			cells[columnMessage] = "conditional"
+		}
+		t.add(line{cells: cells})
 	}
 }
 

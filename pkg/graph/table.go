@@ -58,6 +58,7 @@ func (t *Table) Write(w io.Writer, graphs []*Graph) error {
 			columnState: instanceState(g.Instance),
 			columnAge:   t.age(g.Instance.CreatedAt),
 		}, health: instanceHealth(g.Instance)})
+		t.addPipeline(g)
 		t.addNodes(g.Nodes, "")
 	}
 	_, err := io.WriteString(w, t.text())
@@ -68,10 +69,7 @@ func (t *Table) add(l line) { t.lines = append(t.lines, l) }
 
 func (t *Table) addNodes(nodes []Node, indent string) {
 	for i, node := range nodes {
-		branch, below := "├─ ", "│  "
-		if i == len(nodes)-1 {
-			branch, below = "└─ ", "   "
-		}
+		branch, below := branchOf(i == len(nodes)-1)
 		t.add(line{cells: [columns]string{
 			columnTree:    indent + branch + node.title(),
 			columnObject:  objectText(node),
@@ -84,6 +82,14 @@ func (t *Table) addNodes(nodes []Node, indent string) {
 			t.addNodes(node.Graph.Nodes, indent+below)
 		}
 	}
+}
+
+// branchOf returns what begins the line of a node, and the lines below it.
+func branchOf(isLast bool) (branch, below string) {
+	if isLast {
+		return "└─ ", "   "
+	}
+	return "├─ ", "│  "
 }
 
 // instanceState is status.state, as kubectl shows it. A blueprint only has the condition Ready.

@@ -14,6 +14,16 @@ type Graph struct {
 	Edges []Edge `json:"edges"`
 	// Conditions are only set in the graph of a blueprint.
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
+	// Pipeline is only set in the graph of a blueprint.
+	Pipeline []PipelineStep `json:"pipeline,omitempty"`
+}
+
+// PipelineStep is a step of a blueprint's pipeline.
+type PipelineStep struct {
+	Name     string `json:"name"`
+	Function string `json:"function"`
+	// Conditional says that it has an includeWhen.
+	Conditional bool `json:"conditional,omitempty"`
 }
 
 // Instance is the object that a consumer has applied.
@@ -35,6 +45,8 @@ type Instance struct {
 	Protected bool `json:"protected,omitempty"`
 	// Throttled is the message of krop's condition Responsive, which names the objects that keep changing.
 	Throttled string `json:"throttled,omitempty"`
+	// PipelineReason is FunctionUnavailable or PipelineFailed while the pipeline has no usable answer.
+	PipelineReason string `json:"pipelineReason,omitempty"`
 	// Revision of the blueprint that the instance has; 0 if it has none yet.
 	Revision int64 `json:"revision,omitempty"`
 	// Message is that of the condition Ready; of a paused instance, and of a ready one that keeps an earlier revision, it says why.

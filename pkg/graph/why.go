@@ -65,7 +65,7 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 	causes := g.causes()
 	if len(causes) == 0 {
 		out.Path = append(out.Path, Step{Message: cmp.Or(g.Instance.Message, notSeenYet)})
-		out.Advice = commands.adviseInstance(g.Instance)
+		out.Advice = commands.adviseInstance(g)
 		return out
 	}
 	for _, other := range causes[1:] {
@@ -77,10 +77,7 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 	out.Waiting = g.waitingFor(causes[0])
 	for owner, cause := g, &causes[0]; cause != nil; owner, cause = cause.Graph, cause.Graph.cause() {
 		out.Path = append(out.Path, cause.step())
-		out.Advice = commands.advise(g.Instance, owner, *cause)
-	}
-	if len(out.Missing) > 0 && out.Advice != nil {
-		out.Advice.Text = strings.Replace(out.Advice.Text, childrenStay, "Children that exist stay as they are", 1)
+		out.Advice = commands.advise(g, owner, *cause)
 	}
 	return out
 }
