@@ -8,15 +8,20 @@ import (
 
 // longCommands are those that show progress, with what they show outside of a named step.
 var longCommands = map[string]string{
-	"backup":         "Opening the storage",
-	"bind":           "Binding the API",
-	"bootstrap":      "Setting up krop's workspace",
-	"check":          "Comparing the storage with kcp and the host",
-	"migrate":        "Reading blueprints, instances and children",
-	"orphans delete": "Deleting the orphans",
-	"prepare":        "Preparing the workspace",
-	"restore":        "Reading the backup",
-	"rollout status": "Waiting for the rollout",
+	"backup":          "Opening the storage",
+	"bind":            "Binding the API",
+	"bootstrap":       "Setting up krop's workspace",
+	"check":           "Comparing the storage with kcp and the host",
+	"import":          "Importing",
+	"migrate":         "Reading blueprints, instances and children",
+	"orphans delete":  "Deleting the orphans",
+	"package build":   "Checking the package",
+	"package inspect": "Reading the package",
+	"package pull":    "Reading the package",
+	"package push":    "Checking the package",
+	"prepare":         "Preparing the workspace",
+	"restore":         "Reading the backup",
+	"rollout status":  "Waiting for the rollout",
 }
 
 // showProgress makes the long commands below parent report to stderr. prefix is the path of parent in longCommands.

@@ -98,7 +98,7 @@ func (g guard) check(request *http.Request) error {
 		if request.Response == nil && request.URL.Path == "/v2/" {
 			return errors.ErrUnsupported // the fallback: the error of HTTPS is the one to report
 		}
-		return errPlaintext
+		return ErrPlaintext
 	}
 	for redirects := 0; request.Response != nil && request.Response.Request != nil; request = request.Response.Request {
 		if redirects++; redirects > maxRedirects {

@@ -205,7 +205,7 @@ func TestErrorsTellOutagesFromWrongInput(t *testing.T) {
 		"huge manifest":        {"/base/manifests/", text(strings.Repeat(" ", maxManifestBytes+1)), errTooLarge},
 		"endless empty pages":  {"/base/tags/", pagesOf(2*maxPages, 0), errTooLarge},
 		"redirect elsewhere":   {"/blobs/", redirect(elsewhere.URL), dialer.ErrNotAllowed},
-		"redirect without TLS": {"/blobs/", redirect("http://" + elsewhere.address()), errPlaintext},
+		"redirect without TLS": {"/blobs/", redirect("http://" + elsewhere.address()), ErrPlaintext},
 		"redirect to itself":   {"/blobs/", redirect(s.URL), errRedirects},
 		"moved tag":            {"/base/manifests/1.0.0", text(string(other.Manifest)), nil},
 		"token server elsewhere": {"/v2/", func(w http.ResponseWriter, _ *http.Request) {
@@ -235,6 +235,20 @@ func TestErrorsTellOutagesFromWrongInput(t *testing.T) {
 	if _, err := s.resolve("shop", ""); !errors.Is(err, ErrUnavailable) {
 		t.Errorf("a registry that is down: %v", err)
 	}
+}
+
+func TestARegistryWithoutTLSNeedsPermission(t *testing.T) {
+	t.Parallel()
+	plain := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
+	defer plain.Close()
+	source, graph := plain.Listener.Addr().String()+"/shop", &Graph{Packages: []*Package{built("shop", "1.0.0")}}
+	if err := clientWith(t, Options{}).Push(t.Context(), source, graph, PushOptions{}); !errors.Is(err, ErrPlaintext) {
+		t.Errorf("got %v", err)
+	}
+	client := clientWith(t, Options{PlainHTTP: true})
+	succeeds(t, client.Push(t.Context(), source, graph, PushOptions{}))
+	_, err := client.Resolve(t.Context(), Request{Source: source})
+	succeeds(t, err)
 }
 
 func TestARedirectGetsNoCredentials(t *testing.T) {

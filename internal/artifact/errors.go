@@ -23,13 +23,14 @@ var (
 	ErrDenied = errors.New("the registry denies access")
 	// ErrUntrusted says that the registry's certificate can't be verified.
 	ErrUntrusted = errors.New("the registry's certificate is not trusted")
+	// ErrPlaintext says that a connection would have no TLS.
+	ErrPlaintext = errors.New("the registry, or a server that it refers to, doesn't use HTTPS")
 	// ErrDamaged says that a package is not what its digest or its format says.
 	ErrDamaged = errors.New("the package is damaged")
 	// ErrUnsigned says that a package has no valid signature of the key.
 	ErrUnsigned = errors.New("no valid signature of the key")
 
 	errTooLarge  = errors.New("the registry's answer is too large")
-	errPlaintext = errors.New("the registry, or a server that it refers to, doesn't use HTTPS")
 	errRedirects = errors.New("the registry redirects too often")
 	errRejected  = errors.New("the registry rejects the request")
 )
@@ -51,7 +52,7 @@ func printable(text string) string {
 
 // explain replaces the error of a request. The library's own texts quote answers and addresses, which can hold tokens.
 func explain(err error) error {
-	for _, own := range []error{dialer.ErrNotAllowed, errTooLarge, errPlaintext, errRedirects, context.Canceled} {
+	for _, own := range []error{dialer.ErrNotAllowed, errTooLarge, ErrPlaintext, errRedirects, context.Canceled} {
 		if errors.Is(err, own) {
 			return own
 		}
@@ -65,7 +66,7 @@ func explain(err error) error {
 	case errors.As(err, &certificate):
 		return fmt.Errorf("%w: %s", ErrUntrusted, printable(certificate.Err.Error()))
 	case errors.As(err, &tls.RecordHeaderError{}), errors.Is(err, http.ErrSchemeMismatch):
-		return errPlaintext
+		return ErrPlaintext
 	case errors.Is(err, dialer.ErrUnreachable):
 		return fmt.Errorf("%w: %w", ErrUnavailable, dialer.ErrUnreachable)
 	case errors.Is(err, context.DeadlineExceeded):

@@ -15,6 +15,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
+	"go.opendefense.cloud/krop/internal/artifact/resolve"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -188,6 +189,13 @@ func (f folder) graph() (*Graph, error) {
 	}
 	if len(graph.Packages) == 0 {
 		return nil, errors.New("the layout has no package")
+	}
+	for _, p := range graph.Packages {
+		for _, r := range p.DependsOn {
+			if !slices.ContainsFunc(graph.Packages, func(has *Package) bool { return has.Name == r.Name && resolve.Allows(r.Version, has.Release()) }) {
+				graph.Warnings = append(graph.Warnings, fmt.Sprintf("the layout lacks %s %s, which %s needs", r.Name, r.Version, p))
+			}
+		}
 	}
 	return graph, graph.unpack()
 }

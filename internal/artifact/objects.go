@@ -30,6 +30,11 @@ func Holds(object *unstructured.Unstructured) bool {
 	return slices.Contains(kinds, object.GroupVersionKind())
 }
 
+// HoldsKind is Holds without the group and the version.
+func HoldsKind(name string) bool {
+	return slices.ContainsFunc(kinds, func(kind schema.GroupVersionKind) bool { return kind.Kind == name })
+}
+
 // arranged returns the objects as a package has them. The result shares their specs.
 func arranged(objects []*unstructured.Unstructured) ([]*unstructured.Unstructured, error) {
 	if err := (budget.Limits{}).Check(budget.PackageObjects, len(objects)); err != nil {

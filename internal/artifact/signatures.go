@@ -43,7 +43,7 @@ func blobsOf(manifest *v1.Manifest) []v1.Descriptor {
 var errNoSignature = errors.New("not a signature")
 
 // readSignature gets the blobs of a manifest.
-func readSignature(raw []byte, blob func(v1.Descriptor) ([]byte, error)) (signature, error) {
+func readSignature(raw []byte, blob getter) (signature, error) {
 	manifest, err := v1.ParseManifest(bytes.NewReader(raw))
 	if err != nil {
 		return signature{}, damaged("the manifest of a signature can't be read")

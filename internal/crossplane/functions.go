@@ -10,13 +10,18 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// Function returns krop's Function of this name as YAML. Unless one of Crossplane's Functions has its image by digest, the text is a
-// comment: a Function can't be changed once it is applied.
-func Function(name string, objects []*unstructured.Unstructured) (text string, complete bool, err error) {
-	packages, image := ofKind(objects, packageKind), ""
+// ImageOf returns the package of Crossplane's Function among the objects that has this name in krop; empty if there is none.
+func ImageOf(name string, objects []*unstructured.Unstructured) (image string) {
+	packages := ofKind(objects, packageKind)
 	if i := slices.IndexFunc(packages, func(p *unstructured.Unstructured) bool { return FunctionName(p.GetName()) == name }); i >= 0 {
 		image, _, _ = unstructured.NestedString(packages[i].Object, "spec", "package")
 	}
+	return image
+}
+
+// Function returns krop's Function as YAML. Unless the image has a digest, the text is a comment: a Function can't be changed once it
+// is applied.
+func Function(name, image string) (text string, complete bool, err error) {
 	if complete = strings.Contains(image, "@sha256:"); !complete {
 		image = cmp.Or(image, "REPOSITORY") + "@sha256:DIGEST"
 	}

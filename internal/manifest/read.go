@@ -74,6 +74,9 @@ func expand(names []string) (paths []string, err error) {
 		}
 		// With the separator, a link to a folder is followed.
 		err := filepath.WalkDir(name+string(filepath.Separator), func(path string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.IsDir() && isLayout(path) {
+				return fs.SkipDir
+			}
 			if err == nil && !entry.IsDir() && slices.Contains(resource.FileExtensions, filepath.Ext(path)) {
 				add(path)
 			}
@@ -84,6 +87,12 @@ func expand(names []string) (paths []string, err error) {
 		}
 	}
 	return paths, nil
+}
+
+// isLayout finds what krop package build has written among its own sources. Its index.json is no object.
+func isLayout(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "oci-layout"))
+	return err == nil
 }
 
 func parse(file string, content []byte) ([]*Document, error) {

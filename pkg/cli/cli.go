@@ -32,6 +32,7 @@ func AddTo(root *cobra.Command) {
 	root.AddCommand(newTreeCommand(flags), newWhyCommand(flags), newPlanCommand(flags), newConsumersCommand(flags), newRolloutCommand(flags), newRollbackCommand(flags),
 		newOrphansCommand(flags), newBindCommand(flags), newValidateCommand(flags), newRenderCommand(), newImportCommand(), newUICommand(flags))
 	root.AddCommand(newConnectCommand(flags))
+	root.AddCommand(newPackageCommand())
 	switch strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") {
 	case completionName:
 		root.SetArgs(append([]string{cobra.ShellCompRequestCmd}, os.Args[1:]...))

@@ -21,17 +21,21 @@ type importOptions struct {
 	// examples, produces and functions are for Compositions.
 	examples, produces []string
 	functions          functionAddresses
+	packages           *xpkgs
 }
 
 var errNothingToImport = errors.New("no blueprint found: expected a ResourceGraphDefinition, or a Composition of Crossplane")
 
 func newImportCommand() *cobra.Command {
-	options := importOptions{}
+	options := importOptions{packages: &xpkgs{}}
 	command := &cobra.Command{
 		Use:   "import -f FILE",
 		Short: "Convert a blueprint of kro or a Composition of Crossplane",
 		Long: `Print a blueprint of kro as one of krop, with its comments. Or print a blueprint and its Functions for a
 CompositeResourceDefinition of Crossplane and its Compositions. No server is needed, and no file is changed.
+
+These can also be in a Configuration package: a file .xpkg, an OCI layout, or --package. The registries of the functions that it
+depends on are asked for their digests.
 
 What needs a decision or is not carried over goes to standard error, such as kinds that a workspace does not serve. The exit code is
 1 if a blueprint has errors. It is printed all the same.`,
@@ -46,6 +50,10 @@ What needs a decision or is not carried over goes to standard error, such as kin
   # From Crossplane
   krop import -f xrd.yaml -f composition.yaml
 
+  # A Configuration package
+  krop import -f platform.xpkg
+  krop import --package registry.example.com/team/platform:v1.2.0
+
   # Run a function to find the kinds that it produces and reads
   krop import -f xrd.yaml -f composition.yaml --example xr.yaml --function function-python=localhost:9443`,
 		Args: cobra.NoArgs,
@@ -54,15 +62,16 @@ What needs a decision or is not carried over goes to standard error, such as kin
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
-	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints of kro, or with definitions, Compositions and Functions of Crossplane; - for standard input.")
+	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints of kro, or with definitions, Compositions, Functions and packages of Crossplane; - for standard input.")
 	own.StringSliceVar(&options.schemas, "schemas", nil, "Files and folders that define more kinds: CustomResourceDefinitions, APIResourceSchemas and other blueprints.")
 	own.StringVar(&options.target, "target", "", "Where the resources go: consumer, or host for isolated namespaces on the host. The default is consumer, "+
 		"but host for a Composition of kinds that workspaces don't serve.")
 	own.StringSliceVar(&options.examples, "example", nil, "Files and folders with composite resources, and with objects that their functions observe or read.")
 	own.StringSliceVar(&options.produces, "produces", nil, "More kinds that the functions of a Composition return, such as apps/v1/Deployment.")
 	options.functions.addTo(own, "NAME=HOST:PORT of a function that runs without TLS. The examples are run to find kinds.")
+	options.packages.addTo(own)
 	describe(command, own, nil)
-	_ = command.MarkFlagRequired("filename")
+	command.MarkFlagsOneRequired("filename", "package")
 	return command
 }
 
@@ -70,9 +79,12 @@ func (o importOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 	if !slices.Contains([]v1alpha1.Target{"", v1alpha1.TargetConsumer, v1alpha1.TargetHost}, v1alpha1.Target(o.target)) {
 		return fmt.Errorf("--target: %q is neither consumer nor host", o.target)
 	}
-	in, err := readInputs(o.files, o.schemas, stdin)
+	in, err := o.packages.readInputs(ctx, o.files, o.schemas, stdin)
 	if err != nil {
 		return err
+	}
+	if len(in.documents) == 0 && len(o.packages.functions) > 0 {
+		return o.packages.printFunctions(out)
 	}
 	has := func(is func(*document) bool) bool { return slices.ContainsFunc(in.documents, is) }
 	switch {

@@ -29,6 +29,7 @@ type crossplaneImport struct {
 	examples []*document
 	apis     []*crossplane.API
 	options  crossplane.Options
+	packages *xpkgs
 }
 
 // draft is the blueprints, from all that is known so far.
@@ -48,7 +49,7 @@ func objectsOf(documents []*document) (objects []*unstructured.Unstructured) {
 
 func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples []*document, out, stderr io.Writer) error {
 	apis, notes := crossplane.Read(objectsOf(in.documents), objectsOf(slices.Concat(examples, in.documents)))
-	c := &crossplaneImport{in: in, examples: examples, apis: apis}
+	c := &crossplaneImport{in: in, examples: examples, apis: apis, packages: o.packages}
 	c.options = crossplane.Options{Target: v1alpha1.Target(o.target), Kinds: in.kinds, Composites: sets.New[schema.GroupKind]()}
 	for _, b := range in.blueprints {
 		c.options.Composites.Insert(b.defines())
@@ -63,8 +64,8 @@ func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples 
 	if err != nil {
 		return err
 	}
-	problems = slices.Concat(in.ignored(), c.problemsOf(append(notes, result.notes...)), problems, c.unused())
-	stubs, missing, err := c.functionsOf(result)
+	problems = slices.Concat(in.ignored(), c.problemsOf(append(notes, result.notes...)), problems, c.unused(), c.packages.notes())
+	stubs, missing, err := c.functionsOf(ctx, result)
 	if err != nil {
 		return err
 	}
@@ -240,7 +241,7 @@ func (c *crossplaneImport) decisions(result *draft) (problems []problem) {
 }
 
 // functionsOf returns the Functions that the blueprints call, and a warning for each that is only a comment.
-func (c *crossplaneImport) functionsOf(result *draft) (text string, warnings []problem, err error) {
+func (c *crossplaneImport) functionsOf(ctx context.Context, result *draft) (text string, warnings []problem, err error) {
 	seen := sets.New[string]()
 	for _, d := range result.compiled.documents {
 		steps, _, _ := unstructured.NestedSlice(d.Object.Object, "spec", "pipeline", "steps")
@@ -251,7 +252,13 @@ func (c *crossplaneImport) functionsOf(result *draft) (text string, warnings []p
 				continue
 			}
 			seen.Insert(name)
-			stub, complete, err := crossplane.Function(name, objectsOf(c.in.documents))
+			image := crossplane.ImageOf(name, objectsOf(c.in.documents))
+			if image == "" {
+				var unpinned []problem
+				image, unpinned = c.packages.imageOf(ctx, name)
+				warnings = append(warnings, unpinned...)
+			}
+			stub, complete, err := crossplane.Function(name, image)
 			if err != nil {
 				return "", nil, err
 			}

@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/artifact"
+)
+
+// useKindsOf compiles the blueprints again, with the kinds that other packages define.
+func (in *inputs) useKindsOf(packages []*artifact.Package) error {
+	if len(packages) == 0 {
+		return nil
+	}
+	for _, p := range packages {
+		for _, object := range p.Objects {
+			text, err := object.MarshalJSON()
+			if err != nil {
+				return err
+			}
+			documents, err := readStream(p.String(), text)
+			if err != nil {
+				return err
+			}
+			in.schemas = append(in.schemas, slices.DeleteFunc(documents, func(d *document) bool { return !d.definesKind() && !isBlueprint(d.Object) })...)
+		}
+	}
+	return in.compile()
+}
+
+// checkPackage returns the problems of the documents as the root of the graph.
+func (in *inputs) checkPackage(graph *artifact.Graph) []problem {
+	problems := in.ignored()
+	for _, d := range in.documents {
+		switch {
+		case isPackageHeader(d):
+		case isBlueprint(d.Object):
+			problems = append(problems, in.problemsOf(in.blueprintIn(d))...)
+			problems = append(problems, d.missingFunctions(graph, "spec", "pipeline", "steps")...)
+		case isFunction(d.Object):
+			problems = append(problems, checkFunction(d)...)
+			if image, _, _ := unstructured.NestedString(d.Object.Object, "spec", "image"); image != "" && !strings.Contains(image, "@sha256:") {
+				problems = append(problems, d.problem("spec.image", "expected REPOSITORY@sha256:DIGEST, so that the function never changes"))
+			}
+		case artifact.Holds(d.Object):
+		case artifact.HoldsKind(d.Object.GetKind()):
+			problems = append(problems, d.problem("apiVersion", fmt.Sprintf("a package holds no %s of %q", d.Object.GetKind(), d.Object.GetAPIVersion())))
+		default:
+			problems = append(problems, d.warning("", d.title()+" is left out: a package holds blueprints, Functions, Operations and CustomResourceDefinitions"))
+		}
+	}
+	return problems
+}
+
+// missingFunctions are only warnings: who installs the package may run the function.
+func (d *document) missingFunctions(graph *artifact.Graph, path ...string) (warnings []problem) {
+	steps, _, _ := unstructured.NestedSlice(d.Object.Object, path...)
+	for i, step := range steps {
+		fields, _ := step.(map[string]any)
+		name, _ := fields["function"].(string)
+		if !slices.ContainsFunc(graph.Packages, func(p *artifact.Package) bool {
+			return slices.ContainsFunc(p.Objects, func(object *unstructured.Unstructured) bool { return isFunction(object) && object.GetName() == name })
+		}) {
+			warnings = append(warnings, d.warning(fmt.Sprintf("%s[%d].function", strings.Join(path, "."), i),
+				fmt.Sprintf("the package doesn't have the Function %q: who installs it has to create that", name)))
+		}
+	}
+	return warnings
+}
