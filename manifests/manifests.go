@@ -28,6 +28,10 @@ const (
 	HostCRD = "crd/krop.opendefense.cloud_hosts.yaml"
 	// FunctionCRD defines the kind for composition functions, likewise.
 	FunctionCRD = "crd/krop.opendefense.cloud_functions.yaml"
+	// OperationCRD defines the kind for pipelines that run to completion, likewise.
+	OperationCRD = "crd/krop.opendefense.cloud_operations.yaml"
+	// OperationRunCRD defines the kind of their runs, likewise.
+	OperationRunCRD = "crd/krop.opendefense.cloud_operationruns.yaml"
 	// UsageCRD defines the kind by which users say what uses an instance, likewise.
 	UsageCRD = "crd/krop.opendefense.cloud_usages.yaml"
 	// ServerRights is what krop's user may do in krop's own workspace.

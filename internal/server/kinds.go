@@ -27,6 +27,11 @@ func OwnKinds() []Kind {
 		{definition: embedded(manifests.OrphanCRD), open: openOrphans},
 		{definition: embedded(manifests.HostCRD), open: openHosts, annotations: []string{v1alpha1.AnnotationForceDelete}},
 		{definition: embedded(manifests.FunctionCRD), open: openFunctions, annotations: []string{v1alpha1.AnnotationForceDelete}},
+		{
+			definition: embedded(manifests.OperationCRD), open: openOperations,
+			annotations: []string{v1alpha1.AnnotationForceDelete, v1alpha1.AnnotationRun},
+		},
+		{definition: embedded(manifests.OperationRunCRD), open: openReadOnly},
 		{definition: embedded(manifests.UsageCRD), open: openUsages, storedByKcp: true},
 	}
 }

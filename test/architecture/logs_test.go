@@ -22,6 +22,7 @@ var logKeys = map[string]bool{
 	"host":      true, // of a provider
 	"instances": true, // how many
 	"manager":   true, // field manager of a change
+	"operation": true, // of a provider
 	"path":      true, // of a request
 	"prefix":    true, // in etcd
 	"replica":   true,

@@ -156,6 +156,11 @@ var rules = []rule{
 		reason:    "it says what was seen, of any kind, and decides nothing",
 	},
 	{
+		packages:  []string{module + "/internal/operation"},
+		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp", module + "/pkg/registry/blueprint"},
+		reason:    "operations follow stored instances by themselves, so that instances without them cost nothing more",
+	},
+	{
 		packages:  []string{module + "/pkg/kcp"},
 		forbidden: []string{module + "/pkg/engine/kro"},
 		reason:    "publishing needs the kind and the claims of a program, not how it was compiled",
