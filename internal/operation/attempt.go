@@ -173,6 +173,8 @@ func (a *attempt) findInstance(ctx context.Context, wanted v1alpha1.RunObject) e
 		return skip("the instance is gone")
 	case err != nil:
 		return errPostponed
+	case whyLeftAlone(instance) != "" && instance.GetDeletionTimestamp() == nil && a.run.Spec.Change > 0: // no later run would make up for it
+		return errPostponed
 	case whyLeftAlone(instance) != "":
 		return skip("the instance is " + whyLeftAlone(instance))
 	}

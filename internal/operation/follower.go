@@ -108,7 +108,7 @@ func (f *follower) newSession(ctx, running context.Context, op *v1alpha1.Operati
 		return nil, err
 	}
 	s := &session{executor: &executor{Controller: f.Controller, op: &compiled{Operation: op}, keys: keys}, wake: f.loop.Wake}
-	s.known, s.working = map[string]*v1alpha1.OperationRun{}, map[string]*worker{}
+	s.known, s.working, s.removals = map[string]*v1alpha1.OperationRun{}, map[string]*worker{}, make(slots, maxRemovals)
 	s.running, s.stop = context.WithCancel(running)
 	return s, nil
 }

@@ -14,7 +14,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -129,7 +128,7 @@ func (e *executor) removeObjects(ctx context.Context, run *v1alpha1.OperationRun
 // removeObject deletes an object if it is still the run's. A row without a UID may be one that was written before a crash.
 func (e *executor) removeObject(ctx context.Context, run *v1alpha1.OperationRun, write v1alpha1.RunWrite) error {
 	on, live, err := e.lookAt(ctx, run, write)
-	if err != nil || !fits(write.UID, live.GetUID()) || live.GetLabels()[v1alpha1.LabelRun] != run.Name || engine.Marked(live) {
+	if err != nil || !fits(write.UID, live.GetUID()) || live.GetLabels()[v1alpha1.LabelRun] != run.Name || isChild(live) {
 		return err
 	}
 	return deletion.Run(asRequested, func() error {

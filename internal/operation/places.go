@@ -184,6 +184,6 @@ func (c *Controller) read(ctx context.Context, op *compiled, read v1alpha1.Opera
 	}
 	return slices.DeleteFunc(found, func(object *unstructured.Unstructured) bool {
 		object.SetManagedFields(nil)
-		return at.isForeign(object.GetNamespace(), object.GetName())
+		return at.isForeign(object.GetNamespace(), object.GetName()) || at.target == v1alpha1.TargetHost && engine.IsOfOtherProvider(object, op.provider)
 	}), nil
 }

@@ -105,7 +105,7 @@ func (a *attempt) existing(at place, written string, returned *unstructured.Unst
 		}
 	}
 	add(a.instance, v1alpha1.TargetConsumer)
-	if a.watched != nil && targetOf(a.op.Spec.Watch.OperationKind) == v1alpha1.TargetProvider && !engine.Marked(a.watched) { // providers share a host
+	if a.watched != nil && targetOf(a.op.Spec.Watch.OperationKind) == v1alpha1.TargetProvider && !isChild(a.watched) { // providers share a host
 		add(a.watched, v1alpha1.TargetProvider)
 	}
 	for _, row := range a.childrenAt(at, written) {
@@ -143,10 +143,18 @@ func (a *attempt) planNew(entry v1alpha1.OperationWrite, at place, key string, r
 	write.Wait, write.DeletedWithRun = entry.Wait, !holdsData(entry) && !engine.IsContainer(objectKeyOf(write))
 	object := cleaned(returned, write)
 	labels := map[string]string{v1alpha1.LabelOperation: a.op.Label(), v1alpha1.LabelRun: a.run.Name}
+	if at.target == v1alpha1.TargetHost { // other providers can neither read nor adopt it then
+		labels[v1alpha1.LabelProviderCluster], labels[v1alpha1.LabelConsumerCluster] = at.provider.String(), cmp.Or(at.consumer, at.provider).String()
+	}
 	maps.Copy(labels, object.GetLabels())
 	object.SetLabels(labels)
 	v1alpha1.Annotate(object, v1alpha1.AnnotationRunOwner, ownerOf(a.run.OperationRun))
 	return planned{write, object}, nil
+}
+
+// isChild says whether an object belongs to an instance, which may have adopted it from a run.
+func isChild(object *unstructured.Unstructured) bool {
+	return object.GetLabels()[v1alpha1.LabelInstanceUID] != "" || object.GetAnnotations()[v1alpha1.AnnotationReleasedBy] != ""
 }
 
 // ownerOf is the same for the runs that may write each other's objects.

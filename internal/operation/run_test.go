@@ -13,7 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
 const (
@@ -215,4 +217,41 @@ func TestARunWaitsForItsJob(t *testing.T) {
 	s.must(err)
 	s.await("Failed", s.states)
 	s.contains(s.runs()[0].Status.Message, "disk full")
+}
+
+func TestOtherProvidersObjectsOnTheHostAreNotFound(t *testing.T) {
+	s := start(t)
+	s.put(configMaps, "{apiVersion: v1, kind: ConfigMap, metadata: {name: a-child, namespace: NS, labels: {"+v1alpha1.LabelProviderCluster+": other}}}")
+	s.put(configMaps, configMap("shared", ""))
+	s.answers(returning(configMap("written", "")))
+	const onHost = "target: host, namespace: NS, " + ofConfigMaps
+	s.create("reads: [{id: all, " + onHost + "}], writes: [{" + onHost + "}], steps: [{name: a, function: f, requiredResources: {all: all}}]")
+	s.await("Succeeded", s.states)
+	s.equal(required(s.calls()[0], "all").GetName(), "shared")
+	written := s.objects(configMaps)[2]
+	s.equal([]bool{engine.IsOfOtherProvider(&written, "other"), engine.Marked(&written)}, []bool{true, true})
+}
+
+func TestAHangingFunctionDelaysNoOtherProvider(t *testing.T) {
+	s := start(t)
+	slots := s.config.Limits.Of(budget.FunctionCalls)
+	for i := range slots + 2 {
+		s.instance(fmt.Sprintf("consumer%d/db", i), "", "")
+	}
+	released := make(chan struct{})
+	s.answersBy(func(ctx context.Context, request *fnv1.RunFunctionRequest) string {
+		if required(request, watchedResource).GetName() != "" {
+			select {
+			case <-released:
+			case <-ctx.Done():
+			}
+		}
+		return "{}"
+	})
+	s.create(forAll + "parallelism: 32, backoffLimit: 0")
+	s.awaitCalls(slots)
+	s.must(s.try(etcd.WithCluster(s.ctx, "another"), ""))
+	s.await("Running Succeeded", s.states)
+	close(released)
+	s.await("Succeeded Succeeded"+strings.Repeat(" db:Succeeded", slots+2), s.states)
 }

@@ -28,6 +28,7 @@ const (
 type workers struct {
 	known      map[string]*v1alpha1.OperationRun
 	working    map[string]*worker
+	removals   slots
 	goroutines sync.WaitGroup
 }
 
@@ -160,9 +161,8 @@ func (p *pass) startRuns() {
 
 func (p *pass) trimHistory() { p.removeRuns(expired(p.op, p.byAge()), deleteObjects) }
 
-// removeRuns shares a few slots among the removals, so that one that waits for a plane delays no other.
 func (p *pass) removeRuns(runs []*v1alpha1.OperationRun, how farewell) {
-	shared := make(slots, maxRemovals)
+	shared := p.removals
 	for _, run := range runs {
 		p.assign(run.Name, removing, func(e *executor, ctx context.Context, run *storedRun) error {
 			return shared.with(ctx, func() error { return e.remove(ctx, run, how) })

@@ -93,7 +93,7 @@ func (a *attempt) write(ctx context.Context, write *v1alpha1.RunWrite, object *u
 		switch {
 		case err != nil:
 			return "", err
-		case live.GetAnnotations()[v1alpha1.AnnotationRunOwner] != ownerOf(a.run.OperationRun) || engine.Marked(live):
+		case live.GetAnnotations()[v1alpha1.AnnotationRunOwner] != ownerOf(a.run.OperationRun) || isChild(live):
 			return "", errTaken
 		case live.GetLabels()[v1alpha1.LabelRun] == a.run.Name:
 			return live.GetUID(), nil
