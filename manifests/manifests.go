@@ -32,6 +32,8 @@ const (
 	OperationCRD = "crd/krop.opendefense.cloud_operations.yaml"
 	// OperationRunCRD defines the kind of their runs, likewise.
 	OperationRunCRD = "crd/krop.opendefense.cloud_operationruns.yaml"
+	// PackageCRD defines the kind that installs packages, likewise.
+	PackageCRD = "crd/krop.opendefense.cloud_packages.yaml"
 	// UsageCRD defines the kind by which users say what uses an instance, likewise.
 	UsageCRD = "crd/krop.opendefense.cloud_usages.yaml"
 	// ServerRights is what krop's user may do in krop's own workspace.

@@ -99,7 +99,7 @@ host:
 orphanGracePeriod: ""
 providerGracePeriod: ""
 
-# Addresses that providers may make krop call, as those of admission webhooks, Hosts and Functions: "*.hooks.example.org:443", "10.8.0.0/16".
+# Addresses that providers may make krop call, as those of admission webhooks, Hosts, Functions and registries: "*.hooks.example.org:443", "10.8.0.0/16".
 allowedAddresses: []
 # Addresses of Functions that krop may call without TLS, in the same form.
 allowedPlaintextAddresses: []

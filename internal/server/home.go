@@ -21,6 +21,8 @@ type home struct {
 	*krop
 	export v1alpha1.ExportKey
 	stores map[string]*kind.Store // by the name of the kind
+	// storages are those of the kinds that are open so far.
+	storages map[string]rest.Storage
 }
 
 // serveOwnKinds waits for krop's own export, serves the kinds, and runs their controllers until ctx ends.
@@ -29,7 +31,7 @@ func (k *krop) serveOwnKinds(ctx context.Context, kinds []Kind) error {
 	if err != nil {
 		return err
 	}
-	h := &home{krop: k, export: export, stores: map[string]*kind.Store{}}
+	h := &home{krop: k, export: export, stores: map[string]*kind.Store{}, storages: map[string]rest.Storage{}}
 	opened, err := h.open(ctx, kinds)
 	if err != nil {
 		for _, store := range h.stores { // stopCaches only finds those in the catalog
@@ -60,6 +62,7 @@ func (h *home) open(ctx context.Context, kinds []Kind) (_ []parts, err error) {
 		if opened[i], err = row.open(ctx, h, h.stores[row.name()]); err != nil {
 			return nil, fmt.Errorf("the kind %s: %w", row.name(), err)
 		}
+		h.storages[row.name()] = opened[i].storage
 	}
 	return opened, h.kcp.bindings.Track(h.export)
 }

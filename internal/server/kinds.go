@@ -32,6 +32,10 @@ func OwnKinds() []Kind {
 			annotations: []string{v1alpha1.AnnotationForceDelete, v1alpha1.AnnotationRun},
 		},
 		{definition: embedded(manifests.OperationRunCRD), open: openReadOnly},
+		{
+			definition: embedded(manifests.PackageCRD), open: openPackages,
+			annotations: []string{v1alpha1.AnnotationAllowDataLoss, v1alpha1.AnnotationRollbackTo},
+		},
 		{definition: embedded(manifests.UsageCRD), open: openUsages, storedByKcp: true},
 	}
 }

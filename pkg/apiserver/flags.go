@@ -59,7 +59,7 @@ func (o *Options) addTrust(flags *pflag.FlagSet) {
 	flags.StringVar(&o.ClientCAFile, "client-ca-file", o.ClientCAFile,
 		"Required. Authorities that client certificates of shards and users are verified with. Reloaded when it changes.")
 	flags.StringSliceVar(&o.AllowedAddresses, "allowed-addresses", o.AllowedAddresses,
-		"Addresses that providers may make krop call, as those of admission webhooks, Hosts and Functions: [WORKSPACE=]HOST[:PORT], where HOST is a name, *.suffix, * for all public addresses, an IP address or a network. None by default.")
+		"Addresses that providers may make krop call, as those of admission webhooks, Hosts, Functions and the registries of Packages: [WORKSPACE=]HOST[:PORT], where HOST is a name, *.suffix, * for all public addresses, an IP address or a network. None by default.")
 	flags.StringSliceVar(&o.AllowedPlaintextAddresses, "allowed-plaintext-addresses", o.AllowedPlaintextAddresses,
 		"Addresses of Functions that krop may call without TLS, in the form of --allowed-addresses. Calls carry instances and credentials. None by default.")
 	o.RequestHeader.AddFlags(flags)

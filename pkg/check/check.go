@@ -99,6 +99,7 @@ type look struct {
 	revisions  []*revision // the newest last
 	instances  []*instance
 	functions  []*function
+	packages   packages
 	schemas    map[string]bool              // names of those that are stored
 	unreadable bool                         // some stored objects can't be decoded
 	providers  map[logicalcluster.Name]bool // workspaces that may have blueprints, and whether their exports could be read
@@ -133,6 +134,7 @@ func once(ctx context.Context, config Config, kinds []kcp.OwnKind) (*Report, err
 	}
 	l.checkBlueprints()
 	l.checkRevisions()
+	l.checkPackages()
 	l.checkExports()
 	if err := errors.Join(each(ctx, kinds, l.checkOwnKind), l.checkServed(ctx), l.checkInstances(ctx)); err != nil {
 		return nil, err

@@ -88,6 +88,10 @@ func (l *look) decode(exportCluster logicalcluster.Name, at location, value []by
 	case at.GroupResource == functionKinds:
 		f := &function{at: at}
 		l.functions, err = append(l.functions, f), json.Unmarshal(value, &f.Function)
+	case at.GroupResource == packageKinds:
+		err = l.packages.add(at, value)
+	case at.GroupResource == packageContents:
+		return l.packages.addContent(at, value)
 	case at.GroupResource == orphanKinds:
 		err = l.addOrphan(value)
 	case at.GroupResource == revisionKinds:

@@ -62,13 +62,14 @@ func newPlanCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	options := planOptions{kubectl: kubectl}
 	command := &cobra.Command{
 		Use:   "plan -f FILE",
-		Short: "Show what applying an instance or a blueprint would do",
+		Short: "Show what applying an instance, a blueprint or a Package would do",
 		Long: `Show what applying an instance would do: which children would be created, changed and deleted, and which have to wait. Nothing is
 written. Values of Secrets are not shown. What krop would do without your change too, such as reverting somebody else's, is
 listed apart, and doesn't count.
 
 Of a blueprint, it shows what would happen to the children of all instances, and a few instances in full: those first that would lose
-most. In consumers' workspaces and on the host, it only shows values that are in the blueprint.
+most. In consumers' workspaces and on the host, it only shows values that are in the blueprint. Of a Package, it shows the versions that
+krop would choose, and the same for each blueprint that changes.
 
 The exit code is 0 if nothing would change, 1 if something would, and more than 1 after an error.`,
 		Example: `  krop plan -f database.yaml
@@ -92,7 +93,7 @@ The exit code is 0 if nothing would change, 1 if something would, and more than 
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
-	own.StringSliceVarP(&options.files.Filenames, "filename", "f", nil, "Files, folders and addresses with instances and blueprints; - for standard input.")
+	own.StringSliceVarP(&options.files.Filenames, "filename", "f", nil, "Files, folders and addresses with instances, blueprints and Packages; - for standard input.")
 	own.BoolVarP(&options.files.Recursive, "recursive", "R", false, "Read the folders in folders too.")
 	own.StringVarP(&options.output, "output", "o", "", "Output format: json or yaml; text if empty.")
 	own.BoolVar(&options.serverSide, "server-side", false, "Show what kubectl apply --server-side would do.")
@@ -116,9 +117,13 @@ type planned struct {
 	// Changes are those of an instance's children, and Blueprint those of a blueprint's instances.
 	*v1alpha1.Changes
 	Blueprint *v1alpha1.BlueprintChanges `json:"changes,omitempty"`
+	Package   *v1alpha1.PackageChanges   `json:"package,omitempty"`
 }
 
 func (p *planned) isDifferent() bool {
+	if p.Package != nil && len(p.Package.Packages) > 0 {
+		return true
+	}
 	if p.Action == v1alpha1.ActionCreate || len(p.Fields) > 0 || p.Changes == nil {
 		return p.Action == v1alpha1.ActionCreate || len(p.Fields) > 0
 	}
@@ -190,6 +195,10 @@ func (p *planned) read(answer *unstructured.Unstructured) error {
 		return runtime.DefaultUnstructuredConverter.FromUnstructured(changes, p.Changes)
 	}
 	if changes, found, _ := unstructured.NestedMap(answer.Object, "status", v1alpha1.FieldChanges); found {
+		if answer.GroupVersionKind() == packageKind {
+			p.Package = &v1alpha1.PackageChanges{}
+			return runtime.DefaultUnstructuredConverter.FromUnstructured(changes, p.Package)
+		}
 		p.Blueprint = &v1alpha1.BlueprintChanges{}
 		return runtime.DefaultUnstructuredConverter.FromUnstructured(changes, p.Blueprint)
 	}

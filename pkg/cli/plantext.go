@@ -48,6 +48,10 @@ func (t *planText) add(p *planned) {
 		fmt.Fprintf(t, "%s stays as it is\n", name)
 	}
 	t.fields("  ", p.Fields, 0)
+	if p.Package != nil {
+		t.packages(p.Package)
+		return
+	}
 	if p.Blueprint != nil {
 		t.blueprint(p.Blueprint)
 		return

@@ -47,15 +47,18 @@ func revisionsOf(ctx context.Context, kubectl *genericclioptions.ConfigFlags, bl
 func newRolloutHistoryCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	var revision int64
 	command := &cobra.Command{
-		Use:   "history rgd/NAME",
-		Short: "List the revisions of a blueprint",
-		Long:  `List the revisions of a blueprint, and how many instances have each.`,
+		Use:   "history (rgd/NAME | package/NAME)",
+		Short: "List the revisions of a blueprint or a Package",
+		Long:  `List the revisions of a blueprint, and how many instances have each. Of a Package, list the versions that each revision pins.`,
 		Example: `  krop rollout history rgd/databases
 
   # The content of one revision
   krop rollout history rgd/databases --revision=3`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(command *cobra.Command, args []string) error {
+			if namesPackage(args) {
+				return printPackageHistory(command.OutOrStdout(), kubectl, args, revision)
+			}
 			blueprint, err := blueprintOf(kubectl, args)
 			if err != nil {
 				return err
@@ -113,22 +116,29 @@ func revisionIn(revisions []v1alpha1.GraphRevision, number int64) (*v1alpha1.Gra
 func newRollbackCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	var to int64
 	command := &cobra.Command{
-		Use:   "rollback rgd/NAME",
-		Short: "Return to an earlier revision of a blueprint",
+		Use:   "rollback (rgd/NAME | package/NAME)",
+		Short: "Return to an earlier revision of a blueprint or a Package",
 		Long: `Return to an earlier revision of a blueprint. Its content becomes the blueprint's again, as a new revision, which is rolled out like any
-other. spec.rollout stays as it is.`,
+other. spec.rollout stays as it is.
+
+A Package returns to the versions that a revision has pinned, without a registry. spec.version then names exactly that version.`,
 		Example: `  # To what the instances had before
   krop rollback rgd/databases
 
-  krop rollback rgd/databases --to=5`,
+  krop rollback rgd/databases --to=5
+
+  krop rollback package/database`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(command *cobra.Command, args []string) error {
+			if namesPackage(args) {
+				return rollBackPackage(command.Context(), command.OutOrStdout(), kubectl, args, to)
+			}
 			return rollBack(command.Context(), command.OutOrStdout(), kubectl, args, to)
 		},
 		ValidArgsFunction: completeBlueprints(kubectl),
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
-	own.Int64Var(&to, "to", 0, "The revision to return to. The default is the one that all instances had before.")
+	own.Int64Var(&to, "to", 0, "The revision to return to. The default is the one that all instances had before, or a Package's previous version.")
 	describe(command, own, kubectl)
 	return command
 }

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	authenticationv1 "k8s.io/api/authentication/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/authentication/user"
+	authenticationclient "k8s.io/client-go/kubernetes/typed/authentication/v1"
 	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -50,6 +52,25 @@ func (s *Set) Denied(ctx context.Context, target v1alpha1.Target, export v1alpha
 // DeniedTo is Denied for another user, on the provider's plane.
 func (s *Set) DeniedTo(ctx context.Context, who user.Info, export v1alpha1.ExportKey, rights []Right) ([]Right, error) {
 	return s.denied(ctx, v1alpha1.TargetProvider, export, rights, reviewOf(who))
+}
+
+// User is the name of krop's user on the provider's plane or on the host, as that plane's API server knows it.
+func (s *Set) User(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey) (string, error) {
+	config, err := s.Config(ctx, target, export, "")
+	if err != nil {
+		return "", err
+	}
+	client, err := authenticationclient.NewForConfig(config)
+	if err != nil {
+		return "", fmt.Errorf("client for %s: %w", config.Host, err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	answer, err := client.SelfSubjectReviews().Create(ctx, &authenticationv1.SelfSubjectReview{}, metav1.CreateOptions{})
+	if err != nil {
+		return "", reach(err)
+	}
+	return answer.Status.UserInfo.Username, nil
 }
 
 func (s *Set) denied(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, rights []Right, ask review) (denied []Right, err error) {

@@ -151,6 +151,11 @@ var rules = []rule{
 		reason:    "requests and controllers share the connections to functions",
 	},
 	{
+		packages:  []string{module + "/internal/packagekind"},
+		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp", module + "/pkg/registry/blueprint", module + "/internal/functionkind"},
+		reason:    "it writes other kinds as a user does, through their REST storages",
+	},
+	{
 		packages:  []string{module + "/internal/informer", module + "/internal/follow"},
 		forbidden: []string{module + "/pkg/registry", module + "/pkg/engine", module + "/internal/deletion"},
 		reason:    "it says what was seen, of any kind, and decides nothing",

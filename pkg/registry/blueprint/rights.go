@@ -36,7 +36,7 @@ var _ Rights = &plane.Set{}
 // same rights, if the author is known: krop's user may have more. at is the place of a resource in the blueprint.
 func CheckRights(ctx context.Context, rights Rights, program *engine.Program, at func(v1alpha1.NodeID) *field.Path) error {
 	found := denials{program: program, at: at}
-	if err := found.addKrops(ctx, rights, v1alpha1.TargetProvider, neededRights(program, v1alpha1.TargetProvider), kropLacks); err != nil {
+	if err := found.addKrops(ctx, rights, registry.MissingRights{Target: v1alpha1.TargetProvider}, neededRights(program, v1alpha1.TargetProvider), kropLacks); err != nil {
 		return err
 	}
 	if err := found.addHosts(ctx, rights); err != nil {
@@ -54,21 +54,22 @@ type denials struct {
 	at        func(v1alpha1.NodeID) *field.Path
 	sentences []string
 	causes    []metav1.StatusCause
+	missing   []registry.MissingRights
 }
 
 // sentence says that rights are lacking on a plane.
 type sentence func(*engine.Program, v1alpha1.Target, ...plane.Right) string
 
 // addKrops adds what krop's user lacks on a plane.
-func (d *denials) addKrops(ctx context.Context, rights Rights, target v1alpha1.Target, needed []plane.Right, say sentence) error {
+func (d *denials) addKrops(ctx context.Context, rights Rights, on registry.MissingRights, needed []plane.Right, say sentence) (err error) {
 	if len(needed) == 0 {
 		return nil
 	}
-	denied, err := rights.Denied(ctx, target, d.program.Export, needed)
+	on.Rights, err = rights.Denied(ctx, on.Target, d.program.Export, needed)
 	if err != nil {
-		return registry.Unavailable(fmt.Sprintf("the rights of krop's user on the %s plane can't be read now", target), err)
+		return registry.Unavailable(fmt.Sprintf("the rights of krop's user on the %s plane can't be read now", on.Target), err)
 	}
-	d.add(target, denied, say)
+	d.add(on, say)
 	return nil
 }
 
@@ -84,7 +85,7 @@ func (d *denials) addHosts(ctx context.Context, rights Rights) error {
 			}
 			on, needed = set.On(host), confine(d.program, needed, confined)
 		}
-		if err := d.addKrops(ctx, on, v1alpha1.TargetHost, needed, kropLacksOn(host)); err != nil || len(d.causes) > before {
+		if err := d.addKrops(ctx, on, registry.MissingRights{Target: v1alpha1.TargetHost, Host: host}, needed, kropLacksOn(host)); err != nil || len(d.causes) > before {
 			return err
 		}
 	}
@@ -109,7 +110,8 @@ func confine(program *engine.Program, rights []plane.Right, to []string) (confin
 }
 
 // add adds what somebody lacks on a plane.
-func (d *denials) add(target v1alpha1.Target, lacking []plane.Right, say sentence) {
+func (d *denials) add(missing registry.MissingRights, say sentence) {
+	target, lacking := missing.Target, missing.Rights
 	for _, right := range lacking {
 		d.causes = append(d.causes, metav1.StatusCause{
 			Type: metav1.CauseTypeForbidden, Field: d.at(firstNeeding(d.program, target, right)).String(), Message: say(d.program, target, right),
@@ -117,6 +119,7 @@ func (d *denials) add(target v1alpha1.Target, lacking []plane.Right, say sentenc
 	}
 	if len(lacking) > 0 {
 		d.sentences = append(d.sentences, say(d.program, target, lacking...))
+		d.missing = append(d.missing, missing)
 	}
 }
 
@@ -134,7 +137,8 @@ func (d *denials) addAuthors(ctx context.Context, rights Rights) error {
 	if err != nil {
 		return registry.Unavailable("the rights of the blueprint's author can't be read now", err)
 	}
-	d.add(v1alpha1.TargetProvider, denied, func(program *engine.Program, target v1alpha1.Target, rights ...plane.Right) string {
+	missing := registry.MissingRights{Target: v1alpha1.TargetProvider, User: author.GetName(), Rights: denied}
+	d.add(missing, func(program *engine.Program, target v1alpha1.Target, rights ...plane.Right) string {
 		return fmt.Sprintf("user %q may not %s in the workspace %s, as the blueprint's resources with target %s need; "+
 			"a blueprint can do there only what its author may do", author.GetName(), list(rights), program.Export.Cluster, target)
 	})
@@ -146,10 +150,10 @@ func (d *denials) rejection() error {
 	if len(d.causes) == 0 {
 		return nil
 	}
-	return &apierrors.StatusError{ErrStatus: metav1.Status{
+	return &registry.MissingRightsError{Missing: d.missing, StatusError: &apierrors.StatusError{ErrStatus: metav1.Status{
 		Status: metav1.StatusFailure, Code: http.StatusForbidden, Reason: metav1.StatusReasonForbidden, Message: strings.Join(d.sentences, "; "),
 		Details: &metav1.StatusDetails{Group: v1alpha1.GroupVersion.Group, Kind: "resourcegraphdefinitions", Causes: d.causes},
-	}}
+	}}}
 }
 
 // kropLacks names plane, resources and verbs, and what to apply.

@@ -177,6 +177,14 @@ func (k *Kind) Normalize(ctx context.Context, object, old *unstructured.Unstruct
 	return k.strategy.ValidateUpdate(ctx, object, old)
 }
 
+// Prepare prunes an object and fills in its defaults, as decoding a request does. It returns the fields that the kind doesn't have.
+func (k *Kind) Prepare(object *unstructured.Unstructured) (unknown []string, err error) {
+	if unknown, err = k.schema.coerce(object, coercion{reportUnknown: true}); err == nil {
+		k.schema.Default(object)
+	}
+	return unknown, err
+}
+
 // NormalizeStatus is Normalize for the status that krop gives an object after the store has validated what the user has sent. Nothing
 // else is looked at: no rule of the kind reads status, since its author can't write one there.
 func (k *Kind) NormalizeStatus(object, old *unstructured.Unstructured) field.ErrorList {

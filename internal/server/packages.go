@@ -1,0 +1,54 @@
+package server
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apiserver/pkg/registry/rest"
+
+	"go.opendefense.cloud/krop/internal/dialer"
+	"go.opendefense.cloud/krop/internal/packagekind"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/registry/kind"
+)
+
+// openPackages needs the storages of the kinds that packages install, so its row comes after theirs.
+func openPackages(_ context.Context, h *home, store *kind.Store) (parts, error) {
+	options, planes := h.config.Options, h.kcp.planes
+	allowed, err := dialer.Parse(options.AllowedAddresses)
+	if err != nil {
+		return parts{}, err
+	}
+	installable := map[string]packagekind.Installable{}
+	for _, name := range []string{"Function", "ResourceGraphDefinition", "Operation"} {
+		storage, isOpen := h.storages[name].(rest.StandardStorage)
+		if !isOpen {
+			return parts{}, fmt.Errorf("its row must come after that of %s", name)
+		}
+		installable[name] = packagekind.Installable{Kind: h.stores[name].Kind, Storage: storage, Records: h.records(h.stores[name])}
+	}
+	controller := packagekind.New(packagekind.Config{
+		Packages: h.records(store), Contents: h.storage.Blobs(h.export.Cluster, v1alpha1.GroupVersion.WithResource(v1alpha1.PackageContents).GroupResource()),
+		Installable: installable, Instances: h.countInstances, Planes: planes, Allowed: allowed, Providers: h.kcp.publisher,
+		OwnUser: func(ctx context.Context, provider logicalcluster.Name, target v1alpha1.Target, host v1alpha1.HostKey) (string, error) {
+			return planes.On(host).User(ctx, target, v1alpha1.ExportKey{Cluster: provider})
+		},
+		Owns: h.leases.Owns, Events: h.events, Limits: options.Limits, GracePeriod: options.ProviderGracePeriod,
+	})
+	storage := packagekind.NewREST(controller, store)
+	return parts{storage: storage, status: registry.NewStatusREST(storage), run: controller.Run}, nil
+}
+
+// countInstances is 0 for a blueprint that has no storage here. The deletion of a blueprint counts again.
+func (h *home) countInstances(ctx context.Context, export v1alpha1.ExportKey) (int, error) {
+	if served := h.catalog.Storage(export); served != nil {
+		instances, err := served.Records.List(ctx)
+		return len(instances), err
+	}
+	if h.catalog.Loading(export) {
+		return 0, registry.TryAgain("the blueprints are still being loaded")
+	}
+	return 0, nil
+}

@@ -1,0 +1,340 @@
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    controller-gen.kubebuilder.io/version: v0.21.0
+  name: packages.krop.opendefense.cloud
+spec:
+  group: krop.opendefense.cloud
+  names:
+    categories:
+    - krop
+    kind: Package
+    listKind: PackageList
+    plural: packages
+    singular: package
+  scope: Cluster
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: .status.version
+      name: Version
+      type: string
+    - jsonPath: .status.revision
+      name: Revision
+      type: integer
+    - jsonPath: .status.conditions[?(@.type=="Ready")].status
+      name: Ready
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    - jsonPath: .spec.source
+      name: Source
+      priority: 1
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].message
+      name: Message
+      priority: 1
+      type: string
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: |-
+          Package installs blueprints, Functions and Operations from an OCI registry in this workspace, with the packages that they depend on.
+          krop chooses the versions when the spec changes, and keeps their content.
+        properties:
+          apiVersion:
+            description: |-
+              APIVersion defines the versioned schema of this representation of an object.
+              Servers should convert recognized schemas to the latest internal value, and
+              may reject unrecognized values.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            type: string
+          kind:
+            description: |-
+              Kind is a string value representing the REST resource this object represents.
+              Servers may infer this from the endpoint the client submits requests to.
+              Cannot be updated.
+              In CamelCase.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: spec says what to install.
+            properties:
+              ca:
+                description: ca has certificates in PEM format that verify the registry,
+                  in addition to those of krop's system.
+                maxLength: 32768
+                type: string
+              publicKey:
+                description: publicKey is a key of cosign in PEM format. The package
+                  and all of its dependencies must be signed with it.
+                maxLength: 4096
+                type: string
+              pullSecretRef:
+                description: pullSecretRef names a Secret of this workspace, as kubectl
+                  create secret docker-registry makes it. The author must be allowed
+                  to read it.
+                properties:
+                  name:
+                    description: name of the Secret.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    type: string
+                  namespace:
+                    description: namespace of the Secret.
+                    maxLength: 63
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    type: string
+                required:
+                - name
+                - namespace
+                type: object
+              source:
+                description: source is the repository, with its registry and without
+                  a tag. krop's administrator has to allow the registry's address.
+                maxLength: 512
+                minLength: 1
+                type: string
+              version:
+                description: |-
+                  version is a semantic version, a range such as ^1.2, or a digest. krop takes the highest version that all Packages of the workspace
+                  accept. It looks for a newer one only when the spec changes.
+                maxLength: 256
+                minLength: 1
+                type: string
+            required:
+            - source
+            - version
+            type: object
+          status:
+            description: status says what is installed, and what it waits for.
+            properties:
+              author:
+                description: author is the user who has caused the current revision.
+                  krop installs it with that user's rights. kcp names the user since
+                  v0.33.
+                properties:
+                  extra:
+                    additionalProperties:
+                      items:
+                        type: string
+                      type: array
+                    description: extra is what else the authenticator has said.
+                    type: object
+                  groups:
+                    description: groups of the user.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  uid:
+                    description: uid of the user.
+                    type: string
+                  username:
+                    description: username of the user.
+                    type: string
+                required:
+                - username
+                type: object
+              conditions:
+                description: 'conditions: Ready. While that is false, also Reconciling
+                  or Stalled.'
+                items:
+                  description: Condition contains details for one aspect of the current
+                    state of this API Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: |-
+                        lastTransitionTime is the last time the condition transitioned from one status to another.
+                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: |-
+                        message is a human readable message indicating details about the transition.
+                        This may be an empty string.
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: |-
+                        observedGeneration represents the .metadata.generation that the condition was set based upon.
+                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
+                        with respect to the current state of the instance.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      description: |-
+                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
+                        Producers of specific condition types may define expected values and meanings for this field,
+                        and whether the values are considered a guaranteed API.
+                        The value should be a CamelCase string.
+                        This field may not be empty.
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      maxLength: 316
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              objects:
+                description: objects of the current revision in the order of their
+                  installation, and those of earlier ones that stay.
+                items:
+                  description: PackageObject is a blueprint, a Function or an Operation
+                    of a package.
+                  properties:
+                    command:
+                      description: command gives the object what it needs.
+                      type: string
+                    kind:
+                      description: kind of the object.
+                      type: string
+                    message:
+                      description: message explains the state.
+                      type: string
+                    name:
+                      description: name of the object.
+                      type: string
+                    package:
+                      description: package that has it.
+                      type: string
+                    state:
+                      description: state is Installed, Modified, NotReady, Pending,
+                        Blocked or Kept.
+                      type: string
+                  required:
+                  - kind
+                  - name
+                  - package
+                  - state
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
+              observedGeneration:
+                description: observedGeneration is the generation that the conditions
+                  speak of.
+                format: int64
+                type: integer
+              providerLostAt:
+                description: providerLostAt is when krop has first seen that this
+                  workspace is being deleted, or no longer uses krop.
+                format: date-time
+                type: string
+              revision:
+                description: revision is the number of the current revision.
+                format: int64
+                type: integer
+              revisions:
+                description: revisions that krop keeps, the current one last.
+                items:
+                  description: PackageRevision pins a package and its dependencies.
+                  properties:
+                    cause:
+                      description: cause says how the revision came about, if not
+                        by a change of the spec.
+                      type: string
+                    created:
+                      description: created is when krop has chosen these versions.
+                      format: date-time
+                      type: string
+                    number:
+                      description: number counts the revisions of this Package.
+                      format: int64
+                      type: integer
+                    packages:
+                      description: packages, each after those that it depends on.
+                        The last one is the Package's own.
+                      items:
+                        description: PinnedPackage is one version of a package.
+                        properties:
+                          dependsOn:
+                            additionalProperties:
+                              type: string
+                            description: dependsOn has the version, range or digest
+                              that it needs of other packages, by their names.
+                            type: object
+                          digest:
+                            description: digest of its manifest.
+                            type: string
+                          name:
+                            description: name identifies the package in the workspace.
+                            type: string
+                          signedBy:
+                            description: signedBy has the fingerprints of the keys
+                              whose signatures krop has verified.
+                            items:
+                              type: string
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          size:
+                            description: size is how many bytes krop stores of it.
+                            format: int64
+                            type: integer
+                          source:
+                            description: source is the repository that it came from.
+                            type: string
+                          version:
+                            description: version of the package.
+                            type: string
+                        required:
+                        - digest
+                        - name
+                        - size
+                        - source
+                        - version
+                        type: object
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    sequence:
+                      description: sequence orders the revisions of all Packages of
+                        the workspace. The latest one decides the version of what
+                        they share.
+                      format: int64
+                      type: integer
+                  required:
+                  - created
+                  - number
+                  - packages
+                  - sequence
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
+              version:
+                description: version of the package in the current revision.
+                type: string
+            type: object
+        required:
+        - spec
+        type: object
+    served: true
+    storage: true
+    subresources:
+      status: {}

@@ -1,0 +1,122 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+	"k8s.io/cli-runtime/pkg/printers"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+var (
+	packageKind      = v1alpha1.GroupVersion.WithKind("Package")
+	packageResources = v1alpha1.GroupVersion.WithResource("packages")
+)
+
+// namesPackage says whether the arguments are like package/NAME or package NAME.
+func namesPackage(args []string) bool {
+	resource, _, _ := strings.Cut(strings.ToLower(args[0]), "/")
+	resource, _, _ = strings.Cut(resource, ".")
+	return resource == "package" || resource == packageResources.Resource
+}
+
+func installedPackage(kubectl *genericclioptions.ConfigFlags, args []string) (*v1alpha1.Package, error) {
+	found, _, err := find(kubectl, args)
+	if err != nil {
+		return nil, err
+	}
+	if len(found) != 1 {
+		return nil, fmt.Errorf("name one Package: there are %d", len(found))
+	}
+	object, _ := found[0].Object.(*unstructured.Unstructured)
+	if object == nil || object.GroupVersionKind() != packageKind {
+		return nil, fmt.Errorf("%s is not a Package of krop", found[0].ObjectName())
+	}
+	installed := &v1alpha1.Package{}
+	return installed, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, installed)
+}
+
+func rollBackPackage(ctx context.Context, out io.Writer, kubectl *genericclioptions.ConfigFlags, args []string, to int64) error {
+	installed, err := installedPackage(kubectl, args)
+	if err != nil {
+		return err
+	}
+	target, err := packageRollbackTarget(installed, to)
+	if err != nil {
+		return err
+	}
+	patch, err := json.Marshal(map[string]metav1.ObjectMeta{"metadata": {
+		UID: installed.UID, Annotations: map[string]string{v1alpha1.AnnotationRollbackTo: strconv.FormatInt(target.Number, 10)},
+	}})
+	if err != nil {
+		return err
+	}
+	client, err := blueprintClient(kubectl)
+	if err != nil {
+		return err
+	}
+	if _, err := client.Resource(packageResources).Patch(ctx, installed.Name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(out, "package/%s rolled back to the content of revision %d: %s\n", installed.Name, target.Number, versionsIn(target))
+	return err
+}
+
+// packageRollbackTarget is by default the latest revision with another version of the package itself, or else the one before the current.
+func packageRollbackTarget(installed *v1alpha1.Package, to int64) (*v1alpha1.PackageRevision, error) {
+	revisions := installed.Status.Revisions
+	for i, revision := range slices.Backward(revisions) {
+		if revision.Number == to || to == 0 && revision.Root().Digest != installed.Status.Current().Root().Digest {
+			return &revisions[i], nil
+		}
+	}
+	switch {
+	case to != 0:
+		return nil, fmt.Errorf("there is no revision %d: see krop rollout history package/%s", to, installed.Name)
+	case len(revisions) < 2:
+		return nil, fmt.Errorf("package/%s has no earlier revision", installed.Name)
+	default:
+		return &revisions[len(revisions)-2], nil
+	}
+}
+
+func printPackageHistory(out io.Writer, kubectl *genericclioptions.ConfigFlags, args []string, number int64) error {
+	installed, err := installedPackage(kubectl, args)
+	if err != nil {
+		return err
+	}
+	if number != 0 {
+		revision, err := packageRollbackTarget(installed, number)
+		if err != nil {
+			return err
+		}
+		return printYAML(out, revision)
+	}
+	table := printers.GetNewTabWriter(out)
+	fmt.Fprintln(table, "REVISION\tAGE\tPACKAGES\tCAUSE")
+	for _, revision := range slices.Backward(installed.Status.Revisions) {
+		fmt.Fprintf(table, "%d\t%s\t%s\t%s\n", revision.Number, duration.HumanDuration(metav1.Now().Sub(revision.Created.Time)), versionsIn(&revision), revision.Cause)
+	}
+	return table.Flush()
+}
+
+// versionsIn begins with the package itself.
+func versionsIn(revision *v1alpha1.PackageRevision) string {
+	var versions []string
+	for _, pin := range slices.Backward(revision.Packages) {
+		versions = append(versions, pin.Name+" "+pin.Version)
+	}
+	return strings.Join(versions, ", ")
+}
