@@ -9,6 +9,7 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/klog/v2"
 
@@ -113,7 +114,7 @@ func (f *follower) reconcile(running context.Context, p *v1alpha1.Package, chose
 		return err
 	case errors.Is(err, errNoContent):
 		setReady(p, v1alpha1.ReasonBlocked, err.Error())
-	case err != nil && !errors.Is(err, errWaiting) && readyOf(p).Status != "True":
+	case err != nil && !errors.Is(err, errWaiting) && readyOf(p).Status != metav1.ConditionTrue:
 		reason := v1alpha1.ReasonInstalling
 		if p.DeletionTimestamp != nil {
 			reason = v1alpha1.ReasonDeleting

@@ -72,7 +72,7 @@ func (in *installation) installItem(ctx context.Context, it *item) v1alpha1.Pack
 	written, err := in.write(in.asAuthor(ctx), it, nil)
 	switch {
 	case err == nil:
-		klog.FromContext(ctx).V(1).Info("object of a package written", "kind", it.kind, "name", it.name, "version", it.from.Version)
+		klog.FromContext(ctx).Info("object of a package written", "object", it.String(), "revision", in.p.Status.Revision)
 		in.live[it.objectKey] = written
 		return in.rowOfWritten(it)
 	case !isRejection(err):

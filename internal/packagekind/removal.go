@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -164,5 +165,8 @@ func (in *installation) remove(ctx context.Context, key objectKey) (isGone bool,
 		_, isGone, err = in.Installable[key.kind].Storage.Delete(in.asAuthor(ctx), key.name, unforced, metav1.NewPreconditionDeleteOptions(string(live.GetUID())))
 		return err
 	})
+	if err == nil {
+		klog.FromContext(ctx).Info("object of a package deleted", "object", key.String())
+	}
 	return isGone || apierrors.IsNotFound(err), err
 }

@@ -22,7 +22,9 @@ var logKeys = map[string]bool{
 	"host":      true, // of a provider
 	"instances": true, // how many
 	"manager":   true, // field manager of a change
+	"object":    true, // of a package
 	"operation": true, // of a provider
+	"package":   true, // of a provider
 	"path":      true, // of a request
 	"prefix":    true, // in etcd
 	"replica":   true,
