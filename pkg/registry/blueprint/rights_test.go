@@ -116,6 +116,9 @@ func TestABlueprintCanDoInItsWorkspaceOnlyWhatItsAuthorMayDo(t *testing.T) {
 	if !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), `user "alice" may not get, list, watch, create, update, patch, delete secrets in the workspace provider1`) {
 		t.Errorf("got %v, want Forbidden that names user, verbs and resource", err)
 	}
+	if forbidden, is := errors.AsType[*registry.MissingRightsError](err); !is || forbidden.Missing[0].User != "alice" {
+		t.Errorf("got %#v, want the rights that alice lacks", err)
+	}
 	if causes := causes(err); len(causes) != 1 || causes[0].Field != "spec.resources[providersecrets]" {
 		t.Errorf("causes: %+v", causes)
 	}
