@@ -243,7 +243,7 @@ func (a *admission) checkRight(ctx context.Context, each use, host string, right
 	planes := a.Planes.On(export.Host(host))
 	if author := registry.AuthorFrom(ctx); author != nil && target == v1alpha1.TargetProvider {
 		denied, err := planes.DeniedTo(ctx, author, export, []plane.Right{right})
-		if err := a.lacks(each.at, fmt.Sprintf("user %q", author.GetName()), denied, err, "an Operation can do in this workspace only what its author may do"); err != nil {
+		if err := a.lacks(each.at, registry.MissingRights{Target: target, User: author.GetName(), Rights: denied}, err, "an Operation can do in this workspace only what its author may do"); err != nil {
 			return err
 		}
 	}
@@ -253,7 +253,8 @@ func (a *admission) checkRight(ctx context.Context, each use, host string, right
 		}
 	}
 	denied, err := planes.Denied(ctx, target, export, []plane.Right{right})
-	return a.lacks(each.at, "krop's user", denied, err, fmt.Sprintf("grant it by a role like those that `krop manifests %s` prints", target))
+	missing := registry.MissingRights{Target: target, Host: export.Host(host), Rights: denied}
+	return a.lacks(each.at, missing, err, fmt.Sprintf("grant it by a role like those that `krop manifests %s` prints", target))
 }
 
 // checkMayWriteBlueprint keeps an Operation from reaching consumers and hosts for somebody whose blueprints could not.
@@ -273,16 +274,23 @@ func (a *admission) checkMayWriteBlueprint(ctx context.Context) error {
 		return nil
 	}
 	denied, err := a.Planes.DeniedTo(ctx, author, v1alpha1.ExportKey{Cluster: a.op.provider}, []plane.Right{right})
-	return a.lacks(at, fmt.Sprintf("user %q", author.GetName()), denied, err, "only authors of blueprints reach consumers and hosts")
+	return a.lacks(at, registry.MissingRights{Target: v1alpha1.TargetProvider, User: author.GetName(), Rights: denied}, err, "only authors of blueprints reach consumers and hosts")
 }
 
-func (a *admission) lacks(at *field.Path, who string, denied []plane.Right, err error, advice string) error {
+func (a *admission) lacks(at *field.Path, missing registry.MissingRights, err error, advice string) error {
+	who := "krop's user"
+	if missing.User != "" {
+		who = fmt.Sprintf("user %q", missing.User)
+	}
 	if err != nil {
 		return registry.Unavailable("the rights of "+who+" can't be read now", err)
 	}
-	if len(denied) == 0 {
+	if len(missing.Rights) == 0 {
 		return nil
 	}
-	return apierrors.NewForbidden(a.Operations.Main.DefaultQualifiedResource, a.op.Name,
-		fmt.Errorf("%s: %s may not %s %s; %s", at, who, strings.Join(denied[0].Verbs, ", "), denied[0].GroupResource, advice))
+	right := missing.Rights[0]
+	why := fmt.Errorf("%s: %s may not %s %s; %s", at, who, strings.Join(right.Verbs, ", "), right.GroupResource, advice)
+	return &registry.MissingRightsError{
+		StatusError: apierrors.NewForbidden(a.Operations.Main.DefaultQualifiedResource, a.op.Name, why), Missing: []registry.MissingRights{missing},
+	}
 }

@@ -167,7 +167,11 @@ func (a *attempt) findInstance(ctx context.Context, wanted v1alpha1.RunObject) e
 	if a.served == nil {
 		return skip("the Operation is no longer for instances")
 	}
-	instance, err := a.served.Records.Get(ctx, v1alpha1.InstanceKey{Cluster: logicalcluster.Name(wanted.Cluster), Namespace: wanted.Namespace, Name: wanted.Name})
+	get := a.served.Records.Get
+	if a.run.object == nil { // a new part, whose instance the cache has just listed
+		get = a.served.Records.GetCached
+	}
+	instance, err := get(ctx, v1alpha1.InstanceKey{Cluster: logicalcluster.Name(wanted.Cluster), Namespace: wanted.Namespace, Name: wanted.Name})
 	switch {
 	case apierrors.IsNotFound(err), err == nil && instance.GetUID() != wanted.UID:
 		return skip("the instance is gone")

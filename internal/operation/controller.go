@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/utils/clock"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/internal/function"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -35,12 +36,6 @@ type Functions interface {
 	Exists(ctx context.Context, key v1alpha1.FunctionKey) (bool, error)
 }
 
-// Providers knows what has become of providers' workspaces. *kcp.Client is one. Both methods return false if they can't tell.
-type Providers interface {
-	IsEnding(ctx context.Context, cluster logicalcluster.Name) bool
-	HasLeft(ctx context.Context, cluster logicalcluster.Name) bool
-}
-
 // Config is what a Controller is made from.
 type Config struct {
 	// Export is krop's own. Operations and Runs are the stores of the two kinds.
@@ -55,7 +50,7 @@ type Config struct {
 	Planes    *plane.Set
 	Claims    registry.AcceptedClaims
 	Functions Functions
-	Providers Providers
+	Providers deletion.Providers
 	// Owns says whether this replica runs the Operations of a workspace.
 	Owns   func(logicalcluster.Name) bool
 	Events *events.Recorder

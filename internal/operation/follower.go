@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -44,7 +45,7 @@ type session struct {
 
 	workers
 	changes
-	provider providerState
+	provider deletion.Provider
 	// request is the annotation for which the runs were loaded, and loadedAt when that was.
 	request  string
 	loadedAt time.Time
@@ -107,7 +108,7 @@ func (f *follower) newSession(ctx, running context.Context, op *v1alpha1.Operati
 	if err != nil {
 		return nil, err
 	}
-	s := &session{executor: &executor{Controller: f.Controller, op: &compiled{Operation: op}, keys: keys}, wake: f.loop.Wake}
+	s := &session{executor: &executor{Controller: f.Controller, op: &compiled{Operation: op, provider: f.key.Cluster}, keys: keys}, wake: f.loop.Wake}
 	s.known, s.working, s.removals = map[string]*v1alpha1.OperationRun{}, map[string]*worker{}, make(slots, maxRemovals)
 	s.running, s.stop = context.WithCancel(running)
 	return s, nil

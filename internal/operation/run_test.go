@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	fnv1 "github.com/crossplane/function-sdk-go/proto/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -254,4 +255,18 @@ func TestAHangingFunctionDelaysNoOtherProvider(t *testing.T) {
 	s.await("Running Succeeded", s.states)
 	close(released)
 	s.await("Succeeded Succeeded"+strings.Repeat(" db:Succeeded", slots+2), s.states)
+}
+
+func TestOfTwoWritersOfARunTheSecondFails(t *testing.T) {
+	s := prepare(t)
+	s.create("")
+	runs := s.controller.runs
+	first := newRun(s.operation(), "run", v1alpha1.TriggerOnce, s.clock.Now())
+	s.must(runs.save(s.ctx, first))
+	s.equal(apierrors.IsAlreadyExists(runs.save(s.ctx, newRun(s.operation(), "run", v1alpha1.TriggerOnce, s.clock.Now()))), true)
+	second, err := runs.get(s.ctx, provider, "run")
+	s.must(err)
+	first.Status.State, second.Status.State = v1alpha1.RunSucceeded, v1alpha1.RunFailed
+	s.must(runs.save(s.ctx, first))
+	s.equal([]any{apierrors.IsConflict(runs.save(s.ctx, second)), s.states(), s.runs()[0].UID}, []any{true, "Succeeded", second.UID})
 }

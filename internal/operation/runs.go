@@ -15,6 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/selection"
 	"k8s.io/apimachinery/pkg/types"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
+	"k8s.io/apiserver/pkg/registry/rest"
+	"k8s.io/apiserver/pkg/storage"
+	storageerrors "k8s.io/apiserver/pkg/storage/errors"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -34,7 +37,7 @@ func newRun(op *v1alpha1.Operation, name string, trigger v1alpha1.RunTrigger, at
 	return &storedRun{OperationRun: &v1alpha1.OperationRun{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "OperationRun"},
 		ObjectMeta: metav1.ObjectMeta{
-			Name: name, Labels: map[string]string{v1alpha1.LabelOperation: op.Label()},
+			Name: name, Generation: 1, Labels: map[string]string{v1alpha1.LabelOperation: op.Label()},
 			Annotations: map[string]string{v1alpha1.AnnotationCluster: logicalcluster.From(op).String()},
 		},
 		Spec:   v1alpha1.OperationRunSpec{Operation: op.Name, OperationUID: op.UID, Trigger: trigger, Time: metav1.NewMicroTime(at)},
@@ -75,33 +78,33 @@ func (s runStore) get(ctx context.Context, provider logicalcluster.Name, name st
 	return runOf(object)
 }
 
-// save stores the status, with the run if that is new. It fails with AlreadyExists or Conflict if another replica was faster.
-func (s runStore) save(ctx context.Context, run *storedRun) (err error) {
-	var saved *unstructured.Unstructured
+// save stores a run. It fails with AlreadyExists or Conflict if another replica was faster.
+//
+// It writes to the storage itself. The store would drop the status of a new run, and spend half of the time on validating what has a type.
+func (s runStore) save(ctx context.Context, run *storedRun) error {
+	ctx, store := inWorkspace(ctx, run), s.store.Main
+	key, err := store.KeyFunc(ctx, run.Name)
+	if err != nil {
+		return err
+	}
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(run.OperationRun)
+	if err != nil {
+		return err
+	}
+	next, saved := &unstructured.Unstructured{Object: fields}, registry.AsObject(store.NewFunc())
 	if run.object == nil {
-		saved, err = s.create(ctx, run.OperationRun)
-	} else if saved, err = withStatus(run.object, &run.Status); err == nil {
-		saved, err = s.records.Record(ctx, run.object, saved)
+		rest.FillObjectMetaSystemFields(next)
+		err = storageerrors.InterpretCreateError(store.Storage.Create(ctx, key, next, saved, 0, false), store.DefaultQualifiedResource, run.Name)
+	} else {
+		unchanged := &storage.Preconditions{ResourceVersion: new(run.object.GetResourceVersion())}
+		replace := func(runtime.Object, storage.ResponseMeta) (runtime.Object, *uint64, error) { return next, nil, nil }
+		err = store.Storage.GuaranteedUpdate(ctx, key, saved, false, unchanged, replace, false, run.object.DeepCopy())
+		err = storageerrors.InterpretUpdateError(err, store.DefaultQualifiedResource, run.Name)
 	}
 	if err == nil {
 		run.object, run.UID, run.CreationTimestamp = saved, saved.GetUID(), saved.GetCreationTimestamp()
 	}
 	return err
-}
-
-// create stores a run with its status, which a create otherwise drops.
-func (s runStore) create(ctx context.Context, run *v1alpha1.OperationRun) (*unstructured.Unstructured, error) {
-	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(run)
-	if err != nil {
-		return nil, err
-	}
-	status := fields["status"]
-	mutation := &registry.Mutation{Store: s.store.Main, Mutate: func(_ context.Context, object, _ *unstructured.Unstructured) error {
-		object.Object["status"] = status
-		return nil
-	}}
-	created, err := mutation.Create(kind.WithInternal(inWorkspace(ctx, run)), &unstructured.Unstructured{Object: fields}, nil, &metav1.CreateOptions{})
-	return registry.AsObject(created), err
 }
 
 // of lists the runs of an Operation that are not part of another.
