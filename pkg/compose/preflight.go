@@ -149,7 +149,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 	} else {
 		for i := range rows {
 			row := &rows[i]
-			if row.Name != "" && w.isToBeCreated(*row) && (row.State == v1alpha1.StateApplied || row.State == v1alpha1.StateReady) {
+			if row.Name != "" && w.isToBeWritten(*row) && (row.State == v1alpha1.StateApplied || row.State == v1alpha1.StateReady) {
 				row.State, row.WaitingFor, row.Message = v1alpha1.StatePending, "", engine.Describe(*row)+" "+engine.NotWrittenYet
 			}
 		}
@@ -161,8 +161,8 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 	return result, nil
 }
 
-// isToBeCreated says whether the row describes the result of a dry run that no existing child has led to.
-func (w *work) isToBeCreated(row v1alpha1.ComposedResource) bool {
-	state := w.child(row.Key())
-	return state.replaces || row.UID == "" && state.attempts > 0
+// isToBeWritten says whether the row describes the result of a dry run. The request may end before the child is written, and
+// until then the stored instance must not count as ready.
+func (w *work) isToBeWritten(row v1alpha1.ComposedResource) bool {
+	return w.child(row.Key()).attempts > 0
 }

@@ -263,3 +263,23 @@ func TestAJobThatIsCleanedUpSuggestsRunOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInstanceIsNotReadyBetweenItsUpdateAndThatOfItsChild(t *testing.T) {
+	f := newFixture(t, only(`
+  - {id: changed, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: changed}, data: {value: "${schema.spec.value}"}}}
+  - {id: same, template: {apiVersion: v1, kind: Secret, metadata: {name: same}, stringData: {value: constant}}}`), map[string]any{"value": "one"})
+	f.write()
+	f.change(map[string]any{"token": "unused"})
+	if stored := f.admit().Instance; condition(t, stored, v1alpha1.ConditionReady) != "True" {
+		t.Error("an update that changes no child has ended Ready")
+	}
+	f.change(map[string]any{"value": "two"})
+	stored := f.admit().Instance
+	expectStates(t, stored, map[string]v1alpha1.State{"changed": v1alpha1.StatePending, "same": v1alpha1.StateReady})
+	if ready := condition(t, stored, v1alpha1.ConditionReady); ready != "False" {
+		t.Errorf("Ready is %s while the child has the old value", ready)
+	}
+	if ready := condition(t, f.apply().Instance, v1alpha1.ConditionReady); ready != "True" {
+		t.Errorf("Ready is %s after the child was written", ready)
+	}
+}
