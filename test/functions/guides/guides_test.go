@@ -1,0 +1,96 @@
+package guides
+
+import (
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"go.opendefense.cloud/krop/test/testbed"
+)
+
+func TestLongFunctionsOnThePlayground(t *testing.T) {
+	r := startPlayground(t)
+	for name, play := range map[string]func(reader){
+		"the guide for Crossplane's users": followCrossplane,
+		"the guide to functions":           followFunctions,
+		"a public Composition":             servePublicComposition,
+	} {
+		t.Run(name, func(t *testing.T) { play(reader{t, r.checkout, r.folder, r.ports}) })
+	}
+}
+
+func followCrossplane(r reader) {
+	const page = "crossplane.md"
+	contains(r.t, r.types("provider", r.block(page, "krop import")), "kind: Deployment", "replicas: 2")
+	contains(r.t, r.types("provider", r.block(page, "provider.kubeconfig"), r.block(page, "consumer.kubeconfig")), "website/blog", "deployment/blog-")
+	r.types("consumer", "kubectl wait --for=jsonpath={.status.available}=2 website/blog", "kubectl wait --for=condition=Ready website/blog")
+	contains(r.t, r.types("provider", "krop tree rgd/websites.example.org"), "function/go-templating", "function/patch-and-transform")
+}
+
+func followFunctions(r reader) {
+	const page = "functions.md"
+	background, render, _ := strings.Cut(r.block(page, "go run"), " &\n")
+	words := strings.Fields(background) // go run PACKAGE ... ADDRESS
+	r.start(r.goRun(words[2], filepath.Join(r.t.TempDir(), "function"), words[3:]...))
+	for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+		connection, err := net.Dial("tcp", words[len(words)-1])
+		if err == nil {
+			must(r.t, connection.Close())
+			break
+		} else if time.Now().After(deadline) {
+			r.t.Fatal(err)
+		}
+	}
+	contains(r.t, r.types("provider", render), "10.0.0.128/25")
+	contains(r.t, r.types("provider", r.block(page, "provider.kubeconfig"), r.block(page, "consumer.kubeconfig")), "network/office", "ACTIVE", "printers", "staff")
+}
+
+// servePublicComposition imports the example of function-patch-and-transform that chains both functions, and upgrades one to a broken version.
+func servePublicComposition(r reader) {
+	const xrs = "xrs.example.crossplane.io"
+	module, err := testbed.FunctionModule(testbed.PatchAndTransform)
+	must(r.t, err)
+	must(r.t, os.Symlink(filepath.Join(module, "example", "multistep"), filepath.Join(r.folder, "public")))
+	must(r.t, os.Symlink(filepath.Join(r.checkout, "test", "functions", "testdata"), filepath.Join(r.folder, "testdata")))
+	r.types("host", "kubectl apply -f testdata/buckets-host.yaml", "kubectl wait --for=condition=Established crd --all")
+	r.types("provider", "krop import -f testdata/buckets-xrd.yaml -f public/composition.yaml --schemas testdata/buckets-host.yaml | kubectl apply -f -",
+		"kubectl wait --for=condition=Ready rgd/"+xrs)
+	consumers := []string{"consumer", "consumer2"}
+	for _, consumer := range consumers {
+		r.types(consumer, "krop bind --timeout=2m root:provider:"+xrs, "kubectl apply -f public/xr.yaml")
+	}
+	// What Crossplane's provider would do.
+	r.types("host", `kubectl patch $(kubectl get -o name buckets,bucketacls) --type=merge -p '{"status":{"conditions":[{"type":"Ready","status":"True"}]}}'`)
+	areReady := func() {
+		for _, consumer := range consumers {
+			r.types(consumer, "kubectl wait --for=condition=Ready xr/example-xr")
+		}
+	}
+	areReady()
+	const versions = "kubectl get buckets,bucketacls -o jsonpath={.items[*].metadata.resourceVersion}"
+	before := r.types("host", versions)
+
+	// With this option, it fails on every template.
+	broken, err := testbed.StartFunction(r.t.Context(), testbed.FunctionOptions{Program: testbed.GoTemplating, Flags: []string{"--default-options=missingkey=explode"}})
+	must(r.t, err)
+	r.t.Cleanup(func() { must(r.t, broken.Close()) })
+	r.types("provider", "kubectl apply -f - <<END\n"+broken.Manifest("go-templating-2")+"END",
+		"kubectl patch rgd "+xrs+` --type=json -p '[{"op":"replace","path":"/spec/pipeline/steps/1/function","value":"go-templating-2"}]'`)
+	contains(r.t, r.types("provider", "! krop rollout status --timeout=2m rgd/"+xrs), "revision 2 has stopped", "cannot apply template options")
+	var tried string
+	for _, consumer := range consumers {
+		tried += r.types(consumer, "kubectl get xr example-xr -o jsonpath={.status.composition.rejected.revision}")
+	}
+	if areReady(); tried != "2" {
+		r.t.Errorf("the revisions that instances have tried are %q, want one", tried)
+	}
+
+	contains(r.t, r.types("provider", "krop rollback rgd/"+xrs, "krop rollout status --timeout=2m rgd/"+xrs), "successfully rolled out")
+	areReady()
+	if after := r.types("host", versions); len(strings.Fields(before)) != 4 || after != before {
+		r.t.Errorf("the children had the versions %s, and have %s", before, after)
+	}
+}
