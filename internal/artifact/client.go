@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/google/go-containerregistry/pkg/name"
+
+	"go.opendefense.cloud/krop/internal/dialer"
 )
 
 const (
@@ -87,15 +89,20 @@ func (g guard) RoundTrip(request *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	response, err := g.connections.RoundTrip(request)
-	if err == nil {
+	if errors.Is(err, dialer.ErrNotAllowed) && !isPing(request) {
+		return nil, errReferral
+	} else if err == nil {
 		response.Body = http.MaxBytesReader(nil, response.Body, maxAnswerBytes+1)
 	}
 	return response, err
 }
 
+// isPing finds the first request to a registry.
+func isPing(request *http.Request) bool { return request.Response == nil && request.URL.Path == "/v2/" }
+
 func (g guard) check(request *http.Request) error {
 	if request.URL.Scheme != "https" && !g.options.PlainHTTP {
-		if request.Response == nil && request.URL.Path == "/v2/" {
+		if isPing(request) {
 			return errors.ErrUnsupported // the fallback: the error of HTTPS is the one to report
 		}
 		return ErrPlaintext

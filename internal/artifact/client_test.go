@@ -204,7 +204,7 @@ func TestErrorsTellOutagesFromWrongInput(t *testing.T) {
 		"longer layer":         {"/base/blobs/", text(strings.Repeat("x", 1000)), ErrDamaged},
 		"huge manifest":        {"/base/manifests/", text(strings.Repeat(" ", maxManifestBytes+1)), errTooLarge},
 		"endless empty pages":  {"/base/tags/", pagesOf(2*maxPages, 0), errTooLarge},
-		"redirect elsewhere":   {"/blobs/", redirect(elsewhere.URL), dialer.ErrNotAllowed},
+		"redirect elsewhere":   {"/blobs/", redirect(elsewhere.URL), errReferral},
 		"redirect without TLS": {"/blobs/", redirect("http://" + elsewhere.address()), ErrPlaintext},
 		"redirect to itself":   {"/blobs/", redirect(s.URL), errRedirects},
 		"moved tag":            {"/base/manifests/1.0.0", text(string(other.Manifest)), nil},

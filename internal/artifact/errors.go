@@ -31,6 +31,7 @@ var (
 	ErrUnsigned = errors.New("no valid signature of the key")
 
 	errTooLarge  = errors.New("the registry's answer is too large")
+	errReferral  = fmt.Errorf("the registry redirects to another server, or names a token server: %w", dialer.ErrNotAllowed)
 	errRedirects = errors.New("the registry redirects too often")
 	errRejected  = errors.New("the registry rejects the request")
 )
@@ -52,7 +53,7 @@ func printable(text string) string {
 
 // explain replaces the error of a request. The library's own texts quote answers and addresses, which can hold tokens.
 func explain(err error) error {
-	for _, own := range []error{dialer.ErrNotAllowed, errTooLarge, ErrPlaintext, errRedirects, context.Canceled} {
+	for _, own := range []error{errReferral, dialer.ErrNotAllowed, errTooLarge, ErrPlaintext, errRedirects, context.Canceled} {
 		if errors.Is(err, own) {
 			return own
 		}

@@ -183,7 +183,7 @@ func isPackageHeader(d *document) bool { return d.Object.GetKind() == artifact.H
 func (o buildOptions) pack(in *inputs, stderr io.Writer) (*artifact.Package, error) {
 	headers := slices.DeleteFunc(slices.Clone(in.documents), func(d *document) bool { return !isPackageHeader(d) })
 	if len(headers) == 0 {
-		return nil, fmt.Errorf("the files have no header. Add one such as:\n\n%s", headerExample)
+		return nil, fmt.Errorf("no document has the kind %s. Add one such as:\n\n%s", artifact.HeaderKind, headerExample)
 	} else if len(headers) > 1 {
 		return nil, fmt.Errorf("%s:%d and %s:%d are both headers: a package has one", headers[0].File, headers[0].Line(""), headers[1].File, headers[1].Line(""))
 	}

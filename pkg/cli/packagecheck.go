@@ -8,7 +8,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/artifact"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
+
+// unpackagedKinds are those of krop that providers write, and may keep among a package's files.
+var unpackagedKinds = []string{"Host", "Package"}
 
 // useKindsOf compiles the blueprints again, with the kinds that other packages define.
 func (in *inputs) useKindsOf(packages []*artifact.Package) error {
@@ -45,9 +49,13 @@ func (in *inputs) checkPackage(graph *artifact.Graph) []problem {
 			if image, _, _ := unstructured.NestedString(d.Object.Object, "spec", "image"); image != "" && !strings.Contains(image, "@sha256:") {
 				problems = append(problems, d.problem("spec.image", "expected REPOSITORY@sha256:DIGEST, so that the function never changes"))
 			}
+		case isOperation(d.Object):
+			problems = slices.Concat(problems, checkOperation(d), d.missingFunctions(graph, "spec", "steps"))
 		case artifact.Holds(d.Object):
 		case artifact.HoldsKind(d.Object.GetKind()):
 			problems = append(problems, d.problem("apiVersion", fmt.Sprintf("a package holds no %s of %q", d.Object.GetKind(), d.Object.GetAPIVersion())))
+		case d.Object.GroupVersionKind().Group == v1alpha1.GroupVersion.Group && !slices.Contains(unpackagedKinds, d.Object.GetKind()):
+			problems = append(problems, d.problem("kind", fmt.Sprintf("a package holds no %q: check the spelling", d.Object.GetKind())))
 		default:
 			problems = append(problems, d.warning("", d.title()+" is left out: a package holds blueprints, Functions, Operations and CustomResourceDefinitions"))
 		}

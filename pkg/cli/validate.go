@@ -113,6 +113,8 @@ func (o validateOptions) check(ctx context.Context, in *inputs, d *document) (pr
 		return nil, fmt.Sprintf("%s: %s defines a kind", d.File, d.title()), nil
 	case isFunction(d.Object):
 		return checkFunction(d), fmt.Sprintf("%s: %s has valid fields", d.File, d.title()), nil
+	case isOperation(d.Object):
+		return checkOperation(d), fmt.Sprintf("%s: %s has valid fields", d.File, d.title()), nil
 	case b == nil:
 		return []problem{d.warning("", fmt.Sprintf("%s is not checked: no blueprint here defines this kind in %s", d.title(), d.Object.GetAPIVersion()))}, "", nil
 	case b.program == nil:
