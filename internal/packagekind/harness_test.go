@@ -63,6 +63,8 @@ type setup struct {
 	// writes has "user name" for each object that was stored.
 	writes   []string
 	warnings string
+	// fullPreviews counts the dry runs that would look at all instances.
+	fullPreviews int
 }
 
 func start(t *testing.T) *setup {
@@ -143,6 +145,9 @@ func (a *admitting) mutation(dryRun []string) *registry.Mutation {
 	return &registry.Mutation{Store: a.Store, Mutate: func(ctx context.Context, object, _ *unstructured.Unstructured) error {
 		if err := a.s.reject(object); err != nil {
 			return err
+		}
+		if len(dryRun) > 0 && !registry.OnlyChecks(ctx) {
+			a.s.fullPreviews++
 		}
 		if len(dryRun) == 0 {
 			a.s.writes = append(a.s.writes, registry.AuthorFrom(ctx).GetName()+" "+object.GetName())

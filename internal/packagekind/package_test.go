@@ -1,6 +1,7 @@
 package packagekind
 
 import (
+	"context"
 	"encoding/base64"
 	"fmt"
 	"slices"
@@ -450,4 +451,19 @@ func TestAnOperationFollowsItsFunctionAndStaysWithItsBlueprint(t *testing.T) {
 	s.remove("db", metav1.DeleteOptions{})
 	s.contains(s.warnings, `Operation "backup" stays: it runs for blueprint "db"`)
 	s.has("backup " + renamed + " db=1")
+}
+
+func TestManyInstancesKeepNoUpgradeFromBeingAdmitted(t *testing.T) {
+	s := start(t)
+	s.push("db 1.0.0", blueprint("db", "1"))
+	s.push("db 2.0.0", blueprint("db", "2"))
+	s.install("db", "^1")
+	if s.fullPreviews > 0 {
+		t.Error("a write that is no dry run looks at all instances")
+	}
+	late, cancel := context.WithTimeout(s.ctx, checkTime-time.Second)
+	defer cancel()
+	s.ctx = late
+	s.must(s.apply("db", "^2"))
+	s.contains(s.warnings, "no time to check it")
 }

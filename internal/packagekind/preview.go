@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,10 +18,15 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-// maxFields bounds the changes of one object in an answer.
-const maxFields = 100
+const (
+	// maxFields bounds the changes of one object in an answer.
+	maxFields = 100
+	// checkTime is what the dry run of one blueprint may take. With less time left in the request, the controller's write is the only check.
+	checkTime = 20 * time.Second
+)
 
 // preview dry-runs each object that a revision changes. It fails if any is rejected, unless that is for something that is still to come.
+// ctx has a deadline.
 func (in *installation) preview(ctx context.Context, isDryRun bool) (changes []v1alpha1.ObjectChange, _ error) {
 	if denied, err := in.deniedWrites(ctx); err != nil {
 		return nil, err
@@ -82,6 +88,14 @@ func (in *installation) previewItem(ctx context.Context, it *item, earlier []*it
 		change.Action, change.Fields = v1alpha1.ActionUpdate, fieldChanges(live, next)
 	}
 	inner := in.asAuthor(ctx)
+	deadline, _ := ctx.Deadline()
+	switch left := time.Until(deadline); {
+	case left < checkTime:
+		change.Message = "there was no time to check it; the Package's status will have the result"
+		return change, nil
+	case !isDryRun || left < 2*checkTime: // looking at all instances of one blueprint must not cost the next one its check
+		inner = registry.OnlyChecking(inner)
+	}
 	if registry.AsksForChanges(ctx) {
 		inner = registry.AskingForChanges(inner)
 	}

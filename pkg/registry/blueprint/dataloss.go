@@ -60,7 +60,8 @@ func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructur
 	sum := newSummary(candidates)
 	if w.dryRun {
 		w.unlock() // nothing is written, so that nobody has to wait for the answer
-	} else {
+	}
+	if !w.dryRun || registry.OnlyChecks(ctx) {
 		candidates = slices.DeleteFunc(candidates, func(each candidate) bool { return len(each.data) == 0 })
 	}
 	p.run(ctx, candidates, sum.add)
