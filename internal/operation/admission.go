@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"go.opendefense.cloud/krop/internal/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
@@ -96,12 +97,12 @@ func (a *admission) checkBlueprint(context.Context) (err error) {
 		return nil
 	}
 	if a.op.Spec.Watch == nil {
-		a.checkFields("onChange", a.op.Spec.OnChange, a.op.onChange)
-		a.checkFields("when", a.op.Spec.When, a.op.when)
+		a.checkFields("onChange", a.op.Spec.OnChange, a.op.OnChange)
+		a.checkFields("when", a.op.Spec.When, a.op.When)
 	}
 	for i, read := range a.op.Spec.Reads {
 		isRead := func(node engine.Node) bool {
-			return string(node.ID) == read.Child && !node.External && node.Target == targetOf(read.OperationKind) && node.GVK.GroupKind() == kindOf(read.OperationKind).GroupKind()
+			return string(node.ID) == read.Child && !node.External && node.Target == targetOf(read.OperationKind) && node.GVK.GroupKind() == operationspec.KindOf(read.OperationKind).GroupKind()
 		}
 		if read.Child != "" && !slices.ContainsFunc(a.served.Program.Nodes, isRead) {
 			a.errs = append(a.errs, field.Invalid(specPath.Child("reads").Index(i).Child("child"), read.Child, "the blueprint has no resource with this id, kind and target"))
@@ -197,7 +198,7 @@ func (a *admission) checkUse(ctx context.Context, each use, host string) error {
 		return nil
 	}
 	target := targetOf(each.OperationKind)
-	found, err := a.resolve(ctx, kindKey{provider: a.op.provider, target: target, host: host, kind: kindOf(each.OperationKind)}, a.served)
+	found, err := a.resolve(ctx, kindKey{provider: a.op.provider, target: target, host: host, kind: operationspec.KindOf(each.OperationKind)}, a.served)
 	_, isUnknown := errors.AsType[*plane.UnknownKindError](err)
 	_, isHostDown := errors.AsType[*plane.HostError](err)
 	switch needsNamespace := found.namespaced && each.Namespace == "" && (a.served == nil || each.isWatch); {

@@ -187,8 +187,8 @@ func (a *attempt) findInstance(ctx context.Context, wanted v1alpha1.RunObject) e
 	if a.instance, a.children = instance, composition.Resources; err != nil {
 		return err
 	}
-	if a.op.when != nil && a.op.Spec.Watch == nil && a.run.Spec.Parent != "" && a.run.Status.Answer == nil {
-		if holds, err := a.op.when.Holds(a.op.provider, instance); err != nil {
+	if a.op.When != nil && a.op.Spec.Watch == nil && a.run.Spec.Parent != "" && a.run.Status.Answer == nil {
+		if holds, err := a.op.When.Holds(a.op.provider, instance); err != nil {
 			return fmt.Errorf("spec.when: %w", err)
 		} else if !holds {
 			return skip("spec.when is false")

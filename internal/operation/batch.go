@@ -96,7 +96,7 @@ func (b *batch) selected(ctx context.Context) (map[types.UID]v1alpha1.RunObject,
 	instances, err := served.Records.List(ctx)
 	selected := make(map[types.UID]v1alpha1.RunObject, len(instances))
 	for i := range instances {
-		if b.op.instances.Matches(labels.Set(instances[i].GetLabels())) {
+		if b.op.Instances.Matches(labels.Set(instances[i].GetLabels())) {
 			selected[instances[i].GetUID()] = instanceOf(&instances[i])
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/internal/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -62,7 +63,7 @@ func (a *attempt) prepare(ctx context.Context) (*engine.Call, error) {
 			return nil, err
 		}
 		a.secrets.add(found...)
-		kind := kindOf(read.OperationKind)
+		kind := operationspec.KindOf(read.OperationKind)
 		byID[read.ID], call.Reads[kind] = found, append(call.Reads[kind], found...)
 	}
 	for kind, objects := range call.Reads {

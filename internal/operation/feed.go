@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"go.opendefense.cloud/krop/internal/informer"
+	"go.opendefense.cloud/krop/internal/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -104,25 +105,25 @@ func (f *feed) selects(object *unstructured.Unstructured) bool {
 	if f.op.Spec.Watch != nil {
 		return object.GetLabels()[v1alpha1.LabelOperation] != f.op.Label()
 	}
-	return f.op.instances.Matches(labels.Set(object.GetLabels()))
+	return f.op.Instances.Matches(labels.Set(object.GetLabels()))
 }
 
 func (f *feed) observe(object *unstructured.Unstructured) (seen observation, err error) {
 	if seen.object = instanceOf(object); f.op.Spec.Watch != nil {
 		seen.object.Cluster = ""
 	}
-	if f.op.onChange == nil {
+	if f.op.OnChange == nil {
 		whole := object.DeepCopy()
 		whole.SetResourceVersion("")
 		seen.value = engine.HashOf(whole.Object)
-	} else if value, err := f.op.onChange.Value(f.op.provider, object); err != nil {
+	} else if value, err := f.op.OnChange.Value(f.op.provider, object); err != nil {
 		return seen, fmt.Errorf("spec.onChange: %w", err)
 	} else {
 		seen.value = engine.HashOf(value)
 	}
 	seen.value = f.op.trigger() + ":" + f.keys.hash(seen.value)
-	if seen.mayRun = f.op.Spec.Watch != nil || whyLeftAlone(object) == ""; seen.mayRun && f.op.when != nil {
-		if seen.mayRun, err = f.op.when.Holds(f.op.provider, object); err != nil {
+	if seen.mayRun = f.op.Spec.Watch != nil || whyLeftAlone(object) == ""; seen.mayRun && f.op.When != nil {
+		if seen.mayRun, err = f.op.When.Holds(f.op.provider, object); err != nil {
 			return seen, fmt.Errorf("spec.when: %w", err)
 		}
 	}
@@ -197,7 +198,7 @@ func (f *feed) fail(err error) {
 // watch signals the events of objects that may be selected. followWatched reports why it fails.
 func (f *feed) watch(ctx context.Context, changed chan<- struct{}) {
 	watched := f.op.Spec.Watch
-	selector, _ := selectorOf(watched.Selector) // it has compiled
+	selector, _ := operationspec.SelectorOf(watched.Selector) // it has compiled
 	signal := func(_ watch.EventType, object metav1.Object) {
 		if object == nil || fits(watched.Namespace, object.GetNamespace()) && fits(watched.Name, object.GetName()) && f.mayMatch(selector, object) {
 			select {

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -77,7 +78,7 @@ type place struct {
 }
 
 func (c *Controller) locate(ctx context.Context, op *compiled, of v1alpha1.OperationKind, s subject) (at place, err error) {
-	at = place{kind: kindOf(of), provider: op.provider, target: targetOf(of), namespace: of.Namespace}
+	at = place{kind: operationspec.KindOf(of), provider: op.provider, target: targetOf(of), namespace: of.Namespace}
 	if s.instance != nil {
 		if err := s.lead(&at); err != nil {
 			return at, err
@@ -168,7 +169,7 @@ func (c *Controller) read(ctx context.Context, op *compiled, read v1alpha1.Opera
 	case read.Name != "":
 		named = append(named, v1alpha1.ComposedResource{Namespace: at.namespace, Name: read.Name})
 	default:
-		selector, _ := selectorOf(read.Selector) // it has compiled
+		selector, _ := operationspec.SelectorOf(read.Selector) // it has compiled
 		if found, err = on.List(ctx, at.resource, at.namespace, selector, c.Limits.Of(budget.SelectedObjects)); err != nil {
 			return nil, fmt.Errorf("listing %s: %w", at.resource.GroupResource(), err)
 		}

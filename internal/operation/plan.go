@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -35,7 +36,7 @@ func holdsData(write v1alpha1.OperationWrite) bool {
 	if write.HoldsData != nil {
 		return *write.HoldsData
 	}
-	return kindOf(write.OperationKind) != jobKind && kindOf(write.OperationKind) != podKind
+	return operationspec.KindOf(write.OperationKind) != jobKind && operationspec.KindOf(write.OperationKind) != podKind
 }
 
 func objectKeyOf(write v1alpha1.RunWrite) v1alpha1.ObjectKey {
@@ -74,7 +75,7 @@ func (a *attempt) planOne(ctx context.Context, key string, returned *unstructure
 	var chosen *v1alpha1.OperationWrite
 	var at place
 	for i, entry := range a.op.Spec.Writes {
-		if kindOf(entry.OperationKind) != returned.GroupVersionKind() {
+		if operationspec.KindOf(entry.OperationKind) != returned.GroupVersionKind() {
 			continue
 		}
 		here, err := a.locate(ctx, a.op, entry.OperationKind, a.subject)

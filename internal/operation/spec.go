@@ -2,23 +2,17 @@ package operation
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/intstr"
-	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"go.opendefense.cloud/krop/internal/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/kro"
 )
 
 // The defaults of the spec, as its documentation has them.
@@ -40,152 +34,13 @@ var (
 // compiled is one generation of an Operation, with what is parsed of it. Immutable.
 type compiled struct {
 	*v1alpha1.Operation
-	provider       logicalcluster.Name
-	schedule       *Schedule
-	onChange, when *kro.ObjectExpression
-	instances      labels.Selector
-}
-
-// Validate checks all of an Operation that needs no server.
-func Validate(op *v1alpha1.Operation, limits budget.Limits) field.ErrorList {
-	_, errs := compile(op, limits)
-	return errs
-}
-
-// compilation collects the errors of a spec.
-type compilation struct {
-	*compiled
-	limits budget.Limits
-	errs   field.ErrorList
+	provider logicalcluster.Name
+	operationspec.Compiled
 }
 
 func compile(op *v1alpha1.Operation, limits budget.Limits) (*compiled, field.ErrorList) {
-	c := &compilation{compiled: &compiled{Operation: op, provider: logicalcluster.From(op)}, limits: limits}
-	c.compileSchedule()
-	c.compileChanges()
-	c.compileInstances()
-	for i, read := range op.Spec.Reads {
-		at := specPath.Child("reads").Index(i)
-		c.checkObjects(at, read.OperationObjects)
-		c.forbid(read.Child != "" && op.Spec.For == nil, at.Child("child"), "it needs spec.for")
-		c.forbid(read.Child != "" && (read.Name != "" || read.Selector != nil), at.Child("child"), "set only one of child, name and selector")
-	}
-	for i, write := range op.Spec.Writes {
-		at := specPath.Child("writes").Index(i)
-		c.checkKind(at, write.OperationKind)
-		c.forbid(write.Wait && kindOf(write.OperationKind) != jobKind, at.Child("wait"), "a run can only wait for Jobs")
-	}
-	c.checkSteps()
-	return c.compiled, c.errs
-}
-
-func (c *compilation) forbid(isWrong bool, at *field.Path, why string) {
-	if isWrong {
-		c.errs = append(c.errs, field.Forbidden(at, why))
-	}
-}
-
-// check returns true if there is no error.
-func (c *compilation) check(at *field.Path, value string, err error) bool {
-	if err != nil {
-		c.errs = append(c.errs, field.Invalid(at, value, err.Error()))
-	}
-	return err == nil
-}
-
-func (c *compilation) compileSchedule() {
-	spec := &c.Spec
-	if spec.Schedule == "" {
-		c.forbid(spec.TimeZone != "", specPath.Child("timeZone"), "it needs spec.schedule")
-		c.forbid(spec.StartingDeadlineSeconds != nil, specPath.Child("startingDeadlineSeconds"), "it needs spec.schedule")
-		return
-	}
-	c.forbid(c.followsChanges(), specPath.Child("schedule"), "an Operation runs on a schedule or on changes, not both")
-	zone, err := parseZone(spec.TimeZone)
-	c.check(specPath.Child("timeZone"), spec.TimeZone, err)
-	if schedule, err := ParseSchedule(spec.Schedule, zone); c.check(specPath.Child("schedule"), spec.Schedule, err) {
-		c.schedule = &schedule
-	}
-}
-
-func (c *compilation) compileChanges() {
-	expression := func(name, text string, isCondition bool) *kro.ObjectExpression {
-		if text == "" {
-			return nil
-		}
-		c.forbid(c.Spec.For == nil && c.Spec.Watch == nil, specPath.Child(name), "it needs spec.for or spec.watch")
-		compiled, err := kro.CompileObjectExpression(text, isCondition, c.limits)
-		c.check(specPath.Child(name), text, err)
-		return compiled
-	}
-	c.onChange, c.when = expression("onChange", c.Spec.OnChange, false), expression("when", c.Spec.When, true)
-	if watch, at := c.Spec.Watch, specPath.Child("watch"); watch != nil {
-		c.checkObjects(at, *watch)
-		c.forbid(watch.Target == v1alpha1.TargetConsumer && c.Spec.For != nil, at.Child("target"), "of consumers' objects, only instances can be watched: use onChange alone")
-	}
-}
-
-func (c *compilation) compileInstances() {
-	if c.Spec.For == nil {
-		return
-	}
-	var err error
-	c.instances, err = selectorOf(c.Spec.For.Selector)
-	c.check(specPath.Child("for", "selector"), "", err)
-	if most := c.Spec.For.MaxFailures; most != nil {
-		if scaled, err := intstr.GetScaledValueFromIntOrPercent(most, 100, true); err != nil || scaled < 0 {
-			c.errs = append(c.errs, field.Invalid(specPath.Child("for", "maxFailures"), most.String(), "expected a number or a percentage, such as 3 or 10%"))
-		}
-	}
-}
-
-func (c *compilation) checkKind(at *field.Path, of v1alpha1.OperationKind) {
-	_, err := schema.ParseGroupVersion(of.APIVersion)
-	c.check(at.Child("apiVersion"), of.APIVersion, err)
-	c.forbid(of.Target == v1alpha1.TargetConsumer && c.Spec.For == nil, at.Child("target"), "it needs spec.for")
-	c.forbid(of.Target == v1alpha1.TargetHost && engine.IsIsolatedNamespace(of.Namespace), at.Child("namespace"),
-		"this namespace belongs to a consumer: leave it out to use the instance's own")
-}
-
-func (c *compilation) checkObjects(at *field.Path, of v1alpha1.OperationObjects) {
-	c.checkKind(at, of.OperationKind)
-	c.forbid(of.Name != "" && of.Selector != nil, at.Child("selector"), "set name or selector, not both")
-	_, err := selectorOf(of.Selector)
-	c.check(at.Child("selector"), "", err)
-}
-
-func (c *compilation) checkSteps() {
-	at := specPath.Child("steps")
-	if most := c.limits.Of(budget.PipelineSteps); len(c.Spec.Steps) > most {
-		c.errs = append(c.errs, field.TooMany(at, len(c.Spec.Steps), most))
-		return
-	}
-	for i, step := range c.Spec.Steps {
-		if len(validation.IsDNS1123Subdomain(step.Function)) > 0 {
-			c.errs = append(c.errs, field.Invalid(at.Index(i).Child("function"), step.Function, "expected the name of a Function"))
-		}
-		c.checkIDs(at.Index(i).Child("requiredResources"), step.RequiredResources, "", func(v1alpha1.OperationRead) bool { return true })
-		c.checkIDs(at.Index(i).Child("credentials"), step.Credentials, " that is a Secret with a name or a child", func(read v1alpha1.OperationRead) bool {
-			return kindOf(read.OperationKind) == secretKind && (read.Name != "" || read.Child != "")
-		})
-	}
-}
-
-func (c *compilation) checkIDs(at *field.Path, ids map[string]string, wanted string, fits func(v1alpha1.OperationRead) bool) {
-	for _, name := range slices.Sorted(maps.Keys(ids)) {
-		if !slices.ContainsFunc(c.Spec.Reads, func(read v1alpha1.OperationRead) bool { return read.ID == ids[name] && fits(read) }) {
-			c.errs = append(c.errs, field.Invalid(at.Key(name), ids[name], "expected the id of an entry of spec.reads"+wanted))
-		}
-	}
-}
-
-// selectorOf selects everything if there is no selector.
-func selectorOf(selector *metav1.LabelSelector) (labels.Selector, error) {
-	return metav1.LabelSelectorAsSelector(cmp.Or(selector, &metav1.LabelSelector{}))
-}
-
-func kindOf(of v1alpha1.OperationKind) schema.GroupVersionKind {
-	return schema.FromAPIVersionAndKind(of.APIVersion, of.Kind)
+	parsed, errs := operationspec.Compile(op, limits)
+	return &compiled{Operation: op, provider: logicalcluster.From(op), Compiled: parsed}, errs
 }
 
 func targetOf(of v1alpha1.OperationKind) v1alpha1.Target {
@@ -197,7 +52,7 @@ func (c *compiled) followsChanges() bool { return c.Spec.OnChange != "" || c.Spe
 // trigger changes with the meaning of what is recorded about the last triggers.
 func (c *compiled) trigger() string {
 	switch {
-	case c.schedule != nil:
+	case c.Schedule != nil:
 		return shortHash(c.Spec.Schedule, c.Spec.TimeZone)
 	case c.followsChanges():
 		return shortHash(c.Spec.OnChange, engine.HashOf(c.Spec.Watch))
@@ -207,7 +62,7 @@ func (c *compiled) trigger() string {
 }
 
 func (c *compiled) concurrency() v1alpha1.ConcurrencyPolicy {
-	if c.schedule != nil {
+	if c.Schedule != nil {
 		return cmp.Or(c.Spec.ConcurrencyPolicy, v1alpha1.ConcurrencyAllow)
 	}
 	return cmp.Or(c.Spec.ConcurrencyPolicy, v1alpha1.ConcurrencyForbid)

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/events"
 )
@@ -21,7 +22,7 @@ func (p *pass) trigger(ctx context.Context) error {
 		return p.triggerByChanges(ctx)
 	}
 	p.stopFeed()
-	if p.op.schedule != nil {
+	if p.op.Schedule != nil {
 		return p.triggerBySchedule(ctx)
 	}
 	p.status.Trigger, p.status.Handled = "", nil
@@ -36,11 +37,11 @@ func (p *pass) trigger(ctx context.Context) error {
 }
 
 func (p *pass) triggerBySchedule(ctx context.Context) error {
-	schedule, status := p.op.schedule, &p.status
+	schedule, status := p.op.Schedule, &p.status
 	if trigger := p.op.trigger(); status.Trigger != trigger { // times from before a schedule was set are not missed
-		status.Trigger, status.Handled = trigger, until(p.now)
+		status.Trigger, status.Handled = trigger, operationspec.Until(p.now)
 		if p.op.Generation == 1 && p.op.CreationTimestamp.Time.Before(p.now) {
-			status.Handled = until(p.op.CreationTimestamp.Time)
+			status.Handled = operationspec.Until(p.op.CreationTimestamp.Time)
 		}
 	}
 	if p.op.Spec.Suspend {

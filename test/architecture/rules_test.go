@@ -161,6 +161,11 @@ var rules = []rule{
 		reason:    "it says what was seen, of any kind, and decides nothing",
 	},
 	{
+		packages:  []string{module + "/internal/operationspec"},
+		forbidden: []string{module + "/pkg/registry", module + "/pkg/plane"},
+		reason:    "commands check an Operation offline, as the server does",
+	},
+	{
 		packages:  []string{module + "/internal/operation"},
 		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp", module + "/pkg/registry/blueprint"},
 		reason:    "operations follow stored instances by themselves, so that instances without them cost nothing more",

@@ -1,4 +1,4 @@
-package operation
+package operationspec
 
 import (
 	"errors"
@@ -104,7 +104,7 @@ func (s Schedule) Handle(handled []v1alpha1.Period, at time.Time) []v1alpha1.Per
 	return slices.Delete(handled, smallest, smallest+1)
 }
 
-// until has all times up to one.
-func until(last time.Time) []v1alpha1.Period {
+// Until has all times up to one.
+func Until(last time.Time) []v1alpha1.Period {
 	return []v1alpha1.Period{{From: metav1.Unix(0, 0), To: metav1.NewTime(last).Rfc3339Copy()}}
 }

@@ -1,4 +1,4 @@
-package operation
+package operationspec
 
 import (
 	"math/rand/v2"
@@ -43,7 +43,7 @@ func TestNoTimeRunsTwiceAndNoneIsSkippedWhateverTheClockDoes(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		schedule := scheduleOf(t, []string{"*/10 * * * *", "30 2 * * *", "@every 7m", "0 9-17 * * 1-5"}[seed%4], []string{"", "Europe/Berlin", "America/New_York"}[seed%3])
 		now := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(random.Int64N(int64(300 * 24 * time.Hour))))
-		began, highest, handled, ran := now, now, until(now), map[int64]bool{}
+		began, highest, handled, ran := now, now, Until(now), map[int64]bool{}
 		for range 100 {
 			next, isJump := schedule.Next(now), random.IntN(5) == 0
 			if now = next.Add(time.Duration(random.Int64N(int64(time.Minute)))); isJump {
@@ -70,7 +70,7 @@ func TestNoTimeRunsTwiceAndNoneIsSkippedWhateverTheClockDoes(t *testing.T) {
 
 func TestAScheduleGoesOnAfterTheClockWasFarAhead(t *testing.T) {
 	schedule, today := scheduleOf(t, "@hourly", ""), time.Date(2026, 7, 1, 0, 0, 0, 0, time.UTC)
-	handled := until(today)
+	handled := Until(today)
 	runsAt := func(from time.Time) (count int) {
 		for hour := range 100 {
 			if at, isDue := schedule.Due(handled, from.Add(time.Duration(hour)*time.Hour)); isDue {
