@@ -6,6 +6,7 @@ import (
 	"go.opendefense.cloud/krop/internal/blueprintloop"
 	"go.opendefense.cloud/krop/internal/functionkind"
 	"go.opendefense.cloud/krop/internal/hosts"
+	"go.opendefense.cloud/krop/internal/operation"
 	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/internal/protection"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -64,7 +65,7 @@ func openHosts(ctx context.Context, h *home, store *kind.Store) (parts, error) {
 func openFunctions(ctx context.Context, h *home, store *kind.Store) (parts, error) {
 	users := functionkind.Users{Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Revisions: h.records(h.stores["GraphRevision"])}
 	h.functions.Open(ctx, h.records(store), users)
-	storage := functionkind.NewREST(h.functions, store)
+	storage := &operation.FunctionREST{REST: functionkind.NewREST(h.functions, store), Operations: h.records(h.stores["Operation"])}
 	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.functions.Run}, nil
 }
 
