@@ -14,9 +14,9 @@ func newUICommand(flags *genericclioptions.ConfigFlags) *cobra.Command {
 	port := 0
 	command := &cobra.Command{
 		Use:   "ui",
-		Short: "Show instances and blueprints on a page in your browser",
+		Short: "Show instances, blueprints and operations on a page in your browser",
 		Long: `Show the instances and blueprints of your workspace on a page in your browser: their health, what they consist of,
-and what they wait for. The page follows all changes, and can make none.
+and what they wait for. Providers also see operations and their runs. The page follows all changes, and can make none.
 
 It is served on this machine only, until you press Ctrl-C, and reads what your kubeconfig may read. Do not pass on its
 address: whoever has it sees the same.`,

@@ -131,13 +131,9 @@ func (s *Server) blueprint(r *http.Request, f *follower) (func(context.Context) 
 	revisions := f.follow(s.reader.Objects.Resource(revisionResource), "", withoutGraph)
 	var instances *followed
 	return func(ctx context.Context) (any, error) {
-		found, problem := blueprints.objects(ctx)
-		if len(found) == 0 {
-			return nil, cmp.Or(problem, fmt.Errorf("blueprint %q does not exist", name))
-		}
-		blueprint, err := convert[v1alpha1.ResourceGraphDefinition](found[0])
-		if err != nil {
-			return nil, err
+		blueprint, problem := only[v1alpha1.ResourceGraphDefinition](ctx, blueprints, "blueprint", name)
+		if blueprint == nil {
+			return nil, problem
 		}
 		out, err := draw(blueprint)
 		if err != nil {

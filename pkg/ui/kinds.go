@@ -3,12 +3,10 @@ package ui
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/discovery"
@@ -120,14 +118,19 @@ func (k *kinds) served(gv schema.GroupVersion, document openapi.GroupVersion) ([
 	return out, nil
 }
 
-// haveBlueprints says whether the workspace has the kind of blueprints: whether it is a provider's.
-func (k *kinds) haveBlueprints() (bool, error) {
+// own returns which of krop's own resources the workspace has. Only a provider's has any.
+func (k *kinds) own() (map[string]bool, error) {
 	// kcp answers for a group that other workspaces have with an empty list.
 	found, err := k.discovery.ServerResourcesForGroupVersion(v1alpha1.GroupVersion.String())
-	if err != nil && !apierrors.IsNotFound(err) {
-		return false, err
+	if apierrors.IsNotFound(err) {
+		return nil, nil
 	}
-	return found != nil && slices.ContainsFunc(found.APIResources, func(resource metav1.APIResource) bool {
-		return resource.Name == blueprintResource.Resource
-	}), nil
+	if err != nil {
+		return nil, err
+	}
+	out := map[string]bool{}
+	for _, resource := range found.APIResources {
+		out[resource.Name] = true
+	}
+	return out, nil
 }

@@ -55,6 +55,8 @@ type inside struct {
 	Workspace string `json:"workspace,omitempty"`
 	// Blueprints says whether there may be blueprints in the workspace.
 	Blueprints bool `json:"blueprints,omitempty"`
+	// Operations says the same of operations, which an older krop doesn't serve.
+	Operations bool `json:"operations,omitempty"`
 }
 
 // explained is a graph, with why the instance is not ready, as krop why says it.

@@ -91,6 +91,9 @@ func (s *Server) handler() http.Handler {
 		"object":     s.object,
 		"blueprints": s.blueprints,
 		"blueprint":  s.blueprint,
+		"operations": s.operations,
+		"operation":  s.operation,
+		"run":        s.run,
 	} {
 		mux.HandleFunc("GET /api/"+path, func(w http.ResponseWriter, r *http.Request) { stream(w, r, view) })
 	}
@@ -98,12 +101,12 @@ func (s *Server) handler() http.Handler {
 }
 
 func (s *Server) servePage(w http.ResponseWriter, r *http.Request) {
-	blueprints, err := s.kinds.haveBlueprints()
+	own, err := s.kinds.own()
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)
 		return
 	}
-	text, err := page(inside{Workspace: workspaceOf(s.rest.Host), Blueprints: blueprints})
+	text, err := page(inside{Workspace: workspaceOf(s.rest.Host), Blueprints: own[blueprintResource.Resource], Operations: own[operationResource.Resource]})
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return

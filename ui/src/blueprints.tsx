@@ -94,7 +94,7 @@ function toCard(node: BlueprintNode): Card {
   }
 }
 
-function Steps({ steps }: { steps: PipelineStep[] }) {
+export function Steps({ steps }: { steps: PipelineStep[] }) {
   return (
     <table class="list">
       <thead><tr><th>Step</th><th>Function</th></tr></thead>

@@ -5,7 +5,9 @@ import { Icon } from './icons'
 import { GraphPage, Instance } from './instance'
 import { Instances } from './instances'
 import type { Graph } from './model'
+import { Operation, Operations } from './operations'
 import { instanceQuery, useRoute, type Route } from './route'
+import { Run } from './runs'
 import './style.css'
 
 /** Ages grow without news from the server. */
@@ -27,25 +29,32 @@ function Page({ route, provider }: { route: Route; provider: boolean }) {
       return <Blueprints />
     case 'blueprint':
       return <Blueprint key={route.name} name={route.name} />
+    case 'operations':
+      return <Operations />
+    case 'operation':
+      return <Operation key={route.name} name={route.name} />
+    case 'run':
+      return <Run key={route.name} name={route.name} />
     default:
       return <Instances provider={provider} />
   }
 }
 
-function App({ workspace = '', blueprints = false }: Inside) {
+function App({ workspace = '', blueprints = false, operations = false }: Inside) {
   useTick()
   const route = useRoute(blueprints ? '#/blueprints' : '#/instances')
-  const ofProvider = route.page.startsWith('blueprint')
+  const current = (...pages: Route['page'][]) => (pages.includes(route.page) ? 'page' : undefined)
   useEffect(() => {
-    document.title = `${route.page === 'instance' ? route.instance.name : route.page === 'blueprint' ? route.name : workspace} · krop`
+    document.title = `${route.page === 'instance' ? route.instance.name : 'name' in route ? route.name : workspace} · krop`
   })
   return (
     <>
       <nav>
         <b class="mark">krop</b>
         <span class="muted workspace" title="The workspace of your kubeconfig">{workspace}</span>
-        <a href="#/instances" aria-current={ofProvider ? undefined : 'page'}>Instances</a>
-        {blueprints && <a href="#/blueprints" aria-current={ofProvider ? 'page' : undefined}>Blueprints</a>}
+        <a href="#/instances" aria-current={current('instances', 'instance')}>Instances</a>
+        {blueprints && <a href="#/blueprints" aria-current={current('blueprints', 'blueprint')}>Blueprints</a>}
+        {operations && <a href="#/operations" aria-current={current('operations', 'operation', 'run')}>Operations</a>}
         <Theme />
       </nav>
       <Page route={route} provider={blueprints} />
@@ -81,6 +90,7 @@ interface Inside {
   graph?: Graph
   workspace?: string
   blueprints?: boolean
+  operations?: boolean
 }
 
 const inside: Inside = JSON.parse(document.getElementById('inside')!.textContent!)

@@ -139,3 +139,69 @@ export interface BlueprintNode {
   produced?: boolean
   yaml: string
 }
+
+export type RunState = 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Skipped' | 'Cancelled'
+
+export interface Operation {
+  name: string
+  /** The one whose instances it runs for. */
+  blueprint?: string
+  trigger: string
+  ready: 'True' | 'False' | 'Unknown'
+  message?: string
+  suspended?: boolean
+  throttled?: boolean
+  lastRun?: { name: string; state: RunState }
+  next?: string
+}
+
+export interface OperationList {
+  operations: Operation[]
+}
+
+export interface OperationDetails {
+  operation: Operation
+  steps: PipelineStep[]
+  conditions?: Condition[]
+  runs: Run[]
+}
+
+export interface Run {
+  name: string
+  trigger: string
+  time: string
+  dryRun?: boolean
+  /** The instance, or else the watched object. */
+  subject?: { cluster?: string; namespace?: string; name: string }
+  state: RunState
+  message?: string
+  attempts?: number
+  instances?: { total: number; succeeded: number; failed: number; skipped: number }
+}
+
+export interface RunResult {
+  step: string
+  message: string
+  warning?: boolean
+}
+
+export interface RunWrite {
+  action: string
+  target: Plane
+  host?: string
+  kind: string
+  namespace?: string
+  name: string
+  written?: boolean
+}
+
+export interface RunDetails {
+  run: Run
+  operation: string
+  parent?: string
+  results?: RunResult[]
+  outputs?: { step: string; yaml: string }[]
+  writes?: RunWrite[]
+  /** The runs for single instances. */
+  parts: Run[]
+}

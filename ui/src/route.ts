@@ -6,7 +6,8 @@ export type Route =
   | { page: 'instances' }
   | { page: 'instance'; instance: InstanceAddress }
   | { page: 'blueprints' }
-  | { page: 'blueprint'; name: string }
+  | { page: 'operations' }
+  | { page: 'blueprint' | 'operation' | 'run'; name: string }
 
 export interface InstanceAddress {
   group: string
@@ -25,8 +26,8 @@ export function parse(hash: string): Route {
     const [group, version, resource, namespace, name] = rest as [string, string, string, string, string]
     return { page, instance: { group, version, resource, namespace: namespace === NO_NAMESPACE ? '' : namespace, name } }
   }
-  if (page === 'blueprint' && rest[0]) return { page, name: rest[0] }
-  return { page: page === 'blueprints' ? page : 'instances' }
+  if ((page === 'blueprint' || page === 'operation' || page === 'run') && rest[0]) return { page, name: rest[0] }
+  return { page: page === 'blueprints' || page === 'operations' ? page : 'instances' }
 }
 
 export function instanceLink({ apiVersion, resource, namespace, name }: Instance): string {
@@ -35,6 +36,8 @@ export function instanceLink({ apiVersion, resource, namespace, name }: Instance
 }
 
 export const blueprintLink = (name: string) => `#/blueprint/${encodeURIComponent(name)}`
+export const operationLink = (name: string) => `#/operation/${encodeURIComponent(name)}`
+export const runLink = (name: string) => `#/run/${encodeURIComponent(name)}`
 
 /** The query that tells the server which instance is meant. */
 export const instanceQuery = (address: InstanceAddress) => new URLSearchParams({ ...address }).toString()

@@ -1,0 +1,120 @@
+import { useState } from 'preact/hooks'
+import { useLive } from './live'
+import type { Health, Run as Summary, RunDetails, RunResult, RunState, RunWrite } from './model'
+import { Badge, Filter, Notice, Yaml } from './parts'
+import { operationLink, runLink } from './route'
+import { age } from './text'
+
+/** A run may have thousands of parts. Failed ones come first, and the filter finds the others. */
+const MOST_ROWS = 500
+
+const HEALTH: Record<RunState, Health> = {
+  Pending: 'progressing',
+  Running: 'progressing',
+  Succeeded: 'healthy',
+  Failed: 'unhealthy',
+  Skipped: 'ignored',
+  Cancelled: 'ignored',
+}
+
+export function RunBadge({ state }: { state: RunState }) {
+  return <Badge health={HEALTH[state] ?? 'progressing'} text={state} />
+}
+
+function State({ run }: { run: Summary }) {
+  return (
+    <>
+      <RunBadge state={run.state} />
+      {run.dryRun && <span class="tag">Dry run</span>}
+      {(run.attempts ?? 0) > 1 && <span class="tag">{`${run.attempts} attempts`}</span>}
+    </>
+  )
+}
+
+/** What a run is for: one object, as krop run prints it, or how far it is with all instances. */
+function scope({ subject, instances }: Summary): string {
+  if (instances) return `${instances.succeeded} succeeded, ${instances.failed} failed, ${instances.skipped} skipped of ${instances.total}`
+  return [subject?.cluster, subject?.namespace, subject?.name].filter(Boolean).join('/')
+}
+
+export function Runs({ runs, filter }: { runs: Summary[]; filter: string }) {
+  const shown = runs.filter((run) => [run.name, run.state, scope(run), run.message].join(' ').toLowerCase().includes(filter.toLowerCase()))
+  if (!shown.length) return <Notice>No run matches "{filter}".</Notice>
+  return (
+    <>
+      <table class="list" aria-label="Runs">
+        <thead><tr><th>Run</th><th>State</th><th>Trigger</th><th>For</th><th>Age</th></tr></thead>
+        <tbody>
+          {shown.slice(0, MOST_ROWS).map((run) => (
+            <tr key={run.name}>
+              <td><a href={runLink(run.name)}>{run.name}</a></td>
+              <td><State run={run} />{run.state !== 'Succeeded' && run.message && <p class="why">{run.message}</p>}</td>
+              <td class="muted">{run.trigger}</td>
+              <td>{scope(run)}</td>
+              <td class="muted" title={run.time}>{age(run.time)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {shown.length > MOST_ROWS && <Notice>{shown.length - MOST_ROWS} more. Use the filter to find them.</Notice>}
+    </>
+  )
+}
+
+export function Run({ name }: { name: string }) {
+  const { value, problem } = useLive<RunDetails>(`run?name=${encodeURIComponent(name)}`)
+  const [filter, setFilter] = useState('')
+  if (!value) return <main><Notice>{problem ?? `Reading ${name} …`}</Notice></main>
+  const { run, operation, parent, parts, writes, results, outputs } = value
+  return (
+    <main class="run">
+      <header class="bar">
+        <h1><span class="kind">Run</span> {name}</h1>
+        <span><State run={run} /></span>
+        <span class="muted">{scope(run)}</span>
+        <a href={operationLink(operation)}>Operation {operation}</a>
+        {parent && <a href={runLink(parent)}>All instances</a>}
+        {parts.length > 0 && <Filter value={filter} onChange={setFilter} />}
+        {run.message && <p class="why">{run.message}</p>}
+      </header>
+      {problem && <Notice>{problem}</Notice>}
+      {parts.length > 0 && <Runs runs={parts} filter={filter} />}
+      {writes && <section><h2>Writes</h2><Writes writes={writes} dryRun={run.dryRun} /></section>}
+      {results && <section><h2>Messages</h2><Results results={results} /></section>}
+      {outputs?.map(({ step, yaml }) => <section key={step}><h2>Output of step {step}</h2><Yaml text={yaml} /></section>)}
+    </main>
+  )
+}
+
+function Writes({ writes, dryRun }: { writes: RunWrite[]; dryRun?: boolean }) {
+  return (
+    <table class="list" aria-label="Writes">
+      <thead><tr><th>Kind</th><th>Name</th><th>Where</th><th>Written</th><th>Action</th></tr></thead>
+      <tbody>
+        {writes.map((write, i) => (
+          <tr key={i}>
+            <td>{write.kind}</td>
+            <td>{[write.namespace, write.name].filter(Boolean).join('/')}</td>
+            <td class="muted">{[write.target, write.host].filter(Boolean).join(' ')}</td>
+            <td>{dryRun ? 'Dry run' : write.written ? 'Yes' : 'No'}</td>
+            <td class="muted">{write.action}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
+function Results({ results }: { results: RunResult[] }) {
+  return (
+    <ul class="conditions" aria-label="Messages">
+      {results.map((result, i) => (
+        <li key={i} class={result.warning ? 'warning' : ''}>
+          <b>{result.step}</b>
+          {result.warning && <span class="muted"> Warning</span>}
+          <p>{result.message}</p>
+        </li>
+      ))}
+    </ul>
+  )
+}
