@@ -22,6 +22,7 @@ var longCommands = map[string]string{
 	"prepare":         "Preparing the workspace",
 	"restore":         "Reading the backup",
 	"rollout status":  "Waiting for the rollout",
+	"run":             "Waiting for the run",
 }
 
 // showProgress makes the long commands below parent report to stderr. prefix is the path of parent in longCommands.

@@ -31,6 +31,7 @@ func AddTo(root *cobra.Command) {
 	}
 	root.AddCommand(newTreeCommand(flags), newWhyCommand(flags), newPlanCommand(flags), newConsumersCommand(flags), newRolloutCommand(flags), newRollbackCommand(flags),
 		newOrphansCommand(flags), newBindCommand(flags), newValidateCommand(flags), newRenderCommand(), newImportCommand(), newUICommand(flags))
+	root.AddCommand(newRunCommand(flags))
 	root.AddCommand(newConnectCommand(flags))
 	root.AddCommand(newPackageCommand())
 	switch strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") {
