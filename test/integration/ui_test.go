@@ -13,9 +13,9 @@ import (
 )
 
 // openUI runs krop ui as a user does, and opens the address that it prints.
-func openUI(t *testing.T, user testbed.User) *browser.Page {
+func openUI(t *testing.T, user testbed.User, flags ...string) *browser.Page {
 	t.Helper()
-	command := exec.Command(filepath.Join(checkout, "bin", "krop"), "ui", "--kubeconfig", bed.Kubeconfig(user))
+	command := exec.Command(filepath.Join(checkout, "bin", "krop"), append([]string{"ui", "--kubeconfig", bed.Kubeconfig(user)}, flags...)...)
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	out, err := command.StdoutPipe()
 	must(t, err)
