@@ -31,6 +31,7 @@ type size struct {
 	far        int           // consumers on a second shard
 	resting    int           // instances that exist while nothing happens
 	rest       time.Duration // how long nothing happens
+	operated   int           // instances that an Operation runs for
 	only       string        // the one measure to take; all if empty
 }
 
@@ -50,6 +51,7 @@ func main() {
 	flag.IntVar(&much.far, "far-consumers", 32, "consumers on a second shard up to which watches are counted")
 	flag.IntVar(&much.resting, "resting", 1000, "instances with five children that exist while nothing happens")
 	flag.DurationVar(&much.rest, "rest", 2*time.Minute, "how long nothing happens")
+	flag.IntVar(&much.operated, "operated", 1000, "instances that an Operation runs for")
 	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas: "+strings.Join(names(), ", "))
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

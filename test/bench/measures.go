@@ -24,6 +24,7 @@ var measures = []measure{
 	{name: "shards", alone: shards},
 	{name: "agent", alone: agents},
 	{name: "functions", alone: functions},
+	{name: "operations", alone: operations},
 	{name: "idle", servers: (*bench).idling},
 	{name: "bare", servers: (*bench).bareCreates},
 	{name: "composed", servers: (*bench).composedCreates},
