@@ -57,12 +57,13 @@ const (
 	longestFunctionFault = 12 * time.Second
 )
 
-// functionRun is a test bed whose consumer writes instances while their function suffers.
+// functionRun is a test bed whose consumer writes instances, and whose provider triggers an Operation, while their function suffers.
 type functionRun struct {
 	*run
 	function *testbed.Function
 	consumer *client
 	users    []*albumUser
+	orders   *orders
 }
 
 // functionChaos has servers of its own: the checks of the other rounds know all instances of theirs.
@@ -98,6 +99,9 @@ func (r *functionRun) prepareAlbums(ctx context.Context) (err error) {
 	}
 	for number := range albumUsers {
 		r.users = append(r.users, &albumUser{functionRun: r, number: number, albums: map[string]*album{}, answers: map[int]int{}})
+	}
+	if r.orders, err = newOrders(ctx, r.bed); err != nil {
+		return err
 	}
 	r.consumer, err = newClient(r.bed, testbed.Consumer)
 	return err
@@ -136,11 +140,13 @@ func (r *functionRun) functionRound(ctx context.Context, seed uint64) error {
 	for number, user := range r.users {
 		users.Go(func() { user.write(ctx, writing, rand.New(rand.NewPCG(seed, uint64(number+1)))) })
 	}
+	users.Go(func() { r.report(r.orders.place(ctx, writing)) })
 	err := r.disturbFunction(ctx, rand.New(rand.NewPCG(seed, 0)))
 	stop()
 	users.Wait()
 	if err == nil {
 		r.report(r.settleAlbums(ctx))
+		r.report(until(ctx, convergeWithin, r.orders.confirmed))
 	}
 	return errors.Join(err, ctx.Err())
 }
