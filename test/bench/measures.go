@@ -25,6 +25,7 @@ var measures = []measure{
 	{name: "agent", alone: agents},
 	{name: "functions", alone: functions},
 	{name: "operations", alone: operations},
+	{name: "packages", alone: packages},
 	{name: "idle", servers: (*bench).idling},
 	{name: "bare", servers: (*bench).bareCreates},
 	{name: "composed", servers: (*bench).composedCreates},
