@@ -60,7 +60,7 @@ demo: build kcp-binaries ## Start a real kcp and krop, play the story of a provi
 	@hack/progress.sh "Compiling the demo" go build -o bin/krop-demo ./test/demo
 	@exec bin/krop-demo
 
-playground: build kcp-binaries host-binaries $(if $(filter 1,$(FUNCTIONS)),function-binaries) ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster, FUNCTIONS=1 two composition functions
+playground: build kcp-binaries host-binaries $(if $(filter 1,$(FUNCTIONS)),function-binaries registry-binary) ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster, FUNCTIONS=1 two composition functions and a registry
 	@hack/progress.sh "Compiling the playground" go build -o bin/krop-playground ./cmd/krop-playground
 	@exec bin/krop-playground run --end-with-parent --dir "$(PLAYGROUND_DIR)" --port "$(PLAYGROUND_PORT)" $(topology) $(if $(filter 1,$(CLUSTER)),--cluster) $(if $(filter 1,$(FUNCTIONS)),--functions)
 

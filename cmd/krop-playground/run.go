@@ -49,7 +49,8 @@ func runCommand() *cobra.Command {
 	flags.BoolVar(&options.WithoutKrop, "without-krop", false, "leave out krop")
 	flags.BoolVar(&with.cluster, "cluster", false, "add an ordinary cluster that is connected to the consumer's workspace, at free ports")
 	flags.BoolVar(&with.functions, "functions", false, fmt.Sprintf(
-		"add the provider's Functions go-templating and patch-and-transform, at --port plus %d and %d (Linux)", functionPortOffset, functionPortOffset+1))
+		"add the provider's Functions go-templating and patch-and-transform, at --port plus %d and %d (Linux), a registry at plus %d, and %s",
+		functionPortOffset, functionPortOffset+1, registryPortOffset, secondProvider))
 	flags.BoolVar(&endWithParent, "end-with-parent", false, "end when the process that started this one ends (Linux)")
 	return command
 }
@@ -82,6 +83,11 @@ func (e extras) add(ctx context.Context, bed *testbed.Bed, basePort int) (map[*t
 			return nil, err
 		}
 		maps.Copy(restarted, functions)
+		registry, err := addRegistry(ctx, bed, basePort)
+		if err != nil {
+			return nil, err
+		}
+		restarted[registry] = "the registry"
 	}
 	if e.cluster {
 		agent, err := addCluster(ctx, bed)
@@ -93,7 +99,7 @@ func (e extras) add(ctx context.Context, bed *testbed.Bed, basePort int) (map[*t
 	return restarted, nil
 }
 
-// stay starts krop, the agent or a function again when it has ended, so that one can see what a crash does. It returns at an interrupt,
+// stay starts krop, the agent, a function or the registry again when it has ended, so that one can see what a crash does. It returns at an interrupt,
 // or when another server has ended.
 func stay(ctx context.Context, bed *testbed.Bed, restarted map[*testbed.Server]string) error {
 	for {

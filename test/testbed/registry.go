@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"golang.org/x/crypto/bcrypt"
 
@@ -148,6 +149,7 @@ func (r *Registry) configure(serving pki.Pair) error {
 		"password":           r.Password,
 		"htpasswd":           RegistryUser + ":" + string(hash) + "\n",
 		"docker/config.json": r.DockerConfig(),
+		"env":                r.exports(),
 		"config.yaml":        fmt.Sprintf(registryConfig, r.storage(), TagsPerPage, r.socket(), rand.Text(), serving.CertFile, serving.KeyFile),
 	} {
 		err = cmp.Or(err, os.WriteFile(filepath.Join(r.dir, name), []byte(content), 0o600))
@@ -172,6 +174,17 @@ func (r *Registry) DockerConfigDir() string { return filepath.Join(r.dir, "docke
 // Env lets a command line log in to the registry and trust it, as NAME=value. Only Linux reads SSL_CERT_FILE.
 func (r *Registry) Env() []string {
 	return []string{"DOCKER_CONFIG=" + r.DockerConfigDir(), "SSL_CERT_FILE=" + r.CAFile}
+}
+
+// EnvFile is a script that exports Env, and the address as REGISTRY.
+func (r *Registry) EnvFile() string { return filepath.Join(r.dir, "env") }
+
+func (r *Registry) exports() string {
+	var script strings.Builder
+	for _, variable := range append(r.Env(), "REGISTRY="+r.Address()) {
+		fmt.Fprintf(&script, "export '%s'\n", strings.ReplaceAll(variable, "'", `'\''`))
+	}
+	return script.String()
 }
 
 // BlobFile is where the registry keeps a manifest or layer, by the hexadecimal part of its digest. A test can damage it.

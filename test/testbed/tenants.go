@@ -104,6 +104,17 @@ func (b *Bed) PrepareProvider(ctx context.Context, provider User) error {
 	return b.Await(ctx, provider, bindings, bindingName, phaseIs("Bound"))
 }
 
+// AddProvider adds a user who can publish, and whose APIs Consumer may bind.
+func (b *Bed) AddProvider(ctx context.Context, provider User) error {
+	if err := b.AddUser(ctx, provider); err != nil {
+		return err
+	}
+	if err := b.PrepareProvider(ctx, provider); err != nil {
+		return err
+	}
+	return b.AllowBinding(ctx, provider, Consumer)
+}
+
 // bindTopology gives a plain workspace the API that manifests/provider needs.
 func (b *Bed) bindTopology(ctx context.Context, provider User) error {
 	if b.workspaceType(provider) != plainType {

@@ -1,0 +1,2 @@
+// Package shipping tests packages from the push to the removal, against a real kcp and a real OCI registry.
+package shipping
