@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/authentication/user"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/internal/function"
@@ -23,12 +24,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
-
-// Providers knows what has become of providers' workspaces. *kcp.Client is one. Both methods return false if they can't tell.
-type Providers interface {
-	IsEnding(ctx context.Context, cluster logicalcluster.Name) bool
-	HasLeft(ctx context.Context, cluster logicalcluster.Name) bool
-}
 
 // Planes reaches providers' workspaces. *plane.Set is one.
 type Planes interface {
@@ -56,7 +51,7 @@ type Config struct {
 	Allowed, AllowedPlaintext dialer.AllowList
 	// Images may be nil. Functions with an image are then rejected.
 	Images    Images
-	Providers Providers
+	Providers deletion.Providers
 	// Owns says whether this replica writes the status of a workspace's Functions. All replicas connect to them.
 	Owns   func(logicalcluster.Name) bool
 	Events *events.Recorder

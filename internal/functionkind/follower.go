@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/internal/function"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -40,7 +41,7 @@ type follower struct {
 	// Only Run uses the rest.
 	uid      types.UID
 	endpoint function.Endpoint // of the connection
-	provider providerState
+	provider deletion.Provider
 	logged   string // the last message of the condition Ready
 }
 
@@ -88,7 +89,7 @@ func (f *follower) check(running context.Context) error {
 		return err
 	}
 	if stored.UID != f.uid {
-		f.uid, f.provider = stored.UID, providerState{}
+		f.uid, f.provider = stored.UID, deletion.Provider{}
 		f.state.Swap(&state{problem: errUnread}).close(f.Limits)
 	}
 

@@ -144,6 +144,16 @@ func TestAFunctionStaysWhileABlueprintOrARevisionNamesIt(t *testing.T) {
 	s.await("used", callable)
 }
 
+func TestAFunctionStaysWhileAnOperationNamesIt(t *testing.T) {
+	s := start(t, nil)
+	s.must(errors.Join(s.create("used", plaintext), s.create("unused", plaintext)))
+	s.must(s.controller.users.Operations.Create(s.ctx, s.object("Operation", "backup", "steps: [{name: dump, function: used}]")))
+	s.rejects(s.remove("used"), apierrors.IsConflict, `named by operation "backup"`)
+	s.must(s.remove("unused"))
+	s.must(s.controller.users.Operations.Delete(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: "backup"}))
+	s.must(s.remove("used"))
+}
+
 func TestAnImageIsRemovedBeforeItsFunction(t *testing.T) {
 	s := start(t, nil)
 	s.hostDown.Store(true)

@@ -99,6 +99,7 @@ func (s *setup) open(config Config) {
 	var users Users
 	_, users.Blueprints = open(manifests.BlueprintCRD)
 	_, users.Revisions = open(manifests.RevisionCRD)
+	_, users.Operations = open(manifests.OperationCRD)
 
 	s.controller = New(config)
 	s.controller.Open(s.Context(), records, users)

@@ -1,10 +1,8 @@
 package functionkind
 
 import (
-	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/klog/v2"
@@ -14,38 +12,23 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// providerPeriod is how often krop asks kcp whether the provider of a Function is still there.
-const providerPeriod = 30 * time.Second
-
-// providerState is what a follower knows of its provider's workspace.
-type providerState struct {
-	checked time.Time
-	// ending says that the workspace was seen being deleted.
-	ending bool
-	// lostAt is nil unless the workspace is being deleted, or no longer uses krop.
-	lostAt *metav1.Time
-}
-
 // removeIfDue goes on with the deletion of a Function that somebody has deleted, or whose provider is lost.
 func (f *follower) removeIfDue(ctx context.Context, stored *v1alpha1.Function) (isLeaving bool, err error) {
-	f.checkProvider(ctx, stored)
+	f.provider.Check(ctx, f.Providers, f.key.Cluster, stored.Status.ProviderLostAt)
 	if stored.DeletionTimestamp != nil {
 		return true, f.finalize(ctx, stored)
 	}
-	if f.provider.lostAt == nil {
+	if f.provider.LostAt == nil {
 		return false, nil
 	}
-	facts := deletion.Facts{Cause: v1alpha1.CauseProviderAbsent, Data: v1alpha1.DataNone, Expired: f.isOverdue()}
-	if f.provider.ending {
-		facts.Cause = v1alpha1.CauseProviderDeleted
-	}
+	facts := f.provider.Facts(f.GracePeriod)
 	users, err := f.users.of(ctx, f.key)
 	if facts.NotEmpty = err != nil || len(users) > 0; !deletion.Decide(facts).Removes() {
 		return false, nil
 	}
 	// kcp deletes none of krop's kinds with a workspace. krop's own deletions count as forced, so the image goes first.
 	return true, deletion.Run(facts, func() error {
-		if err := f.removeImage(ctx, stored, f.isOverdue()); err != nil {
+		if err := f.removeImage(ctx, stored, f.provider.IsOverdue(f.GracePeriod)); err != nil {
 			return err
 		}
 		klog.FromContext(ctx).Info("deleting function", "reason", facts.Cause)
@@ -53,27 +36,10 @@ func (f *follower) removeIfDue(ctx context.Context, stored *v1alpha1.Function) (
 	})
 }
 
-func (f *follower) checkProvider(ctx context.Context, stored *v1alpha1.Function) {
-	p := &f.provider
-	if time.Since(p.checked) < providerPeriod {
-		return
-	}
-	p.checked, p.ending = time.Now(), p.ending || f.Providers.IsEnding(ctx, f.key.Cluster)
-	if p.ending || f.Providers.HasLeft(ctx, f.key.Cluster) {
-		p.lostAt = cmp.Or(p.lostAt, stored.Status.ProviderLostAt, new(metav1.Now().Rfc3339Copy()))
-	} else {
-		p.lostAt = nil
-	}
-}
-
-func (f *follower) isOverdue() bool {
-	return f.provider.lostAt != nil && time.Since(f.provider.lostAt.Time) > f.GracePeriod
-}
-
 // finalize takes krop's finalizer off once the image no longer runs. Others' finalizers go too if they can't reach the Function any more.
 func (f *follower) finalize(ctx context.Context, deleted *v1alpha1.Function) error {
 	if slices.Contains(deleted.Finalizers, v1alpha1.Finalizer) {
-		if err := f.removeImage(ctx, deleted, isForced(deleted) || f.isOverdue()); err != nil {
+		if err := f.removeImage(ctx, deleted, isForced(deleted) || f.provider.IsOverdue(f.GracePeriod)); err != nil {
 			return err
 		}
 	}
@@ -81,7 +47,7 @@ func (f *follower) finalize(ctx context.Context, deleted *v1alpha1.Function) err
 	if err != nil || stored.GetUID() != deleted.UID {
 		return err
 	}
-	if f.provider.ending || f.isOverdue() {
+	if f.provider.Ending || f.provider.IsOverdue(f.GracePeriod) {
 		stored.SetFinalizers(nil)
 	}
 	return f.records.Finalize(ctx, stored)

@@ -52,7 +52,7 @@ func (r *REST) Update(ctx context.Context, name string, info rest.UpdatedObjectI
 	return r.mutation().Update(ctx, name, info, createValidation, updateValidation, forceAllowCreate, options)
 }
 
-// Delete is rejected while a blueprint or a retained revision names the Function, unless an annotation forces it.
+// Delete is rejected while a blueprint, a retained revision or an Operation names the Function, unless an annotation forces it.
 func (r *REST) Delete(ctx context.Context, name string, validate rest.ValidateObjectFunc, options *metav1.DeleteOptions) (runtime.Object, bool, error) {
 	return r.Store.Delete(ctx, name, func(ctx context.Context, object runtime.Object) error {
 		if err := r.checkUnused(ctx, registry.AsObject(object)); err != nil || validate == nil {
@@ -75,11 +75,11 @@ func (r *REST) checkUnused(ctx context.Context, stored *unstructured.Unstructure
 	case len(users) == 0:
 		return nil
 	case isForced(stored):
-		warning.AddWarning(ctx, "", "instances can't be changed or repaired while they have "+strings.Join(users, ", "))
+		warning.AddWarning(ctx, "", "calls will fail, so that no instance is changed or repaired and no run succeeds, for "+strings.Join(users, ", "))
 		return nil
 	default:
 		return apierrors.NewConflict(r.DefaultQualifiedResource, stored.GetName(), fmt.Errorf(
-			"it is named by %s. If no instance has them or will return to them, set the annotation %s=true",
+			"it is named by %s. If nothing will call it any more, set the annotation %s=true",
 			strings.Join(users, ", "), v1alpha1.AnnotationForceDelete))
 	}
 }

@@ -47,7 +47,7 @@ func (f *follower) report(ctx context.Context, probed *v1alpha1.Function, proble
 	}
 	f.logged = ready.Message
 	status := statusOf(probed, ready)
-	status.ProviderLostAt = f.provider.lostAt
+	status.ProviderLostAt = f.provider.LostAt
 	if equality.Semantic.DeepEqual(status, probed.Status) {
 		return
 	}

@@ -11,20 +11,35 @@ import (
 
 // Users finds what still needs a Function.
 type Users struct {
-	Blueprints, Revisions *registry.Records
+	Blueprints, Revisions, Operations *registry.Records
 }
 
-// of describes the blueprints and revisions that name a Function. Blueprints are read first, since revisions are made from them.
+// of describes the blueprints, revisions and Operations that name a Function. Blueprints are read first, since revisions are made from them.
 func (u Users) of(ctx context.Context, key v1alpha1.FunctionKey) ([]string, error) {
-	blueprints, err := naming(ctx, u.Blueprints, key, "blueprint", func(b *v1alpha1.ResourceGraphDefinition) *v1alpha1.ResourceGraphDefinitionSpec { return &b.Spec })
+	blueprints, err := naming(ctx, u.Blueprints, key, "blueprint", func(b *v1alpha1.ResourceGraphDefinition) []string { return b.Spec.Pipeline.Functions() })
 	if err != nil {
 		return nil, err
 	}
-	revisions, err := naming(ctx, u.Revisions, key, "revision", func(r *v1alpha1.GraphRevision) *v1alpha1.ResourceGraphDefinitionSpec { return &r.Spec.Graph })
-	return append(blueprints, revisions...), err
+	revisions, err := naming(ctx, u.Revisions, key, "revision", func(r *v1alpha1.GraphRevision) []string { return r.Spec.Graph.Pipeline.Functions() })
+	if err != nil {
+		return nil, err
+	}
+	operations, err := naming(ctx, u.Operations, key, "operation", calledBy)
+	return slices.Concat(blueprints, revisions, operations), err
 }
 
-func naming[T any](ctx context.Context, records *registry.Records, key v1alpha1.FunctionKey, what string, specOf func(*T) *v1alpha1.ResourceGraphDefinitionSpec) (users []string, _ error) {
+// calledBy is empty for an Operation that is being deleted: it calls nothing any more.
+func calledBy(operation *v1alpha1.Operation) (functions []string) {
+	if operation.DeletionTimestamp != nil {
+		return nil
+	}
+	for _, step := range operation.Spec.Steps {
+		functions = append(functions, step.Function)
+	}
+	return functions
+}
+
+func naming[T any](ctx context.Context, records *registry.Records, key v1alpha1.FunctionKey, what string, functionsOf func(*T) []string) (users []string, _ error) {
 	stored, err := records.ListIn(ctx, key.Cluster)
 	if err != nil {
 		return nil, err
@@ -34,7 +49,7 @@ func naming[T any](ctx context.Context, records *registry.Records, key v1alpha1.
 		if err != nil {
 			return nil, err
 		}
-		if slices.Contains(specOf(typed).Pipeline.Functions(), key.Name) {
+		if slices.Contains(functionsOf(typed), key.Name) {
 			users = append(users, fmt.Sprintf("%s %q", what, stored[i].GetName()))
 		}
 	}

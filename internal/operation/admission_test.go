@@ -6,7 +6,6 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apiserver/pkg/authentication/user"
 
@@ -118,19 +117,4 @@ func TestRequestsAreBounded(t *testing.T) {
 		s.must(s.controller.runs.save(s.ctx, newRun(op, op.RequestedRun(fmt.Sprint(i)), v1alpha1.TriggerRequest, s.clock.Now())))
 	}
 	s.equal(apierrors.IsTooManyRequests(s.ask("one more")), true)
-}
-
-func TestAFunctionThatAnOperationNamesIsInUse(t *testing.T) {
-	s := prepare(t)
-	s.create("")
-	deleting := func(name, annotations string) error {
-		return checkUnused(s.ctx, s.controller.operations, s.parse("{kind: Function, metadata: {name: "+name+", annotations: {"+annotations+"}}}"))
-	}
-	const here = "kcp.io/cluster: provider, "
-	s.contains(fmt.Sprint(deleting("f", here)), `named by operation "op"`)
-	s.must(deleting("g", here))
-	s.must(deleting("f", "kcp.io/cluster: another"))
-	s.must(deleting("f", here+v1alpha1.AnnotationForceDelete+": 'true'"))
-	s.remove(metav1.DeleteOptions{})
-	s.must(deleting("f", here))
 }

@@ -6,7 +6,6 @@ import (
 	"go.opendefense.cloud/krop/internal/blueprintloop"
 	"go.opendefense.cloud/krop/internal/functionkind"
 	"go.opendefense.cloud/krop/internal/hosts"
-	"go.opendefense.cloud/krop/internal/operation"
 	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/internal/protection"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -63,9 +62,11 @@ func openHosts(ctx context.Context, h *home, store *kind.Store) (parts, error) {
 }
 
 func openFunctions(ctx context.Context, h *home, store *kind.Store) (parts, error) {
-	users := functionkind.Users{Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Revisions: h.records(h.stores["GraphRevision"])}
+	users := functionkind.Users{
+		Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Revisions: h.records(h.stores["GraphRevision"]), Operations: h.records(h.stores["Operation"]),
+	}
 	h.functions.Open(ctx, h.records(store), users)
-	storage := &operation.FunctionREST{REST: functionkind.NewREST(h.functions, store), Operations: h.records(h.stores["Operation"])}
+	storage := functionkind.NewREST(h.functions, store)
 	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.functions.Run}, nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -87,19 +86,11 @@ func (w *work) unread(plan *engine.Plan) (unread []lookup, references []engine.R
 // as absent there.
 func (w *work) readReference(ctx context.Context, l lookup) lookup {
 	if l = w.readUnfiltered(ctx, l); l.node.Reference.Target == v1alpha1.TargetHost {
-		l.objects = slices.DeleteFunc(l.objects, w.isOfOtherProvider)
+		l.objects = slices.DeleteFunc(l.objects, func(object *unstructured.Unstructured) bool {
+			return engine.IsOfOtherProvider(object, w.request.Program.Export.Cluster)
+		})
 	}
 	return l
-}
-
-// isOfOtherProvider says whether an object is a child of another provider's instance, or was one until it was released.
-func (w *work) isOfOtherProvider(object *unstructured.Unstructured) bool {
-	own, annotations := w.request.Program.Export.Cluster.String(), object.GetAnnotations()
-	marks := []string{object.GetLabels()[v1alpha1.LabelProviderCluster], annotations[v1alpha1.AnnotationInstance], annotations[v1alpha1.AnnotationReleasedBy]}
-	return slices.ContainsFunc(marks, func(mark string) bool {
-		provider, _, _ := strings.Cut(mark, "/") // an instance's key begins with it
-		return provider != "" && provider != own
-	})
 }
 
 // readUnfiltered reads what a node refers to, whoever owns it.
