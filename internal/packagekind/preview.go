@@ -93,7 +93,7 @@ func (in *installation) previewItem(ctx context.Context, it *item, earlier []*it
 	case left < checkTime:
 		change.Message = "there was no time to check it; the Package's status will have the result"
 		return change, nil
-	case !isDryRun || left < 2*checkTime: // looking at all instances of one blueprint must not cost the next one its check
+	case !isDryRun:
 		inner = registry.OnlyChecking(inner)
 	}
 	if registry.AsksForChanges(ctx) {
