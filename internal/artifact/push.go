@@ -66,7 +66,7 @@ func (c *Client) Push(ctx context.Context, source string, graph *Graph, options 
 func checkRepository(repository string, p *Package) error {
 	name, err := NameOf(repository)
 	if err == nil && name != p.Name {
-		return fmt.Errorf("a repository ends in the name of its package, such as %s/%s", repository, p.Name)
+		return fmt.Errorf("a repository ends in the name of its package, such as %s or %s/%s", Beside(repository, p.Name), repository, p.Name)
 	}
 	return err
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -15,8 +14,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -93,50 +90,10 @@ func (a *admission) checkBlueprint(context.Context) (err error) {
 	} else if err != nil {
 		return registry.TryAgain(fmt.Sprintf("the blueprint %q is not served now", a.op.Spec.For.Blueprint))
 	}
-	if a.served == nil {
-		return nil
-	}
-	if a.op.Spec.Watch == nil {
-		a.checkFields("onChange", a.op.Spec.OnChange, a.op.OnChange)
-		a.checkFields("when", a.op.Spec.When, a.op.When)
-	}
-	for i, read := range a.op.Spec.Reads {
-		isRead := func(node engine.Node) bool {
-			return string(node.ID) == read.Child && !node.External && node.Target == targetOf(read.OperationKind) && node.GVK.GroupKind() == operationspec.KindOf(read.OperationKind).GroupKind()
-		}
-		if read.Child != "" && !slices.ContainsFunc(a.served.Program.Nodes, isRead) {
-			a.errs = append(a.errs, field.Invalid(specPath.Child("reads").Index(i).Child("child"), read.Child, "the blueprint has no resource with this id, kind and target"))
-		}
+	if a.served != nil {
+		a.errs = append(a.errs, operationspec.CheckAgainst(a.served.Program, a.op.Operation, a.op.Compiled)...)
 	}
 	return nil
-}
-
-// checkFields rejects an expression that reads what no instance can have. Its value would never change.
-func (a *admission) checkFields(name, text string, expression *kro.ObjectExpression) {
-	if expression == nil {
-		return
-	}
-	for _, fields := range expression.Fields() {
-		if known := knownPart(a.served.Program.CRD.Spec.Versions[0].Schema.OpenAPIV3Schema, fields); known < len(fields) {
-			a.errs = append(a.errs, field.Invalid(specPath.Child(name), text, "instances have no field "+strings.Join(fields[:known+1], ".")))
-		}
-	}
-}
-
-// knownPart is how many fields of a path the schema may have.
-func knownPart(of *apiextensionsv1.JSONSchemaProps, fields []string) int {
-	for i, name := range fields {
-		isOpen := len(of.Properties) == 0 || of.XPreserveUnknownFields != nil && *of.XPreserveUnknownFields
-		if isOpen || i == 0 && slices.Contains([]string{"apiVersion", "kind", "metadata"}, name) {
-			break
-		}
-		next, has := of.Properties[name]
-		if !has {
-			return i
-		}
-		of = &next
-	}
-	return len(fields)
 }
 
 // use is an entry of reads or writes, or the watch.

@@ -83,8 +83,8 @@ func (c *compilation) check(at *field.Path, value string, err error) bool {
 func (c *compilation) compileSchedule() {
 	spec := &c.Spec
 	if spec.Schedule == "" {
-		c.forbid(spec.TimeZone != "", specPath.Child("timeZone"), "it needs spec.Schedule")
-		c.forbid(spec.StartingDeadlineSeconds != nil, specPath.Child("startingDeadlineSeconds"), "it needs spec.Schedule")
+		c.forbid(spec.TimeZone != "", specPath.Child("timeZone"), "it needs spec.schedule")
+		c.forbid(spec.StartingDeadlineSeconds != nil, specPath.Child("startingDeadlineSeconds"), "it needs spec.schedule")
 		return
 	}
 	c.forbid(spec.OnChange != "" || spec.Watch != nil, specPath.Child("schedule"), "an Operation runs on a schedule or on changes, not both")

@@ -50,7 +50,7 @@ func (in *inputs) checkPackage(graph *artifact.Graph) []problem {
 				problems = append(problems, d.problem("spec.image", "expected REPOSITORY@sha256:DIGEST, so that the function never changes"))
 			}
 		case isOperation(d.Object):
-			problems = slices.Concat(problems, checkOperation(d), d.missingFunctions(graph, "spec", "steps"))
+			problems = slices.Concat(problems, in.checkOperation(d), d.missingFunctions(graph, "spec", "steps"))
 		case artifact.Holds(d.Object):
 		case artifact.HoldsKind(d.Object.GetKind()):
 			problems = append(problems, d.problem("apiVersion", fmt.Sprintf("a package holds no %s of %q", d.Object.GetKind(), d.Object.GetAPIVersion())))
@@ -63,8 +63,11 @@ func (in *inputs) checkPackage(graph *artifact.Graph) []problem {
 	return problems
 }
 
-// missingFunctions are only warnings: who installs the package may run the function.
+// missingFunctions are only warnings: who installs the package may run the function. There are none while the dependencies are unknown.
 func (d *document) missingFunctions(graph *artifact.Graph, path ...string) (warnings []problem) {
+	if len(graph.Root().DependsOn) > 0 && len(graph.Packages) == 1 {
+		return nil
+	}
 	steps, _, _ := unstructured.NestedSlice(d.Object.Object, path...)
 	for i, step := range steps {
 		fields, _ := step.(map[string]any)

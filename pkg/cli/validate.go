@@ -17,6 +17,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/dynamic"
 
+	"go.opendefense.cloud/krop/internal/artifact"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -87,7 +88,7 @@ func (o validateOptions) run(ctx context.Context, stdin io.Reader, out io.Writer
 	}
 	if !slices.ContainsFunc(in.documents, func(d *document) bool {
 		b := in.blueprintFor(d.Object.GroupVersionKind())
-		return isBlueprint(d.Object) || b != nil && b.program != nil
+		return isBlueprint(d.Object) || isOperation(d.Object) || b != nil && b.program != nil
 	}) {
 		return errNoBlueprint
 	}
@@ -114,7 +115,10 @@ func (o validateOptions) check(ctx context.Context, in *inputs, d *document) (pr
 	case isFunction(d.Object):
 		return checkFunction(d), fmt.Sprintf("%s: %s has valid fields", d.File, d.title()), nil
 	case isOperation(d.Object):
-		return checkOperation(d), fmt.Sprintf("%s: %s has valid fields", d.File, d.title()), nil
+		return in.checkOperation(d), fmt.Sprintf("%s: %s has valid fields", d.File, d.title()), nil
+	case isPackageHeader(d):
+		_, errs := artifact.HeaderOf(d.Object)
+		return d.problems(errs), fmt.Sprintf("%s: %s has valid fields", d.File, d.title()), nil
 	case b == nil:
 		return []problem{d.warning("", fmt.Sprintf("%s is not checked: no blueprint here defines this kind in %s", d.title(), d.Object.GetAPIVersion()))}, "", nil
 	case b.program == nil:

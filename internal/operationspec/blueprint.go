@@ -1,0 +1,61 @@
+package operationspec
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/kro"
+)
+
+// CheckAgainst compares an Operation with the blueprint that spec.for names.
+func CheckAgainst(blueprint *engine.Program, op *v1alpha1.Operation, parsed Compiled) (errs field.ErrorList) {
+	if op.Spec.Watch == nil {
+		instances := blueprint.CRD.Spec.Versions[0].Schema.OpenAPIV3Schema
+		errs = append(checkFields(instances, "onChange", op.Spec.OnChange, parsed.OnChange), checkFields(instances, "when", op.Spec.When, parsed.When)...)
+	}
+	for i, read := range op.Spec.Reads {
+		isRead := func(node engine.Node) bool {
+			return string(node.ID) == read.Child && !node.External && node.Target == cmp.Or(read.Target, v1alpha1.TargetProvider) &&
+				node.GVK.GroupKind() == KindOf(read.OperationKind).GroupKind()
+		}
+		if read.Child != "" && !slices.ContainsFunc(blueprint.Nodes, isRead) {
+			errs = append(errs, field.Invalid(specPath.Child("reads").Index(i).Child("child"), read.Child, "the blueprint has no resource with this id, kind and target"))
+		}
+	}
+	return errs
+}
+
+// checkFields rejects an expression that reads what no instance can have. Its value would never change.
+func checkFields(instances *apiextensionsv1.JSONSchemaProps, name, text string, expression *kro.ObjectExpression) (errs field.ErrorList) {
+	if expression == nil {
+		return nil
+	}
+	for _, fields := range expression.Fields() {
+		if known := knownPart(instances, fields); known < len(fields) {
+			errs = append(errs, field.Invalid(specPath.Child(name), text, "instances have no field "+strings.Join(fields[:known+1], ".")))
+		}
+	}
+	return errs
+}
+
+// knownPart is how many fields of a path the schema may have.
+func knownPart(of *apiextensionsv1.JSONSchemaProps, fields []string) int {
+	for i, name := range fields {
+		isOpen := len(of.Properties) == 0 || of.XPreserveUnknownFields != nil && *of.XPreserveUnknownFields
+		if isOpen || i == 0 && slices.Contains([]string{"apiVersion", "kind", "metadata"}, name) {
+			break
+		}
+		next, has := of.Properties[name]
+		if !has {
+			return i
+		}
+		of = &next
+	}
+	return len(fields)
+}
