@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -74,6 +75,9 @@ func find(flags *genericclioptions.ConfigFlags, args []string) (found []*resourc
 	return found, single, err
 }
 
+// graphlessKinds are those of krop whose state is in their wide columns.
+var graphlessKinds = []string{"Host", "Function", "Package", "Operation", "OperationRun"}
+
 func (r *instanceReader) graphOf(ctx context.Context, found *resource.Info) (*graph.Graph, error) {
 	object := found.Object.(*unstructured.Unstructured)
 	switch {
@@ -87,10 +91,8 @@ func (r *instanceReader) graphOf(ctx context.Context, found *resource.Info) (*gr
 		return r.Graph(ctx, object, graph.Options{Resource: found.Mapping.Resource.Resource, Unfolded: r.unfolded})
 	case object.GetLabels()[agent.LabelCopyOf] != "" && metav1.GetControllerOf(object) != nil:
 		return r.graphOfCopy(ctx, object, metav1.GetControllerOf(object))
-	case object.GroupVersionKind() == v1alpha1.GroupVersion.WithKind("Host"):
-		return nil, fmt.Errorf("%s has no graph: kubectl get hosts -o wide shows how it is", kindAndName(object))
-	case isFunction(object):
-		return nil, fmt.Errorf("%s has no graph: kubectl get functions -o wide shows how it is", kindAndName(object))
+	case found.Mapping.Resource.Group == v1alpha1.GroupVersion.Group && slices.Contains(graphlessKinds, object.GetKind()):
+		return nil, fmt.Errorf("%s has no graph: kubectl get %s -o wide shows how it is", kindAndName(object), found.Mapping.Resource.Resource)
 	}
 	g, err := r.graphOfParent(ctx, object)
 	if errors.Is(err, errUnmarked) && r.connectionName(ctx, found.Mapping.Resource.GroupResource()) != "" {
