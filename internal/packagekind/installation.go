@@ -40,6 +40,8 @@ type installation struct {
 	items []*item
 	// crds has the packages that bring a kind's definition.
 	crds map[schema.GroupKind]v1alpha1.PinnedPackage
+	// superseded are the live Functions that are other versions of items.
+	superseded []v1alpha1.PackageObject
 	// live has all objects of the workspace, also those of no package.
 	live map[objectKey]*unstructured.Unstructured
 }
@@ -85,6 +87,7 @@ func (in *installation) add(pin v1alpha1.PinnedPackage, object *unstructured.Uns
 		in.crds[kindDefinedBy(object)] = pin
 		return
 	case kindFunction:
+		in.superseded = append(in.superseded, in.otherVersionsOf(object, pin)...)
 		functions[object.GetName()] = in.nameOfFunction(object)
 		object.SetName(functions[object.GetName()])
 	}
@@ -108,16 +111,35 @@ func (in *installation) add(pin v1alpha1.PinnedPackage, object *unstructured.Uns
 // nameOfFunction gives a new version of a Function another name, since Functions are immutable. The blueprints that name it change too,
 // so instances get it by a rollout.
 func (in *installation) nameOfFunction(function *unstructured.Unstructured) string {
-	versionOf := func(f *unstructured.Unstructured) string {
-		return engine.HashOf([]string{textAt(specOf(f), "address"), textAt(specOf(f), "image"), textAt(specOf(f), "host")})
-	}
 	name, version := function.GetName(), versionOf(function)
-	suffixed := strings.TrimRight(name[:min(len(name), validation.DNS1123SubdomainMaxLength-suffixLength-1)], ".-") + "-" + version[len(version)-suffixLength:]
+	suffixed := withVersion(name, version)
 	live := in.live[objectKey{kindFunction, name}]
 	if in.live[objectKey{kindFunction, suffixed}] != nil || live != nil && in.hasHad(packageOf(live)) && versionOf(live) != version {
 		return suffixed
 	}
 	return name
+}
+
+func versionOf(function *unstructured.Unstructured) string {
+	spec := specOf(function)
+	return engine.HashOf([]string{textAt(spec, "address"), textAt(spec, "image"), textAt(spec, "host")})
+}
+
+func withVersion(name, version string) string {
+	return strings.TrimRight(name[:min(len(name), validation.DNS1123SubdomainMaxLength-suffixLength-1)], ".-") + "-" + version[len(version)-suffixLength:]
+}
+
+// otherVersionsOf finds a package's Function under the names of its other versions. A deleted Package may have left these, so
+// status.objects need not list them.
+func (in *installation) otherVersionsOf(function *unstructured.Unstructured, pin v1alpha1.PinnedPackage) (rows []v1alpha1.PackageObject) {
+	for key, live := range in.live {
+		if key.kind == kindFunction && packageOf(live) == pin.Name && versionOf(live) != versionOf(function) &&
+			(key.name == function.GetName() || key.name == withVersion(function.GetName(), versionOf(live))) {
+			rows = append(rows, v1alpha1.PackageObject{Kind: key.kind, Name: key.name, Package: pin.Name})
+		}
+	}
+	slices.SortFunc(rows, func(a, b v1alpha1.PackageObject) int { return strings.Compare(a.Name, b.Name) })
+	return rows
 }
 
 func (in *installation) item(key objectKey) *item {

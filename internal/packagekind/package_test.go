@@ -359,6 +359,20 @@ func TestWhatIsInUseOutlastsUpgradeAndDeletion(t *testing.T) {
 	s.has("forced=1")
 }
 
+func TestANewPackageTakesBackEarlierVersionsOfItsFunctions(t *testing.T) {
+	s := start(t)
+	for _, version := range []string{"1", "2", "3"} {
+		s.push("db "+version+".0.0", blueprint("db", "1", calling("render")), function("render", version))
+	}
+	s.instances["db"] = 1
+	for _, version := range []string{"^1", "^2", "^3"} {
+		s.install("db", version)
+		s.pass()
+		s.has("db=1 " + textAt(stepsOf(s.live(kindBlueprint, "db"))[0], "function"))
+		s.remove("db", metav1.DeleteOptions{})
+	}
+}
+
 func TestAnAbsentProviderLosesNothing(t *testing.T) {
 	s := start(t)
 	s.push("db 1.0.0", blueprint("db", "1"))

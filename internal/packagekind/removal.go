@@ -28,9 +28,15 @@ func kept(row v1alpha1.PackageObject, why string) v1alpha1.PackageObject {
 	return row
 }
 
-// leftovers are the objects that the Package has listed, and that no Package wants any more. A label alone is no reason to delete.
+// leftovers are the objects that the Package has listed or supersedes, and that no Package wants any more. A label alone is no reason to delete.
 func (in *installation) leftovers() []v1alpha1.PackageObject {
-	return slices.DeleteFunc(slices.Clone(in.p.Status.Objects), func(row v1alpha1.PackageObject) bool {
+	rows := slices.Clone(in.p.Status.Objects)
+	for _, row := range in.superseded {
+		if !slices.ContainsFunc(rows, func(listed v1alpha1.PackageObject) bool { return keyOfRow(listed) == keyOfRow(row) }) {
+			rows = append(rows, row)
+		}
+	}
+	return slices.DeleteFunc(rows, func(row v1alpha1.PackageObject) bool {
 		key := keyOfRow(row)
 		return in.item(key) != nil || in.live[key] == nil || !in.hasHad(packageOf(in.live[key])) || in.claimant(key) != nil
 	})
