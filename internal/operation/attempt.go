@@ -107,6 +107,11 @@ func (a *attempt) try(ctx context.Context) error {
 	if err := a.writeAll(ctx, objects, true); err != nil || a.run.Spec.DryRun {
 		return err
 	}
+	if a.instance != nil && len(objects) > 0 { // the functions may have taken long
+		if _, err := a.currentInstance(ctx, *a.run.Spec.Instance); err != nil {
+			return err
+		}
+	}
 	if err := a.writeAll(ctx, objects, false); err != nil {
 		return err
 	}
@@ -163,9 +168,10 @@ func (a *attempt) findSubject(ctx context.Context) (err error) {
 	return err
 }
 
-func (a *attempt) findInstance(ctx context.Context, wanted v1alpha1.RunObject) error {
+// currentInstance fails unless the run may work on its instance now.
+func (a *attempt) currentInstance(ctx context.Context, wanted v1alpha1.RunObject) (*unstructured.Unstructured, error) {
 	if a.served == nil {
-		return skip("the Operation is no longer for instances")
+		return nil, skip("the Operation is no longer for instances")
 	}
 	get := a.served.Records.Get
 	if a.run.object == nil { // a new part, whose instance the cache has just listed
@@ -174,13 +180,21 @@ func (a *attempt) findInstance(ctx context.Context, wanted v1alpha1.RunObject) e
 	instance, err := get(ctx, v1alpha1.InstanceKey{Cluster: logicalcluster.Name(wanted.Cluster), Namespace: wanted.Namespace, Name: wanted.Name})
 	switch {
 	case apierrors.IsNotFound(err), err == nil && instance.GetUID() != wanted.UID:
-		return skip("the instance is gone")
+		return nil, skip("the instance is gone")
 	case err != nil:
-		return errPostponed
+		return nil, errPostponed
 	case whyLeftAlone(instance) != "" && instance.GetDeletionTimestamp() == nil && a.run.Spec.Change > 0: // no later run would make up for it
-		return errPostponed
+		return nil, errPostponed
 	case whyLeftAlone(instance) != "":
-		return skip("the instance is " + whyLeftAlone(instance))
+		return nil, skip("the instance is " + whyLeftAlone(instance))
+	}
+	return instance, nil
+}
+
+func (a *attempt) findInstance(ctx context.Context, wanted v1alpha1.RunObject) error {
+	instance, err := a.currentInstance(ctx, wanted)
+	if err != nil {
+		return err
 	}
 	instance.SetManagedFields(nil)
 	composition, err := engine.CompositionOf(instance)
@@ -256,7 +270,7 @@ func (a *attempt) conclude(ctx context.Context, failure error) error {
 	case isUnaccepted:
 		state = v1alpha1.RunSkipped
 	case hasEnded && a.run.object == nil:
-		status.State = end.state
+		status.State, status.Message = end.state, end.message
 		return nil
 	case hasEnded:
 		state, message = end.state, engine.Truncated(end.message)

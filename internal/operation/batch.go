@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -30,10 +31,12 @@ type batch struct {
 	progress v1alpha1.RunProgress
 	// failure is that of the first part that has failed.
 	failure string
+	// skipped counts the parts for each reason. Most of them are not stored.
+	skipped map[string]int
 }
 
 func (e *executor) executeBatch(ctx context.Context, run *storedRun) error {
-	b := &batch{executor: e, run: run}
+	b := &batch{executor: e, run: run, skipped: map[string]int{}}
 	run.Status.State, run.Status.Attempts, run.Status.StartTime = v1alpha1.RunRunning, 1, cmp.Or(run.Status.StartTime, new(metav1.Now()))
 	left, err := b.partsLeft(ctx)
 	if err != nil {
@@ -148,6 +151,7 @@ func (b *batch) count(part *storedRun) {
 		b.failure = cmp.Or(b.failure, describe(*part.Spec.Instance)+": "+part.Status.Message)
 	default:
 		b.progress.Skipped++
+		b.skipped[part.Status.Message]++
 	}
 }
 
@@ -163,12 +167,23 @@ func (b *batch) report(ctx context.Context) error {
 	return b.runs.save(ctx, b.run)
 }
 
+func (b *batch) whySkipped() string {
+	var reasons []string
+	for _, why := range slices.Sorted(maps.Keys(b.skipped)) {
+		reasons = append(reasons, fmt.Sprintf("%d: %s", b.skipped[why], why))
+	}
+	return strings.Join(reasons, "; ")
+}
+
 func (b *batch) conclude(ctx context.Context) error {
 	done := b.progress
 	b.run.Status.Instances = &done
 	message := fmt.Sprintf("%d of %d instances have succeeded", done.Succeeded, done.Total)
+	if done.Skipped > 0 {
+		message += fmt.Sprintf(", %d were skipped (%s)", done.Skipped, b.whySkipped())
+	}
 	if done.Failed == 0 {
-		return b.finish(ctx, b.run, v1alpha1.RunSucceeded, message)
+		return b.finish(ctx, b.run, v1alpha1.RunSucceeded, engine.Truncated(message))
 	}
 	if left := done.Total - done.Succeeded - done.Failed - done.Skipped; left > 0 {
 		message += fmt.Sprintf(", %d were not started after too many failures (spec.for.maxFailures)", left)

@@ -138,6 +138,7 @@ func TestARunForAllInstancesWritesToTheirOwnPlaces(t *testing.T) {
 	for _, run := range s.runs() {
 		if run.Spec.Parent == "" {
 			s.equal(*run.Status.Instances, v1alpha1.RunProgress{Total: 4, Succeeded: 1, Skipped: 3})
+			s.contains(run.Status.Message, "3 were skipped", "1: spec.when is false", "1: the instance is paused", "1: the consumer has not accepted")
 		}
 	}
 	s.equal([]any{len(s.calls()), required(s.calls()[0], watchedResource).GetName()}, []any{1, "one"})
@@ -187,6 +188,27 @@ func TestARunForAllInstancesGoesOnAfterARestart(t *testing.T) {
 	s.replica()
 	s.await("Succeeded"+strings.Repeat(" db:Succeeded", 6), s.states)
 	s.equal([]int{len(s.calls()), len(s.objects(configMaps))}, []int{7, 6})
+}
+
+func TestNothingIsWrittenForAnInstanceThatIsDeletedOrPausedDuringTheCall(t *testing.T) {
+	s := start(t)
+	s.instance("alpha/deleted", "", "")
+	s.instance("alpha/paused", "", "")
+	released := make(chan struct{})
+	s.answersBy(func(ctx context.Context, _ *fnv1.RunFunctionRequest) string {
+		select {
+		case <-released:
+		case <-ctx.Done():
+		}
+		return returning(configMap("backup", ""))
+	})
+	s.create(forAll + writesConfigMaps + "parallelism: 2")
+	s.awaitCalls(2)
+	s.must(s.instances.Delete(s.ctx, s.instanceKey("alpha/deleted")))
+	s.edit("alpha/paused", "true", "metadata", "annotations", v1alpha1.AnnotationPaused)
+	close(released)
+	s.await("Succeeded deleted:Skipped paused:Skipped", s.states)
+	s.equal(s.contents(), "")
 }
 
 func TestAPatchOfAChildRemovesNoField(t *testing.T) {
