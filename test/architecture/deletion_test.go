@@ -26,8 +26,6 @@ var deletesOtherThings = map[string]string{
 	"internal/functionkind/rest.go DeleteCollection":          "passes on a user's request",
 	"internal/operation/rest.go Delete":                       "only stores a request; a finalizer holds the object",
 	"internal/operation/rest.go DeleteCollection":             "passes on a user's request",
-	"internal/operation/functions.go Delete":                  "passes on a user's request",
-	"internal/operation/functions.go DeleteCollection":        "passes on a user's request",
 	"internal/operation/changes.go forgetChanges":             "a record of krop's own",
 	"internal/packagekind/rest.go Delete":                     "only stores a request; a finalizer holds the object",
 	"internal/packagekind/rest.go DeleteCollection":           "passes on a user's request",
