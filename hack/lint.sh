@@ -29,10 +29,13 @@ choose() {
 lint_go() {
   local packages=()
   for file in "${files[@]}"; do
+    [[ $file != hack/registry/* ]] || continue
     packages+=("./$(dirname "$file")")
     printf -- '--- /dev/null\n+++ b/%s\n@@ -0,0 +1 @@\n+\n' "$file"
   done >"$work/patch"
   hack/tool.sh golangci-lint run --new-from-patch="$work/patch" --whole-files "${packages[@]}"
+  # This module is outside go.work, and all of it is new.
+  (cd hack/registry && GOWORK=off ../tool.sh golangci-lint run .)
 }
 
 added >"$work/added"

@@ -59,8 +59,7 @@ func (e *executor) executeBatch(ctx context.Context, run *storedRun) error {
 		case <-time.After(progressPeriod):
 			if err := b.report(ctx); err != nil {
 				stop()
-				<-ended
-				return err
+				return cmp.Or(err, <-ended)
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,7 +27,7 @@ func (s shell) try(script string) (string, error) {
 	// kubectl waits for 30 seconds by default, which a busy machine can take.
 	script = strings.ReplaceAll(script, "kubectl wait ", "kubectl wait --timeout="+patience.String()+" ")
 	command := exec.CommandContext(s.t.Context(), "bash", "-euo", "pipefail", "-c", script)
-	command.Dir, command.Env = s.folder, append(bed.Kubectl(s.user).Command(s.t.Context()).Env, s.env...)
+	command.Dir, command.Env = s.folder, slices.Concat(bed.Kubectl(s.user).Command(s.t.Context()).Env, s.env)
 	output, err := command.CombinedOutput()
 	return string(output), err
 }
