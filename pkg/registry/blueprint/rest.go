@@ -128,7 +128,7 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 	}
 	// A change of metadata or settings needs no plane, and is how a failing blueprint is paused or deleted. A write that changes
 	// nothing in a failing blueprint tries it again, and answers with what is wrong.
-	if stage == kro.Admitted && (isCompiled(blueprint) || changesSettings(object, old)) {
+	if stage == kro.Admitted && (isCompiled(blueprint) || changesSettings(object, old) && !releasesEdit(blueprint)) {
 		return nil
 	}
 	w.examined = true
@@ -162,6 +162,12 @@ func hasSameGraph(blueprint *v1alpha1.ResourceGraphDefinition, old *unstructured
 func changesSettings(object, old *unstructured.Unstructured) bool {
 	return !maps.Equal(object.GetAnnotations(), old.GetAnnotations()) || !maps.Equal(object.GetLabels(), old.GetLabels()) ||
 		!slices.Equal(object.GetFinalizers(), old.GetFinalizers()) || !equality.Semantic.DeepEqual(object.Object["spec"], old.Object["spec"])
+}
+
+// releasesEdit says whether a graph that is not published yet would be published next. Instances may have changed since it was checked,
+// for example during a pause.
+func releasesEdit(blueprint *v1alpha1.ResourceGraphDefinition) bool {
+	return blueprint.Status.ObservedSpecHash != engine.SpecHash(blueprint.Spec) && v1alpha1.PausedBy(blueprint) == "" && !isForced(blueprint)
 }
 
 // finish has the stored blueprint published, and returns it with its new status. If that fails, the status says so, the response has a
