@@ -2,6 +2,8 @@ package functions
 
 import (
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,8 +57,9 @@ func TestAPublicCompositionServesTwoConsumersAndSurvivesABrokenFunction(t *testi
 	const upgrade = "patch rgd " + xrs + ` --type=json -p [{"op":"replace","path":"/spec/pipeline/steps/1/function","value":"go-templating-2"}]`
 	provider.run(upgrade)
 	stopped := provider.fails("", "krop rollout status --timeout=2m rgd/"+xrs, "revision 2 has stopped", `step "render-templates"`, "cannot apply template options")
-	if named := strings.Count(stopped, "default/example-xr"); named != 1 {
-		t.Errorf("%d instances have stopped the rollout", named)
+	// A line of progress names the same instance, unless the rollout had stopped before the command began.
+	if named := slices.Compact(regexp.MustCompile(`default/example-xr in workspace \w+`).FindAllString(stopped, -1)); len(named) != 1 {
+		t.Errorf("the rollout has reached %q, want one instance", named)
 	}
 	for _, consumer := range consumers {
 		consumer.run("wait --for=condition=Ready xr/example-xr --timeout=0")
