@@ -137,7 +137,7 @@ func (l *look) findUnusedNamespaces(ctx context.Context) error {
 }
 
 // addUnused invites the reader to delete namespaces. So it leaves out those whose children the check may have missed: on a host that
-// was not read completely, and in a namespace that is newer than the check.
+// was not read completely, in a namespace that is newer than the check, and in that of another provider whose Host is the same cluster.
 func (l *look) addUnused(from listedPlane, namespaces []metav1.PartialObjectMetadata) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
@@ -147,7 +147,8 @@ func (l *look) addUnused(from listedPlane, namespaces []metav1.PartialObjectMeta
 	used := l.usedNamespaces(from.host)
 	for _, namespace := range namespaces {
 		isOld := namespace.CreationTimestamp.Time.Before(l.began.Truncate(time.Second)) // timestamps have whole seconds
-		if isOld && !used.Has(namespace.Name) && namespace.DeletionTimestamp == nil {
+		isOwn := from.host.Cluster == "" || namespace.Labels[v1alpha1.LabelIsolatedProvider] == from.host.Cluster.String()
+		if isOld && isOwn && !used.Has(namespace.Name) && namespace.DeletionTimestamp == nil {
 			l.report.UnusedNamespaces = append(l.report.UnusedNamespaces, UnusedNamespace{Plane: from.String(), Name: namespace.Name})
 		}
 	}

@@ -19,9 +19,13 @@ func TestANamespaceIsUnusedOnlyIfAllOfItWasSeen(t *testing.T) {
 		labelled: map[location]metav1.Object{{host: read, namespace: "used", name: "child"}: &metav1.ObjectMeta{}},
 	}
 	created := func(name string, at time.Time) metav1.PartialObjectMetadata {
-		return metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: name, CreationTimestamp: metav1.NewTime(at.Truncate(time.Second))}}
+		return metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{
+			Name: name, CreationTimestamp: metav1.NewTime(at.Truncate(time.Second)), Labels: map[string]string{v1alpha1.LabelIsolatedProvider: "provider"},
+		}}
 	}
-	found := []metav1.PartialObjectMetadata{created("empty", began.Add(-time.Hour)), created("used", began.Add(-time.Hour)), created("new", began)}
+	foreign := created("foreign", began.Add(-time.Hour))
+	foreign.Labels[v1alpha1.LabelIsolatedProvider] = "another"
+	found := []metav1.PartialObjectMetadata{created("empty", began.Add(-time.Hour)), created("used", began.Add(-time.Hour)), created("new", began), foreign}
 	for _, host := range []v1alpha1.HostKey{read, unread} {
 		l.addUnused(listedPlane{target: v1alpha1.TargetHost, host: host}, found)
 	}
