@@ -21,7 +21,7 @@ const (
 	// patience is far more than a command needs on a busy machine.
 	patience = 2 * time.Minute
 	// The docs have the playground's ports, and one for the example function. The test takes as many below those of test beds.
-	firstPort, lastPort, portCount = 6443, 6457, lastPort - firstPort + 2
+	firstPort, lastPort, portCount = 6443, 6458, lastPort - firstPort + 2
 	freeFrom, freeTo               = 10000, 19000
 )
 
