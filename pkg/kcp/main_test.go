@@ -13,6 +13,7 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/client-go/rest"
@@ -231,7 +232,12 @@ func (w *world) publishAll(t *testing.T, program *engine.Program) []v1alpha1.Per
 	if err != nil || len(errs) > 0 {
 		t.Fatalf("claims: %v, %v", errs, err)
 	}
-	_, published, err := publisher.Publish(t.Context(), program, claims)
+	// While kcp has not copied a new export to its cache server, Publish asks to be called again, as the controller does.
+	var published []v1alpha1.PermissionClaim
+	eventually(t, "kcp has accepted the export", func() (bool, string) {
+		_, published, err = publisher.Publish(t.Context(), program, claims)
+		return !apierrors.IsTimeout(err), fmt.Sprint(err)
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
