@@ -88,6 +88,10 @@ func (u *albumUser) act(ctx context.Context, name string, spec albumSpec, move i
 	}
 }
 
+// writeTimeout is more than the 25 seconds in which krop answers a write. With a stalled function, a write may first wait for a pass
+// of the controller, and then for its own call, and each of these takes five seconds.
+const writeTimeout = 30 * time.Second
+
 // submit creates or updates. A rejection because of the function must have no effect, which the end of the round shows.
 func (u *albumUser) submit(ctx context.Context, name string, spec albumSpec) error {
 	body := struct {
@@ -96,7 +100,9 @@ func (u *albumUser) submit(ctx context.Context, name string, spec albumSpec) err
 		Metadata   map[string]string `json:"metadata"`
 		Spec       albumSpec         `json:"spec"`
 	}{"functions.example.org/v1", "Album", map[string]string{"name": name}, spec}
-	got := u.consumer.send(ctx, http.MethodPatch, albumsPath+"/"+name+"?fieldManager=chaos", applyPatch, body)
+	writer := *u.consumer
+	writer.timeout = writeTimeout
+	got := writer.send(ctx, http.MethodPatch, albumsPath+"/"+name+"?fieldManager=chaos", applyPatch, body)
 	u.answers[got.code]++
 	switch {
 	case got.outcome == done && u.albums[name] == nil:
