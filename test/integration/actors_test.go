@@ -142,14 +142,16 @@ func (a actor) awaitBinding() {
 // awaitBound waits until bindings are ready.
 func awaitBound(ctx context.Context, user testbed.User, names ...string) error {
 	for _, name := range names {
-		err := bed.Await(ctx, user, bindings, name, func(binding *unstructured.Unstructured) error {
-			return conditionIs(binding, "Ready", "True")
-		})
-		if err != nil {
+		if err := bed.AwaitBound(ctx, user, name); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (a actor) awaitBound(name string) {
+	a.t.Helper()
+	must(a.t, awaitBound(a.t.Context(), a.user, name))
 }
 
 // kubectl runs a command that must succeed.

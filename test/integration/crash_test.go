@@ -32,7 +32,7 @@ func TestLongCrashAtEveryMoment(t *testing.T) {
 	consumer := newUser(t, "moments")
 	_, err := bed.Kubectl(consumer.user).Apply(t.Context(), readTestdata(t, "pairs-binding.yaml"))
 	must(t, err)
-	consumer.kubectl("wait", "--for=condition=Ready", "apibinding/pairs", "--timeout=60s")
+	consumer.awaitBound("pairs")
 	killer := startKiller(t)
 
 	t.Run("create", func(t *testing.T) {

@@ -148,7 +148,7 @@ func TestWhatIsOnlyReadIsClaimedForReading(t *testing.T) {
 	binding, err := rejecting(t.Context(), "readers", "secrets")
 	must(t, err)
 	rejects.applies(binding)
-	rejects.kubectl("wait", "--for=condition=Ready", "apibinding/readers", "--timeout=60s")
+	rejects.awaitBound("readers")
 	eventually(t, "what can't be read is refused", func() error {
 		_, err := rejects.in(readers).Create(t.Context(), instance("Reader", "refused", map[string]any{"settings": "x"}), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		want := `resource "keys" (consumer Secret): krop may not list secrets in this workspace: accept the permission claim on secrets in the APIBinding: {group: "", resource: secrets, verbs: [get, list, watch], state: Accepted`

@@ -54,7 +54,7 @@ func bindNote(consumer actor) {
 	consumer.t.Helper()
 	_, err := bed.Kubectl(consumer.user).Apply(consumer.t.Context(), noteBinding)
 	must(consumer.t, err)
-	consumer.kubectl("wait", "--for=condition=Ready", "apibinding/notes", "--timeout=60s")
+	consumer.awaitBound("notes")
 	eventually(consumer.t, "the binding is served", func() error {
 		_, err := consumer.in(notes).List(consumer.t.Context(), metav1.ListOptions{})
 		return err

@@ -171,7 +171,7 @@ func asJSON(t *testing.T, text string) string {
 func (m *machinery) bind() {
 	m.t.Helper()
 	m.consumer.kubectl("apply", "-f", testdata("recompile/binding.yaml"))
-	m.consumer.kubectl("wait", "--for=condition=Ready", "apibinding/machines", "--timeout=60s")
+	m.consumer.awaitBound("machines")
 	eventually(m.t, "the binding is served", func() error {
 		_, err := m.consumer.Resource(machines).List(m.t.Context(), metav1.ListOptions{})
 		return err

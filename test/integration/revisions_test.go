@@ -68,7 +68,7 @@ func (a actor) acceptCrates(resources ...string) {
 	}
 	_, err := bed.Kubectl(a.user).Apply(a.t.Context(), binding)
 	must(a.t, err)
-	a.kubectl("wait", "--for=condition=Ready", "apibinding/crates", "--timeout=60s")
+	a.awaitBound("crates")
 	eventually(a.t, "the binding is served", func() error {
 		_, err := a.Resource(crates).List(a.t.Context(), metav1.ListOptions{})
 		return err

@@ -103,7 +103,7 @@ spec:
 	}
 	_, err := bed.Kubectl(consumer.user).Apply(consumer.t.Context(), binding)
 	must(consumer.t, err)
-	consumer.kubectl("wait", "--for=condition=Ready", "apibinding/"+v.group, "--timeout=60s")
+	consumer.awaitBound(v.group)
 	eventually(consumer.t, "the binding is served", func() error {
 		_, err := consumer.Resource(v.v1alpha1).List(consumer.t.Context(), metav1.ListOptions{})
 		return err

@@ -46,7 +46,7 @@ func (b *Bed) Migrate(ctx context.Context, user User, shard string) error {
 	if err := b.applySetup(ctx, Admin, rootWorkspace, "migration.yaml", user); err != nil {
 		return err
 	}
-	if err := b.Await(ctx, Admin, bindings, migrations.Group, phaseIs("Bound")); err != nil {
+	if err := b.AwaitBound(ctx, Admin, migrations.Group); err != nil {
 		return err
 	}
 	const suffixLength = 5

@@ -72,7 +72,7 @@ func (b *Bed) AddUser(ctx context.Context, user User) error {
 	if err := b.applySetup(ctx, Admin, user.Workspace(), "owner.yaml", user); err != nil {
 		return err
 	}
-	return b.awaitAccess(ctx, user)
+	return b.awaitPath(ctx, user, "/api/v1/namespaces")
 }
 
 func (b *Bed) workspaceType(user User) string {
@@ -101,7 +101,7 @@ func (b *Bed) PrepareProvider(ctx context.Context, provider User) error {
 			return err
 		}
 	}
-	return b.Await(ctx, provider, bindings, bindingName, phaseIs("Bound"))
+	return b.AwaitBound(ctx, provider, bindingName)
 }
 
 // AddProvider adds a user who can publish, and whose APIs Consumer may bind.
@@ -123,7 +123,7 @@ func (b *Bed) bindTopology(ctx context.Context, provider User) error {
 	if err := b.applySetup(ctx, Admin, provider.Workspace(), "topology.yaml", provider); err != nil {
 		return err
 	}
-	return b.Await(ctx, provider, bindings, "topology.kcp.io", phaseIs("Bound"))
+	return b.AwaitBound(ctx, provider, "topology.kcp.io")
 }
 
 func exists(path string) bool {
@@ -179,8 +179,8 @@ func (b *Bed) applySetup(ctx context.Context, as User, workspace, name string, u
 	return apply(ctx, client, &manifests)
 }
 
-// awaitAccess waits until what a user was just granted is known.
-func (b *Bed) awaitAccess(ctx context.Context, user User) error {
+// awaitPath waits until a user can get a path in their workspace: kcp takes a moment to know a new right or API.
+func (b *Bed) awaitPath(ctx context.Context, user User, path string) error {
 	config, err := b.Config(user)
 	if err != nil {
 		return err
@@ -189,7 +189,7 @@ func (b *Bed) awaitAccess(ctx context.Context, user User) error {
 	if err != nil {
 		return fmt.Errorf("client of %s: %w", user, err)
 	}
-	url := b.serverURL(user) + "/api/v1/namespaces"
+	url := b.serverURL(user) + path
 	var last string
 	err = wait.PollUntilContextTimeout(ctx, tenantPoll, tenantTimeout, true, func(ctx context.Context) (bool, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
@@ -204,7 +204,7 @@ func (b *Bed) awaitAccess(ctx context.Context, user User) error {
 		return response.StatusCode == http.StatusOK, response.Body.Close()
 	})
 	if err != nil {
-		return fmt.Errorf("%s has no access to %s (%s): %w", user, user.Workspace(), last, err)
+		return fmt.Errorf("%s cannot get %s in %s (%s): %w", user, path, user.Workspace(), last, err)
 	}
 	return nil
 }
