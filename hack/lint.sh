@@ -25,17 +25,31 @@ choose() {
   [ ${#files[@]} -gt 0 ] || exit 0
 }
 
-# golangci-lint reads whole packages, and reports what is in the files of a patch.
+# module_of prints the folder of the module that has a file.
+module_of() {
+  local dir=$PWD/$1
+  until [ -f "$dir/go.mod" ]; do dir=${dir%/*}; done
+  echo "$dir"
+}
+
+# golangci-lint reads whole packages, and reports what is in the files of a patch. A module outside go.work is linted as a whole.
 lint_go() {
-  local packages=()
+  local packages=() tool=$PWD/hack/tool.sh workspace module
+  local -A outside=()
+  workspace=$(go list -m -f '{{.Dir}}')
   for file in "${files[@]}"; do
-    [[ $file != hack/registry/* ]] || continue
+    module=$(module_of "$file")
+    if ! grep -qxF "$module" <<<"$workspace"; then
+      outside[$module]=1
+      continue
+    fi
     packages+=("./$(dirname "$file")")
     printf -- '--- /dev/null\n+++ b/%s\n@@ -0,0 +1 @@\n+\n' "$file"
   done >"$work/patch"
-  hack/tool.sh golangci-lint run --new-from-patch="$work/patch" --whole-files "${packages[@]}"
-  # This module is outside go.work, and all of it is new.
-  (cd hack/registry && GOWORK=off ../tool.sh golangci-lint run .)
+  "$tool" golangci-lint run --new-from-patch="$work/patch" --whole-files "${packages[@]}"
+  for module in "${!outside[@]}"; do
+    (cd "$module" && GOWORK=off "$tool" golangci-lint run ./...)
+  done
 }
 
 added >"$work/added"
