@@ -377,6 +377,10 @@ func TestReplacedStorageIsFollowed(t *testing.T) {
 }
 
 func TestTickTellsAHangFromHavingNothingToDo(t *testing.T) {
+	synctest.Test(t, testTick)
+}
+
+func testTick(t *testing.T) {
 	b := newBed()
 	hang := make(chan struct{})
 	b.composer.apply = func(request compose.Request) (*compose.Result, error) {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -187,16 +188,17 @@ func TestWhatCannotBeReachedIsToldFromWhatIsRefused(t *testing.T) {
 	if err := get(ctx); !errors.Is(err, context.Canceled) || errors.Is(err, plane.ErrNotReachable) {
 		t.Errorf("canceled by the caller: %v, want only Canceled", err)
 	}
+	var asked atomic.Int32
 	proxy.Fail(func(w http.ResponseWriter, _ *http.Request) bool {
+		asked.Add(1)
 		w.Header().Set("Retry-After", "1")
 		w.WriteHeader(http.StatusTooManyRequests)
 		return true
 	})
 	ctx, cancel = context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	began := time.Now()
-	if err := get(ctx); err == nil || time.Since(began) > 3*time.Second {
-		t.Errorf("retries that the server asks for went beyond the deadline: %v after %v", err, time.Since(began))
+	if err := get(ctx); err == nil || asked.Load() > 2 { // the request that timed out above may arrive late
+		t.Errorf("retries that the server asks for went beyond the deadline: %v after %d requests", err, asked.Load())
 	}
 	proxy.Server.CloseClientConnections()
 	proxy.Server.Close()

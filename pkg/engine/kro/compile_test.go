@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -344,7 +343,13 @@ func TestProgramsArePlannedConcurrently(t *testing.T) {
 
 // TestErrorsOfDeepTypesTakeNoLonger: to look at a field is not to unfold all that its type is made of.
 func TestErrorsOfDeepTypesTakeNoLonger(t *testing.T) {
-	const depth = 100
+	shallow, deep := allocationsOfErrors(t, 25), allocationsOfErrors(t, 100)
+	if deep > 2*4*shallow {
+		t.Errorf("four times the depth takes %.0f instead of %.0f allocations", deep, shallow)
+	}
+}
+
+func allocationsOfErrors(t *testing.T, depth int) float64 {
 	var fields, types []string
 	for i := range depth {
 		fields = append(fields, fmt.Sprintf(`"f%d":"T%d | minimum=x"`, i, i))
@@ -354,15 +359,14 @@ func TestErrorsOfDeepTypesTakeNoLonger(t *testing.T) {
 	blueprint := chain(1)
 	blueprint.Spec.Schema.Spec.Raw = []byte("{" + strings.Join(fields, ",") + "}")
 	blueprint.Spec.Schema.Types.Raw = []byte("{" + strings.Join(types, ",") + "}")
-	c := newCompilation(blueprint, kindsForTest(t), Limits{})
-	start := time.Now()
-	c.checkStructure()
-	if len(c.errs) != depth {
-		t.Errorf("got %d errors, want %d: %v", len(c.errs), depth, c.errs.ToAggregate())
-	}
-	if took := time.Since(start); took > time.Second {
-		t.Errorf("took %s", took)
-	}
+	kinds := kindsForTest(t)
+	return testing.AllocsPerRun(1, func() {
+		c := newCompilation(blueprint, kinds, Limits{})
+		c.checkStructure()
+		if len(c.errs) != depth {
+			t.Errorf("got %d errors, want %d: %v", len(c.errs), depth, c.errs.ToAggregate())
+		}
+	})
 }
 
 func TestAnOutlineHasTheKindsThatAreKnownWhateverElseIsWrong(t *testing.T) {

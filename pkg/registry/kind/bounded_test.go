@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"time"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -38,7 +37,7 @@ func colored(k *Kind, color string) *unstructured.Unstructured {
 	}}
 }
 
-// TestTextIsTestedWithinBounds has tests of which each would take minutes, or hours.
+// TestTextIsTestedWithinBounds has tests of which each would take minutes, or hours. Had one begun, the error would name the limit on time.
 func TestTextIsTestedWithinBounds(t *testing.T) {
 	const long = 700_000
 	everything := strings.Repeat("(.{1000})?", 9) + "b"
@@ -54,13 +53,9 @@ func TestTextIsTestedWithinBounds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			kind := tested(t, c.pattern, c.rule)
-			began := time.Now()
 			problems := kind.Normalize(context.Background(), colored(kind, c.color), nil)
 			if err := problems.ToAggregate(); err == nil || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("got %.500v, want something with %q", err, c.says)
-			}
-			if took := time.Since(began); took > validationTime {
-				t.Errorf("it took %s", took)
 			}
 		})
 	}
