@@ -36,8 +36,8 @@ const (
 	annotationMood = v1alpha1.Prefix + "mood"
 )
 
-// TestANewKindIsOneRow upgrades an installation to a krop with three more kinds.
-func TestANewKindIsOneRow(t *testing.T) {
+// TestLongANewKindIsOneRow upgrades an installation to a krop with three more kinds.
+func TestLongANewKindIsOneRow(t *testing.T) {
 	seen := make(noteController, 100)
 	openNotes := func(_ context.Context, h *home, store *kind.Store) (parts, error) {
 		run := func(ctx context.Context) error { return informer.Run(ctx, h.records(store).ListerWatcher(), seen) }

@@ -26,7 +26,7 @@ import (
 )
 
 // Two workspaces serve the kind Pool: one by a blueprint, the other by a CustomResourceDefinition with the schema that krop has published.
-func TestAKindOfKropAnswersLikeACustomResource(t *testing.T) {
+func TestLongAKindOfKropAnswersLikeACustomResource(t *testing.T) {
 	t.Parallel()
 	provider, composed, custom := theOffers(t), newUser(t, "alike-krop"), newUser(t, "alike-crd")
 	provider.publishesPools("Pool")

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestLimitsAndExactNamesHoldAcrossReplicas asks the replicas as kcp's shard does, so that it can choose which one.
-func TestLimitsAndExactNamesHoldAcrossReplicas(t *testing.T) {
+// TestLongLimitsAndExactNamesHoldAcrossReplicas asks the replicas as kcp's shard does, so that it can choose which one.
+func TestLongLimitsAndExactNamesHoldAcrossReplicas(t *testing.T) {
 	alone(t)
 	provider, consumers := theOffers(t), []actor{newUser(t, "fencedone"), newUser(t, "fencedtwo")}
 	provider.submits(editOf("Berth", "", mapResource("id: far, target: provider, naming: {exact: true}", "berth", ""))+

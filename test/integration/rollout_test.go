@@ -331,8 +331,8 @@ func (o *offering) approve(t *testing.T, names ...string) {
 	}
 }
 
-// TestARolloutGoesOnAfterARestart restarts krop while a step waits, and then kills one of two replicas.
-func TestARolloutGoesOnAfterARestart(t *testing.T) {
+// TestLongARolloutGoesOnAfterARestart restarts krop while a step waits, and then kills one of two replicas.
+func TestLongARolloutGoesOnAfterARestart(t *testing.T) {
 	alone(t)
 	o := newOffering(t, "Cart", "carts", newUser(t, "carters"))
 	o.fill(t, 6)

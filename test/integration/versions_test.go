@@ -256,8 +256,8 @@ func TestAnInstanceThatKeepsItsRevisionIsReadInTheVersionOfThat(t *testing.T) {
 	eventually(t, "the instance moves once the claim is accepted", func() error { return slow.has(configMaps, "kept", "King", "data", "owner") })
 }
 
-// TestAMoveToANewVersionSurvivesARestart kills krop right after it has accepted the new version.
-func TestAMoveToANewVersionSurvivesARestart(t *testing.T) {
+// TestLongAMoveToANewVersionSurvivesARestart kills krop right after it has accepted the new version.
+func TestLongAMoveToANewVersionSurvivesARestart(t *testing.T) {
 	alone(t)
 	provider, consumer, v := theOffers(t), newUser(t, "restarted"), vaultsOf("restarted")
 	v.publish(provider, vaultsV1alpha1)

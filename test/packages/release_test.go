@@ -79,8 +79,8 @@ func (r release) untar(t *testing.T, pattern string) string {
 	return folder
 }
 
-// TestRelease uses each file of a release. Compiling krop without cgo takes minutes when nothing is cached.
-func TestRelease(t *testing.T) {
+// TestLongRelease uses each file of a release. Compiling krop without cgo takes minutes when nothing is cached.
+func TestLongRelease(t *testing.T) {
 	t.Parallel()
 	tool, first, second := filepath.Join(t.TempDir(), "release"), cloneCheckout(t), cloneCheckout(t)
 	outputOf(t, commandIn(t, checkoutFolder, "go", "build", "-ldflags=-s -w", "-o", tool, "./hack/image"))

@@ -13,8 +13,8 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-// TestTheTestBedWithoutKrop boots kcp and the host twice in one folder: the second start must find the first's data.
-func TestTheTestBedWithoutKrop(t *testing.T) {
+// TestLongTheTestBedWithoutKrop boots kcp and the host twice in one folder: the second start must find the first's data.
+func TestLongTheTestBedWithoutKrop(t *testing.T) {
 	options := testbed.Options{Dir: t.TempDir(), WithoutKrop: true, Workloads: true, Progress: t.Output()}
 	first := start(t, options)
 	t.Run("UsersRuleTheirWorkspaceAndNothingElse", func(t *testing.T) { usersRuleTheirWorkspace(t, first) })
