@@ -20,6 +20,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -34,7 +35,7 @@ func invalid(f *v1alpha1.Function, errs ...*field.Error) error {
 
 // admit checks a new or changed Function. What may just be late, such as the Secret or the function itself, is a warning.
 func (r *REST) admit(ctx context.Context, object, old *unstructured.Unstructured) error {
-	f, err := decode[v1alpha1.Function](object)
+	f, err := ownkind.Decode[v1alpha1.Function](object)
 	if err != nil {
 		return apierrors.NewBadRequest(err.Error())
 	}
@@ -107,7 +108,7 @@ func isHostAndPort(address string) bool {
 
 // checkUnchanged keeps a new version from reaching all instances at once.
 func checkUnchanged(f *v1alpha1.Function, old *unstructured.Unstructured) error {
-	before, err := decode[v1alpha1.Function](old)
+	before, err := ownkind.Decode[v1alpha1.Function](old)
 	if err != nil {
 		return err
 	}
@@ -166,7 +167,7 @@ func (r *REST) checkAuthor(ctx context.Context, f *v1alpha1.Function) error {
 	if author == nil || from == nil {
 		return nil
 	}
-	get := plane.Right{GroupResource: secrets.GroupResource(), Verbs: []string{"get"}, Namespace: from.Namespace, Name: from.Name}
+	get := ownkind.RightToRead(*from)
 	switch denied, err := r.controller.Planes.DeniedTo(ctx, author, v1alpha1.ExportKey{Cluster: keyOf(f).Cluster}, []plane.Right{get}); {
 	case err != nil:
 		return registry.Unavailable("the rights of the Function's author can't be read now", err)

@@ -11,13 +11,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/authentication/user"
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/events"
@@ -146,7 +146,7 @@ func (c *Controller) get(ctx context.Context, key v1alpha1.FunctionKey) (*unstru
 	if err != nil {
 		return nil, nil, err
 	}
-	f, err := decode[v1alpha1.Function](stored)
+	f, err := ownkind.Decode[v1alpha1.Function](stored)
 	return stored, f, err
 }
 
@@ -156,9 +156,4 @@ func recordKey(key v1alpha1.FunctionKey) v1alpha1.InstanceKey {
 
 func keyOf(f metav1.Object) v1alpha1.FunctionKey {
 	return v1alpha1.FunctionKey{Cluster: logicalcluster.From(f), Name: f.GetName()}
-}
-
-func decode[T any](object *unstructured.Unstructured) (*T, error) {
-	typed := new(T)
-	return typed, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, typed)
 }

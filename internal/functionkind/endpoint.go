@@ -11,11 +11,10 @@ import (
 
 	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
-
-var secrets = corev1.SchemeGroupVersion.WithResource("secrets")
 
 var errNoImages = &function.Problem{Reason: v1alpha1.ReasonFunctionUnreachable, Message: "this krop runs no images: run the function yourself, and set spec.address"}
 
@@ -43,24 +42,12 @@ func (c *Controller) endpointOf(ctx context.Context, f *v1alpha1.Function) (func
 	if f.Spec.TLSSecretRef == nil {
 		return endpoint, nil
 	}
-	secret, err := c.readSecret(ctx, logicalcluster.From(f), *f.Spec.TLSSecretRef)
+	secret, err := ownkind.ReadSecret(ctx, c.Planes, logicalcluster.From(f), *f.Spec.TLSSecretRef)
 	if err != nil {
 		return endpoint, secretProblem(*f.Spec.TLSSecretRef, err)
 	}
 	endpoint.CA, endpoint.Certificate, endpoint.Key = secret.Data[corev1.ServiceAccountRootCAKey], secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey]
 	return endpoint, nil
-}
-
-func (c *Controller) readSecret(ctx context.Context, provider logicalcluster.Name, from v1alpha1.SecretReference) (*corev1.Secret, error) {
-	workspace, err := c.Planes.For(ctx, v1alpha1.TargetProvider, v1alpha1.ExportKey{Cluster: provider}, provider)
-	if err != nil {
-		return nil, err
-	}
-	secret, err := workspace.Get(ctx, plane.Object{GVR: secrets, Namespace: from.Namespace, Name: from.Name})
-	if err != nil {
-		return nil, err
-	}
-	return decode[corev1.Secret](secret)
 }
 
 func secretProblem(from v1alpha1.SecretReference, err error) *function.Problem {

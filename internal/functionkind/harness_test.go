@@ -13,6 +13,7 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"google.golang.org/grpc"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -57,7 +58,7 @@ func start(t *testing.T, change func(*Config)) *setup {
 	t.Parallel()
 	s := &setup{T: t, server: grpc.NewServer()}
 	s.ctx = warning.WithWarningRecorder(genericapirequest.WithNamespace(etcd.WithCluster(t.Context(), provider), ""), s)
-	s.setSecret(apierrors.NewNotFound(secrets.GroupResource(), "client"))
+	s.setSecret(apierrors.NewNotFound(corev1.Resource("secrets"), "client"))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	s.must(err)
 	go func() { _ = s.server.Serve(listener) }()

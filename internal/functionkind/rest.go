@@ -13,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
-	"k8s.io/apiserver/pkg/storage/names"
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -40,11 +39,7 @@ func (r *REST) mutation() *registry.Mutation {
 
 // Create implements rest.Creater.
 func (r *REST) Create(ctx context.Context, object runtime.Object, validate rest.ValidateObjectFunc, options *metav1.CreateOptions) (runtime.Object, error) {
-	created := registry.AsObject(object)
-	if prefix := created.GetGenerateName(); prefix != "" && created.GetName() == "" {
-		created.SetName(names.SimpleNameGenerator.GenerateName(prefix))
-	}
-	return r.mutation().Create(ctx, created, validate, options)
+	return r.mutation().Create(ctx, registry.AsObject(object), validate, options)
 }
 
 // Update implements rest.Updater.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -45,7 +46,7 @@ func naming[T any](ctx context.Context, records *registry.Records, key v1alpha1.
 		return nil, err
 	}
 	for i := range stored {
-		typed, err := decode[T](&stored[i])
+		typed, err := ownkind.Decode[T](&stored[i])
 		if err != nil {
 			return nil, err
 		}

@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
-	"k8s.io/apiserver/pkg/storage/names"
 	"k8s.io/apiserver/pkg/util/dryrun"
 	"k8s.io/apiserver/pkg/warning"
 
@@ -44,12 +43,8 @@ func keyIn(ctx context.Context, name string) v1alpha1.HostKey {
 
 // Create implements rest.Creater.
 func (r *REST) Create(ctx context.Context, object runtime.Object, validate rest.ValidateObjectFunc, options *metav1.CreateOptions) (runtime.Object, error) {
-	host := registry.AsObject(object)
-	if host.GetName() == "" && host.GetGenerateName() != "" {
-		host.SetName(names.SimpleNameGenerator.GenerateName(host.GetGenerateName()))
-	}
 	mutation := registry.Mutation{Store: r.Store, Mutate: r.admit}
-	return mutation.Create(ctx, host, validate, options)
+	return mutation.Create(ctx, registry.AsObject(object), validate, options)
 }
 
 // Update implements rest.Updater.

@@ -18,6 +18,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/artifact"
 	"go.opendefense.cloud/krop/internal/artifact/resolve"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -54,7 +55,7 @@ func invalid(p *v1alpha1.Package, errs ...*field.Error) error {
 
 // admit gives a Package a revision if its spec changes, or if it is rolled back. All other writes pass.
 func (w *write) admit(ctx context.Context, object, old *unstructured.Unstructured) error {
-	p, err := decode[v1alpha1.Package](object)
+	p, err := ownkind.Decode[v1alpha1.Package](object)
 	if err != nil {
 		return apierrors.NewBadRequest(err.Error())
 	}

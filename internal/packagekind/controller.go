@@ -12,7 +12,6 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/authentication/user"
 	"k8s.io/apiserver/pkg/registry/rest"
 
@@ -20,6 +19,7 @@ import (
 	"go.opendefense.cloud/krop/internal/dialer"
 	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/internal/informer"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/events"
@@ -104,7 +104,7 @@ func (c *Controller) packagesIn(ctx context.Context, cluster logicalcluster.Name
 	}
 	packages := make([]*v1alpha1.Package, len(stored))
 	for i := range stored {
-		if packages[i], err = decode[v1alpha1.Package](&stored[i]); err != nil {
+		if packages[i], err = ownkind.Decode[v1alpha1.Package](&stored[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -113,9 +113,4 @@ func (c *Controller) packagesIn(ctx context.Context, cluster logicalcluster.Name
 
 func keyOf(p *v1alpha1.Package) v1alpha1.InstanceKey {
 	return v1alpha1.InstanceKey{Cluster: logicalcluster.From(p), Name: p.Name}
-}
-
-func decode[T any](object *unstructured.Unstructured) (*T, error) {
-	typed := new(T)
-	return typed, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, typed)
 }

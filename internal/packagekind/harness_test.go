@@ -31,6 +31,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/artifact"
 	"go.opendefense.cloud/krop/internal/dialer"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -315,7 +316,7 @@ func (s *setup) stored(name string) *v1alpha1.Package {
 		return nil
 	}
 	s.must(err)
-	p, err := decode[v1alpha1.Package](stored)
+	p, err := ownkind.Decode[v1alpha1.Package](stored)
 	s.must(err)
 	return p
 }

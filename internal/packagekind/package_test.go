@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/internal/dialer"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -255,7 +256,7 @@ func TestADryRunSaysWhatWouldChangeAndStoresNothing(t *testing.T) {
 	answer, err := s.write(s.rest, s.manifest("db"), []string{metav1.DryRunAll}, set("version", "^2"))
 	s.must(err)
 	found, _, _ := unstructured.NestedMap(answer.Object, "status", v1alpha1.FieldChanges)
-	changes, err := decode[v1alpha1.PackageChanges](&unstructured.Unstructured{Object: found})
+	changes, err := ownkind.Decode[v1alpha1.PackageChanges](&unstructured.Unstructured{Object: found})
 	s.must(err)
 	got := fmt.Sprint(changes.Packages, changes.Objects[0].Instances.Instances, len(changes.Objects[0].Fields))
 	for _, change := range changes.Objects {

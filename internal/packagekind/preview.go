@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -105,7 +106,7 @@ func (in *installation) previewItem(ctx context.Context, it *item, earlier []*it
 	answer, err := in.write(inner, it, []string{metav1.DryRunAll})
 	if err == nil {
 		if found, has, _ := unstructured.NestedMap(answer.Object, "status", v1alpha1.FieldChanges); has && live != nil {
-			change.Instances, err = decode[v1alpha1.BlueprintChanges](&unstructured.Unstructured{Object: found})
+			change.Instances, err = ownkind.Decode[v1alpha1.BlueprintChanges](&unstructured.Unstructured{Object: found})
 		}
 		return change, err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/artifact"
 	"go.opendefense.cloud/krop/internal/dialer"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -22,8 +23,6 @@ import (
 
 // registryTime leaves half of admissionTime for the dry runs.
 const registryTime = 25 * time.Second
-
-var secrets = corev1.SchemeGroupVersion.WithResource("secrets")
 
 // resolve asks the registry for the highest versions that suit all Packages of the workspace.
 func (c *Controller) resolve(ctx context.Context, p *v1alpha1.Package, all []*v1alpha1.Package) (next v1alpha1.PackageRevision, _ []*artifact.Package, _ error) {
@@ -137,14 +136,14 @@ func (c *Controller) credentialsOf(ctx context.Context, p *v1alpha1.Package) (ar
 	}
 	name := from.Namespace + "/" + from.Name
 	unusable := func(why string) error { return invalid(p, field.Invalid(specPath("pullSecretRef"), name, why)) }
-	denied, err := c.deniedTo(ctx, p, plane.Right{GroupResource: secrets.GroupResource(), Verbs: []string{"get"}, Namespace: from.Namespace, Name: from.Name})
+	denied, err := c.deniedTo(ctx, p, ownkind.RightToRead(*from))
 	if err != nil {
 		return nil, err
 	}
 	if len(denied) > 0 {
 		return nil, forbidden(p, fmt.Sprintf("user %q may not get the Secret %s, as the author of a Package has to", p.Status.Author.Username, name))
 	}
-	secret, err := c.readSecret(ctx, logicalcluster.From(p), *from)
+	secret, err := ownkind.ReadSecret(ctx, c.Planes, logicalcluster.From(p), *from)
 	switch {
 	case plane.IsGone(err):
 		return nil, unusable("the Secret does not exist")
@@ -158,18 +157,6 @@ func (c *Controller) credentialsOf(ctx context.Context, p *v1alpha1.Package) (ar
 		return nil, unusable(fmt.Sprintf("its key %s: %v, as kubectl create secret docker-registry writes it", corev1.DockerConfigJsonKey, err))
 	}
 	return keychain, nil
-}
-
-func (c *Controller) readSecret(ctx context.Context, provider logicalcluster.Name, from v1alpha1.SecretReference) (*corev1.Secret, error) {
-	workspace, err := c.Planes.For(ctx, v1alpha1.TargetProvider, v1alpha1.ExportKey{Cluster: provider}, provider)
-	if err != nil {
-		return nil, err
-	}
-	secret, err := workspace.Get(ctx, plane.Object{GVR: secrets, Namespace: from.Namespace, Name: from.Name})
-	if err != nil {
-		return nil, err
-	}
-	return decode[corev1.Secret](secret)
 }
 
 func forbidden(p *v1alpha1.Package, why string) error {

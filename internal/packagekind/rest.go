@@ -11,10 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
-	"k8s.io/apiserver/pkg/storage/names"
 	"k8s.io/apiserver/pkg/util/dryrun"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -38,12 +38,8 @@ func NewREST(controller *Controller, store *kind.Store) *REST {
 
 // Create implements rest.Creater.
 func (r *REST) Create(ctx context.Context, object runtime.Object, validate rest.ValidateObjectFunc, options *metav1.CreateOptions) (runtime.Object, error) {
-	created := registry.AsObject(object)
-	if prefix := created.GetGenerateName(); prefix != "" && created.GetName() == "" {
-		created.SetName(names.SimpleNameGenerator.GenerateName(prefix))
-	}
 	w := &write{REST: r, isDryRun: dryrun.IsDryRun(options.DryRun)}
-	stored, err := (&registry.Mutation{Store: r.Store, Mutate: w.admit}).Create(ctx, created, validate, options)
+	stored, err := (&registry.Mutation{Store: r.Store, Mutate: w.admit}).Create(ctx, registry.AsObject(object), validate, options)
 	return w.finish(ctx, stored, err)
 }
 
@@ -85,7 +81,7 @@ func keepsObjects(p metav1.Object) bool {
 
 func (r *REST) warnOfKept(ctx context.Context, stored *unstructured.Unstructured) error {
 	budget.ReleaseCPUSlot(ctx)
-	p, err := decode[v1alpha1.Package](stored)
+	p, err := ownkind.Decode[v1alpha1.Package](stored)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/events"
 )
@@ -101,7 +102,7 @@ func (c *Controller) save(ctx context.Context, p *v1alpha1.Package) error {
 	if err != nil {
 		return err
 	}
-	before, err := decode[v1alpha1.Package](stored)
+	before, err := ownkind.Decode[v1alpha1.Package](stored)
 	switch {
 	case err != nil:
 		return err

@@ -11,6 +11,7 @@ import (
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
@@ -77,8 +78,9 @@ type Mutation struct {
 	Object *unstructured.Unstructured
 }
 
-// Create is the store's.
+// Create is the store's. It applies generateName itself, since the store would try names on copies of the object.
 func (m *Mutation) Create(ctx context.Context, object *unstructured.Unstructured, validate rest.ValidateObjectFunc, options *metav1.CreateOptions) (runtime.Object, error) {
+	ownkind.EnsureName(object)
 	m.Object = object
 	return m.Store.Create(ctx, object, m.afterCreate(validate), options)
 }

@@ -20,10 +20,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
-	"k8s.io/apiserver/pkg/storage/names"
 	"k8s.io/apiserver/pkg/util/dryrun"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
@@ -77,9 +77,7 @@ func (r *REST) begin(ctx context.Context, name string, dryRun []string) (*write,
 // Create implements rest.Creater.
 func (r *REST) Create(ctx context.Context, object runtime.Object, validate rest.ValidateObjectFunc, options *metav1.CreateOptions) (runtime.Object, error) {
 	blueprint := registry.AsObject(object)
-	if blueprint.GetName() == "" && blueprint.GetGenerateName() != "" {
-		blueprint.SetName(names.SimpleNameGenerator.GenerateName(blueprint.GetGenerateName()))
-	}
+	ownkind.EnsureName(blueprint) // the lock needs the name
 	w, err := r.begin(ctx, blueprint.GetName(), options.DryRun)
 	if err != nil {
 		return nil, err
