@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -20,5 +21,8 @@ func (b *binder) create(ctx context.Context, binding *unstructured.Unstructured)
 		created, err = b.bindings.Create(ctx, binding, metav1.CreateOptions{DryRun: b.dryRunOption()})
 		return err
 	})
+	if apierrors.IsAlreadyExists(err) { // find has seen none for this export
+		return nil, fmt.Errorf("%w, for another export: choose a name for this one with --name", err)
+	}
 	return created, err
 }

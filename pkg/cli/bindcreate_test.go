@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -25,5 +26,14 @@ func TestBindWaitsAMomentForKcpToKnowANewExport(t *testing.T) {
 				t.Errorf("bound should be %t: %v", isBound, err)
 			}
 		})
+	}
+}
+
+func TestBindSaysWhatToDoIfTheNameIsTaken(t *testing.T) {
+	b := &binder{bindOptions: bindOptions{dryRun: "none"}, bindings: fake.NewSimpleDynamicClient(runtime.NewScheme()).Resource(apiBindings)}
+	_, first := b.create(t.Context(), newBinding("databases", exportName{Path: "root:one", Name: "databases.example.org"}))
+	_, second := b.create(t.Context(), newBinding("databases", exportName{Path: "root:two", Name: "databases.example.com"}))
+	if first != nil || !apierrors.IsAlreadyExists(second) || !strings.Contains(second.Error(), "--name") {
+		t.Errorf("got %v, and then %v", first, second)
 	}
 }
