@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -24,9 +23,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
-
-// admissionTime leaves time to store the Package within the minute that kcp gives a request.
-const admissionTime = 50 * time.Second
 
 var rollbackPath = field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationRollbackTo)
 
@@ -104,7 +100,7 @@ func encode(p *v1alpha1.Package, object *unstructured.Unstructured) (err error) 
 
 // revise chooses versions, checks what they would do, and stores their content. It changes p.
 func (w *write) revise(ctx context.Context, p *v1alpha1.Package) (changes v1alpha1.PackageChanges, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, admissionTime)
+	ctx, cancel := withShare(ctx, admissionShare)
 	defer cancel()
 	c, before := w.controller, p.Status.DeepCopy().Current()
 	all, err := w.workspaceOf(ctx, p)

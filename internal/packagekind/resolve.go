@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	corev1 "k8s.io/api/core/v1"
@@ -20,9 +19,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
-
-// registryTime leaves half of admissionTime for the dry runs.
-const registryTime = 25 * time.Second
 
 // resolve asks the registry for the highest versions that suit all Packages of the workspace.
 func (c *Controller) resolve(ctx context.Context, p *v1alpha1.Package, all []*v1alpha1.Package) (next v1alpha1.PackageRevision, _ []*artifact.Package, _ error) {
@@ -39,7 +35,7 @@ func (c *Controller) resolve(ctx context.Context, p *v1alpha1.Package, all []*v1
 		return next, nil, invalid(p, field.Invalid(specPath("ca"), field.OmitValueType{}, err.Error()))
 	}
 	defer client.Close()
-	limited, cancel := context.WithTimeout(ctx, registryTime)
+	limited, cancel := withShare(ctx, registryShare)
 	defer cancel()
 	graph, err := client.Resolve(limited, request)
 	if countResolution(err); err != nil {
