@@ -97,24 +97,30 @@ func (in *installation) add(pin v1alpha1.PinnedPackage, object *unstructured.Uns
 		}
 	}
 	key := objectKey{object.GetKind(), object.GetName()}
-	it := &item{objectKey: key, from: pin, object: object, invalid: fmt.Errorf("this version of krop installs no %s", key.kind)}
+	it := &item{objectKey: key, from: pin, owner: pin.Name, object: object, invalid: fmt.Errorf("this version of krop installs no %s", key.kind)}
 	if of, isKnown := in.Installable[key.kind]; isKnown {
 		it = newItem(object, pin, of.Kind)
 	}
 	if first := in.item(key); first != nil {
-		first.invalid = fmt.Errorf("the packages %s and %s both have it", first.from.Name, pin.Name)
+		if key.kind != kindFunction || first.mark.Hash != it.mark.Hash {
+			first.invalid = fmt.Errorf("the packages %s and %s both have it", first.from.Name, pin.Name)
+		}
 		return
+	}
+	if live := in.live[key]; key.kind == kindFunction && live != nil && packageOf(live) != "" && (markOf(live).Hash == it.mark.Hash || in.lists(key)) {
+		it.owner = packageOf(live)
 	}
 	in.items = append(in.items, it)
 }
 
 // nameOfFunction gives a new version of a Function another name, since Functions are immutable. The blueprints that name it change too,
-// so instances get it by a rollout.
+// so instances get it by a rollout. The same lets two packages have different versions under one name.
 func (in *installation) nameOfFunction(function *unstructured.Unstructured) string {
 	name, version := function.GetName(), versionOf(function)
 	suffixed := withVersion(name, version)
-	live := in.live[objectKey{kindFunction, name}]
-	if in.live[objectKey{kindFunction, suffixed}] != nil || live != nil && in.hasHad(packageOf(live)) && versionOf(live) != version {
+	live, first := in.live[objectKey{kindFunction, name}], in.item(objectKey{kindFunction, name})
+	if in.live[objectKey{kindFunction, suffixed}] != nil || live != nil && packageOf(live) != "" && versionOf(live) != version ||
+		first != nil && versionOf(first.object) != version {
 		return suffixed
 	}
 	return name
@@ -149,21 +155,30 @@ func (in *installation) item(key objectKey) *item {
 	return nil
 }
 
-// hasHad says whether a package is or was part of the Package.
-func (in *installation) hasHad(name string) bool {
-	return slices.ContainsFunc(in.p.Status.Revisions, func(r v1alpha1.PackageRevision) bool { return hasPackage(r.Packages, name) }) ||
-		slices.ContainsFunc(in.p.Status.Objects, func(row v1alpha1.PackageObject) bool { return row.Package == name })
+// lists says whether status.objects has a live object, with the package that its label names.
+func (in *installation) lists(key objectKey) bool {
+	return slices.ContainsFunc(in.p.Status.Objects, func(row v1alpha1.PackageObject) bool {
+		return keyOfRow(row) == key && row.Package == packageOf(in.live[key])
+	})
+}
+
+// owns says whether a live object is of a package that is or was part of the Package, or is a Function that the Package shares.
+func (in *installation) owns(key objectKey) bool {
+	return in.lists(key) || slices.ContainsFunc(in.p.Status.Revisions, func(r v1alpha1.PackageRevision) bool {
+		return hasPackage(r.Packages, packageOf(in.live[key]))
+	})
 }
 
 // claimant is another Package that wants a live object; nil if there is none. The workspace has one version of each package, so others
-// want no more of this Package's packages than it does itself.
+// that have one of this Package's packages want no more of it than this one does.
 func (in *installation) claimant(key objectKey) *v1alpha1.Package {
 	owner := packageOf(in.live[key])
-	if hasPackage(in.pins, owner) {
-		return nil
-	}
 	for _, other := range in.others {
-		if other.DeletionTimestamp == nil && slices.ContainsFunc(other.Status.Objects, func(row v1alpha1.PackageObject) bool {
+		current := other.Status.Current()
+		if other.DeletionTimestamp != nil || current == nil || hasPackage(in.pins, owner) && hasPackage(current.Packages, owner) {
+			continue
+		}
+		if slices.ContainsFunc(other.Status.Objects, func(row v1alpha1.PackageObject) bool {
 			return keyOfRow(row) == key && row.Package == owner && row.State != v1alpha1.ObjectKept
 		}) {
 			return other
@@ -176,12 +191,14 @@ func (in *installation) claimant(key objectKey) *v1alpha1.Package {
 func (in *installation) checkWritable(it *item) error {
 	live := in.live[it.objectKey]
 	switch {
-	case it.invalid != nil || live == nil:
+	case it.invalid != nil || live == nil || it.isWritten(live):
 		return it.invalid
 	case packageOf(live) == "":
 		return fmt.Errorf("it exists and is not part of a package: delete it, or leave out the package %s", it.from.Name)
-	case !in.hasHad(packageOf(live)) || in.claimant(it.objectKey) != nil:
+	case !in.owns(it.objectKey):
 		return fmt.Errorf("it exists and is part of the package %s", packageOf(live))
+	case in.claimant(it.objectKey) != nil:
+		return fmt.Errorf("it exists and is part of the package %s, and %s needs it as it is", packageOf(live), titleOf(in.claimant(it.objectKey)))
 	default:
 		return nil
 	}
@@ -199,6 +216,9 @@ func (in *installation) inventory() (rows []v1alpha1.PackageObject) {
 		row := it.row(v1alpha1.ObjectPending, "")
 		if i := slices.IndexFunc(stored, func(s v1alpha1.PackageObject) bool { return keyOfRow(s) == it.objectKey && s.Package == row.Package }); i >= 0 && stored[i].State != v1alpha1.ObjectKept {
 			row = stored[i]
+		}
+		if hasStopped(row.Message) && !it.isWritten(in.live[it.objectKey]) { // that was the rollout of an earlier revision
+			row = it.row(v1alpha1.ObjectPending, "")
 		}
 		rows = append(rows, row)
 	}

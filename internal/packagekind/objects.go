@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -49,12 +50,14 @@ type item struct {
 	from   v1alpha1.PinnedPackage
 	object *unstructured.Unstructured
 	mark   mark
+	// owner is the package that the object's label names. It is from's, unless another package has installed the same Function first.
+	owner string
 	// invalid is set if the object doesn't fit its kind.
 	invalid error
 }
 
 func (it *item) row(state v1alpha1.PackageObjectState, message string) v1alpha1.PackageObject {
-	return v1alpha1.PackageObject{Kind: it.kind, Name: it.name, Package: it.from.Name, State: state, Message: engine.Truncated(message)}
+	return v1alpha1.PackageObject{Kind: it.kind, Name: it.name, Package: it.owner, State: state, Message: engine.Truncated(message)}
 }
 
 // mark is the value of AnnotationPackageContent. It describes the object in the package, before defaults.
@@ -78,7 +81,7 @@ func packageOf(live *unstructured.Unstructured) string {
 
 // newItem takes over the object.
 func newItem(object *unstructured.Unstructured, from v1alpha1.PinnedPackage, of *kind.Kind) *item {
-	it := &item{objectKey: objectKey{object.GetKind(), object.GetName()}, from: from, object: object}
+	it := &item{objectKey: objectKey{object.GetKind(), object.GetName()}, from: from, owner: from.Name, object: object}
 	object.SetLabels(withoutReserved(object.GetLabels()))
 	object.SetAnnotations(withoutReserved(object.GetAnnotations()))
 	it.mark = mark{
@@ -109,7 +112,7 @@ func specOf(object *unstructured.Unstructured) map[string]any {
 
 // isWritten says whether the package has nothing new for an object, which may be nil.
 func (it *item) isWritten(live *unstructured.Unstructured) bool {
-	return live != nil && packageOf(live) == it.from.Name && markOf(live).Hash == it.mark.Hash
+	return live != nil && packageOf(live) == it.owner && markOf(live).Hash == it.mark.Hash
 }
 
 // isModified says whether somebody has edited more than the settings of a written object.
@@ -131,7 +134,7 @@ func (it *item) over(live *unstructured.Unstructured, p *v1alpha1.Package) (*uns
 	next := cmp.Or(live, it.object).DeepCopy()
 	last, spec := markOf(next), runtime.DeepCopyJSON(specOf(it.object))
 	labels, annotations := replaced(next.GetLabels(), last.Labels, it.object.GetLabels()), replaced(next.GetAnnotations(), last.Annotations, it.object.GetAnnotations())
-	labels[v1alpha1.LabelPackage], annotations[v1alpha1.AnnotationPackageContent] = it.from.Name, string(encoded)
+	labels[v1alpha1.LabelPackage], annotations[v1alpha1.AnnotationPackageContent] = it.owner, string(encoded)
 	for _, key := range consents {
 		delete(annotations, key)
 		if value, isGiven := p.Annotations[key]; isGiven && live != nil && it.kind == kindBlueprint {
@@ -179,3 +182,6 @@ func whyNotReady(live *unstructured.Unstructured) string {
 	}
 	return ""
 }
+
+// hasStopped takes the result of whyNotReady.
+func hasStopped(why string) bool { return strings.HasPrefix(why, v1alpha1.ReasonRolloutStopped+": ") }

@@ -38,7 +38,7 @@ func (in *installation) leftovers() []v1alpha1.PackageObject {
 	}
 	return slices.DeleteFunc(rows, func(row v1alpha1.PackageObject) bool {
 		key := keyOfRow(row)
-		return in.item(key) != nil || in.live[key] == nil || !in.hasHad(packageOf(in.live[key])) || in.claimant(key) != nil
+		return in.item(key) != nil || in.live[key] == nil || !in.owns(key) || in.claimant(key) != nil
 	})
 }
 

@@ -23,6 +23,12 @@ const maxCommand = 2048
 
 // summarize sets the conditions from the rows.
 func summarize(p *v1alpha1.Package) {
+	for _, row := range rowsIn(p, v1alpha1.ObjectNotReady) {
+		if hasStopped(row.Message) && len(rowsIn(p, v1alpha1.ObjectBlocked)) == 0 {
+			setReady(p, v1alpha1.ReasonRolloutStopped, describeRow(row))
+			return
+		}
+	}
 	for _, state := range []v1alpha1.PackageObjectState{v1alpha1.ObjectBlocked, v1alpha1.ObjectNotReady, v1alpha1.ObjectPending} {
 		if rows := rowsIn(p, state); len(rows) > 0 {
 			reason := v1alpha1.ReasonInstalling
@@ -73,7 +79,7 @@ func setReady(p *v1alpha1.Package, reason, message string) {
 	switch reason {
 	case v1alpha1.ReasonInstalled:
 		ready.Status, abnormal.Type = metav1.ConditionTrue, ""
-	case v1alpha1.ReasonBlocked, v1alpha1.ReasonVersionConflict:
+	case v1alpha1.ReasonBlocked, v1alpha1.ReasonVersionConflict, v1alpha1.ReasonRolloutStopped:
 		abnormal.Type = v1alpha1.ConditionStalled
 	}
 	p.Status.ObservedGeneration = p.Generation

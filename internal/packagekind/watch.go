@@ -15,9 +15,9 @@ type objectEvents struct {
 }
 
 type observed struct {
-	key                               v1alpha1.InstanceKey
-	generation                        int64
-	isReady, isDeleting, hasInstances bool
+	key                                          v1alpha1.InstanceKey
+	generation                                   int64
+	isReady, isStopped, isDeleting, hasInstances bool
 }
 
 func newObjectEvents(c *Controller) *objectEvents {
@@ -27,9 +27,10 @@ func newObjectEvents(c *Controller) *objectEvents {
 // Decode implements informer.Handler.
 func (*objectEvents) Decode(object *unstructured.Unstructured) observed {
 	instances, _, _ := unstructured.NestedInt64(object.Object, "status", "instances")
+	why := whyNotReady(object)
 	return observed{
 		key: v1alpha1.InstanceKey{Cluster: logicalcluster.From(object), Name: object.GetName()}, generation: object.GetGeneration(),
-		isReady: whyNotReady(object) == "", isDeleting: object.GetDeletionTimestamp() != nil, hasInstances: instances > 0,
+		isReady: why == "", isStopped: hasStopped(why), isDeleting: object.GetDeletionTimestamp() != nil, hasInstances: instances > 0,
 	}
 }
 
