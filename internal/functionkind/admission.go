@@ -149,11 +149,7 @@ func (r *REST) admitAddress(ctx context.Context, f *v1alpha1.Function, object *u
 }
 
 func (r *REST) try(ctx context.Context, f *v1alpha1.Function) error {
-	endpoint, err := r.controller.endpointOf(ctx, f)
-	if err != nil {
-		return err
-	}
-	connection, err := function.Connect(endpoint, r.controller.Limits)
+	connection, err := r.controller.connect(ctx, f)
 	if err != nil {
 		return err
 	}

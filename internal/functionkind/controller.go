@@ -98,6 +98,9 @@ var (
 
 // Connection implements function.Connections. It only waits until the Function's endpoint has been read once.
 func (c *Controller) Connection(ctx context.Context, key v1alpha1.FunctionKey) (*function.Connection, error) {
+	if connect := assumed(ctx, key); connect != nil {
+		return connect()
+	}
 	f, isFollowed := c.followers.Get(key)
 	if !isFollowed && c.followers.IsOpen() { // its event may be on the way
 		switch _, _, err := c.get(ctx, key); {
@@ -121,6 +124,9 @@ func (c *Controller) Connection(ctx context.Context, key v1alpha1.FunctionKey) (
 
 // Exists says whether a Function is stored, and is not being deleted.
 func (c *Controller) Exists(ctx context.Context, key v1alpha1.FunctionKey) (bool, error) {
+	if assumed(ctx, key) != nil {
+		return true, nil
+	}
 	_, f, err := c.get(ctx, key)
 	if apierrors.IsNotFound(err) {
 		return false, nil

@@ -50,6 +50,15 @@ func (c *Controller) endpointOf(ctx context.Context, f *v1alpha1.Function) (func
 	return endpoint, nil
 }
 
+// connect returns a connection that the caller closes.
+func (c *Controller) connect(ctx context.Context, f *v1alpha1.Function) (*function.Connection, error) {
+	endpoint, err := c.endpointOf(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	return function.Connect(endpoint, c.Limits)
+}
+
 func secretProblem(from v1alpha1.SecretReference, err error) *function.Problem {
 	name := from.Namespace + "/" + from.Name
 	problem := &function.Problem{Reason: v1alpha1.ReasonSecretUnavailable, Message: fmt.Sprintf("the Secret %s can't be read now", name), Cause: err}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/util/cert"
 
 	"go.opendefense.cloud/krop/internal/dialer"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -207,4 +208,25 @@ func TestTheFunctionsOfAnAbsentProviderStayForTheGracePeriod(t *testing.T) {
 		s.must(s.create("unused", image))
 		s.await("unused", gone)
 	})
+}
+
+func TestAnAssumedFunctionIsOnlyThereForItsContextAndWorkspace(t *testing.T) {
+	s := start(t, func(*Config) {})
+	f, err := ownkind.Decode[v1alpha1.Function](s.object("Function", "new", plaintext))
+	s.must(err)
+	ctx := s.controller.Assume(s.controller.Assume(s.ctx, keyNamed("new"), &f.Spec), keyNamed("stopped"), nil)
+	connection, err := s.controller.Connection(ctx, keyNamed("new"))
+	s.must(err)
+	s.must(connection.Probe(ctx))
+	if _, err := s.controller.Connection(ctx, keyNamed("stopped")); !errors.Is(err, errNotInstalled) {
+		t.Errorf("without a spec: %v", err)
+	}
+	for key, want := range map[v1alpha1.FunctionKey]bool{keyNamed("new"): true, keyNamed("stopped"): true, {Cluster: "other", Name: "new"}: false} {
+		inside, err := s.controller.Exists(ctx, key)
+		s.must(err)
+		outside, err := s.controller.Exists(s.ctx, key)
+		if s.must(err); inside != want || outside {
+			t.Errorf("%v exists with the context: %t, and without: %t", key, inside, outside)
+		}
+	}
 }

@@ -52,7 +52,9 @@ type Config struct {
 	Installable map[string]Installable
 	// Instances counts those of a published blueprint.
 	Instances func(ctx context.Context, export v1alpha1.ExportKey) (int, error)
-	Planes    Planes
+	// AssumeFunction lets the dry runs with the returned context use a Function that is not stored. With a nil spec, it can't be called.
+	AssumeFunction func(ctx context.Context, key v1alpha1.FunctionKey, spec *v1alpha1.FunctionSpec) context.Context
+	Planes         Planes
 	// OwnUser is the name of krop's user on a plane.
 	OwnUser func(ctx context.Context, provider logicalcluster.Name, target v1alpha1.Target, host v1alpha1.HostKey) (string, error)
 	// Allowed has the addresses of the registries.

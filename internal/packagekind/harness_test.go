@@ -65,17 +65,27 @@ type setup struct {
 	writes   []string
 	warnings string
 	// fullPreviews counts the dry runs that would look at all instances.
-	fullPreviews int
+	fullPreviews atomic.Int32
+	// stalled makes the registry answer no request.
+	stalled atomic.Bool
+	// assumed has "name is-callable" for each Function that a dry run has assumed.
+	assumed []string
 }
 
 func start(t *testing.T) *setup {
 	t.Parallel()
+	return startAlone(t)
+}
+
+func startAlone(t *testing.T) *setup {
 	s := &setup{T: t, instances: map[string]int{}, reject: func(*unstructured.Unstructured) error { return nil }}
 	s.as("alice")
 	images := ociregistry.New(ociregistry.Logger(log.New(io.Discard, "", 0)))
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, password, _ := r.BasicAuth()
 		switch {
+		case s.stalled.Load():
+			<-r.Context().Done()
 		case s.down.Load():
 			w.WriteHeader(http.StatusTooManyRequests)
 		case s.secret != nil && name+":"+password != "reader:word":
@@ -131,10 +141,17 @@ func (s *setup) open() {
 		OwnUser: func(context.Context, logicalcluster.Name, v1alpha1.Target, v1alpha1.HostKey) (string, error) {
 			return "krop's", nil
 		},
+		AssumeFunction: func(ctx context.Context, key v1alpha1.FunctionKey, spec *v1alpha1.FunctionSpec) context.Context {
+			s.assumed = append(s.assumed, fmt.Sprint(key.Name, " ", spec != nil))
+			return ctx
+		},
 		Owns: func(logicalcluster.Name) bool { return true }, GracePeriod: time.Hour,
 	})
 	s.rest, s.follower = NewREST(s.controller, store), &follower{Controller: s.controller, cluster: provider}
 }
+
+// notReady is an annotation with the reason why admitting leaves an object not ready.
+const notReady = "not-ready"
 
 // admitting makes each object ready that the test doesn't reject.
 type admitting struct {
@@ -148,7 +165,7 @@ func (a *admitting) mutation(dryRun []string) *registry.Mutation {
 			return err
 		}
 		if len(dryRun) > 0 && !registry.OnlyChecks(ctx) {
-			a.s.fullPreviews++
+			a.s.fullPreviews.Add(1)
 		}
 		if len(dryRun) == 0 {
 			a.s.writes = append(a.s.writes, registry.AuthorFrom(ctx).GetName()+" "+object.GetName())
@@ -156,6 +173,9 @@ func (a *admitting) mutation(dryRun []string) *registry.Mutation {
 		status := map[string]any{"observedGeneration": object.GetGeneration(), "conditions": []any{map[string]any{"type": "Ready", "status": "True"}}}
 		if object.GetKind() == kindBlueprint {
 			status["exportedAPI"] = object.GetName()
+		}
+		if reason := object.GetAnnotations()[notReady]; reason != "" {
+			status["conditions"] = []any{map[string]any{"type": "Ready", "status": "False", "reason": reason}}
 		}
 		object.Object["status"] = status
 		return nil

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -473,7 +475,7 @@ func TestManyInstancesKeepNoUpgradeFromBeingAdmitted(t *testing.T) {
 	s.push("db 1.0.0", blueprint("db", "1"))
 	s.push("db 2.0.0", blueprint("db", "2"))
 	s.install("db", "^1")
-	if s.fullPreviews > 0 {
+	if s.fullPreviews.Load() > 0 {
 		t.Error("a write that is no dry run looks at all instances")
 	}
 	late, cancel := context.WithTimeout(s.ctx, checkTime-time.Second)
@@ -481,4 +483,31 @@ func TestManyInstancesKeepNoUpgradeFromBeingAdmitted(t *testing.T) {
 	s.ctx = late
 	s.must(s.apply("db", "^2"))
 	s.contains(s.warnings, "no time to check it")
+}
+
+func TestAStoppedRolloutStallsThePackageUntilItIsRolledBack(t *testing.T) {
+	s := start(t)
+	broken := blueprint("db", "2")
+	annotate(notReady, v1alpha1.ReasonRolloutStopped)(broken)
+	s.push("db 1.0.0", blueprint("db", "1"))
+	s.push("db 2.0.0", broken)
+	s.install("db", "^1")
+	s.install("db", "^2")
+	s.says("db", v1alpha1.ReasonRolloutStopped, `blueprint "db"`)
+	s.contains(fmt.Sprint(s.stored("db").Status.Conditions), v1alpha1.ConditionStalled)
+	s.must(s.edit("db", annotate(v1alpha1.AnnotationRollbackTo, "1")))
+	s.says("db", v1alpha1.ReasonInstalling, "db db Pending")
+	s.pass()
+	s.says("db", v1alpha1.ReasonInstalled)
+}
+
+func TestTheServerUsesNoCredentialsButTheSecret(t *testing.T) {
+	s := startAlone(t)
+	s.push("db 1.0.0")
+	folder := t.TempDir()
+	config := fmt.Appendf(nil, `{"auths": {%q: {"username": "reader", "password": "word"}}}`, s.host)
+	s.must(os.WriteFile(filepath.Join(folder, "config.json"), config, 0o600))
+	t.Setenv("DOCKER_CONFIG", folder)
+	s.secret = &unstructured.Unstructured{}
+	s.rejects(s.apply("db", "^1"), apierrors.IsInvalid, "denies access")
 }

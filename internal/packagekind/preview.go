@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,21 +12,15 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-const (
-	// maxFields bounds the changes of one object in an answer.
-	maxFields = 100
-	// checkTime is what the dry run of one blueprint may take. With less time left in the request, the controller's write is the only check.
-	checkTime = 20 * time.Second
-)
+// maxFields bounds the changes of one object in an answer.
+const maxFields = 100
 
 // preview dry-runs each object that a revision changes. It fails if any is rejected, unless that is for something that is still to come.
-// ctx has a deadline.
 func (in *installation) preview(ctx context.Context, isDryRun bool) (changes []v1alpha1.ObjectChange, _ error) {
 	if denied, err := in.deniedWrites(ctx); err != nil {
 		return nil, err
@@ -35,7 +28,6 @@ func (in *installation) preview(ctx context.Context, isDryRun bool) (changes []v
 		return nil, forbidden(in.p, in.authorLacks(denied...))
 	}
 	var errs field.ErrorList
-	unwritten := in.unwritten()
 	for _, it := range in.items {
 		if err := in.checkWritable(it); err != nil {
 			errs = append(errs, in.rejected(it, err)...)
@@ -44,14 +36,16 @@ func (in *installation) preview(ctx context.Context, isDryRun bool) (changes []v
 	if len(errs) > 0 {
 		return nil, invalid(in.p, errs...)
 	}
-	for i, it := range unwritten {
-		change, err := in.previewItem(ctx, it, unwritten[:i], isDryRun)
-		if isRejection(err) {
-			errs = append(errs, in.rejected(it, err)...)
-		} else if err != nil {
-			return nil, unavailable(it, err)
+	for _, run := range in.dryRunAll(ctx, isDryRun) {
+		for _, text := range run.warnings {
+			warningsOf{ctx, run.objectKey}.add(text)
 		}
-		changes = append(changes, change)
+		if isRejection(run.err) {
+			errs = append(errs, in.rejected(run.item, run.err)...)
+		} else if run.err != nil {
+			return nil, unavailable(run.item, run.err)
+		}
+		changes = append(changes, run.change)
 	}
 	if len(errs) > 0 {
 		return nil, invalid(in.p, errs...)
@@ -74,79 +68,14 @@ func (in *installation) preview(ctx context.Context, isDryRun bool) (changes []v
 	return changes, nil
 }
 
-// previewItem takes the items that would be written before this one.
-func (in *installation) previewItem(ctx context.Context, it *item, earlier []*item, isDryRun bool) (v1alpha1.ObjectChange, error) {
-	change, live := v1alpha1.ObjectChange{Kind: it.kind, Name: it.name, Action: v1alpha1.ActionCreate}, in.live[it.objectKey]
-	if live != nil && live.GetDeletionTimestamp() != nil {
-		change.Message = "it is checked once the one that is being deleted is gone"
-		return change, nil
-	}
-	if live != nil {
-		next, err := it.over(live, in.p)
-		if err != nil {
-			return change, err
-		}
-		change.Action, change.Fields = v1alpha1.ActionUpdate, fieldChanges(live, next)
-	}
-	inner := in.asAuthor(ctx)
-	deadline, _ := ctx.Deadline()
-	switch left := time.Until(deadline); {
-	case left < checkTime:
-		change.Message = "there was no time to check it; the Package's status will have the result"
-		return change, nil
-	case !isDryRun:
-		inner = registry.OnlyChecking(inner)
-	}
-	if registry.AsksForChanges(ctx) {
-		inner = registry.AskingForChanges(inner)
-	}
-	if isDryRun {
-		inner = warning.WithWarningRecorder(inner, warningsOf{ctx, it.objectKey})
-	}
-	answer, err := in.write(inner, it, []string{metav1.DryRunAll})
-	if err == nil {
-		if found, has, _ := unstructured.NestedMap(answer.Object, "status", v1alpha1.FieldChanges); has && live != nil {
-			change.Instances, err = ownkind.Decode[v1alpha1.BlueprintChanges](&unstructured.Unstructured{Object: found})
-		}
-		return change, err
-	}
-	if isRejection(err) {
-		change.Message, err = in.excuse(ctx, it, err, earlier)
-	}
-	return change, err
-}
-
-// excuse says what an item would wait for, or returns what remains of its rejection once the earlier items are written.
-func (in *installation) excuse(ctx context.Context, it *item, rejection error, earlier []*item) (string, error) {
-	awaited := slices.DeleteFunc(slices.Clone(earlier), func(other *item) bool { return !needs(it.object, other.object) })
-	if remedy := in.remedyOf(ctx, it, rejection); remedy != nil && !needsConsent(rejection) {
-		return remedy.message + ". Run there: " + remedy.command, nil
-	}
-	if len(awaited) == 0 || !apierrors.IsInvalid(rejection) {
-		return "", rejection
-	}
-	rest := statusOf(rejection)
-	rest.Details = &metav1.StatusDetails{Causes: slices.DeleteFunc(causesOf(rejection), func(cause metav1.StatusCause) bool {
-		return strings.HasSuffix(cause.Field, ".function")
-	})}
-	// Any error may follow from the kind of a blueprint that is not there yet, and a missing right is reported like an error.
-	mayPass := slices.ContainsFunc(awaited, func(other *item) bool { return other.kind == kindBlueprint }) ||
-		!slices.ContainsFunc(rest.Details.Causes, func(cause metav1.StatusCause) bool { return cause.Type != metav1.CauseTypeForbidden })
-	if mayPass && !needsConsent(rejection) {
-		return fmt.Sprintf("it is checked once %s is written; the Package's status will have the result", awaited[len(awaited)-1]), nil
-	}
-	return "", &apierrors.StatusError{ErrStatus: rest}
-}
-
 // warningsOf passes the warnings about an object on to the request.
 type warningsOf struct {
 	request context.Context
 	about   objectKey
 }
 
-// AddWarning implements warning.Recorder.
-func (w warningsOf) AddWarning(agent, text string) {
-	warning.AddWarning(w.request, agent, fmt.Sprintf("%s: %s", w.about, text))
+func (w warningsOf) add(text string) {
+	warning.AddWarning(w.request, "", fmt.Sprintf("%s: %s", w.about, text))
 }
 
 // warnOf tells kubectl what needs attention. A dry run also names what it would delete.
@@ -156,9 +85,9 @@ func warnOf(ctx context.Context, changes []v1alpha1.ObjectChange, isDryRun bool)
 		switch {
 		case registry.AsksForChanges(ctx): // the answer says it
 		case change.Action == v1alpha1.ActionDelete && isDryRun:
-			about.AddWarning("", strings.TrimSpace("it would be deleted "+change.Message))
+			about.add(strings.TrimSpace("it would be deleted " + change.Message))
 		case change.Action != v1alpha1.ActionDelete && change.Message != "":
-			about.AddWarning("", change.Message)
+			about.add(change.Message)
 		}
 	}
 }

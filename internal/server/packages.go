@@ -35,7 +35,7 @@ func openPackages(_ context.Context, h *home, store *kind.Store) (parts, error) 
 		OwnUser: func(ctx context.Context, provider logicalcluster.Name, target v1alpha1.Target, host v1alpha1.HostKey) (string, error) {
 			return planes.On(host).User(ctx, target, v1alpha1.ExportKey{Cluster: provider})
 		},
-		Owns: h.leases.Owns, Events: h.events, Limits: options.Limits, GracePeriod: options.ProviderGracePeriod,
+		AssumeFunction: h.functions.Assume, Owns: h.leases.Owns, Events: h.events, Limits: options.Limits, GracePeriod: options.ProviderGracePeriod,
 	})
 	storage := packagekind.NewREST(controller, store)
 	return parts{storage: storage, status: registry.NewStatusREST(storage), run: controller.Run}, nil
