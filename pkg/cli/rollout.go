@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
@@ -23,6 +24,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	watchtools "k8s.io/client-go/tools/watch"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -66,22 +68,29 @@ func newRolloutStatusCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Comm
 	var follow bool
 	var timeout time.Duration
 	command := &cobra.Command{
-		Use:   "status rgd/NAME",
+		Use:   "status rgd/NAME|package/NAME",
 		Short: "Show the state of a rollout, and wait until it ends",
 		Long: `Show the state of a rollout, and wait until it ends. The exit code is 0 if all instances that can have the newest revision have it, and 1 if
-the rollout has stopped or the time is up.`,
-		Example: `  krop rollout status rgd/databases --timeout=5m`,
-		Args:    cobra.RangeArgs(1, 2),
+the rollout has stopped or the time is up. For a Package, it waits for all of its objects, and fails if one is blocked.`,
+		Example: `  krop rollout status rgd/databases --timeout=5m
+
+  krop rollout status package/database`,
+		Args: cobra.RangeArgs(1, 2),
 		RunE: func(command *cobra.Command, args []string) error {
+			if namesPackage(args) {
+				installed, err := installedPackage(kubectl, args)
+				if err != nil {
+					return err
+				}
+				status := rolloutStatus[v1alpha1.Package]{noun: "Package", resource: packageResources, name: installed.Name, print: printPackageRollout}
+				return status.show(command, kubectl, installed, follow, timeout)
+			}
 			blueprint, err := blueprintOf(kubectl, args)
 			if err != nil {
 				return err
 			}
-			if !follow {
-				_, err = printRollout(command.OutOrStdout(), blueprint, "")
-				return err
-			}
-			return followRollout(command.Context(), command.OutOrStdout(), kubectl, blueprint.Name, timeout)
+			status := rolloutStatus[v1alpha1.ResourceGraphDefinition]{noun: "blueprint", resource: blueprints, name: blueprint.Name, print: printRollout}
+			return status.show(command, kubectl, blueprint, follow, timeout)
 		},
 		ValidArgsFunction: completeBlueprints(kubectl),
 	}
@@ -92,35 +101,51 @@ the rollout has stopped or the time is up.`,
 	return command
 }
 
-func followRollout(ctx context.Context, out io.Writer, kubectl *genericclioptions.ConfigFlags, name string, timeout time.Duration) error {
+// rolloutStatus shows the rollout of a blueprint or a Package.
+type rolloutStatus[T v1alpha1.ResourceGraphDefinition | v1alpha1.Package] struct {
+	noun, name string
+	resource   schema.GroupVersionResource
+	// print is like printRollout.
+	print func(out io.Writer, object *T, before string) (said string, err error)
+}
+
+func (s rolloutStatus[T]) show(command *cobra.Command, kubectl *genericclioptions.ConfigFlags, now *T, follow bool, timeout time.Duration) error {
+	if follow {
+		return s.follow(command.Context(), command.OutOrStdout(), kubectl, timeout)
+	}
+	_, err := s.print(command.OutOrStdout(), now, "")
+	return err
+}
+
+func (s rolloutStatus[T]) follow(ctx context.Context, out io.Writer, kubectl *genericclioptions.ConfigFlags, timeout time.Duration) error {
 	client, err := blueprintClient(kubectl)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := watchtools.ContextWithOptionalTimeout(ctx, timeout)
 	defer cancel()
-	only := fields.OneTermEqualSelector("metadata.name", name).String()
+	only := fields.OneTermEqualSelector("metadata.name", s.name).String()
 	source := &cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 			options.FieldSelector = only
-			return client.Resource(blueprints).List(ctx, options)
+			return client.Resource(s.resource).List(ctx, options)
 		},
 		WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
 			options.FieldSelector = only
-			return client.Resource(blueprints).Watch(ctx, options)
+			return client.Resource(s.resource).Watch(ctx, options)
 		},
 	}
 	said := ""
 	_, err = watchtools.UntilWithSync(ctx, source, &unstructured.Unstructured{}, nil, func(event watch.Event) (done bool, err error) {
 		object, ok := event.Object.(*unstructured.Unstructured)
 		if !ok || event.Type == watch.Deleted {
-			return true, fmt.Errorf("blueprint %s was deleted", name)
+			return true, fmt.Errorf("%s %s was deleted", s.noun, s.name)
 		}
-		blueprint, err := asBlueprint(object)
+		typed, err := ownkind.Decode[T](object)
 		if err != nil {
 			return true, err
 		}
-		said, err = printRollout(out, blueprint, said)
+		said, err = s.print(out, typed, said)
 		return said == "", err
 	})
 	if wait.Interrupted(err) {

@@ -26,6 +26,7 @@ type shell struct {
 func (s shell) try(script string) (string, error) {
 	// kubectl waits for 30 seconds by default, which a busy machine can take.
 	script = strings.ReplaceAll(script, "kubectl wait ", "kubectl wait --timeout="+patience.String()+" ")
+	script = strings.ReplaceAll(script, "krop rollout status ", "krop rollout status --timeout="+patience.String()+" ")
 	command := exec.CommandContext(s.t.Context(), "bash", "-euo", "pipefail", "-c", script)
 	command.Dir, command.Env = s.folder, slices.Concat(bed.Kubectl(s.user).Command(s.t.Context()).Env, s.env)
 	output, err := command.CombinedOutput()

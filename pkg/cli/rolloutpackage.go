@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// printPackageRollout is printRollout for a Package, which is ready once all of its blueprints are rolled out.
+func printPackageRollout(out io.Writer, installed *v1alpha1.Package, before string) (said string, err error) {
+	status := installed.Status
+	switch ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); {
+	case installed.DeletionTimestamp != nil:
+		return "", fmt.Errorf("package/%s is being deleted", installed.Name)
+	case ready == nil || status.ObservedGeneration != installed.Generation:
+		said = "Waiting until krop installs the Package"
+	case ready.Status == metav1.ConditionTrue:
+		_, err = fmt.Fprintf(out, "package/%s successfully rolled out: %s\n", installed.Name, ready.Message)
+		return "", err
+	case ready.Reason == v1alpha1.ReasonRolloutStopped:
+		return "", fmt.Errorf("the rollout of revision %d has stopped: %s\nInstall another version, or return to the one before: krop rollback package/%s",
+			status.Revision, ready.Message, installed.Name)
+	case meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled):
+		return "", fmt.Errorf("revision %d of package/%s is blocked: %s", status.Revision, installed.Name, ready.Message)
+	default:
+		said = fmt.Sprintf("Rolling out revision %d: %s", status.Revision, ready.Message)
+	}
+	if said != before {
+		_, err = fmt.Fprintln(out, said)
+	}
+	return said, err
+}
