@@ -29,14 +29,14 @@ func newReader(t *testing.T, name testbed.User) reader {
 	for link, target := range map[string]string{
 		"bin":                              bin,
 		".playground/data/registry":        filepath.Dir(r.registry.EnvFile()),
+		".playground/provider.kubeconfig":  bed.Kubeconfig(testbed.Provider),
 		".playground/provider2.kubeconfig": bed.Kubeconfig(name),
 		".playground/consumer.kubeconfig":  bed.Kubeconfig(testbed.Consumer),
 	} {
 		must(t, os.Symlink(target, filepath.Join(r.folder, link)))
 	}
-	const example, function = "examples/database", "examples/database/package/go-templating.yaml"
+	const example = "examples/database"
 	must(t, os.CopyFS(filepath.Join(r.folder, example), os.DirFS(filepath.Join(checkout, example))))
-	r.write(function, strings.Replace(read(t, filepath.Join(checkout, function)), "127.0.0.1:6456", templating.Address(), 1))
 
 	page := strings.ReplaceAll(read(t, filepath.Join(checkout, "docs/packages.md")), "root:provider2", name.Workspace())
 	for paragraph := range strings.SplitSeq(page, "\n\n") {
@@ -75,15 +75,17 @@ func TestASecondProviderInstallsUpgradesAndRollsBackByTheGuide(t *testing.T) {
 	consumer.run("kubectl wait --for=condition=Ready database/orders")
 
 	r.run(r.block("--version 1.1.0"))
-	r.run(r.block("krop plan"), "1.0.0", "1.1.0", "affects 1 of 1 instances")
+	r.run(r.block("krop plan"), "1.0.0", "1.1.0", "affects 1 of 1 instances", "successfully rolled out: database 1.1.0")
 	consumer.run(login, `"user":"shop"`)
 
-	r.run(r.block("krop rollback"), "1.1.0")
+	r.run(r.block("krop rollback"), "1.1.0", "successfully rolled out: database 1.0.0")
 	consumer.run(login, `"login":"shop"`)
 	r.has("database", "go-templating 0.13.3, database 1.0.0")
 
+	consumer.run(`kubectl patch database orders --type=merge -p '{"spec":{"backup":{"keepDays":30}}}'; kubectl wait --for=condition=Ready database/orders`)
 	r.run(r.block("delete package"), "stays: it has 1 instance")
 	r.run("krop run operation/nightly-backup; kubectl get databasebackups -o name", "databasebackup.infra.example.org/orders")
+	r.run("kubectl get databasebackups -o jsonpath='<{.items[*].spec.keepDays}>'", "<30>")
 	consumer.run("kubectl wait --for=condition=Ready database/orders")
 }
 
@@ -143,7 +145,7 @@ func TestLongEveryPartIsSignedAndStaysSoAtASiteWithoutNetwork(t *testing.T) {
 	const sign = "cosign sign --use-signing-config=false --tlog-upload=false --key "
 	unchanged := r.unchanged()
 	r.run(r.block("--version 1.1.0"))
-	r.run("krop package push $REGISTRY/go-templating -f examples/database/package/go-templating.yaml --version 0.13.4")
+	r.run("krop package push $REGISTRY/go-templating -f go-templating.yaml --version 0.13.4")
 	signed(r.provider, "database 1.1.0").is(t, http.StatusUnprocessableEntity, "signature", "database 1.1.0", "go-templating 0.13.4")
 	r.run(sign + "cosign.key $REGISTRY/database:1.1.0")
 	r.run("cosign generate-key-pair --output-key-prefix other; " + sign + "other.key $REGISTRY/go-templating:0.13.4")

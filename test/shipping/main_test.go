@@ -33,6 +33,9 @@ func run(ctx context.Context, m *testing.M) (code int, err error) {
 	if templating, err = bed.StartFunction(ctx, testbed.FunctionOptions{Program: testbed.GoTemplating}); err != nil {
 		return 1, err
 	}
+	if err := bed.Apply(ctx, testbed.Provider, templating.Manifest("go-templating")); err != nil { // as on the playground
+		return 1, err
+	}
 	if code = m.Run(); code == 0 {
 		_, err = bed.Settled(ctx)
 	}

@@ -33,4 +33,4 @@ spec:
             annotations: { {{ setResourceNameAnnotation "backup" }} }
           spec:
             server: {{ $server.metadata.name | quote }}
-            keepDays: 14
+            keepDays: {{ $database.spec.backup.keepDays }}

@@ -18,7 +18,7 @@ spec:
       users: '[]string | default=[] maxItems=20 validation="self.all(user, user != ''admin'')" description="Who may log in. The name admin is taken."'
       backup:
         enabled: boolean | default=false
-        schedule: string | default="0 3 * * *"
+        keepDays: integer | default=14 minimum=1 maximum=365
     status:
       endpoint: ${server.status.endpoint}
       logins: ${size(logins)}
@@ -92,7 +92,7 @@ spec:
       metadata:
         name: ${schema.metadata.name}-backup
       data:
-        schedule: ${schema.spec.backup.schedule}
+        keepDays: ${string(schema.spec.backup.keepDays)}
 
   # One for every user.
   - id: logins

@@ -5,13 +5,13 @@ metadata:
   name: go-templating
 spec:
   version: 0.13.3
-  description: The function-go-templating of the playground.
+  description: A function-go-templating that runs already.
 ---
-# A real package names an image instead, so that each provider runs the function for itself.
+# Set the address of your function before you push this. With an image instead, krop runs the function on each provider's host.
 apiVersion: krop.opendefense.cloud/v1alpha1
 kind: Function
 metadata:
   name: go-templating
 spec:
-  address: 127.0.0.1:6456
+  address: go-templating.functions.svc:9443
   plaintext: true
