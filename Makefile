@@ -105,6 +105,9 @@ registry-binary: ## Put an OCI registry there, for packages
 testbed-binaries: kcp-binaries host-binaries function-binaries registry-binary ## Put all of these there, and etcd, which only tests need
 	@hack/progress.sh "Compiling etcd" go build -o bin/etcd ./test/testbed/etcd
 
+kro-binary: ## Put kro's controller there, which only benchmarks need
+	@hack/testbed-binaries.sh bin kro
+
 ##@ Check
 
 # kube-apiserver's check that watch caches and etcd agree, which panics if they don't.
@@ -131,7 +134,7 @@ chaos: build testbed-binaries ## Use krop while its servers and connections fail
 	@hack/progress.sh "Compiling the chaos test" go build -o bin/krop-chaos ./test/chaos
 	@exec $(if $(race),hack/races.sh) bin/krop-chaos --minutes="$(MINUTES)" $(topology) $(if $(SEED),--seed="$(SEED)") $(if $(SKIP),--skip="$(SKIP)") $(if $(ONLY),--only="$(ONLY)")
 
-bench: build testbed-binaries ## Measure krop beside comparable clients and servers, and compare the results with those of the run before
+bench: build testbed-binaries kro-binary ## Measure krop beside comparable clients and servers, and compare the results with those of the run before
 	@hack/progress.sh "Compiling the benchmarks" go build -o bin/krop-bench ./test/bench
 	@exec bin/krop-bench
 
@@ -191,6 +194,6 @@ help: ## List these commands
 		/^##@ / {printf "\n%s\n", substr($$0, 5)} \
 		/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-.PHONY: demo playground playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary testbed-binaries test test-long test-unit fuzz chaos bench verify update \
+.PHONY: kro-binary demo playground playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary testbed-binaries test test-long test-unit fuzz chaos bench verify update \
 	verify-lint verify-scripts verify-ui verify-modules update-modules \
 	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated help
