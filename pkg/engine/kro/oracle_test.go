@@ -41,7 +41,17 @@ func init() {
 }
 
 // buildWithKro compiles a blueprint with kro's builder, against the kinds of consumers.
-func buildWithKro(t testing.TB, blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas) (compiled *graph.Graph, err error) {
+func buildWithKro(t testing.TB, blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas) (*graph.Graph, error) {
+	t.Helper()
+	build, err := prepareKro(t, blueprint, schemas)
+	if err != nil {
+		return nil, err
+	}
+	return build()
+}
+
+// prepareKro does what kro's controller has done before it compiles: it has a builder, and the blueprint as its own type.
+func prepareKro(t testing.TB, blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas) (build func() (*graph.Graph, error), err error) {
 	t.Helper()
 	raw, err := json.Marshal(engine.Defaulted(blueprint.Spec))
 	if err != nil {
@@ -57,19 +67,21 @@ func buildWithKro(t testing.TB, blueprint *v1alpha1.ResourceGraphDefinition, sch
 			r.ReadyWhen = nil // never holds in kro, and may read more in krop
 		}
 	}
-	defer func() {
-		if cause := recover(); cause != nil {
-			compiled, err = nil, fmt.Errorf("kro panics: %v", cause)
-		}
-	}()
 	kinds := kindsOf{schemas: schemas}
 	builder, err := graph.NewBuilder(nil, nil, graph.WithSchemaResolver(kinds), graph.WithRESTMapper(kinds))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return builder.NewResourceGraphDefinition(theirs, graph.Config{
-		MaxCollectionSize: budget.ForEachItems.Default, MaxCollectionDimensionSize: budget.Dimensions.Default,
-	})
+	return func() (compiled *graph.Graph, err error) {
+		defer func() {
+			if cause := recover(); cause != nil {
+				compiled, err = nil, fmt.Errorf("kro panics: %v", cause)
+			}
+		}()
+		return builder.NewResourceGraphDefinition(theirs, graph.Config{
+			MaxCollectionSize: budget.ForEachItems.Default, MaxCollectionDimensionSize: budget.Dimensions.Default,
+		})
+	}, nil
 }
 
 // kindsOf tells kro's builder about kinds.

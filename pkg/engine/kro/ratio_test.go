@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -84,23 +85,42 @@ func settled(b *testing.B, program *engine.Program, instance *unstructured.Unstr
 	return nil
 }
 
-// BenchmarkBuilder compiles blueprints of 1, 10 and 50 resources with krop and with kro's builder alone, by turns. The aim is a ratio below 1.1.
+// BenchmarkBuilder compiles blueprints of 1, 10 and 50 resources with krop and with kro's builder alone, by turns. Both
+// get a decoded blueprint, and neither has types from an earlier call. The aim is a ratio below 1.1.
 func BenchmarkBuilder(b *testing.B) {
 	for _, n := range []int{1, 10, 50} {
 		b.Run(strconv.Itoa(n), func(b *testing.B) {
 			blueprint := chain(n)
 			kinds := kindsForTest(b)
+			build, err := prepareKro(b, blueprint, kinds)
+			if err != nil {
+				b.Fatal(err)
+			}
+			calls := 0
 			compare(b, func() {
-				if _, errs := Compile(blueprint, testExport, kinds, Limits{}); len(errs) > 0 {
+				calls++
+				if _, errs := Compile(blueprint, testExport, unseenKinds{kinds, strconv.Itoa(calls)}, Limits{}); len(errs) > 0 {
 					b.Fatal(errs)
 				}
 			}, func() {
-				if _, err := buildWithKro(b, blueprint, kinds); err != nil {
+				if _, err := build(); err != nil {
 					b.Fatal(err)
 				}
 			})
 		})
 	}
+}
+
+// unseenKinds have hashes for which krop has no types yet.
+type unseenKinds struct {
+	testKinds
+	salt string
+}
+
+func (k unseenKinds) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (Kind, error) {
+	kind, err := k.testKinds.Resolve(target, gvk)
+	kind.Hash += k.salt
+	return kind, err
 }
 
 // compare calls two functions by turns and reports the median of each, and the ratio. By turns, since the machine may
