@@ -58,33 +58,32 @@ type bench struct {
 	pieces     stock // instances of the other consumer, with five children each
 	handPieces stock // five ConfigMaps each, written by hand beside the pieces
 	idle       stock // instances without children
-	published  stock // blueprints that nobody has bound
-	tenants    stock // consumers with one instance each
+	published  stock // blueprints that differ, each bound and with an instance
+	tenants    stock // consumers with one instance of five children each
 }
 
-func prepare(ctx context.Context, bed *testbed.Bed) (*bench, error) {
-	if _, err := bed.Kubectl(testbed.Host).Apply(ctx, hostRights); err != nil {
-		return nil, err
+// prepare publishes and binds everything.
+func (b *bench) prepare(ctx context.Context) error {
+	if _, err := b.bed.Kubectl(testbed.Host).Apply(ctx, hostRights); err != nil {
+		return err
 	}
-	provider := bed.Kubectl(testbed.Provider)
+	provider := b.bed.Kubectl(testbed.Provider)
 	if _, err := provider.Apply(ctx, blueprints+separator+piecesBlueprint()); err != nil {
-		return nil, err
+		return err
 	}
 	if _, err := provider.Run(ctx, "wait", "--for=condition=Ready", "rgd", "--all", "--timeout=60s"); err != nil {
-		return nil, err
+		return err
 	}
 	for _, user := range []testbed.User{testbed.Consumer, testbed.Consumer2} {
-		consumer := bed.Kubectl(user)
+		consumer := b.bed.Kubectl(user)
 		if _, err := consumer.Apply(ctx, bindings); err != nil {
-			return nil, err
+			return err
 		}
 		if _, err := consumer.Run(ctx, "wait", "--for=condition=Ready", "apibinding", "--all", "--timeout=60s"); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	b := &bench{bed: bed}
-	b.describeStock()
-	return b, b.connect(ctx)
+	return b.connect(ctx)
 }
 
 // separator is between YAML documents.
@@ -92,50 +91,43 @@ const separator = "\n---\n"
 
 // piecesBlueprint is that of five children under another name, for what happens to all instances of a blueprint.
 func piecesBlueprint() string {
-	for _, document := range strings.Split(blueprints, separator) {
-		if strings.Contains(document, "{name: fives}") {
-			return strings.NewReplacer("{name: fives}", "{name: pieces}", "kind: Five", "kind: Piece").Replace(document)
+	return strings.NewReplacer("{name: fives}", "{name: pieces}", "kind: Five", "kind: Piece").Replace(blueprintOf(fives))
+}
+
+// blueprintOf is the one in blueprints.yaml.
+func blueprintOf(resource schema.GroupVersionResource) string {
+	for document := range strings.SplitSeq(blueprints, separator) {
+		if strings.Contains(document, "{name: "+resource.Resource+"}") {
+			return document
 		}
 	}
 	return ""
 }
 
-func (b *bench) connect(ctx context.Context) error {
-	for _, client := range []struct {
-		user    testbed.User
-		own     *dynamic.Interface
-		virtual *handWritten
-	}{
-		{testbed.Provider, &b.provider, nil},
-		{testbed.Consumer, &b.consumer, &b.virtual},
-		{testbed.Consumer2, &b.other, &b.otherVirtual},
-		{testbed.Host, &b.host, nil},
-	} {
-		config, err := b.bed.Config(client.user)
-		if err != nil {
-			return err
-		}
-		if *client.own, err = dynamic.NewForConfig(config); err != nil {
-			return err
-		}
-		if client.virtual == nil {
-			continue
-		}
-		if config, err = b.virtualConfig(ctx, client.user); err != nil {
-			return err
-		}
-		if client.virtual.Interface, err = dynamic.NewForConfig(config); err != nil {
-			return err
-		}
-		binding, err := (*client.own).Resource(apiBindings).Get(ctx, fives.Resource, metav1.GetOptions{})
-		if err != nil {
-			return err
-		}
-		client.virtual.owners = []metav1.OwnerReference{{
-			APIVersion: binding.GetAPIVersion(), Kind: binding.GetKind(), Name: binding.GetName(), UID: binding.GetUID(),
-		}}
+func (b *bench) connect(ctx context.Context) (err error) {
+	if b.host, err = b.client(testbed.Host); err != nil {
+		return err
 	}
-	return nil
+	if b.virtual, err = b.byHandFor(ctx, testbed.Consumer, b.consumer); err != nil {
+		return err
+	}
+	b.otherVirtual, err = b.byHandFor(ctx, testbed.Consumer2, b.other)
+	return err
+}
+
+func (b *bench) byHandFor(ctx context.Context, consumer testbed.User, own dynamic.Interface) (handWritten, error) {
+	config, err := b.virtualConfig(ctx, consumer)
+	if err != nil {
+		return handWritten{}, err
+	}
+	binding, err := own.Resource(apiBindings).Get(ctx, fives.Resource, metav1.GetOptions{})
+	if err != nil {
+		return handWritten{}, err
+	}
+	client, err := dynamic.NewForConfig(config)
+	return handWritten{client, []metav1.OwnerReference{{
+		APIVersion: binding.GetAPIVersion(), Kind: binding.GetKind(), Name: binding.GetName(), UID: binding.GetUID(),
+	}}}, err
 }
 
 // virtualConfig is the way that krop takes to a consumer: the virtual workspace of the export.

@@ -12,8 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/util/retry"
-	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/test/testbed"
 )
@@ -25,7 +23,7 @@ var (
 	untilServed = wait.Backoff{Duration: pace, Steps: int(gonePatience / pace)}
 )
 
-// addConsumer makes a workspace that binds an API and has one instance of it. It is the administrator of kcp who does that: a
+// addConsumer makes a workspace that binds an API and has one instance of it, with five children. It is the administrator of kcp who does that: a
 // user for each would need connections of their own.
 func (b *bench) addConsumer(ctx context.Context, i int) error {
 	name := fmt.Sprintf("consumer-%d", i)
@@ -40,23 +38,14 @@ func (b *bench) addConsumer(ctx context.Context, i int) error {
 	if _, err := root.Resource(workspaces).Create(ctx, workspace, metav1.CreateOptions{}); err != nil {
 		return err
 	}
+	if err := b.bind(ctx, testbed.Provider, testbed.User(name), fives); err != nil {
+		return fmt.Errorf("binding of %s: %w", name, err)
+	}
 	own, err := b.administrator(testbed.User(name).Workspace())
 	if err != nil {
 		return err
 	}
-	binding := &unstructured.Unstructured{}
-	first, _, _ := strings.Cut(bindings, separator)
-	if err := yaml.Unmarshal([]byte(first), binding); err != nil {
-		return fmt.Errorf("a binding: %w", err)
-	}
-	err = retry.OnError(untilServed, notServedYet, func() error {
-		_, err := own.Resource(apiBindings).Create(ctx, binding, metav1.CreateOptions{})
-		return err
-	})
-	if err != nil {
-		return fmt.Errorf("binding of %s: %w", name, err)
-	}
-	err = retry.OnError(untilServed, notServedYet, func() error { return create(ctx, own, bares, instance("Bare", "only")) })
+	err = onceServed(func() error { return create(ctx, own, fives, instance("Five", "only")) })
 	if err != nil {
 		return fmt.Errorf("instance of %s: %w", name, err)
 	}

@@ -15,10 +15,9 @@ import (
 )
 
 // rolloutPatience is when a rollout is taken for never ending.
-const rolloutPatience = 10 * time.Minute
+const rolloutPatience = time.Hour
 
-// edits compares an edit of a blueprint, until all instances have it, to a client that changes as many children. It also says
-// what another consumer notices of that.
+// edits compares an edit of a blueprint, until all instances have it, to a client that changes as many children.
 func (b *bench) edits(ctx context.Context, much size) ([]result, error) {
 	if err := b.pieces.ensure(ctx, much.changed); err != nil {
 		return nil, err
@@ -26,40 +25,43 @@ func (b *bench) edits(ctx context.Context, much size) ([]result, error) {
 	if err := b.handPieces.ensure(ctx, b.pieces.count); err != nil {
 		return nil, err
 	}
-	var samples []*sample
-	for _, phase := range []struct {
-		what   string
-		others func(context.Context) error
-	}{
-		{"beside an edit", b.edit},
-		{"beside a hand-written edit", func(ctx context.Context) error { return b.editByHand(ctx, much) }},
-		{"without edits", waiting(time.Duration(much.operations) * pace)},
-	} {
-		creates, _, err := b.beside(ctx, phase.what, phase.others)
-		if err != nil {
-			return nil, err
-		}
-		samples = append(samples, creates)
+	samples, err := b.byTurns(plan{to: much.rounds, turns: much.rounds, clients: 1},
+		operation{what: "edit of the blueprint", do: func(int) error { return b.editPieces(ctx) }},
+		operation{what: "hand-written client", do: func(int) error { return b.editByHand(ctx, much) }})
+	if err != nil {
+		return nil, err
 	}
-	report(fmt.Sprintf("Another consumer's creates with five children, while a blueprint with %d instances is edited", b.pieces.count), samples...)
-	return []result{
-		samples[0].against(samples[1], "edits", 2, elapsed),
-		samples[0].against(samples[2], "edits-neighbours", neighbourAim, p99),
-	}, nil
+	report(fmt.Sprintf("All children of %d instances change (times are of all)", b.pieces.count), samples...)
+	return []result{samples[0].eachAgainst(samples[1], "edits", 2, elapsed)}, nil
 }
 
-// edit changes all children that the blueprint's instances have.
-func (b *bench) edit(ctx context.Context) error {
-	var changes []string
-	for child := range children {
-		changes = append(changes, fmt.Sprintf(`{"op":"add","path":"/spec/resources/%d/template/data/edited","value":"%d"}`, child, time.Now().UnixNano()))
+// editNeighbours measures what another consumer notices of such an edit.
+func (b *bench) editNeighbours(ctx context.Context, much size) ([]result, error) {
+	if err := b.pieces.ensure(ctx, much.changed); err != nil {
+		return nil, err
 	}
-	_, err := b.provider.Resource(blueprint).Patch(ctx, "pieces", types.JSONPatchType, []byte("["+strings.Join(changes, ",")+"]"), metav1.PatchOptions{})
+	busy, quiet, err := b.disturb(ctx, much, fmt.Sprintf("an edit of a blueprint with %d instances", b.pieces.count), b.editPieces)
+	if err != nil {
+		return nil, err
+	}
+	fmt.Printf("one edit took %s\n", busy.creates.showMedian(elapsed))
+	return []result{busy.creates.tailAgainst(&quiet.creates, "edits-neighbours", 1.5)}, nil
+}
+
+func (b *bench) editPieces(ctx context.Context) error { return b.edit(ctx, pieces.Resource, children) }
+
+// edit changes so many resources of a blueprint, and waits until all instances have that.
+func (b *bench) edit(ctx context.Context, name string, resources int) error {
+	var changes []string
+	for resource := range resources {
+		changes = append(changes, fmt.Sprintf(`{"op":"add","path":"/spec/resources/%d/template/data/edited","value":"%d"}`, resource, time.Now().UnixNano()))
+	}
+	_, err := b.provider.Resource(blueprint).Patch(ctx, name, types.JSONPatchType, []byte("["+strings.Join(changes, ",")+"]"), metav1.PatchOptions{})
 	if err != nil {
 		return err
 	}
 	return wait.PollUntilContextTimeout(ctx, pace, rolloutPatience, true, func(ctx context.Context) (bool, error) {
-		object, err := b.provider.Resource(blueprint).Get(ctx, "pieces", metav1.GetOptions{})
+		object, err := b.provider.Resource(blueprint).Get(ctx, name, metav1.GetOptions{})
 		if err != nil {
 			return false, err
 		}

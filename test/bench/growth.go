@@ -156,16 +156,19 @@ func goroutines(f footprint) float64 { return f.goroutines }
 
 // instanceMemory measures idle instances.
 func (b *bench) instanceMemory(ctx context.Context, much size) ([]result, error) {
-	each, err := b.growth(ctx, "idle instances", &b.idle, much.idle)
+	each, err := b.growth(ctx, "idle instances of five children", &b.pieces, much.idle)
 	if err != nil {
 		return nil, err
 	}
-	return []result{eachWithin(each, "memory", consumerLimit, resident, "%.0f KiB", kibi)}, nil
+	return []result{
+		eachWithin(each, "memory-live", consumerLimit, live, "%.0f KiB", kibi), // what is resident may grow into room that garbage had
+		eachWithin(each, "memory", consumerLimit, resident, "%.0f KiB", kibi),
+	}, nil
 }
 
-// blueprintMemory measures blueprints of five resources that are published and bound by nobody.
+// blueprintMemory measures blueprints of five resources that differ, each bound and with an instance.
 func (b *bench) blueprintMemory(ctx context.Context, much size) ([]result, error) {
-	each, err := b.growth(ctx, "blueprints of five resources, published and not bound", &b.published, much.published)
+	each, err := b.growth(ctx, "blueprints of five resources, each bound and with an instance", &b.published, much.published)
 	if err != nil {
 		return nil, err
 	}
@@ -177,7 +180,7 @@ func (b *bench) blueprintMemory(ctx context.Context, much size) ([]result, error
 
 // consumers measures consumers with one idle instance each.
 func (b *bench) consumers(ctx context.Context, much size) ([]result, error) {
-	each, err := b.growth(ctx, "consumers with one instance each", &b.tenants, much.consumers)
+	each, err := b.growth(ctx, "consumers with one instance of five children each", &b.tenants, much.consumers)
 	if err != nil {
 		return nil, err
 	}

@@ -144,40 +144,46 @@ func hostileInstances() []*unstructured.Unstructured {
 }
 
 func hostileBlueprints() []*unstructured.Unstructured {
-	resources := func(count int, data func(i int) string) []any {
-		all := make([]any, count)
-		for i := range all {
-			id := fmt.Sprintf("c%d", i)
-			all[i] = map[string]any{"id": id, "template": map[string]any{
-				"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": id}, "data": map[string]any{"x": data(i)},
-			}}
-		}
-		return all
-	}
 	plain := func(int) string { return "x" }
 	var all []*unstructured.Unstructured
 	for name, list := range map[string][]any{
-		"resources": resources(5000, plain),
+		"resources": mapResources(5000, plain),
 		// As many as there may be, each with an expression as long as it may be as a whole.
-		"long": resources(50, func(int) string { return "${'a'" + strings.Repeat("+'a'", 1900) + "}" }),
-		"chain": resources(300, func(i int) string {
+		"long": mapResources(50, func(int) string { return "${'a'" + strings.Repeat("+'a'", 1900) + "}" }),
+		"chain": mapResources(300, func(i int) string {
 			if i == 0 {
 				return "x"
 			}
 			return fmt.Sprintf("${c%d.data.x + c%d.data.x}", i-1, i-1)
 		}),
-		"literal": resources(1, func(int) string { return "${'" + strings.Repeat("a", 1<<20) + "'}" }),
-		"wrong":   resources(300, func(int) string { return "${schema.spec.nothing + 1}" }),
+		"literal": mapResources(1, func(int) string { return "${'" + strings.Repeat("a", 1<<20) + "'}" }),
+		"wrong":   mapResources(300, func(int) string { return "${schema.spec.nothing + 1}" }),
 	} {
-		all = append(all, &unstructured.Unstructured{Object: map[string]any{
-			"apiVersion": "krop.opendefense.cloud/v1alpha1", "kind": "ResourceGraphDefinition", "metadata": map[string]any{"name": name},
-			"spec": map[string]any{
-				"schema":    map[string]any{"group": "rival.example.org", "apiVersion": "v1", "kind": "Rival", "spec": map[string]any{"size": "integer"}},
-				"resources": list,
-			},
-		}})
+		all = append(all, rivalBlueprint(name, map[string]any{"size": "integer"}, list))
 	}
 	return all
+}
+
+// mapResources are ConfigMaps for a blueprint.
+func mapResources(count int, data func(i int) string) []any {
+	all := make([]any, count)
+	for i := range all {
+		id := fmt.Sprintf("c%d", i)
+		all[i] = map[string]any{"id": id, "template": map[string]any{
+			"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": id}, "data": map[string]any{"x": data(i)},
+		}}
+	}
+	return all
+}
+
+func rivalBlueprint(name string, fields map[string]any, resources []any) *unstructured.Unstructured {
+	return &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": blueprint.GroupVersion().String(), "kind": "ResourceGraphDefinition", "metadata": map[string]any{"name": name},
+		"spec": map[string]any{
+			"schema":    map[string]any{"group": name + ".example.org", "apiVersion": "v1", "kind": "Rival", "spec": fields},
+			"resources": resources,
+		},
+	}}
 }
 
 func texts(count int) []any {

@@ -11,32 +11,35 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"go.opendefense.cloud/krop/test/testbed"
 )
 
 // size is how much is measured.
 type size struct {
-	operations int           // of each kind that is measured one after another
-	burst      int           // instances that are created at once
-	clients    int           // that create or delete them
-	changed    int           // instances that are deleted, or whose blueprint is edited
-	watchers   int           // of one kind
-	writes     int           // that they see, in a second
-	idle       int           // instances that only exist
-	published  int           // blueprints that nobody has bound
-	restarts   int           // of krop
-	consumers  int           // with one instance each
-	pairs      int           // of export and shard
-	far        int           // consumers on a second shard
-	resting    int           // instances that exist while nothing happens
-	rest       time.Duration // how long nothing happens
-	operated   int           // instances that an Operation runs for
-	only       string        // the one measure to take; all if empty
+	operations         int           // of each kind that is measured one after another
+	burst              int           // instances that are created at once
+	clients            int           // that create or delete them
+	changed            int           // instances that are deleted, or whose blueprint is edited
+	watchers           int           // of one kind
+	writes             int           // that they see, in a second
+	idle               int           // instances with five children that only exist
+	published          int           // blueprints that are bound and have an instance
+	restarts           int           // of krop
+	consumers          int           // with one instance each
+	pairs              int           // of export and shard
+	far                int           // consumers on a second shard
+	resting            int           // instances that exist while nothing happens
+	rest               time.Duration // how long nothing happens
+	operated           int           // instances that an Operation runs for
+	compared           int           // instances of krop and of kro in a burst, and one after another
+	rounds             int           // turns of what takes long
+	rate               int           // creates, and gets, that a neighbour sends in a second
+	stock, bound, wide sizes         // instances, blueprints and children of one instance at which krop is compared with itself
+	port               int           // the first of the servers'; free ones if zero
+	only               string        // the measures to take; the usual ones if empty
 }
 
 func main() {
-	var much size
+	much := size{stock: sizes{1000, 10_000}, bound: sizes{50, 500}, wide: sizes{100, 1000}}
 	flag.IntVar(&much.operations, "operations", 200, "operations of each kind that is measured one by one")
 	flag.IntVar(&much.burst, "burst", 200, "instances in a burst")
 	flag.IntVar(&much.clients, "clients", 16, "clients in a burst")
@@ -52,7 +55,14 @@ func main() {
 	flag.IntVar(&much.resting, "resting", 1000, "instances with five children that exist while nothing happens")
 	flag.DurationVar(&much.rest, "rest", 2*time.Minute, "how long nothing happens")
 	flag.IntVar(&much.operated, "operated", 1000, "instances that an Operation runs for")
-	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas: "+strings.Join(names(), ", "))
+	flag.IntVar(&much.compared, "compared", 100, "instances that krop and kro each get in a burst, and one after another")
+	flag.IntVar(&much.rounds, "rounds", 3, "turns of measures that take long")
+	flag.IntVar(&much.rate, "neighbour-rate", 4, "creates, and gets, that a neighbour sends in a second")
+	flag.Var(&much.stock, "scale-instances", "two numbers of instances with five children, for the measure of this name")
+	flag.Var(&much.bound, "scale-blueprints", "two numbers of bound blueprints, for the measure of this name")
+	flag.Var(&much.wide, "scale-children", "two numbers of children of one instance, for the measure of this name")
+	flag.IntVar(&much.port, "port", 0, "the first of the ports that servers take; free ones by default")
+	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas; by default all but scale-*: "+strings.Join(names(), ", "))
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -91,31 +101,4 @@ func run(ctx context.Context, much size) error {
 		r.fail(printChanges(ctx, r.before, r.now))
 	}
 	return errors.Join(r.failures...)
-}
-
-// spare is more than what other measures need of these.
-const spare = 100
-
-// withServers does something on a test bed with everything published and bound.
-func withServers(ctx context.Context, much size, do func(*bench)) (err error) {
-	fmt.Println("\nStarting kcp, krop and the host, in a temporary folder.")
-	// A folder of our own, so that kcp's and the host's storage is flushed to disk as krop's is.
-	dir, err := os.MkdirTemp("", "krop-bench-")
-	if err != nil {
-		return fmt.Errorf("a folder for the test bed: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	// One workspace has all blueprints that are measured, and one all watches.
-	flags := []string{"--resync=1h", fmt.Sprintf("--max-blueprints=%d", much.published+spare), fmt.Sprintf("--max-watches-per-consumer=%d", much.watchers+spare)}
-	bed, err := testbed.Start(ctx, testbed.Options{Dir: dir, KropFlags: flags})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, bed.Stop()) }()
-	b, err := prepare(ctx, bed)
-	if err != nil {
-		return err
-	}
-	do(b)
-	return nil
 }

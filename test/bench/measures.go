@@ -13,6 +13,8 @@ type measure struct {
 	// alone measures before the common test bed starts; servers on it. One of the two is set.
 	alone   func(context.Context, size) ([]result, error)
 	servers func(*bench, context.Context, size) ([]result, error)
+	// long ones are only taken by name.
+	long bool
 }
 
 // measures are what is measured, in this order: the engine first, as long as nothing else runs; what is idle before there is
@@ -21,11 +23,16 @@ var measures = []measure{
 	{name: "compile", alone: compiles},
 	{name: "budgets", alone: budgets},
 	{name: "plans", alone: plans},
+	{name: "kro", alone: besideKro},
 	{name: "shards", alone: shards},
 	{name: "agent", alone: agents},
 	{name: "functions", alone: functions},
 	{name: "operations", alone: operations},
 	{name: "packages", alone: packages},
+	{name: "watches", alone: watches},
+	{name: "scale-children", alone: scaleChildren, long: true},
+	{name: "scale-blueprints", alone: scaleBlueprints, long: true},
+	{name: "scale-instances", alone: scaleInstances, long: true},
 	{name: "idle", servers: (*bench).idling},
 	{name: "bare", servers: (*bench).bareCreates},
 	{name: "composed", servers: (*bench).composedCreates},
@@ -33,20 +40,20 @@ var measures = []measure{
 	{name: "events", servers: (*bench).statusEvents},
 	{name: "bursts", servers: (*bench).bursts},
 	{name: "neighbours", servers: (*bench).neighbours},
-	{name: "watches", servers: (*bench).watches},
 	{name: "deletes", servers: (*bench).deletes},
 	{name: "edits", servers: (*bench).edits},
+	{name: "edits-neighbours", servers: (*bench).editNeighbours},
 	{name: "prunes", servers: (*bench).prunes},
 	{name: "memory", servers: (*bench).instanceMemory},
 	{name: "blueprints", servers: (*bench).blueprintMemory},
-	{name: "restarts", servers: (*bench).restarts},
 	{name: "consumers", servers: (*bench).consumers},
+	{name: "restarts", servers: (*bench).restarts},
 }
 
-// choose is the measures of these names, or all.
+// choose is the measures of these names, or all but the long ones.
 func choose(only string) ([]measure, error) {
 	if only == "" {
-		return measures, nil
+		return slices.DeleteFunc(slices.Clone(measures), func(m measure) bool { return m.long }), nil
 	}
 	var chosen []measure
 	for name := range strings.SplitSeq(only, ",") {

@@ -7,16 +7,22 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/rand"
 )
 
 const (
-	// pace is how often the well-behaved consumer does something: far below what the server can do.
+	// pace is how often clients ask for what they wait for.
 	pace = 100 * time.Millisecond
 	// neighbourAim is how much longer the slowest requests may take while others want more than their share.
 	neighbourAim = 2
+	// neighbourName is the instance that the neighbour reads.
+	neighbourName = "neighbour"
 )
 
 // neighbours compares what a well-behaved consumer sees alone, and while others try to take more than their share. The
@@ -26,27 +32,49 @@ func (b *bench) neighbours(ctx context.Context, much size) ([]result, error) {
 	if err != nil {
 		return nil, err
 	}
-	time := time.Duration(much.operations) * pace
-	aloneCreates, aloneGets, err := b.beside(ctx, "alone", waiting(time))
-	if err != nil {
-		return nil, err
-	}
-	creates, gets, err := b.beside(ctx, "beside", func(ctx context.Context) error {
-		hostileCtx, stop := context.WithTimeout(ctx, time)
+	busy, quiet, err := b.disturb(ctx, much, "a greedy consumer and a hostile provider", func(ctx context.Context) error {
+		ctx, stop := context.WithTimeout(ctx, much.neighbourTurn())
 		defer stop()
-		others.run(hostileCtx)
+		others.run(ctx)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	report("A neighbour's creates with five children, beside a greedy consumer and a hostile provider", creates, aloneCreates)
-	report("A neighbour's gets, one after each create (processor time is counted with those)", gets, aloneGets)
 	fmt.Printf("meanwhile %d hostile requests were answered: %s\n", others.asked.Load(), others.answers())
 	return []result{
-		creates.against(aloneCreates, "neighbours-creates", neighbourAim, p99),
-		gets.against(aloneGets, "neighbours-gets", neighbourAim, p99),
+		busy.creates.tailAgainst(&quiet.creates, "neighbours-creates", neighbourAim),
+		busy.gets.tailAgainst(&quiet.gets, "neighbours-gets", neighbourAim),
 	}, nil
+}
+
+// neighbourTurn is the time in which a neighbour sends a round's share of the operations.
+func (s size) neighbourTurn() time.Duration {
+	return time.Duration(s.operations) * time.Second / time.Duration(s.rate*s.rounds)
+}
+
+// experience is what a neighbour's requests have taken.
+type experience struct{ creates, gets sample }
+
+// disturb measures a neighbour alone and beside what others do, by turns.
+func (b *bench) disturb(ctx context.Context, much size, what string, others func(context.Context) error) (busy, quiet *experience, err error) {
+	err = onceServed(func() error { return create(ctx, b.consumer, fives, instance("Five", neighbourName)) })
+	if err != nil && !apierrors.IsAlreadyExists(err) {
+		return nil, nil, err
+	}
+	busy = &experience{sample{what: "create, beside"}, sample{what: "get, beside"}}
+	quiet = &experience{sample{what: "create, alone"}, sample{what: "get, alone"}}
+	for range much.rounds {
+		if err := errors.Join(b.calm(ctx), b.beside(ctx, much.rate, quiet, waiting(much.neighbourTurn()))); err != nil {
+			return nil, nil, err
+		}
+		if err := b.beside(ctx, much.rate, busy, others); err != nil {
+			return nil, nil, err
+		}
+	}
+	report(fmt.Sprintf("A neighbour's %d creates with five children and %[1]d gets a second, beside %s (CPU is counted with the creates)", much.rate, what),
+		&busy.creates, &quiet.creates, &busy.gets, &quiet.gets)
+	return busy, quiet, nil
 }
 
 // waiting is what others do while a consumer is alone.
@@ -64,40 +92,66 @@ func pause(ctx context.Context, time time.Duration) error {
 	return ctx.Err()
 }
 
-// beside creates and gets instances at an even pace, until what others do has ended.
-func (b *bench) beside(ctx context.Context, what string, others func(context.Context) error) (creates, gets *sample, err error) {
-	creates, gets = &sample{what: "create, " + what}, &sample{what: "get, " + what}
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	ended := make(chan error, 1)
-	go func() { ended <- others(ctx) }()
-	var got []time.Duration
-	err = b.measure(creates, func() (created []time.Duration, err error) {
-		ticker := time.NewTicker(pace)
-		defer ticker.Stop()
-		for i := 0; ; i++ {
-			select {
-			case err := <-ended:
-				return created, err
-			case <-ticker.C:
-			}
-			name := fmt.Sprintf("%s-%d", strings.ReplaceAll(what, " ", "-"), i)
-			began := time.Now()
-			if err := create(ctx, b.consumer, fives, instance("Five", name)); err != nil {
-				return nil, err
-			}
-			between := time.Now()
-			if _, err := b.consumer.Resource(fives).Namespace(namespace).Get(ctx, name, metav1.GetOptions{}); err != nil {
-				return nil, err
-			}
-			created, got = append(created, between.Sub(began)), append(got, time.Since(between))
-		}
+// beside adds a turn in which a neighbour creates and gets instances, until what others do has ended.
+func (b *bench) beside(ctx context.Context, rate int, seen *experience, others func(context.Context) error) error {
+	var gets turn
+	err := b.measure(&seen.creates, func() (created []time.Duration, err error) {
+		all, ctx := errgroup.WithContext(ctx)
+		ended := make(chan struct{})
+		all.Go(func() error {
+			defer close(ended)
+			return others(ctx)
+		})
+		all.Go(func() (err error) {
+			created, err = atRate(ctx, rate, ended, func() error {
+				return create(ctx, b.consumer, fives, instance("Five", neighbourName+"-"+rand.String(10)))
+			})
+			return err
+		})
+		all.Go(func() (err error) {
+			gets.durations, err = atRate(ctx, rate, ended, func() error {
+				_, err := b.consumer.Resource(fives).Namespace(namespace).Get(ctx, neighbourName, metav1.GetOptions{})
+				return err
+			})
+			return err
+		})
+		err = all.Wait()
+		return created, err
 	})
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	gets.turns = []turn{{durations: got, elapsed: creates.turns[0].elapsed}}
-	return creates, gets, nil
+	gets.elapsed = seen.creates.turns[len(seen.creates.turns)-1].elapsed
+	seen.gets.turns = append(seen.gets.turns, gets)
+	return nil
+}
+
+// atRate sends so many requests a second, however long the answers take, until one fails or the end has come. The time of each counts
+// from when it was due. It returns when all are answered.
+func atRate(ctx context.Context, rate int, end <-chan struct{}, request func() error) ([]time.Duration, error) {
+	var mutex sync.Mutex
+	var durations []time.Duration
+	all, ctx := errgroup.WithContext(ctx)
+	for next, sending := time.Now(), true; sending; {
+		due := next
+		all.Go(func() error {
+			err := request()
+			mutex.Lock()
+			defer mutex.Unlock()
+			durations = append(durations, time.Since(due))
+			return err
+		})
+		next = next.Add(time.Second / time.Duration(rate))
+		select {
+		case <-time.After(time.Until(next)):
+		case <-end:
+			sending = false
+		case <-ctx.Done():
+			sending = false
+		}
+	}
+	err := all.Wait()
+	return durations, err
 }
 
 // answers is how often each code was the answer.

@@ -1,26 +1,29 @@
-# One of many offerings. Each has another name and kind than this.
+# One of many offerings, as a template of Go. They differ in kind, fields, expressions and the kinds of children.
 apiVersion: krop.opendefense.cloud/v1alpha1
 kind: ResourceGraphDefinition
-metadata: {name: offers}
+metadata: {name: "offer{{.Number}}things"}
 spec:
   schema:
     group: many.example.org
     apiVersion: v1
-    kind: Offer
+    kind: Offer{{.Number}}Thing
     spec:
-      image: string | required=true
+      image: string | default="example.org/app:{{.Number}}"
       replicas: integer | default=1 minimum=1 maximum=10
       settings: "map[string]string | default={}"
       exposed: boolean | default=true
+      {{- range .Fields}}
+      option{{$.Number}}x{{.}}: string | default="{{.}}" validation="self != 'not {{$.Number}}'"
+      {{- end}}
     status:
-      ready: ${app.status.readyReplicas}
       app: ${app.metadata.name}
     additionalPrinterColumns:
-    - {name: Replicas, type: integer, jsonPath: .status.ready}
+    - {name: App, type: string, jsonPath: .status.app}
   resources:
   - id: app
     target: host
     template:
+      {{- if .Workload}}
       apiVersion: apps/v1
       kind: Deployment
       metadata: {namespace: default, name: "${schema.metadata.name}"}
@@ -34,8 +37,14 @@ spec:
             - name: app
               image: ${schema.spec.image}
               envFrom: [{configMapRef: {name: "${settings.metadata.name}"}}]
+      {{- else}}
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: {namespace: default, name: "${schema.metadata.name}-app"}
+      data: {image: "${schema.spec.image}", settings: "${settings.metadata.name}"}
+      {{- end}}
     readyWhen:
-    - ${app.status.readyReplicas > 0}
+    - ${app.metadata.name != 'not {{.Number}}'}
   - id: settings
     target: host
     template:
@@ -55,7 +64,11 @@ spec:
       apiVersion: v1
       kind: ConfigMap
       metadata: {name: "${schema.metadata.name}-access"}
-      data: {app: "${app.metadata.name}", account: "${account.metadata.name}"}
+      data:
+        app: ${app.metadata.name}
+        {{- range .Fields}}
+        option{{.}}: ${schema.spec.option{{$.Number}}x{{.}} + account.metadata.name}
+        {{- end}}
   - id: key
     template:
       apiVersion: v1

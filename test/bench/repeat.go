@@ -86,5 +86,6 @@ func together(from, to, clients int, do func(i int) error) ([]time.Duration, err
 			return nil
 		})
 	}
-	return durations, all.Wait()
+	err := all.Wait() // before durations is read
+	return durations, err
 }

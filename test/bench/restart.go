@@ -14,11 +14,24 @@ func (b *bench) restarts(ctx context.Context, much size) ([]result, error) {
 	if err := b.published.ensure(ctx, much.published); err != nil {
 		return nil, err
 	}
-	if err := b.idle.ensure(ctx, much.idle); err != nil {
+	if err := b.pieces.ensure(ctx, much.idle); err != nil {
 		return nil, err
 	}
+	s, err := b.starts(ctx, much.restarts)
+	if err != nil {
+		return nil, err
+	}
+	fmt.Printf("\nkrop was ready after %s and %s of CPU, with %d more blueprints and %d more instances\n",
+		s.showMedian(elapsed), s.showMedian(kropCPU), b.published.count, b.pieces.count)
+	r := s.within(restartLimit, "restarts", elapsed)
+	r.Krop = s.showMedian(elapsed)
+	return []result{r}, nil
+}
+
+// starts has a turn for each start of krop, until it is ready.
+func (b *bench) starts(ctx context.Context, times int) (*sample, error) {
 	s := &sample{what: "start"}
-	for range much.restarts {
+	for range times {
 		if err := b.bed.Krop.Stop(); err != nil {
 			return nil, err
 		}
@@ -31,8 +44,6 @@ func (b *bench) restarts(ctx context.Context, much size) ([]result, error) {
 			return nil, err
 		}
 		s.turns = append(s.turns, turn{elapsed: time.Since(began), krop: used.CPU})
-		fmt.Printf("\nkrop was ready after %s and %s of CPU, with %d blueprints and %d instances\n",
-			round(time.Since(began)), used.CPU, b.published.count, b.idle.count)
 	}
-	return []result{s.within(restartLimit, "restarts", elapsed)}, nil
+	return s, nil
 }

@@ -18,7 +18,7 @@ type result struct {
 	Name   string  `json:"name"`
 	Krop   string  `json:"krop"`   // with its unit
 	Beside string  `json:"beside"` // the same of what krop is compared with; a limit if there is nothing of the kind
-	Ratio  float64 `json:"ratio"`  // the median of all turns
+	Ratio  float64 `json:"ratio"`  // the median of all turns; for a p99, that of all turns as one
 	Aim    float64 `json:"aim"`    // the highest ratio that is wanted
 	// Turns are the ratios of all turns. They tell a change from chance.
 	Turns []float64 `json:"turns"`
@@ -38,6 +38,29 @@ func (s *sample) against(beside *sample, name string, aim float64, of statistic)
 		ratios = append(ratios, float64(of(s.turns[i]))/float64(of(beside.turns[i])))
 	}
 	return newResult(name, aim, s.show(of), beside.show(of), ratios...)
+}
+
+// tailAgainst compares the p99 of all turns as one. The median of the turns' would hide the one in which krop was slow.
+func (s *sample) tailAgainst(beside *sample, name string, aim float64) result {
+	r := s.against(beside, name, aim, p99)
+	r.Ratio = math.Round(float64(p99(s.whole()))/float64(p99(beside.whole()))*1000) / 1000
+	return r
+}
+
+// eachAgainst is against for what grows with the number of turns: it shows the median turn.
+func (s *sample) eachAgainst(beside *sample, name string, aim float64, of statistic) result {
+	r := s.against(beside, name, aim, of)
+	r.Krop, r.Beside = s.showMedian(of), beside.showMedian(of)
+	return r
+}
+
+// memoryAgainst compares bytes, turn by turn.
+func memoryAgainst(name string, aim float64, krop, beside []float64) result {
+	var ratios []float64
+	for i := range krop {
+		ratios = append(ratios, krop[i]/beside[i])
+	}
+	return newResult(name, aim, fmt.Sprintf("%.0f MiB", median(krop)/mebi), fmt.Sprintf("%.0f MiB", median(beside)/mebi), ratios...)
 }
 
 // within compares krop to the time that it may take.
@@ -66,7 +89,14 @@ func (r result) String() string {
 	if r.Ratio > r.Aim {
 		verdict = ", missed"
 	}
-	return fmt.Sprintf("%s: %s, beside %s: ratio %.2f (aim: %.4g%s)", r.Name, r.Krop, r.Beside, r.Ratio, r.Aim, verdict)
+	return fmt.Sprintf("%s: %s, beside %s: ratio %.2f, %s (aim: %.4g%s)", r.Name, r.Krop, r.Beside, r.Ratio, r.spread(), r.Aim, verdict)
+}
+
+func (r result) spread() string {
+	if len(r.Turns) < 2 {
+		return "measured once"
+	}
+	return fmt.Sprintf("%.2f to %.2f in %d turns", slices.Min(r.Turns), slices.Max(r.Turns), len(r.Turns))
 }
 
 // latest has the results of the last run of each measure.

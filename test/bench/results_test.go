@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -63,4 +65,43 @@ func TestRatiosAreThoseOfTurns(t *testing.T) {
 	if !slices.Equal(r.Turns, []float64{2, 3, 4}) || r.Ratio != 3 {
 		t.Errorf("the ratio is %v of %v", r.Ratio, r.Turns)
 	}
+}
+
+// TestOneSlowTurnCountsForAP99 although the median of the turns would pass.
+func TestOneSlowTurnCountsForAP99(t *testing.T) {
+	at := func(times ...time.Duration) *sample {
+		s := &sample{}
+		for _, d := range times {
+			s.turns = append(s.turns, turn{durations: []time.Duration{d}})
+		}
+		return s
+	}
+	r := at(10, 10, 90).tailAgainst(at(10, 10, 10), "x", 1.3)
+	if text := r.String(); !strings.Contains(text, "ratio 9.00, 1.00 to 9.00 in 3 turns") || !strings.Contains(text, "missed") {
+		t.Errorf("the result is %s", text)
+	}
+}
+
+func TestOnlyLinearProbesMayGrowWithTheSize(t *testing.T) {
+	for linear, want := range map[bool]float64{true: 0.5, false: 5} {
+		p := probe{linear: linear, show: func(float64) string { return "" }}
+		if r := p.result("x", sizes{10, 100}, []float64{2}, []float64{10}); r.Ratio != want {
+			t.Errorf("linear is %t: the ratio is %v, want %v", linear, r.Ratio, want)
+		}
+	}
+}
+
+// TestANeighbourDoesNotWaitForAnswers since it would send less when the server is slow.
+func TestANeighbourDoesNotWaitForAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		end := make(chan struct{})
+		time.AfterFunc(2100*time.Millisecond, func() { close(end) })
+		took, err := atRate(t.Context(), 4, end, func() error {
+			time.Sleep(time.Minute)
+			return nil
+		})
+		if want := slices.Repeat([]time.Duration{time.Minute}, 9); err != nil || !slices.Equal(took, want) {
+			t.Errorf("requests took %v, with error %v", took, err)
+		}
+	})
 }

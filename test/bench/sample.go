@@ -31,6 +31,7 @@ func p50(t turn) time.Duration     { return t.percentile(50) }
 func p99(t turn) time.Duration     { return t.percentile(99) }
 func elapsed(t turn) time.Duration { return t.elapsed }
 func kropCPU(t turn) time.Duration { return t.each(t.krop) }
+func kcpCPU(t turn) time.Duration  { return t.each(t.kcp) }
 
 func (t turn) percentile(p int) time.Duration {
 	sorted := slices.Sorted(slices.Values(t.durations))
@@ -55,6 +56,14 @@ func (s *sample) whole() turn {
 }
 
 func (s *sample) show(of statistic) string { return round(of(s.whole())).String() }
+
+func (s *sample) showMedian(of statistic) string {
+	var values []float64
+	for _, t := range s.turns {
+		values = append(values, float64(of(t)))
+	}
+	return round(time.Duration(median(values))).String()
+}
 
 // usage is what the servers have used of the processor until now, and have in memory.
 type usage struct{ krop, kcp, host process.Usage }

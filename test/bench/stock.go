@@ -54,7 +54,7 @@ func (b *bench) describeStock() {
 	b.idle.add = func(ctx context.Context, i int) error {
 		return create(ctx, b.consumer, bares, instance("Bare", fmt.Sprintf("idle-%d", i)))
 	}
-	b.published.add = b.publish
+	b.published.add = (&shelves{bench: b}).publish
 	b.tenants.add = b.addConsumer
 }
 

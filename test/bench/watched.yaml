@@ -1,4 +1,4 @@
-# The kind Bare as an ordinary one, for the host.
+# The kind Bare as an ordinary one, for kcp.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: bares.bench.example.org}

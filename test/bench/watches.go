@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -34,6 +35,8 @@ const (
 	busyPause = time.Second
 	// watchBuffer holds an event.
 	watchBuffer = 8 << 10
+	// kcpWatches is room for those that kcp itself opens.
+	kcpWatches = 10
 )
 
 // audience watches one kind in one namespace, each watcher through a connection of its own.
@@ -50,20 +53,33 @@ type watcher struct {
 	took  []time.Duration
 }
 
-// watches compares how fast many watchers of an instance's kind see writes to those of an ordinary kind on a kube-apiserver. Both
-// servers are asked directly: how kcp passes on the events of krop is left out.
-func (b *bench) watches(ctx context.Context, much size) ([]result, error) {
+// watches compares how fast many watchers see writes of instances, and of a custom resource in another workspace of the same kcp. All
+// watchers are in one workspace, so krop's limit for those is raised if it has to be.
+func watches(ctx context.Context, much size) ([]result, error) {
+	options := testbed.Options{WithoutHost: true}
+	if needed := much.watchers + kcpWatches; needed > budget.WatchesPerConsumer.Default {
+		options.KropFlags = []string{fmt.Sprintf("--%s=%d", budget.WatchesPerConsumer.Name, needed)}
+	}
+	return onBed(ctx, much, options, func(b *bench) ([]result, error) {
+		if err := errors.Join(b.offer(ctx, testbed.Provider, blueprintOf(bares), bares, testbed.Consumer), b.bed.Apply(ctx, testbed.Consumer2, watched)); err != nil {
+			return nil, err
+		}
+		return b.compareAudiences(ctx, much)
+	})
+}
+
+func (b *bench) compareAudiences(ctx context.Context, much size) ([]result, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	krop, err := b.watchKrop(ctx)
+	krop, err := b.newAudience(ctx, "instances of krop", testbed.Consumer)
 	if err != nil {
 		return nil, err
 	}
-	host, err := b.watchHost(ctx)
+	plain, err := b.newAudience(ctx, "custom resources of kcp", testbed.Consumer2)
 	if err != nil {
 		return nil, err
 	}
-	all := []*audience{krop, host}
+	all := []*audience{krop, plain}
 	for _, a := range all {
 		if err := a.gather(ctx, much.watchers); err != nil {
 			return nil, fmt.Errorf("%s: %w", a.sample.what, err)
@@ -76,46 +92,21 @@ func (b *bench) watches(ctx context.Context, much size) ([]result, error) {
 			}
 		}
 	}
-	report(fmt.Sprintf("%d writes a second until each of %d watchers has seen them", much.writes, much.watchers), krop.sample, host.sample)
-	return []result{krop.sample.against(host.sample, "watches", 1.3, p99)}, nil
+	report(fmt.Sprintf("%d writes a second until each of %d watchers has seen them", much.writes, much.watchers), krop.sample, plain.sample)
+	return []result{krop.sample.tailAgainst(plain.sample, "watches", 1.3)}, nil
 }
 
-// watchKrop watches instances as the consumer's shard does.
-func (b *bench) watchKrop(ctx context.Context) (*audience, error) {
-	config, err := b.asShard()
+// newAudience has nobody yet. It returns once a first write has succeeded.
+func (b *bench) newAudience(ctx context.Context, what string, user testbed.User) (*audience, error) {
+	config, err := b.bed.Config(user)
 	if err != nil {
 		return nil, err
 	}
-	provider, err := b.bed.Cluster(ctx, testbed.Provider)
-	if err != nil {
-		return nil, err
-	}
-	consumer, err := b.bed.Cluster(ctx, testbed.Consumer)
-	if err != nil {
-		return nil, err
-	}
-	config.Host += fmt.Sprintf("/services/krop/%s/%s/clusters/%s", provider, bares.GroupResource(), consumer)
-	return newAudience("instances of krop", config)
-}
-
-func (b *bench) watchHost(ctx context.Context) (*audience, error) {
-	host := b.bed.Kubectl(testbed.Host)
-	if _, err := host.Apply(ctx, watched); err != nil {
-		return nil, err
-	}
-	if _, err := host.Run(ctx, "wait", "--for=condition=Established", "crd/"+bares.GroupResource().String()); err != nil {
-		return nil, err
-	}
-	config, err := b.bed.Config(testbed.Host)
-	if err != nil {
-		return nil, err
-	}
-	return newAudience("custom resources of kube-apiserver", config)
-}
-
-func newAudience(what string, config *rest.Config) (*audience, error) {
 	client, err := dynamic.NewForConfig(config)
 	if err != nil {
+		return nil, err
+	}
+	if err := onceServed(func() error { return create(ctx, client, bares, instance("Bare", "first")) }); err != nil {
 		return nil, err
 	}
 	each := rest.CopyConfig(config)

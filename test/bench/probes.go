@@ -1,0 +1,185 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/uuid"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/apimachinery/pkg/watch"
+	watchtools "k8s.io/client-go/tools/watch"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+var orphans = v1alpha1.GroupVersion.WithResource("orphans")
+
+// cpuTick is the least processor time that can be told from none.
+const cpuTick = 10 * time.Millisecond
+
+// probes are taken in this order. Each leaves as many instances as it has found, once delete has run.
+func (s *scale) probes() []probe {
+	all := []probe{
+		s.memory("memory", resident), s.memory("memory-live", live),
+		s.request("create", func(ctx context.Context, name string) error {
+			_, err := s.createReady(ctx, name)
+			return err
+		}),
+		s.request("event", func(ctx context.Context, name string) error { return s.change(ctx, name, "changed") }),
+		s.request("delete", s.deleteWhole),
+		s.plain(),
+		s.repeated("backup", elapsed, s.much.rounds, func(ctx context.Context) error {
+			_, err := s.bed.RunKrop(ctx, "backup", filepath.Join(s.bed.Dir(), "backup.db"))
+			return err
+		}),
+		s.repeated("check", elapsed, s.much.rounds, func(ctx context.Context) error {
+			_, err := s.bed.Settled(ctx)
+			return err
+		}),
+		// The sweep waits a second before it begins, so its processor time says more than how long it takes.
+		s.repeated("sweep", func(t turn) time.Duration { return max(t.krop, cpuTick) }, s.much.rounds, s.sweep),
+		s.repeated("rollout", elapsed, 1, func(ctx context.Context) error { return s.edit(ctx, s.edited, s.resources) }),
+	}
+	start := timed("start", true, elapsed, func(ctx context.Context, _ int) (*sample, error) { return s.starts(ctx, s.much.rounds) })
+	return append(all, start, timed("resync", true, elapsed, s.resync))
+}
+
+// timed is a probe of what a sample's turns take.
+func timed(name string, linear bool, of statistic, take func(context.Context, int) (*sample, error)) probe {
+	return probe{
+		name: name, linear: linear, show: func(value float64) string { return round(time.Duration(value)).String() },
+		take: func(ctx context.Context, size int) (values []float64, err error) {
+			taken, err := take(ctx, size)
+			if err != nil {
+				return nil, err
+			}
+			for _, t := range taken.turns {
+				values = append(values, float64(of(t)))
+			}
+			return values, nil
+		},
+	}
+}
+
+// inTurns measures one operation so many times, once the servers are calm.
+func (s *scale) inTurns(ctx context.Context, times int, do func(i int) error) (*sample, error) {
+	if err := s.calm(ctx); err != nil {
+		return nil, err
+	}
+	samples, err := s.byTurns(plan{to: times, turns: turns, clients: 1}, operation{what: s.name, do: do})
+	if err != nil {
+		return nil, err
+	}
+	return samples[0], nil
+}
+
+// request measures one for each of the same instances.
+func (s *scale) request(name string, do func(ctx context.Context, instance string) error) probe {
+	return timed(name, s.linearRequests, p50, func(ctx context.Context, size int) (*sample, error) {
+		ctx, stop := context.WithCancel(ctx)
+		defer stop()
+		if err := s.watch(ctx); err != nil {
+			return nil, err
+		}
+		return s.inTurns(ctx, s.requests, func(i int) error { return do(ctx, fmt.Sprintf("probe%dx%d", size, i)) })
+	})
+}
+
+// plain is a write that krop has no part in.
+func (s *scale) plain() probe {
+	return timed("configmap", false, p50, func(ctx context.Context, _ int) (*sample, error) {
+		return s.inTurns(ctx, s.much.operations, func(int) error {
+			return errors.Join(create(ctx, s.consumer, configMaps, configMap("plain")), s.configMaps.Delete(ctx, "plain", metav1.DeleteOptions{}))
+		})
+	})
+}
+
+func (s *scale) repeated(name string, of statistic, times int, do func(context.Context) error) probe {
+	return timed(name, true, of, func(ctx context.Context, _ int) (*sample, error) {
+		return s.inTurns(ctx, times, func(int) error { return do(ctx) })
+	})
+}
+
+// memory is all that krop has, and not only what was added.
+func (s *scale) memory(name string, of func(footprint) float64) probe {
+	return probe{
+		name: name, linear: true, show: func(bytes float64) string { return fmt.Sprintf("%.0f MiB", bytes/mebi) },
+		take: func(ctx context.Context, _ int) ([]float64, error) {
+			if err := s.calm(ctx); err != nil {
+				return nil, err
+			}
+			now, err := s.footprint(ctx)
+			return []float64{of(now)}, err
+		},
+	}
+}
+
+// sweep creates a child of an instance that doesn't exist, as a restore leaves them, and waits until krop has recorded the orphan. To
+// be sure of it, krop reads all instances of the kind.
+func (s *scale) sweep(ctx context.Context) error {
+	ctx, stop := context.WithTimeout(ctx, patience)
+	defer stop()
+	child, err := s.configMaps.Get(ctx, stockName(0)+"-0", metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	uid := string(uuid.NewUUID())
+	stray := configMap("stray-" + uid)
+	ofAnother := func(marks map[string]string) map[string]string {
+		for key, value := range marks {
+			marks[key] = strings.NewReplacer(child.GetLabels()[v1alpha1.LabelInstanceUID], uid, stockName(0), "absent").Replace(value)
+		}
+		return marks
+	}
+	stray.SetLabels(ofAnother(child.GetLabels()))
+	stray.SetAnnotations(ofAnother(child.GetAnnotations()))
+	records, err := s.provider.Resource(orphans).Watch(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+	if _, err := s.configMaps.Create(ctx, stray, metav1.CreateOptions{}); err != nil {
+		return err
+	}
+	_, err = watchtools.UntilWithoutRetry(ctx, records, func(event watch.Event) (bool, error) {
+		record, isObject := event.Object.(*unstructured.Unstructured)
+		if !isObject {
+			return false, fmt.Errorf("the watch has failed: %v", event.Object)
+		}
+		name, _, err := unstructured.NestedString(record.Object, "spec", "child", "name")
+		return name == stray.GetName(), err
+	})
+	return errors.Join(err, s.configMaps.Delete(ctx, stray.GetName(), metav1.DeleteOptions{}))
+}
+
+// resync measures the pass over all instances that follows a start, from when krop is ready. The periodic resync makes the same passes,
+// spread over its period.
+func (s *scale) resync(ctx context.Context, _ int) (*sample, error) {
+	taken := &sample{what: "resync"}
+	return taken, s.measure(taken, func() ([]time.Duration, error) {
+		return nil, wait.PollUntilContextTimeout(ctx, calmTime, rolloutPatience, true, func(ctx context.Context) (done bool, err error) {
+			err = s.get(ctx, "/metrics", func(body io.Reader) error {
+				parser := expfmt.NewTextParser(model.UTF8Validation)
+				families, err := parser.TextToMetricFamilies(body)
+				var passes, waiting float64
+				for _, metric := range families["krop_gc_passes_total"].GetMetric() {
+					passes += metric.GetCounter().GetValue()
+				}
+				for _, metric := range families["krop_gc_queue_depth"].GetMetric() {
+					waiting += metric.GetGauge().GetValue()
+				}
+				done = int(passes) >= s.stocked && waiting == 0
+				return err
+			})
+			return done, err
+		})
+	})
+}
