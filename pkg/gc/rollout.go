@@ -49,15 +49,25 @@ func (r *reconciler) tryRevision(ctx context.Context, instance *unstructured.Uns
 	isEnding := apierrors.HasStatusCause(rejected, corev1.NamespaceTerminatingCause) // and the instance will be deleted with it
 	isLocal := errors.As(rejected, &why) && why.Local || isEnding
 	kept.Rejected = &v1alpha1.RejectedRevision{Revision: r.Program.Revision, Message: engine.Truncated(rejected.Error()), Local: isLocal}
-	if isHostGone := why != nil && why.HostGone; !isHostGone && (plane.IsTransient(rejected) || trying.Err() != nil) {
+	if isOutage(trying, rejected) {
 		kept.Rejected.Temporary, retry = true, rejected
 	}
 	r.Choice = kept
 	return retry, nil
 }
 
+// isOutage says whether a dry run has only failed because something doesn't answer now.
+func isOutage(ctx context.Context, err error) bool {
+	why, isRejection := errors.AsType[*compose.Rejection](err)
+	if err == nil || isRejection && why.HostGone {
+		return false
+	}
+	return plane.IsTransient(err) || ctx.Err() != nil
+}
+
 // renewPrevious finds out whether an instance that is about to be moved would be ready with the revision that it has. Its status is that of
-// its last pass, for example during an outage that is over by now. If it counted as not ready, the rollout would not wait for it.
+// its last pass, for example during an outage that is over by now. If it counted as not ready, the rollout would not wait for it. It counts as
+// ready if the outage lasts, of a function or of a plane that only its present revision needs.
 func (r *reconciler) renewPrevious(ctx context.Context, kept registry.Choice, instance *unstructured.Unstructured) {
 	if r.Previous == nil || r.Previous.Ready {
 		return
@@ -66,7 +76,8 @@ func (r *reconciler) renewPrevious(ctx context.Context, kept registry.Choice, in
 	request.Program, request.Previous, request.DryRun, request.Reads = kept.Program, kept.Previous, true, nil
 	result, err := r.controller.config.Composer.Preflight(ctx, request)
 	waitsForFunction := result != nil && result.Plan.PipelineError != nil && engine.IsUnavailable(result.Plan.PipelineError)
-	r.Previous = &v1alpha1.PreviousRevision{Revision: r.Previous.Revision, Ready: waitsForFunction || err == nil && engine.IsReady(result.Instance)}
+	waitsForPlane := engine.HasFailed(instance) && isOutage(ctx, err) // any other status is not from the outage
+	r.Previous = &v1alpha1.PreviousRevision{Revision: r.Previous.Revision, Ready: waitsForFunction || waitsForPlane || err == nil && engine.IsReady(result.Instance)}
 }
 
 // openedBy are the instances that may be moved after a change of the rollout, and could not before.

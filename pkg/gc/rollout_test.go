@@ -84,14 +84,22 @@ func TestAnInstanceOnlyGetsARevisionThatPassesADryRun(t *testing.T) {
 // TestAnInstanceIsNotJudgedByItsStatusFromAnOutage since a rollout only waits for instances that were ready.
 func TestAnInstanceIsNotJudgedByItsStatusFromAnOutage(t *testing.T) {
 	down := &engine.ExpressionError{Cause: &engine.UnavailableError{}}
+	away := &compose.Rejection{StatusError: apierrors.NewServiceUnavailable("away")}
+	invalid := &compose.Rejection{StatusError: apierrors.NewInvalid(schema.GroupKind{Kind: "Thing"}, "a", nil)}
 	for name, test := range map[string]struct {
+		stored   string
 		state    string // with the earlier revision, now
 		pipeline *engine.ExpressionError
+		rejected error
 		wasReady bool
 	}{
-		"the outage is over":           {"ACTIVE", nil, true},
-		"the earlier function is down": {"ERROR", down, true},
-		"it is still not ready":        {"IN_PROGRESS", nil, false},
+		"the outage is over":                 {stored: "ERROR", state: "ACTIVE", wasReady: true},
+		"the earlier function is down":       {stored: "ERROR", pipeline: down, wasReady: true},
+		"the earlier plane is down":          {stored: "ERROR", rejected: away, wasReady: true},
+		"it is still not ready":              {stored: "ERROR", state: "IN_PROGRESS"},
+		"it was not ready before the outage": {stored: "IN_PROGRESS", rejected: away},
+		"the earlier child is invalid":       {stored: "ERROR", rejected: invalid},
+		"the earlier host is given up":       {stored: "ERROR", rejected: &compose.Rejection{StatusError: away.StatusError, HostGone: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBed()
@@ -102,6 +110,9 @@ func TestAnInstanceIsNotJudgedByItsStatusFromAnOutage(t *testing.T) {
 				if test.pipeline != nil {
 					return &compose.Result{Plan: &engine.Plan{PipelineError: test.pipeline}}, test.pipeline
 				}
+				if test.rejected != nil {
+					return &compose.Result{Plan: &engine.Plan{}}, test.rejected
+				}
 				now := request.Instance.DeepCopy()
 				return &compose.Result{Instance: now, Plan: &engine.Plan{}}, unstructured.SetNestedField(now.Object, test.state, "status", "state")
 			}
@@ -111,7 +122,7 @@ func TestAnInstanceIsNotJudgedByItsStatusFromAnOutage(t *testing.T) {
 				return &compose.Result{Instance: request.Instance, Plan: &engine.Plan{}}, nil
 			}
 			old := instance("c", "a", "1")
-			old.Object["status"] = map[string]any{"state": "ERROR", "composition": map[string]any{"graphRevision": int64(1)}}
+			old.Object["status"] = map[string]any{"state": test.stored, "composition": map[string]any{"graphRevision": int64(1)}}
 			b.stored.put(old)
 			run(t, b.InstanceController)
 			b.Serve(testExport, registry.NewPrograms(testProgram("v2"), nil, earlier{testProgram("v1")}), b.stored)
