@@ -9,11 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/uuid"
 	"k8s.io/client-go/tools/clientcmd"
 	logsapi "k8s.io/component-base/logs/api/v1"
-	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/agent"
 	agentapi "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
-	"go.opendefense.cloud/krop/internal/resident"
 )
 
 func newAgentCommand() *cobra.Command {
@@ -37,9 +35,7 @@ CustomResourceDefinition for each API that a ClusterBinding or a Binding lists. 
 				config.Replica = host + "_" + string(uuid.NewUUID())
 			}
 			keepHeapSmall()
-			if err := resident.ReleaseBinary(); err != nil {
-				klog.Background().V(1).Info("the binary's unused pages stay resident", "err", err)
-			}
+			releaseBinary()
 			return agent.Run(command.Context(), config)
 		},
 	}

@@ -4,18 +4,52 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
-func TestTheHeapGrowsByTheHeadroomOrByItsOwnSize(t *testing.T) {
+func TestTheHeapGrowsInProportionToItsSize(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	const headroom = 64 << 20
+	const headroom = 128 << 20
 	keepHeadroom(headroom)
-	awaitGoal(t, func(live, goal uint64) bool { return goal >= live+headroom*9/10 && goal < live+headroom*2 })
-	large := make([]byte, 2*headroom)
-	awaitGoal(t, func(live, goal uint64) bool { return live > 2*headroom && goal >= live*19/10 && goal < live*21/10 })
-	runtime.KeepAlive(large)
+	small := make([]byte, headroom/8)
+	awaitGoal(t, func(live, goal uint64) bool { return goal >= live*23/10 && goal < live*34/10 })
+	medium := make([]byte, headroom/2)
+	awaitGoal(t, func(live, goal uint64) bool {
+		return live > headroom/2 && goal >= live+headroom*9/10 && goal < live+max(live, headroom)*11/10
+	})
+	large := make([]byte, headroom)
+	awaitGoal(t, func(live, goal uint64) bool { return live > headroom && goal >= live*19/10 && goal < live*21/10 })
+	runtime.KeepAlive([][]byte{small, medium, large})
+}
+
+func TestMemoryIsReleasedOnceAfterABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const live = 10 * idleBytes
+		var allocated, releases atomic.Uint64
+		read := func() heapBytes { return heapBytes{live: live, allocated: allocated.Load()} }
+		go releaseWhenIdle(t.Context(), read, func() { releases.Add(1) })
+		for _, phase := range []struct {
+			name                       string
+			intervals, bytes, releases uint64
+		}{
+			{"a burst", 10, live, 0},
+			{"its end", 1, 0, 1},
+			{"nothing", 100, 0, 0},
+			{"a little at a time", 40, idleBytes / 2, 2},
+		} {
+			for range phase.intervals {
+				allocated.Add(phase.bytes)
+				time.Sleep(idleInterval)
+				synctest.Wait()
+			}
+			if got := releases.Swap(0); got != phase.releases {
+				t.Errorf("%s: %d releases, want %d", phase.name, got, phase.releases)
+			}
+		}
+	})
 }
 
 // awaitGoal collects garbage until the heap's size and the size at which garbage is collected next are as wanted.

@@ -30,7 +30,8 @@ krop is reached by shards over TLS, at --external-url. Objects are kept in an em
 			if err := logsapi.ValidateAndApply(options.Logs, nil); err != nil {
 				return err
 			}
-			tuneCollector()
+			tuneCollector(command.Context())
+			releaseBinary()
 			return server.Run(command.Context(), server.OwnKinds(), options)
 		},
 	}
