@@ -50,7 +50,8 @@ type storedObject struct {
 	uid     types.UID
 	labels  markLabels
 	// writers are the field managers of krop that have written the object.
-	writers unique.Handle[string]
+	writers     unique.Handle[string]
+	fingerprint fingerprint
 }
 
 // storedLabels are the labels by which an event finds its instance, and an orphan is known.
@@ -106,7 +107,7 @@ func (s *objectStore) unsubscribe(from *subscriber) {
 	s.subscribers.Delete(from)
 }
 
-// Put implements Observer. A version that is stored already is no event.
+// Put implements Observer. A version that is stored already is no event, nor is one that only has other claim labels.
 func (s *objectStore) Put(seen *metav1.PartialObjectMetadata) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -116,6 +117,9 @@ func (s *objectStore) Put(seen *metav1.PartialObjectMetadata) {
 		return
 	}
 	s.stored[id] = now
+	if known && isOnlyRelabelled(last.fingerprint, now.fingerprint, seen.ManagedFields) {
+		return
+	}
 	for to := range s.subscribers {
 		switch had, has := known && to.selects(last.labels), to.selects(now.labels); {
 		case had && has:
@@ -171,6 +175,7 @@ func stored(seen *metav1.PartialObjectMetadata) storedObject {
 	}
 	return storedObject{
 		version: seen.ResourceVersion, uid: seen.UID, labels: markLabelsOf(seen.Labels), writers: unique.Make(strings.Join(writers, ",")),
+		fingerprint: fingerprintOf(seen.ObjectMeta),
 	}
 }
 
