@@ -30,6 +30,8 @@ type PlaneQuotas struct {
 	planes plane.Planes
 	claims registry.AcceptedClaims
 	known  *cache.LRUExpireCache
+	// reading lets creates that come together share one read, which takes three requests to kcp.
+	reading registry.Locks
 }
 
 var _ Quotas = &PlaneQuotas{}
@@ -46,6 +48,12 @@ func (q *PlaneQuotas) In(ctx context.Context, export v1alpha1.ExportKey, consume
 		return nil, nil
 	}
 	key := v1alpha1.InstanceKey{Export: export, Cluster: consumer, Name: namespace}
+	unseen := fmt.Sprintf("the quotas of namespace %q can't be read now", namespace)
+	unlock, err := q.reading.Lock(ctx, key)
+	if err != nil {
+		return nil, registry.Unavailable(unseen, err)
+	}
+	defer unlock()
 	if found, ok := q.known.Get(key); ok {
 		return copied(found.([]corev1.ResourceQuota)), nil
 	}
@@ -54,7 +62,7 @@ func (q *PlaneQuotas) In(ctx context.Context, export v1alpha1.ExportKey, consume
 		return nil, nil
 	}
 	if err != nil {
-		return nil, registry.Unavailable(fmt.Sprintf("the quotas of namespace %q can't be read now", namespace), err)
+		return nil, registry.Unavailable(unseen, err)
 	}
 	q.known.Add(key, quotas, namespaceMemory)
 	return copied(quotas), nil

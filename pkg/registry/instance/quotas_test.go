@@ -1,0 +1,60 @@
+package instance_test
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry/instance"
+)
+
+// slowQuotas is a workspace that has accepted all claims, and takes a second to list its one quota.
+type slowQuotas struct {
+	plane.Plane
+	lists atomic.Int32
+}
+
+func (s *slowQuotas) For(context.Context, v1alpha1.Target, v1alpha1.ExportKey, logicalcluster.Name) (plane.Plane, error) {
+	return s, nil
+}
+
+func (s *slowQuotas) Unaccepted(v1alpha1.ExportKey, logicalcluster.Name, []v1alpha1.PermissionClaim) ([]v1alpha1.PermissionClaim, bool) {
+	return nil, true
+}
+
+func (s *slowQuotas) List(context.Context, schema.GroupVersionResource, string, labels.Selector, int) ([]*unstructured.Unstructured, error) {
+	s.lists.Add(1)
+	time.Sleep(time.Second)
+	return []*unstructured.Unstructured{{Object: map[string]any{}}}, nil
+}
+
+func TestCreatesThatComeTogetherShareOneReadOfTheQuotas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		workspace := &slowQuotas{}
+		quotas, began := instance.NewPlaneQuotas(workspace, workspace), time.Now()
+		var creates sync.WaitGroup
+		for range 8 {
+			for _, namespace := range []string{"one", "other"} {
+				creates.Go(func() {
+					if found, err := quotas.In(t.Context(), export, consumer, namespace); err != nil || len(found) != 1 {
+						t.Errorf("got %v, %v", found, err)
+					}
+				})
+			}
+		}
+		creates.Wait()
+		if lists, took := workspace.lists.Load(), time.Since(began); lists != 2 || took != time.Second {
+			t.Errorf("%d lists in %s, want one for each namespace, at the same time", lists, took)
+		}
+	})
+}
