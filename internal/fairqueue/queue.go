@@ -17,7 +17,8 @@ const eventsPerBackground = 8
 
 // Queue is the queue of instances that need a pass. It shares the workers fairly among tenants: they take turns, and each has a
 // limited number of slots. A tenant with thousands of changes delays the others by one pass at most. Events come before background
-// work. Only one worker has a key at a time. Safe for concurrent use.
+// work, and patient work yields to requests (yield.go). Only one worker has a key at a time.
+// Safe for concurrent use.
 //
 // client-go's workqueue can't do this: it wakes a worker when a key is added, but not when a tenant has a free slot again.
 type Queue[T Trigger[T]] struct {
@@ -33,6 +34,8 @@ type Queue[T Trigger[T]] struct {
 	waiting            int            // keys in the two queues
 	running            map[tenant]int // passes
 	progress           time.Time      // when a pass last began or ended
+	lastRequest        time.Time      // when Yield was called
+	rechecking         bool           // a timer will wake a worker for the keys that yield
 }
 
 // Slots are how many passes may run at once for one tenant.
@@ -44,6 +47,8 @@ type Trigger[T any] interface {
 	And(other T) T
 	// IsBackground says whether the pass has the lower priority.
 	IsBackground() bool
+	// Patience is how long a background pass may yield to requests; zero if it may not.
+	Patience() time.Duration
 }
 
 // merge adds a trigger to one that may be nil.
@@ -55,9 +60,10 @@ func merge[T Trigger[T]](earlier *T, added T) *T {
 }
 
 // tenant is a consumer or, for background work, also an export. Exports have no limit for events: events concern single consumers,
-// while a new revision concerns all consumers of the export.
+// while a new revision concerns all consumers of the export. An export's background work has two lanes, which take turns.
 type tenant struct {
 	background bool
+	lane       lane
 	export     v1alpha1.ExportKey
 	consumer   logicalcluster.Name
 }
@@ -67,6 +73,7 @@ type queuedKey[T Trigger[T]] struct {
 	key     v1alpha1.InstanceKey
 	trigger *T              // asks for a pass now; nil if nothing does
 	delayed *T              // asks for a pass when the timer ends; nil if nothing does
+	lane    lane            // in which it waits there
 	queue   *tenantQueue[T] // the queue in which the key waits; nil if it doesn't
 	since   time.Time       // when it began to wait
 	timer   *time.Timer     // set while it is delayed
@@ -145,17 +152,17 @@ func (e *queuedKey[T]) stopTimer() {
 	}
 }
 
-// enqueue puts a key into the queue of its trigger. One that waits in the background moves if an event comes; the
+// enqueue puts a key into the queue of its trigger. One that waits in the background moves if something more urgent comes; the
 // place that it had is skipped. If a worker has the key, it waits until the worker is done. The mutex is held.
 func (q *Queue[T]) enqueue(e *queuedKey[T]) {
 	if e.tenants != nil {
 		return
 	}
-	queue := q.events
-	if (*e.trigger).IsBackground() {
+	queue, lane := q.events, laneOf(*e.trigger)
+	if lane != noLane {
 		queue = q.background
 	}
-	if e.queue == queue || e.queue == q.events {
+	if e.queue == queue && e.lane == lane || e.queue == q.events {
 		return
 	}
 	if e.queue == nil {
@@ -163,8 +170,11 @@ func (q *Queue[T]) enqueue(e *queuedKey[T]) {
 		q.waiting++
 		queueDepth.Inc()
 	}
-	e.queue = queue
+	e.queue, e.lane = queue, lane
 	queue.push(e, q.tenantsOf(e))
+	if lane == patientLane {
+		q.limitYielding(e)
+	}
 	q.wakeUp.Signal()
 }
 
@@ -174,7 +184,7 @@ func (q *Queue[T]) tenantsOf(e *queuedKey[T]) []tenant {
 	if e.queue == q.events {
 		return []tenant{consumer}
 	}
-	return []tenant{{background: true, export: e.key.Export}, {background: true, consumer: e.key.Cluster}, consumer}
+	return []tenant{{background: true, export: e.key.Export}, {lane: e.lane}, {background: true, consumer: e.key.Cluster}, consumer}
 }
 
 // Get waits for a key, and says what asked for its pass. Done has to be called afterwards. ok is false after ShutDown.
@@ -220,9 +230,12 @@ func (q *Queue[T]) next() *queuedKey[T] {
 	return e
 }
 
-func (q *Queue[T]) hasSlot(t tenant) bool {
+// hasSlot says whether a pass of the tenant may begin. waiting are its keys.
+func (q *Queue[T]) hasSlot(t tenant, waiting *tenantQueue[T]) bool {
 	limit := q.slots.Consumer
 	switch {
+	case t.lane != noLane:
+		return !q.yields(waiting)
 	case t.background && t.consumer == "":
 		limit = q.slots.ExportInBackground
 	case t.background:
@@ -295,6 +308,10 @@ type tenantQueue[T Trigger[T]] struct {
 	entries []*queuedKey[T]
 	order   []tenant // those that have keys, each once; whose turn is next comes first
 	tenants map[tenant]*tenantQueue[T]
+
+	last        *queuedKey[T] // the key that was taken last
+	lastTaken   time.Time
+	yieldsUntil time.Time // zero except in a patient lane
 }
 
 // push appends a key to the queue of its tenants.
@@ -316,7 +333,7 @@ func (t *tenantQueue[T]) push(e *queuedKey[T], of []tenant) {
 }
 
 // pop removes the next key that waits in this queue and whose tenants all have a free slot; nil if there is none.
-func (t *tenantQueue[T]) pop(queue *tenantQueue[T], hasSlot func(tenant) bool) *queuedKey[T] {
+func (t *tenantQueue[T]) pop(queue *tenantQueue[T], hasSlot func(tenant, *tenantQueue[T]) bool) *queuedKey[T] {
 	for len(t.entries) > 0 {
 		e := t.entries[0]
 		if t.entries = t.entries[1:]; e.queue == queue {
@@ -326,7 +343,7 @@ func (t *tenantQueue[T]) pop(queue *tenantQueue[T], hasSlot func(tenant) bool) *
 	for i := 0; i < len(t.order); {
 		next := t.order[i]
 		var e *queuedKey[T]
-		if hasSlot(next) {
+		if hasSlot(next, t.tenants[next]) {
 			e = t.tenants[next].pop(queue, hasSlot)
 		}
 		switch {
@@ -339,6 +356,7 @@ func (t *tenantQueue[T]) pop(queue *tenantQueue[T], hasSlot func(tenant) bool) *
 			i++
 		}
 		if e != nil {
+			t.last, t.lastTaken = e, time.Now()
 			return e
 		}
 	}

@@ -158,6 +158,9 @@ func (l *InstanceController) Composed(key v1alpha1.InstanceKey, result *compose.
 	if kind == nil {
 		return
 	}
+	if isUsersWrite(result) {
+		l.queue.Yield()
+	}
 	if err != nil || !kind.composed(result) {
 		l.enqueue(key, event)
 	}
@@ -243,7 +246,7 @@ func (l *InstanceController) resync(ctx context.Context) {
 		for _, kind := range l.allKinds() {
 			l.enqueueAll(kind.index.matching(func(key v1alpha1.InstanceKey) bool {
 				return maphash.Comparable(seed, key)%resyncSlots == slot
-			}), resync)
+			}), kind.patientResync())
 			if slot == 0 {
 				kind.checkAllBindings()
 			}

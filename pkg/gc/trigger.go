@@ -2,6 +2,7 @@ package gc
 
 import (
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 )
@@ -15,6 +16,8 @@ type trigger struct {
 	always bool
 	// background triggers have the lower priority.
 	background bool
+	// patience is how long a background pass may yield to requests.
+	patience time.Duration
 	// versions of objects that have changed, the latest of each. If the last pass has observed all of them, there is nothing to
 	// reconcile.
 	versions []version
@@ -23,7 +26,7 @@ type trigger struct {
 var (
 	// event is for events that need a pass in any case, such as a deletion or a new binding.
 	event = trigger{always: true}
-	// resync is for everything that is not urgent: retries, a new revision, changes of objects that instances refer to.
+	// resync is for everything that is not urgent: retries, a start, changes of objects that instances refer to.
 	resync = trigger{always: true, background: true}
 	// labelCheck only checks the labels of the stored instance.
 	labelCheck = trigger{background: true}
@@ -33,7 +36,7 @@ func changed(v version) trigger { return trigger{versions: []version{v}} }
 
 // And merges two triggers into one.
 func (t trigger) And(other trigger) trigger {
-	both := trigger{always: t.always || other.always, background: t.background && other.background}
+	both := trigger{always: t.always || other.always, background: t.background && other.background, patience: min(t.patience, other.patience)}
 	if both.always {
 		return both
 	}
@@ -49,6 +52,9 @@ func (t trigger) And(other trigger) trigger {
 
 // IsBackground implements fairqueue.Trigger.
 func (t trigger) IsBackground() bool { return t.background }
+
+// Patience implements fairqueue.Trigger.
+func (t trigger) Patience() time.Duration { return t.patience }
 
 // withLatest adds a version, unless there is a later one of the same object.
 func withLatest(versions []version, added version) []version {

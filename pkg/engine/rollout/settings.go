@@ -27,6 +27,9 @@ type settings struct {
 	maxFailedConsumers int
 }
 
+// StepTimeout is how long a step may take with these settings, which may be nil.
+func StepTimeout(spec *v1alpha1.Rollout) time.Duration { return settingsOf(spec).stepTimeout }
+
 func settingsOf(spec *v1alpha1.Rollout) settings {
 	out := settings{strategy: v1alpha1.RolloutLatest, steps: defaultSteps, stepTimeout: defaultStepTimeout}
 	if spec == nil {

@@ -31,5 +31,7 @@ func (r *Reconciler) pause(ctx context.Context, blueprint *v1alpha1.ResourceGrap
 
 // configure passes on what applies to all revisions of a blueprint alike.
 func (r *Reconciler) configure(export v1alpha1.ExportKey, blueprint *v1alpha1.ResourceGraphDefinition) (before registry.Settings) {
-	return r.Catalog.Configure(export, registry.Settings{Paused: v1alpha1.PausedBy(blueprint) != "", Limits: blueprint.Spec.Limits})
+	return r.Catalog.Configure(export, registry.Settings{
+		Paused: v1alpha1.PausedBy(blueprint) != "", Limits: blueprint.Spec.Limits, StepTimeout: rollout.StepTimeout(blueprint.Spec.Rollout),
+	})
 }

@@ -1,0 +1,70 @@
+package fairqueue
+
+import "time"
+
+// Passes and requests compete for the same API servers. So while there are requests, the patient passes of an export run one at a
+// time. They never wait for a request to end, nor for another export, and they use all slots again when their patience is used up.
+
+const (
+	// requestMemory is how long after a request more are expected. Passes that have begun can't yield any more.
+	requestMemory = 5 * time.Second
+	// slowPass is when a pass no longer delays the next one. It probably waits for a plane or a webhook of one consumer.
+	slowPass = time.Second
+	// yieldRecheck is how often a worker looks whether one of these times has passed, as long as keys yield.
+	yieldRecheck = 100 * time.Millisecond
+)
+
+// lane is a part of an export's background work.
+type lane int
+
+const (
+	noLane      lane = iota // events
+	promptLane              // somebody may wait for these passes
+	patientLane             // these yield to requests
+)
+
+func laneOf[T Trigger[T]](why T) lane {
+	switch {
+	case !why.IsBackground():
+		return noLane
+	case why.Patience() > 0:
+		return patientLane
+	default:
+		return promptLane
+	}
+}
+
+// Yield says that a request has just used the API servers that passes use.
+func (q *Queue[T]) Yield() {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	q.lastRequest = time.Now()
+}
+
+// limitYielding makes the lane of a patient key yield no longer than the key may. The mutex is held.
+func (q *Queue[T]) limitYielding(e *queuedKey[T]) {
+	waiting := q.background.tenants[tenant{background: true, export: e.key.Export}].tenants[tenant{lane: patientLane}]
+	if until := e.since.Add((*e.trigger).Patience()); waiting.yieldsUntil.IsZero() || until.Before(waiting.yieldsUntil) {
+		waiting.yieldsUntil = until
+	}
+}
+
+// yields says whether the next key of a lane has to wait. If so, a worker will ask again. The mutex is held.
+func (q *Queue[T]) yields(waiting *tenantQueue[T]) bool {
+	isRunning := waiting.last != nil && waiting.last.tenants != nil && time.Since(waiting.lastTaken) < slowPass
+	if !isRunning || time.Since(q.lastRequest) >= requestMemory || !time.Now().Before(waiting.yieldsUntil) {
+		return false
+	}
+	if !q.rechecking {
+		q.rechecking = true
+		time.AfterFunc(yieldRecheck, q.recheck)
+	}
+	return true
+}
+
+func (q *Queue[T]) recheck() {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	q.rechecking = false
+	q.wakeUp.Signal()
+}

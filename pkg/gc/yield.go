@@ -1,0 +1,24 @@
+package gc
+
+import (
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose"
+)
+
+// yieldShare: passes yield for a quarter of the time that a step of a rollout may take. The rest is left for the instances to become
+// ready, however many requests other tenants send.
+const yieldShare = 4
+
+// patientResync is the trigger of passes that come by the hundred and that no consumer waits for: those of a rollout and of the
+// periodic resync. They yield to requests.
+func (k *servedKind) patientResync() trigger {
+	why := resync
+	why.patience = k.controller.config.StepTimeout(k.export) / yieldShare
+	return why
+}
+
+// isUsersWrite says whether a request has composed an instance that is no child of another. krop itself writes nested instances, and a
+// rollout must not yield to its own writes.
+func isUsersWrite(result *compose.Result) bool {
+	return result != nil && result.Instance != nil && result.Instance.GetLabels()[v1alpha1.LabelInstanceUID] == ""
+}
