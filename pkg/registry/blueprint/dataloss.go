@@ -93,7 +93,7 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 			allowed = append(allowed, id)
 			continue
 		}
-		if doubt := sum.doubtOf(id); doubt != "" { // no advice of the annotation: it would also allow what nobody has seen
+		if doubt := sum.doubtOf(id); doubt != "" {
 			return apierrors.NewServiceUnavailable(fmt.Sprintf("krop can't tell whether the change deletes data of resource %q%s", id, doubt))
 		}
 		missing = append(missing, id)

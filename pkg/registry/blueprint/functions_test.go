@@ -102,8 +102,17 @@ func TestAnOutageIsNotTakenForALossOfData(t *testing.T) {
 					s.ctx, dryRun = registry.AskingForChanges(s.ctx), []string{metav1.DryRunAll}
 				}
 				err := s.apply(t, strings.Replace(piped, "function: two", "function: three", 1), dryRun...)
-				if !apierrors.IsServiceUnavailable(err) || !strings.Contains(err.Error(), "try again") || strings.Contains(err.Error(), "annotation") {
-					t.Errorf("the edit: %v", err)
+				mayBeTooMany := s.previews.hangs > 1
+				if !apierrors.IsServiceUnavailable(err) || !strings.Contains(err.Error(), "try again") || strings.Contains(err.Error(), "annotation") != mayBeTooMany {
+					t.Fatalf("the edit: %v", err)
+				}
+				if !mayBeTooMany {
+					return
+				}
+				for _, part := range []string{"1 of 2 instances", `add "config" to the blueprint's annotation ` + v1alpha1.AnnotationAllowDataLoss, "lets krop delete"} {
+					if !strings.Contains(err.Error(), part) {
+						t.Errorf("%q lacks %q", err, part)
+					}
 				}
 			})
 		}

@@ -99,7 +99,8 @@ func (s *summary) add(e effect) {
 	}
 }
 
-// doubtOf says why nobody can tell now whether a resource loses data; empty if trying again would not tell more.
+// doubtOf says why nobody can tell now whether a resource loses data, and what to do; empty if trying again would not tell more. In an
+// outage it doesn't advise the annotation, which would also allow what nobody has seen.
 func (s *summary) doubtOf(id string) string {
 	const during = " while a function or a plane does not answer; try again when it does: "
 	switch of := s.lost[id]; {
@@ -110,7 +111,10 @@ func (s *summary) doubtOf(id string) string {
 	case s.Examined == 0:
 		return during + "no answer came in time"
 	case of.unexamined == of.possible:
-		return fmt.Sprintf(": there was no time to look at %s, and the others keep it; try again", v1alpha1.Count(of.unexamined, "instance"))
+		// In a large fleet the time is always too short, so the annotation may be the only way.
+		return fmt.Sprintf(": %.0f seconds were too short to look at %d of %s, and the others keep it. If a function or a plane was slow, try again. "+
+			"If there are too many instances, add %q to the blueprint's annotation %s, which lets krop delete this data in those that it has not looked at",
+			previewTime.Seconds(), of.unexamined, v1alpha1.Count(s.Instances, "instance"), id, v1alpha1.AnnotationAllowDataLoss)
 	default:
 		return ""
 	}
