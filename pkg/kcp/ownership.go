@@ -65,25 +65,36 @@ func (b *Ownership) lasting(export v1alpha1.ExportKey, serving *ConsumerBinding)
 // kcp each time. These reads don't count against the limit for reads that requests wait for. known is false if the read fails. Then
 // holders means nothing. All shards have to answer; see also Client.ProvesAbsence.
 func (b *Ownership) Holders(ctx context.Context, export v1alpha1.ExportKey) (holders sets.Set[logicalcluster.Name], known bool) {
-	lasting, known := b.Lasting(ctx, export)
-	if !known {
+	holders, err := b.ReadHolders(ctx, export)
+	if err != nil {
 		return nil, false
 	}
-	return sets.KeySet(lasting), true
+	return holders, true
+}
+
+// ReadHolders is Holders with the reason why they are not known. If a shard fails, it returns an error with those of the others.
+func (b *Ownership) ReadHolders(ctx context.Context, export v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], error) {
+	lasting, err := b.readLasting(ctx, export)
+	return sets.KeySet(lasting), err
 }
 
 // Lasting is Holders, and says of each workspace whether one of its bindings is not being deleted.
 func (b *Ownership) Lasting(ctx context.Context, export v1alpha1.ExportKey) (holders map[logicalcluster.Name]bool, known bool) {
-	if _, err := b.of(export); err != nil {
-		return nil, false
-	}
-	found, err := b.client.BindingsTo(ctx, export)
+	holders, err := b.readLasting(ctx, export)
 	if err != nil {
 		return nil, false
 	}
-	holders = map[logicalcluster.Name]bool{}
-	addHolders(holders, found)
 	return holders, true
+}
+
+func (b *Ownership) readLasting(ctx context.Context, export v1alpha1.ExportKey) (map[logicalcluster.Name]bool, error) {
+	if _, err := b.of(export); err != nil {
+		return nil, err
+	}
+	found, err := b.client.BindingsTo(ctx, export)
+	holders := map[logicalcluster.Name]bool{}
+	addHolders(holders, found)
+	return holders, err
 }
 
 func addHolders(holders map[logicalcluster.Name]bool, found []ConsumerBinding) {

@@ -46,11 +46,6 @@ func TestAfterARollbackABlueprintIsWhatIsApplied(t *testing.T) {
 			if got := parts(1); strings.Count(got, "more") < 3 {
 				t.Fatalf("the first revision is %s", got)
 			}
-			// A field may only go if nobody has bound the export, which kcp can't tell right after it is published.
-			eventually(t, "krop knows that nobody has bound the export", func() error {
-				_, err := bed.Kubectl(provider.user).Apply(t.Context(), hull(name, "two", false), append([]string{"--dry-run=server"}, args...)...)
-				return err
-			})
 			apply("two", false)
 			if got := parts(2); strings.Contains(got, "more") {
 				t.Errorf("the second revision is %s", got)

@@ -3,6 +3,7 @@ package blueprint
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,6 +23,9 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/compat"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
+	"go.opendefense.cloud/krop/pkg/kcp"
+	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 // checkCompatible rejects an edit of old (nil if there is none) that breaks consumers: stored instances that would become invalid
@@ -47,12 +51,15 @@ func (w *write) checkCompatible(ctx context.Context, old, object *unstructured.U
 		return nil
 	}
 	use, err := w.use(ctx, before)
-	if err != nil || use == "" {
+	switch {
+	case err != nil, !use.isCertain() && use.doubt == nil:
 		return err
-	}
-	if object.GetAnnotations()[v1alpha1.AnnotationAllowBreaking] == "true" {
-		warning.AddWarning(ctx, "", allowed(breaks, use))
+	case object.GetAnnotations()[v1alpha1.AnnotationAllowBreaking] == "true":
+		warning.AddWarning(ctx, "", allowed(breaks, use.String()))
 		return nil
+	case !use.isCertain():
+		return registry.Unavailable(fmt.Sprintf("the change of %s would break clients (%s): try again, or set the annotation %s to %q",
+			breaks[0].Field, use, v1alpha1.AnnotationAllowBreaking, "true"), fmt.Errorf("%w: %w", plane.ErrNotReachable, use.doubt))
 	}
 	return invalid(before.Name, append(breaks, field.Forbidden(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowBreaking),
 		fmt.Sprintf("the change breaks existing instances or clients (%s): keep these fields and add new ones, or set this annotation to %q", use, "true"))))
@@ -124,21 +131,27 @@ func allowed(breaks field.ErrorList, use string) string {
 		use, v1alpha1.AnnotationAllowBreaking, strings.Join(changes, "; "))
 }
 
-// use says who uses a stored blueprint's kind; empty if nobody does. If that can't be found out, somebody does.
-func (r *REST) use(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) (string, error) {
-	instances, err := r.stores.instancesOf(ctx, blueprint)
-	if err != nil {
-		return "", err
+// usedBy is what was found of those who rely on a blueprint's kind.
+type usedBy struct {
+	instances, holders int
+	// doubt is why more workspaces may have bound the export. It may contain addresses, which providers must not see.
+	doubt error
+}
+
+func (u usedBy) isCertain() bool { return u.instances > 0 || u.holders > 0 }
+
+func (u usedBy) String() string {
+	instances := v1alpha1.Count(u.instances, "instance")
+	if u.doubt == nil {
+		return fmt.Sprintf("%s, bound by %s", instances, v1alpha1.Count(u.holders, "workspace"))
 	}
-	holders, known := r.holdersOf(ctx, exportOf(blueprint))
-	switch {
-	case len(instances) == 0 && known && len(holders) == 0:
-		return "", nil
-	case !known:
-		return v1alpha1.Count(len(instances), "instance") + "; who has bound it can't be found out now", nil
-	default:
-		return fmt.Sprintf("%s, bound by %s", v1alpha1.Count(len(instances), "instance"), v1alpha1.Count(len(holders), "workspace")), nil
+	if u.holders > 0 {
+		return fmt.Sprintf("%s, bound by at least %s", instances, v1alpha1.Count(u.holders, "workspace"))
 	}
+	if shard, isNamed := errors.AsType[*kcp.ShardError](u.doubt); isNamed {
+		return fmt.Sprintf("%s; who has bound it can't be found out, since %v", instances, shard)
+	}
+	return instances + "; kcp can't tell yet who has bound it"
 }
 
 // kcp serves the bindings of a new export a moment after it is published. An edit waits that long for them.
@@ -147,10 +160,34 @@ const (
 	holdersPoll     = 200 * time.Millisecond
 )
 
-func (r *REST) holdersOf(ctx context.Context, export v1alpha1.ExportKey) (holders sets.Set[logicalcluster.Name], known bool) {
+// use finds out who uses a stored blueprint's kind. It waits for kcp only if that may change the verdict soon.
+func (r *REST) use(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) (usedBy, error) {
+	instances, err := r.stores.instancesOf(ctx, blueprint)
+	if err != nil {
+		return usedBy{}, err
+	}
+	use := usedBy{instances: len(instances)}
 	_ = wait.PollUntilContextTimeout(ctx, holdersPoll, holdersPatience, true, func(context.Context) (bool, error) {
-		holders, known = r.Consumers.Holders(ctx, export)
-		return known, nil
+		holders, err := r.holdersOf(ctx, exportOf(blueprint))
+		use.holders, use.doubt = len(holders), err
+		return err == nil || use.isCertain() || errors.Is(err, kcp.ErrShardDown), nil
 	})
-	return holders, known
+	return use, nil
+}
+
+// holdersReader is a Consumers that says why it doesn't know the holders.
+type holdersReader interface {
+	ReadHolders(ctx context.Context, export v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], error)
+}
+
+var _ holdersReader = &kcp.Bindings{}
+
+func (r *REST) holdersOf(ctx context.Context, export v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], error) {
+	if reader, ok := r.Consumers.(holdersReader); ok {
+		return reader.ReadHolders(ctx, export)
+	}
+	if holders, known := r.Consumers.Holders(ctx, export); known {
+		return holders, nil
+	}
+	return nil, errors.New("the bindings are not known")
 }

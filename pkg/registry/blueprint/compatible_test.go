@@ -2,6 +2,7 @@ package blueprint_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -9,22 +10,35 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
 // holders are the workspaces that have bound the export.
 type holders struct {
 	clusters []logicalcluster.Name
-	unknown  bool
+	failures []error                    // of the next reads; the last one lasts
 	lacking  []v1alpha1.PermissionClaim // claims that nobody has accepted
 }
 
 func (h *holders) Holders(context.Context, v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], bool) {
-	return sets.New(h.clusters...), !h.unknown
+	return sets.New(h.clusters...), len(h.failures) == 0
+}
+
+// ReadHolders is that of kcp.Bindings.
+func (h *holders) ReadHolders(context.Context, v1alpha1.ExportKey) (_ sets.Set[logicalcluster.Name], err error) {
+	if len(h.failures) > 0 {
+		err = h.failures[0]
+	}
+	if len(h.failures) > 1 {
+		h.failures = h.failures[1:]
+	}
+	return sets.New(h.clusters...), err
 }
 
 // Awaited implements blueprint.Consumers.
@@ -79,6 +93,39 @@ func TestBreakingEditIsRefusedByField(t *testing.T) {
 	}
 }
 
+var (
+	notServedYet = fmt.Errorf("at https://kcp.internal: %w", apierrors.NewNotFound(schema.GroupResource{Resource: "apibindings"}, ""))
+	betaDown     = &kcp.ShardError{Shard: "beta", Err: kcp.ErrShardDown}
+)
+
+func TestBreakingEditIsToBeRepeatedWhileNobodyKnowsWhoHasBound(t *testing.T) {
+	t.Parallel()
+	for says, failure := range map[string]error{"kcp can't tell yet": notServedYet, `shard "beta" does not answer`: betaDown} {
+		t.Run(says, func(t *testing.T) {
+			t.Parallel()
+			s := start(t)
+			s.create(t, sized)
+			s.holders.failures = []error{failure}
+			_, err := s.edit(t, false, breaking...)
+			if _, retries := apierrors.SuggestsClientDelay(err); !apierrors.IsServiceUnavailable(err) || !retries {
+				t.Fatalf("%v, want 503 with Retry-After", err)
+			}
+			for _, part := range []string{says, "spec.schema.spec.size", v1alpha1.AnnotationAllowBreaking} {
+				if !strings.Contains(err.Error(), part) {
+					t.Errorf("%q lacks %q", err, part)
+				}
+			}
+			if strings.Contains(err.Error(), "kcp.internal") {
+				t.Errorf("%q has an address of kcp", err)
+			}
+			s.holders.failures = nil
+			if _, err := s.edit(t, false, breaking...); err != nil {
+				t.Errorf("once kcp knows that nobody has bound it: %v", err)
+			}
+		})
+	}
+}
+
 func TestBreakingEditIsAllowedWhereNobodyReliesOnTheSchemaOrTheAuthorSaysSo(t *testing.T) {
 	for name, test := range map[string]struct {
 		holders   holders
@@ -90,7 +137,10 @@ func TestBreakingEditIsAllowedWhereNobodyReliesOnTheSchemaOrTheAuthorSaysSo(t *t
 		"bound":                        {holders: holders{clusters: []logicalcluster.Name{"c"}}, refused: true},
 		"bound and annotated":          {holders: holders{clusters: []logicalcluster.Name{"c"}}, annotate: true},
 		"instances of who has unbound": {instances: 1, refused: true},
-		"nobody knows who has bound":   {holders: holders{unknown: true}, refused: true},
+		"kcp tells a moment later":     {holders: holders{failures: []error{notServedYet, nil}}},
+		"instances and no answer":      {holders: holders{failures: []error{notServedYet}}, instances: 1, refused: true},
+		"bound on a shard that is up":  {holders: holders{failures: []error{betaDown}, clusters: []logicalcluster.Name{"c"}}, refused: true},
+		"no answer and annotated":      {holders: holders{failures: []error{betaDown}}, annotate: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := start(t)
@@ -129,7 +179,7 @@ func TestBreakingEditThatDoesNotCompileIsRefusedForBoth(t *testing.T) {
 func TestEditThatBreaksNothingIsNobodysBusiness(t *testing.T) {
 	s := start(t)
 	s.create(t, sized)
-	s.holders.unknown = true
+	s.holders.failures = []error{betaDown}
 	for name, replace := range map[string][]string{
 		"a field more":          {"size: string", "size: string, count: integer"},
 		"another child":         {`"${schema.spec.size}"`, "x"},
