@@ -8,6 +8,7 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
@@ -37,6 +38,9 @@ type shardBindings struct {
 	running  bool               // followBindings
 	endWatch context.CancelFunc // ends the present attempt of followBindings
 	resting  *time.Timer        // calls rest
+	// deniedSince is when the first of the lists was denied that have all been since. denies says that this has lasted.
+	deniedSince time.Time
+	denies      bool
 }
 
 var _ plane.Observer[*apisv1alpha2.APIBinding] = &shardBindings{}
@@ -135,6 +139,7 @@ func (s *shardBindings) followBindings(ctx context.Context, source *cache.ListWa
 		s.listing.Store(true)
 		began := time.Now()
 		err := s.listAndWatch(ctx, reflector)
+		s.noteDenial(apierrors.IsForbidden(err))
 		if errors.Is(err, errIdle) && s.mayRest() {
 			return
 		}
@@ -225,6 +230,7 @@ func (s *shardBindings) IDs() []plane.ObjectID {
 // Listed implements plane.Observer.
 func (s *shardBindings) Listed() {
 	s.listing.Store(false)
+	s.noteDenial(false)
 	s.change(func() *Event {
 		if s.listed {
 			return nil

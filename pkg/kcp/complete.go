@@ -35,7 +35,8 @@ type completeReads struct {
 
 // Complete implements plane.Consumers.
 func (b *AcceptedClaims) Complete(workspace plane.Plane, export v1alpha1.ExportKey, consumer logicalcluster.Name) plane.Plane {
-	return &completeReads{Plane: workspace, bindings: b, export: export, consumer: consumer}
+	told := &toldDenials{workspace: workspace, bindings: b, export: export, consumer: consumer}
+	return &completeReads{Plane: told, bindings: b, export: export, consumer: consumer}
 }
 
 // Find implements plane.Plane.

@@ -190,7 +190,8 @@ func TestAnObjectIsGoneOnlyIfItCouldBeCreated(t *testing.T) {
 		"its namespace is gone, too": {apierrors.NewNotFound(schema.GroupResource{Resource: "namespaces"}, "n"), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b, _ := newTracked()
+			b, store := newTracked()
+			store.Listed()
 			at := b.Complete(&answers{created: test.created}, testExport, "consumer1")
 			_, _, err := at.Find(t.Context(), plane.Object{GVR: configMapsV1, Kind: "ConfigMap", Namespace: "n", Name: "c"})
 			if plane.IsGone(err) != (test.want == nil) || test.want != nil && !errors.Is(err, test.want) {

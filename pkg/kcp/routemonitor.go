@@ -92,9 +92,9 @@ func (m *RouteMonitor) ShardProblems(export v1alpha1.ExportKey) (problems error)
 		}
 	}
 	if ofConsumers := m.Unavailable(export); problems == nil || errors.Is(ofConsumers, ErrShardUnlisted) || errors.Is(ofConsumers, ErrShardEmpty) {
-		return errors.Join(problems, ofConsumers)
+		problems = errors.Join(problems, ofConsumers)
 	}
-	return problems
+	return errors.Join(problems, m.denyingShards(export))
 }
 
 func (m *RouteMonitor) keepHomeSlice(ctx context.Context, home v1alpha1.ExportKey, replicas Replicas, sliceChanged <-chan struct{}) {

@@ -44,11 +44,16 @@ var (
 // ShardError says that nothing is known of a shard now. It is plane.ErrNotReachable, and a 503 whose text tenants may read.
 type ShardError struct {
 	Shard string
-	// Err is ErrShardDown, ErrShardUnlisted or ErrShardEmpty.
+	// Err is ErrShardDown, ErrShardUnlisted, ErrShardEmpty or ErrShardDenies.
 	Err error
 }
 
-func (e *ShardError) Error() string { return fmt.Sprintf("kcp's shard %q %v", e.Shard, e.Err) }
+func (e *ShardError) Error() string {
+	if e.Shard == "" {
+		return fmt.Sprintf("kcp %v", e.Err)
+	}
+	return fmt.Sprintf("kcp's shard %q %v", e.Shard, e.Err)
+}
 
 func (e *ShardError) Unwrap() []error { return []error{e.Err, plane.ErrNotReachable} }
 

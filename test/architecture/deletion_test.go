@@ -35,6 +35,7 @@ var deletesOtherThings = map[string]string{
 	"internal/orphan/rest.go Delete":                          "only stores a request; a finalizer holds the object",
 	"internal/orphan/store.go request":                        "only stores a request; a finalizer holds the object",
 	"pkg/kcp/shardsofconsumers.go saveOne":                    "a record of krop's own",
+	"pkg/kcp/deniedexport.go Delete":                          "passes on a call of a plane; its callers are checked",
 	"pkg/kcp/routetrial.go end":                               "a workspace that krop has made for one binding of its own",
 	"pkg/gc/unbindings.go forget":                             "a record of krop's own",
 	"internal/orphan/store.go remove":                         "a record of krop's own",

@@ -16,6 +16,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -100,6 +101,8 @@ func (n *PlaneNamespaces) check(ctx context.Context, export v1alpha1.ExportKey, 
 		return apierrors.NewNotFound(namespaceResource.GroupResource(), name)
 	case errors.Is(err, plane.ErrIncomplete):
 		return hiddenNamespace(name, err)
+	case errors.Is(err, kcp.ErrShardDenies):
+		return registry.TryAgain(unseen + ": " + err.Error())
 	case apierrors.IsNotFound(err):
 		klog.FromContext(ctx).V(2).Info("namespaces aren't served yet", "export", export.String(), "cluster", consumer, "err", err)
 		return registry.TryAgain(unseen)
