@@ -47,9 +47,13 @@ func TestAProviderThatMovesKeepsItsBlueprints(t *testing.T) {
 	s.must(offer(s.Context(), provider, root, onRoot, onBeta))
 	all := []project{s.order(onRoot, "shop"), s.order(onBeta, "shop")}
 	s.must(bed.Migrate(s.Context(), provider, beta))
-	// kcp v0.32 needs two rounds. Until its restart, the origin can't check rights in the workspace (see Migrate). Then it removes its
-	// copy of the export from the cache server, which all shards take for the export's deletion.
-	for _, shard := range []string{root, beta, root, beta} {
+	// Until its restart, the origin can't check rights in the workspace (see Migrate).
+	s.must(restart(s.Context(), root))
+	// The cache server now has the export and the roles from both shards, and the informers of kcp v0.32 keep only the copy that they saw
+	// last. So the origin deletes its own only if the destination doesn't write at that moment. All shards take that deletion for one of
+	// both copies, until they restart: none may be left for later.
+	s.forgetCopies(provider, root)
+	for _, shard := range []string{root, beta} {
 		s.must(restart(s.Context(), shard))
 	}
 	for _, p := range all {
