@@ -62,6 +62,18 @@ func (b *bindingStore) denyingShards(export v1alpha1.ExportKey) (err error) {
 	return err
 }
 
+// isNoProvider says that a workspace is known to have no binding to krop's own export. Denials through its exports are no outage.
+func (b *bindingStore) isNoProvider(cluster logicalcluster.Name) bool {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	for export, tracked := range b.exports {
+		if export.Name == HomeExport {
+			return tracked.knows(cluster) && !tracked.bound(cluster)
+		}
+	}
+	return false
+}
+
 // toldDenials is a consumer's workspace that fails with a *ShardError instead of a denial which the consumer can do nothing about.
 type toldDenials struct {
 	workspace plane.Plane
@@ -70,7 +82,7 @@ type toldDenials struct {
 	consumer  logicalcluster.Name
 }
 
-// tell asks kcp only if no missing claim explains the denial.
+// tell asks kcp only if neither a missing claim nor the provider's departure explains the denial.
 func (t *toldDenials) tell(ctx context.Context, failure error) error {
 	if failure == nil {
 		return nil
@@ -92,7 +104,7 @@ func (t *toldDenials) tell(ctx context.Context, failure error) error {
 }
 
 func (t *toldDenials) isUnexplained(denial plane.Denial) bool {
-	if _, err := t.bindings.of(t.export); err != nil {
+	if _, err := t.bindings.of(t.export); err != nil || t.bindings.isNoProvider(t.export.Cluster) {
 		return false
 	}
 	claim := v1alpha1.PermissionClaim{Group: denial.Resource.Group, Resource: denial.Resource.Resource, Verbs: []string{denial.Verb}}
