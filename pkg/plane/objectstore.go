@@ -117,7 +117,7 @@ func (s *objectStore) Put(seen *metav1.PartialObjectMetadata) {
 		return
 	}
 	s.stored[id] = now
-	if known && isOnlyRelabelled(last.fingerprint, now.fingerprint, seen.ManagedFields) {
+	if known && isOnlyRelabelled(last.fingerprint, now.fingerprint, seen) {
 		return
 	}
 	for to := range s.subscribers {

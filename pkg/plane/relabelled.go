@@ -41,8 +41,12 @@ func fingerprintOf(metadata metav1.ObjectMeta) (of fingerprint) {
 	return of
 }
 
-// isOnlyRelabelled says whether nothing but claim labels has changed between two versions. managed are the fields of the later one.
-func isOnlyRelabelled(before, after fingerprint, managed []metav1.ManagedFieldsEntry) bool {
+// isOnlyRelabelled says whether nothing but claim labels has changed between two versions. seen is the later one.
+func isOnlyRelabelled(before, after fingerprint, seen *metav1.PartialObjectMetadata) bool {
+	if slices.Contains(seen.Finalizers, v1alpha1.Finalizer) { // krop's writes of an instance's status leave no trace in the managed fields
+		return false
+	}
+	managed := seen.ManagedFields
 	isRecent := func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Time == nil || time.Since(entry.Time.Time) < settledAfter
 	}

@@ -32,6 +32,7 @@ func TestAnotherClaimLabelAloneIsNoEvent(t *testing.T) {
 		"a second write within one second": {written(-time.Hour), []change{claimed}, 1},
 		"there are no managed fields":      {func(o *metav1.PartialObjectMetadata) { o.ManagedFields = nil }, []change{claimed}, 1},
 		"another label changes, too":       {nothing, []change{claimed, func(o *metav1.PartialObjectMetadata) { o.Labels["a"] = "c" }}, 1},
+		"it is an instance":                {func(o *metav1.PartialObjectMetadata) { o.Finalizers = []string{v1alpha1.Finalizer} }, []change{claimed}, 1},
 		"its deletion begins":              {nothing, []change{claimed, func(o *metav1.PartialObjectMetadata) { o.DeletionTimestamp = new(metav1.Now()) }}, 1},
 		"it is another object":             {nothing, []change{claimed, func(o *metav1.PartialObjectMetadata) { o.UID = "2" }}, 1},
 	} {
