@@ -34,6 +34,8 @@ type changes struct {
 	// source says what the feed was started for.
 	source  feedSource
 	tracked map[types.UID]*tracked
+	// startedAt is the revision of etcd from which the changes of instances count.
+	startedAt int64
 	// sweptAt is when the records of objects that are gone were last deleted.
 	sweptAt time.Time
 }
@@ -65,7 +67,7 @@ func (s *session) stopFeed() {
 }
 
 // startFeed also replaces a feed whose Operation or store has changed.
-func (s *session) startFeed() error {
+func (s *session) startFeed(ctx context.Context) error {
 	served, err := s.served(s.op.Operation)
 	if err != nil {
 		return err
@@ -78,9 +80,15 @@ func (s *session) startFeed() error {
 		return nil
 	}
 	s.stopFeed()
+	var startedAt int64
+	if source.instances != nil {
+		if startedAt, err = s.markStart(ctx); err != nil {
+			return err
+		}
+	}
 	ctx, stop := context.WithCancel(s.running)
 	started := newFeed(s.executor, s.wake)
-	s.changes = changes{feed: started, endFeed: stop, source: source, tracked: map[types.UID]*tracked{}}
+	s.changes = changes{feed: started, endFeed: stop, source: source, tracked: map[types.UID]*tracked{}, startedAt: startedAt}
 	s.goroutines.Go(func() {
 		if source.instances == nil {
 			started.followWatched(ctx)
@@ -92,7 +100,7 @@ func (s *session) startFeed() error {
 }
 
 func (p *pass) triggerByChanges(ctx context.Context) error {
-	if err := p.startFeed(); err != nil {
+	if err := p.startFeed(ctx); err != nil {
 		return err
 	}
 	observed, problem := p.feed.snapshot()
@@ -110,7 +118,10 @@ func (p *pass) triggerByChanges(ctx context.Context) error {
 		return nil
 	}
 	p.sweptAt = time.Now()
-	return p.forgetChanges(ctx, observed)
+	return p.forgetChanges(ctx, func(uid types.UID) bool {
+		_, exists := observed[uid]
+		return exists || uid == startRecord
+	})
 }
 
 func (p *pass) triggerByChange(ctx context.Context, seen observation, earlier summary) error {
@@ -184,14 +195,14 @@ func (p *pass) track(ctx context.Context, seen observation, lastRun *v1alpha1.Op
 		}
 		p.tracked[seen.object.UID] = known
 	}
-	next, prefix := known.record, p.op.trigger()+":"
+	next := known.record
 	if lastRun != nil && lastRun.Spec.Change > next.Change { // krop has stopped between creating the run and recording it
 		next = record{Change: lastRun.Spec.Change, Value: lastRun.Spec.ValueHash}
 	}
-	if !strings.HasPrefix(next.Value, prefix) {
-		isNew := next.Value == "" && p.op.Spec.Watch != nil && p.status.Trigger == p.op.trigger()
-		if next.Value = seen.value; isNew || !seen.changedAt.IsZero() {
-			next.Value = prefix // no value has this hash
+	if !strings.HasPrefix(next.Value, p.op.trigger()+":") {
+		var err error
+		if next.Value, err = p.firstValue(ctx, seen, next.Value != ""); err != nil {
+			return nil, err
 		}
 	}
 	return known, p.store(ctx, seen, known, next)
@@ -213,12 +224,12 @@ func (s *session) recordName(object types.UID) string {
 	return path.Join(string(s.op.UID), string(object))
 }
 
-// forgetChanges deletes the records of all objects but these.
-func (s *session) forgetChanges(ctx context.Context, kept map[types.UID]observation) error {
+// forgetChanges deletes the records of all objects that are not kept.
+func (s *session) forgetChanges(ctx context.Context, isKept func(types.UID) bool) error {
 	versions, err := s.Changes.Versions(ctx, string(s.op.UID)+"/")
 	for name, version := range versions {
 		uid := types.UID(path.Base(name))
-		if _, isKept := kept[uid]; !isKept && err == nil {
+		if !isKept(uid) && err == nil {
 			delete(s.tracked, uid)
 			err = s.Changes.Delete(ctx, name, version)
 		}

@@ -41,6 +41,8 @@ type Config struct {
 	// Export is krop's own. Operations and Runs are the stores of the two kinds.
 	Export           v1alpha1.ExportKey
 	Operations, Runs *kind.Store
+	// Storage is the backend of all stores.
+	Storage *etcd.Backend
 	// Changes has the last change of each instance and watched object that has started a run.
 	Changes *etcd.Values
 	// Secret returns a text that all replicas share, and that no API serves.

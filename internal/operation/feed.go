@@ -35,6 +35,8 @@ type observation struct {
 	value string
 	// changedAt is when the feed has last seen the value change; zero if it never has.
 	changedAt time.Time
+	// listedGeneration is the generation that the object had if a list has found it first; 0 if an event has.
+	listedGeneration int64
 	// mayRun says that when holds, and that the instance is not left alone.
 	mayRun bool
 }
@@ -90,7 +92,10 @@ func (f *feed) Added(object *unstructured.Unstructured) {
 	before, isKnown := f.observed[uid]
 	if delete(f.failures, uid); err != nil {
 		f.failures[uid] = fmt.Errorf("%s: %w", describe(now.object), err)
-		now.value = cmp.Or(now.value, before.value, f.op.trigger()+":unknown")
+		now.value = cmp.Or(now.value, before.value, f.unknownValue())
+	}
+	if now.listedGeneration = before.listedGeneration; !isKnown && f.listing != nil {
+		now.listedGeneration = object.GetGeneration()
 	}
 	if now.changedAt = before.changedAt; isKnown && now.value != before.value {
 		now.changedAt = time.Now()
@@ -99,6 +104,9 @@ func (f *feed) Added(object *unstructured.Unstructured) {
 		f.wake()
 	}
 }
+
+// unknownValue stands for a value whose expression fails.
+func (f *feed) unknownValue() string { return f.op.trigger() + ":unknown" }
 
 // selects leaves out what the Operation has created: each run would start the next one.
 func (f *feed) selects(object *unstructured.Unstructured) bool {

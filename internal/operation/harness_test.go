@@ -172,7 +172,7 @@ func (s *setup) openStores() {
 		return store
 	}
 	s.config.Operations, s.config.Runs = open(manifests.Definition(manifests.OperationCRD)), open(manifests.Definition(manifests.OperationRunCRD))
-	s.config.Changes = backend.Values("changes")
+	s.config.Storage, s.config.Changes = backend, backend.Values("changes")
 	s.program = &engine.Program{
 		Blueprint: "databases", Export: databases, CRD: &apiextensionsv1.CustomResourceDefinition{}, Isolates: true,
 		Claims: []v1alpha1.PermissionClaim{{Resource: "configmaps", Verbs: plane.ComposeVerbs}},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -49,7 +50,7 @@ func (p *pass) finalize(ctx context.Context, stored *unstructured.Unstructured) 
 		p.blocked = fmt.Errorf("it is being deleted, and waits for the objects of its runs. If their plane is gone, set the annotation %s=true", v1alpha1.AnnotationForceDelete)
 		return p.report(ctx, stored)
 	}
-	if err := p.forgetChanges(ctx, nil); err != nil {
+	if err := p.forgetChanges(ctx, func(types.UID) bool { return false }); err != nil {
 		return err
 	}
 	if p.provider.Ending || p.provider.IsOverdue(p.GracePeriod) { // nobody else can reach it any more

@@ -124,6 +124,40 @@ func TestChangesDuringARunOrARestartAreNotLost(t *testing.T) {
 	s.equal(len(left), 0)
 }
 
+func TestAnInstanceThatIsCreatedAndChangedWithoutAFollowerGetsItsRun(t *testing.T) {
+	s := prepare(t)
+	for _, name := range []string{"alpha/older", "alpha/unselected"} {
+		s.instance(name, "", "version: 1")
+		s.edit(name, int64(2), "spec", "version")
+	}
+	s.edit("alpha/older", "gold", "metadata", "labels", "tier")
+	stop := s.replica()
+	s.create(`for: {blueprint: databases, selector: {matchLabels: {tier: gold}}}, onChange: "${object.spec.version}"`)
+	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonActive)
+	stop()
+
+	createAndChange := func(name string, value any, field string) {
+		s.instance(name, "tier: gold", "version: 1")
+		s.edit(name, value, "spec", field)
+	}
+	createAndChange("alpha/compacted", int64(2), "version")
+	s.instance("alpha/untouched", "tier: gold", "version: 1")
+	s.edit("alpha/unselected", "gold", "metadata", "labels", "tier")
+	client := s.config.Storage.Client()
+	now, err := client.KV.Get(s.ctx, "any")
+	s.must(err)
+	_, err = client.KV.Compact(s.ctx, now.Header.Revision)
+	s.must(err)
+	createAndChange("alpha/changed", int64(2), "version")
+	createAndChange("alpha/otherfield", true, "ready")
+
+	s.replica()
+	const want = "changed:Succeeded compacted:Succeeded"
+	s.await(want, s.states)
+	s.awaitPass()
+	s.equal(s.states(), want)
+}
+
 func TestAChangeRunsOnceWithTwoReplicasAndWithoutItsRecord(t *testing.T) {
 	s := prepare(t)
 	stops := []func(){s.replica(), s.replica()}
@@ -132,6 +166,7 @@ func TestAChangeRunsOnceWithTwoReplicasAndWithoutItsRecord(t *testing.T) {
 	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonActive)
 	names, err := s.config.Changes.Versions(s.ctx, "")
 	s.must(err)
+	delete(names, string(s.operation().UID)+"/"+startRecord)
 	s.equal(len(names), 1)
 	for name := range names {
 		before, _, err := s.config.Changes.Get(s.ctx, name)

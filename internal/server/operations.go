@@ -19,7 +19,8 @@ const (
 
 func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error) {
 	controller := operation.New(operation.Config{
-		Export: h.export, Operations: store, Runs: h.stores["OperationRun"], Changes: h.storage.Values(operationChangesFolder),
+		Export: h.export, Operations: store, Runs: h.stores["OperationRun"],
+		Storage: h.storage.Backend, Changes: h.storage.Values(operationChangesFolder),
 		Secret: func(ctx context.Context) (string, error) {
 			return storageid.Secret(ctx, h.storage.Client().Client, h.storage.Prefix()+operationSecretKey)
 		},

@@ -55,6 +55,18 @@ func (b *Backend) Each(ctx context.Context, handle func(key string, value []byte
 	})
 }
 
+// CreateRevision is the revision at which an object was created; 0 if there is none. It takes a key of Keys.
+func (b *Backend) CreateRevision(ctx context.Context, key string) (int64, error) {
+	answer, err := b.client.KV.Get(ctx, b.prefix+key, clientv3.WithKeysOnly())
+	if err != nil {
+		return 0, fmt.Errorf("reading %s from etcd: %w", key, err)
+	}
+	if len(answer.Kvs) == 0 {
+		return 0, nil
+	}
+	return answer.Kvs[0].CreateRevision, nil
+}
+
 // eachStored reads page by page, all at the revision of the first.
 func (b *Backend) eachStored(ctx context.Context, handle func(key string, stored *mvccpb.KeyValue) error) error {
 	prefix := b.prefix + "/"

@@ -1,0 +1,36 @@
+package registry
+
+import (
+	"context"
+	"strconv"
+
+	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/fields"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
+)
+
+// AsCreated reads the first version of an object that was created after a revision of the store's backend. It returns nil for an older or
+// missing object, and fails with ResourceExpired if etcd has compacted that version.
+func (r *Records) AsCreated(ctx context.Context, backend *etcd.Backend, key v1alpha1.InstanceKey, after int64) (*unstructured.Unstructured, error) {
+	ctx = etcd.WithoutCache(inCluster(ctx, key.Cluster, key.Namespace))
+	stored, err := r.store.Main.KeyFunc(ctx, key.Name)
+	if err != nil {
+		return nil, err
+	}
+	created, err := backend.CreateRevision(ctx, stored)
+	if err != nil || created <= after {
+		return nil, err
+	}
+	list, err := r.listWith(ctx, metainternalversion.ListOptions{
+		FieldSelector:   fields.OneTermEqualSelector(metav1.ObjectNameField, key.Name),
+		ResourceVersion: strconv.FormatInt(created, 10), ResourceVersionMatch: metav1.ResourceVersionMatchExact,
+	})
+	if err != nil || len(list.Items) == 0 {
+		return nil, err
+	}
+	return &list.Items[0], nil
+}
