@@ -45,8 +45,6 @@ type Config struct {
 	Storage *etcd.Backend
 	// Changes has the last change of each instance and watched object that has started a run.
 	Changes *etcd.Values
-	// Secret returns a text that all replicas share, and that no API serves.
-	Secret func(context.Context) (string, error)
 
 	Catalog   *registry.Catalog
 	Planes    *plane.Set

@@ -100,7 +100,7 @@ func (f *follower) check(running context.Context) (time.Duration, error) {
 }
 
 func (f *follower) newSession(ctx, running context.Context, op *v1alpha1.Operation) (*session, error) {
-	secret, err := f.Secret(ctx)
+	secret, err := f.rootSecret(ctx)
 	if err != nil {
 		return nil, err
 	}

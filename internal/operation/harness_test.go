@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -28,10 +29,12 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
+	"k8s.io/apiserver/pkg/storage/value"
 	"k8s.io/client-go/dynamic"
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/encryption"
 	"go.opendefense.cloud/krop/internal/function"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -115,7 +118,7 @@ func prepare(t *testing.T) *setup {
 	planes, err := plane.New(plane.Config{Kcp: s.proxy.User(server.Admin), Host: s.proxy.User(server.Admin), Consumers: planetest.Consumers(s.proxy.URL)})
 	s.must(err)
 	s.config = Config{
-		Export: v1alpha1.ExportKey{Cluster: "home"}, Secret: func(context.Context) (string, error) { return "secret", nil },
+		Export:  v1alpha1.ExportKey{Cluster: "home"},
 		Catalog: &registry.Catalog{}, Planes: planes, Claims: s, Functions: s, Providers: s, Limits: limits, GracePeriod: time.Hour, Clock: s.clock,
 		Owns: func(logicalcluster.Name) bool { return true },
 	}
@@ -154,11 +157,21 @@ func (s *setup) serveFunction(limits budget.Limits) {
 	s.Cleanup(s.connection.Close)
 }
 
+func (s *setup) encryption() value.ResourceTransformers {
+	file := filepath.Join(s.TempDir(), "encryption.yaml")
+	s.must(os.WriteFile(file, []byte(`apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources: [{resources: ["*.*"], providers: [{aesgcm: {keys: [{name: a, secret: MDEyMzQ1Njc4OWFiY2RlZg==}]}}]}]`), 0o600))
+	config, err := encryption.Load(s.Context(), file)
+	s.must(err)
+	return config.Transformers()
+}
+
 func (s *setup) openStores() {
 	embedded, err := etcd.Start(s.Context(), etcd.EmbeddedConfig{DataDir: s.TempDir(), UnsafeNoFsync: true})
 	s.must(err)
 	s.Cleanup(embedded.Stop)
-	backend, err := etcd.Connect(s.Context(), etcd.BackendConfig{Client: embedded.Client()})
+	backend, err := etcd.Connect(s.Context(), etcd.BackendConfig{Client: embedded.Client(), Encryption: s.encryption()})
 	s.must(err)
 	s.Cleanup(backend.Close)
 	open := func(definition *apiextensionsv1.CustomResourceDefinition, err error) *kind.Store {

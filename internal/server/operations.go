@@ -6,24 +6,17 @@ import (
 	"k8s.io/utils/clock"
 
 	"go.opendefense.cloud/krop/internal/operation"
-	"go.opendefense.cloud/krop/internal/storageid"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
-// Where etcd has the last changes that have started runs, and the secret from which the keys of Operations are derived.
-const (
-	operationChangesFolder = "operation-changes"
-	operationSecretKey     = "/operation-secret"
-)
+// operationChangesFolder is where etcd has the last changes that have started runs.
+const operationChangesFolder = "operation-changes"
 
 func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error) {
 	controller := operation.New(operation.Config{
 		Export: h.export, Operations: store, Runs: h.stores["OperationRun"],
 		Storage: h.storage.Backend, Changes: h.storage.Values(operationChangesFolder),
-		Secret: func(ctx context.Context) (string, error) {
-			return storageid.Secret(ctx, h.storage.Client().Client, h.storage.Prefix()+operationSecretKey)
-		},
 		Catalog: h.catalog, Planes: h.kcp.planes, Claims: h.kcp.bindings, Functions: h.functions, Providers: h.kcp.publisher,
 		Owns: h.leases.Owns, Events: h.events, Limits: h.config.Options.Limits, GracePeriod: h.config.Options.ProviderGracePeriod,
 		Clock: clock.RealClock{},

@@ -27,6 +27,7 @@ var deletesOtherThings = map[string]string{
 	"internal/operation/rest.go Delete":                       "only stores a request; a finalizer holds the object",
 	"internal/operation/rest.go DeleteCollection":             "passes on a user's request",
 	"internal/operation/changes.go forgetChanges":             "a record of krop's own",
+	"internal/operation/rootsecret.go rootSecret":             "a value of krop's own, once it has an encrypted copy",
 	"internal/packagekind/rest.go Delete":                     "only stores a request; a finalizer holds the object",
 	"internal/packagekind/rest.go DeleteCollection":           "passes on a user's request",
 	"internal/packagekind/contents.go deleteUnused":           "content that no revision names",

@@ -49,11 +49,33 @@ func (b *Blobs) Get(ctx context.Context, key BlobKey) (json.RawMessage, error) {
 
 // Put writes a blob, which then has a new version.
 func (b *Blobs) Put(ctx context.Context, key BlobKey, document json.RawMessage) error {
-	encrypted, err := b.backend.encryptionOf(b.resource).TransformToStorage(ctx, document, value.DefaultContext(b.values.key(key.path())))
+	encrypted, err := b.encrypt(ctx, key, document)
 	if err != nil {
-		return fmt.Errorf("encrypting %s: %w", key.path(), err)
+		return err
 	}
 	return b.values.Put(ctx, key.path(), encrypted)
+}
+
+// PutIfAbsent writes a blob unless there is one, and returns the one that is stored then.
+func (b *Blobs) PutIfAbsent(ctx context.Context, key BlobKey, document json.RawMessage) (json.RawMessage, error) {
+	encrypted, err := b.encrypt(ctx, key, document)
+	if err != nil {
+		return nil, err
+	}
+	stored := b.values.key(key.path())
+	isAbsent := clientv3.Compare(clientv3.CreateRevision(stored), "=", 0)
+	if _, err := b.backend.client.KV.Txn(ctx).If(isAbsent).Then(clientv3.OpPut(stored, string(encrypted))).Commit(); err != nil {
+		return nil, fmt.Errorf("writing %s to etcd: %w", key.path(), err)
+	}
+	return b.Get(ctx, key)
+}
+
+func (b *Blobs) encrypt(ctx context.Context, key BlobKey, document json.RawMessage) ([]byte, error) {
+	encrypted, err := b.backend.encryptionOf(b.resource).TransformToStorage(ctx, document, value.DefaultContext(b.values.key(key.path())))
+	if err != nil {
+		return nil, fmt.Errorf("encrypting %s: %w", key.path(), err)
+	}
+	return encrypted, nil
 }
 
 // Versions returns the keys of all blobs with their versions.
