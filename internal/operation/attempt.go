@@ -48,10 +48,14 @@ type executor struct {
 // execute goes on with a run until it has finished. An error says that it has not.
 func (e *executor) execute(ctx context.Context, run *storedRun) error {
 	switch {
-	case run.Status.State.IsFinished():
+	case run.Status.State.IsFinished(), run.DeletionTimestamp != nil:
 		return nil
 	case e.op.isBatch(run.OperationRun):
 		return e.executeBatch(ctx, run)
+	case run.Spec.Parent == "" && len(e.slots) == cap(e.slots):
+		if err := e.explain(ctx, run, fmt.Sprintf("%s for other runs, since spec.parallelism is %d", waiting, cap(e.slots))); err != nil {
+			return err
+		}
 	}
 	return e.slots.with(ctx, func() error {
 		for !run.Status.State.IsFinished() {
@@ -93,6 +97,7 @@ func (a *attempt) try(ctx context.Context) error {
 		status.Attempts++
 	}
 	status.State, status.StartTime, status.NextAttemptTime = v1alpha1.RunRunning, cmp.Or(status.StartTime, new(metav1.Now())), nil
+	endWait(status)
 	if err := a.findSubject(ctx); err != nil {
 		return err
 	}
@@ -184,7 +189,7 @@ func (a *attempt) currentInstance(ctx context.Context, wanted v1alpha1.RunObject
 	case err != nil:
 		return nil, errPostponed
 	case whyLeftAlone(instance) != "" && instance.GetDeletionTimestamp() == nil && a.run.Spec.Change > 0: // no later run would make up for it
-		return nil, errPostponed
+		return nil, &waitError{"the instance is " + whyLeftAlone(instance)}
 	case whyLeftAlone(instance) != "":
 		return nil, skip("the instance is " + whyLeftAlone(instance))
 	}

@@ -42,7 +42,8 @@ func (e *executor) executeBatch(ctx context.Context, run *storedRun) error {
 	if err != nil {
 		return err
 	}
-	if err := b.report(ctx); err != nil {
+	endWait(&run.Status)
+	if err := b.store(ctx, b.progress); err != nil {
 		return err
 	}
 	working, stop := context.WithCancel(ctx)
@@ -162,6 +163,10 @@ func (b *batch) report(ctx context.Context) error {
 	if stored := b.run.Status.Instances; stored != nil && *stored == progress {
 		return nil
 	}
+	return b.store(ctx, progress)
+}
+
+func (b *batch) store(ctx context.Context, progress v1alpha1.RunProgress) error {
 	b.run.Status.Instances = &progress
 	return b.runs.save(ctx, b.run)
 }

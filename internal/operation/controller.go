@@ -20,6 +20,7 @@ import (
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/follow"
 	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/internal/informer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/events"
@@ -41,6 +42,8 @@ type Config struct {
 	// Export is krop's own. Operations and Runs are the stores of the two kinds.
 	Export           v1alpha1.ExportKey
 	Operations, Runs *kind.Store
+	// StoredFunctions say whether a Function is ready.
+	StoredFunctions *registry.Records
 	// Storage is the backend of all stores.
 	Storage *etcd.Backend
 	// Changes has the last change of each instance and watched object that has started a run.
@@ -92,6 +95,16 @@ func (c *Controller) Run(ctx context.Context) error {
 		return &follower{Controller: c, key: key, loop: loop}
 	})
 	followers.Open(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() {
+		_ = informer.Reflect(ctx, c.runs.records.ListerWatcher(), deletedRuns(func(op v1alpha1.InstanceKey) { // it only ends with ctx
+			if f, isFollowed := followers.Get(op); isFollowed {
+				f.mustReload.Store(true)
+				f.loop.Wake()
+			}
+		}))
+	})
 	return followers.Run(ctx, c.operations.ListerWatcher())
 }
 

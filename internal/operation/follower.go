@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -26,11 +27,13 @@ const (
 	passTimeout = 30 * time.Second
 )
 
-// follower looks after the Operation of one name. Only its own goroutine uses it.
+// follower looks after the Operation of one name. Only its own goroutine uses its session.
 type follower struct {
 	*Controller
 	key  v1alpha1.InstanceKey
 	loop *follow.Loop
+	// mustReload says that a user has deleted a run.
+	mustReload atomic.Bool
 	// session is nil unless this replica owns the Operation.
 	session *session
 }
@@ -45,6 +48,7 @@ type session struct {
 
 	workers
 	changes
+	access
 	provider deletion.Provider
 	// request is the annotation for which the runs were loaded, and loadedAt when that was.
 	request  string
@@ -96,6 +100,9 @@ func (f *follower) check(running context.Context) (time.Duration, error) {
 			return 0, err
 		}
 	}
+	if f.mustReload.Swap(false) {
+		f.session.loadedAt = time.Time{}
+	}
 	return f.session.pass(ctx, stored, op)
 }
 
@@ -110,6 +117,7 @@ func (f *follower) newSession(ctx, running context.Context, op *v1alpha1.Operati
 	}
 	s := &session{executor: &executor{Controller: f.Controller, op: &compiled{Operation: op, provider: f.key.Cluster}, keys: keys}, wake: f.loop.Wake}
 	s.known, s.working, s.removals = map[string]*v1alpha1.OperationRun{}, map[string]*worker{}, make(slots, maxRemovals)
+	s.lost = storedLoss(op)
 	s.running, s.stop = context.WithCancel(running)
 	return s, nil
 }
@@ -133,6 +141,8 @@ type pass struct {
 	next time.Time
 	// blocked says why triggers and runs wait, and problem why changes of some objects are not seen.
 	blocked, problem error
+	// unready is about a Function that is not ready.
+	unready string
 	// throttled is an object whose changes are slowed down.
 	throttled *v1alpha1.RunObject
 }
@@ -157,11 +167,19 @@ func (s *session) pass(ctx context.Context, stored *unstructured.Unstructured, o
 	if _, err := s.runnable(op); p.blocked == nil {
 		p.blocked = err
 	}
-	var failure error
+	var err, failure error
+	if p.unready, err = p.unreadyFunction(ctx); err != nil {
+		return 0, err
+	}
 	if p.blocked == nil {
 		failure = p.trigger(ctx)
+		p.removeDeleted()
 		p.startRuns()
 		p.trimHistory()
+		p.reviewAccess()
+	} else {
+		p.removeDeleted()
+		p.holdAll()
 	}
 	// Pauses get up to a fifth longer.
 	return p.next.Sub(p.now) * 4 / 5, cmp.Or(failure, p.report(ctx, stored))
@@ -180,7 +198,7 @@ func (s *session) adopt(op *v1alpha1.Operation) error {
 	if cap(next.slots) != parsed.parallelism() {
 		next.slots = make(slots, parsed.parallelism())
 	}
-	s.executor = next
+	s.executor, s.isDoubted = next, true
 	return nil
 }
 

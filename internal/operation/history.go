@@ -57,33 +57,52 @@ const (
 	keepObjects
 )
 
-// asRequested is the cause of these deletions: the author has set the limits of the history, or has deleted the Operation.
+// farewellOf follows the marks of an Operation or a run.
+func farewellOf(object metav1.Object, otherwise farewell) farewell {
+	switch marks := object.GetAnnotations(); {
+	case marks[v1alpha1.AnnotationOrphanChildren] == "true":
+		return keepObjects
+	case marks[v1alpha1.AnnotationForceDelete] == "true":
+		return tryObjects
+	default:
+		return otherwise
+	}
+}
+
+// asRequested is the cause of these deletions: the author has set the limits of the history, or has deleted the run or the Operation.
 var asRequested = deletion.Facts{Cause: deletion.CauseRequested}
 
 // remove deletes a run, after its parts and its objects.
 func (e *executor) remove(ctx context.Context, run *storedRun, how farewell) error {
-	return e.partsFirst(ctx, run, func(ctx context.Context, run *storedRun) error {
-		if err := e.removeObjects(ctx, run.OperationRun, how); err != nil {
+	if how = farewellOf(run, how); run.DeletionTimestamp != nil && !run.Status.State.IsFinished() { // for those who watch it
+		if err := e.cancel(ctx, run, how, "it was deleted"); err != nil {
 			return err
 		}
-		err := deletion.Run(asRequested, func() error { return e.runs.records.DeleteExactly(ctx, keyOf(run.object), run.UID) })
-		if apierrors.IsNotFound(err) {
-			return nil
-		}
-		return err
-	})
+	}
+	return e.partsFirst(ctx, run, func(ctx context.Context, run *storedRun) error { return e.removeOne(ctx, run, farewellOf(run, how)) })
 }
 
-// cancel ends a run that a newer one replaces, and deletes its Jobs as a CronJob would. Parts that have finished stay as they are.
-func (e *executor) cancel(ctx context.Context, run *storedRun) error {
+func (c *Controller) removeOne(ctx context.Context, run *storedRun, how farewell) error {
+	if err := c.removeObjects(ctx, run.OperationRun, how); err != nil {
+		return err
+	}
+	err := deletion.Run(asRequested, func() error { return c.runs.records.DeleteExactly(ctx, keyOf(run.object), run.UID) })
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	return err
+}
+
+// cancel ends a run, and deletes its Jobs as a CronJob would. Parts that have finished stay as they are.
+func (e *executor) cancel(ctx context.Context, run *storedRun, how farewell, why string) error {
 	return e.partsFirst(ctx, run, func(ctx context.Context, run *storedRun) error {
 		if run.Status.State.IsFinished() {
 			return nil
 		}
-		if err := e.removeObjects(ctx, run.OperationRun, tryObjects); err != nil {
+		if err := e.removeObjects(ctx, run.OperationRun, farewellOf(run, how)); err != nil {
 			return err
 		}
-		return e.finish(ctx, run, v1alpha1.RunCancelled, "a newer run has replaced it")
+		return e.finish(ctx, run, v1alpha1.RunCancelled, why)
 	})
 }
 
@@ -104,12 +123,12 @@ func (e *executor) partsFirst(ctx context.Context, run *storedRun, do func(conte
 	return do(ctx, run)
 }
 
-func (e *executor) removeObjects(ctx context.Context, run *v1alpha1.OperationRun, how farewell) error {
+func (c *Controller) removeObjects(ctx context.Context, run *v1alpha1.OperationRun, how farewell) error {
 	for _, write := range slices.Backward(run.Status.Writes) {
 		if !write.DeletedWithRun || run.Spec.DryRun || how == keepObjects {
 			continue
 		}
-		err := e.removeObject(ctx, run, write)
+		err := c.removeObject(ctx, run, write)
 		isLasting := !plane.IsTransient(err) && !apierrors.IsConflict(err) && !apierrors.IsInternalError(err) ||
 			errors.Is(err, plane.ErrHostGone) || errors.Is(err, plane.ErrNoSuchHost)
 		switch {
@@ -126,8 +145,8 @@ func (e *executor) removeObjects(ctx context.Context, run *v1alpha1.OperationRun
 }
 
 // removeObject deletes an object if it is still the run's. A row without a UID may be one that was written before a crash.
-func (e *executor) removeObject(ctx context.Context, run *v1alpha1.OperationRun, write v1alpha1.RunWrite) error {
-	on, live, err := e.lookAt(ctx, run, write)
+func (c *Controller) removeObject(ctx context.Context, run *v1alpha1.OperationRun, write v1alpha1.RunWrite) error {
+	on, live, err := c.lookAt(ctx, run, write)
 	if err != nil || !fits(write.UID, live.GetUID()) || live.GetLabels()[v1alpha1.LabelRun] != run.Name || isChild(live) {
 		return err
 	}

@@ -46,7 +46,7 @@ func (p *pass) finalize(ctx context.Context, stored *unstructured.Unstructured) 
 		}
 	}
 	if len(p.known) > 0 {
-		p.removeRuns(p.byAge(), p.farewell())
+		p.removeRuns(p.byAge(), farewellOf(p.current, deleteObjects))
 		p.blocked = fmt.Errorf("it is being deleted, and waits for the objects of its runs. If their plane is gone, set the annotation %s=true", v1alpha1.AnnotationForceDelete)
 		return p.report(ctx, stored)
 	}
@@ -57,15 +57,4 @@ func (p *pass) finalize(ctx context.Context, stored *unstructured.Unstructured) 
 		stored.SetFinalizers(nil)
 	}
 	return p.operations.Finalize(ctx, stored)
-}
-
-func (p *pass) farewell() farewell {
-	switch marks := p.current.Annotations; {
-	case marks[v1alpha1.AnnotationOrphanChildren] == "true":
-		return keepObjects
-	case marks[v1alpha1.AnnotationForceDelete] == "true":
-		return tryObjects
-	default:
-		return deleteObjects
-	}
 }

@@ -80,7 +80,7 @@ func (p *pass) set(condition metav1.Condition) {
 
 func (p *pass) summarizeRuns() {
 	status := &p.status
-	status.Active = 0
+	status.Active, status.LastRun = 0, nil
 	var finished *v1alpha1.OperationRun
 	for _, run := range p.byAge() {
 		state := run.Status.State
@@ -90,13 +90,13 @@ func (p *pass) summarizeRuns() {
 		if run.Spec.DryRun {
 			continue
 		}
-		if state == v1alpha1.RunPending && p.working[run.Name] != nil {
+		if w := p.working[run.Name]; state == v1alpha1.RunPending && w != nil && w.task == executing {
 			state = v1alpha1.RunRunning
 		}
 		if status.LastRun = (&v1alpha1.LastRun{Name: run.Name, State: state}); state == v1alpha1.RunSucceeded || state == v1alpha1.RunFailed {
 			finished = run
 		}
-		if state == v1alpha1.RunSucceeded {
+		if state == v1alpha1.RunSucceeded && !run.Status.CompletionTime.Before(status.LastSuccessfulTime) { // a later one may be deleted
 			status.LastSuccessfulTime = new(run.Status.CompletionTime.Rfc3339Copy())
 		}
 	}
@@ -112,6 +112,10 @@ func (p *pass) ready() metav1.Condition {
 		ready.Message = p.blocked.Error()
 	case p.problem != nil:
 		ready.Message = p.problem.Error()
+	case p.unready != "":
+		ready.Reason, ready.Message = v1alpha1.ReasonFunctionUnavailable, p.unready
+	case p.lost != "":
+		ready.Reason, ready.Message = v1alpha1.ReasonNoAccess, p.lost
 	case p.status.Trigger != p.op.trigger():
 		ready.Reason, ready.Message = v1alpha1.ReasonPending, "krop reads the values from which changes count"
 	case p.op.Spec.Suspend:

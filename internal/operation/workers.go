@@ -2,6 +2,7 @@ package operation
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -36,6 +37,7 @@ type task int
 
 const (
 	executing task = iota
+	explaining
 	cancelling
 	removing
 )
@@ -53,6 +55,9 @@ type worker struct {
 func (w *workers) remember(run *v1alpha1.OperationRun) {
 	kept := *run
 	kept.ManagedFields, kept.Status.Answer, kept.Status.Outputs, kept.Status.Results = nil, nil, nil, nil
+	if before := w.known[run.Name]; before != nil && before.DeletionTimestamp != nil { // a worker may report late
+		kept.DeletionTimestamp = before.DeletionTimestamp
+	}
 	w.known[run.Name] = &kept
 }
 
@@ -110,6 +115,11 @@ func (s *session) assign(name string, task task, do func(*executor, context.Cont
 			w.left, w.isGone = run.OperationRun, task == removing
 		} else if ctx.Err() == nil {
 			klog.FromContext(ctx).V(1).Info("work on a run is postponed", "err", err)
+			if wait, hasReason := errors.AsType[*waitError](err); hasReason {
+				if stored, err := with.runs.get(ctx, with.op.provider, name); err == nil { // without what the attempt has changed
+					_ = with.explain(ctx, stored, wait.Error()) // the next worker tries again
+				}
+			}
 			_ = sleep(ctx, workerPause)
 		}
 	})
@@ -128,6 +138,7 @@ func (p *pass) collect() {
 		} else if w.left != nil {
 			p.remember(w.left)
 			if w.left.Status.State == v1alpha1.RunFailed && !w.left.Spec.DryRun {
+				p.isDoubted = true
 				p.tell(events.Event{Warning: true, Reason: v1alpha1.ReasonOperationFailed, Message: "run " + name + ": " + w.left.Status.Message})
 			}
 		}
@@ -139,7 +150,7 @@ func (p *pass) startRuns() {
 	runs := slices.DeleteFunc(p.byAge(), func(run *v1alpha1.OperationRun) bool { return run.Status.State.IsFinished() })
 	newest := map[types.UID]string{}
 	for _, run := range runs {
-		if !run.Spec.DryRun {
+		if !run.Spec.DryRun && run.DeletionTimestamp == nil {
 			newest[subjectOf(run)] = run.Name
 		}
 	}
@@ -147,19 +158,29 @@ func (p *pass) startRuns() {
 	for _, run := range runs {
 		subject, isBatch := subjectOf(run), p.op.isBatch(run)
 		switch {
+		case run.DeletionTimestamp != nil: // others wait until its Jobs are deleted
 		case run.Spec.DryRun || policy == v1alpha1.ConcurrencyAllow:
 			p.assign(run.Name, executing, (*executor).execute)
 			continue
 		case policy == v1alpha1.ConcurrencyReplace && newest[subject] != run.Name:
-			p.assign(run.Name, cancelling, (*executor).cancel)
+			p.assign(run.Name, cancelling, func(e *executor, ctx context.Context, run *storedRun) error {
+				return e.cancel(ctx, run, tryObjects, "a newer run has replaced it")
+			})
 		case !busy[subject] && !isBatchAhead && (!isBatch || len(busy) == 0):
 			p.assign(run.Name, executing, (*executor).execute)
+		default:
+			p.hold(run, waiting+" for an earlier run, since spec.concurrencyPolicy is "+string(policy))
 		}
 		busy[subject], isBatchAhead = true, isBatchAhead || isBatch
 	}
 }
 
 func (p *pass) trimHistory() { p.removeRuns(expired(p.op, p.byAge()), deleteObjects) }
+
+// removeDeleted removes the runs that users have deleted.
+func (p *pass) removeDeleted() {
+	p.removeRuns(slices.DeleteFunc(p.byAge(), func(run *v1alpha1.OperationRun) bool { return run.DeletionTimestamp == nil }), farewellOf(p.current, deleteObjects))
+}
 
 func (p *pass) removeRuns(runs []*v1alpha1.OperationRun, how farewell) {
 	shared := p.removals

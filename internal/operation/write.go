@@ -145,7 +145,7 @@ func (a *attempt) awaitJobs(ctx context.Context) error {
 			} else if isComplete {
 				break
 			}
-			if message := "waiting for " + describeWrite(write); a.run.Status.Message != message {
+			if message := waiting + " for " + describeWrite(write); a.run.Status.Message != message {
 				if a.run.Status.Message = message; a.runs.save(ctx, a.run) != nil {
 					return errPostponed
 				}

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apiserver/pkg/registry/rest"
 
+	"go.opendefense.cloud/krop/internal/operation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -23,6 +24,8 @@ type home struct {
 	stores map[string]*kind.Store // by the name of the kind
 	// storages are those of the kinds that are open so far.
 	storages map[string]rest.Storage
+	// operations is nil until that kind is open.
+	operations *operation.Controller
 }
 
 // serveOwnKinds waits for krop's own export, serves the kinds, and runs their controllers until ctx ends.

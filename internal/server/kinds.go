@@ -31,7 +31,7 @@ func OwnKinds() []Kind {
 			definition: embedded(manifests.OperationCRD), open: openOperations,
 			annotations: []string{v1alpha1.AnnotationForceDelete, v1alpha1.AnnotationRun},
 		},
-		{definition: embedded(manifests.OperationRunCRD), open: openReadOnly},
+		{definition: embedded(manifests.OperationRunCRD), open: openOperationRuns},
 		{
 			definition: embedded(manifests.PackageCRD), open: openPackages,
 			annotations: []string{v1alpha1.AnnotationAllowDataLoss, v1alpha1.AnnotationRollbackTo},

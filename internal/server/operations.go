@@ -14,13 +14,18 @@ import (
 const operationChangesFolder = "operation-changes"
 
 func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error) {
-	controller := operation.New(operation.Config{
-		Export: h.export, Operations: store, Runs: h.stores["OperationRun"],
+	h.operations = operation.New(operation.Config{
+		Export: h.export, Operations: store, Runs: h.stores["OperationRun"], StoredFunctions: h.records(h.stores["Function"]),
 		Storage: h.storage.Backend, Changes: h.storage.Values(operationChangesFolder),
 		Catalog: h.catalog, Planes: h.kcp.planes, Claims: h.kcp.bindings, Functions: h.functions, Providers: h.kcp.publisher,
 		Owns: h.leases.Owns, Events: h.events, Limits: h.config.Options.Limits, GracePeriod: h.config.Options.ProviderGracePeriod,
 		Clock: clock.RealClock{},
 	})
-	storage := operation.NewREST(controller)
-	return parts{storage: storage, status: registry.NewStatusREST(storage), run: controller.Run}, nil
+	storage := operation.NewREST(h.operations)
+	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.operations.Run}, nil
+}
+
+// openOperationRuns comes after openOperations.
+func openOperationRuns(_ context.Context, h *home, _ *kind.Store) (parts, error) {
+	return parts{storage: operation.NewRunREST(h.operations)}, nil
 }

@@ -350,8 +350,8 @@ type OperationStatus struct {
 	// +optional
 	ProviderLostAt *metav1.Time `json:"providerLostAt,omitempty"`
 
-	// conditions: Ready says whether triggers start runs. Succeeded speaks of the last finished run. Throttled is true while changes wait
-	// because the operation keeps triggering itself.
+	// conditions: Ready says whether runs can start and work. Succeeded speaks of the last finished run. Throttled is true while changes
+	// wait because the operation keeps triggering itself.
 	//
 	// +optional
 	// +listType=map
@@ -389,6 +389,8 @@ const (
 	ReasonSuspended = "Suspended"
 	// ReasonCannotRun says that the blueprint is missing or paused, or that a trigger can't be read. Triggers wait.
 	ReasonCannotRun = "CannotRun"
+	// ReasonNoAccess says that krop has lost a right, a claim or a kind that runs need. Triggers still start runs.
+	ReasonNoAccess = "NoAccess"
 	// ReasonTriggersItself says that runs keep changing the value that starts them.
 	ReasonTriggersItself = "TriggersItself"
 	// ReasonMissedSchedule says that a scheduled time has passed its starting deadline.

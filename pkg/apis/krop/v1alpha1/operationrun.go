@@ -25,7 +25,8 @@ const (
 	AnnotationRunOwner = Prefix + "run-owner"
 )
 
-// OperationRun is one run of an Operation. Only krop writes it. A run over all instances has one more run for each of them.
+// OperationRun is one run of an Operation. Only krop writes it, and deleting it cancels it. A run over all instances has one more run for
+// each of them.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -154,7 +155,7 @@ const (
 	RunFailed RunState = "Failed"
 	// RunSkipped runs don't apply to their instance.
 	RunSkipped RunState = "Skipped"
-	// RunCancelled runs were replaced by a newer one.
+	// RunCancelled runs were replaced by a newer one, or deleted.
 	RunCancelled RunState = "Cancelled"
 )
 
