@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/internal/operationspec"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -54,7 +55,7 @@ func (r *REST) admit(ctx context.Context, op *v1alpha1.Operation, old *unstructu
 }
 
 func isSameButSuspend(op *v1alpha1.Operation, old *unstructured.Unstructured) bool {
-	before, err := decode[v1alpha1.Operation](old)
+	before, err := ownkind.Decode[v1alpha1.Operation](old)
 	before.Spec.Suspend = op.Spec.Suspend
 	return err == nil && equality.Semantic.DeepEqual(op.Spec, before.Spec)
 }

@@ -193,11 +193,6 @@ func sleep(ctx context.Context, pause time.Duration) error {
 	return ctx.Err()
 }
 
-func decode[T any](object *unstructured.Unstructured) (*T, error) {
-	typed := new(T)
-	return typed, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, typed)
-}
-
 // withStatus returns a copy of an object with another status.
 func withStatus[T any](object *unstructured.Unstructured, status *T) (_ *unstructured.Unstructured, err error) {
 	next := object.DeepCopy()

@@ -13,6 +13,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/follow"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -86,7 +87,7 @@ func (f *follower) check(running context.Context) (time.Duration, error) {
 	} else if err != nil {
 		return 0, err
 	}
-	op, err := decode[v1alpha1.Operation](stored)
+	op, err := ownkind.Decode[v1alpha1.Operation](stored)
 	isOurs := f.Owns(f.key.Cluster)
 	if f.session != nil && (!isOurs || f.session.op.UID != op.UID) {
 		f.endSession()

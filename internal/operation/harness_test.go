@@ -36,6 +36,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/encryption"
 	"go.opendefense.cloud/krop/internal/function"
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -415,7 +416,7 @@ func (s *setup) operation() *v1alpha1.Operation {
 		return nil
 	}
 	s.must(err)
-	op, err := decode[v1alpha1.Operation](stored)
+	op, err := ownkind.Decode[v1alpha1.Operation](stored)
 	s.must(err)
 	return op
 }

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -92,7 +93,7 @@ func (p *pass) unreadyFunction(ctx context.Context) (string, error) {
 		} else if err != nil {
 			return "", err
 		}
-		f, err := decode[v1alpha1.Function](stored)
+		f, err := ownkind.Decode[v1alpha1.Function](stored)
 		if err != nil {
 			return "", err
 		}

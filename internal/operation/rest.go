@@ -17,8 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
-	"k8s.io/apiserver/pkg/storage/names"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -38,7 +38,7 @@ func NewREST(controller *Controller) *REST {
 
 func (r *REST) mutation(dryRun []string) *registry.Mutation {
 	return &registry.Mutation{Store: r.Store, Mutate: func(ctx context.Context, object, old *unstructured.Unstructured) error {
-		op, err := decode[v1alpha1.Operation](object)
+		op, err := ownkind.Decode[v1alpha1.Operation](object)
 		if err != nil {
 			return apierrors.NewBadRequest(err.Error())
 		}
@@ -58,11 +58,7 @@ func (r *REST) mutation(dryRun []string) *registry.Mutation {
 
 // Create implements rest.Creater.
 func (r *REST) Create(ctx context.Context, object runtime.Object, validate rest.ValidateObjectFunc, options *metav1.CreateOptions) (runtime.Object, error) {
-	created := registry.AsObject(object)
-	if prefix := created.GetGenerateName(); prefix != "" && created.GetName() == "" {
-		created.SetName(names.SimpleNameGenerator.GenerateName(prefix))
-	}
-	return r.mutation(options.DryRun).Create(ctx, created, validate, options)
+	return r.mutation(options.DryRun).Create(ctx, registry.AsObject(object), validate, options)
 }
 
 // Update implements rest.Updater.

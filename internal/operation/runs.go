@@ -19,6 +19,7 @@ import (
 	"k8s.io/apiserver/pkg/storage"
 	storageerrors "k8s.io/apiserver/pkg/storage/errors"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -66,7 +67,7 @@ func inWorkspace(ctx context.Context, of logicalcluster.Object) context.Context 
 }
 
 func runOf(object *unstructured.Unstructured) (*storedRun, error) {
-	run, err := decode[v1alpha1.OperationRun](object)
+	run, err := ownkind.Decode[v1alpha1.OperationRun](object)
 	return &storedRun{OperationRun: run, object: object}, err
 }
 

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -169,7 +170,7 @@ func (a *attempt) hasCompleted(ctx context.Context, write v1alpha1.RunWrite) (bo
 	case err != nil:
 		return false, err
 	}
-	job, err := decode[batchv1.Job](live)
+	job, err := ownkind.Decode[batchv1.Job](live)
 	for _, condition := range job.Status.Conditions {
 		switch {
 		case condition.Status != corev1.ConditionTrue:
