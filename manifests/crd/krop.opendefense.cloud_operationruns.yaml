@@ -47,8 +47,9 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: OperationRun is one run of an Operation. Only krop writes it.
-          A run over all instances has one more run for each of them.
+        description: |-
+          OperationRun is one run of an Operation. Only krop writes it, and deleting it cancels it. A run over all instances has one more run for
+          each of them.
         properties:
           apiVersion:
             description: |-

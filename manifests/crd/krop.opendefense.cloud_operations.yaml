@@ -506,8 +506,8 @@ spec:
                 type: integer
               conditions:
                 description: |-
-                  conditions: Ready says whether triggers start runs. Succeeded speaks of the last finished run. Throttled is true while changes wait
-                  because the operation keeps triggering itself.
+                  conditions: Ready says whether runs can start and work. Succeeded speaks of the last finished run. Throttled is true while changes
+                  wait because the operation keeps triggering itself.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
