@@ -57,7 +57,16 @@ func (e *executor) execute(ctx context.Context, run *storedRun) error {
 			return err
 		}
 	}
-	return e.slots.with(ctx, func() error {
+	succeeded, err := e.work(ctx, run)
+	if succeeded != nil {
+		return succeeded.conclude(ctx, nil)
+	}
+	return err
+}
+
+// work makes attempts until the run has finished. It returns the one that has succeeded without concluding it, which needs no slot.
+func (e *executor) work(ctx context.Context, run *storedRun) (succeeded *attempt, err error) {
+	err = e.slots.with(ctx, func() error {
 		for !run.Status.State.IsFinished() {
 			if next := run.Status.NextAttemptTime; next != nil { // the clock may have been set back since
 				if err := sleep(ctx, min(time.Until(next.Time), backoff(run.Status.Attempts))); err != nil {
@@ -65,12 +74,18 @@ func (e *executor) execute(ctx context.Context, run *storedRun) error {
 				}
 			}
 			a := &attempt{executor: e, run: run}
-			if err := a.conclude(ctx, a.try(ctx)); err != nil {
+			failure := a.try(ctx)
+			if failure == nil {
+				succeeded = a
+				return nil
+			}
+			if err := a.conclude(ctx, failure); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
+	return succeeded, err
 }
 
 func backoff(attempts int32) time.Duration { return doubled(firstBackoff, int(attempts)-1, maxBackoff) }
@@ -90,7 +105,7 @@ type attempt struct {
 	secrets redaction
 }
 
-// try calls the functions unless their answer is stored, stores it, dry-runs all writes, and makes them.
+// try calls the functions unless their answer is stored, stores it while it dry-runs all writes, and makes them.
 func (a *attempt) try(ctx context.Context) error {
 	status := &a.run.Status
 	if status.State == v1alpha1.RunPending || status.NextAttemptTime != nil {
@@ -105,17 +120,22 @@ func (a *attempt) try(ctx context.Context) error {
 	if a.run.Spec.Parent == "" && a.runs.save(ctx, a.run) != nil {
 		return errPostponed
 	}
+	isStored := status.Answer != nil
 	objects, err := a.answer(ctx)
-	if err != nil {
+	if err != nil || len(objects) == 0 {
 		return err
 	}
-	if err := a.writeAll(ctx, objects, true); err != nil || a.run.Spec.DryRun {
+	awaitSave := func() error { return nil }
+	if !isStored && !a.run.Spec.DryRun {
+		awaitSave = a.runs.beginSave(ctx, a.run)
+	}
+	if err = a.writeAll(ctx, objects, true); awaitSave() != nil {
+		return errPostponed
+	} else if err != nil || a.run.Spec.DryRun {
 		return err
 	}
-	if a.instance != nil && len(objects) > 0 { // the functions may have taken long
-		if _, err := a.currentInstance(ctx, *a.run.Spec.Instance); err != nil {
-			return err
-		}
+	if err := a.recheckInstance(ctx); err != nil {
+		return err
 	}
 	if err := a.writeAll(ctx, objects, false); err != nil {
 		return err
@@ -123,7 +143,7 @@ func (a *attempt) try(ctx context.Context) error {
 	return a.awaitJobs(ctx)
 }
 
-// answer returns the objects of status.writes. They are stored by then, unless none will be written.
+// answer returns the objects of status.writes, and seals them in the run.
 func (a *attempt) answer(ctx context.Context) ([]*unstructured.Unstructured, error) {
 	status := &a.run.Status
 	if status.Answer != nil {
@@ -139,9 +159,7 @@ func (a *attempt) answer(ctx context.Context) ([]*unstructured.Unstructured, err
 	if err != nil || len(objects) == 0 {
 		return nil, err
 	}
-	if status.Answer, err = a.keys.seal(a.run.Name, objects); err == nil && !a.run.Spec.DryRun && a.runs.save(ctx, a.run) != nil {
-		return nil, errPostponed
-	}
+	status.Answer, err = a.keys.seal(a.run.Name, objects)
 	return objects, err
 }
 
@@ -188,12 +206,29 @@ func (a *attempt) currentInstance(ctx context.Context, wanted v1alpha1.RunObject
 		return nil, skip("the instance is gone")
 	case err != nil:
 		return nil, errPostponed
-	case whyLeftAlone(instance) != "" && instance.GetDeletionTimestamp() == nil && a.run.Spec.Change > 0: // no later run would make up for it
-		return nil, &waitError{"the instance is " + whyLeftAlone(instance)}
-	case whyLeftAlone(instance) != "":
-		return nil, skip("the instance is " + whyLeftAlone(instance))
 	}
-	return instance, nil
+	switch why := whyLeftAlone(instance); {
+	case why == "":
+		return instance, nil
+	case instance.GetDeletionTimestamp() == nil && a.run.Spec.Change > 0: // no later run would make up for it
+		return nil, &waitError{"the instance is " + why}
+	default:
+		return nil, skip("the instance is " + why)
+	}
+}
+
+// recheckInstance comes right before the writes: the functions may have taken long.
+func (a *attempt) recheckInstance(ctx context.Context) error {
+	if a.instance == nil {
+		return nil
+	}
+	if isCurrent, err := a.served.Records.IsCurrent(ctx, a.Storage, a.instance); err != nil {
+		return errPostponed
+	} else if isCurrent {
+		return nil
+	}
+	_, err := a.currentInstance(ctx, *a.run.Spec.Instance)
+	return err
 }
 
 func (a *attempt) findInstance(ctx context.Context, wanted v1alpha1.RunObject) error {

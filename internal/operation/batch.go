@@ -118,20 +118,30 @@ func (b *batch) newPart(instance v1alpha1.RunObject) *storedRun {
 func (b *batch) executeAll(ctx context.Context, parts []*storedRun) error {
 	running, working := errgroup.WithContext(ctx)
 	running.SetLimit(b.op.parallelism())
+	var concluding errgroup.Group // the next part doesn't wait for the disk
+	concluding.SetLimit(b.op.parallelism())
 	for i, part := range parts {
 		parts[i] = nil // a finished part is large
 		running.Go(func() error {
 			if working.Err() != nil || part.object == nil && b.hasStopped() {
 				return nil
 			}
-			err := b.execute(working, part)
-			if err == nil {
-				b.count(part)
+			succeeded, err := b.work(working, part)
+			if succeeded == nil {
+				return b.countUnless(err, part)
 			}
-			return err
+			concluding.Go(func() error { return b.countUnless(succeeded.conclude(ctx, nil), part) })
+			return nil
 		})
 	}
-	return cmp.Or(running.Wait(), ctx.Err())
+	return cmp.Or(running.Wait(), concluding.Wait(), ctx.Err())
+}
+
+func (b *batch) countUnless(err error, part *storedRun) error {
+	if err == nil {
+		b.count(part)
+	}
+	return err
 }
 
 func (b *batch) hasStopped() bool {

@@ -108,6 +108,17 @@ func (s runStore) save(ctx context.Context, run *storedRun) error {
 	return err
 }
 
+// beginSave stores a run as it is now. The caller may go on changing it, and has to call await before it saves it again.
+func (s runStore) beginSave(ctx context.Context, run *storedRun) (await func() error) {
+	copied, saved := &storedRun{OperationRun: run.DeepCopy(), object: run.object}, make(chan error, 1)
+	go func() { saved <- s.save(ctx, copied) }()
+	return func() error {
+		err := <-saved
+		run.object, run.UID, run.CreationTimestamp = copied.object, copied.UID, copied.CreationTimestamp
+		return err
+	}
+}
+
 // of lists the runs of an Operation that are not part of another.
 func (s runStore) of(ctx context.Context, op *v1alpha1.Operation) ([]*storedRun, error) {
 	onTop, err := labels.NewRequirement(v1alpha1.LabelParentRun, selection.DoesNotExist, nil)

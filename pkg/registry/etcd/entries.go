@@ -55,16 +55,16 @@ func (b *Backend) Each(ctx context.Context, handle func(key string, value []byte
 	})
 }
 
-// CreateRevision is the revision at which an object was created; 0 if there is none. It takes a key of Keys.
-func (b *Backend) CreateRevision(ctx context.Context, key string) (int64, error) {
+// Revisions are those at which an object was created and last written; 0 if there is none. It takes a key of Keys, and decodes nothing.
+func (b *Backend) Revisions(ctx context.Context, key string) (created, written int64, _ error) {
 	answer, err := b.client.KV.Get(ctx, b.prefix+key, clientv3.WithKeysOnly())
 	if err != nil {
-		return 0, fmt.Errorf("reading %s from etcd: %w", key, err)
+		return 0, 0, fmt.Errorf("reading %s from etcd: %w", key, err)
 	}
 	if len(answer.Kvs) == 0 {
-		return 0, nil
+		return 0, 0, nil
 	}
-	return answer.Kvs[0].CreateRevision, nil
+	return answer.Kvs[0].CreateRevision, answer.Kvs[0].ModRevision, nil
 }
 
 // eachStored reads page by page, all at the revision of the first.
