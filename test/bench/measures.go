@@ -30,6 +30,7 @@ var measures = []measure{
 	{name: "operations", alone: operations},
 	{name: "packages", alone: packages},
 	{name: "watches", alone: watches},
+	{name: "limits", alone: limits},
 	{name: "scale-children", alone: scaleChildren, long: true},
 	{name: "scale-blueprints", alone: scaleBlueprints, long: true},
 	{name: "scale-instances", alone: scaleInstances, long: true},

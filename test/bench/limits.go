@@ -1,0 +1,179 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"k8s.io/client-go/rest"
+
+	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/test/testbed"
+)
+
+const (
+	// memoryLimit is that of a container. krop makes nine tenths of it the target of Go's collector. Here it gets that target, and no
+	// kernel enforces the limit: what is resident is compared with it.
+	memoryLimit = 1 << 30
+	// refusalAim is what a refusal may take.
+	refusalAim = time.Second
+	// floodPause lets the requests of a flood end, once their clients have left.
+	floodPause = 3 * time.Second
+)
+
+// limits measures how fast input past each limit is refused, what a neighbour notices, and how much memory it takes.
+func limits(ctx context.Context, much size) ([]result, error) {
+	options := testbed.Options{WithoutHost: true, KropEnv: []string{fmt.Sprint("GOMEMLIMIT=", memoryLimit*9/10)}}
+	return onBed(ctx, much, options, func(b *bench) ([]result, error) {
+		if err := b.offer(ctx, testbed.Provider, blueprintOf(fives), fives, testbed.Consumer); err != nil {
+			return nil, err
+		}
+		excesses, err := b.prepareExcess(ctx)
+		if err != nil {
+			return nil, err
+		}
+		r := &refusals{bench: b, excesses: excesses, took: make([]sample, len(excesses))}
+		busy, quiet, err := b.disturb(ctx, much, "input past the limits", r.round)
+		if err != nil {
+			return r.results(), errors.Join(err, r.failed)
+		}
+		fmt.Println("not tried:", strings.Join(r.untried(), ", "))
+		return append(r.results(),
+			busy.creates.tailAgainst(&quiet.creates, "limits-neighbours", neighbourAim),
+			memoryAgainst("limits-memory", 1, []float64{slices.Max(r.resident)}, []float64{memoryLimit}),
+		), r.failed
+	})
+}
+
+// refusals are the answers to all excesses.
+type refusals struct {
+	*bench
+	excesses []excess
+	took     []sample  // for each excess
+	failed   error     // those that were not refused by their limit
+	resident []float64 // krop's memory, at a pace
+}
+
+// round tries each excess once.
+func (r *refusals) round(ctx context.Context) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	watching.Go(func() {
+		for err := error(nil); err == nil; err = pause(ctx, pace/5) {
+			if used, err := r.bed.Krop.Usage(); err == nil {
+				r.resident = append(r.resident, float64(used.Memory))
+			}
+		}
+	})
+	for i, e := range r.excesses {
+		if took, err := r.refusal(ctx, e); err != nil {
+			r.failed = errors.Join(r.failed, fmt.Errorf("%s: %w", e.bound.Name, err))
+		} else {
+			r.took[i].turns = append(r.took[i].turns, turn{durations: []time.Duration{took}})
+		}
+		if e.atOnce > 0 {
+			if err := pause(ctx, floodPause); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *refusals) results() (results []result) {
+	for i, e := range r.excesses {
+		if len(r.took[i].turns) > 0 {
+			results = append(results, r.took[i].within(refusalAim, "limits-"+e.bound.Name, p50))
+		}
+	}
+	return results
+}
+
+// untried are the limits that refuse requests and have no excess.
+func (r *refusals) untried() (names []string) {
+	for _, bound := range budget.All() {
+		refuses := slices.Contains([]string{budget.Invalid, budget.TooLarge, budget.Busy, budget.Slow}, bound.Answer)
+		if refuses && !slices.ContainsFunc(r.excesses, func(e excess) bool { return e.bound == bound }) {
+			names = append(names, bound.Name)
+		}
+	}
+	return names
+}
+
+// refusal sends an excess through kcp, and says how long the first request took whose answer names the limit. It doesn't use
+// client-go, which would try again after a 429.
+func (b *bench) refusal(ctx context.Context, e excess) (time.Duration, error) {
+	config, err := b.bed.Config(e.user)
+	if err != nil {
+		return 0, err
+	}
+	client, err := rest.HTTPClientFor(config)
+	if err != nil {
+		return 0, err
+	}
+	method, address, body := http.MethodGet, config.Host+e.path()+"?watch=true", []byte(nil)
+	if e.object != nil {
+		method, address = http.MethodPost, config.Host+e.path()
+		if body, err = e.object.MarshalJSON(); err != nil {
+			return 0, err
+		}
+		if e.atOnce > 0 {
+			address += "?dryRun=All"
+		}
+	}
+	ctx, stop := context.WithTimeout(ctx, eventPatience)
+	defer stop()
+	type answer struct {
+		text string
+		took time.Duration
+		err  error
+	}
+	answers := make(chan answer, max(1, e.atOnce))
+	for range cap(answers) {
+		go func() {
+			began := time.Now()
+			text, err := exchange(ctx, client, method, address, body)
+			answers <- answer{text, time.Since(began), err}
+		}()
+	}
+	var last answer
+	for range cap(answers) {
+		if last = <-answers; strings.Contains(last.text, budget.Prefix) && strings.Contains(last.text, e.bound.Name+")") {
+			return last.took, nil
+		}
+	}
+	return 0, errors.Join(fmt.Errorf("no answer names the limit; the last is %.400q", last.text), last.err)
+}
+
+func (e excess) path() string {
+	if e.resource == blueprint {
+		return path.Join("/apis", e.resource.GroupVersion().String(), e.resource.Resource)
+	}
+	return path.Join("/apis", e.resource.GroupVersion().String(), "namespaces", namespace, e.resource.Resource)
+}
+
+// exchange returns the status and the body of the answer.
+func exchange(ctx context.Context, client *http.Client, method, address string, body []byte) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	response, err := client.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	return response.Status + " " + string(text), err
+}
