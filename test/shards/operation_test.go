@@ -51,7 +51,7 @@ func (m *meters) await(s scene) {
 	s.must(has(m.receipts, "configmaps", "{.data.text}"))
 }
 
-func TestLongAnOperationRunsOnceForEachInstanceAndTriggerWithTwoReplicasAndTwoShards(t *testing.T) {
+func TestAnOperationRunsOnceForEachInstanceAndTriggerWithTwoReplicasAndTwoShards(t *testing.T) {
 	s, provider, m := newScene(t), providerOnBeta, &meters{consumers: []consumer{rootOfBeta, betaOfBeta}}
 	s.finally(func(ctx context.Context) error {
 		bed.Krop.Kill()

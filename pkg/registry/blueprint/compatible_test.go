@@ -94,13 +94,13 @@ func TestBreakingEditIsRefusedByField(t *testing.T) {
 }
 
 var (
-	notServedYet = fmt.Errorf("at https://kcp.internal: %w", apierrors.NewNotFound(schema.GroupResource{Resource: "apibindings"}, ""))
-	betaDown     = &kcp.ShardError{Shard: "beta", Err: kcp.ErrShardDown}
+	errNotServedYet = fmt.Errorf("at https://kcp.internal: %w", apierrors.NewNotFound(schema.GroupResource{Resource: "apibindings"}, ""))
+	betaDown        = &kcp.ShardError{Shard: "beta", Err: kcp.ErrShardDown}
 )
 
 func TestBreakingEditIsToBeRepeatedWhileNobodyKnowsWhoHasBound(t *testing.T) {
 	t.Parallel()
-	for says, failure := range map[string]error{"kcp can't tell yet": notServedYet, `shard "beta" does not answer`: betaDown} {
+	for says, failure := range map[string]error{"kcp can't tell yet": errNotServedYet, `shard "beta" does not answer`: betaDown} {
 		t.Run(says, func(t *testing.T) {
 			t.Parallel()
 			s := start(t)
@@ -137,8 +137,8 @@ func TestBreakingEditIsAllowedWhereNobodyReliesOnTheSchemaOrTheAuthorSaysSo(t *t
 		"bound":                        {holders: holders{clusters: []logicalcluster.Name{"c"}}, refused: true},
 		"bound and annotated":          {holders: holders{clusters: []logicalcluster.Name{"c"}}, annotate: true},
 		"instances of who has unbound": {instances: 1, refused: true},
-		"kcp tells a moment later":     {holders: holders{failures: []error{notServedYet, nil}}},
-		"instances and no answer":      {holders: holders{failures: []error{notServedYet}}, instances: 1, refused: true},
+		"kcp tells a moment later":     {holders: holders{failures: []error{errNotServedYet, nil}}},
+		"instances and no answer":      {holders: holders{failures: []error{errNotServedYet}}, instances: 1, refused: true},
 		"bound on a shard that is up":  {holders: holders{failures: []error{betaDown}, clusters: []logicalcluster.Name{"c"}}, refused: true},
 		"no answer and annotated":      {holders: holders{failures: []error{betaDown}}, annotate: true},
 	} {

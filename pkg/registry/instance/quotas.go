@@ -31,14 +31,14 @@ type PlaneQuotas struct {
 	claims registry.AcceptedClaims
 	known  *cache.LRUExpireCache
 	// reading lets creates that come together share one read, which takes three requests to kcp.
-	reading registry.Locks
+	reading *registry.Locks
 }
 
 var _ Quotas = &PlaneQuotas{}
 
 // NewPlaneQuotas remembers nothing yet.
 func NewPlaneQuotas(planes plane.Planes, claims registry.AcceptedClaims) *PlaneQuotas {
-	return &PlaneQuotas{planes: planes, claims: claims, known: cache.NewLRUExpireCache(maxNamespaces)}
+	return &PlaneQuotas{planes: planes, claims: claims, known: cache.NewLRUExpireCache(maxNamespaces), reading: &registry.Locks{}}
 }
 
 // In implements Quotas.
