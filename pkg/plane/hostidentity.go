@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -51,6 +52,9 @@ type hostIdentity struct {
 	// ofProvider says that the identity is that of a Host, which the administrator's flag doesn't change.
 	ofProvider bool
 
+	// passedAt is when the last comparison began, if the host has passed it. Callers for which that is recent enough wait for no other.
+	passedAt atomic.Pointer[time.Time]
+
 	turn     *semaphore.Weighted // guards the rest
 	pinned   string
 	path     string // at which the host has shown it; empty if it hasn't
@@ -61,6 +65,9 @@ type hostIdentity struct {
 
 // verify returns the result of a comparison that has begun after since. Callers that wait at the same time share one.
 func (h *hostIdentity) verify(ctx context.Context, since time.Time) error {
+	if passed := h.passedAt.Load(); passed != nil && passed.After(since) {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if err := h.turn.Acquire(ctx, 1); err != nil {
@@ -75,6 +82,11 @@ func (h *hostIdentity) verify(ctx context.Context, since time.Time) error {
 	}
 	began := time.Now()
 	err := h.compare(ctx)
+	if err == nil {
+		h.passedAt.Store(&began)
+	} else {
+		h.passedAt.Store(nil)
+	}
 	if err == nil || errors.Is(err, ErrWrongHost) || errors.Is(err, ErrHostNotPinned) {
 		h.began, h.result = began, err
 	} else {
