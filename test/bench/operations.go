@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/types/known/structpb"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -35,8 +36,7 @@ func operations(ctx context.Context, much size) (results []result, err error) {
 	return results, errors.Join(err, ended)
 }
 
-// operationRuns compares a run over all instances to a client that makes the same calls, as many at a time. Only krop keeps a record,
-// and reads the host's identity before it writes.
+// operationRuns compares a run over all instances to a client that makes the same calls, as many at a time. Only krop keeps a record.
 func (b *bench) operationRuns(ctx context.Context, much size) (_ []result, err error) {
 	function, err := b.bed.StartFunction(ctx, testbed.FunctionOptions{Program: testbed.GoTemplating})
 	if err != nil {
@@ -127,7 +127,7 @@ func (c *operationClient) run(ctx context.Context, turn int) error {
 	return err
 }
 
-// runFor calls the function, dry-runs what it returns, and writes that.
+// runFor calls the function, dry-runs what it returns, reads the host's identity, and writes.
 func (c *operationClient) runFor(ctx context.Context, input *structpb.Struct, instance *unstructured.Unstructured, turn int) error {
 	instance.SetManagedFields(nil)
 	watched, err := structpb.NewStruct(instance.Object)
@@ -144,10 +144,15 @@ func (c *operationClient) runFor(ctx context.Context, input *structpb.Struct, in
 	for _, desired := range answer.GetDesired().GetResources() {
 		note := &unstructured.Unstructured{Object: desired.GetResource().AsMap()}
 		note.SetName(fmt.Sprintf("%s-hand-%d", note.GetName(), turn))
-		for _, options := range []metav1.CreateOptions{dryRunning, {}} {
-			if _, err := c.host.Resource(configMaps).Namespace(namespace).Create(ctx, note, options); err != nil {
-				return err
-			}
+		notes := c.host.Resource(configMaps).Namespace(namespace)
+		if _, err := notes.Create(ctx, note, dryRunning); err != nil {
+			return err
+		}
+		if _, err := c.host.Resource(corev1.SchemeGroupVersion.WithResource("namespaces")).Get(ctx, metav1.NamespaceSystem, metav1.GetOptions{}); err != nil {
+			return err
+		}
+		if _, err := notes.Create(ctx, note, metav1.CreateOptions{}); err != nil {
+			return err
 		}
 	}
 	return nil
