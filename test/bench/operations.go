@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -17,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/dynamic"
 	watchtools "k8s.io/client-go/tools/watch"
 	"sigs.k8s.io/yaml"
 
@@ -37,6 +39,7 @@ func operations(ctx context.Context, much size) (results []result, err error) {
 }
 
 // operationRuns compares a run over all instances to a client that makes the same calls, as many at a time. Only krop keeps a record.
+// A second client does the least that gives each instance its note.
 func (b *bench) operationRuns(ctx context.Context, much size) (_ []result, err error) {
 	function, err := b.bed.StartFunction(ctx, testbed.FunctionOptions{Program: testbed.GoTemplating})
 	if err != nil {
@@ -50,18 +53,33 @@ func (b *bench) operationRuns(ctx context.Context, much size) (_ []result, err e
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, connection.Close()) }()
-	client := &operationClient{bench: b, function: fnv1.NewFunctionRunnerServiceClient(connection)}
-	if err := yaml.Unmarshal([]byte(notesOperation), &client.operation); err != nil {
+	least := operationClient{bench: b, function: fnv1.NewFunctionRunnerServiceClient(connection)}
+	if err := yaml.Unmarshal([]byte(notesOperation), &least.operation); err != nil {
+		return nil, err
+	}
+	same := least
+	if same.asKrop, err = b.kropOnHost(); err != nil {
 		return nil, err
 	}
 	samples, err := b.byTurns(plan{to: operationTurns, turns: operationTurns, clients: 1},
-		operation{what: "run over all instances", do: func(turn int) error { return b.runOperation(ctx, client.operation.Name, turn) }},
-		operation{what: "hand-written client", do: func(turn int) error { return client.run(ctx, turn) }})
+		operation{what: "run over all instances", do: func(turn int) error { return b.runOperation(ctx, least.operation.Name, turn) }},
+		operation{what: "the same calls by hand", do: func(turn int) error { return same.run(ctx, fmt.Sprint("same-", turn)) }},
+		operation{what: "the least calls by hand", do: func(turn int) error { return least.run(ctx, fmt.Sprint("least-", turn)) }})
 	if err != nil {
 		return nil, err
 	}
 	report(fmt.Sprintf("A function and a write to the host for each of %d instances (times are of all)", much.operated), samples...)
-	return []result{samples[0].against(samples[1], "operations", 1.5, elapsed)}, b.hasNotes(ctx, len(samples)*operationTurns*much.operated)
+	results := []result{samples[0].against(samples[1], "operations", 1.5, elapsed), samples[0].against(samples[2], "operations-alone", 2, elapsed)}
+	return results, b.hasNotes(ctx, len(samples)*operationTurns*much.operated)
+}
+
+// kropOnHost is a client with krop's credentials. The host evaluates roles for it, which it doesn't for its administrator.
+func (b *bench) kropOnHost() (dynamic.Interface, error) {
+	config, err := b.bed.KropOnHost()
+	if err != nil {
+		return nil, err
+	}
+	return dynamic.NewForConfig(config)
 }
 
 // hasNotes checks that both have done all the work.
@@ -110,9 +128,18 @@ type operationClient struct {
 	*bench
 	operation v1alpha1.Operation
 	function  fnv1.FunctionRunnerServiceClient
+	// asKrop is nil for the client that makes the least calls. The other one checks the host's identity, and gives its notes the marks
+	// of this one, which a run has written.
+	asKrop  dynamic.Interface
+	example unstructured.Unstructured
 }
 
-func (c *operationClient) run(ctx context.Context, turn int) error {
+func (c *operationClient) run(ctx context.Context, turn string) error {
+	written, err := c.host.Resource(configMaps).Namespace(namespace).List(ctx, metav1.ListOptions{LabelSelector: v1alpha1.LabelRun, Limit: 1})
+	if err != nil || len(written.Items) == 0 {
+		return cmp.Or(err, errors.New("no run has written a note"))
+	}
+	c.example = written.Items[0]
 	input := &structpb.Struct{}
 	if err := input.UnmarshalJSON(c.operation.Spec.Steps[0].Input.Raw); err != nil {
 		return err
@@ -127,8 +154,8 @@ func (c *operationClient) run(ctx context.Context, turn int) error {
 	return err
 }
 
-// runFor calls the function, dry-runs what it returns, reads the host's identity, and writes.
-func (c *operationClient) runFor(ctx context.Context, input *structpb.Struct, instance *unstructured.Unstructured, turn int) error {
+// runFor calls the function, and writes what it returns.
+func (c *operationClient) runFor(ctx context.Context, input *structpb.Struct, instance *unstructured.Unstructured, turn string) error {
 	instance.SetManagedFields(nil)
 	watched, err := structpb.NewStruct(instance.Object)
 	if err != nil {
@@ -143,17 +170,32 @@ func (c *operationClient) runFor(ctx context.Context, input *structpb.Struct, in
 	}
 	for _, desired := range answer.GetDesired().GetResources() {
 		note := &unstructured.Unstructured{Object: desired.GetResource().AsMap()}
-		note.SetName(fmt.Sprintf("%s-hand-%d", note.GetName(), turn))
-		notes := c.host.Resource(configMaps).Namespace(namespace)
-		if _, err := notes.Create(ctx, note, dryRunning); err != nil {
-			return err
-		}
-		if _, err := c.host.Resource(corev1.SchemeGroupVersion.WithResource("namespaces")).Get(ctx, metav1.NamespaceSystem, metav1.GetOptions{}); err != nil {
-			return err
-		}
-		if _, err := notes.Create(ctx, note, metav1.CreateOptions{}); err != nil {
+		note.SetName(fmt.Sprintf("%s-%s", note.GetName(), turn))
+		if err := c.write(ctx, note); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// write makes a dry run first.
+func (c *operationClient) write(ctx context.Context, note *unstructured.Unstructured) error {
+	host, options := c.host, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}
+	if c.asKrop != nil {
+		host, options.FieldValidation = c.asKrop, metav1.FieldValidationStrict
+		note.SetLabels(c.example.GetLabels())
+		note.SetAnnotations(c.example.GetAnnotations())
+	}
+	notes := host.Resource(configMaps).Namespace(namespace)
+	if _, err := notes.Create(ctx, note, options); err != nil {
+		return err
+	}
+	if c.asKrop != nil {
+		if _, err := host.Resource(corev1.SchemeGroupVersion.WithResource("namespaces")).Get(ctx, metav1.NamespaceSystem, metav1.GetOptions{}); err != nil {
+			return err
+		}
+	}
+	options.DryRun = nil
+	_, err := notes.Create(ctx, note, options)
+	return err
 }

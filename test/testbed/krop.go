@@ -136,6 +136,8 @@ func (b *Bed) hostURL() string {
 	return b.serverURL(Host)
 }
 
+const kropHostKubeconfig = "krop-host.kubeconfig"
+
 // kropKubeconfigs are krop's own user in kcp and on the host.
 func (b *Bed) kropKubeconfigs() ([]string, error) {
 	krop := pki.Identity{Name: kropUser}
@@ -146,7 +148,7 @@ func (b *Bed) kropKubeconfigs() ([]string, error) {
 	if b.options.WithoutHost {
 		return []string{"--kubeconfig=" + kcp}, nil
 	}
-	host := b.layout.config("krop-host.kubeconfig")
+	host := b.layout.config(kropHostKubeconfig)
 	if err := b.writeKubeconfig(host, b.hostURL(), b.hostAuthority(), krop); err != nil {
 		return nil, err
 	}

@@ -18,9 +18,18 @@ func (b *Bed) Kubeconfig(user User) string {
 
 // Config is the client configuration of a user, without client-side rate limits.
 func (b *Bed) Config(user User) (*rest.Config, error) {
-	config, err := clientcmd.BuildConfigFromFlags("", b.Kubeconfig(user))
+	return configFrom(b.Kubeconfig(user))
+}
+
+// KropOnHost is Config for krop's user on the host.
+func (b *Bed) KropOnHost() (*rest.Config, error) {
+	return configFrom(b.layout.config(kropHostKubeconfig))
+}
+
+func configFrom(kubeconfig string) (*rest.Config, error) {
+	config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
 	if err != nil {
-		return nil, fmt.Errorf("kubeconfig of %s: %w", user, err)
+		return nil, fmt.Errorf("read %s: %w", kubeconfig, err)
 	}
 	config.QPS = -1
 	return config, nil
