@@ -16,6 +16,7 @@ func TestLongFunctionsOnThePlayground(t *testing.T) {
 	for name, play := range map[string]func(reader){
 		"the guide for Crossplane's users": followCrossplane,
 		"the guide to functions":           followFunctions,
+		"the guide to packages":            followPackages,
 		"a public Composition":             servePublicComposition,
 	} {
 		t.Run(name, func(t *testing.T) { play(reader{t, r.checkout, r.folder, r.ports}) })
@@ -28,6 +29,15 @@ func followCrossplane(r reader) {
 	contains(r.t, r.types("provider", r.block(page, "provider.kubeconfig"), r.block(page, "consumer.kubeconfig")), "website/blog", "deployment/blog-")
 	r.types("consumer", "kubectl wait --for=jsonpath={.status.available}=2 website/blog", "kubectl wait --for=condition=Ready website/blog")
 	contains(r.t, r.types("provider", "krop tree rgd/websites.example.org"), "function/go-templating", "function/patch-and-transform")
+}
+
+// followPackages uses the playground's own registry and second provider. test/shipping follows the rest of the page.
+func followPackages(r reader) {
+	var commands []string
+	for _, text := range []string{"source .playground", "kind: Package", "--crds"} {
+		commands = append(commands, strings.ReplaceAll("\n"+r.block("packages.md", text), "\n    ", "\n"))
+	}
+	contains(r.t, r.types("provider2", append(commands, "krop rollout status package/database")...), "database 1.0.0 is installed")
 }
 
 func followFunctions(r reader) {
