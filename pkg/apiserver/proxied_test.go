@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -37,7 +36,7 @@ func (b *bed) proxied(t *testing.T, http2 bool) proxied {
 
 // create fails unless it is answered, to the end, with the code and the bound.
 func (p proxied) create(ctx context.Context, size int, code int, bound *budget.Bound) error {
-	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, patience) // a client and a proxy that wait for each other do so for ever
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, p.address, strings.NewReader(widgetOf("one", size)))
 	if err != nil {
