@@ -1,7 +1,6 @@
 package shards
 
 import (
-	"context"
 	"fmt"
 	"testing"
 
@@ -104,15 +103,7 @@ func (s scene) unbind(p project) {
 
 func TestASecondReplicaServesAllShardsAndTakesOver(t *testing.T) {
 	s := newScene(t)
-	s.finally(func(ctx context.Context) error {
-		bed.Krop.Kill()
-		if err := bed.Krop.Start(ctx); err != nil {
-			return err
-		}
-		bed.Proxies.Krop.Lead(bed.Krop.Address())
-		return bed.SecondKrop.Stop()
-	})
-	s.must(bed.SecondKrop.Start(s.Context()))
+	s.startSecondReplica()
 	var all []project
 	for i, replica := range []*testbed.Server{bed.Krop, bed.SecondKrop} {
 		bed.Proxies.Krop.Lead(replica.Address())

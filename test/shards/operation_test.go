@@ -1,7 +1,6 @@
 package shards
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,15 +52,7 @@ func (m *meters) await(s scene) {
 
 func TestAnOperationRunsOnceForEachInstanceAndTriggerWithTwoReplicasAndTwoShards(t *testing.T) {
 	s, provider, m := newScene(t), providerOnBeta, &meters{consumers: []consumer{rootOfBeta, betaOfBeta}}
-	s.finally(func(ctx context.Context) error {
-		bed.Krop.Kill()
-		if err := bed.Krop.Start(ctx); err != nil {
-			return err
-		}
-		bed.Proxies.Krop.Lead(bed.Krop.Address())
-		return bed.SecondKrop.Stop()
-	})
-	s.must(bed.SecondKrop.Start(s.Context()))
+	s.startSecondReplica()
 	function, err := bed.StartFunction(s.Context(), testbed.FunctionOptions{Program: testbed.GoTemplating, Name: "meters"})
 	s.must(err)
 	s.must(bed.Apply(s.Context(), provider, function.Manifest("meters")))

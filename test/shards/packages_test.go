@@ -29,15 +29,7 @@ spec: {source: %q, version: %q, ca: %q, pullSecretRef: {namespace: default, name
 
 func TestEitherReplicaUpgradesAndRollsBackAPackageOnAnotherShard(t *testing.T) {
 	s, c := newScene(t), rootOfBeta
-	s.finally(func(ctx context.Context) error {
-		bed.Krop.Kill()
-		if err := bed.Krop.Start(ctx); err != nil {
-			return err
-		}
-		bed.Proxies.Krop.Lead(bed.Krop.Address())
-		return bed.SecondKrop.Stop()
-	})
-	s.must(bed.SecondKrop.Start(s.Context()))
+	s.startSecondReplica()
 	registry, err := bed.StartRegistry(s.Context(), testbed.RegistryOptions{Name: "registry-parcels"})
 	s.must(err)
 	s.finally(func(context.Context) error { return registry.Close() })

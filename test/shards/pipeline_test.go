@@ -1,7 +1,6 @@
 package shards
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -11,15 +10,7 @@ import (
 
 func TestAPipelineServesAnotherShardFromTwoReplicas(t *testing.T) {
 	s, c := newScene(t), rootOfBeta
-	s.finally(func(ctx context.Context) error {
-		bed.Krop.Kill()
-		if err := bed.Krop.Start(ctx); err != nil {
-			return err
-		}
-		bed.Proxies.Krop.Lead(bed.Krop.Address())
-		return bed.SecondKrop.Stop()
-	})
-	s.must(bed.SecondKrop.Start(s.Context()))
+	s.startSecondReplica()
 	function, err := bed.StartFunction(s.Context(), testbed.FunctionOptions{Program: testbed.PatchAndTransform})
 	s.must(err)
 	s.must(bed.Apply(s.Context(), c.provider, function.Manifest("signs")))

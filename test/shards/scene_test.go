@@ -118,3 +118,17 @@ func (s scene) restartKrop(flags ...string) {
 	bed.Krop.Kill()
 	s.must(bed.Krop.Start(s.Context(), testbed.WithFlags(flags...)))
 }
+
+// startSecondReplica lets a test crash either replica. Afterwards only the first one runs, and gets all requests.
+func (s scene) startSecondReplica() {
+	s.Helper()
+	s.finally(func(ctx context.Context) error {
+		bed.Krop.Kill()
+		if err := bed.Krop.Start(ctx); err != nil {
+			return err
+		}
+		bed.Proxies.Krop.Lead(bed.Krop.Address())
+		return bed.SecondKrop.Stop()
+	})
+	s.must(bed.SecondKrop.Start(s.Context()))
+}
