@@ -15,5 +15,6 @@ fi
 imports=$(go list -f '{{.TestImports}}{{.XTestImports}}' "${packages[@]}")
 [[ $imports != */krop/test/browser* ]] || hack/chromium.sh
 
-hack/tool.sh gotestsum --format standard-quiet --jsonfile "$report" -- "${packages[@]}" "${@:2}"
+# tool.sh tunes the garbage collector for the compiler. Tests run with Go's defaults.
+hack/tool.sh gotestsum --format standard-quiet --jsonfile "$report" -- "${packages[@]}" -exec 'env -u GOGC -u GOMEMLIMIT' "${@:2}"
 [ -z "${CI-}" ] || go run ./hack/skips <"$report"

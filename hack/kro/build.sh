@@ -7,7 +7,6 @@
 set -euo pipefail
 
 cd "$(dirname "${BASH_SOURCE[0]}")"
-export GOFLAGS=''
 go build -mod=readonly -buildvcs=false -ldflags '-s -w' -o "$2/kro-controller" tool
 cp -R "$(go list -mod=readonly -m -f '{{.Dir}}' github.com/kubernetes-sigs/kro)/helm/crds" "$2/kro-controller.crds"
 chmod -R u+w "$2"

@@ -10,7 +10,6 @@ out=$2
 package=k8s.io/component-base/version
 
 cd "$(dirname "${BASH_SOURCE[0]}")"
-export GOFLAGS=''
 go build -mod=readonly -buildvcs=false -o "$out/" \
   -ldflags "-s -w -X $package.gitVersion=$version -X $package.gitMajor=1 -X $package.gitMinor=36 -X $package.gitTreeState=clean" \
   tool

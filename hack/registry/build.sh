@@ -7,5 +7,4 @@
 set -euo pipefail
 
 cd "$(dirname "${BASH_SOURCE[0]}")"
-export GOFLAGS=''
 go build -mod=readonly -buildvcs=false -ldflags '-s -w' -o "$2/registry" .
