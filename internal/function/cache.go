@@ -2,12 +2,11 @@ package function
 
 import (
 	"crypto/sha256"
-	"sync"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	"k8s.io/utils/lru"
 
+	"go.opendefense.cloud/krop/internal/sizedcache"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
 
@@ -35,16 +34,12 @@ type cached struct {
 
 // Cache has answers until their ttl has passed, or until newer ones need the room. A nil Cache has none. Safe for concurrent use.
 type Cache struct {
-	mutex       sync.Mutex
-	entries     *lru.Cache
-	bytes, most int
+	entries *sizedcache.Cache[cacheKey, cached]
 }
 
 // NewCache makes an empty cache.
 func NewCache(limits budget.Limits) *Cache {
-	c := &Cache{most: limits.Of(budget.FunctionCacheBytes)}
-	c.entries = lru.NewWithEvictionFunc(0, func(_ lru.Key, entry any) { c.bytes -= entry.(cached).size() })
-	return c
+	return &Cache{entries: sizedcache.New[cacheKey](limits.Of(budget.FunctionCacheBytes), cached.size)}
 }
 
 func (e cached) size() int { return len(e.answer) + entryBytes }
@@ -53,25 +48,16 @@ func (c *Cache) get(key cacheKey) (_ cached, found bool) {
 	if c == nil {
 		return cached{}, false
 	}
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
 	entry, found := c.entries.Get(key)
-	if found && time.Now().Before(entry.(cached).expires) {
-		return entry.(cached), true
+	if found && time.Now().Before(entry.expires) {
+		return entry, true
 	}
 	c.entries.Remove(key)
 	return cached{}, false
 }
 
 func (c *Cache) put(key cacheKey, entry cached) {
-	if c == nil {
-		return
-	}
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	c.entries.Remove(key)
-	c.entries.Add(key, entry)
-	for c.bytes += entry.size(); c.bytes > c.most; {
-		c.entries.RemoveOldest()
+	if c != nil {
+		c.entries.Put(key, entry)
 	}
 }

@@ -86,6 +86,6 @@ func TestTheCacheKeepsTheNewestAnswersUntilTheyExpire(t *testing.T) {
 		}
 		equal(t, kept(), []int{2, 3, 4})
 		time.Sleep(time.Minute)
-		equal(t, []int{len(kept()), cache.bytes}, []int{0, 0})
+		equal(t, []int{len(kept()), cache.entries.Size()}, []int{0, 0})
 	})
 }

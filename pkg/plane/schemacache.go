@@ -1,39 +1,20 @@
 package plane
 
 import (
-	"sync"
-
 	"k8s.io/kube-openapi/pkg/validation/spec"
-	"k8s.io/utils/lru"
+
+	"go.opendefense.cloud/krop/internal/sizedcache"
 )
 
 // maxCachedFields is how many fields the cached schemas may have together, over all planes: at about a kilobyte each,
 // some 200 MiB. A provider with giant kinds takes the place of others' then, and no memory.
 const maxCachedFields = 200_000
 
-// schemaCache has the schemas that were used last, bounded by the number of their fields. Safe for concurrent use.
-type schemaCache struct {
-	*lru.Cache // documentKind -> *hashedSchema
-	most       int
-
-	mutex  sync.Mutex // guards fields, and so excludes two calls of add
-	fields int
-}
+// schemaCache has the schemas that were used last, bounded by the number of their fields.
+type schemaCache = sizedcache.Cache[documentKind, *hashedSchema]
 
 func newSchemaCache(most int) *schemaCache {
-	c := &schemaCache{most: most}
-	c.Cache = lru.NewWithEvictionFunc(0, func(_ lru.Key, removed any) { c.fields -= removed.(*hashedSchema).fields })
-	return c
-}
-
-func (c *schemaCache) add(key documentKind, schema *hashedSchema) {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	c.Remove(key)
-	c.Add(key, schema)
-	for c.fields += schema.fields; c.fields > c.most; {
-		c.RemoveOldest()
-	}
+	return sizedcache.New[documentKind](most, func(schema *hashedSchema) int { return schema.fields })
 }
 
 // fieldsOf counts a schema and all in it.

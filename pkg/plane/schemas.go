@@ -196,7 +196,7 @@ func (s *Schemas) schema(ctx context.Context, gvk schema.GroupVersionKind) (*has
 		return nil, &UnknownKindError{GVK: gvk, Target: s.target}
 	}
 	if known, ok := s.documents.schemas.Get(documentKind{at, gvk, s.host}); ok {
-		return known.(*hashedSchema), nil
+		return known, nil
 	}
 	doc, err := s.document(ctx, at)
 	if err != nil {
@@ -217,7 +217,7 @@ func (s *Schemas) schema(ctx context.Context, gvk schema.GroupVersionKind) (*has
 		return nil, err
 	}
 	if at.hash != "" {
-		s.documents.schemas.add(documentKind{at, gvk, s.host}, found)
+		s.documents.schemas.Put(documentKind{at, gvk, s.host}, found)
 	}
 	return found, nil
 }
