@@ -133,11 +133,14 @@ func (q *Queue[T]) delay(e *queuedKey[T], why T, delay time.Duration) {
 	})
 }
 
-// DropDelayed is called when a pass of the key begins: it does what a delayed one would do.
-func (q *Queue[T]) DropDelayed(key v1alpha1.InstanceKey) {
+// DropDelayed is called when a pass of the key begins: it does what a delayed one would do. It returns the trigger for both.
+func (q *Queue[T]) DropDelayed(key v1alpha1.InstanceKey, why T) T {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
-	q.entries[key].dropDelayed()
+	e := q.entries[key]
+	both := merge(e.delayed, why)
+	e.dropDelayed()
+	return *both
 }
 
 func (e *queuedKey[T]) dropDelayed() {

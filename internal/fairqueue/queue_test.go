@@ -249,7 +249,9 @@ func TestAPassReplacesADelayedOne(t *testing.T) {
 	q.Add(key, resync, time.Hour)
 	q.Add(key, event, 0)
 	gets(t, "with the event", q, "a")
-	q.DropDelayed(key)
+	if both := q.DropDelayed(key, event); both != event|resync {
+		t.Errorf("the trigger is %v, want both", both)
+	}
 	q.Done(key)
 	if len(q.entries) != 0 {
 		t.Error("the delay goes on")

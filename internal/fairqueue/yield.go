@@ -1,6 +1,10 @@
 package fairqueue
 
-import "time"
+import (
+	"time"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
 
 // Passes and requests compete for the same API servers. So while there are requests, the patient passes of an export run one at a
 // time. They never wait for a request to end, nor for another export, and they use all slots again when their patience is used up.
@@ -39,6 +43,16 @@ func (q *Queue[T]) Yield() {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
 	q.lastRequest = time.Now()
+}
+
+// YieldsUntil is how long the calls of a pass that has just begun should wait for requests. It has passed if they shouldn't.
+func (q *Queue[T]) YieldsUntil(key v1alpha1.InstanceKey, why T) time.Time {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	if laneOf(why) != patientLane || time.Since(q.lastRequest) >= requestMemory {
+		return time.Time{}
+	}
+	return time.Now().Add(min(slowPass, why.Patience()-time.Since(q.entries[key].since)))
 }
 
 // limitYielding makes the lane of a patient key yield no longer than the key may. The mutex is held.

@@ -97,3 +97,31 @@ func TestOnlyPatientPassesOfOneExportWaitForEachOther(t *testing.T) {
 		}
 	})
 }
+
+func TestCallsYieldOnlyAfterARequestAndWithinThePatience(t *testing.T) {
+	for name, test := range map[string]struct {
+		why                        trigger
+		waited, sinceRequest, want time.Duration
+	}{
+		"a rollout":            {rollout, 0, 0, slowPass},
+		"an event":             {event, 0, 0, 0},
+		"no recent request":    {rollout, 0, requestMemory, 0},
+		"little patience left": {rollout, time.Minute - slowPass/2, 0, slowPass / 2},
+		"no patience left":     {rollout, time.Hour, 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				q := New[trigger](manySlots)
+				defer q.ShutDown()
+				q.Add(keyOf("c", "a"), test.why, 0)
+				time.Sleep(test.waited)
+				q.Yield()
+				time.Sleep(test.sinceRequest)
+				key, why, _ := q.Get()
+				if got := max(0, time.Until(q.YieldsUntil(key, why))); got != test.want {
+					t.Errorf("calls yield for %s, want %s", got, test.want)
+				}
+			})
+		})
+	}
+}

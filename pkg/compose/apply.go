@@ -20,7 +20,8 @@ import (
 //
 // Apply changes nothing if the instance is being deleted.
 func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWriter) (*Result, error) {
-	ctx = Enter(ctx, PhaseApply)
+	ctx, end := c.takeTurns(Enter(ctx, PhaseApply), request)
+	defer end()
 	w, err := c.begin(ctx, request, false)
 	if err != nil {
 		return nil, err
@@ -33,8 +34,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 }
 
 func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, err error) {
-	w.observe(ctx)
-	plan, stored := w.plan(ctx), w.request.Instance
+	plan, stored := w.firstPlan(ctx), w.request.Instance
 	if stored.GetDeletionTimestamp() != nil {
 		return &Result{Instance: stored.DeepCopy(), Plan: plan}, nil
 	}

@@ -15,6 +15,7 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -81,6 +82,11 @@ type Request struct {
 	// Seen are children as Preflight or Apply has read them a moment ago, while the caller held the instance's lock. They are not read
 	// again: if one has changed since, writing it fails with a Conflict, and then it is read. May be nil.
 	Seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
+	// Remembered are children as an earlier call has seen them, if no event has come for them since. Without Seen, Apply does not read them,
+	// unless it has more to write than the status. May be nil.
+	Remembered map[v1alpha1.ObjectKey]*unstructured.Unstructured
+	// YieldsUntil is how long the calls of Preflight and Apply wait for users' writes; zero if they don't.
+	YieldsUntil time.Time
 	// Version returns the resourceVersion at which a child was last seen to be the instance's, by its UID; empty if that isn't known.
 	// As long as it is the same, the child can be deleted without reading it first. May be nil.
 	Version func(child types.UID) string
@@ -189,6 +195,8 @@ type Composer struct {
 	normalized *cache.LRUExpireCache
 	// reported has a hash of the functions' last results, by the instance's UID.
 	reported *lru.Cache
+	// writes are those of users that are being composed.
+	writes *atomic.Int64
 }
 
 // New makes a composer. If consumers is nil, children in consumers' workspaces have no owner, and all claims count as accepted.
@@ -196,7 +204,7 @@ func New(planes plane.Planes, consumers Consumers) *Composer {
 	registerMetrics()
 	return &Composer{
 		planes: planes, consumers: consumers, logged: cache.NewLRUExpireCache(maxLogged), contests: newContests(),
-		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported),
+		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported), writes: &atomic.Int64{},
 	}
 }
 
@@ -220,6 +228,7 @@ func inParallel[T, R any](ctx context.Context, items []T, do func(context.Contex
 					panicked = fmt.Errorf("%v\n%s", value, debug.Stack()) // the caller's stack would not say where
 				}
 			}()
+			defer awaitTurn(ctx)()
 			results[i] = do(ctx, item)
 			return nil
 		})

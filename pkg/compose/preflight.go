@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -18,11 +19,14 @@ import (
 // If something is wrong, the error is one Status with all findings, and a result only has the plan. Otherwise the result's instance has
 // krop's finalizer, the inventory and the status.
 func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, error) {
+	ctx, end := c.takeTurns(ctx, request)
+	defer end()
 	planning := Enter(ctx, PhasePlan)
 	w, err := c.begin(planning, request, true)
 	if err != nil {
 		return nil, err
 	}
+	w.stopsAtLimits = request.Admission && request.Program.Pipeline == nil // functions may answer with less
 	w.observe(planning)
 	plan := w.plan(planning)
 	ctx = Enter(ctx, PhasePreflight)
@@ -53,13 +57,28 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 
 // checkAll dry-runs the children, and returns the plan that follows from the results.
 func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
-	for next := w.next(plan); len(next) > 0; next = w.next(plan) {
+	for next := w.next(plan); len(next) > 0 && (!w.stopsAtLimits || !w.isOverLimit(plan)); next = w.next(plan) {
 		for _, done := range inParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.check(ctx, plan, a) }) {
 			w.recordAttempt(plan, done)
 		}
 		plan = w.plan(ctx)
 	}
 	return plan
+}
+
+// isOverLimit says whether the plan exceeds a limit, whatever further dry runs show. It is called after next.
+func (w *work) isOverLimit(plan *engine.Plan) (isOver bool) {
+	for i := range plan.Nodes {
+		node := &plan.Nodes[i]
+		if w.isBlocked(node) && node.Outcome != engine.Pending {
+			return false // it may take less in the next plan
+		}
+		if node.Outcome == engine.Failed {
+			over, is := errors.AsType[*budget.Over](node.Err)
+			isOver = isOver || is && over.Answer == budget.Invalid
+		}
+	}
+	return isOver
 }
 
 func (w *work) check(ctx context.Context, plan *engine.Plan, a attempt) attempt {

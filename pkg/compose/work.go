@@ -23,6 +23,8 @@ type work struct {
 	request  Request
 	// dryRun says that children are checked and not written.
 	dryRun bool
+	// stopsAtLimits says that a plan over a limit gets no further dry runs. A thousand of them take seconds.
+	stopsAtLimits bool
 	// rows are the inventory. When a child is known to be gone, its row loses the UID, so that another child of the same name can
 	// be created.
 	rows []v1alpha1.ComposedResource
@@ -187,7 +189,11 @@ func (w *work) observe(ctx context.Context) {
 			written = append(written, r)
 		}
 	}
-	for _, done := range inParallel(ctx, written, w.read) {
+	w.readAll(ctx, written)
+}
+
+func (w *work) readAll(ctx context.Context, children []reading) {
+	for _, done := range inParallel(ctx, children, w.read) {
 		if done.err != nil && w.composer.stored().IsGone(ctx, w.request.instanceKey(), *w.row(done.key)) { // its API may be withdrawn
 			done.err = apierrors.NewNotFound(done.key.GroupResource, done.key.Name)
 		}

@@ -25,6 +25,8 @@ type InstanceController struct {
 	config   InstanceConfig
 	queue    *fairqueue.Queue[trigger]
 	observed *observedVersions
+	// remembered has children at their observed versions.
+	remembered rememberedChildren
 	// failures is the backoff of instances whose last pass failed, and rechecks that of instances that wait until children are
 	// deleted.
 	failures, rechecks workqueue.TypedRateLimiter[v1alpha1.InstanceKey]
@@ -50,6 +52,7 @@ func NewInstanceController(config InstanceConfig) *InstanceController {
 			ExportInBackground: budget.BackgroundPassesPerExport.Default,
 		}),
 		observed:     newObservedVersions(),
+		remembered:   newRememberedChildren(),
 		failures:     workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](retryFirst, retryMost),
 		rechecks:     workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](recheckFirst, recheckMost),
 		bindingCheck: newTask(0, bindingRetry),

@@ -37,6 +37,10 @@ type reconciler struct {
 	providerLost bool
 	// seen are the children as the pass has read them to try another revision.
 	seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
+	// remembered are the children that no event of the pass is about.
+	remembered seenChildren
+	// yieldsUntil is how long the pass waits for users' writes.
+	yieldsUntil time.Time
 	// throttled are the objects whose changes are answered late.
 	throttled []v1alpha1.ObjectKey
 }
@@ -56,8 +60,8 @@ func (r *reconciler) traced(ctx context.Context) (ended result, err error) {
 const tracer = "go.opendefense.cloud/krop"
 
 // reconcile creates, updates and deletes the children of an instance as its blueprint says, and updates its status. If the instance
-// is being deleted, it deletes all children. It reads the current state itself, and ignores what events said. A Conflict means that
-// somebody else has changed the instance meanwhile.
+// is being deleted, it deletes all children. Events only tell it what to read. A Conflict means that somebody else has changed
+// the instance meanwhile.
 func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	// Read the instance from etcd.
 	r.seen, r.providerLost = nil, false
@@ -111,6 +115,9 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		return "", err
 	}
 	r.controller.observed.addChildren(r.key, applied.Seen)
+	if !r.background { // a resync would displace the active instances
+		r.controller.remembered.put(r.key, applied.Seen)
+	}
 	r.kind.index.refers(instance.GetUID(), applied.Plan.References())
 	if applied.Contested {
 		r.controller.enqueueAfter(r.key, resync, compose.ContestMemory)
@@ -203,11 +210,12 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 	if !why.background { // an event may have removed the cause of a failure
 		l.resetBackoff(key)
 	}
-	l.queue.DropDelayed(key)
+	r.yieldsUntil, r.remembered = l.queue.YieldsUntil(key, why), l.remembered.take(key, l.queue.DropDelayed(key, why))
 	for range maxConflicts {
 		if ended, err = r.traced(ctx); !apierrors.IsConflict(err) {
 			break
 		}
+		r.remembered = nil
 	}
 	if err != nil {
 		ended = resultFailed
@@ -264,7 +272,7 @@ func (r *reconciler) request(instance *unstructured.Unstructured) compose.Reques
 		}
 	}
 	return compose.Request{
-		Unlisted: unlisted, Throttled: r.throttled,
+		Unlisted: unlisted, Throttled: r.throttled, Remembered: r.remembered, YieldsUntil: r.yieldsUntil,
 		Program: r.Program, Unaccepted: r.Unaccepted, Previous: r.Previous, Rejected: r.Rejected, Consumer: r.key.Cluster, Instance: instance, Stored: true,
 		Seen: r.seen, Version: func(child types.UID) string { return r.controller.observed.versionOf(r.key, child) },
 		Reads: func(references []engine.Reference) {

@@ -163,6 +163,7 @@ func (k *servedKind) put(instance *unstructured.Unstructured) v1alpha1.InstanceK
 func (k *servedKind) forget(uid types.UID) {
 	key, _ := k.index.find(uid)
 	k.controller.config.Owners.Forget(key.Cluster, uid)
+	k.controller.remembered.forget(key)
 	wasUnbound := k.index.isUnbound(uid)
 	k.changed(k.index.remove(uid), true)
 	if wasUnbound && len(k.index.in(key.Cluster)) == 0 {
@@ -236,6 +237,7 @@ func (k *servedKind) composed(result *compose.Result) bool {
 		k.index.refers(result.Instance.GetUID(), result.Plan.References())
 	}
 	k.controller.observed.addChildren(key, result.Seen)
+	k.controller.remembered.put(key, result.Seen)
 	k.controller.enqueueAtTTL(key, result)
 	program, _ := k.current()
 	made := composition(result.Instance)

@@ -1,9 +1,6 @@
 package gc
 
-import (
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/compose"
-)
+import "go.opendefense.cloud/krop/pkg/compose"
 
 // yieldShare: passes yield for a quarter of the time that a step of a rollout may take. The rest is left for the instances to become
 // ready, however many requests other tenants send.
@@ -17,8 +14,7 @@ func (k *servedKind) patientResync() trigger {
 	return why
 }
 
-// isUsersWrite says whether a request has composed an instance that is no child of another. krop itself writes nested instances, and a
-// rollout must not yield to its own writes.
+// isUsersWrite says whether a request has composed an instance that is no child of another.
 func isUsersWrite(result *compose.Result) bool {
-	return result != nil && result.Instance != nil && result.Instance.GetLabels()[v1alpha1.LabelInstanceUID] == ""
+	return result != nil && result.Instance != nil && !compose.IsNestedInstance(result.Instance)
 }
