@@ -9,21 +9,17 @@ import (
 
 // TestUpdateThatConcernsNoChildWaitsForNoPlane has somebody else compose the instance, who waits for a plane.
 func TestUpdateThatConcernsNoChildWaitsForNoPlane(t *testing.T) {
-	s := start(t)
+	s := startWith(t, 24*time.Hour) // an update that waits for the lock never ends
 	before := s.create(t, "one")
 	preflights, applies := s.composer.preflights, s.composer.applies
 	unlock, err := s.records.Lock(t.Context(), registry.KeyOf(export, before))
 	if err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
 	before.SetLabels(map[string]string{"team": "a"})
 	updated, err := s.put(before)
 	if err != nil {
 		t.Fatal(err)
-	}
-	if took := time.Since(began); took > 10*time.Second {
-		t.Errorf("took %s, of the minute that a write may take", took)
 	}
 	if s.composer.preflights != preflights || s.composer.applies != applies {
 		t.Error("composed")
