@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 	"k8s.io/client-go/rest"
@@ -32,7 +33,7 @@ func (b *bench) footprint(ctx context.Context) (f footprint, err error) {
 	if f.watches, err = b.countWatches(ctx); err != nil {
 		return f, err
 	}
-	err = b.get(ctx, "/debug/pprof/heap?gc=1", func(body io.Reader) error {
+	err = b.get(ctx, b.bed.KropURL()+"/debug/pprof/heap?gc=1", func(body io.Reader) error {
 		_, err := io.Copy(io.Discard, body)
 		return err
 	})
@@ -44,26 +45,32 @@ func (b *bench) footprint(ctx context.Context) (f footprint, err error) {
 		return f, err
 	}
 	f.resident = float64(used.Memory)
-	err = b.get(ctx, "/metrics", func(body io.Reader) error {
-		parser := expfmt.NewTextParser(model.UTF8Validation)
-		families, err := parser.TextToMetricFamilies(body)
-		if err != nil {
-			return err
+	families, err := b.metrics(ctx, b.bed.KropURL())
+	if err != nil {
+		return f, err
+	}
+	for name, to := range map[string]*float64{"go_memstats_alloc_bytes": &f.live, "go_goroutines": &f.goroutines} {
+		metrics := families[name].GetMetric()
+		if len(metrics) == 0 {
+			return f, fmt.Errorf("krop has no metric %s", name)
 		}
-		for name, to := range map[string]*float64{"go_memstats_alloc_bytes": &f.live, "go_goroutines": &f.goroutines} {
-			metrics := families[name].GetMetric()
-			if len(metrics) == 0 {
-				return fmt.Errorf("krop has no metric %s", name)
-			}
-			*to = metrics[0].GetGauge().GetValue()
-		}
-		return nil
-	})
-	return f, err
+		*to = metrics[0].GetGauge().GetValue()
+	}
+	return f, nil
 }
 
-// get reads one of krop's own pages, as a shard may.
-func (b *bench) get(ctx context.Context, path string, read func(io.Reader) error) error {
+// metrics are those of krop or kcp.
+func (b *bench) metrics(ctx context.Context, server string) (families map[string]*dto.MetricFamily, err error) {
+	err = b.get(ctx, server+"/metrics", func(body io.Reader) (err error) {
+		parser := expfmt.NewTextParser(model.UTF8Validation)
+		families, err = parser.TextToMetricFamilies(body)
+		return err
+	})
+	return families, err
+}
+
+// get reads one of a server's own pages, as a shard may.
+func (b *bench) get(ctx context.Context, address string, read func(io.Reader) error) error {
 	config, err := b.asShard()
 	if err != nil {
 		return err
@@ -72,7 +79,7 @@ func (b *bench) get(ctx context.Context, path string, read func(io.Reader) error
 	if err != nil {
 		return err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, b.bed.KropURL()+path, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return err
 	}
@@ -82,7 +89,7 @@ func (b *bench) get(ctx context.Context, path string, read func(io.Reader) error
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s: %s", path, response.Status)
+		return fmt.Errorf("%s: %s", address, response.Status)
 	}
 	return read(response.Body)
 }

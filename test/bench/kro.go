@@ -30,6 +30,11 @@ func besideKro(ctx context.Context, much size) ([]result, error) {
 		if err := b.offer(ctx, testbed.Provider, layersBlueprint, layers, testbed.Consumer); err != nil {
 			return nil, err
 		}
+		isReread, err := b.isReread(ctx)
+		if err != nil {
+			return nil, err
+		}
+		fmt.Println("kcp's garbage collector reads krop's children again:", isReread)
 		controller, err := b.startKro(ctx, program)
 		if err != nil {
 			return nil, err

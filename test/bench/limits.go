@@ -121,15 +121,16 @@ func (b *bench) refusal(ctx context.Context, e excess) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	method, address, body := http.MethodGet, config.Host+e.path()+"?watch=true", []byte(nil)
+	method, address := http.MethodGet, config.Host+e.path()+"?watch=true"
 	if e.object != nil {
 		method, address = http.MethodPost, config.Host+e.path()
-		if body, err = e.object.MarshalJSON(); err != nil {
-			return 0, err
-		}
 		if e.atOnce > 0 {
 			address += "?dryRun=All"
 		}
+	}
+	bodies, err := e.bodies()
+	if err != nil {
+		return 0, err
 	}
 	ctx, stop := context.WithTimeout(ctx, eventPatience)
 	defer stop()
@@ -138,8 +139,8 @@ func (b *bench) refusal(ctx context.Context, e excess) (time.Duration, error) {
 		took time.Duration
 		err  error
 	}
-	answers := make(chan answer, max(1, e.atOnce))
-	for range cap(answers) {
+	answers := make(chan answer, len(bodies))
+	for _, body := range bodies {
 		go func() {
 			began := time.Now()
 			text, err := exchange(ctx, client, method, address, body)
@@ -153,6 +154,17 @@ func (b *bench) refusal(ctx context.Context, e excess) (time.Duration, error) {
 		}
 	}
 	return 0, errors.Join(fmt.Errorf("no answer names the limit; the last is %.400q", last.text), last.err)
+}
+
+// bodies has one for each request. Their names differ, since writes of one object wait for each other.
+func (e excess) bodies() (all [][]byte, err error) {
+	all = make([][]byte, max(1, e.atOnce))
+	for i := 0; i < len(all) && e.object != nil && err == nil; i++ {
+		one := e.object.DeepCopy()
+		one.SetName(fmt.Sprint(one.GetName(), i))
+		all[i], err = one.MarshalJSON()
+	}
+	return all, err
 }
 
 func (e excess) path() string {

@@ -34,6 +34,7 @@ type size struct {
 	rounds             int           // turns of what takes long
 	rate               int           // creates, and gets, that a neighbour sends in a second
 	stock, bound, wide sizes         // instances, blueprints and children of one instance at which krop is compared with itself
+	baseline           string        // the commit whose krop this one is compared with
 	port               int           // the first of the servers'; free ones if zero
 	only               string        // the measures to take; the usual ones if empty
 }
@@ -61,6 +62,7 @@ func main() {
 	flag.Var(&much.stock, "scale-instances", "two numbers of instances with five children, for the measure of this name")
 	flag.Var(&much.bound, "scale-blueprints", "two numbers of bound blueprints, for the measure of this name")
 	flag.Var(&much.wide, "scale-children", "two numbers of children of one instance, for the measure of this name")
+	flag.StringVar(&much.baseline, "baseline", "06783dd47419", "the commit whose krop this one is compared with, for the measure of this name")
 	flag.IntVar(&much.port, "port", 0, "the first of the ports that servers take; free ones by default")
 	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas; by default all but scale-*: "+strings.Join(names(), ", "))
 	flag.Parse()

@@ -24,6 +24,7 @@ var measures = []measure{
 	{name: "budgets", alone: budgets},
 	{name: "plans", alone: plans},
 	{name: "kro", alone: besideKro},
+	{name: "baseline", alone: besideBaseline},
 	{name: "shards", alone: shards},
 	{name: "agent", alone: agents},
 	{name: "functions", alone: functions},

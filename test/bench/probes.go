@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"strings"
 	"time"
 
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/uuid"
@@ -166,20 +163,15 @@ func (s *scale) resync(ctx context.Context, _ int) (*sample, error) {
 	taken := &sample{what: "resync"}
 	return taken, s.measure(taken, func() ([]time.Duration, error) {
 		return nil, wait.PollUntilContextTimeout(ctx, calmTime, rolloutPatience, true, func(ctx context.Context) (done bool, err error) {
-			err = s.get(ctx, "/metrics", func(body io.Reader) error {
-				parser := expfmt.NewTextParser(model.UTF8Validation)
-				families, err := parser.TextToMetricFamilies(body)
-				var passes, waiting float64
-				for _, metric := range families["krop_gc_passes_total"].GetMetric() {
-					passes += metric.GetCounter().GetValue()
-				}
-				for _, metric := range families["krop_gc_queue_depth"].GetMetric() {
-					waiting += metric.GetGauge().GetValue()
-				}
-				done = int(passes) >= s.stocked && waiting == 0
-				return err
-			})
-			return done, err
+			families, err := s.metrics(ctx, s.bed.KropURL())
+			var passes, waiting float64
+			for _, metric := range families["krop_gc_passes_total"].GetMetric() {
+				passes += metric.GetCounter().GetValue()
+			}
+			for _, metric := range families["krop_gc_queue_depth"].GetMetric() {
+				waiting += metric.GetGauge().GetValue()
+			}
+			return int(passes) >= s.stocked && waiting == 0, err
 		})
 	})
 }

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/dynamic"
@@ -237,15 +235,11 @@ func (b *bench) passTotals(ctx context.Context) (totals passTotals, err error) {
 		}
 		*to += used.CPU
 	}
-	err = b.get(ctx, "/metrics", func(body io.Reader) error {
-		parser := expfmt.NewTextParser(model.UTF8Validation)
-		families, err := parser.TextToMetricFamilies(body)
-		for _, metric := range families["krop_gc_pass_duration_seconds"].GetMetric() {
-			totals.count += metric.GetHistogram().GetSampleCount()
-			totals.elapsed += time.Duration(metric.GetHistogram().GetSampleSum() * float64(time.Second))
-		}
-		return err
-	})
+	families, err := b.metrics(ctx, b.bed.KropURL())
+	for _, metric := range families["krop_gc_pass_duration_seconds"].GetMetric() {
+		totals.count += metric.GetHistogram().GetSampleCount()
+		totals.elapsed += time.Duration(metric.GetHistogram().GetSampleSum() * float64(time.Second))
+	}
 	return totals, err
 }
 
@@ -253,7 +247,7 @@ func openWatches(f footprint) float64 { return f.watches }
 
 // countWatches counts those that krop has open at API servers, by the goroutine that client-go has for each.
 func (b *bench) countWatches(ctx context.Context) (count float64, err error) {
-	err = b.get(ctx, "/debug/pprof/goroutine?debug=2", func(body io.Reader) error {
+	err = b.get(ctx, b.bed.KropURL()+"/debug/pprof/goroutine?debug=2", func(body io.Reader) error {
 		stacks, err := io.ReadAll(body)
 		count = float64(strings.Count(string(stacks), "watch.(*StreamWatcher).receive("))
 		return err

@@ -38,17 +38,8 @@ func kropIn(dir string) string { return filepath.Join(dir, "bin", "krop") }
 // replaceable is a checkout for one test bed: krop and manifests of a version, and the other binaries of this checkout.
 func replaceable(t *testing.T, version string) string {
 	t.Helper()
-	dir, older := t.TempDir(), checkoutOf(t, version)
-	binaries, err := filepath.Glob(filepath.Join(checkout, "bin", "*"))
-	must(t, err)
-	must(t, os.Mkdir(filepath.Join(dir, "bin"), 0o755))
-	for _, binary := range binaries {
-		if binary != kropIn(checkout) {
-			must(t, os.Symlink(binary, filepath.Join(dir, "bin", filepath.Base(binary))))
-		}
-	}
-	must(t, os.Symlink(kropIn(older), kropIn(dir)))
-	must(t, os.Symlink(filepath.Join(older, "manifests"), filepath.Join(dir, "manifests")))
+	dir := t.TempDir()
+	must(t, testbed.WithKropOf(checkoutOf(t, version), checkout, dir))
 	return dir
 }
 
