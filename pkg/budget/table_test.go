@@ -16,8 +16,8 @@ const (
 	end   = "<!-- end of bounds -->\n"
 )
 
-// TestAdministratorsAreToldOfEveryBound compares docs/admin.md with the declarations.
-func TestAdministratorsAreToldOfEveryBound(t *testing.T) {
+// TestAdministratorsAreToldOfEveryFixedBound compares docs/admin.md with the declarations.
+func TestAdministratorsAreToldOfEveryFixedBound(t *testing.T) {
 	content, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
@@ -41,9 +41,15 @@ func TestAdministratorsAreToldOfEveryBound(t *testing.T) {
 
 func table() string {
 	var b strings.Builder
-	b.WriteString("| flag, or name if it is fixed | limits | default | over it |\n|---|---|---|---|\n")
+	b.WriteString("| name | limits | to |\n|---|---|---|\n")
 	for _, bound := range All() {
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", bound.named(), bound.Of, readableDefault(bound), bound.Answer)
+		value := readableDefault(bound)
+		if bound.Answer != Invalid {
+			value += " (" + bound.Answer + ")"
+		}
+		if bound.Fixed { // the reference of flags has the others
+			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", bound.Name, bound.Of, value)
+		}
 	}
 	return b.String()
 }

@@ -1,8 +1,6 @@
 package monitoring_test
 
 import (
-	"os"
-	"strings"
 	"testing"
 
 	"go.opendefense.cloud/krop/test/monitoring"
@@ -24,17 +22,13 @@ func TestPrometheusUnderstandsAllQueries(t *testing.T) {
 
 // TestEachAlertIsExplained: whoever is woken by one finds out what to do.
 func TestEachAlertIsExplained(t *testing.T) {
-	page, err := os.ReadFile(checkout + "/docs/operations.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	alerts, err := monitoring.Alerts(checkout)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, alert := range alerts {
-		if !strings.Contains(string(page), "| `"+alert.Alert+"` |") {
-			t.Errorf("docs/operations.md doesn't explain %s", alert.Alert)
+		if alert.Annotations["action"] == "" {
+			t.Errorf("%s doesn't say what to do", alert.Alert)
 		}
 		if alert.Labels["severity"] == "" || alert.Annotations["summary"] == "" || alert.Annotations["description"] == "" {
 			t.Errorf("%s lacks a severity, a summary or a description", alert.Alert)

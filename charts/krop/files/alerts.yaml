@@ -1,4 +1,4 @@
-# Alerts for Prometheus: a rules file, and the spec of the chart's PrometheusRule. docs/operations.md says what to do about each.
+# Alerts for Prometheus: a rules file, and the spec of the chart's PrometheusRule.
 groups:
   - name: krop
     rules:
@@ -9,6 +9,7 @@ groups:
         annotations:
           summary: No krop is being scraped
           description: Without krop, requests for composed APIs fail with 502, and nothing is reconciled.
+          action: If krop runs, check Prometheus' certificate and monitoring.names.
       - alert: KropRequestsFail
         expr: |
           sum(rate(apiserver_request_total{group="krop.opendefense.cloud", resource="instances", code=~"5.."}[5m]))
@@ -18,6 +19,7 @@ groups:
         annotations:
           summary: krop answers {{ $value | humanizePercentage }} of requests for instances with a server error
           description: Consumers can't use composed APIs. Usually etcd, kcp or the host doesn't answer.
+          action: Read /readyz?verbose and the log.
       - alert: KropNotRouted
         expr: max(krop_gc_blueprints{condition="Serving", status="False"}) > 0
         for: 15m
@@ -25,13 +27,15 @@ groups:
         annotations:
           summary: kcp does not send the requests for {{ $value }} published APIs to krop
           description: Instances of these APIs are not composed. Usually kcp's feature gate CacheAPIs is off.
+          action: Check CacheAPIs and the topology, as docs/admin.md describes it.
       - alert: KropShardUnavailable
         expr: min by (shard) (krop_kcp_shard_up) == 0 or min by (shard) (krop_kcp_shard_routed) == 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: kcp's shard {{ $labels.shard }} does not answer, or does not route to krop
-          description: Its workspaces cannot use krop's APIs. krop keeps their instances. krop check names the cause.
+          description: Its workspaces cannot use krop's APIs. krop keeps their instances.
+          action: Run krop check, and see docs/shards.md.
       - alert: KropPlaneFails
         expr: |
           sum by (target) (rate(krop_plane_calls_total{code=~"unreachable|5.."}[10m]))
@@ -41,6 +45,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of krop's calls to the plane {{ $labels.target }} fail"
           description: Instances with children there can't be created or brought up to date. Existing children stay as they are.
+          action: Check that kcp and the host run, and accept krop's certificate.
       - alert: KropOverloaded
         expr: |
           sum(rate(apiserver_request_total{group="krop.opendefense.cloud", code="429"}[5m]))
@@ -50,6 +55,7 @@ groups:
         annotations:
           summary: krop puts off {{ $value | humanizePercentage }} of requests
           description: More requests arrive than krop answers at a time, in all or from one workspace.
+          action: Unless one workspace sends too much, add CPU or a replica.
       - alert: KropWritesSlow
         expr: |
           histogram_quantile(0.99, sum by (le) (rate(
@@ -59,6 +65,7 @@ groups:
         annotations:
           summary: One in a hundred writes of instances takes {{ $value | humanizeDuration }}
           description: A write waits for the API servers of the instance's children.
+          action: Check kcp, the host, and their webhooks.
       - alert: KropReconciliationsFail
         expr: |
           sum(rate(krop_gc_passes_total{result="failed"}[15m]))
@@ -68,6 +75,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of reconciliations fail"
           description: Instances aren't brought up to date, or aren't deleted. krop tries again.
+          action: Read the conditions of the instances that krop check lists.
       - alert: KropReconciliationsLate
         expr: max(krop_gc_queue_oldest_seconds) > 300
         for: 15m
@@ -75,6 +83,7 @@ groups:
         annotations:
           summary: An instance has waited {{ $value | humanizeDuration }} to be reconciled
           description: Changes of its children are noticed late. Requests aren't affected.
+          action: Unless a large rollout is under way, add CPU or a replica.
       - alert: KropReconciliationsStuck
         expr: sum by (instance) (krop_gc_queue_depth) > 0 and sum by (instance) (rate(krop_gc_passes_total[10m])) == 0
         for: 10m
@@ -82,6 +91,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reconciles nothing, although instances wait"
           description: The probe /livez should have restarted it.
+          action: Keep the pod's log for a bug report, and delete the pod.
       - alert: KropStorageSlow
         expr: |
           histogram_quantile(0.99, sum by (le) (rate(
@@ -91,6 +101,7 @@ groups:
         annotations:
           summary: One in a hundred requests to krop's etcd takes {{ $value | humanizeDuration }}
           description: Every request of consumers waits for etcd.
+          action: Check etcd's disk. It needs an SSD.
       - alert: KropStorageFillsUp
         # 2 GiB is etcd's default quota.
         expr: max(krop_storage_size_bytes / (krop_storage_quota_bytes > 0) or krop_storage_size_bytes / (2 * 1024 ^ 3)) > 0.8
@@ -99,6 +110,7 @@ groups:
         annotations:
           summary: krop's etcd has used {{ $value | humanizePercentage }} of its quota
           description: A full etcd rejects writes. If etcd does not report its quota, this alert assumes 2 GiB.
+          action: Free space as docs/operations.md describes, and look for large instances that change often.
       - alert: KropOrphansExpire
         expr: max by (cause) (krop_gc_orphans{expires="true"}) > 0
         for: 5m
@@ -106,6 +118,7 @@ groups:
         annotations:
           summary: krop will delete {{ $value }} orphans with the cause {{ $labels.cause }}
           description: They are deleted when the grace period ends, unless what is absent comes back. krop orphans lists them.
+          action: Bring back what is absent in time.
       - alert: KropOrphansKept
         expr: max by (cause) (krop_gc_orphans{expires="false"}) > 0
         for: 1h
@@ -113,9 +126,11 @@ groups:
         annotations:
           summary: krop keeps {{ $value }} orphans with the cause {{ $labels.cause }}
           description: They stay until they are taken back or somebody deletes them. krop orphans lists them.
+          action: Let instances take the orphans back, or delete them. See docs/deletion.md.
       - alert: KropDeletesOrphans
         expr: sum(increase(krop_gc_orphans_deleted_total[1h])) > 20
         labels: {severity: warning}
         annotations:
           summary: krop has deleted {{ $value | humanize }} children without an instance in an hour
           description: A few are normal after a crash. Many follow a restored backup, or a host that two krops share.
+          action: Unless you have restored a backup, look for a krop with a copy of the same data.

@@ -1,0 +1,21 @@
+# A pod that restores krop's embedded etcd from its standard input. Set the image and the claim; docs/backup.md has the steps.
+apiVersion: v1
+kind: Pod
+metadata: {name: krop-restore}
+spec:
+  restartPolicy: Never
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    fsGroup: 65532
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile: {type: RuntimeDefault}
+  containers:
+    - name: restore
+      image: registry.example.org/krop:v0.1.0
+      args: [restore, "-"]
+      stdin: true
+      stdinOnce: true
+      securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+      volumeMounts: [{name: data, mountPath: /var/lib/krop}]
+  volumes: [{name: data, persistentVolumeClaim: {claimName: krop}}]
