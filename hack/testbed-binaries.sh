@@ -10,6 +10,9 @@
 #   kro        kro's controller and its CRDs, for the benchmarks
 set -euo pipefail
 export GOWORK=off # the components have their own versions of libraries
+# The binaries are kept for all checkouts, so they get no flag that changes what they do.
+GOFLAGS=$(grep -o -e '-gcflags=all=-dwarf=false' <<<"${GOFLAGS-}" || true)
+export GOFLAGS
 
 hack=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${KROP_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/krop}

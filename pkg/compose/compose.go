@@ -83,7 +83,7 @@ type Request struct {
 	// again: if one has changed since, writing it fails with a Conflict, and then it is read. May be nil.
 	Seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
 	// Remembered are children as an earlier call has seen them, if no event has come for them since. Without Seen, Apply does not read them,
-	// unless it has more to write than the status. May be nil.
+	// unless it has more to write than details of the status. May be nil.
 	Remembered map[v1alpha1.ObjectKey]*unstructured.Unstructured
 	// YieldsUntil is how long the calls of Preflight and Apply wait for users' writes; zero if they don't.
 	YieldsUntil time.Time

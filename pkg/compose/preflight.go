@@ -26,7 +26,8 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	if err != nil {
 		return nil, err
 	}
-	w.stopsAtLimits = request.Admission && request.Program.Pipeline == nil // functions may answer with less
+	// Functions may answer with less, and an update must be told of taken names first: see rejectWrite.
+	w.stopsAtLimits = request.Admission && request.Before == nil && request.Program.Pipeline == nil
 	w.observe(planning)
 	plan := w.plan(planning)
 	ctx = Enter(ctx, PhasePreflight)

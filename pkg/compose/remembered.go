@@ -4,21 +4,24 @@ import (
 	"context"
 	"maps"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// firstPlan observes the children and plans. Remembered children are good enough for a status, which their next event corrects. Together
-// with newer ones, they may be a state that never existed. So they are read before any child is written or pruned, or a function is called.
+// Remembered children together with newer ones may be a state that never existed, until their next event. That is good enough for a status
+// that people read, and for nothing that krop acts on: children, functions, a parent or a rollout.
+
+// firstPlan observes the children and plans. It reads remembered children only if it has to.
 func (w *work) firstPlan(ctx context.Context) *engine.Plan {
 	remembered := w.request.Remembered
-	if len(remembered) == 0 || w.request.Seen != nil || w.request.Program.Pipeline != nil {
+	if len(remembered) == 0 || w.request.Seen != nil || w.request.Program.Pipeline != nil || IsNestedInstance(w.request.Instance) {
 		w.observe(ctx)
 		return w.plan(ctx)
 	}
 	w.request.Seen = maps.Clone(remembered)
 	w.observe(ctx)
 	w.request.Seen = nil
-	if plan := w.plan(ctx); len(w.next(plan)) == 0 && len(engine.Stale(plan, w.rows)) == 0 {
+	if plan := w.plan(ctx); w.changesOnlyDetails(plan) {
 		return plan
 	}
 	var unread []reading
@@ -29,4 +32,13 @@ func (w *work) firstPlan(ctx context.Context) *engine.Plan {
 	}
 	w.readAll(ctx, unread)
 	return w.plan(ctx)
+}
+
+// changesOnlyDetails says whether the plan writes and prunes no child, and leaves the instance as ready and as failed as it is.
+func (w *work) changesOnlyDetails(plan *engine.Plan) bool {
+	if len(w.next(plan)) > 0 || len(engine.Stale(plan, w.rows)) > 0 {
+		return false
+	}
+	instance, state := w.request.Instance, w.composer.summarize(w.request, plan, w.describeRows(plan), nil).Summary
+	return engine.IsReady(instance) == (state == v1alpha1.SummaryActive) && engine.HasFailed(instance) == (state == v1alpha1.SummaryError)
 }

@@ -81,3 +81,30 @@ func TestNothingIsCreatedForARememberedChild(t *testing.T) {
 	f.applyAfterEventOf("a", earlier)
 	f.expectConsumers("a", "b")
 }
+
+// The event of b is late. With the remembered b, all would be ready, which they never were at one time.
+func TestAnInstanceDoesNotBecomeReadyByARememberedChild(t *testing.T) {
+	f := newFixture(t, only(`
+  - id: a
+    readyWhen: ["${a.data.?say.orValue('') == 'yes'}"]
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: CONSUMER}, data: {x: x}}
+  - id: b
+    readyWhen: ["${b.data.?say.orValue('') != 'no'}"]
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: b, namespace: CONSUMER}, data: {x: x}}
+`), map[string]any{})
+	earlier := f.write()
+	f.patchChild("b", `{"data":{"say":"no"}}`)
+	f.patchChild("a", `{"data":{"say":"yes"}}`)
+	result, _ := f.applyAfterEventOf("a", earlier)
+	expectStates(t, result.Instance, map[string]v1alpha1.State{"a": v1alpha1.StateReady, "b": v1alpha1.StateApplied})
+}
+
+func TestAParentGetsNoStatusFromRememberedChildren(t *testing.T) {
+	f := newFixture(t, either, map[string]any{})
+	nested := f.store.get()
+	nested.SetLabels(map[string]string{v1alpha1.LabelInstanceUID: "parent"})
+	f.store.put(nested)
+	if _, calls := f.applyAfterEventOf("a", f.write()); calls != 3 {
+		t.Errorf("%d calls, want one for each child", calls)
+	}
+}

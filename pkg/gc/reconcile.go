@@ -37,7 +37,8 @@ type reconciler struct {
 	providerLost bool
 	// seen are the children as the pass has read them to try another revision.
 	seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
-	// remembered are the children that no event of the pass is about.
+	// why has all events of the pass, and remembered the children that none of them is about.
+	why        trigger
 	remembered seenChildren
 	// yieldsUntil is how long the pass waits for users' writes.
 	yieldsUntil time.Time
@@ -73,6 +74,8 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	if err != nil {
 		return "", fmt.Errorf("reading the instance: %w", err)
 	}
+	var readAt time.Time
+	r.remembered, readAt = r.controller.remembered.take(r.key, versionOf(instance), r.why)
 	r.kind.put(instance)
 	r.renewThrottled()
 
@@ -116,7 +119,7 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	}
 	r.controller.observed.addChildren(r.key, applied.Seen)
 	if !r.background { // a resync would displace the active instances
-		r.controller.remembered.put(r.key, applied.Seen)
+		r.controller.remembered.put(r.key, versionOf(applied.Instance), applied.Seen, readAt)
 	}
 	r.kind.index.refers(instance.GetUID(), applied.Plan.References())
 	if applied.Contested {
@@ -210,12 +213,11 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 	if !why.background { // an event may have removed the cause of a failure
 		l.resetBackoff(key)
 	}
-	r.yieldsUntil, r.remembered = l.queue.YieldsUntil(key, why), l.remembered.take(key, l.queue.DropDelayed(key, why))
+	r.yieldsUntil, r.why = l.queue.YieldsUntil(key, why), l.queue.DropDelayed(key, why)
 	for range maxConflicts {
 		if ended, err = r.traced(ctx); !apierrors.IsConflict(err) {
 			break
 		}
-		r.remembered = nil
 	}
 	if err != nil {
 		ended = resultFailed

@@ -29,6 +29,19 @@ func TestAPassRemembersOnlyChildrenWithoutNews(t *testing.T) {
 		"a delayed change of another": {func(b *bed, _ *error) {
 			b.enqueueAfter(key, changed(versionOf(at("y", "2"))), time.Minute)
 		}, watch.Modified, "z"},
+		"a delayed event of a child with a new UID": {func(b *bed, _ *error) {
+			b.enqueueAfter(key, changed(version{"new", "2"}), time.Minute)
+		}, watch.Modified, ""},
+		"a write of another replica, whose event is late": {func(b *bed, _ *error) {
+			b.stored.mutex.Lock()
+			defer b.stored.mutex.Unlock()
+			b.stored.objects[key].SetResourceVersion("1000")
+		}, watch.Modified, ""},
+		"changes for a long time": {func(b *bed, _ *error) {
+			time.Sleep(rememberedFor * 2 / 3)
+			b.sources.tell(of, watch.Modified, at("y", "2"))
+			time.Sleep(rememberedFor * 2 / 3)
+		}, watch.Modified, ""},
 		"a resync": {func(b *bed, _ *error) { b.enqueue(key, resync) }, watch.Modified, ""},
 		"a change whose pass has failed": {func(b *bed, fail *error) {
 			*fail = errors.New("no answer")

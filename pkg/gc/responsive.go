@@ -11,7 +11,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// This file says which changes count for the throttle. A change is only delayed, never dropped: the next pass reads everything.
+// This file says which changes count for the throttle. A change is only delayed, never dropped: the next pass reads the child.
 
 // intent is what users and providers have asked of an instance. When it changes, its children are expected to.
 type intent struct {

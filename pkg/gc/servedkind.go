@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -237,7 +238,7 @@ func (k *servedKind) composed(result *compose.Result) bool {
 		k.index.refers(result.Instance.GetUID(), result.Plan.References())
 	}
 	k.controller.observed.addChildren(key, result.Seen)
-	k.controller.remembered.put(key, result.Seen)
+	k.controller.remembered.put(key, versionOf(result.Instance), result.Seen, time.Now())
 	k.controller.enqueueAtTTL(key, result)
 	program, _ := k.current()
 	made := composition(result.Instance)

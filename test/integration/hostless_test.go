@@ -79,7 +79,7 @@ func TestHostThatHangsDoesNotHoldUpLabels(t *testing.T) {
 	consumer.createRig("steady", nil)
 	bed.Host.Pause()
 	defer bed.Host.Resume()
-	changing := make(chan error)
+	changing := make(chan error, 1)
 	go func() {
 		_, err := consumer.in(rigs).Patch(t.Context(), "steady", mergePatch, []byte(`{"spec":{"text":"other"}}`), metav1.PatchOptions{})
 		changing <- err
@@ -87,8 +87,8 @@ func TestHostThatHangsDoesNotHoldUpLabels(t *testing.T) {
 	for i := range 3 {
 		consumer.patch(rigs, "steady", fmt.Sprintf(`{"metadata":{"labels":{"turn":"%d"}}}`, i))
 	}
-	if turn := consumer.get(rigs, "steady").GetLabels()["turn"]; turn != "2" {
-		t.Errorf("while the host hangs, the label is %q", turn)
+	if len(changing) > 0 {
+		t.Error("the labels have waited until the change of the spec had given up")
 	}
 	bed.Host.Resume()
 	if err := <-changing; err != nil && !apierrors.IsServiceUnavailable(err) {
