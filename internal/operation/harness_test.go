@@ -385,6 +385,7 @@ func (s *setup) set(value any, path ...string) {
 }
 
 func (s *setup) ask(value string) error {
+	s.clock.SetTime(s.clock.Now().Add(time.Microsecond)) // it orders the runs of one second
 	return s.update(func(op *unstructured.Unstructured) { v1alpha1.Annotate(op, v1alpha1.AnnotationRun, value) })
 }
 

@@ -48,6 +48,18 @@ func TestARunDeletesOnlyWhatIsStillItsOwn(t *testing.T) {
 	s.equal(s.contents(), "adopted=<nil> replaced=<nil> shared=map[a:2]")
 }
 
+func TestTheLastOfRunsWithinASecondStays(t *testing.T) {
+	s := start(t)
+	s.create(onRequest + "successfulRunsHistoryLimit: 1")
+	s.answers(returning())
+	for range 6 {
+		last := s.run(anyRun)
+		s.await("Succeeded", s.states)
+		_, err := s.controller.runs.get(s.ctx, provider, last.Name)
+		s.must(err)
+	}
+}
+
 func TestDeletionWaitsForAPlaneUnlessItIsForcedOrOrphans(t *testing.T) {
 	s := start(t)
 	s.answers(returning(job))
