@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"os"
-	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -14,35 +13,16 @@ import (
 	"go.opendefense.cloud/krop/internal/resident"
 )
 
-const (
-	// mostHeadroom is how much a small heap may grow until garbage is collected, if there is that much memory. More saves little.
-	mostHeadroom = 256 << 20
-	// headroomShare: the headroom takes at most an eighth of the memory limit.
-	headroomShare = 8
-	// mostGCPercent keeps the headroom in proportion: it is at most twice the heap. That halves Go's default cost of collecting.
-	mostGCPercent = 200
-	// smallestHeap is what Go takes for the size of a smaller heap, as at the start.
-	smallestHeap = 4 << 20
-	// The process is idle if it allocates less than idleBytes in an idleInterval. That is about what one create takes.
-	idleInterval, idleBytes = 5 * time.Second, 2 << 20
-)
+// The process is idle if it allocates less than idleBytes in an idleInterval. That is about what one create takes.
+const idleInterval, idleBytes = 5 * time.Second, 2 << 20
 
-// tuneCollector gives Go's garbage collector a target that follows from the heap's size and from the memory limit of the container, or
-// else from the machine's memory. By default, Go collects whenever the heap has doubled. krop's heap is small, and requests fill it
-// several times a second. The variables GOMEMLIMIT and GOGC take precedence.
+// tuneCollector tells Go's garbage collector the memory limit of the container, or else the machine's memory, and has it return memory
+// after a burst. The variables GOMEMLIMIT and GOGC take precedence.
 func tuneCollector(ctx context.Context) {
-	limit, err := memlimit.Set(memlimit.WithProvider(memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)))
+	_, err := memlimit.Set(memlimit.WithProvider(memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)))
 	if err == nil && os.Getenv("GOGC") == "" {
-		keepHeadroom(min(mostHeadroom, uint64(limit)/headroomShare))
 		go releaseWhenIdle(ctx, readHeap, debug.FreeOSMemory)
 	}
-}
-
-// keepHeadroom lets the heap grow by its own size until the next collection, or by up to twice that within the headroom. After each
-// collection, it does so again.
-func keepHeadroom(headroom uint64) {
-	debug.SetGCPercent(int(min(mostGCPercent, max(100, 100*headroom/max(smallestHeap, readHeap().live)))))
-	runtime.AddCleanup(new([]byte), keepHeadroom, headroom) // the slice is garbage already
 }
 
 // heapBytes is what was in use at the last collection, and what was allocated since the start.
@@ -55,7 +35,7 @@ func readHeap() heapBytes {
 }
 
 // releaseWhenIdle gives the garbage of a burst back to the system, which Go would only do after minutes. A release costs a collection.
-// So it waits until as much was allocated as is in use: Go's default would have collected by then, too.
+// So it waits until as much was allocated as is in use: Go would have collected by then, too.
 func releaseWhenIdle(ctx context.Context, read func() heapBytes, release func()) {
 	var before, released heapBytes
 	for ticks := time.Tick(idleInterval); ; {

@@ -108,7 +108,7 @@ const (
 
 // asShard is how a shard reaches krop itself.
 func (b *bench) asShard() (*rest.Config, error) {
-	pair, err := b.bed.PKI().Client(pki.Client, pki.Identity{Name: "kcp-shard"})
+	pair, err := b.bed.PKI().Client(pki.Client, pki.Identity{Name: "kcp-shard", Groups: []string{"system:masters"}})
 	if err != nil {
 		return nil, err
 	}
