@@ -39,13 +39,17 @@ func besideBaseline(ctx context.Context, much size) (_ []result, err error) {
 	much.port = 0
 	return onBed(ctx, much, testbed.Options{}, func(own *bench) ([]result, error) {
 		return onBed(ctx, much, testbed.Options{Checkout: dir}, func(other *bench) ([]result, error) {
-			ctx, stop := context.WithCancel(ctx)
+			watching, stop := context.WithCancel(ctx)
 			defer stop()
 			now, older := own.newVersion("krop"), other.newVersion(much.baseline)
-			if err := errors.Join(now.prepareVersion(ctx), older.prepareVersion(ctx)); err != nil {
+			if err := errors.Join(now.prepareVersion(watching), older.prepareVersion(watching)); err != nil {
 				return nil, err
 			}
-			if err := takeTurns(ctx, much, now, older); err != nil {
+			err := takeTurns(ctx, much, now, older, (*version).oneByOne, (*version).burst, (*version).otherCreates, (*version).editAll, (*version).prune)
+			if stop(); err != nil {
+				return nil, err
+			}
+			if err := takeTurns(ctx, much, now, older, (*version).restart); err != nil {
 				return nil, err
 			}
 			return now.compareWith(older), nil
@@ -89,25 +93,20 @@ func (v *version) prepareVersion(ctx context.Context) error {
 	if err := v.bindWithoutRereads(ctx); err != nil {
 		return err
 	}
-	return v.warmUp(ctx)
+	return errors.Join(v.warmUp(ctx), v.calm(ctx))
 }
 
-// takeTurns changes who goes first from round to round. Restarts come last, since they end the watches.
-func takeTurns(ctx context.Context, much size, first, second *version) error {
-	steps := []func(*version, context.Context, size, int) error{
-		(*version).oneByOne, (*version).burst, (*version).otherCreates, (*version).editAll, (*version).prune,
-	}
-	for _, steps := range [][]func(*version, context.Context, size, int) error{steps, {(*version).restart}} {
-		for round := range much.rounds {
-			for _, step := range steps {
-				for _, v := range []*version{first, second} {
-					if err := errors.Join(first.calm(ctx), second.calm(ctx), step(v, ctx, much, round)); err != nil {
-						return err
-					}
+// takeTurns gives each its turn at each step. Who goes first changes from round to round.
+func takeTurns(ctx context.Context, much size, first, second *version, steps ...func(*version, context.Context, size, int) error) error {
+	for round := range much.rounds {
+		for _, step := range steps {
+			for _, v := range []*version{first, second} {
+				if err := errors.Join(step(v, ctx, much, round), v.calm(ctx)); err != nil {
+					return err
 				}
 			}
-			first, second = second, first
 		}
+		first, second = second, first
 	}
 	return nil
 }
