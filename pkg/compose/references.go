@@ -43,7 +43,11 @@ func (w *work) plan(ctx context.Context) *engine.Plan {
 // they may determine further objects to read. It reads each object once. Then it does the same with calls of the pipeline.
 func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 	for {
-		plan := w.request.Program.PlanWith(w.request.Instance, w.request.Consumer, w.planInput())
+		input := w.planInput()
+		if w.dryRun { // a flood of requests would keep the CPU busy for minutes after their clients have left
+			input.Abandoned = func() bool { return ctx.Err() != nil }
+		}
+		plan := w.request.Program.PlanWith(w.request.Instance, w.request.Consumer, input)
 		w.request.host = plan.Host
 		unread, references := w.unread(plan)
 		if len(unread) == 0 {

@@ -28,6 +28,8 @@ type PlanInput struct {
 	Adoptions map[string]Adoption
 	// Status has the author's status fields that functions get instead of the stored ones; nil for the stored ones.
 	Status map[string]any
+	// Abandoned says whether nobody waits for the plan any more. Costly expressions then fail as if no CPU were free. May be nil.
+	Abandoned func() bool
 	// AcceptEmpty says that somebody has asked for an answer without objects. Otherwise, such an answer is an error while the
 	// instance has produced children.
 	AcceptEmpty bool

@@ -37,6 +37,9 @@ func (p *Program) PlanWith(instance *unstructured.Unstructured, consumer logical
 	return plan
 }
 
+// abandonable is an Evaluation that can end early.
+type abandonable interface{ StopIf(abandoned func() bool) }
+
 // plan visits all nodes. If override isn't nil, the pipeline fails with it. The production is nil without a pipeline.
 func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalcluster.Name, input PlanInput, override error) (*Plan, *production) {
 	plan := &Plan{Nodes: make([]NodePlan, len(p.Nodes)), observed: input.Observed}
@@ -44,6 +47,9 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 		plan.Nodes[i].Node, plan.Nodes[i].DeletionPolicy = &p.Nodes[i], p.deletionPolicy(&p.Nodes[i], instance)
 	}
 	plan.evaluation = p.Graph.Start(withConsumer(instance, consumer))
+	if evaluation, ok := plan.evaluation.(abandonable); ok {
+		evaluation.StopIf(input.Abandoned)
+	}
 	plan.Host, plan.HostError = p.chooseHost(plan.evaluation, instance)
 	planner := &planner{
 		host:       plan.Host,

@@ -45,7 +45,12 @@ func besideBaseline(ctx context.Context, much size) (_ []result, err error) {
 			if err := errors.Join(now.prepareVersion(watching), older.prepareVersion(watching)); err != nil {
 				return nil, err
 			}
-			err := takeTurns(ctx, much, now, older, (*version).oneByOne, (*version).burst, (*version).otherCreates, (*version).editAll, (*version).prune)
+			quick := much // a collection of kcp's garbage spoils a turn, so there are many
+			quick.rounds, quick.compared = turns, much.operations
+			err := takeTurns(ctx, quick, now, older, (*version).oneByOne, (*version).otherCreates)
+			if err == nil {
+				err = takeTurns(ctx, much, now, older, (*version).burst, (*version).editAll, (*version).prune)
+			}
 			if stop(); err != nil {
 				return nil, err
 			}

@@ -248,6 +248,17 @@ func TestThePlanAsAWholeIsBounded(t *testing.T) {
 	}
 }
 
+func TestAnAbandonedPlanTakesNoFurtherTurn(t *testing.T) {
+	program, turns := oneExpression(t, "string(lists.range(200).all(a, lists.range(200).all(b, a + b >= 0)))", nil), 0
+	plan := program.PlanWith(oneInstance(nil), "c", engine.PlanInput{Abandoned: func() bool { turns++; return turns > 2 }})
+	if node := plan.Nodes[0]; node.Outcome != engine.Failed || !budget.IsBusy(node.Err) || turns != 3 {
+		t.Errorf("got %s, %v after %d turns", node.Outcome, node.Err, turns)
+	}
+	if node := program.Plan(oneInstance(nil), "c", nil, nil).Nodes[0]; node.Outcome != engine.Desired {
+		t.Errorf("with somebody who waits: %s, %v", node.Outcome, node.Err)
+	}
+}
+
 // TestMeteredExpressionsGiveTheSame compares expressions over all libraries with what CEL makes of
 // them when nothing is counted.
 func TestMeteredExpressionsGiveTheSame(t *testing.T) {

@@ -101,6 +101,9 @@ func (g *compiledGraph) Start(instance *unstructured.Unstructured) engine.Evalua
 	}
 }
 
+// StopIf takes engine.PlanInput.Abandoned.
+func (ev *evaluation) StopIf(abandoned func() bool) { ev.meter.abandoned = abandoned }
+
 // withoutStatus is what expressions see of the instance: they may not depend on what they make.
 func withoutStatus(object map[string]any) map[string]any {
 	out := make(map[string]any, len(object))

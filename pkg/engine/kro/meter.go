@@ -41,6 +41,8 @@ type meter struct {
 	calls int
 	// stopped is why spend has stopped an expression.
 	stopped error
+	// abandoned is asked before each CPU slot; may be nil.
+	abandoned func() bool
 }
 
 func newMeter(limits Limits, tenant string) meter {
@@ -117,6 +119,9 @@ func (m *meter) renewSlot() error {
 	defer m.start()
 	if err := m.checkTime(); err != nil {
 		return err
+	}
+	if m.abandoned != nil && m.abandoned() {
+		return m.limits.More(budget.CPUSeconds)
 	}
 	m.untilSlot = slotCost
 	var err error
