@@ -19,7 +19,7 @@ import (
 const archiveFolder = "krop"
 
 // manual is what an archive has of the checkout: the docs of its version, and what they link to.
-var manual = []string{"CHANGELOG.md", "LICENSE", "README.md", "SECURITY.md", "docs", "examples", "schemas"}
+var manual = []string{"CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "charts", "docs", "examples", "schemas"}
 
 // release writes the files that are published.
 type release struct {

@@ -55,7 +55,7 @@ func TestATakenNameIsNotBlamedOnWhatTheChildReads(t *testing.T) {
 			{ID: "map", ResourceID: "map", Kind: "ConfigMap", State: v1alpha1.StateFailed, Health: graph.Unhealthy, Reason: v1alpha1.ReasonNameTaken, Message: "taken"},
 		},
 		Edges: []graph.Edge{{From: "net", To: "map"}},
-	}, "Correct the instance, so that")
+	}, "If the instance is the cause")
 }
 
 func TestAProducedResourceFollowsWhatThePipelineReads(t *testing.T) {

@@ -40,7 +40,7 @@ func adviseFailure(instance Instance, owner *Graph, node Node) *Advice {
 	case len(sources) > 0 && node.Reason != v1alpha1.ReasonNameTaken: // a name is rarely read from another child
 		return &Advice{Text: "The rejected value comes from the instance, or from " + listed(sources) + ". To correct the instance:", Command: instance.edit()}
 	default:
-		return &Advice{Text: "Correct the instance, so that the API of this object accepts it:", Command: instance.edit()}
+		return &Advice{Text: "If the instance is the cause, correct it:", Command: instance.edit()}
 	}
 }
 

@@ -75,7 +75,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of reconciliations fail"
           description: Instances aren't brought up to date, or aren't deleted. krop tries again.
-          action: Read the conditions of the instances that krop check lists.
+          action: Tell the providers whose blueprints have InstancesHealthy False. With -v=2, krop logs "pass failed" for each instance.
       - alert: KropReconciliationsLate
         expr: max(krop_gc_queue_oldest_seconds) > 300
         for: 15m
