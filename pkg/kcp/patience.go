@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/endpoints/request"
 
+	"go.opendefense.cloud/krop/internal/bindwait"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -111,6 +112,7 @@ func (c *completeReads) untilComplete(ctx context.Context, resource schema.Group
 			return err
 		case errors.Is(err, errWatchBehind) || !c.isApplied(resource):
 			c.bindings.hurry(c.export)
+			bindwait.Note(ctx)
 			err, lastPending = claimPending{err}, time.Now()
 		case time.Since(lastPending) > labelPatience:
 			return err

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/client-go/tools/cache"
 
+	"go.opendefense.cloud/krop/internal/bindwait"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -66,7 +67,11 @@ func firstRequest(t *testing.T, serves, applies time.Duration) (err error) {
 		if bound, known := b.Bound(ctx, testExport, "consumer1"); !bound || !known {
 			t.Fatalf("bound %t, known %t", bound, known)
 		}
+		ctx, hasWaited := bindwait.Track(ctx)
 		_, err = b.Complete(slow, testExport, "consumer1").List(ctx, configMapsV1, "", labels.Everything(), 1)
+		if want := applies > serves; hasWaited() != want {
+			t.Errorf("the write is told that it has waited: %t, want %t", hasWaited(), want)
+		}
 	})
 	return err
 }

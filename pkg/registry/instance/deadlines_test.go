@@ -14,6 +14,7 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/bindwait"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -72,6 +73,36 @@ func TestAWriteThatWaitsForAnotherIsAnswered(t *testing.T) {
 	defer unlock()
 	if _, err := s.main.Create(s.ctx, widget("one"), rest.ValidateAllObjectFunc, &metav1.CreateOptions{}); !apierrors.IsTimeout(err) {
 		t.Errorf("got %v, want a timeout", err)
+	}
+}
+
+func TestAWriteWhoseTimeWentIntoANewBindingIsToldToTryAgain(t *testing.T) {
+	for name, test := range map[string]struct{ waits, runsOut, want bool }{
+		"it has waited and has no time left": {true, true, true},
+		"a plane hangs":                      {false, true, false},
+		"it has waited and is invalid":       {true, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			timeout := time.Minute
+			if test.runsOut {
+				timeout = 200 * time.Millisecond
+			}
+			s := startWith(t, timeout)
+			s.composer.slow = func(ctx context.Context) error {
+				if test.waits {
+					bindwait.Note(ctx)
+				}
+				if !test.runsOut {
+					return apierrors.NewBadRequest("invalid")
+				}
+				<-ctx.Done()
+				return registry.Unavailable("the quotas can't be read now", ctx.Err())
+			}
+			_, err := s.main.Create(s.ctx, widget("one"), rest.ValidateAllObjectFunc, &metav1.CreateOptions{})
+			if _, retries := apierrors.SuggestsClientDelay(err); err == nil || retries != test.want {
+				t.Errorf("got %v, Retry-After: %t", err, retries)
+			}
+		})
 	}
 }
 

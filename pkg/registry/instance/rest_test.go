@@ -246,7 +246,8 @@ type scripted struct {
 	storedAtApply       *unstructured.Unstructured
 	preflightDeadlines  []time.Time
 	applyDeadline       time.Time
-	meanwhile           func() // happens once, between preflight and storing
+	meanwhile           func()                      // happens once, between preflight and storing
+	slow                func(context.Context) error // is all of preflight, if it is set
 	records             *registry.Records
 }
 
@@ -259,6 +260,9 @@ func (c *scripted) Preflight(ctx context.Context, request compose.Request) (*com
 		meanwhile()
 	}
 	c.lastName = request.Instance.GetName()
+	if c.slow != nil {
+		return nil, c.slow(ctx)
+	}
 	if c.refuse != nil {
 		return nil, c.refuse
 	}

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apiserver/pkg/util/dryrun"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/bindwait"
 	"go.opendefense.cloud/krop/internal/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -264,6 +265,16 @@ func (w *write) prepare(ctx context.Context, instance, old *unstructured.Unstruc
 	}
 	ctx, cancel := w.within(ctx, w.config.Timeout-min(applyReserve, w.config.Timeout/4))
 	defer cancel()
+	ctx, hasWaited := bindwait.Track(ctx)
+	err := w.preflight(ctx, instance, old)
+	if err != nil && ctx.Err() != nil && hasWaited() { // no plane is to blame, and the next attempt has all of its time
+		return registry.TryAgain("the time for this write has run out, since kcp was still applying the claims of the APIBinding")
+	}
+	return err
+}
+
+// preflight makes the checks that ask planes. If they pass, it completes the instance.
+func (w *write) preflight(ctx context.Context, instance, old *unstructured.Unstructured) error {
 	if old == nil {
 		if err := w.checkNew(ctx, instance); err != nil {
 			return err
