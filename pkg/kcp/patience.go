@@ -113,12 +113,12 @@ func (c *completeReads) untilComplete(ctx context.Context, resource schema.Group
 		case errors.Is(err, errWatchBehind) || !c.isApplied(resource):
 			c.bindings.hurry(c.export)
 			bindwait.Note(ctx)
-			err, lastPending = claimPending{err}, time.Now()
+			lastPending = time.Now()
 		case time.Since(lastPending) > labelPatience:
 			return err
 		}
 		if !sleep(ctx, delay()) {
-			return err
+			return claimPending{err}
 		}
 	}
 }

@@ -77,26 +77,24 @@ func TestAWriteThatWaitsForAnotherIsAnswered(t *testing.T) {
 }
 
 func TestAWriteWhoseTimeWentIntoANewBindingIsToldToTryAgain(t *testing.T) {
-	for name, test := range map[string]struct{ waits, runsOut, want bool }{
-		"it has waited and has no time left": {true, true, true},
-		"a plane hangs":                      {false, true, false},
-		"it has waited and is invalid":       {true, false, false},
+	unread := registry.Unavailable("the quotas can't be read now", context.DeadlineExceeded)
+	for name, test := range map[string]struct {
+		waits   bool
+		failure error
+		want    bool
+	}{
+		"it has waited":                {true, unread, true},
+		"a plane hangs":                {false, unread, false},
+		"it has waited and is invalid": {true, apierrors.NewBadRequest("invalid"), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			timeout := time.Minute
-			if test.runsOut {
-				timeout = 200 * time.Millisecond
-			}
-			s := startWith(t, timeout)
+			s := startWith(t, time.Second)
 			s.composer.slow = func(ctx context.Context) error {
 				if test.waits {
 					bindwait.Note(ctx)
 				}
-				if !test.runsOut {
-					return apierrors.NewBadRequest("invalid")
-				}
 				<-ctx.Done()
-				return registry.Unavailable("the quotas can't be read now", ctx.Err())
+				return test.failure
 			}
 			_, err := s.main.Create(s.ctx, widget("one"), rest.ValidateAllObjectFunc, &metav1.CreateOptions{})
 			if _, retries := apierrors.SuggestsClientDelay(err); err == nil || retries != test.want {

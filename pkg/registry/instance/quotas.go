@@ -3,6 +3,7 @@ package instance
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	corev1 "k8s.io/api/core/v1"
@@ -24,6 +25,9 @@ type Quotas interface {
 
 // maxQuotas is how many quotas of a namespace krop reads. Kubernetes has no limit, and nobody needs more than a few.
 const maxQuotas = 100
+
+// sharePatience is how long a create waits for another one's read. Then it reads by itself, and learns what that one waits for.
+const sharePatience = 2 * time.Second
 
 // PlaneQuotas reads quotas through the consumer's plane, and remembers them for as long as namespaces. Safe for concurrent use.
 type PlaneQuotas struct {
@@ -48,12 +52,11 @@ func (q *PlaneQuotas) In(ctx context.Context, export v1alpha1.ExportKey, consume
 		return nil, nil
 	}
 	key := v1alpha1.InstanceKey{Export: export, Cluster: consumer, Name: namespace}
-	unseen := fmt.Sprintf("the quotas of namespace %q can't be read now", namespace)
-	unlock, err := q.reading.Lock(ctx, key)
-	if err != nil {
-		return nil, registry.Unavailable(unseen, err)
+	sharing, cancel := context.WithTimeout(ctx, sharePatience)
+	defer cancel()
+	if unlock, err := q.reading.Lock(sharing, key); err == nil {
+		defer unlock()
 	}
-	defer unlock()
 	if found, ok := q.known.Get(key); ok {
 		return copied(found.([]corev1.ResourceQuota)), nil
 	}
@@ -62,7 +65,7 @@ func (q *PlaneQuotas) In(ctx context.Context, export v1alpha1.ExportKey, consume
 		return nil, nil
 	}
 	if err != nil {
-		return nil, registry.Unavailable(unseen, err)
+		return nil, registry.Unavailable(fmt.Sprintf("the quotas of namespace %q can't be read now", namespace), err)
 	}
 	q.known.Add(key, quotas, namespaceMemory)
 	return copied(quotas), nil

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/bindwait"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry/instance"
@@ -36,6 +37,40 @@ func (s *slowQuotas) List(context.Context, schema.GroupVersionResource, string, 
 	s.lists.Add(1)
 	time.Sleep(time.Second)
 	return []*unstructured.Unstructured{{Object: map[string]any{}}}, nil
+}
+
+// pendingQuotas is a workspace in which kcp never applies the claim.
+type pendingQuotas struct{ slowQuotas }
+
+func (p *pendingQuotas) For(context.Context, v1alpha1.Target, v1alpha1.ExportKey, logicalcluster.Name) (plane.Plane, error) {
+	return p, nil
+}
+
+func (*pendingQuotas) List(ctx context.Context, _ schema.GroupVersionResource, _ string, _ labels.Selector, _ int) ([]*unstructured.Unstructured, error) {
+	if ctx.Err() == nil {
+		bindwait.Note(ctx)
+	}
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestAllCreatesLearnThatTheClaimOnQuotasIsPending(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		workspace := &pendingQuotas{}
+		quotas := instance.NewPlaneQuotas(workspace, workspace)
+		var creates sync.WaitGroup
+		for range 3 {
+			creates.Go(func() {
+				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+				defer cancel()
+				ctx, hasWaited := bindwait.Track(ctx)
+				if _, err := quotas.In(ctx, export, consumer, "one"); err == nil || !hasWaited() {
+					t.Errorf("got %v, and has waited: %t", err, hasWaited())
+				}
+			})
+		}
+		creates.Wait()
+	})
 }
 
 func TestCreatesThatComeTogetherShareOneReadOfTheQuotas(t *testing.T) {

@@ -267,8 +267,9 @@ func (w *write) prepare(ctx context.Context, instance, old *unstructured.Unstruc
 	defer cancel()
 	ctx, hasWaited := bindwait.Track(ctx)
 	err := w.preflight(ctx, instance, old)
-	if err != nil && ctx.Err() != nil && hasWaited() { // no plane is to blame, and the next attempt has all of its time
-		return registry.TryAgain("the time for this write has run out, since kcp was still applying the claims of the APIBinding")
+	var answer apierrors.APIStatus
+	if plane.IsTransient(err) && errors.As(err, &answer) && ctx.Err() != nil && hasWaited() { // the next attempt has all of its time
+		return registry.TryAgain(answer.Status().Message + "; part of the time went into waiting for the claims of the APIBinding")
 	}
 	return err
 }
