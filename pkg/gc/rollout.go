@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -43,6 +44,9 @@ func (r *reconciler) tryRevision(ctx context.Context, instance *unstructured.Uns
 	if rejected == nil {
 		r.seen = tried.Seen
 		r.renewPrevious(trying, kept, instance)
+		if r.Previous = r.Previous.DeepCopy(); r.Previous != nil {
+			r.Previous.Until = new(metav1.Now().Rfc3339Copy())
+		}
 		return nil, nil
 	}
 	var why *compose.Rejection

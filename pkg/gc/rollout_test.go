@@ -127,7 +127,7 @@ func TestAnInstanceIsNotJudgedByItsStatusFromAnOutage(t *testing.T) {
 			run(t, b.InstanceController)
 			b.Serve(testExport, registry.NewPrograms(testProgram("v2"), nil, earlier{testProgram("v1")}), b.stored)
 			eventually(t, "the instance is moved", func() bool { return moved.Load() != nil })
-			if got := moved.Load(); got.Program.Revision != 2 || got.Previous.Ready != test.wasReady {
+			if got := moved.Load(); got.Program.Revision != 2 || got.Previous.Ready != test.wasReady || got.Previous.Until == nil {
 				t.Errorf("it gets revision %d after %+v", got.Program.Revision, got.Previous)
 			}
 		})

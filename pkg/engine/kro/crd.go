@@ -169,14 +169,16 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 				Properties: map[string]apiextensionsv1.JSONSchemaProps{
 					"revision": describedInteger("The revision that it had."),
 					"ready":    {Type: "boolean", Description: "Whether it was ready."},
+					"until":    {Type: "string", Format: "date-time", Description: "When the rollout has moved it."},
 				},
 			},
 			"rejected": {
 				Type: "object", Description: "A revision that the instance could not get.", Required: []string{"revision", "message"},
 				Properties: map[string]apiextensionsv1.JSONSchemaProps{
-					"revision": describedInteger("The revision that was rejected."),
-					"message":  describedString("Why it was rejected."),
-					"local":    {Type: "boolean", Description: "Whether only something in the instance's workspace is in the way, such as a quota or an existing object."},
+					"revision":  describedInteger("The revision that was rejected."),
+					"message":   describedString("Why it was rejected."),
+					"local":     {Type: "boolean", Description: "Whether only something in the instance's workspace is in the way, such as a quota or an existing object."},
+					"temporary": {Type: "boolean", Description: "Whether the reason may go away, so that krop tries again."},
 				},
 			},
 			"resources":  resources,

@@ -179,8 +179,9 @@ func nextPosition(next *v1alpha1.RolloutStatus, queue []Instance, steps []step) 
 // that only waits for the end of an outage comes last, and doesn't count while the rollout is paused.
 func failureIn(next *v1alpha1.RolloutStatus, reached []Instance, in Situation) (failed *v1alpha1.FailedConsumer, isTemporary bool) {
 	timeout := settingsOf(in.Settings).stepTimeout
-	isLate := !in.Now.Before(deadline(next, timeout, in.Since))
+	stepEnds := deadline(next, timeout, in.Since)
 	for _, i := range reached {
+		isLate := !in.Now.Before(stepEnds) && !in.Now.Before(movedAt(next, i).Add(timeout))
 		switch problem := problemOf(next, i, timeout, isLate); {
 		case problem == "":
 		case !isInOutage(next, i):
@@ -190,6 +191,14 @@ func failureIn(next *v1alpha1.RolloutStatus, reached []Instance, in Situation) (
 		}
 	}
 	return failed, failed != nil
+}
+
+// movedAt is when the rollout has moved an instance; zero if it hasn't. In a step with thousands, that may be after the step's timeout.
+func movedAt(next *v1alpha1.RolloutStatus, i Instance) time.Time {
+	if before := i.Composition.Previous; before != nil && before.Until != nil && i.Composition.GraphRevision >= next.Revision {
+		return before.Until.Time
+	}
+	return time.Time{}
 }
 
 // isInOutage says whether a step only waits for an instance because a function or a plane doesn't answer.

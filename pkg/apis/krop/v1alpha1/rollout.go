@@ -186,6 +186,11 @@ type PreviousRevision struct {
 	// ready says that it was ready, so that it has to be ready with its present revision. If its spec is changed while it is, the
 	// revision has passed, and this is false.
 	Ready bool `json:"ready,omitempty"`
+
+	// until is when the rollout has moved it. It is absent if its user has.
+	//
+	// +optional
+	Until *metav1.Time `json:"until,omitempty"`
 }
 
 // RejectedRevision is a revision that an instance could not get.
