@@ -2,15 +2,14 @@ package gc
 
 import "go.opendefense.cloud/krop/pkg/compose"
 
-// yieldShare: passes yield for a quarter of the time that a step of a rollout may take. The rest is left for the instances to become
-// ready, however many requests other tenants send.
-const yieldShare = 4
+// yieldShare: passes yield for half of the resync period. So a resync keeps up, however many requests tenants send.
+const yieldShare = 2
 
 // patientResync is the trigger of passes that come by the hundred and that no consumer waits for: those of a rollout and of the
 // periodic resync. They yield to requests.
 func (k *servedKind) patientResync() trigger {
 	why := resync
-	why.patience = k.controller.config.StepTimeout(k.export) / yieldShare
+	why.patience = k.controller.config.Resync / yieldShare
 	return why
 }
 
