@@ -35,8 +35,8 @@ const (
 	// reconcileTimeout bounds one reconciliation, so that a workspace that hangs can't keep a worker from the blueprints of
 	// others. Building storage may take 30 s of it.
 	reconcileTimeout = time.Minute
-	// overduePause is the pause before another look at a rollout whose step has timed out, although no instance is broken: krop could not
-	// move an instance yet.
+	// overduePause is the pause before another look at a rollout whose step has timed out, although it has not stopped: krop
+	// is still moving instances, and each has its own time.
 	overduePause = 10 * time.Second
 	// defaultResync bounds how long a change can matter that krop has not noticed.
 	defaultResync = 10 * time.Minute
@@ -58,6 +58,8 @@ type Reconciler interface {
 	Reconcile(ctx context.Context, key v1alpha1.InstanceKey) (exists bool, err error)
 	// RollOut only moves the rollout of a blueprint on. After an error, the controller tries again.
 	RollOut(ctx context.Context, key v1alpha1.InstanceKey) error
+	// FollowRollout lets instances be moved as the stored state of a rollout says. After an error, the controller tries again.
+	FollowRollout(ctx context.Context, key v1alpha1.InstanceKey) error
 	// StepEnds is the time until a step of a blueprint's rollout times out; false if nothing can time out.
 	StepEnds(key v1alpha1.InstanceKey) (after time.Duration, ok bool)
 	// Uses says whether a change of the group's kinds on a plane may change how a blueprint compiles. An empty group stands for all.
@@ -178,27 +180,31 @@ func (c *Controller) finish(ctx context.Context, key v1alpha1.InstanceKey, exist
 // rollOut moves rollouts on until the controller ends.
 func (c *Controller) rollOut(ctx context.Context) {
 	for {
-		key, stopped := c.queue.rollouts.Get()
+		task, stopped := c.queue.rollouts.Get()
 		if stopped {
 			return
 		}
-		if err := safely(ctx, key, c.reconciler.RollOut); err != nil && ctx.Err() == nil {
+		key, do := task.key, c.reconciler.RollOut
+		if task.onlyFollows {
+			do = c.reconciler.FollowRollout
+		}
+		if err := safely(ctx, key, do); err != nil && ctx.Err() == nil {
 			klog.FromContext(ctx).V(2).Info("rollout is tried again", "cluster", key.Cluster, "blueprint", key.Name, "err", err)
-			c.queue.rollouts.AddRateLimited(key)
+			c.queue.rollouts.AddRateLimited(task)
 		} else {
-			c.queue.rollouts.Forget(key)
+			c.queue.rollouts.Forget(task)
 			c.awaitStep(key)
 		}
-		c.queue.rollouts.Done(key)
+		c.queue.rollouts.Done(task)
 	}
 }
 
 // awaitStep looks at a rollout again when its present step times out.
 func (c *Controller) awaitStep(key v1alpha1.InstanceKey) {
 	if after, ok := c.reconciler.StepEnds(key); ok && after > 0 {
-		c.queue.rollouts.AddAfter(key, after)
+		c.queue.RollOutAfter(key, after)
 	} else if ok {
-		c.queue.rollouts.AddAfter(key, overduePause)
+		c.queue.RollOutAfter(key, overduePause)
 	}
 }
 

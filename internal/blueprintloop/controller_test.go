@@ -31,6 +31,10 @@ func (c calls) add(what string, key v1alpha1.InstanceKey) error {
 	return nil
 }
 
+func (c calls) FollowRollout(_ context.Context, key v1alpha1.InstanceKey) error {
+	return c.add("follow", key)
+}
+
 func (calls) Expect(*unstructured.Unstructured)                       {}
 func (calls) Listed()                                                 {}
 func (calls) Loaded()                                                 {}
@@ -103,7 +107,7 @@ func TestChangesOfAStoredBlueprintReachTheReconciler(t *testing.T) {
 		changes.Modify(version("2", 2))
 		made.want(t, "reconcile provider/widgets")
 		changes.Modify(version("3", 2))
-		made.want(t, "roll out provider/widgets")
+		made.want(t, "follow provider/widgets")
 		changes.Action(watch.Bookmark, version("4", 0))
 		made.want(t)
 		changes.Delete(version("5", 2))

@@ -36,7 +36,7 @@ func (e events) Put(blueprint Stored) {
 	e.watchHost(e.running, blueprint.Key, blueprint.Object)
 	e.count(blueprint.Key, blueprint.Object)
 	if e.onlyRollsOut(blueprint.Key, blueprint.Object) {
-		e.queue.rollouts.Add(blueprint.Key)
+		e.queue.rollouts.Add(rolloutTask{key: blueprint.Key, onlyFollows: true})
 	} else {
 		e.queue.blueprints.Add(blueprint.Key)
 	}

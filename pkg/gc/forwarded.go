@@ -169,6 +169,10 @@ func (f blueprintFuncs) RollOut(ctx context.Context, key v1alpha1.InstanceKey) e
 	return f.of.RollOut(ctx, key)
 }
 
+func (f blueprintFuncs) FollowRollout(ctx context.Context, key v1alpha1.InstanceKey) error {
+	return f.RollOut(ctx, key)
+}
+
 func (f blueprintFuncs) StepEnds(key v1alpha1.InstanceKey) (time.Duration, bool) {
 	if f.of.StepEnds == nil {
 		return 0, false

@@ -155,7 +155,11 @@ func queueOf(next *v1alpha1.RolloutStatus, instances []Instance) []Instance {
 		return !i.Choice.follows(next.Strategy) || i.AwaitsClaim || i.Paused || hasFailed(next, i.Consumer) ||
 			isRejected(next, i) && i.Composition.Rejected.Local || i.Composition.GraphRevision >= next.Revision && i.Composition.Previous == nil
 	})
-	slices.SortFunc(queue, func(a, b Instance) int { return cmp.Compare(position(next, a.UID), position(next, b.UID)) })
+	at := make(map[types.UID]int64, len(queue))
+	for _, i := range queue {
+		at[i.UID] = position(next, i.UID)
+	}
+	slices.SortFunc(queue, func(a, b Instance) int { return cmp.Compare(at[a.UID], at[b.UID]) })
 	return queue
 }
 

@@ -26,9 +26,7 @@ func (r *Reconciler) RollOut(ctx context.Context, key v1alpha1.InstanceKey) erro
 	}
 	defer unlock()
 	served, ok := r.Catalog.Lookup(exportOf(blueprint))
-	isCurrent := ok && served.Blueprint() == blueprint.Name && served.Program.Revision == blueprint.Status.Revision &&
-		blueprint.Status.ObservedGeneration == blueprint.Generation
-	if !isCurrent || blueprint.DeletionTimestamp != nil || v1alpha1.PausedBy(blueprint) != "" {
+	if !ok || !mayRollOut(served, blueprint) {
 		return nil
 	}
 	revisions, err := r.Revisions.List(ctx, key)
@@ -45,6 +43,26 @@ func (r *Reconciler) RollOut(ctx context.Context, key v1alpha1.InstanceKey) erro
 	})
 }
 
+// FollowRollout lets the controller move instances as the stored state of the rollout says, which another replica may have stored. It
+// reads no instance.
+func (r *Reconciler) FollowRollout(ctx context.Context, key v1alpha1.InstanceKey) error {
+	blueprint, unlock, err := r.lockStored(ctx, key)
+	if blueprint == nil {
+		return err
+	}
+	defer unlock()
+	if served, ok := r.Catalog.Lookup(exportOf(blueprint)); !ok || !mayRollOut(served, blueprint) {
+		return nil
+	}
+	return r.follow(blueprint)
+}
+
+// mayRollOut says whether a blueprint is served as it is stored, and is neither paused nor being deleted.
+func mayRollOut(served *registry.Served, blueprint *v1alpha1.ResourceGraphDefinition) bool {
+	return served.Blueprint() == blueprint.Name && served.Program.Revision == blueprint.Status.Revision &&
+		blueprint.Status.ObservedGeneration == blueprint.Generation && blueprint.DeletionTimestamp == nil && v1alpha1.PausedBy(blueprint) == ""
+}
+
 // rollOut stores the next state of the blueprint's rollout with the rest of its status. Then the controller moves the instances that
 // may be moved in that state.
 func (r *Reconciler) rollOut(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, now rollout.Situation) error {
@@ -55,11 +73,15 @@ func (r *Reconciler) rollOut(ctx context.Context, blueprint *v1alpha1.ResourceGr
 	if err != nil {
 		return err
 	}
+	return r.follow(blueprint)
+}
+
+func (r *Reconciler) follow(blueprint *v1alpha1.ResourceGraphDefinition) error {
 	served, ok := r.Catalog.Lookup(exportOf(blueprint))
 	if !ok {
 		return nil
 	}
-	served.Programs.SetRollout(blueprint.Status.Rollout)
+	served.Programs.SetRollout(rolloutOf(blueprint))
 	return r.Controller.Serve(served.Export, served.Programs, served.Records)
 }
 

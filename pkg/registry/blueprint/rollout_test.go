@@ -45,6 +45,9 @@ func TestARolloutMovesOnWithoutAskingKcp(t *testing.T) {
 
 	published := s.publisher.published
 	record(ready(map[string]any{"graphRevision": int64(2), "previous": map[string]any{"revision": int64(1), "ready": true}}))
+	if err := s.reconciler.FollowRollout(t.Context(), key); err != nil || s.get(t).Status.Rollout.State != v1alpha1.RolloutProgressing {
+		t.Fatalf("following the rollout has counted the instances, or failed: %v", err)
+	}
 	if err := s.reconciler.RollOut(t.Context(), key); err != nil {
 		t.Fatal(err)
 	}
