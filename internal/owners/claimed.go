@@ -41,6 +41,7 @@ func (c *Collector) propagateToKind(ctx context.Context, in v1alpha1.InstanceKey
 		return err
 	}
 	if p.policy == metav1.DeletePropagationBackground { // kcp deletes what is missed
+		p.selector = "!" + v1alpha1.LabelInstanceUID // children may be most objects, and their instances would create them again
 		return p.run(ctx)
 	}
 	at, err := c.config.Planes.For(ctx, v1alpha1.TargetConsumer, in.Export, in.Cluster)
@@ -57,6 +58,7 @@ type propagation struct {
 	namespace string
 	deleted   sets.Set[types.UID]
 	policy    metav1.DeletionPropagation
+	selector  string
 
 	going []ownedObject
 }
@@ -67,7 +69,7 @@ func (p *propagation) run(ctx context.Context) error {
 		return plane.CompleteList(p.objects.Namespace(p.namespace).List(ctx, options))
 	})
 	var failure error
-	err := pages.EachListItemWithAlloc(ctx, metav1.ListOptions{}, func(item runtime.Object) error {
+	err := pages.EachListItemWithAlloc(ctx, metav1.ListOptions{LabelSelector: p.selector}, func(item runtime.Object) error {
 		if err := p.handle(ctx, item.(*metav1.PartialObjectMetadata)); err != nil && !plane.IsGone(err) {
 			failure = err
 		}

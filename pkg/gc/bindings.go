@@ -160,7 +160,7 @@ func (k *servedKind) readBindings(ctx context.Context, consumers sets.Set[logica
 			continue
 		}
 		lasts, holds := lasting[consumer]
-		if lasts || !holds && len(of) == 0 && len(k.index.in(consumer)) == 0 {
+		if lasts || !holds && len(of) == 0 && !k.index.hasInstancesIn(consumer) {
 			err = errors.Join(err, k.unbindings.forget(ctx, seen[consumer]))
 		}
 		cause := seen[consumer].cause()

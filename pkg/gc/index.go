@@ -28,6 +28,7 @@ type index struct {
 	mutex     sync.RWMutex
 	instances map[types.UID]*indexed
 	consumers map[logicalcluster.Name]sets.Set[types.UID]
+	named     map[v1alpha1.InstanceKey][]types.UID // several while events of a name that was used again are late
 	usages    map[string]*usage
 	referrers map[location]sets.Set[types.UID]
 	closed    bool // the metrics don't have its instances any more
@@ -98,7 +99,7 @@ func (i *indexed) locate(reference engine.Reference) location {
 func newIndex(export v1alpha1.ExportKey) *index {
 	return &index{
 		export: export, instances: map[types.UID]*indexed{}, consumers: map[logicalcluster.Name]sets.Set[types.UID]{},
-		usages: map[string]*usage{}, referrers: map[location]sets.Set[types.UID]{},
+		named: map[v1alpha1.InstanceKey][]types.UID{}, usages: map[string]*usage{}, referrers: map[location]sets.Set[types.UID]{},
 	}
 }
 
@@ -131,6 +132,7 @@ func (x *index) ensure(key v1alpha1.InstanceKey, uid types.UID) *indexed {
 		i = &indexed{key: key}
 		x.instances[uid] = i
 		insert(x.consumers, key.Cluster, uid)
+		x.named[key] = append(x.named[key], uid)
 	}
 	return i
 }
@@ -148,6 +150,9 @@ func (x *index) remove(uid types.UID) (usageChanged bool) {
 	x.throttle.reset(i.key)
 	delete(x.instances, uid)
 	remove(x.consumers, i.key.Cluster, uid)
+	if x.named[i.key] = slices.DeleteFunc(x.named[i.key], func(other types.UID) bool { return other == uid }); len(x.named[i.key]) == 0 {
+		delete(x.named, i.key)
+	}
 	return x.leave(i.usage)
 }
 
@@ -214,6 +219,20 @@ func (x *index) in(consumer logicalcluster.Name) map[types.UID]v1alpha1.Instance
 		keys[uid] = x.instances[uid].key
 	}
 	return keys
+}
+
+// hasInstancesIn says whether a consumer has any.
+func (x *index) hasInstancesIn(consumer logicalcluster.Name) bool {
+	x.mutex.RLock()
+	defer x.mutex.RUnlock()
+	return len(x.consumers[consumer]) > 0
+}
+
+// uidsOf are the instances that have a name.
+func (x *index) uidsOf(key v1alpha1.InstanceKey) []types.UID {
+	x.mutex.RLock()
+	defer x.mutex.RUnlock()
+	return slices.Clone(x.named[key])
 }
 
 // consumersWithInstances are the clusters that have instances.

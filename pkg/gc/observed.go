@@ -14,10 +14,9 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// maxObserved bounds the number of remembered versions, at about 250 bytes each. The event of krop's own write usually follows
-// within a second, and this is enough for some thousand instances written in that time. If a version is forgotten too early, there
-// is one unnecessary pass.
-const maxObserved = 16384
+// maxObserved bounds the number of remembered versions, at about 250 bytes each. It is enough for 20,000 instances with five children.
+// If a version is forgotten too early, there is one unnecessary pass, and a child is read before it is deleted.
+const maxObserved = 1 << 17
 
 // version is an object at a resourceVersion.
 type version struct {
@@ -85,6 +84,11 @@ func (o *observedVersions) add(by v1alpha1.InstanceKey, v version) {
 		return
 	}
 	o.versions.Add(o.key(by, v.uid), v.resourceVersion)
+}
+
+// remove drops an object of an instance that is gone.
+func (o *observedVersions) remove(by v1alpha1.InstanceKey, uid types.UID) {
+	o.versions.Remove(o.key(by, uid))
 }
 
 // has says whether the instance was reconciled with this version or a later one. Versions that can't be compared count as new.

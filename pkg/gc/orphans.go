@@ -89,6 +89,9 @@ func (s sweep) check(ctx context.Context, c candidate) (again time.Duration, err
 	if record := s.Orphans.Get(c.id()); s.kind == nil && c.target != "" && (record == nil || record.DeletionTimestamp == nil) {
 		return 0, nil
 	}
+	if s.wentWithItsInstance(ctx, c) {
+		return 0, nil
+	}
 	o := orphanedChild{candidate: c}
 	if o.parent, err = s.instanceOf(ctx, c); err != nil {
 		return 0, err
@@ -110,6 +113,19 @@ func (s sweep) check(ctx context.Context, c candidate) (again time.Duration, err
 	default:
 		return s.decide(ctx, o)
 	}
+}
+
+// wentWithItsInstance is true after each ordinary deletion. Reading the child spares reading all instances.
+func (s sweep) wentWithItsInstance(ctx context.Context, c candidate) bool {
+	if s.kind == nil || c.target == "" || s.Orphans.Get(c.id()) != nil {
+		return false
+	}
+	if _, indexed := s.kind.index.find(c.instance); indexed {
+		return false
+	}
+	o := orphanedChild{candidate: c}
+	_, err := s.read(ctx, &o)
+	return err == nil && o.live == nil
 }
 
 // forget removes the candidate's record, unless that is about a later instance of the child.

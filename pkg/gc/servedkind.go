@@ -148,7 +148,10 @@ func (k *servedKind) instanceDeleted(instance *unstructured.Unstructured) {
 	k.controller.config.Owners.Gone(registry.KeyOf(k.export, instance), instance)
 	k.forget(instance.GetUID())
 	k.checkChildrenOf(instance, nil)
+	key := registry.KeyOf(k.export, instance)
+	k.controller.observed.remove(key, instance.GetUID())
 	for _, row := range inventory(instance) {
+		k.controller.observed.remove(key, row.UID)
 		if row.Name != "" && row.UID != "" && row.Target != v1alpha1.TargetConsumer {
 			k.controller.addCandidate(k.candidateOfRow(instance, row))
 		}
@@ -167,7 +170,7 @@ func (k *servedKind) forget(uid types.UID) {
 	k.controller.remembered.forget(key)
 	wasUnbound := k.index.isUnbound(uid)
 	k.changed(k.index.remove(uid), true)
-	if wasUnbound && len(k.index.in(key.Cluster)) == 0 {
+	if wasUnbound && !k.index.hasInstancesIn(key.Cluster) {
 		k.checkBinding(key.Cluster) // its unbindings can go
 	}
 	if record := k.controller.config.Orphans.Get(orphan.ID{Export: k.export, UID: uid}); record != nil && record.Spec.Instance != nil {
@@ -177,10 +180,8 @@ func (k *servedKind) forget(uid types.UID) {
 
 // forgetKey removes all instances with this name from the index, since storage has none.
 func (k *servedKind) forgetKey(key v1alpha1.InstanceKey) {
-	for uid, known := range k.index.in(key.Cluster) {
-		if known == key {
-			k.forget(uid)
-		}
+	for _, uid := range k.index.uidsOf(key) {
+		k.forget(uid)
 	}
 }
 

@@ -3,6 +3,7 @@ package instance
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
@@ -61,6 +62,10 @@ func (w *write) bounds(ctx context.Context, composed, old *unstructured.Unstruct
 	}
 	if old == nil && w.key.Namespace != "" && w.config.Quotas != nil {
 		quotas, err = w.config.Quotas.In(ctx, w.key.Export, w.key.Cluster, w.key.Namespace)
+		quotas = slices.DeleteFunc(quotas, func(quota corev1.ResourceQuota) bool {
+			_, counts := quota.Spec.Hard[w.quotaName()]
+			return !counts
+		})
 	}
 	return limits, quotas, err
 }
@@ -96,6 +101,10 @@ func count(counts *registry.Counts, instance *unstructured.Unstructured) error {
 	return err
 }
 
+func (w *write) quotaName() corev1.ResourceName {
+	return generic.ObjectCountQuotaResourceNameFor(w.kind.GVR().GroupResource())
+}
+
 // checkQuotas checks count/<resource>.<group>, with the code of kube-apiserver's admission.
 func (w *write) checkQuotas(quotas []corev1.ResourceQuota, instances []unstructured.Unstructured, composed *unstructured.Unstructured) error {
 	if len(quotas) == 0 {
@@ -107,7 +116,7 @@ func (w *write) checkQuotas(quotas []corev1.ResourceQuota, instances []unstructu
 	}
 	resource := w.kind.GVR()
 	for i := range quotas {
-		quotas[i].Status = countedFor(quotas[i], generic.ObjectCountQuotaResourceNameFor(resource.GroupResource()), counts[w.key.Namespace])
+		quotas[i].Status = countedFor(quotas[i], w.quotaName(), counts[w.key.Namespace])
 	}
 	evaluator := generic.NewObjectCountEvaluator(resource.GroupResource(), nil, "")
 	request := admission.NewAttributesRecord(composed, nil, w.kind.GVK(), w.key.Namespace, w.key.Name, resource, "", admission.Create, nil, w.request.DryRun, nil)
