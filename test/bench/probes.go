@@ -28,11 +28,16 @@ func (s *scale) probes() []probe {
 	all := []probe{
 		s.memory("memory", resident), s.memory("memory-live", live),
 		s.request("create", func(ctx context.Context, name string) error {
+			s.deletable = append(s.deletable, name)
 			_, err := s.createReady(ctx, name)
 			return err
 		}),
 		s.request("event", func(ctx context.Context, name string) error { return s.change(ctx, name, "changed") }),
-		s.request("delete", s.deleteWhole),
+		s.request("delete", func(ctx context.Context, _ string) error {
+			oldest := s.deletable[0]
+			s.deletable = s.deletable[1:]
+			return s.deleteWhole(ctx, oldest)
+		}),
 		s.plain(),
 		s.repeated("backup", elapsed, s.much.rounds, func(ctx context.Context) error {
 			_, err := s.bed.RunKrop(ctx, "backup", filepath.Join(s.bed.Dir(), "backup.db"))

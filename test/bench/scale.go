@@ -50,6 +50,8 @@ type scale struct {
 	linearRequests bool
 	// stocked is what grow has said last.
 	stocked int
+	// deletable are instances, the oldest first. krop may know less of these than of one that it has just created.
+	deletable []string
 }
 
 func stockName(i int) string { return fmt.Sprint("stock", i) }
@@ -71,7 +73,12 @@ func scaleInstances(ctx context.Context, much size) ([]result, error) {
 			return nil, err
 		}
 		all := stock{count: 1, add: func(ctx context.Context, i int) error { return s.create(ctx, stockName(i)) }}
-		s.grow = func(ctx context.Context, to int) (int, error) { return to, all.ensure(ctx, to) }
+		s.grow = func(ctx context.Context, to int) (int, error) {
+			for i := all.count; i < to; i++ {
+				s.deletable = append(s.deletable, stockName(i))
+			}
+			return to, all.ensure(ctx, to)
+		}
 		return s.compare(ctx, much.stock)
 	})
 }
