@@ -35,7 +35,7 @@ const (
 	// reconcileTimeout bounds one reconciliation, so that a workspace that hangs can't keep a worker from the blueprints of
 	// others. Building storage may take 30 s of it.
 	reconcileTimeout = time.Minute
-	// overduePause is the pause before another look at a rollout whose step has timed out, although it has not stopped: krop
+	// overduePause is the longest pause before another look at a rollout whose step has timed out, although it has not stopped: krop
 	// is still moving instances, and each has its own time.
 	overduePause = 10 * time.Second
 	// defaultResync bounds how long a change can matter that krop has not noticed.
@@ -118,7 +118,8 @@ func (c *Controller) RunWith(ctx context.Context, inform func(informer.Handler[S
 		workers.Go(func() { c.work(ctx) })
 	}
 	for range rolloutWorkers {
-		workers.Go(func() { c.rollOut(ctx) })
+		workers.Go(func() { c.rollOut(ctx, c.queue.rollouts, c.reconciler.RollOut) })
+		workers.Go(func() { c.rollOut(ctx, c.queue.stored, c.reconciler.FollowRollout) })
 	}
 	defer workers.Wait()
 	defer c.queue.shutDown()
@@ -178,24 +179,20 @@ func (c *Controller) finish(ctx context.Context, key v1alpha1.InstanceKey, exist
 }
 
 // rollOut moves rollouts on until the controller ends.
-func (c *Controller) rollOut(ctx context.Context) {
+func (c *Controller) rollOut(ctx context.Context, due workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey], do func(context.Context, v1alpha1.InstanceKey) error) {
 	for {
-		task, stopped := c.queue.rollouts.Get()
+		key, stopped := due.Get()
 		if stopped {
 			return
 		}
-		key, do := task.key, c.reconciler.RollOut
-		if task.onlyFollows {
-			do = c.reconciler.FollowRollout
-		}
 		if err := safely(ctx, key, do); err != nil && ctx.Err() == nil {
 			klog.FromContext(ctx).V(2).Info("rollout is tried again", "cluster", key.Cluster, "blueprint", key.Name, "err", err)
-			c.queue.rollouts.AddRateLimited(task)
+			due.AddRateLimited(key)
 		} else {
-			c.queue.rollouts.Forget(task)
+			due.Forget(key)
 			c.awaitStep(key)
 		}
-		c.queue.rollouts.Done(task)
+		due.Done(key)
 	}
 }
 
@@ -204,7 +201,7 @@ func (c *Controller) awaitStep(key v1alpha1.InstanceKey) {
 	if after, ok := c.reconciler.StepEnds(key); ok && after > 0 {
 		c.queue.RollOutAfter(key, after)
 	} else if ok {
-		c.queue.RollOutAfter(key, overduePause)
+		c.queue.RollOutAfter(key, min(max(-after, time.Second), overduePause))
 	}
 }
 

@@ -36,7 +36,7 @@ func (e events) Put(blueprint Stored) {
 	e.watchHost(e.running, blueprint.Key, blueprint.Object)
 	e.count(blueprint.Key, blueprint.Object)
 	if e.onlyRollsOut(blueprint.Key, blueprint.Object) {
-		e.queue.rollouts.Add(rolloutTask{key: blueprint.Key, onlyFollows: true})
+		e.queue.stored.Add(blueprint.Key)
 	} else {
 		e.queue.blueprints.Add(blueprint.Key)
 	}
@@ -106,6 +106,7 @@ func hashWithoutRollout(blueprint *unstructured.Unstructured) string {
 		delete(fields, own)
 	}
 	return engine.HashOf([]any{
-		blueprint.GetUID(), blueprint.GetGeneration(), blueprint.GetDeletionTimestamp(), blueprint.GetAnnotations(), blueprint.GetFinalizers(), fields, conditions,
+		blueprint.GetUID(), blueprint.GetGeneration(), blueprint.GetDeletionTimestamp(), blueprint.GetLabels(), blueprint.GetAnnotations(),
+		blueprint.GetFinalizers(), fields, conditions,
 	})
 }

@@ -25,28 +25,24 @@ type Queue struct {
 	catalog    *registry.Catalog
 	blueprints workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
 	// rollouts has the blueprints whose instances have changed. They don't wait for others that are being compiled.
-	rollouts workqueue.TypedRateLimitingInterface[rolloutTask]
-	loaded   chan struct{}
-}
-
-type rolloutTask struct {
-	key v1alpha1.InstanceKey
-	// onlyFollows says that a replica has just counted the instances. Counting again would store a newer count, and so on without a pause.
-	onlyFollows bool
+	rollouts workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
+	// stored has those whose rollout a replica has just stored. Counting their instances would store a newer count, and so on without a pause.
+	stored workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
+	loaded chan struct{}
 }
 
 // NewQueue makes the queue of one Controller. The catalog says which blueprint an export belongs to.
 func NewQueue(catalog *registry.Catalog) *Queue {
 	return &Queue{
-		catalog: catalog, blueprints: newWorkqueue[v1alpha1.InstanceKey]("blueprints"), rollouts: newWorkqueue[rolloutTask]("rollouts"),
+		catalog: catalog, blueprints: newWorkqueue("blueprints"), rollouts: newWorkqueue("rollouts"), stored: newWorkqueue("stored_rollouts"),
 		loaded: make(chan struct{}),
 	}
 }
 
-func newWorkqueue[T comparable](name string) workqueue.TypedRateLimitingInterface[T] {
+func newWorkqueue(name string) workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey] {
 	return workqueue.NewTypedRateLimitingQueueWithConfig(
-		workqueue.NewTypedItemExponentialFailureRateLimiter[T](retryFirst, retryMost),
-		workqueue.TypedRateLimitingQueueConfig[T]{Name: name})
+		workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](retryFirst, retryMost),
+		workqueue.TypedRateLimitingQueueConfig[v1alpha1.InstanceKey]{Name: name})
 }
 
 // keyOf names a blueprint. The key has no Export: krop's own is not known when the queue is made.
@@ -62,7 +58,7 @@ func (q *Queue) Enqueue(key v1alpha1.InstanceKey) { q.blueprints.AddAfter(key, u
 
 // RollOutAfter asks to move the rollout of a blueprint on after a pause.
 func (q *Queue) RollOutAfter(key v1alpha1.InstanceKey, pause time.Duration) {
-	q.rollouts.AddAfter(rolloutTask{key: key}, pause)
+	q.rollouts.AddAfter(key, pause)
 }
 
 // ExportChanged enqueues the blueprint of an export: its consumers or what they use have changed, or the published objects.
@@ -102,4 +98,5 @@ func (q *Queue) Handle(event kcp.Event) {
 func (q *Queue) shutDown() {
 	q.blueprints.ShutDown()
 	q.rollouts.ShutDown()
+	q.stored.ShutDown()
 }

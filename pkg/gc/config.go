@@ -88,7 +88,7 @@ type InstanceConfig struct {
 	InstancesChanged func(export v1alpha1.ExportKey, pause time.Duration)
 	// IsPaused says whether the blueprint of an export is paused. May be nil.
 	IsPaused func(v1alpha1.ExportKey) bool
-	// Deprecated: StepTimeout has no effect.
+	// StepTimeout returns how long a step of an export's rollout may take. If it is nil, no pass yields to requests.
 	StepTimeout func(v1alpha1.ExportKey) time.Duration
 	// IsLoading says whether the blueprint of an export is stored and not served, so that its instances are not known. May be nil.
 	IsLoading func(v1alpha1.ExportKey) bool
@@ -129,6 +129,9 @@ func (c InstanceConfig) withDefaults() InstanceConfig {
 	}
 	if c.IsPaused == nil {
 		c.IsPaused = func(v1alpha1.ExportKey) bool { return false }
+	}
+	if c.StepTimeout == nil {
+		c.StepTimeout = func(v1alpha1.ExportKey) time.Duration { return 0 }
 	}
 	if c.IsLoading == nil {
 		c.IsLoading = func(v1alpha1.ExportKey) bool { return false }

@@ -2,14 +2,15 @@ package gc
 
 import "go.opendefense.cloud/krop/pkg/compose"
 
-// yieldShare: passes yield for half of the resync period. So a resync keeps up, however many requests tenants send.
+// yieldShare: passes yield for half of the resync period, or of a step's timeout if that is shorter. So resync and rollout keep up,
+// however many requests tenants send.
 const yieldShare = 2
 
 // patientResync is the trigger of passes that come by the hundred and that no consumer waits for: those of a rollout and of the
 // periodic resync. They yield to requests.
 func (k *servedKind) patientResync() trigger {
 	why := resync
-	why.patience = k.controller.config.Resync / yieldShare
+	why.patience = min(k.controller.config.Resync, k.controller.config.StepTimeout(k.export)) / yieldShare
 	return why
 }
 

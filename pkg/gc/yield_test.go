@@ -14,15 +14,18 @@ import (
 func TestARolloutYieldsToUsersAndNotToItself(t *testing.T) {
 	const instances, pass = 8, 100 * time.Millisecond
 	for name, test := range map[string]struct {
-		labels map[string]string // of the instance that a request writes
-		want   int               // passes that have begun after two and a half
+		labels      map[string]string // of the instance that a request writes
+		stepTimeout time.Duration
+		want        int // passes that have begun after two and a half
 	}{
-		"a user's write":     {nil, 3},
-		"a write of a child": {map[string]string{v1alpha1.LabelInstanceUID: "parent"}, instances},
+		"a user's write":           {nil, time.Minute, 3},
+		"a write of a child":       {map[string]string{v1alpha1.LabelInstanceUID: "parent"}, time.Minute, instances},
+		"a step with no time left": {nil, 2 * pass, instances},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b := newBed()
+				b.config.StepTimeout = func(v1alpha1.ExportKey) time.Duration { return test.stepTimeout }
 				b.composer.apply = func(request compose.Request) (*compose.Result, error) {
 					time.Sleep(pass)
 					return &compose.Result{Instance: request.Instance, Plan: &engine.Plan{}}, nil

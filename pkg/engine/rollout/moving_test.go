@@ -54,3 +54,14 @@ func TestTheLastInstanceOfALongStepHasNoMoreTimeThanTheFirst(t *testing.T) {
 	f.count()
 	f.expect(t, v1alpha1.RolloutStopped, "i9 was ready")
 }
+
+func TestABriefOutageLateInALongStepStopsNothing(t *testing.T) {
+	f := movesSlowly(10, 9, true)
+	f.instances[8].Health = rollout.Ready
+	f.instances[9].Composition.Rejected = &v1alpha1.RejectedRevision{Revision: 2, Message: "no answer", Temporary: true}
+	f.count()
+	f.expect(t, v1alpha1.RolloutProgressing, "no answer")
+	f.now = f.now.Add(10 * time.Minute)
+	f.count()
+	f.expect(t, v1alpha1.RolloutStopped, "when this outage is over")
+}

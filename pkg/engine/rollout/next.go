@@ -184,8 +184,14 @@ func nextPosition(next *v1alpha1.RolloutStatus, queue []Instance, steps []step) 
 func failureIn(next *v1alpha1.RolloutStatus, reached []Instance, in Situation) (failed *v1alpha1.FailedConsumer, isTemporary bool) {
 	timeout := settingsOf(in.Settings).stepTimeout
 	stepEnds := deadline(next, timeout, in.Since)
+	var lastMove time.Time // counts for the instances that the rollout has not moved
 	for _, i := range reached {
-		isLate := !in.Now.Before(stepEnds) && !in.Now.Before(movedAt(next, i).Add(timeout))
+		if at := movedAt(next, i); at.After(lastMove) {
+			lastMove = at
+		}
+	}
+	for _, i := range reached {
+		isLate := !in.Now.Before(stepEnds) && !in.Now.Before(cmp.Or(movedAt(next, i), lastMove).Add(timeout))
 		switch problem := problemOf(next, i, timeout, isLate); {
 		case problem == "":
 		case !isInOutage(next, i):

@@ -187,7 +187,7 @@ type PreviousRevision struct {
 	// revision has passed, and this is false.
 	Ready bool `json:"ready,omitempty"`
 
-	// until is when the rollout has moved it. It is absent if its user has.
+	// until is when a rollout has moved it, if one has.
 	//
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`
