@@ -3,6 +3,7 @@ package gc
 import (
 	"context"
 	"hash/maphash"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -247,9 +248,9 @@ func (l *InstanceController) resync(ctx context.Context) {
 		case <-time.After(wait.Jitter(l.config.Resync/resyncSlots, delayJitter)):
 		}
 		for _, kind := range l.allKinds() {
-			l.enqueueAll(kind.index.matching(func(key v1alpha1.InstanceKey) bool {
-				return maphash.Comparable(seed, key)%resyncSlots == slot
-			}), kind.patientResync())
+			for _, key := range kind.index.matching(func(key v1alpha1.InstanceKey) bool { return maphash.Comparable(seed, key)%resyncSlots == slot }) {
+				l.enqueueAfter(key, kind.patientResync(), rand.N(l.config.Resync/resyncSlots+1)) // together, they would delay all else for seconds
+			}
 			if slot == 0 {
 				kind.checkAllBindings()
 			}

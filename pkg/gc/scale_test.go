@@ -2,6 +2,7 @@ package gc
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -48,4 +49,28 @@ func TestTheIndexFindsAllInstancesOfAName(t *testing.T) {
 	if got := x.uidsOf(testKey("c", "a")); !slices.Equal(got, []types.UID{"second", "third"}) {
 		t.Errorf("got %v", got)
 	}
+}
+
+func TestTheResyncSpreadsItsPassesEvenly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const instances = 3000 // five a second, or fifty in each part
+		b := newBed()
+		b.InstanceController.config.Resync = DefaultResync
+		for i := range instances {
+			b.stored.put(instance("c", strconv.Itoa(i), strconv.Itoa(i)))
+		}
+		b.start(t, testProgram("v1"))
+		time.Sleep(30 * time.Second)
+		began := len(b.composer.passes())
+		for range 100 {
+			before := len(b.composer.passes())
+			time.Sleep(time.Second)
+			if passes := len(b.composer.passes()) - before; passes > 30 {
+				t.Fatalf("%d passes in one second", passes)
+			}
+		}
+		if passes := len(b.composer.passes()) - began; passes < 250 {
+			t.Errorf("only %d passes in 100 seconds", passes)
+		}
+	})
 }
