@@ -118,7 +118,8 @@ func TestWatchesOfAClusterAreBounded(t *testing.T) {
 	b := start(t, func(o *apiserver.Options) { o.Limits[budget.WatchesPerConsumer] = 1 })
 	client := b.library(t)
 	watch := func(cluster string) *http.Request {
-		address := "https://localhost:" + b.port() + base + cluster + apis + "/namespaces/default/widgets?watch=true"
+		// Without a version, a watch gets 200 and ends at once if the cache takes over three seconds to catch up with etcd.
+		address := "https://localhost:" + b.port() + base + cluster + apis + "/namespaces/default/widgets?watch=true&resourceVersion=0&timeoutSeconds=120"
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address, nil)
 		if err != nil {
 			t.Fatal(err)
