@@ -8,7 +8,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -144,24 +143,6 @@ func (w *work) dryRunOptions() plane.WriteOptions {
 	return options
 }
 
-// reading is a child as it was read.
-type reading struct {
-	key    v1alpha1.ObjectKey
-	gvr    schema.GroupVersionResource
-	object *unstructured.Unstructured
-	err    error
-}
-
-func (w *work) read(ctx context.Context, r reading) reading {
-	at, err := w.plane(ctx, r.key.Target)
-	if err != nil {
-		r.err = err
-		return r
-	}
-	r.object, r.err = at.Get(ctx, plane.Object{GVR: r.gvr, Namespace: r.key.Namespace, Name: r.key.Name})
-	return r
-}
-
 // seen are the instance's children as they were last read or written.
 func (w *work) seen() map[v1alpha1.ObjectKey]*unstructured.Unstructured {
 	seen := make(map[v1alpha1.ObjectKey]*unstructured.Unstructured, len(w.children))
@@ -171,50 +152,6 @@ func (w *work) seen() map[v1alpha1.ObjectKey]*unstructured.Unstructured {
 		}
 	}
 	return seen
-}
-
-// observe reads all children that are known to have been written. For the others, the first write fails with AlreadyExists
-// if they exist. So does that of a child that was to be deleted, if it is wanted again.
-func (w *work) observe(ctx context.Context) {
-	var written []reading
-	for _, row := range w.rows {
-		isFound := row.ProducedKey != "" && w.request.Seen[row.Key()] != nil // by a dry run: functions must see it before anything is written
-		if row.Name == "" || row.UID == "" && row.RunResult == "" && !isFound || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !w.dryRun {
-			continue
-		}
-		r := reading{key: row.Key(), gvr: w.request.version(row), object: w.request.Seen[row.Key()]}
-		if r.object != nil {
-			w.recordRead(r)
-		} else {
-			written = append(written, r)
-		}
-	}
-	w.readAll(ctx, written)
-}
-
-func (w *work) readAll(ctx context.Context, children []reading) {
-	for _, done := range inParallel(ctx, children, w.read) {
-		if done.err != nil && w.composer.stored().IsGone(ctx, w.request.instanceKey(), *w.row(done.key)) { // its API may be withdrawn
-			done.err = apierrors.NewNotFound(done.key.GroupResource, done.key.Name)
-		}
-		w.recordRead(done)
-	}
-}
-
-func (w *work) recordRead(r reading) {
-	state, row := w.child(r.key), w.row(r.key)
-	delete(w.observed, r.key)
-	state.live, state.foreign = r.object, nil
-	switch {
-	case r.err == nil && row != nil && w.request.owns(*row, r.object):
-		w.observed[r.key] = r.object
-	case r.err == nil:
-		state.foreign = r.object
-	case plane.IsGone(r.err):
-		w.forgetUID(r.key)
-	default:
-		state.err = r.err
-	}
 }
 
 // forgetUID removes the UID from a child's row, so that another object can take its place.
