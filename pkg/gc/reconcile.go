@@ -18,6 +18,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -54,7 +55,7 @@ func (r *reconciler) traced(ctx context.Context) (ended result, err error) {
 	defer span.End()
 	ctx, phases := compose.StartPhases(ctx, compose.VerbReconcile, compose.PhasePlan)
 	defer phases.End()
-	return r.reconcile(ctx)
+	return r.reconcile(plane.BeginWork(ctx))
 }
 
 // tracer is the name of krop's spans that belong to no request.

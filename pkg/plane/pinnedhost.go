@@ -37,10 +37,18 @@ func (s *Set) VerifyHost(ctx context.Context) error {
 	return s.hostIdentity.verify(ctx, time.Now())
 }
 
-// harmlessMaxAge is how old a comparison may be before a dry run or an access review. They change nothing, and come in numbers.
-const harmlessMaxAge = time.Second
+// sharedMaxAge is how old a comparison may be that several requests share.
+const sharedMaxAge = time.Second
 
-// pinnedHost compares the host's identity before each write, and after each answer that says what exists. Doing so once per
+type workKey struct{}
+
+// BeginWork returns the context for composing one instance. Its writes to a host share a comparison of the host's identity that begins
+// after this call. Deletes don't.
+func BeginWork(ctx context.Context) context.Context {
+	return context.WithValue(ctx, workKey{}, time.Now())
+}
+
+// pinnedHost compares the host's identity before writes, and after each answer that says what exists. Doing so once per
 // connection is not enough: behind a gateway, or in kcp, the cluster changes while the connection stays.
 type pinnedHost struct {
 	next     http.RoundTripper
@@ -59,7 +67,7 @@ func (p pinnedHost) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err != nil || request.Method != http.MethodGet && response.StatusCode < http.StatusBadRequest {
 		return response, err
 	}
-	if err := p.verify(request.Context(), 0); err != nil {
+	if err := p.verify(request.Context(), time.Now()); err != nil {
 		_ = response.Body.Close()
 		return nil, err
 	}
@@ -67,18 +75,30 @@ func (p pinnedHost) RoundTrip(request *http.Request) (*http.Response, error) {
 }
 
 func (p pinnedHost) verifyBefore(request *http.Request) error {
+	ctx, now := request.Context(), time.Now()
+	recently := now.Add(-sharedMaxAge)
+	begun, isWork := ctx.Value(workKey{}).(time.Time)
+	if begun.Before(recently) {
+		begun = recently
+	}
 	switch {
 	case request.Method == http.MethodGet:
 		return nil
 	case request.URL.Query().Has("dryRun"), strings.HasSuffix(request.URL.Path, "/authorization.k8s.io/v1/selfsubjectaccessreviews"):
-		return p.verify(request.Context(), harmlessMaxAge)
+		err := p.verify(ctx, recently) // these change nothing
+		if err == nil && isWork {
+			go func() { _ = p.verify(context.WithoutCancel(ctx), begun) }() // the writes that follow get its result
+		}
+		return err
+	case isWork && request.Method != http.MethodDelete:
+		return p.verify(ctx, begun)
 	default:
-		return p.verify(request.Context(), 0)
+		return p.verify(ctx, now)
 	}
 }
 
-func (p pinnedHost) verify(ctx context.Context, maxAge time.Duration) error {
-	if err := p.identity.verify(ctx, time.Now().Add(-maxAge)); !errors.Is(err, ErrHostNotPinned) {
+func (p pinnedHost) verify(ctx context.Context, since time.Time) error {
+	if err := p.identity.verify(ctx, since); !errors.Is(err, ErrHostNotPinned) {
 		return reach(err)
 	}
 	return nil

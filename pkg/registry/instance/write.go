@@ -186,7 +186,7 @@ func (r *REST) begin(ctx context.Context, verb compose.Verb, name string, dryRun
 		request.Names = r.config.names.Reserve()
 	}
 	w := &write{REST: r, key: key, begun: time.Now(), request: request}
-	ctx, w.guard = r.config.Fences.Guard(ctx)
+	ctx, w.guard = r.config.Fences.Guard(plane.BeginWork(ctx))
 	ctx, w.phases = compose.StartPhases(ctx, verb, compose.PhaseValidate)
 	return ctx, w, nil
 }
