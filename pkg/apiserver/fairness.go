@@ -24,6 +24,8 @@ const (
 	maxWriteWait = 6 * time.Second
 	// maxWaiting is how many requests of a cluster wait. More are answered with 429.
 	maxWaiting = 200
+	// maxWaitingBodies is how many of them wait for memory. Only large bodies have to, and few of these get it in time.
+	maxWaitingBodies = 50
 	// requestBytes is what a request takes in memory beside its body.
 	requestBytes = 64 << 10
 	// bodyShares: one workspace gets a quarter of the memory for bodies.
@@ -82,7 +84,7 @@ func newFairness(limits budget.Limits, height func(v1alpha1.ExportKey) int) *fai
 func (s slots) halved(times int) *slots {
 	limit := func(bound *budget.Bound) int { return max(1, s.limits.Of(bound)>>times) }
 	bytes := limit(budget.BodyBytes)
-	s.bodies = budget.NewFairSemaphore(bytes, bytes/bodyShares, maxWaiting)
+	s.bodies = budget.NewFairSemaphore(bytes, bytes/bodyShares, maxWaitingBodies)
 	s.running = budget.NewFairSemaphore(limit(s.all), limit(s.ofCluster), maxWaiting)
 	return &s
 }

@@ -1,14 +1,49 @@
 package apiserver
 
 import (
+	"net/http"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apiserver/pkg/authentication/user"
+	"k8s.io/apiserver/pkg/endpoints/request"
 
 	"go.opendefense.cloud/krop/pkg/budget"
 )
+
+func TestOnlySomeBodiesWaitForMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		writes := newFairness(budget.Limits{budget.BodyBytes: bodyShares * requestBytes}, nil).writes[0]
+		shard := request.WithUser(t.Context(), &caller{Info: &user.DefaultInfo{}, trust: trustShard})
+		receive := func() (func(), *apierrors.StatusError) {
+			return writes.receive(shard, &route{cluster: "consumer", body: &body{ReadCloser: http.NoBody}})
+		}
+		release, rejection := receive()
+		if rejection != nil {
+			t.Fatal(rejection)
+		}
+		var waiting sync.WaitGroup
+		for range maxWaitingBodies {
+			waiting.Go(func() {
+				if release, rejection := receive(); rejection != nil {
+					t.Error(rejection)
+				} else {
+					release()
+				}
+			})
+		}
+		synctest.Wait()
+		began := time.Now()
+		if _, rejection := receive(); rejection == nil || !apierrors.IsTooManyRequests(rejection) || time.Since(began) > 0 {
+			t.Errorf("got %v after %s, want 429 at once", rejection, time.Since(began))
+		}
+		release()
+		waiting.Wait()
+	})
+}
 
 // The clock is simulated, so the wait is the same on a busy machine.
 func TestTheWaitOfAChildLeavesItsParentTimeForASecondTry(t *testing.T) {
