@@ -119,7 +119,7 @@ func (c *Controller) RunWith(ctx context.Context, inform func(informer.Handler[S
 	}
 	for range rolloutWorkers {
 		workers.Go(func() { c.rollOut(ctx, c.queue.rollouts, c.reconciler.RollOut) })
-		workers.Go(func() { c.rollOut(ctx, c.queue.stored, c.reconciler.FollowRollout) })
+		workers.Go(func() { c.rollOut(ctx, c.queue.toFollow, c.reconciler.FollowRollout) })
 	}
 	defer workers.Wait()
 	defer c.queue.shutDown()

@@ -36,7 +36,7 @@ func (e events) Put(blueprint Stored) {
 	e.watchHost(e.running, blueprint.Key, blueprint.Object)
 	e.count(blueprint.Key, blueprint.Object)
 	if e.onlyRollsOut(blueprint.Key, blueprint.Object) {
-		e.queue.stored.Add(blueprint.Key)
+		e.queue.toFollow.Add(blueprint.Key)
 	} else {
 		e.queue.blueprints.Add(blueprint.Key)
 	}

@@ -26,15 +26,15 @@ type Queue struct {
 	blueprints workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
 	// rollouts has the blueprints whose instances have changed. They don't wait for others that are being compiled.
 	rollouts workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
-	// stored has those whose rollout a replica has just stored. Counting their instances would store a newer count, and so on without a pause.
-	stored workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
-	loaded chan struct{}
+	// toFollow has those whose rollout a replica has just stored. Counting their instances would store a newer count, and so on without a pause.
+	toFollow workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
+	loaded   chan struct{}
 }
 
 // NewQueue makes the queue of one Controller. The catalog says which blueprint an export belongs to.
 func NewQueue(catalog *registry.Catalog) *Queue {
 	return &Queue{
-		catalog: catalog, blueprints: newWorkqueue("blueprints"), rollouts: newWorkqueue("rollouts"), stored: newWorkqueue("stored_rollouts"),
+		catalog: catalog, blueprints: newWorkqueue("blueprints"), rollouts: newWorkqueue("rollouts"), toFollow: newWorkqueue("stored_rollouts"),
 		loaded: make(chan struct{}),
 	}
 }
@@ -98,5 +98,5 @@ func (q *Queue) Handle(event kcp.Event) {
 func (q *Queue) shutDown() {
 	q.blueprints.ShutDown()
 	q.rollouts.ShutDown()
-	q.stored.ShutDown()
+	q.toFollow.ShutDown()
 }

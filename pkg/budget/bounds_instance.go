@@ -1,11 +1,11 @@
 package budget
 
-// The cost of expressions. A unit is a call, or ten bytes or one element that a call reads: about a tenth of a microsecond.
+// The cost of expressions. A unit is a call, or ten bytes or one element that a call reads: a few tenths of a microsecond.
 var (
 	ExpressionCost = define(Bound{Name: "max-expression-cost", Of: "cost of evaluating the expression", Unit: "units", Default: 1_000_000, Answer: Invalid,
-		Why: "about a tenth of a second of one core; a unit is a call, or ten bytes that a call reads"})
+		Why: "a few tenths of a second of one core; a unit is a call, or ten bytes that a call reads"})
 	PlanCost = define(Bound{Name: "max-plan-cost", Of: "cost of evaluating all expressions of the instance", Unit: "units", Default: 10_000_000, Answer: Invalid,
-		Why: "about a second of one core, for as much as ten expressions at their limit"})
+		Why: "a few seconds of one core, for as much as ten expressions at their limit"})
 	ValueBytes = define(Bound{Name: "maxValue", Fixed: true, Of: "size of what a call or an expression works on", Unit: "bytes", Default: 4 << 20, Answer: Invalid,
 		Why: "more than etcd lets any object have"})
 	PatternStates = define(Bound{Name: "maxPatternStates", Fixed: true, Of: "states of a regular expression, or of those of a schema together", Default: 10_000, Answer: Invalid,

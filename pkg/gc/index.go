@@ -228,7 +228,7 @@ func (x *index) hasInstancesIn(consumer logicalcluster.Name) bool {
 	return len(x.consumers[consumer]) > 0
 }
 
-// uidsOf are the instances that have a name.
+// uidsOf are the instances with this key. One that was deleted may still be there beside its successor.
 func (x *index) uidsOf(key v1alpha1.InstanceKey) []types.UID {
 	x.mutex.RLock()
 	defer x.mutex.RUnlock()

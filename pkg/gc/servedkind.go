@@ -145,10 +145,10 @@ func (k *servedKind) forgetAll(instances map[types.UID]v1alpha1.InstanceKey) {
 func (k *servedKind) instanceDeleted(instance *unstructured.Unstructured) {
 	k.controller.userDeleted(instance)
 	k.controller.dependentDeleted(instance)
-	k.controller.config.Owners.Gone(registry.KeyOf(k.export, instance), instance)
+	key := registry.KeyOf(k.export, instance)
+	k.controller.config.Owners.Gone(key, instance)
 	k.forget(instance.GetUID())
 	k.checkChildrenOf(instance, nil)
-	key := registry.KeyOf(k.export, instance)
 	k.controller.observed.remove(key, instance.GetUID())
 	for _, row := range inventory(instance) {
 		k.controller.observed.remove(key, row.UID)

@@ -20,6 +20,30 @@ import (
 // RollOut moves the rollout of a blueprint on, since its instances have changed. It asks no plane. If more of the blueprint has changed, it
 // does nothing: Reconcile is about to do the same.
 func (r *Reconciler) RollOut(ctx context.Context, key v1alpha1.InstanceKey) error {
+	return r.withRollout(ctx, key, func(blueprint *v1alpha1.ResourceGraphDefinition, served *registry.Served) error {
+		revisions, err := r.Revisions.List(ctx, key)
+		if err != nil {
+			return err
+		}
+		instances, err := served.Records.List(ctx)
+		if err != nil {
+			return fmt.Errorf("reading the instances: %w", err)
+		}
+		needsOf(instances).setHealthy(blueprint)
+		return r.rollOut(ctx, blueprint, rollout.Situation{
+			Newest: served.Program.Revision, Published: blueprint.Status.Revision, Instances: r.candidates(served.Program, revisions, instances),
+		})
+	})
+}
+
+// FollowRollout lets the controller move instances as the stored state of the rollout says, which another replica may have stored. It
+// reads no instance.
+func (r *Reconciler) FollowRollout(ctx context.Context, key v1alpha1.InstanceKey) error {
+	return r.withRollout(ctx, key, func(blueprint *v1alpha1.ResourceGraphDefinition, _ *registry.Served) error { return r.follow(blueprint) })
+}
+
+// withRollout calls do under the lock of a stored blueprint, if that may roll out.
+func (r *Reconciler) withRollout(ctx context.Context, key v1alpha1.InstanceKey, do func(*v1alpha1.ResourceGraphDefinition, *registry.Served) error) error {
 	blueprint, unlock, err := r.lockStored(ctx, key)
 	if blueprint == nil {
 		return err
@@ -29,32 +53,7 @@ func (r *Reconciler) RollOut(ctx context.Context, key v1alpha1.InstanceKey) erro
 	if !ok || !mayRollOut(served, blueprint) {
 		return nil
 	}
-	revisions, err := r.Revisions.List(ctx, key)
-	if err != nil {
-		return err
-	}
-	instances, err := served.Records.List(ctx)
-	if err != nil {
-		return fmt.Errorf("reading the instances: %w", err)
-	}
-	needsOf(instances).setHealthy(blueprint)
-	return r.rollOut(ctx, blueprint, rollout.Situation{
-		Newest: served.Program.Revision, Published: blueprint.Status.Revision, Instances: r.candidates(served.Program, revisions, instances),
-	})
-}
-
-// FollowRollout lets the controller move instances as the stored state of the rollout says, which another replica may have stored. It
-// reads no instance.
-func (r *Reconciler) FollowRollout(ctx context.Context, key v1alpha1.InstanceKey) error {
-	blueprint, unlock, err := r.lockStored(ctx, key)
-	if blueprint == nil {
-		return err
-	}
-	defer unlock()
-	if served, ok := r.Catalog.Lookup(exportOf(blueprint)); !ok || !mayRollOut(served, blueprint) {
-		return nil
-	}
-	return r.follow(blueprint)
+	return do(blueprint, served)
 }
 
 // mayRollOut says whether a blueprint is served as it is stored, and is neither paused nor being deleted.

@@ -100,11 +100,7 @@ func (q *PlaneQuotas) read(ctx context.Context, export v1alpha1.ExportKey, consu
 // countedFor is the status of a quota as if its controller had just counted the objects of a resource. kcp's controller doesn't know
 // the instances of blueprints.
 func countedFor(quota corev1.ResourceQuota, name corev1.ResourceName, count int64) corev1.ResourceQuotaStatus {
-	hard, limited := quota.Spec.Hard[name]
-	if !limited {
-		return corev1.ResourceQuotaStatus{}
-	}
 	return corev1.ResourceQuotaStatus{
-		Hard: corev1.ResourceList{name: hard}, Used: corev1.ResourceList{name: *resource.NewQuantity(count, resource.DecimalSI)},
+		Hard: corev1.ResourceList{name: quota.Spec.Hard[name]}, Used: corev1.ResourceList{name: *resource.NewQuantity(count, resource.DecimalSI)},
 	}
 }
