@@ -113,9 +113,11 @@ func TestARefusalNamesTheBoundOfTheCluster(t *testing.T) {
 	calls.Wait()
 }
 
-func TestWatchesOfAClusterAreBounded(t *testing.T) {
+func TestWatchesOfAClusterAndOfAShardAreBounded(t *testing.T) {
 	t.Parallel()
-	b := start(t, func(o *apiserver.Options) { o.Limits[budget.WatchesPerConsumer] = 1 })
+	b := start(t, func(o *apiserver.Options) {
+		o.Limits[budget.WatchesPerConsumer], o.Limits[budget.WatchesPerShard] = 2, 3
+	})
 	client := b.library(t)
 	watch := func(cluster string) *http.Request {
 		// Without a version, a watch gets 200 and ends at once if the cache takes over three seconds to catch up with etcd.
@@ -126,7 +128,7 @@ func TestWatchesOfAClusterAreBounded(t *testing.T) {
 		}
 		return request
 	}
-	for _, cluster := range []string{consumer.String(), otherConsumer.String()} {
+	for _, cluster := range []string{consumer.String(), consumer.String(), otherConsumer.String()} {
 		response, err := client.Do(watch(cluster))
 		if err != nil {
 			t.Fatal(err)
@@ -137,6 +139,9 @@ func TestWatchesOfAClusterAreBounded(t *testing.T) {
 		}
 	}
 	expectBound(t, ask(t, client, watch(consumer.String())), http.StatusTooManyRequests, budget.WatchesPerConsumer)
+	for range 2 { // the first leaves the cluster its place
+		expectBound(t, ask(t, client, watch(otherConsumer.String())), http.StatusTooManyRequests, budget.WatchesPerShard)
+	}
 }
 
 func TestBodiesAreBounded(t *testing.T) {

@@ -26,8 +26,8 @@ type exports struct {
 	// version answers /version.
 	version http.Handler
 	limits  budget.Limits
-	// watches counts those of each cluster.
-	watches *budget.FairSemaphore
+	// watches counts those of each cluster, and passedOn those that come through each shard.
+	watches, passedOn *budget.FairSemaphore
 
 	mu        sync.Mutex
 	documents map[v1alpha1.ExportKey]*exportDocuments

@@ -60,11 +60,19 @@ func (s *exports) acquireWatch(r *http.Request) (release func(), err error) {
 	if found.wildcard() {
 		return func() {}, nil
 	}
-	release, err = s.watches.Acquire(r.Context(), found.cluster.String())
+	ofCluster, err := s.watches.Acquire(r.Context(), found.cluster.String())
 	if err != nil {
 		return nil, tooManyRequests(s.limits.More(budget.WatchesPerConsumer).Error())
 	}
-	return release, nil
+	if !callerFrom(r.Context()).isShard() {
+		return ofCluster, nil
+	}
+	ofShard, err := s.passedOn.Acquire(r.Context(), found.shard)
+	if err != nil {
+		ofCluster()
+		return nil, tooManyRequests(s.limits.More(budget.WatchesPerShard).Error())
+	}
+	return func() { ofShard(); ofCluster() }, nil
 }
 
 // resourceHandler finds the handler of the verb for the storage that the kind's routing table names, in the version that was asked for.

@@ -24,6 +24,7 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 		version:   versionHandler(c.Generic),
 		limits:    c.Options.Limits,
 		watches:   budget.NewFairSemaphore(math.MaxInt, c.Options.Limits.Of(budget.WatchesPerConsumer), 0),
+		passedOn:  budget.NewFairSemaphore(math.MaxInt, c.Options.Limits.Of(budget.WatchesPerShard), 0),
 		documents: map[v1alpha1.ExportKey]*exportDocuments{},
 	}
 	fairness := newFairness(c.Options.Limits, needs.Catalog.Height)

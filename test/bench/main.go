@@ -45,7 +45,7 @@ func main() {
 	flag.IntVar(&much.burst, "burst", 200, "instances in a burst")
 	flag.IntVar(&much.clients, "clients", 16, "clients in a burst")
 	flag.IntVar(&much.changed, "changed", 500, "instances that are deleted, or whose blueprint is edited")
-	flag.IntVar(&much.watchers, "watchers", 1000, "watchers of one kind")
+	flag.IntVar(&much.watchers, "watchers", 350, "watchers of one kind")
 	flag.IntVar(&much.writes, "writes", 8, "writes a second that each watcher sees")
 	flag.IntVar(&much.idle, "instances", 5000, "idle instances up to which memory is measured, and with which krop is restarted")
 	flag.IntVar(&much.published, "blueprints", 500, "blueprints up to which memory is measured, and with which krop is restarted")

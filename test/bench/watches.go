@@ -140,6 +140,7 @@ func (a *audience) gather(ctx context.Context, count int) error {
 
 // open begins to read an answer. A server that is busy is asked again.
 func open(ctx context.Context, client *http.Client, url string) (body io.ReadCloser, err error) {
+	var refusal error
 	err = wait.PollUntilContextTimeout(ctx, busyPause, eventPatience, true, func(context.Context) (bool, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 		if err != nil {
@@ -153,12 +154,16 @@ func open(ctx context.Context, client *http.Client, url string) (body io.ReadClo
 			body = response.Body
 			return true, nil
 		}
+		said, _ := io.ReadAll(response.Body)
 		response.Body.Close()
-		if response.StatusCode == http.StatusTooManyRequests {
+		if refusal = fmt.Errorf("%s: %s", response.Status, said); response.StatusCode == http.StatusTooManyRequests {
 			return false, nil
 		}
-		return false, errors.New(response.Status)
+		return false, refusal
 	})
+	if wait.Interrupted(err) {
+		err = errors.Join(err, refusal)
+	}
 	return body, err
 }
 
