@@ -107,7 +107,10 @@ func (w *work) list(ctx context.Context, in collection) map[string]*unstructured
 		return nil
 	}
 	own := labels.SelectorFromSet(labels.Set{v1alpha1.LabelInstanceUID: string(w.request.Instance.GetUID())})
-	objects, _ := at.List(ctx, in.gvr, in.namespace, own, len(w.rows))
+	objects, err := at.List(ctx, in.gvr, in.namespace, own, len(w.rows))
+	if err != nil {
+		logger(ctx, w.request).V(2).Info("children are read one by one", "err", err)
+	}
 	named := make(map[string]*unstructured.Unstructured, len(objects))
 	for _, object := range objects {
 		named[object.GetName()] = object
