@@ -116,7 +116,7 @@ func TestARefusalNamesTheBoundOfTheCluster(t *testing.T) {
 func TestWatchesOfAClusterAndOfAShardAreBounded(t *testing.T) {
 	t.Parallel()
 	b := start(t, func(o *apiserver.Options) {
-		o.Limits[budget.WatchesPerConsumer], o.Limits[budget.WatchesPerShard] = 2, 3
+		o.Limits[budget.WatchesPerConsumer], o.Limits[budget.WatchesPerShard] = 2, 4
 	})
 	client := b.library(t)
 	watch := func(cluster string) *http.Request {
@@ -139,9 +139,8 @@ func TestWatchesOfAClusterAndOfAShardAreBounded(t *testing.T) {
 		}
 	}
 	expectBound(t, ask(t, client, watch(consumer.String())), http.StatusTooManyRequests, budget.WatchesPerConsumer)
-	for range 2 { // the first leaves the cluster its place
-		expectBound(t, ask(t, client, watch(otherConsumer.String())), http.StatusTooManyRequests, budget.WatchesPerShard)
-	}
+	// The last one is for a cluster that has none.
+	expectBound(t, ask(t, client, watch(otherConsumer.String())), http.StatusTooManyRequests, budget.WatchesPerShard)
 }
 
 func TestBodiesAreBounded(t *testing.T) {

@@ -26,8 +26,7 @@ type exports struct {
 	// version answers /version.
 	version http.Handler
 	limits  budget.Limits
-	// watches counts those of each cluster, and passedOn those that come through each shard.
-	watches, passedOn *budget.FairSemaphore
+	watches *watchCounts
 
 	mu        sync.Mutex
 	documents map[v1alpha1.ExportKey]*exportDocuments

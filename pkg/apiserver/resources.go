@@ -42,7 +42,7 @@ func (s *exports) serveResource(w http.ResponseWriter, r *http.Request, served *
 		r = r.WithContext(registry.AskingForChanges(r.Context()))
 	}
 	if info.Verb == "watch" {
-		release, err := s.acquireWatch(r)
+		release, err := s.watches.acquire(r)
 		if err != nil {
 			writeStatus(w, r, err)
 			return
@@ -52,27 +52,6 @@ func (s *exports) serveResource(w http.ResponseWriter, r *http.Request, served *
 	labels, isDeprecated := metricLabelsFor(served), served.Kind.In(info.APIVersion).Deprecated() != ""
 	metrics.InstrumentHandlerFunc(strings.ToUpper(info.Verb), labels.group, labels.version, labels.resource, info.Subresource,
 		metrics.CleanScope(info), metrics.APIServerComponent, isDeprecated, "", s.withinBounds(served, handler))(w, r)
-}
-
-// acquireWatch counts a watch of one cluster's objects until it is released. Shards watch all of them at once.
-func (s *exports) acquireWatch(r *http.Request) (release func(), err error) {
-	found := routeFrom(r.Context())
-	if found.wildcard() {
-		return func() {}, nil
-	}
-	ofCluster, err := s.watches.Acquire(r.Context(), found.cluster.String())
-	if err != nil {
-		return nil, tooManyRequests(s.limits.More(budget.WatchesPerConsumer).Error())
-	}
-	if !callerFrom(r.Context()).isShard() {
-		return ofCluster, nil
-	}
-	ofShard, err := s.passedOn.Acquire(r.Context(), found.shard)
-	if err != nil {
-		ofCluster()
-		return nil, tooManyRequests(s.limits.More(budget.WatchesPerShard).Error())
-	}
-	return func() { ofShard(); ofCluster() }, nil
 }
 
 // resourceHandler finds the handler of the verb for the storage that the kind's routing table names, in the version that was asked for.

@@ -3,7 +3,6 @@ package apiserver
 import (
 	"context"
 	"fmt"
-	"math"
 	"net/http"
 
 	"k8s.io/apiserver/pkg/endpoints/discovery"
@@ -12,7 +11,6 @@ import (
 	"k8s.io/apiserver/pkg/server/healthz"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 // New makes the server and its health checks.
@@ -23,8 +21,7 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 		addresses: discovery.DefaultAddresses{DefaultAddress: c.Generic.ExternalAddress},
 		version:   versionHandler(c.Generic),
 		limits:    c.Options.Limits,
-		watches:   budget.NewFairSemaphore(math.MaxInt, c.Options.Limits.Of(budget.WatchesPerConsumer), 0),
-		passedOn:  budget.NewFairSemaphore(math.MaxInt, c.Options.Limits.Of(budget.WatchesPerShard), 0),
+		watches:   &watchCounts{limits: c.Options.Limits, counts: map[watchSource]int{}},
 		documents: map[v1alpha1.ExportKey]*exportDocuments{},
 	}
 	fairness := newFairness(c.Options.Limits, needs.Catalog.Height)

@@ -16,8 +16,8 @@ var (
 		Why: "some 170 of the largest instances at one time; a request without a body counts for nothing, any other for 64 KiB more than its body"})
 	WatchesPerConsumer = define(Bound{Name: "max-watches-per-consumer", Of: "watches of the workspace", Default: 100, Answer: Busy,
 		Why: "each is some 50 KiB, but up to 1.6 MiB while its client doesn't read the event of one of the largest instances: 160 MiB"})
-	WatchesPerShard = define(Bound{Name: "max-watches-per-shard", Of: "watches that reach krop through the workspace's shard", Default: 400, Answer: Busy,
-		Why: "a shard of kcp v0.32 runs 600 requests at one time and rejects all others, and counts a watch that it passes on for as long as that lasts"})
+	WatchesPerShard = define(Bound{Name: "max-watches-per-shard", Of: "watches that reach this replica through the workspace's shard", Default: 400, Answer: Busy,
+		Why: "a shard of kcp v0.32 runs 600 requests at one time and rejects all others, and counts a watch that it passes on for as long as that lasts. A workspace gets another one while it has fewer than are left"})
 	CPUSeconds = define(Bound{Name: "maxCPUWait", Fixed: true, Of: "time to wait for a CPU slot", Unit: "seconds", Default: 5, Answer: Busy,
 		Why: "work that takes more than a few milliseconds of a core waits in fair queues of the workspaces: time for some hundred others, while the request has time left"})
 	CallsPerPlane = define(Bound{Name: "max-calls-per-plane", Of: "calls in flight to the plane", Default: 64, Answer: Busy,

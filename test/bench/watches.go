@@ -54,11 +54,11 @@ type watcher struct {
 }
 
 // watches compares how fast many watchers see writes of instances, and of a custom resource in another workspace of the same kcp. All
-// watchers are in one workspace, so krop's limit for those is raised if it has to be.
+// watchers are in one workspace, so krop's limits for those are raised if they have to be. kcp passes on no more than 600.
 func watches(ctx context.Context, much size) ([]result, error) {
 	options := testbed.Options{WithoutHost: true}
 	if needed := much.watchers + kcpWatches; needed > budget.WatchesPerConsumer.Default {
-		options.KropFlags = []string{fmt.Sprintf("--%s=%d", budget.WatchesPerConsumer.Name, needed)}
+		options.KropFlags = []string{fmt.Sprintf("--%s=%d", budget.WatchesPerConsumer.Name, needed), fmt.Sprintf("--%s=%d", budget.WatchesPerShard.Name, 2*needed)}
 	}
 	return onBed(ctx, much, options, func(b *bench) ([]result, error) {
 		if err := errors.Join(b.offer(ctx, testbed.Provider, blueprintOf(bares), bares, testbed.Consumer), b.bed.Apply(ctx, testbed.Consumer2, watched)); err != nil {
@@ -129,7 +129,7 @@ func (a *audience) gather(ctx context.Context, count int) error {
 	_, err = together(0, count, stockClients, func(i int) error {
 		events, err := open(ctx, client, url)
 		if err != nil {
-			return fmt.Errorf("watching: %w", err)
+			return fmt.Errorf("watch number %d: %w", i+1, err)
 		}
 		a.watchers[i] = &watcher{}
 		go a.watchers[i].read(events)

@@ -37,20 +37,20 @@ func TestLongWatchesLeaveAShardRoomForRequests(t *testing.T) {
 	}
 	watching, stop := context.WithCancel(t.Context())
 	defer stop()
-	all, last := 0, error(nil)
+	var open int
+	var refusal error
 	for _, consumer := range consumers {
-		open, refusal := consumer.watchUntilRefused(watching)
-		all, last = all+open, refusal
+		open, refusal = consumer.watchUntilRefused(watching)
 	}
-	if all != budget.WatchesPerShard.Default || last == nil || !strings.Contains(last.Error(), budget.WatchesPerShard.Name) {
-		t.Errorf("%d watches are open, and the last answer is %v", all, last)
+	if open == 0 || refusal == nil || !strings.Contains(refusal.Error(), budget.WatchesPerShard.Name) {
+		t.Errorf("the last workspace has got %d watches, and then %v", open, refusal)
 	}
 	consumers[6].create(bundle("beside", nil))
 
 	stop()
-	eventually(t, "others can watch again", func() error {
-		if open, refusal := consumers[6].watchUntilRefused(t.Context()); open == 0 {
-			return refusal
+	eventually(t, "a workspace gets all of its watches again", func() error {
+		if _, refusal := consumers[6].watchUntilRefused(t.Context()); !strings.Contains(fmt.Sprint(refusal), budget.WatchesPerConsumer.Name) {
+			return fmt.Errorf("the last answer is %w", refusal)
 		}
 		return nil
 	})

@@ -130,6 +130,10 @@ spec:
             {{- with $v.allowedAddresses }}
             - {{ printf "--allowed-addresses=%s" (join "," .) | quote }}
             {{- end }}
+            {{- if gt (int $v.replicas) 1 }}
+            # Together they leave a shard 100 of its 600 requests.
+            - --max-watches-per-shard={{ div 500 (int $v.replicas) }}
+            {{- end }}
             {{- with $v.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
