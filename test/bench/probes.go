@@ -167,16 +167,24 @@ func (s *scale) sweep(ctx context.Context) error {
 func (s *scale) resync(ctx context.Context, _ int) (*sample, error) {
 	taken := &sample{what: "resync"}
 	return taken, s.measure(taken, func() ([]time.Duration, error) {
-		return nil, wait.PollUntilContextTimeout(ctx, calmTime, rolloutPatience, true, func(ctx context.Context) (done bool, err error) {
-			families, err := s.metrics(ctx, s.bed.KropURL())
-			var passes, waiting float64
-			for _, metric := range families["krop_gc_passes_total"].GetMetric() {
-				passes += metric.GetCounter().GetValue()
-			}
-			for _, metric := range families["krop_gc_queue_depth"].GetMetric() {
-				waiting += metric.GetGauge().GetValue()
-			}
-			return int(passes) >= s.stocked && waiting == 0, err
-		})
+		_, err := s.awaitPasses(ctx, s.stocked)
+		return nil, err
 	})
+}
+
+// awaitPasses returns when krop has made at least so many passes, and no instance waits for one. most have waited until then.
+func (s *scale) awaitPasses(ctx context.Context, atLeast int) (most int, err error) {
+	err = wait.PollUntilContextTimeout(ctx, calmTime, rolloutPatience, true, func(ctx context.Context) (done bool, err error) {
+		families, err := s.metrics(ctx, s.bed.KropURL())
+		var passes, waiting float64
+		for _, metric := range families["krop_gc_passes_total"].GetMetric() {
+			passes += metric.GetCounter().GetValue()
+		}
+		for _, metric := range families["krop_gc_queue_depth"].GetMetric() {
+			waiting += metric.GetGauge().GetValue()
+		}
+		most = max(most, int(waiting))
+		return int(passes) >= atLeast && waiting == 0, err
+	})
+	return most, err
 }

@@ -128,7 +128,13 @@ func (s *scale) compare(ctx context.Context, at sizes) (results []result, failed
 		if s.stocked, err = s.grow(ctx, count); err != nil {
 			return nil, errors.Join(failed, err)
 		}
-		fmt.Printf("\n%s: %d, after %s\n", s.name, count, time.Since(began).Round(time.Second))
+		grown := time.Now()
+		behind, err := s.awaitPasses(ctx, 0) // the resync has yielded to the creates
+		if err != nil {
+			return nil, errors.Join(failed, err)
+		}
+		fmt.Printf("\n%s: %d, after %s, and %s for %d passes that were left\n", s.name, count,
+			grown.Sub(began).Round(time.Second), time.Since(grown).Round(time.Second), behind)
 		for i, p := range probes {
 			values, err := p.take(ctx, count)
 			if err != nil {
