@@ -39,7 +39,9 @@ func (r *Reconciler) RollOut(ctx context.Context, key v1alpha1.InstanceKey) erro
 // FollowRollout lets the controller move instances as the stored state of the rollout says, which another replica may have stored. It
 // reads no instance.
 func (r *Reconciler) FollowRollout(ctx context.Context, key v1alpha1.InstanceKey) error {
-	return r.withRollout(ctx, key, func(blueprint *v1alpha1.ResourceGraphDefinition, _ *registry.Served) error { return r.follow(blueprint) })
+	return r.withRollout(ctx, key, func(blueprint *v1alpha1.ResourceGraphDefinition, _ *registry.Served) error {
+		return r.follow(blueprint)
+	})
 }
 
 // withRollout calls do under the lock of a stored blueprint, if that may roll out.
