@@ -9,6 +9,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/internal/function"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -82,6 +83,22 @@ func TestARenewalRollsThePodsAndEachClientFitsEachPod(t *testing.T) {
 	}
 	if stranger.CA = newClient.CA; s.probe(stranger, newPod) == nil {
 		t.Error("the pod accepts the client of another Function")
+	}
+}
+
+// An endpoint without a certificate would replace the connection that works.
+func TestThereIsNoEndpointUntilALostCertificateIsReplaced(t *testing.T) {
+	s := newScene(t)
+	s.deploy()
+	secret := get[corev1.Secret](s, secrets)
+	delete(secret.Data, clientCertificate)
+	_, err := s.admin.CoreV1().Secrets(s.Namespace).Update(t.Context(), secret, metav1.UpdateOptions{})
+	must(t, err)
+	_, err = s.Endpoint(t.Context(), s.f)
+	fails(t, err, v1alpha1.ReasonPodsNotReady, "no client certificate")
+	s.deploy()
+	if len(s.client().Certificate) == 0 {
+		t.Error("no certificate was issued")
 	}
 }
 

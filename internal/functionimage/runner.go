@@ -5,6 +5,7 @@ package functionimage
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -113,6 +114,9 @@ func (r *Runner) endpoint(ctx context.Context, f *v1alpha1.Function) (endpoint f
 	keys := keySet(secret.Data)
 	if service.Name == "" || !keys.isOf(f.UID) {
 		return endpoint, problemf(v1alpha1.ReasonPodsNotReady, "it is not deployed yet")
+	}
+	if _, err := tls.X509KeyPair(keys[clientCertificate], keys[clientKey]); err != nil { // a connection that exists stays until Ensure has issued one
+		return endpoint, problemf(v1alpha1.ReasonPodsNotReady, "its Secret has no client certificate yet")
 	}
 	endpoint = function.Endpoint{ServerName: serverName, CA: keys[caCertificate], Certificate: keys[clientCertificate], Key: keys[clientKey]}
 	address := service.Spec.ClusterIP // which only the administrator's host chooses
