@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// DefaultResync is how often an instance is reconciled without any event. It bounds how long a lost event can matter.
+	// DefaultResync is how often an instance is looked at without any event. It bounds how long a lost event can matter.
 	DefaultResync = 10 * time.Minute
 
 	// DefaultWorkers is how many passes run at once. A pass mostly waits for API servers, some 10 ms a call:
@@ -102,7 +102,7 @@ type InstanceConfig struct {
 	IsNamespaceEnding func(context.Context, v1alpha1.InstanceKey) bool
 	// Installation identifies this krop on a host that several krops share. There, only its own children can be orphans.
 	Installation string
-	// Resync is how often each instance is reconciled without an event; DefaultResync if zero.
+	// Resync is how often each instance is looked at without an event; DefaultResync if zero.
 	Resync time.Duration
 	// Workers is how many passes run at once; DefaultWorkers if zero.
 	Workers int

@@ -9,7 +9,7 @@
 // state itself, so events may be lost, repeated or out of order.
 //
 // krop's own writes also cause events. The controller recognises them by their resourceVersion, and skips them (observed.go). A
-// periodic resync reconciles all instances, in case an event was lost.
+// periodic resync looks at all instances, in case an event was lost (resync.go).
 //
 // # Deletion needs intent
 //

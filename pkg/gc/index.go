@@ -199,11 +199,16 @@ func (x *index) all() map[types.UID]v1alpha1.InstanceKey {
 }
 
 func (x *index) matching(matches func(v1alpha1.InstanceKey) bool) map[types.UID]v1alpha1.InstanceKey {
+	return x.where(func(i *indexed) bool { return matches(i.key) })
+}
+
+// where calls holds with the mutex held.
+func (x *index) where(holds func(*indexed) bool) map[types.UID]v1alpha1.InstanceKey {
 	x.mutex.RLock()
 	defer x.mutex.RUnlock()
 	keys := map[types.UID]v1alpha1.InstanceKey{}
 	for uid, i := range x.instances {
-		if matches(i.key) {
+		if holds(i) {
 			keys[uid] = i.key
 		}
 	}

@@ -2,15 +2,12 @@ package gc
 
 import (
 	"context"
-	"hash/maphash"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/cache"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/workqueue"
 
 	"go.opendefense.cloud/krop/internal/fairqueue"
@@ -79,6 +76,7 @@ func (l *InstanceController) Run(ctx context.Context) {
 		workers.Go(func() { l.work(ctx) })
 	}
 	workers.Go(func() { l.resync(ctx) })
+	workers.Go(func() { l.resyncByLists(ctx) })
 	workers.Go(func() { l.config.Owners.Run(ctx) })
 	workers.Go(func() { l.bindingCheck.run(ctx, l.checkBindings) })
 	workers.Go(func() { l.sweep.run(ctx, l.sweepOrphans) })
@@ -231,32 +229,4 @@ func (l *InstanceController) gained(owns func(logicalcluster.Name) bool) {
 		kind.watches.relist() // orphans of these clusters were left to another replica until now
 	}
 	l.checkRecords(allExports)
-}
-
-// resyncSlots is the number of parts into which a resync divides all instances, to spread the load. With the default resync of ten
-// minutes, there is a part every ten seconds.
-const resyncSlots = 60
-
-// resync enqueues every instance once per resync period, in case an event was lost. A hash decides in which part an instance is. It
-// differs after each start.
-func (l *InstanceController) resync(ctx context.Context) {
-	seed := maphash.MakeSeed()
-	for slot := uint64(0); ; slot = (slot + 1) % resyncSlots {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(wait.Jitter(l.config.Resync/resyncSlots, delayJitter)):
-		}
-		for _, kind := range l.allKinds() {
-			for _, key := range kind.index.matching(func(key v1alpha1.InstanceKey) bool { return maphash.Comparable(seed, key)%resyncSlots == slot }) {
-				l.enqueueAfter(key, kind.patientResync(), rand.N(l.config.Resync/resyncSlots+1)) // together, they would delay all else for seconds
-			}
-			if slot == 0 {
-				kind.checkAllBindings()
-			}
-		}
-		if slot == 0 {
-			l.checkRecords(allExports)
-		}
-	}
 }

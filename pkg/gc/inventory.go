@@ -60,7 +60,9 @@ func childHash(key v1alpha1.ObjectKey) uint64 { return maphash.Comparable(childS
 func childHashes(rows []v1alpha1.ComposedResource) []uint64 {
 	hashes := make([]uint64, 0, len(rows))
 	for _, row := range rows {
-		hashes = append(hashes, childHash(row.Key()))
+		if row.Name != "" {
+			hashes = append(hashes, childHash(row.Key()))
+		}
 	}
 	slices.Sort(hashes)
 	return hashes

@@ -37,6 +37,9 @@ type servedKind struct {
 	unconfirmed sync.Map
 	// checking says that their bindings are being read.
 	checking atomic.Bool
+	// listsChildren says that resyncByLists looks after the settled instances. Only that function uses childrenListedAt.
+	listsChildren    atomic.Bool
+	childrenListedAt time.Time
 
 	mutex     sync.Mutex
 	programs  *registry.Programs

@@ -41,7 +41,7 @@ func (s *Set) EachShard(ctx context.Context, export v1alpha1.ExportKey, follow f
 	for ctx.Err() == nil {
 		urls, changed := s.urlsInUse(export)
 		running.Set(ctx, urls, func(ctx context.Context, url string) {
-			consumers, err := metadata.NewForConfig(at(s.kcp, url+"/clusters/"+allConsumers.String()))
+			consumers, err := metadata.NewForConfig(s.allConsumersAt(url))
 			if err != nil {
 				klog.FromContext(ctx).Error(err, "consumers can't be watched", "export", export.String())
 				return
@@ -53,6 +53,10 @@ func (s *Set) EachShard(ctx context.Context, export v1alpha1.ExportKey, follow f
 		case <-ctx.Done():
 		}
 	}
+}
+
+func (s *Set) allConsumersAt(url string) *rest.Config {
+	return at(s.kcp, url+"/clusters/"+allConsumers.String())
 }
 
 func (s *Set) urlsInUse(export v1alpha1.ExportKey) (urls []string, changed <-chan struct{}) {
