@@ -15,7 +15,7 @@ const (
 	// maxNormalized bounds the memory of children that API servers store otherwise than they are applied, at some 250 bytes each. One
 	// that is forgotten costs a dry run.
 	maxNormalized = 1 << 16
-	// normalizedMemory is how long a child can keep what a mutating policy has done that no longer exists.
+	// normalizedMemory is how long passes let a child keep what a mutating policy has done that no longer exists.
 	normalizedMemory = time.Hour
 )
 

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// DefaultResync is how often an instance is looked at without any event. It bounds how long a lost event can matter.
+	// DefaultResync is how often an instance is looked at without any event. resync.go says what it finds of lost events.
 	DefaultResync = 10 * time.Minute
 
 	// DefaultWorkers is how many passes run at once. A pass mostly waits for API servers, some 10 ms a call:

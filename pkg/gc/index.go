@@ -45,6 +45,8 @@ type indexed struct {
 	binding  bindingState
 	// children are hashes of the children in the inventory, sorted.
 	children []uint64
+	// keepsOrphans says that some of them are orphans, whose marks only a pass updates.
+	keepsOrphans bool
 	// references are the objects that the instance refers to, without owning them.
 	references []engine.Reference
 	// lastReferred is the time of the last pass, or the next one, for a change of such an object.
@@ -116,6 +118,7 @@ func (x *index) put(instance *unstructured.Unstructured) (key v1alpha1.InstanceK
 	i := x.ensure(key, instance.GetUID())
 	before := i.usage
 	i.children, i.host = children, host
+	i.keepsOrphans = slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.State == v1alpha1.StateOrphaned })
 	if !x.closed {
 		i.count(now.state)
 	}

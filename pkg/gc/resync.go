@@ -27,8 +27,10 @@ const (
 	// resyncSlots is the number of parts into which a resync divides all instances, to spread the load. With the default resync of ten
 	// minutes, there is a part every ten seconds.
 	resyncSlots = 60
-	// periodsPerPass is how often a settled instance gets a pass anyway, for what no child shows: a policy that is gone, or a namespace.
+	// periodsPerPass is how often a settled instance gets a pass anyway, for what no child shows, such as an absent namespace.
 	periodsPerPass = 6
+	// lateSlots is how late a list may be, behind those of other kinds. Then the passes are back.
+	lateSlots = 6
 	// manyInstances are worth a list, for which an API server looks at all objects of the resource.
 	manyInstances = 64
 	// listTimePerInstance ends lists that would take about as long as the passes.
@@ -67,7 +69,7 @@ func (l *InstanceController) resync(ctx context.Context) {
 		}
 		for _, kind := range l.allKinds() {
 			program, _ := kind.current()
-			isListed := kind.listsChildren.Load()
+			isListed := kind.wereChildrenListedWithin(l.config.Resync + lateSlots*l.slotTime())
 			for _, key := range kind.index.where(func(i *indexed) bool {
 				if isListed && i.isSettled(program) {
 					return isDue(i.key, resyncSlots*periodsPerPass)
@@ -86,26 +88,33 @@ func (l *InstanceController) resync(ctx context.Context) {
 	}
 }
 
-// isSettled says whether only a change of a child would give the instance's next pass something to do.
+// isSettled says whether a list can stand in for the instance's pass. A provider's Host gets no such list, since it may never end.
 func (i *indexed) isSettled(current *engine.Program) bool {
-	return i.progress == progress{revision: current.Revision, state: v1alpha1.SummaryActive} && len(i.references) == 0 && current.Pipeline == nil
+	isReady := i.progress == progress{revision: current.Revision, state: v1alpha1.SummaryActive}
+	return isReady && !i.keepsOrphans && i.host == "" && len(i.references) == 0 && current.Pipeline == nil
 }
 
-// resyncByLists lists the children of each kind with many instances once per period, one kind at a time.
+// resyncByLists lists the children of each kind with many settled instances once per period, one kind at a time.
 func (l *InstanceController) resyncByLists(ctx context.Context) {
 	for l.awaitSlot(ctx) {
 		for _, kind := range l.allKinds() {
-			if time.Since(kind.childrenListedAt) < l.config.Resync {
+			if kind.wereChildrenListedWithin(l.config.Resync) {
 				continue
 			}
-			settled := kind.settled()
-			if kind.listsChildren.Load() || len(settled) >= manyInstances { // the last list of a kind is for those that it has spared
-				kind.childrenListedAt = time.Now()
+			switch settled := kind.settled(); {
+			case len(settled) >= manyInstances:
+				kind.childrenListedAt.Store(new(time.Now()))
+				kind.enqueueChanged(ctx, settled)
+			case kind.childrenListedAt.Swap(nil) != nil: // they have had no pass in this period
 				kind.enqueueChanged(ctx, settled)
 			}
-			kind.listsChildren.Store(len(settled) >= manyInstances)
 		}
 	}
+}
+
+func (k *servedKind) wereChildrenListedWithin(period time.Duration) bool {
+	at := k.childrenListedAt.Load()
+	return at != nil && time.Since(*at) < period
 }
 
 // settled are such instances of this replica.
@@ -135,9 +144,8 @@ func (k *servedKind) unchangedChildren(ctx context.Context, instances map[types.
 	program, _ := k.current()
 	unchanged := map[types.UID][]uint64{}
 	for of := range k.index.sources() {
-		sources, _ := sourcesOn(k.controller.config.Sources, k.export.Host(of.host))
-		lister, ok := sources.(childLister)
-		if !ok {
+		lister, ok := k.controller.config.Sources.(childLister)
+		if !ok || of.host != "" {
 			continue
 		}
 		err := lister.ListChildren(ctx, of.target, k.export, engine.BlueprintLabel(program.Blueprint), of.gvr, func(listed metav1.Object) {

@@ -156,6 +156,11 @@ func TestEachResyncGoesOverAllThatAListDoesNotCover(t *testing.T) {
 		"a list that fails": {instances: 100, answer: func(context.Context) error { return errors.New("down") }},
 		"a list that hangs": {instances: 100, answer: func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }},
 		"an empty list":     {instances: 100, answer: func(context.Context) error { return nil }},
+		"an orphan": {instances: 100, change: func(of *unstructured.Unstructured) {
+			kept := composition(of)
+			kept.Resources[1].State = v1alpha1.StateOrphaned
+			_ = engine.SetComposition(of, kept)
+		}},
 		"not ready": {instances: 100, change: func(of *unstructured.Unstructured) {
 			_ = unstructured.SetNestedField(of.Object, string(v1alpha1.SummaryError), "status", "state")
 		}},
@@ -186,7 +191,18 @@ func TestEachResyncGoesOverAllThatAListDoesNotCover(t *testing.T) {
 	}
 }
 
-func TestAnInstanceThatReadsOtherObjectsOrWaitsForARevisionIsNotSettled(t *testing.T) {
+func TestPassesAreBackWhileAListIsOverdue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, u := startResync(t, 100, testProgram("v1", secretNode))
+		u.locked(func() { u.answer = func(context.Context) error { <-t.Context().Done(); return nil } }) // as behind many slow lists
+		time.Sleep(2 * longestPeriod)
+		if passes := b.passesIn(longestPeriod); len(passes) != 100 {
+			t.Errorf("%d instances had a pass", len(passes))
+		}
+	})
+}
+
+func TestWhichInstancesAreSettled(t *testing.T) {
 	active := progress{revision: 1, state: v1alpha1.SummaryActive}
 	rejected := active
 	rejected.rejected.Revision = 2
@@ -197,6 +213,7 @@ func TestAnInstanceThatReadsOtherObjectsOrWaitsForARevisionIsNotSettled(t *testi
 	}{
 		"ready":        {indexed{progress: active}, "v1", true},
 		"a reference":  {indexed{progress: active, references: []engine.Reference{{}}}, "v1", false},
+		"a Host":       {indexed{progress: active, host: "west"}, "v1", false},
 		"outdated":     {indexed{progress: active}, "v2", false},
 		"has rejected": {indexed{progress: rejected}, "v1", false},
 	} {

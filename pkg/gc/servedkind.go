@@ -37,9 +37,8 @@ type servedKind struct {
 	unconfirmed sync.Map
 	// checking says that their bindings are being read.
 	checking atomic.Bool
-	// listsChildren says that resyncByLists looks after the settled instances. Only that function uses childrenListedAt.
-	listsChildren    atomic.Bool
-	childrenListedAt time.Time
+	// childrenListedAt is when the resync's last list began; nil while there are too few instances for one.
+	childrenListedAt atomic.Pointer[time.Time]
 
 	mutex     sync.Mutex
 	programs  *registry.Programs

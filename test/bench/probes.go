@@ -162,8 +162,7 @@ func (s *scale) sweep(ctx context.Context) error {
 	return errors.Join(err, s.configMaps.Delete(ctx, stray.GetName(), metav1.DeleteOptions{}))
 }
 
-// resync measures the pass over all instances that follows a start, from when krop is ready. The periodic resync makes the same passes,
-// spread over its period.
+// resync measures the pass over all instances that follows a start, from when krop is ready.
 func (s *scale) resync(ctx context.Context, _ int) (*sample, error) {
 	taken := &sample{what: "resync"}
 	return taken, s.measure(taken, func() ([]time.Duration, error) {
