@@ -55,6 +55,14 @@ func (q *Queue[T]) YieldsUntil(key v1alpha1.InstanceKey, why T) time.Time {
 	return time.Now().Add(min(slowPass, why.Patience()-time.Since(q.entries[key].since)))
 }
 
+// HasPatient says whether patient passes of an export wait for a worker.
+func (q *Queue[T]) HasPatient(export v1alpha1.ExportKey) bool {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	lanes := q.background.tenants[tenant{background: true, export: export}]
+	return lanes != nil && lanes.tenants[tenant{lane: patientLane}] != nil
+}
+
 // limitYielding makes the lane of a patient key yield no longer than the key may. The mutex is held.
 func (q *Queue[T]) limitYielding(e *queuedKey[T]) {
 	waiting := q.background.tenants[tenant{background: true, export: e.key.Export}].tenants[tenant{lane: patientLane}]

@@ -38,7 +38,7 @@ func (c *watchCounts) acquire(r *http.Request) (release func(), err error) {
 	case own >= c.limits.Of(budget.WatchesPerConsumer):
 		return nil, tooManyRequests(c.limits.More(budget.WatchesPerConsumer).Error())
 	case isPassedOn && own >= free:
-		return nil, tooManyRequests(c.limits.Exceeded(budget.WatchesPerShard, "any that are left are for workspaces with fewer").Error())
+		return nil, tooManyRequests(c.limits.Exceeded(budget.WatchesPerShard, "the last ones are kept for workspaces that have fewer watches").Error())
 	}
 	for _, source := range sources {
 		c.counts[source]++

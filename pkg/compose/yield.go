@@ -12,7 +12,8 @@ import (
 )
 
 // API servers don't know which of krop's calls a user waits for. So a pass that yields has few calls in flight, and begins none while a
-// user's write is being composed.
+// user's write is being composed. After each call, it leaves the API server as much time for the watches and controllers that the call
+// has woken.
 
 const (
 	// yieldingCalls is how many calls of such a pass a write may meet.
@@ -63,5 +64,6 @@ func awaitTurn(ctx context.Context) (done func()) {
 	for t.writes.Load() > 0 && ctx.Err() == nil {
 		time.Sleep(yieldPoll)
 	}
-	return func() { t.calls.Release(1) }
+	began := time.Now()
+	return func() { time.AfterFunc(time.Since(began), func() { t.calls.Release(1) }) }
 }

@@ -90,8 +90,8 @@ func (l *InstanceController) resync(ctx context.Context) {
 
 // isSettled says whether a list can stand in for the instance's pass. A provider's Host gets no such list, since it may never end.
 func (i *indexed) isSettled(current *engine.Program) bool {
-	isReady := i.progress == progress{revision: current.Revision, state: v1alpha1.SummaryActive}
-	return isReady && !i.keepsOrphans && i.host == "" && len(i.references) == 0 && current.Pipeline == nil
+	return i.progress.isReady() && i.progress.revision == current.Revision && current.Pipeline == nil &&
+		!i.keepsOrphans && i.host == "" && len(i.references) == 0
 }
 
 // resyncByLists lists the children of each kind with many settled instances once per period, one kind at a time.

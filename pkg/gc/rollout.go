@@ -29,6 +29,8 @@ const (
 	countPause = 30 * time.Second
 	// The pauses are longer if there are many instances, since all of them are read afterwards.
 	stepPausePerInstance, countPausePerInstance = time.Millisecond, 5 * time.Millisecond
+	// midStepPauses is how many of a step's pauses go by if only its numbers change. Counting would take a fifth of a core.
+	midStepPauses = 10
 )
 
 // tryRevision dry-runs the children of an instance that is about to get another revision. If they are rejected, the instance keeps the
@@ -98,6 +100,10 @@ type progress struct {
 	state    v1alpha1.Summary
 }
 
+func (p progress) isReady() bool {
+	return p.state == v1alpha1.SummaryActive && p.rejected == v1alpha1.RejectedRevision{}
+}
+
 func progressOf(instance *unstructured.Unstructured) progress {
 	state, _, _ := unstructured.NestedString(instance.Object, "status", "state")
 	rejected, _, _ := unstructured.NestedInt64(instance.Object, "status", "composition", "rejected", "revision")
@@ -108,13 +114,16 @@ func progressOf(instance *unstructured.Unstructured) progress {
 	}
 }
 
-// countedAgain is the time after which the blueprint's status should count the instances again.
-func (k *servedKind) countedAgain() time.Duration {
-	pause, perInstance := countPause, countPausePerInstance
-	if state := k.rolloutState().State; state == v1alpha1.RolloutProgressing {
-		pause, perInstance = stepPause, stepPausePerInstance
+// countedAgain is the time after which the blueprint's status should count the instances again, since one has changed.
+func (k *servedKind) countedAgain(changed progress) time.Duration {
+	instances := time.Duration(k.index.size())
+	if k.rolloutState().State != v1alpha1.RolloutProgressing {
+		return countPause + instances*countPausePerInstance
 	}
-	return pause + time.Duration(k.index.size())*perInstance
+	if changed.isReady() && k.controller.queue.HasPatient(k.export) { // the step can neither stop nor end for this instance
+		return midStepPauses * (stepPause + instances*stepPausePerInstance)
+	}
+	return stepPause + instances*stepPausePerInstance
 }
 
 func (k *servedKind) rolloutState() *v1alpha1.RolloutStatus {

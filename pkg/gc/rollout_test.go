@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -78,6 +80,30 @@ func TestAnInstanceOnlyGetsARevisionThatPassesADryRun(t *testing.T) {
 					(last.Rejected == nil || !last.Rejected.Temporary)
 			})
 		})
+	}
+}
+
+func TestARolloutIsCountedSoonIfItsStepMayStopOrEnd(t *testing.T) {
+	ready := progress{revision: 2, state: v1alpha1.SummaryActive}
+	rejected := progress{revision: 1, state: v1alpha1.SummaryActive, rejected: v1alpha1.RejectedRevision{Revision: 2}}
+	for name, test := range map[string]struct {
+		changed progress
+		waiting trigger // of another instance
+		want    time.Duration
+	}{
+		"one of many is ready": {ready, trigger{background: true, patience: time.Minute}, midStepPauses * stepPause},
+		"the last is ready":    {ready, event, stepPause},
+		"only a retry waits":   {ready, resync, stepPause},
+		"one has failed":       {progress{revision: 2, state: v1alpha1.SummaryError}, trigger{background: true, patience: time.Minute}, stepPause},
+		"one has rejected it":  {rejected, trigger{background: true, patience: time.Minute}, stepPause},
+	} {
+		b, programs := newBed(), only(testProgram("v2"))
+		programs.SetRollout(&v1alpha1.RolloutStatus{Revision: 2, State: v1alpha1.RolloutProgressing})
+		b.Serve(testExport, programs, b.stored)
+		b.enqueue(testKey("c", "other"), test.waiting)
+		if got := b.kind(testExport).countedAgain(test.changed); got != test.want {
+			t.Errorf("%s: counted after %s, want %s", name, got, test.want)
+		}
 	}
 }
 

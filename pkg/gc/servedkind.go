@@ -162,7 +162,7 @@ func (k *servedKind) instanceDeleted(instance *unstructured.Unstructured) {
 
 func (k *servedKind) put(instance *unstructured.Unstructured) v1alpha1.InstanceKey {
 	key, usageChanged, progressed := k.index.put(instance)
-	k.changed(usageChanged, progressed)
+	k.changed(usageChanged, progressed, progressOf(instance))
 	return key
 }
 
@@ -171,7 +171,7 @@ func (k *servedKind) forget(uid types.UID) {
 	k.controller.config.Owners.Forget(key.Cluster, uid)
 	k.controller.remembered.forget(key)
 	wasUnbound := k.index.isUnbound(uid)
-	k.changed(k.index.remove(uid), true)
+	k.changed(k.index.remove(uid), true, progress{})
 	if wasUnbound && !k.index.hasInstancesIn(key.Cluster) {
 		k.checkBinding(key.Cluster) // its unbindings can go
 	}
@@ -190,7 +190,7 @@ func (k *servedKind) forgetKey(key v1alpha1.InstanceKey) {
 // changed is called when an instance has changed. usage says that the instances, taken together, use other revisions or other kinds of
 // children than before. Then krop may need other watches and other permission claims. progressed says that the instance has another
 // revision or state.
-func (k *servedKind) changed(usage, progressed bool) {
+func (k *servedKind) changed(usage, progressed bool, now progress) {
 	config := k.controller.config
 	if usage {
 		k.watches.update.ask()
@@ -199,7 +199,7 @@ func (k *servedKind) changed(usage, progressed bool) {
 		}
 	}
 	if progressed && config.InstancesChanged != nil {
-		config.InstancesChanged(k.export, k.countedAgain())
+		config.InstancesChanged(k.export, k.countedAgain(now))
 	}
 }
 

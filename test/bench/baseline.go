@@ -47,9 +47,9 @@ func besideBaseline(ctx context.Context, much size) (_ []result, err error) {
 			}
 			quick := much // a collection of kcp's garbage spoils a turn, so there are many
 			quick.rounds, quick.compared = turns, much.operations
-			err := takeTurns(ctx, quick, now, older, (*version).oneByOne, (*version).otherCreates)
+			err := takeTurns(ctx, quick, now, older, (*version).oneByOne, (*version).otherCreates, (*version).prune)
 			if err == nil {
-				err = takeTurns(ctx, much, now, older, (*version).burst, (*version).editAll, (*version).prune)
+				err = takeTurns(ctx, much, now, older, (*version).burst, (*version).editAll)
 			}
 			if stop(); err != nil {
 				return nil, err

@@ -22,7 +22,8 @@ const (
 	settleTime = 45 * time.Second
 )
 
-// idling measures what krop and kcp do while nothing happens, with instances and without.
+// idling measures what krop and kcp do while nothing happens, with instances and without. The resync lists children in only one of the
+// turns, so the ratios are of all turns as one.
 func (b *bench) idling(ctx context.Context, much size) ([]result, error) {
 	without, _, err := b.rest(ctx, much.rest)
 	if err != nil {
@@ -31,14 +32,15 @@ func (b *bench) idling(ctx context.Context, much size) ([]result, error) {
 	if err := b.pieces.ensure(ctx, much.resting); err != nil {
 		return nil, err
 	}
-	with, writes, err := b.rest(ctx, much.rest)
+	with, writes, err := b.rest(ctx, much.period)
 	if err != nil {
 		return nil, err
 	}
-	perMinute := writes / much.rest.Minutes()
+	perMinute := writes / much.period.Minutes()
+	ofKrop := func(t turn) time.Duration { return inMinute(t, t.krop) }
 	return []result{
-		with.within(idleCPU, "idle", func(t turn) time.Duration { return inMinute(t, t.krop) }),
-		with.against(without, "idle-kcp", 1.2, func(t turn) time.Duration { return inMinute(t, t.kcp) }),
+		with.within(idleCPU, "idle", ofKrop).withRatio(ofKrop(with.whole()), idleCPU),
+		with.wholeAgainst(without, "idle-kcp", 1.2, func(t turn) time.Duration { return inMinute(t, t.kcp) }),
 		newResult("idle-writes", 1, fmt.Sprintf("%.1f", perMinute), atMost(strconv.Itoa(idleWrites)), perMinute/idleWrites),
 	}, nil
 }

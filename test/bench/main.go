@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"go.opendefense.cloud/krop/pkg/gc"
 )
 
 // size is how much is measured.
@@ -29,6 +31,7 @@ type size struct {
 	far                int           // consumers on a second shard
 	resting            int           // instances that exist while nothing happens
 	rest               time.Duration // how long nothing happens
+	period             time.Duration // how long nothing happens to resting instances
 	operated           int           // instances that an Operation runs for
 	compared           int           // instances of krop and of kro in a burst, and one after another
 	rounds             int           // turns of what takes long
@@ -55,6 +58,7 @@ func main() {
 	flag.IntVar(&much.far, "far-consumers", 32, "consumers on a second shard up to which watches are counted")
 	flag.IntVar(&much.resting, "resting", 1000, "instances with five children that exist while nothing happens")
 	flag.DurationVar(&much.rest, "rest", 2*time.Minute, "how long nothing happens")
+	flag.DurationVar(&much.period, "period", gc.DefaultResync, "how long nothing happens to the resting instances; one period of the resync by default")
 	flag.IntVar(&much.operated, "operated", 1000, "instances that an Operation runs for")
 	flag.IntVar(&much.compared, "compared", 100, "instances that krop and kro each get in a burst, and one after another")
 	flag.IntVar(&much.rounds, "rounds", 3, "turns of measures that take long")

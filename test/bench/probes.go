@@ -171,7 +171,7 @@ func (s *scale) resync(ctx context.Context, _ int) (*sample, error) {
 	})
 }
 
-// awaitPasses returns when krop has made at least so many passes, and no instance waits for one. most have waited until then.
+// awaitPasses waits until krop has made atLeast passes since its start and its queue is empty. most is the longest queue that it has seen.
 func (s *scale) awaitPasses(ctx context.Context, atLeast int) (most int, err error) {
 	err = wait.PollUntilContextTimeout(ctx, calmTime, rolloutPatience, true, func(ctx context.Context) (done bool, err error) {
 		families, err := s.metrics(ctx, s.bed.KropURL())

@@ -18,7 +18,7 @@ type result struct {
 	Name   string  `json:"name"`
 	Krop   string  `json:"krop"`   // with its unit
 	Beside string  `json:"beside"` // the same of what krop is compared with; a limit if there is nothing of the kind
-	Ratio  float64 `json:"ratio"`  // the median of all turns; for a p99, that of all turns as one
+	Ratio  float64 `json:"ratio"`  // the median of all turns; for a p99 and idling, that of all turns as one
 	Aim    float64 `json:"aim"`    // the highest ratio that is wanted
 	// Turns are the ratios of all turns. They tell a change from chance.
 	Turns []float64 `json:"turns"`
@@ -42,8 +42,16 @@ func (s *sample) against(beside *sample, name string, aim float64, of statistic)
 
 // tailAgainst compares the p99 of all turns as one. The median of the turns' would hide the one in which krop was slow.
 func (s *sample) tailAgainst(beside *sample, name string, aim float64) result {
-	r := s.against(beside, name, aim, p99)
-	r.Ratio = math.Round(float64(p99(s.whole()))/float64(p99(beside.whole()))*1000) / 1000
+	return s.wholeAgainst(beside, name, aim, p99)
+}
+
+// wholeAgainst compares all turns as one.
+func (s *sample) wholeAgainst(beside *sample, name string, aim float64, of statistic) result {
+	return s.against(beside, name, aim, of).withRatio(of(s.whole()), of(beside.whole()))
+}
+
+func (r result) withRatio(krop, beside time.Duration) result {
+	r.Ratio = math.Round(float64(krop)/float64(beside)*1000) / 1000
 	return r
 }
 

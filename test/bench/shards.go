@@ -26,8 +26,6 @@ const (
 	pairWatches, pairGoroutines = 2, 40
 	// watchesOpen is the time in which krop opens the watches that a new instance needs.
 	watchesOpen = 2 * time.Second
-	// shortResync is long enough for all instances of a default run, and short enough to wait for.
-	shortResync = 20 * time.Second
 )
 
 // shards measures on a test bed of its own, with two shards.
@@ -47,7 +45,7 @@ func shards(ctx context.Context, much size) (results []result, err error) {
 	if err := b.offerFives(ctx, max(much.pairs, growthSteps)); err != nil {
 		return nil, err
 	}
-	for _, take := range []func(context.Context, size) ([]result, error){b.createsAcrossShards, b.pairCosts, b.farConsumerCosts, b.resyncCosts} {
+	for _, take := range []func(context.Context, size) ([]result, error){b.createsAcrossShards, b.pairCosts, b.farConsumerCosts} {
 		more, err := take(ctx, much)
 		if err != nil {
 			return nil, err
@@ -189,58 +187,6 @@ func (b *bench) farConsumerCosts(ctx context.Context, much size) ([]result, erro
 		eachWithin(each, "shards-consumers-watches", goroutineLimit, openWatches, "%.2f", 1),
 		eachWithin(each, "shards-consumers-goroutines", goroutineLimit, goroutines, "%.2f", 1),
 	}, nil
-}
-
-// resyncCosts prints what it takes to reconcile an instance that has not changed. There is no target: sizes are calculated from it.
-func (b *bench) resyncCosts(ctx context.Context, _ size) ([]result, error) {
-	if err := b.bed.Krop.Stop(); err != nil {
-		return nil, err
-	}
-	if err := b.bed.Krop.Start(ctx, testbed.WithFlags("--resync="+shortResync.String())); err != nil {
-		return nil, err
-	}
-	var totals [2]passTotals
-	for i := range totals { // the first period has the work of the start
-		err := pause(ctx, shortResync)
-		if err == nil {
-			totals[i], err = b.passTotals(ctx)
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	before, after := totals[0], totals[1]
-	count := time.Duration(after.count - before.count)
-	if count == 0 {
-		return nil, errors.New("krop has reconciled nothing")
-	}
-	fmt.Printf("\nResync: %d passes, of which one took %s, CPU krop %s, CPU of both shards %s\n", int64(count),
-		round((after.elapsed-before.elapsed)/count), round((after.krop-before.krop)/count), round((after.shards-before.shards)/count))
-	return nil, nil
-}
-
-// passTotals are the passes since krop's start, and the processor time of the servers.
-type passTotals struct {
-	count                 uint64
-	elapsed, krop, shards time.Duration
-}
-
-func (b *bench) passTotals(ctx context.Context) (totals passTotals, err error) {
-	for server, to := range map[*testbed.Server]*time.Duration{
-		b.bed.Krop: &totals.krop, b.bed.KCP: &totals.shards, b.bed.Shard(testbed.SecondShard).Server: &totals.shards,
-	} {
-		used, err := server.Usage()
-		if err != nil {
-			return totals, err
-		}
-		*to += used.CPU
-	}
-	families, err := b.metrics(ctx, b.bed.KropURL())
-	for _, metric := range families["krop_gc_pass_duration_seconds"].GetMetric() {
-		totals.count += metric.GetHistogram().GetSampleCount()
-		totals.elapsed += time.Duration(metric.GetHistogram().GetSampleSum() * float64(time.Second))
-	}
-	return totals, err
 }
 
 func openWatches(f footprint) float64 { return f.watches }
