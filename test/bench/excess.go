@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -29,6 +30,8 @@ type excess struct {
 	object *unstructured.Unstructured
 	// atOnce is how many such requests it takes, if more than one. They are dry runs then.
 	atOnce int
+	// others have atOnce watches each, in their own workspaces, before user begins.
+	others []testbed.User
 }
 
 func letters(count int) string { return strings.Repeat("a", count) }
@@ -54,9 +57,16 @@ func excessiveInstances() []excess {
 	deep := greedy(budget.Nesting, "deep", map[string]any{})
 	deep.object.SetLabels(map[string]string{v1alpha1.LabelInstanceUID: "parent"})
 	deep.object.SetAnnotations(map[string]string{v1alpha1.AnnotationDepth: fmt.Sprint(budget.Nesting.Default + 1)})
+	// managedFields repeat each key, so keys that almost fill an instance are stored twice.
+	const keys = 100
+	long := map[string]any{}
+	for i := range keys {
+		long[fmt.Sprint(letters(budget.InstanceBytes.Default*99/100/keys), i)] = "x"
+	}
 	return []excess{
 		greedy(budget.RequestBytes, "body", map[string]any{"text": letters(budget.RequestBytes.Default)}),
 		greedy(budget.InstanceBytes, "text", map[string]any{"text": letters(budget.InstanceBytes.Default)}),
+		greedy(budget.StoredBytes, "keys", map[string]any{"any": long}),
 		greedy(budget.Values, "list", map[string]any{"list": texts(budget.Values.Default + 1)}),
 		greedy(budget.Depth, "nested", map[string]any{"any": nested(budget.Depth.Default + 1)}),
 		deep,
@@ -125,7 +135,8 @@ func excessiveRates() []excess {
 	}
 }
 
-// prepareExcess publishes what the excesses need, and creates what they read.
+// prepareExcess publishes what the excesses need, and creates what they read. max-kind-fields and max-openapi-bytes have no excess: kcp
+// takes a minute and some gigabytes for CRDs that large.
 func (b *bench) prepareExcess(ctx context.Context) ([]excess, error) {
 	err := errors.Join(
 		b.offer(ctx, testbed.Provider, hostileBlueprint, greedies, testbed.Consumer2),
@@ -135,8 +146,34 @@ func (b *bench) prepareExcess(ctx context.Context) ([]excess, error) {
 	if err != nil {
 		return nil, err
 	}
-	ofBlueprints, err := excessiveBlueprints()
-	return append(append(excessiveInstances(), ofBlueprints...), excessiveRates()...), err
+	all, err := excessiveBlueprints()
+	if err != nil {
+		return nil, err
+	}
+	for _, prepare := range []func(context.Context) ([]excess, error){b.excessiveAnswers, b.excessivePackages, b.excessiveCounts, b.excessiveWatches} {
+		more, err := prepare(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, more...)
+	}
+	return slices.Concat(excessiveInstances(), all, excessiveRates()), nil
+}
+
+// excessiveWatches takes enough workspaces to fill a shard, since none may have more than its own limit.
+func (b *bench) excessiveWatches(ctx context.Context) ([]excess, error) {
+	var users []testbed.User
+	for i := range budget.WatchesPerShard.Default / budget.WatchesPerConsumer.Default {
+		user := testbed.User(fmt.Sprint("watcher-", i))
+		if err := b.bed.AddUser(ctx, user); err != nil {
+			return nil, err
+		}
+		if err := b.bind(ctx, testbed.Provider, user, greedies); err != nil {
+			return nil, err
+		}
+		users = append(users, user)
+	}
+	return []excess{{bound: budget.WatchesPerShard, user: users[0], others: users[1:], resource: greedies, atOnce: budget.WatchesPerConsumer.Default}}, nil
 }
 
 // selectable creates ConfigMaps that a Surfeit of this name reads.

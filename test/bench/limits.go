@@ -31,6 +31,8 @@ const (
 
 // limits measures how fast input past each limit is refused, what a neighbour notices, and how much memory it takes.
 func limits(ctx context.Context, much size) ([]result, error) {
+	ctx, stop := context.WithCancel(ctx) // ends the servers of excesses
+	defer stop()
 	options := testbed.Options{WithoutHost: true, KropEnv: []string{fmt.Sprint("GOMEMLIMIT=", memoryLimit*9/10)}}
 	return onBed(ctx, much, options, func(b *bench) ([]result, error) {
 		if err := b.offer(ctx, testbed.Provider, blueprintOf(fives), fives, testbed.Consumer); err != nil {
@@ -134,6 +136,11 @@ func (b *bench) refusal(ctx context.Context, e excess) (time.Duration, error) {
 	}
 	ctx, stop := context.WithTimeout(ctx, eventPatience)
 	defer stop()
+	for _, other := range e.others {
+		if err := b.holdWatches(ctx, other, e); err != nil {
+			return 0, err
+		}
+	}
 	type answer struct {
 		text string
 		took time.Duration
@@ -156,6 +163,26 @@ func (b *bench) refusal(ctx context.Context, e excess) (time.Duration, error) {
 	return 0, errors.Join(fmt.Errorf("no answer names the limit; the last is %.400q", last.text), last.err)
 }
 
+// holdWatches opens as many watches as an excess has in another user's workspace, one after the other. They end with ctx.
+func (b *bench) holdWatches(ctx context.Context, user testbed.User, e excess) error {
+	config, err := b.bed.Config(user)
+	if err != nil {
+		return err
+	}
+	client, err := rest.HTTPClientFor(config)
+	if err != nil {
+		return err
+	}
+	for range e.atOnce {
+		body, err := open(ctx, client, config.Host+e.path()+"?watch=true")
+		if err != nil {
+			return err
+		}
+		context.AfterFunc(ctx, func() { _ = body.Close() })
+	}
+	return nil
+}
+
 // bodies has one for each request. Their names differ, since writes of one object wait for each other.
 func (e excess) bodies() (all [][]byte, err error) {
 	all = make([][]byte, max(1, e.atOnce))
@@ -168,7 +195,7 @@ func (e excess) bodies() (all [][]byte, err error) {
 }
 
 func (e excess) path() string {
-	if e.resource == blueprint {
+	if e.resource.Group == blueprint.Group {
 		return path.Join("/apis", e.resource.GroupVersion().String(), e.resource.Resource)
 	}
 	return path.Join("/apis", e.resource.GroupVersion().String(), "namespaces", namespace, e.resource.Resource)

@@ -13,7 +13,6 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
 	"go.opendefense.cloud/krop/internal/artifact"
@@ -32,6 +31,8 @@ const (
 	pullSecret     = "registry"
 )
 
+var packageResource = v1alpha1.GroupVersion.WithResource("packages")
+
 // packages has servers of its own, so that no other blueprint is in the provider's way.
 func packages(ctx context.Context, much size) (results []result, err error) {
 	ended := withServers(ctx, much, func(b *bench) {
@@ -48,15 +49,12 @@ func packages(ctx context.Context, much size) (results []result, err error) {
 // blueprint, which takes longer than the pulls, so its baseline does that too.
 func (b *bench) resolves(ctx context.Context, s *packageSet, much size) ([]result, error) {
 	dry := metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}
-	object, err := s.object()
-	if err != nil {
-		return nil, err
-	}
+	object := packageObject("parts", s.repository(rootPackage), s.ca)
 	samples, err := b.repeat(max(turns, much.operations/dependencies), // each is the work of that many
 		operation{what: "krop's resolver", do: func(int) error { return s.resolve(ctx) }},
 		operation{what: "client that pulls them", do: func(int) error { return s.pullAll(ctx) }},
 		operation{what: "dry run of the Package", do: func(int) error {
-			_, err := b.provider.Resource(v1alpha1.GroupVersion.WithResource("packages")).Create(ctx, object, dry)
+			_, err := b.provider.Resource(packageResource).Create(ctx, object, dry)
 			return err
 		}},
 		operation{what: "that client, which also reads the Secret and dry-runs the blueprints", do: func(int) error {
@@ -85,22 +83,35 @@ type packageSet struct {
 
 func packageName(number int) string { return fmt.Sprintf("part%d", number) }
 
-func (s *packageSet) repository(number int) string {
-	return s.Address() + "/bench/" + packageName(number)
-}
+func (s *packageSet) repository(number int) string { return s.source(packageName(number)) }
+
+func (s *packageSet) source(name string) string { return s.Address() + "/bench/" + name }
 
 func (s *packageSet) client() (*artifact.Client, error) {
 	return artifact.NewClient(artifact.Options{CA: s.ca, Keychain: artifact.Password(testbed.RegistryUser, s.Password)})
 }
 
-// publishPackages pushes two versions of each package, and gives the provider the credentials.
-func (b *bench) publishPackages(ctx context.Context) (*packageSet, error) {
+// startRegistry starts an empty one.
+func (b *bench) startRegistry(ctx context.Context) (*packageSet, error) {
 	registry, err := b.bed.StartRegistry(ctx, testbed.RegistryOptions{})
 	if err != nil {
 		return nil, err
 	}
 	s := &packageSet{Registry: registry}
-	if s.ca, err = os.ReadFile(registry.CAFile); err != nil {
+	s.ca, err = os.ReadFile(registry.CAFile)
+	return s, err
+}
+
+// givePullSecret creates the Secret with the registry's credentials in a provider's workspace.
+func (b *bench) givePullSecret(ctx context.Context, s *packageSet, provider testbed.User) error {
+	_, err := b.bed.Kubectl(provider).Run(ctx, "create", "secret", "docker-registry", pullSecret, "--from-file="+s.DockerConfigDir()+"/config.json")
+	return err
+}
+
+// publishPackages pushes two versions of each package, and gives the provider the credentials.
+func (b *bench) publishPackages(ctx context.Context) (*packageSet, error) {
+	s, err := b.startRegistry(ctx)
+	if err != nil {
 		return nil, err
 	}
 	client, err := s.client()
@@ -112,7 +123,7 @@ func (b *bench) publishPackages(ctx context.Context) (*packageSet, error) {
 		return errors.Join(s.push(ctx, client, number, "1.0.0"), s.push(ctx, client, number, highestVersion))
 	})
 	if err == nil {
-		_, err = b.bed.Kubectl(testbed.Provider).Run(ctx, "create", "secret", "docker-registry", pullSecret, "--from-file="+registry.DockerConfigDir()+"/config.json")
+		err = b.givePullSecret(ctx, s, testbed.Provider)
 	}
 	return s, err
 }
@@ -136,16 +147,17 @@ func (s *packageSet) push(ctx context.Context, client *artifact.Client, number i
 	return client.Push(ctx, s.repository(number), &artifact.Graph{Packages: []*artifact.Package{built}}, artifact.PushOptions{})
 }
 
-func (s *packageSet) object() (*unstructured.Unstructured, error) {
-	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.Package{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Package"},
-		ObjectMeta: metav1.ObjectMeta{Name: "parts"},
-		Spec: v1alpha1.PackageSpec{
-			Source: s.repository(rootPackage), Version: "^1.0", CA: string(s.ca),
-			PullSecretRef: &v1alpha1.SecretReference{Namespace: namespace, Name: pullSecret},
-		},
+func packageObject(name, source string, ca []byte) *unstructured.Unstructured {
+	return ownObject("Package", name, map[string]any{
+		"source": source, "version": "^1.0", "ca": string(ca), "pullSecretRef": map[string]any{"namespace": namespace, "name": pullSecret},
 	})
-	return &unstructured.Unstructured{Object: fields}, err
+}
+
+// ownObject is of one of krop's own kinds, which have no namespace.
+func ownObject(kind, name string, spec map[string]any) *unstructured.Unstructured {
+	own := object(v1alpha1.GroupVersion.String(), kind, name, "spec", spec)
+	own.SetNamespace("")
+	return own
 }
 
 func (s *packageSet) resolve(ctx context.Context) error {
