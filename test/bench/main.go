@@ -69,7 +69,15 @@ func main() {
 	flag.StringVar(&much.baseline, "baseline", "06783dd47419", "the commit whose krop this one is compared with, for the measure of this name")
 	flag.IntVar(&much.port, "port", 0, "the first of the ports that servers take; free ones by default")
 	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas; by default all but scale-*: "+strings.Join(names(), ", "))
+	flag.Usage = func() {
+		fmt.Fprintln(flag.CommandLine.Output(), "Usage: bin/krop-bench [flags], in the checkout. docs/numbers.md describes the measures.")
+		flag.PrintDefaults()
+	}
 	flag.Parse()
+	if err := checkArguments(flag.CommandLine); err != nil {
+		fmt.Fprintln(os.Stderr, "bench:", err)
+		os.Exit(2)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := run(ctx, much); err != nil {
@@ -77,6 +85,19 @@ func main() {
 		stop()
 		os.Exit(1)
 	}
+}
+
+// checkArguments rejects what would only show after minutes of measuring.
+func checkArguments(flags *flag.FlagSet) (err error) {
+	if flags.NArg() > 0 {
+		return fmt.Errorf("unexpected argument %q: name measures with --only", flags.Arg(0))
+	}
+	flags.Visit(func(f *flag.Flag) {
+		if value := f.Value.String(); f.Name != "port" && (value == "0" || value == "0s" || strings.HasPrefix(value, "-")) {
+			err = errors.Join(err, fmt.Errorf("--%s must be positive", f.Name))
+		}
+	})
+	return err
 }
 
 func run(ctx context.Context, much size) error {
