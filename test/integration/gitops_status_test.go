@@ -9,6 +9,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/integration/internal/helm"
+	"go.opendefense.cloud/krop/test/testbed"
 )
 
 func TestGitOpsHelmUpgradesAndRollsBackAnInstance(t *testing.T) {
@@ -82,8 +83,12 @@ func TestGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
 	p := newGitopsScene(t, gitopsProvider, "rollout")
 	good, broken := gitopsBlueprint("", "schema.spec.text"), gitopsBlueprint("", "string(int(schema.spec.text))")
 	must(t, p.helm.Install(t.Context(), helm.ChartOf(good)))
-	must(t, gitopsBind(gitopsConsumer, "cards"))
-	c := newGitopsScene(t, gitopsConsumer, "rollout")
+	// With each binding, kcp relabels all ConfigMaps of the workspace. Other tests would take that for a write of krop.
+	const consumer testbed.User = "gitops-rollout"
+	must(t, bed.AddUser(t.Context(), consumer))
+	must(t, bed.AllowBinding(t.Context(), gitopsProvider, consumer))
+	must(t, gitopsBind(consumer, "cards"))
+	c := newGitopsScene(t, consumer, "rollout")
 	card := c.instance("Card", "one", "text: hello")
 	c.fluxSyncs(card)
 
