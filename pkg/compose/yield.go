@@ -12,8 +12,7 @@ import (
 )
 
 // API servers don't know which of krop's calls a user waits for. So a pass that yields has few calls in flight, and begins none while a
-// user's write is being composed. After each call, it leaves the API server as much time for the watches and controllers that the call
-// has woken.
+// user's write is being composed.
 
 const (
 	// yieldingCalls is how many calls of such a pass a write may meet.
@@ -64,6 +63,5 @@ func awaitTurn(ctx context.Context) (done func()) {
 	for t.writes.Load() > 0 && ctx.Err() == nil {
 		time.Sleep(yieldPoll)
 	}
-	began := time.Now()
-	return func() { time.AfterFunc(time.Since(began), func() { t.calls.Release(1) }) }
+	return func() { t.calls.Release(1) }
 }

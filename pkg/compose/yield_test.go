@@ -13,16 +13,15 @@ import (
 
 func TestCallsOfAPassYieldToUsersWritesForALimitedTime(t *testing.T) {
 	const call, calls = 100 * time.Millisecond, 4 * yieldingCalls
-	const rest = call
 	nested := map[string]string{v1alpha1.LabelInstanceUID: "parent"}
 	for name, test := range map[string]struct {
 		labels              map[string]string // of the written instance
 		write, yields, want time.Duration
 	}{
 		"a pass that doesn't yield": {nil, time.Hour, 0, call},
-		"a short write":             {nil, 3 * call, time.Minute, 3*call + writeGap + 4*call + 3*rest},
+		"a short write":             {nil, 3 * call, time.Minute, 3*call + writeGap + 4*call},
 		"a write that hangs":        {nil, time.Hour, time.Second, time.Second + call},
-		"krop's own write":          {nested, time.Hour, time.Minute, 4*call + 3*rest},
+		"krop's own write":          {nested, time.Hour, time.Minute, 4 * call},
 		"slow calls":                {nested, time.Hour, call / 2, call/2 + call},
 	} {
 		t.Run(name, func(t *testing.T) {
