@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// manyChildren is the least number for which one list is cheaper than single reads. A list looks at all objects of the namespace.
+	// manyChildren is the least number that is read with one list. A list looks at all objects of the namespace.
 	manyChildren = 2 * fanOut
 	// listPatience leaves the time to read the children one by one. A list waits for kcp to apply claims, and a single read doesn't.
 	listPatience = 3 * time.Second

@@ -19,8 +19,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// The resync looks at every instance once per period, in case an event was lost. A pass reads each child, which costs an API server some
-// fifty times as much as listing its metadata. So the children of a kind with many instances are listed, and settled instances get a pass
+// The resync looks at every instance once per period, in case an event was lost. A pass reads each child, which costs an API server far
+// more than listing its metadata. So the children of a kind with many instances are listed, and settled instances get a pass
 // if the list doesn't show what they have observed. Whatever goes wrong with a list only leads to passes.
 
 const (
@@ -29,9 +29,9 @@ const (
 	resyncSlots = 60
 	// periodsPerPass is how often a settled instance gets a pass anyway, for what no child shows, such as an absent namespace.
 	periodsPerPass = 6
-	// lateSlots is how late a list may be, behind those of other kinds. Then the passes are back.
+	// lateSlots is how many slots a kind's list may be overdue. After that, all its instances get their usual passes.
 	lateSlots = 6
-	// manyInstances are worth a list, for which an API server looks at all objects of the resource.
+	// manyInstances is the least number of settled instances for a list. A list looks at all objects of the resource.
 	manyInstances = 64
 	// listTimePerInstance ends lists that would take about as long as the passes.
 	listTimePerInstance = 20 * time.Millisecond
@@ -88,7 +88,7 @@ func (l *InstanceController) resync(ctx context.Context) {
 	}
 }
 
-// isSettled says whether a list can stand in for the instance's pass. A provider's Host gets no such list, since it may never end.
+// isSettled says whether a list can stand in for the instance's pass. Children on a provider's Host are not listed: it may send pages forever.
 func (i *indexed) isSettled(current *engine.Program) bool {
 	return i.progress.isReady() && i.progress.revision == current.Revision && current.Pipeline == nil &&
 		!i.keepsOrphans && i.host == "" && len(i.references) == 0
@@ -117,7 +117,7 @@ func (k *servedKind) wereChildrenListedWithin(period time.Duration) bool {
 	return at != nil && time.Since(*at) < period
 }
 
-// settled are such instances of this replica.
+// settled returns the settled instances that this replica reconciles.
 func (k *servedKind) settled() map[types.UID]v1alpha1.InstanceKey {
 	program, _ := k.current()
 	settled := k.index.where(func(i *indexed) bool { return i.isSettled(program) })
@@ -131,21 +131,24 @@ func (k *servedKind) enqueueChanged(ctx context.Context, instances map[types.UID
 	unchanged := k.unchangedChildren(ctx, instances)
 	changed := maps.Clone(instances)
 	maps.DeleteFunc(changed, func(uid types.UID, _ v1alpha1.InstanceKey) bool { return k.index.hasOnly(uid, unchanged[uid]) })
+	spread := k.controller.config.Resync / time.Duration(max(1, len(instances))) * time.Duration(len(changed))
 	for _, key := range changed {
-		spread := k.controller.config.Resync / time.Duration(len(instances)) * time.Duration(len(changed))
 		k.controller.enqueueAfter(key, k.patientResync(), time.Duration(resyncHash(key)%uint64(spread+1)))
 	}
 }
 
 // unchangedChildren returns the childHash of each child that is listed at the version that its instance has observed.
 func (k *servedKind) unchangedChildren(ctx context.Context, instances map[types.UID]v1alpha1.InstanceKey) map[types.UID][]uint64 {
+	lister, ok := k.controller.config.Sources.(childLister)
+	if !ok {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, min(time.Duration(len(instances))*listTimePerInstance, passTimeout))
 	defer cancel()
 	program, _ := k.current()
 	unchanged := map[types.UID][]uint64{}
 	for of := range k.index.sources() {
-		lister, ok := k.controller.config.Sources.(childLister)
-		if !ok || of.host != "" {
+		if of.host != "" {
 			continue
 		}
 		err := lister.ListChildren(ctx, of.target, k.export, engine.BlueprintLabel(program.Blueprint), of.gvr, func(listed metav1.Object) {

@@ -29,7 +29,7 @@ const (
 	countPause = 30 * time.Second
 	// The pauses are longer if there are many instances, since all of them are read afterwards.
 	stepPausePerInstance, countPausePerInstance = time.Millisecond, 5 * time.Millisecond
-	// midStepPauses is how many of a step's pauses go by if only its numbers change. Counting would take a fifth of a core.
+	// midStepPauses multiplies the pause while instances wait to be moved and none has failed: then only the counts change.
 	midStepPauses = 10
 )
 
