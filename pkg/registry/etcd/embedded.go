@@ -17,6 +17,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3rpc"
 	etcddir "go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"k8s.io/klog/v2"
 
@@ -31,9 +32,8 @@ const (
 	quotaBytes = 8 << 30
 	// defragmentAtStart is how many MiB must be reclaimable for a start to spend time on it.
 	defragmentAtStart = 256
-	// electionMs is the most that a single member waits before it elects itself. Etcd's default of a second is for members that could
-	// be late. tickMs is how often etcd wakes up, also while nothing happens; it may be a fifth of that.
-	electionMs, tickMs = 500, 100
+	// hurryPeriod is how often a starting member is told to elect itself. It ignores that until it has read its log.
+	hurryPeriod = 10 * time.Millisecond
 	// batchInterval is how often etcd looks for writes to put into its database. They are in its log before, so none is lost.
 	batchInterval = time.Second
 	// catchUpEntries is how many of the last writes stay in memory for slow members. There are none; 0 would mean thousands.
@@ -99,13 +99,15 @@ func Start(ctx context.Context, config EmbeddedConfig) (*Embedded, error) {
 		embedded.release()
 		return nil, err
 	}
-	server, err := embed.StartEtcd(serverConfig(config, embedded.socket, logger))
+	// With a new database, a quick election has etcd log an error: no term is stored yet. In tests that doesn't matter.
+	isUsed := config.UnsafeNoFsync || fileutil.Exist(etcddir.ToMemberDir(config.DataDir))
+	server, err := embed.StartEtcd(serverConfig(config, embedded.socket, logger, isUsed))
 	if err != nil {
 		embedded.release()
 		return nil, fmt.Errorf("starting etcd in %s: %w", config.DataDir, err)
 	}
 	embedded.server, embedded.calls = server, &calls{server: v3rpc.NewQuotaKVServer(server.Server)}
-	if err := embedded.waitReady(ctx); err != nil {
+	if err := embedded.waitReady(ctx, isUsed); err != nil {
 		embedded.Stop()
 		return nil, fmt.Errorf("starting etcd in %s: %w", config.DataDir, err)
 	}
@@ -132,16 +134,25 @@ func (e *Embedded) Stop() {
 	e.release()
 }
 
-func (e *Embedded) waitReady(ctx context.Context) error {
-	select {
-	case <-e.server.Server.ReadyNotify():
-		return nil
-	case err := <-e.server.Err():
-		return err
-	case <-e.server.Server.StopNotify():
-		return errors.New("it stopped before it was ready")
-	case <-ctx.Done():
-		return ctx.Err()
+// waitReady waits until the member has elected itself. It would first wait for others that could be late, unless it is hurried.
+func (e *Embedded) waitReady(ctx context.Context, hurry bool) error {
+	var hurries <-chan time.Time
+	if hurry {
+		hurries = time.Tick(hurryPeriod)
+	}
+	for self := uint64(e.server.Server.MemberID()); ; {
+		select {
+		case <-hurries: // as a leader that hands over does; if that fails, the member's own timeout remains
+			_ = e.server.Server.Process(ctx, raftpb.Message{Type: raftpb.MsgTimeoutNow, From: self, To: self})
+		case <-e.server.Server.ReadyNotify():
+			return nil
+		case err := <-e.server.Err():
+			return err
+		case <-e.server.Server.StopNotify():
+			return errors.New("it stopped before it was ready")
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
 }
 
@@ -185,7 +196,7 @@ func (e *Embedded) release() {
 	_ = e.lock.Close()
 }
 
-func serverConfig(config EmbeddedConfig, socket string, logger *zap.Logger) *embed.Config {
+func serverConfig(config EmbeddedConfig, socket string, logger *zap.Logger, isUsed bool) *embed.Config {
 	cfg := embed.NewConfig()
 	cfg.Name = MemberName
 	cfg.Dir = config.DataDir
@@ -203,9 +214,7 @@ func serverConfig(config EmbeddedConfig, socket string, logger *zap.Logger) *emb
 	cfg.ListenPeerUrls = nil
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
 	cfg.ListenClientUrls = []url.URL{{Scheme: "unix", Path: socket}}
-	// With a new database, a quick election has etcd log an error: no term is stored yet. In tests that doesn't matter.
-	if config.UnsafeNoFsync || fileutil.Exist(etcddir.ToMemberDir(config.DataDir)) {
-		cfg.ElectionMs, cfg.TickMs = electionMs, tickMs
+	if isUsed {
 		cfg.BackendBatchInterval = batchInterval
 	}
 	return cfg
