@@ -209,12 +209,12 @@ func (s *Schemas) schema(ctx context.Context, gvk schema.GroupVersionKind) (*has
 	if resolved == nil {
 		return nil, &UnknownKindError{GVK: gvk, Target: s.target}
 	}
+	if err := s.documents.limits.Check(budget.KindFields, fieldsOf(resolved)); err != nil {
+		return nil, err
+	}
 	found, err := hashed(resolved)
 	if err != nil {
 		return nil, fmt.Errorf("schema of %s: %w", gvk, err)
-	}
-	if err := s.documents.limits.Check(budget.KindFields, found.fields); err != nil {
-		return nil, err
 	}
 	if at.hash != "" {
 		s.documents.schemas.Put(documentKind{at, gvk, s.host}, found)
