@@ -62,12 +62,12 @@ type hashedSchema struct {
 	fields int // of the schema and of all in it
 }
 
-func hashed(resolved *spec.Schema) (*hashedSchema, error) {
+func hashed(resolved *spec.Schema, fields int) (*hashedSchema, error) {
 	content, err := json.Marshal(resolved)
 	if err != nil {
 		return nil, err
 	}
-	return &hashedSchema{resolved, fmt.Sprintf("%x", sha256.Sum256(content)), fieldsOf(resolved)}, nil
+	return &hashedSchema{resolved, fmt.Sprintf("%x", sha256.Sum256(content)), fields}, nil
 }
 
 const (

@@ -209,10 +209,11 @@ func (s *Schemas) schema(ctx context.Context, gvk schema.GroupVersionKind) (*has
 	if resolved == nil {
 		return nil, &UnknownKindError{GVK: gvk, Target: s.target}
 	}
-	if err := s.documents.limits.Check(budget.KindFields, fieldsOf(resolved)); err != nil {
+	fields := fieldsOf(resolved)
+	if err := s.documents.limits.Check(budget.KindFields, fields); err != nil {
 		return nil, err
 	}
-	found, err := hashed(resolved)
+	found, err := hashed(resolved, fields)
 	if err != nil {
 		return nil, fmt.Errorf("schema of %s: %w", gvk, err)
 	}

@@ -100,14 +100,14 @@ func Start(ctx context.Context, config EmbeddedConfig) (*Embedded, error) {
 		return nil, err
 	}
 	// With a new database, a quick election has etcd log an error: no term is stored yet. In tests that doesn't matter.
-	isUsed := config.UnsafeNoFsync || fileutil.Exist(etcddir.ToMemberDir(config.DataDir))
-	server, err := embed.StartEtcd(serverConfig(config, embedded.socket, logger, isUsed))
+	isQuick := config.UnsafeNoFsync || fileutil.Exist(etcddir.ToMemberDir(config.DataDir))
+	server, err := embed.StartEtcd(serverConfig(config, embedded.socket, logger, isQuick))
 	if err != nil {
 		embedded.release()
 		return nil, fmt.Errorf("starting etcd in %s: %w", config.DataDir, err)
 	}
 	embedded.server, embedded.calls = server, &calls{server: v3rpc.NewQuotaKVServer(server.Server)}
-	if err := embedded.waitReady(ctx, isUsed); err != nil {
+	if err := embedded.waitReady(ctx, isQuick); err != nil {
 		embedded.Stop()
 		return nil, fmt.Errorf("starting etcd in %s: %w", config.DataDir, err)
 	}
@@ -134,7 +134,7 @@ func (e *Embedded) Stop() {
 	e.release()
 }
 
-// waitReady waits until the member has elected itself. It would first wait for others that could be late, unless it is hurried.
+// waitReady waits until the member has elected itself. With hurry, it doesn't wait for the election timeout.
 func (e *Embedded) waitReady(ctx context.Context, hurry bool) error {
 	var hurries <-chan time.Time
 	if hurry {
@@ -142,7 +142,7 @@ func (e *Embedded) waitReady(ctx context.Context, hurry bool) error {
 	}
 	for self := uint64(e.server.Server.MemberID()); ; {
 		select {
-		case <-hurries: // as a leader that hands over does; if that fails, the member's own timeout remains
+		case <-hurries: // the message of a leadership transfer; if it fails, the election timeout still applies
 			_ = e.server.Server.Process(ctx, raftpb.Message{Type: raftpb.MsgTimeoutNow, From: self, To: self})
 		case <-e.server.Server.ReadyNotify():
 			return nil
@@ -196,7 +196,7 @@ func (e *Embedded) release() {
 	_ = e.lock.Close()
 }
 
-func serverConfig(config EmbeddedConfig, socket string, logger *zap.Logger, isUsed bool) *embed.Config {
+func serverConfig(config EmbeddedConfig, socket string, logger *zap.Logger, isQuick bool) *embed.Config {
 	cfg := embed.NewConfig()
 	cfg.Name = MemberName
 	cfg.Dir = config.DataDir
@@ -214,7 +214,7 @@ func serverConfig(config EmbeddedConfig, socket string, logger *zap.Logger, isUs
 	cfg.ListenPeerUrls = nil
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
 	cfg.ListenClientUrls = []url.URL{{Scheme: "unix", Path: socket}}
-	if isUsed {
+	if isQuick {
 		cfg.BackendBatchInterval = batchInterval
 	}
 	return cfg
