@@ -150,7 +150,7 @@ func (b *bench) prepareExcess(ctx context.Context) ([]excess, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, prepare := range []func(context.Context) ([]excess, error){b.excessiveAnswers, b.excessivePackages, b.excessiveCounts, b.excessiveWatches} {
+	for _, prepare := range []func(context.Context) ([]excess, error){b.excessiveAnswers, b.excessivePackages, b.excessiveKinds, b.excessiveCounts, b.excessiveWatches} {
 		more, err := prepare(ctx)
 		if err != nil {
 			return nil, err
