@@ -47,9 +47,14 @@ func besideBaseline(ctx context.Context, much size) (_ []result, err error) {
 			}
 			quick := much // a collection of kcp's garbage spoils a turn, so there are many
 			quick.rounds, quick.compared = turns, much.operations
+			bursts := much
+			bursts.rounds = turns
 			err := takeTurns(ctx, quick, now, older, (*version).oneByOne, (*version).otherCreates, (*version).prune)
 			if err == nil {
-				err = takeTurns(ctx, much, now, older, (*version).burst, (*version).editAll)
+				err = takeTurns(ctx, bursts, now, older, (*version).burst)
+			}
+			if err == nil {
+				err = takeTurns(ctx, much, now, older, (*version).editAll)
 			}
 			if stop(); err != nil {
 				return nil, err

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,7 +21,7 @@ func (b *bench) deletes(ctx context.Context, much size) ([]result, error) {
 	if err := b.pieces.ensure(ctx, much.changed); err != nil {
 		return nil, err
 	}
-	if err := b.handPieces.ensure(ctx, much.changed); err != nil {
+	if err := errors.Join(b.handPieces.ensure(ctx, much.changed), b.calm(ctx)); err != nil {
 		return nil, err
 	}
 	gone, err := b.watchDepartures(ctx, pieces, "piece-")
@@ -58,6 +59,9 @@ func (b *bench) prunes(ctx context.Context, _ size) ([]result, error) {
 		if err != nil {
 			return nil, err
 		}
+	}
+	if err := b.calm(ctx); err != nil { // kcp's garbage collector may still be reading the new children
+		return nil, err
 	}
 	gone, err := b.watchDepartures(ctx, configMaps, "range-")
 	if err != nil {
