@@ -53,7 +53,9 @@ func (b *bench) addConsumer(ctx context.Context, i int) error {
 }
 
 func notServedYet(err error) bool {
-	return apierrors.IsForbidden(err) || apierrors.IsNotFound(err) || apierrors.IsServiceUnavailable(err)
+	// kcp reads an export's endpoints from its cache server, which gets them after the blueprint is Ready.
+	lacksEndpoints := apierrors.IsInternalError(err) && strings.Contains(err.Error(), "contact APIExport owner")
+	return lacksEndpoints || apierrors.IsForbidden(err) || apierrors.IsNotFound(err) || apierrors.IsServiceUnavailable(err)
 }
 
 // administrator is a client of kcp's administrator for a workspace. All of them share their connections.
