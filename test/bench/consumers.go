@@ -53,7 +53,7 @@ func (b *bench) addConsumer(ctx context.Context, i int) error {
 }
 
 func notServedYet(err error) bool {
-	// kcp reads an export's endpoints from its cache server, which gets them after the blueprint is Ready.
+	// kcp reads an export's endpoints from its cache server, which may get them after the blueprint is Ready.
 	lacksEndpoints := apierrors.IsInternalError(err) && strings.Contains(err.Error(), "contact APIExport owner")
 	return lacksEndpoints || apierrors.IsForbidden(err) || apierrors.IsNotFound(err) || apierrors.IsServiceUnavailable(err)
 }

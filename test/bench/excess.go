@@ -84,7 +84,7 @@ func excessiveInstances() []excess {
 	}
 }
 
-func fieldsOf(count int, declaration string) map[string]any {
+func fieldsOf[T string | map[string]any](count int, declaration T) map[string]any {
 	fields := map[string]any{}
 	for i := range count {
 		fields[fmt.Sprint("f", i)] = declaration

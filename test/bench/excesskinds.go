@@ -22,10 +22,7 @@ func (b *bench) excessiveKinds(ctx context.Context) (all []excess, _ error) {
 	if err := b.bed.AddProvider(ctx, definer); err != nil {
 		return nil, err
 	}
-	fields := map[string]any{}
-	for name := range fieldsOf(budget.KindFields.Default+1, "") {
-		fields[name] = map[string]any{"type": "string"}
-	}
+	fields := fieldsOf(budget.KindFields.Default+1, map[string]any{"type": "string"})
 	for _, kinds := range []struct {
 		bound *budget.Bound
 		count int
