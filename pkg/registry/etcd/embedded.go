@@ -32,7 +32,7 @@ const (
 	quotaBytes = 8 << 30
 	// defragmentAtStart is how many MiB must be reclaimable for a start to spend time on it.
 	defragmentAtStart = 256
-	// hurryPeriod is how often a starting member is told to elect itself. It ignores that until it has read its log.
+	// hurryPeriod is how often a starting member is told to elect itself. It ignores that until it knows that it is a member.
 	hurryPeriod = 10 * time.Millisecond
 	// batchInterval is how often etcd looks for writes to put into its database. They are in its log before, so none is lost.
 	batchInterval = time.Second
@@ -200,7 +200,7 @@ func serverConfig(config EmbeddedConfig, socket string, logger *zap.Logger, isQu
 	cfg := embed.NewConfig()
 	cfg.Name = MemberName
 	cfg.Dir = config.DataDir
-	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(logger)
+	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(tolerateEarlyCompaction(logger))
 	cfg.QuotaBackendBytes = cmp.Or(config.quota, quotaBytes)
 	cfg.BootstrapDefragThresholdMegabytes = defragmentAtStart
 	cfg.UnsafeNoFsync = config.UnsafeNoFsync
