@@ -145,6 +145,11 @@ func (d *downloads) Release(name, reference string) (Release, error) {
 	return p.Release(), nil
 }
 
+// Prefetch implements resolve.Index. An error waits until the resolver asks for the version.
+func (d *downloads) Prefetch(name, reference string) {
+	d.guesses.Go(func() { _, _ = d.download(name, reference) })
+}
+
 func (d *downloads) download(name, reference string) (*Package, error) {
 	return d.packages.get(Requirement{Name: name, Version: reference}, func() (*Package, error) {
 		r, err := d.repository(name)

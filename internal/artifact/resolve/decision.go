@@ -71,6 +71,8 @@ type decision struct {
 	// closed says that no digest can be added to the candidates.
 	closed bool
 	tried  int
+	// failed counts the versions that were chosen in vain.
+	failed int
 	// lessons are sets of needs that came up later. A version that violates all of a set would fail as the one before did.
 	lessons [][]*need
 	// failure sums up those of the versions that were tried, and violated has all needs that these didn't meet.
@@ -98,6 +100,7 @@ func (d *decision) excludes(c candidate) bool {
 
 // learn takes a failure in which this package is blamed.
 func (d *decision) learn(f *failure) {
+	d.failed++
 	own := f.blamed[d.needs[0].Name]
 	for name, part := range f.blamed {
 		if part != own {

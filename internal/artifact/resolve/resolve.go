@@ -24,6 +24,8 @@ type Index interface {
 	Tags(name string) ([]string, error)
 	// Release returns the version with a tag or digest.
 	Release(name, reference string) (Release, error)
+	// Prefetch says that Release will probably be asked for this version. It doesn't wait.
+	Prefetch(name, reference string)
 }
 
 // Installed is another root of the workspace.
@@ -80,6 +82,7 @@ type search struct {
 
 	tags       map[string][]candidate
 	loaded     map[Requirement]candidate
+	prefetched []Requirement // and not loaded yet
 	steps      int
 	first      *Error
 	passedOver error
@@ -155,6 +158,7 @@ func (s *search) choose(queue []*need, ofOthers bool) (*failure, error) {
 		return nil, err
 	}
 	for c, more := d.next(&s.steps); more; c, more = d.next(&s.steps) {
+		s.prefetch(name, d)
 		c, err := s.load(name, c)
 		if errors.Is(err, ErrNotFound) {
 			continue

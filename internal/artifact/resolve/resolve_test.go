@@ -17,6 +17,9 @@ type registry struct {
 	releases  []Release
 	downloads int
 	broken    string
+	// unused were prefetched and not asked for. waits counts the downloads that were not prefetched.
+	unused []string
+	waits  int
 }
 
 func digestOf(title string) string { return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(title))) }
@@ -63,8 +66,15 @@ func (r *registry) Tags(name string) (tags []string, err error) {
 	return tags, nil
 }
 
+func (r *registry) Prefetch(name, reference string) { r.unused = append(r.unused, name+" "+reference) }
+
 func (r *registry) Release(name, reference string) (Release, error) {
 	r.downloads++
+	if at := slices.Index(r.unused, name+" "+reference); at >= 0 {
+		r.unused = slices.Delete(r.unused, at, at+1)
+	} else {
+		r.waits++
+	}
 	if name+" "+reference == r.broken {
 		return Release{}, errOutage
 	}
@@ -144,8 +154,23 @@ func TestALateRangeCostsOneDownloadMore(t *testing.T) {
 	}
 	r.releases = append(r.releases, release(root))
 	got := outcome(Resolve(r, requirement("a"), installed("x", "x 1.0.0: d0 <1.2", "d0 1.0.0")))
-	if !strings.HasPrefix(got, "d0 1.1.0, d1 1.99.0") || r.downloads != 22 {
+	if !strings.HasPrefix(got, "d0 1.1.0, d1 1.99.0") || r.downloads+len(r.unused) != 22 {
 		t.Errorf("%d downloads: %s", r.downloads, got)
+	}
+}
+
+func TestVersionsArePrefetchedWhileOneAfterTheOtherFails(t *testing.T) {
+	for version, unused := range map[string]int{"*": maxPrefetched - 1, ">=1.18": 2} {
+		r := registryOf("a 1.20.0")
+		for minor := range 60 {
+			if minor != 20 {
+				r.releases = append(r.releases, release(fmt.Sprintf("a 1.%d.0: absent *", minor)))
+			}
+		}
+		got := outcome(Resolve(r, requirement("a "+version), nil))
+		if !strings.HasPrefix(got, "a 1.20.0") || r.downloads != 40 || r.waits != 3 || len(r.unused) != unused {
+			t.Errorf("%s: %d downloads, %d waits, unused %v: %s", version, r.downloads, r.waits, r.unused, got)
+		}
 	}
 }
 
