@@ -332,3 +332,17 @@ func TestAPanicIsAnErrorOfTheNode(t *testing.T) {
 		t.Errorf("got %v, expected an ExpressionError of the node", err)
 	}
 }
+
+// BenchmarkLoops spends about a twenty-fifth of what a plan may cost.
+func BenchmarkLoops(b *testing.B) {
+	for name, step := range map[string]string{"numbers": "a + b + a >= 0", "texts": "string(a) + string(b) != ''"} {
+		program := oneExpression(b, "string(lists.range(300).all(a, lists.range(300).all(b, "+step+")))", nil)
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				if node := program.Plan(oneInstance(nil), "c", nil, nil).Nodes[0]; node.Outcome != engine.Desired {
+					b.Fatal(node.Err)
+				}
+			}
+		})
+	}
+}

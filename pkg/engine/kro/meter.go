@@ -2,8 +2,10 @@ package kro
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/google/cel-go/common/types/ref"
 	"github.com/google/cel-go/interpreter"
 
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -43,6 +45,8 @@ type meter struct {
 	stopped error
 	// abandoned is asked before each CPU slot; may be nil.
 	abandoned func() bool
+	// args is the stack of the arguments of running calls, so that a call allocates none.
+	args []ref.Val
 }
 
 func newMeter(limits Limits, tenant string) meter {
@@ -143,6 +147,24 @@ func (m *meter) project(size int) error {
 		return tooLarge(maxValue + 1)
 	}
 	return m.take(size / bytesPerUnit)
+}
+
+// pushArgs returns room for the arguments of a call, until popArgs.
+func (m *meter) pushArgs(count int) []ref.Val {
+	if m == nil {
+		return make([]ref.Val, count)
+	}
+	below := len(m.args)
+	m.args = slices.Grow(m.args, count)[:below+count]
+	return m.args[below:]
+}
+
+func (m *meter) popArgs(count int) {
+	if m != nil {
+		below := len(m.args) - count
+		clear(m.args[below:]) // they may be large
+		m.args = m.args[:below]
+	}
 }
 
 // meterOf finds the meter in the scope, which is below the frames of loops. It is nil in tests without an evaluation.

@@ -83,11 +83,12 @@ func (c *pricedCall) ID() int64 { return c.call.ID() }
 
 // Exec implements interpreter.InterpretableV2.
 func (c *pricedCall) Exec(frame *interpreter.ExecutionFrame) ref.Val {
-	args, failed := c.evaluated(frame)
-	if failed != nil {
+	meter := meterOf(frame)
+	args := meter.pushArgs(len(c.args))
+	defer meter.popArgs(len(args))
+	if failed := c.evaluate(frame, args); failed != nil {
 		return failed
 	}
-	meter := meterOf(frame)
 	cost := c.price(args)
 	if cost > maxValue {
 		// Computing the price has taken time too.
@@ -98,16 +99,15 @@ func (c *pricedCall) Exec(frame *interpreter.ExecutionFrame) ref.Val {
 	return types.LabelErrNode(c.ID(), c.operation(args...))
 }
 
-// evaluated returns the values of the arguments, or the first error among them.
-func (c *pricedCall) evaluated(frame *interpreter.ExecutionFrame) (args []ref.Val, failed ref.Val) {
-	args = make([]ref.Val, len(c.args))
+// evaluate fills args with the values of the arguments, or returns the first error among them.
+func (c *pricedCall) evaluate(frame *interpreter.ExecutionFrame, args []ref.Val) (failed ref.Val) {
 	for i, arg := range c.args {
 		args[i] = arg.Exec(frame)
 		if types.IsUnknownOrError(args[i]) {
-			return nil, args[i]
+			return args[i]
 		}
 	}
-	return args, nil
+	return nil
 }
 
 // Eval implements interpreter.Interpretable.

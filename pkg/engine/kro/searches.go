@@ -67,8 +67,8 @@ func newSearch(call pricedCall) (interpreter.InterpretableV2, error) {
 
 // Exec implements interpreter.InterpretableV2.
 func (s *search) Exec(frame *interpreter.ExecutionFrame) ref.Val {
-	args, failed := s.evaluated(frame)
-	if failed != nil {
+	args := make([]ref.Val, len(s.args))
+	if failed := s.evaluate(frame, args); failed != nil {
 		return failed
 	}
 	meter := meterOf(frame)
