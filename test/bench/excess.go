@@ -135,8 +135,7 @@ func excessiveRates() []excess {
 	}
 }
 
-// prepareExcess publishes what the excesses need, and creates what they read. max-kind-fields and max-openapi-bytes have no excess: kcp
-// takes a minute and some gigabytes for CRDs that large.
+// prepareExcess publishes what the excesses need, and creates what they read.
 func (b *bench) prepareExcess(ctx context.Context) ([]excess, error) {
 	err := errors.Join(
 		b.offer(ctx, testbed.Provider, hostileBlueprint, greedies, testbed.Consumer2),
