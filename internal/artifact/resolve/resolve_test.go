@@ -154,7 +154,7 @@ func TestALateRangeCostsOneDownloadMore(t *testing.T) {
 	}
 	r.releases = append(r.releases, release(root))
 	got := outcome(Resolve(r, requirement("a"), installed("x", "x 1.0.0: d0 <1.2", "d0 1.0.0")))
-	if !strings.HasPrefix(got, "d0 1.1.0, d1 1.99.0") || r.downloads+len(r.unused) != 22 {
+	if !strings.HasPrefix(got, "d0 1.1.0, d1 1.99.0") || r.downloads != 22 || len(r.unused) > 0 {
 		t.Errorf("%d downloads: %s", r.downloads, got)
 	}
 }
@@ -193,6 +193,9 @@ func TestBounds(t *testing.T) {
 		if over, is := errors.AsType[*budget.Over](err); !is || over.Bound != bound {
 			t.Errorf("%s: %v", bound.Name, err)
 		}
+	}
+	if len(many.unused) > 0 {
+		t.Errorf("prefetched past the limit: %v", many.unused)
 	}
 	if _, err := Resolve(deep, requirement("p1"), nil); err != nil {
 		t.Errorf("as deep as is allowed: %v", err)

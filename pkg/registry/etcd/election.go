@@ -11,8 +11,10 @@ import (
 // tolerateEarlyCompaction returns a logger with which a member can campaign while it replays its log.
 //
 // Before a campaign, raft looks for changes of membership in the entries that it counts as unapplied. etcd may compact applied entries
-// before it reports them to raft, and raft then has its logger panic. Upstream's thousands of catchUpEntries hide that, at up to 1.5 MiB
-// each. If the logger returns instead, raft concludes that there is no such change. That is right, since the only member never changes.
+// before it reports them to raft, and raft then has its logger panic. If the logger returns instead, raft concludes that there is no such
+// change. That is right, since the only member never changes.
+//
+// A large catchUpEntries would also avoid the panic, but each entry can take 1.5 MiB of memory.
 func tolerateEarlyCompaction(logger *zap.Logger) *zap.Logger {
 	return logger.WithOptions(
 		zap.WrapCore(func(core zapcore.Core) zapcore.Core { return compactionFilter{core} }),
