@@ -36,6 +36,8 @@ type Queue[T Trigger[T]] struct {
 	progress           time.Time      // when a pass last began or ended
 	lastRequest        time.Time      // when Yield was called
 	rechecking         bool           // a timer will wake a worker for the keys that yield
+	// lastPatient has the patient pass that each export has begun last, while it runs.
+	lastPatient map[v1alpha1.ExportKey]patientPass
 }
 
 // Slots are how many passes may run at once for one tenant.
@@ -86,7 +88,7 @@ func New[T Trigger[T]](slots Slots) *Queue[T] {
 	registerMetrics()
 	q := &Queue[T]{
 		slots: slots, entries: map[v1alpha1.InstanceKey]*queuedKey[T]{}, running: map[tenant]int{},
-		events: &tenantQueue[T]{}, background: &tenantQueue[T]{},
+		events: &tenantQueue[T]{}, background: &tenantQueue[T]{}, lastPatient: map[v1alpha1.ExportKey]patientPass{},
 	}
 	q.wakeUp = sync.NewCond(&q.mutex)
 	return q
@@ -187,7 +189,7 @@ func (q *Queue[T]) tenantsOf(e *queuedKey[T]) []tenant {
 	if e.queue == q.events {
 		return []tenant{consumer}
 	}
-	return []tenant{{background: true, export: e.key.Export}, {lane: e.lane}, {background: true, consumer: e.key.Cluster}, consumer}
+	return []tenant{{background: true, export: e.key.Export}, {lane: e.lane, export: e.key.Export}, {background: true, consumer: e.key.Cluster}, consumer}
 }
 
 // Get waits for a key, and says what asked for its pass. Done has to be called afterwards. ok is false after ShutDown.
@@ -225,6 +227,9 @@ func (q *Queue[T]) next() *queuedKey[T] {
 	for _, tenant := range e.tenants {
 		q.running[tenant]++
 	}
+	if e.lane == patientLane {
+		q.lastPatient[e.key.Export] = patientPass{e.key, time.Now()}
+	}
 	e.queue = nil
 	q.waiting--
 	q.progress = time.Now()
@@ -238,7 +243,7 @@ func (q *Queue[T]) hasSlot(t tenant, waiting *tenantQueue[T]) bool {
 	limit := q.slots.Consumer
 	switch {
 	case t.lane != noLane:
-		return !q.yields(waiting)
+		return !q.yields(t.export, waiting)
 	case t.background && t.consumer == "":
 		limit = q.slots.ExportInBackground
 	case t.background:
@@ -256,6 +261,9 @@ func (q *Queue[T]) Done(key v1alpha1.InstanceKey) {
 		if q.running[tenant]--; q.running[tenant] == 0 {
 			delete(q.running, tenant)
 		}
+	}
+	if q.lastPatient[key.Export].key == key {
+		delete(q.lastPatient, key.Export)
 	}
 	e.tenants = nil
 	q.progress = time.Now()
@@ -312,8 +320,6 @@ type tenantQueue[T Trigger[T]] struct {
 	order   []tenant // those that have keys, each once; whose turn is next comes first
 	tenants map[tenant]*tenantQueue[T]
 
-	last        *queuedKey[T] // the key that was taken last
-	lastTaken   time.Time
 	yieldsUntil time.Time // zero except in a patient lane
 }
 
@@ -359,7 +365,6 @@ func (t *tenantQueue[T]) pop(queue *tenantQueue[T], hasSlot func(tenant, *tenant
 			i++
 		}
 		if e != nil {
-			t.last, t.lastTaken = e, time.Now()
 			return e
 		}
 	}

@@ -38,6 +38,11 @@ func laneOf[T Trigger[T]](why T) lane {
 	}
 }
 
+type patientPass struct {
+	key   v1alpha1.InstanceKey
+	began time.Time
+}
+
 // Yield says that a request has just used the API servers that passes use.
 func (q *Queue[T]) Yield() {
 	q.mutex.Lock()
@@ -60,20 +65,20 @@ func (q *Queue[T]) HasPatient(export v1alpha1.ExportKey) bool {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
 	lanes := q.background.tenants[tenant{background: true, export: export}]
-	return lanes != nil && lanes.tenants[tenant{lane: patientLane}] != nil
+	return lanes != nil && lanes.tenants[tenant{lane: patientLane, export: export}] != nil
 }
 
 // limitYielding makes the lane of a patient key yield no longer than the key may. The mutex is held.
 func (q *Queue[T]) limitYielding(e *queuedKey[T]) {
-	waiting := q.background.tenants[tenant{background: true, export: e.key.Export}].tenants[tenant{lane: patientLane}]
+	waiting := q.background.tenants[tenant{background: true, export: e.key.Export}].tenants[tenant{lane: patientLane, export: e.key.Export}]
 	if until := e.since.Add((*e.trigger).Patience()); waiting.yieldsUntil.IsZero() || until.Before(waiting.yieldsUntil) {
 		waiting.yieldsUntil = until
 	}
 }
 
 // yields says whether the next key of a lane has to wait. If so, a worker will ask again. The mutex is held.
-func (q *Queue[T]) yields(waiting *tenantQueue[T]) bool {
-	isRunning := waiting.last != nil && waiting.last.tenants != nil && time.Since(waiting.lastTaken) < slowPass
+func (q *Queue[T]) yields(export v1alpha1.ExportKey, waiting *tenantQueue[T]) bool {
+	isRunning := time.Since(q.lastPatient[export].began) < slowPass
 	if !isRunning || time.Since(q.lastRequest) >= requestMemory || !time.Now().Before(waiting.yieldsUntil) {
 		return false
 	}

@@ -125,3 +125,16 @@ func TestCallsYieldOnlyAfterARequestAndWithinThePatience(t *testing.T) {
 		})
 	}
 }
+
+func TestAPatientPassWaitsForOneThatBeganBeforeItWasAdded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := New[trigger](manySlots)
+		q.Yield()
+		q.Add(keyOf("c", "a"), rollout, 0)
+		gets(t, "at first", q, "a")
+		q.Add(keyOf("c", "b"), rollout, 0)
+		gets(t, "the first still runs", q)
+		q.Done(keyOf("c", "a"))
+		gets(t, "the first is done", q, "b")
+	})
+}
