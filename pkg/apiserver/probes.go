@@ -18,9 +18,11 @@ const (
 	probeTimeout = 900 * time.Millisecond
 	// probeCache is how long an answer is cached: anyone may probe, and must not cause load elsewhere.
 	probeCache = time.Second
+	// failureCache is that time for a failure, which delays the start.
+	failureCache = 100 * time.Millisecond
 )
 
-// Probe is a health check whose answer is cached for a second.
+// Probe is a health check whose answer is cached for up to a second.
 func Probe(name string, ask func(context.Context) error) healthz.HealthChecker {
 	cached := &cachedCheck{ask: ask}
 	return healthz.NamedCheck(name, func(r *http.Request) error { return cached.answer(r.Context()) })
@@ -37,7 +39,7 @@ type cachedCheck struct {
 func (m *cachedCheck) answer(ctx context.Context) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if time.Since(m.asked) < probeCache {
+	if age := time.Since(m.asked); age < failureCache || m.last == nil && age < probeCache {
 		return m.last
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeTimeout)

@@ -12,20 +12,22 @@ import (
 	"go.opendefense.cloud/krop/pkg/apiserver"
 )
 
-func TestProbeAsksOnceASecondAtMost(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		asked := 0
-		probe := apiserver.Probe("storage", func(context.Context) error { asked++; return errors.New("no answer") })
-		request := httptest.NewRequest(http.MethodGet, "/readyz", nil)
-		for range 10 {
-			if probe.Check(request) == nil {
-				t.Error("a failure was forgotten")
+func TestProbeCachesASuccessForLongerThanAFailure(t *testing.T) {
+	for result, want := range map[error]int{nil: 2, errors.New("no answer"): 20} {
+		synctest.Test(t, func(t *testing.T) {
+			asked := 0
+			probe := apiserver.Probe("storage", func(context.Context) error { asked++; return result })
+			for range 200 {
+				if err := probe.Check(httptest.NewRequest(http.MethodGet, "/readyz", nil)); !errors.Is(err, result) {
+					t.Errorf("got %v, want %v", err, result)
+				}
+				time.Sleep(10 * time.Millisecond)
 			}
-		}
-		if asked != 1 {
-			t.Errorf("asked %d times", asked)
-		}
-	})
+			if asked != want {
+				t.Errorf("with the result %v, it has asked %d times in two seconds, want %d", result, asked, want)
+			}
+		})
+	}
 }
 
 func TestProbeGivesUpBeforeTheKubeletDoes(t *testing.T) {
