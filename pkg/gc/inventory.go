@@ -54,8 +54,14 @@ func hasDeleting(c v1alpha1.Composition) bool {
 
 var childSeed = maphash.MakeSeed()
 
+// resourceBits are those of a childHash that all children of a resource have in common.
+const resourceBits = 1<<24 - 1
+
 // childHash stands for a child in the index, which has eight bytes for each.
-func childHash(key v1alpha1.ObjectKey) uint64 { return maphash.Comparable(childSeed, key) }
+func childHash(key v1alpha1.ObjectKey) uint64 {
+	resource := v1alpha1.ObjectKey{Target: key.Target, GroupResource: key.GroupResource}
+	return maphash.Comparable(childSeed, key)&^resourceBits | maphash.Comparable(childSeed, resource)&resourceBits
+}
 
 func childHashes(rows []v1alpha1.ComposedResource) []uint64 {
 	hashes := make([]uint64, 0, len(rows))

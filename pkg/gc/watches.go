@@ -127,7 +127,13 @@ func (w *watches) watch(ctx context.Context, of watched, selected bool, stopPrev
 		kind: w.kind, of: of, labels: newLabelHistory(selected),
 		stop: func() { stopPrevious(); cancel() },
 	}
+	present := presentChildren{}
 	handle := func(event watch.EventType, object metav1.Object) {
+		if event == watch.Bookmark {
+			w.kind.controller.enqueueAll(w.kind.index.missingChildren(of.planeResource, present), resync)
+			return
+		}
+		present.record(of.planeResource, event, object)
 		if !o.delivered.Swap(true) {
 			stopPrevious()
 		}
@@ -153,7 +159,11 @@ func (w *watches) follow(ctx context.Context, of watched, handle func(watch.Even
 		return sources.WatchAll(ctx, of.target, w.kind.export, of.gvr, handle)
 	}
 	program, _ := w.kind.current()
-	return sources.Watch(ctx, of.target, w.kind.export, engine.BlueprintLabel(program.Blueprint), of.gvr, handle)
+	watchChildren := sources.Watch
+	if with, ok := sources.(bookmarkingSources); ok {
+		watchChildren = with.WatchWithBookmarks
+	}
+	return watchChildren(ctx, of.target, w.kind.export, engine.BlueprintLabel(program.Blueprint), of.gvr, handle)
 }
 
 // referencedChanged handles an event of an object to which instances may refer. When the first list is complete, it enqueues all

@@ -35,9 +35,7 @@ func (s *Set) watchHost(ctx context.Context, gvr schema.GroupVersionResource, on
 					connection.children.join(ctx, of, connection.bounded(listWatch(objects, v1alpha1.LabelBlueprint)), new(to))
 					return
 				}
-				store := newObjectStore(&to)
-				store.bookmark = true
-				Reflect(ctx, of.String(), connection.bounded(listWatch(objects, "")), store)
+				Reflect(ctx, of.String(), connection.bounded(listWatch(objects, "")), newObjectStore(&to))
 			})
 		}
 		running.Wait()

@@ -19,17 +19,18 @@ import (
 // objectStore turns what a watch sees into events for its subscribers. What is stored of each object tells whether it has changed, and
 // what it was. Safe for concurrent use.
 type objectStore struct {
-	bookmark bool // send one after the first list
-
 	mutex       sync.Mutex // held while subscribers handle events, so that each gets one at a time
 	stored      map[ObjectID]storedObject
 	subscribers sets.Set[*subscriber]
+	listed      bool
 }
 
 // subscriber gets the events of the objects that have its labels. An object that gets or loses them is added or deleted for it.
 type subscriber struct {
 	labels markLabels
-	handle func(watch.EventType, metav1.Object)
+	// relists says that it gets a Bookmark after each list, and not only after the first.
+	relists bool
+	handle  func(watch.EventType, metav1.Object)
 }
 
 // serialized gets one event at a time, even from several stores.
@@ -99,6 +100,9 @@ func (s *objectStore) subscribe(to *subscriber) {
 			to.handle(watch.Added, known.object(id))
 		}
 	}
+	if s.listed {
+		to.handle(watch.Bookmark, nil)
+	}
 }
 
 func (s *objectStore) unsubscribe(from *subscriber) {
@@ -158,12 +162,12 @@ func (s *objectStore) IDs() []ObjectID {
 func (s *objectStore) Listed() {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if s.bookmark {
-		s.bookmark = false
-		for to := range s.subscribers {
+	for to := range s.subscribers {
+		if !s.listed || to.relists {
 			to.handle(watch.Bookmark, nil)
 		}
 	}
+	s.listed = true
 }
 
 func stored(seen *metav1.PartialObjectMetadata) storedObject {

@@ -61,6 +61,7 @@ type Set struct {
 	servers   *lru.Cache // base URL -> *server
 	documents *documents
 	children  *sharedWatches
+	lists     *listPacer
 }
 
 var (
@@ -84,6 +85,7 @@ func New(config Config) (*Set, error) {
 		limits:    config.Limits,
 		servers:   lru.New(maxPlanes),
 		children:  newSharedWatches(),
+		lists:     newListPacer(),
 		documents: &documents{limits: config.Limits, schemas: newSchemaCache(maxCachedFields), parsing: budget.NewFairSemaphore(1, 1, math.MaxInt)},
 	}
 	if config.Host == nil {

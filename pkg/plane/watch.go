@@ -24,8 +24,18 @@ const allConsumers logicalcluster.Name = "*"
 // On the host and in a provider's workspace, one watch of a resource is for the children of all blueprints. In the consumers' workspaces,
 // each export only sees what it has claimed.
 func (s *Set) Watch(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, blueprintLabel string, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error {
+	return s.WatchWithBookmarks(ctx, target, export, blueprintLabel, gvr, func(event watch.EventType, object metav1.Object) {
+		if event != watch.Bookmark {
+			handle(event, object)
+		}
+	})
+}
+
+// WatchWithBookmarks is Watch, and also calls handle with Bookmark and nil after each list. Each shard has its own lists, as has each
+// namespace to which a host is confined.
+func (s *Set) WatchWithBookmarks(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, blueprintLabel string, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error {
 	selected := childrenOf(target, export, blueprintLabel)
-	to := &subscriber{labels: markLabelsOf(selected), handle: handle}
+	to := &subscriber{labels: markLabelsOf(selected), relists: true, handle: handle}
 	if target == v1alpha1.TargetConsumer {
 		return s.watchConsumers(ctx, export, selected.String(), gvr, *to)
 	}
@@ -53,9 +63,7 @@ func (s *Set) WatchAll(ctx context.Context, target v1alpha1.Target, export v1alp
 	if err != nil {
 		return err
 	}
-	store := newObjectStore(&to)
-	store.bookmark = true
-	Reflect(ctx, string(target)+" "+gvr.String()+" of "+export.String(), source, store)
+	Reflect(ctx, string(target)+" "+gvr.String()+" of "+export.String(), source, newObjectStore(&to))
 	return nil
 }
 
@@ -76,9 +84,8 @@ func (s *Set) watchConsumers(ctx context.Context, export v1alpha1.ExportKey, sel
 	}
 	to = to.serialized()
 	s.EachShard(ctx, export, func(ctx context.Context, url string, consumers metadata.Interface) {
-		store := newObjectStore(&to)
-		store.bookmark = selector == ""
-		Reflect(ctx, "consumer "+gvr.String()+" at "+url, listWatch(consumers.Resource(gvr), selector), store)
+		source := s.lists.paced(url, export.Cluster, listWatch(consumers.Resource(gvr), selector))
+		Reflect(ctx, "consumer "+gvr.String()+" at "+url, source, newObjectStore(&to))
 	})
 	return nil
 }
