@@ -20,6 +20,9 @@ import (
 // baselineAim is how much longer than an older krop this one may take.
 const baselineAim = 1.1
 
+// briefTurns is the number of turns that last less than a second. Their ratios vary too much for ten to decide baselineAim.
+const briefTurns = 3 * turns
+
 // version is one krop on a test bed of its own, with what was measured of it.
 type version struct {
 	*contender
@@ -45,11 +48,16 @@ func besideBaseline(ctx context.Context, much size) (_ []result, err error) {
 			if err := errors.Join(now.prepareVersion(watching), older.prepareVersion(watching)); err != nil {
 				return nil, err
 			}
-			quick := much // a collection of kcp's garbage spoils a turn, so there are many
-			quick.rounds, quick.compared = turns, much.operations
-			bursts := much
+			bursts := much // a collection of kcp's garbage spoils a turn, so there are many
 			bursts.rounds = turns
-			err := takeTurns(ctx, quick, now, older, (*version).oneByOne, (*version).otherCreates, (*version).prune)
+			quick := bursts
+			quick.compared = much.operations
+			brief := much
+			brief.rounds, brief.operations = briefTurns, much.operations*briefTurns/turns
+			err := takeTurns(ctx, quick, now, older, (*version).oneByOne, (*version).prune)
+			if err == nil {
+				err = takeTurns(ctx, brief, now, older, (*version).otherCreates)
+			}
 			if err == nil {
 				err = takeTurns(ctx, bursts, now, older, (*version).burst)
 			}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -32,7 +33,7 @@ func (b *bench) restarts(ctx context.Context, much size) ([]result, error) {
 func (b *bench) starts(ctx context.Context, times int) (*sample, error) {
 	s := &sample{what: "start"}
 	for range times {
-		if err := b.bed.Krop.Stop(); err != nil {
+		if err := errors.Join(b.calm(ctx), b.bed.Krop.Stop()); err != nil {
 			return nil, err
 		}
 		began := time.Now()
