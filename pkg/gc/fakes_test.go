@@ -342,8 +342,13 @@ func newSources() *sources {
 
 func (s *sources) Watch(ctx context.Context, target v1alpha1.Target, _ v1alpha1.ExportKey, _ string, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error {
 	of := planeResource{target: target, gvr: gvr}
+	var handling sync.Mutex // a real watch delivers one event at a time
 	s.mutex.Lock()
-	s.open[of] = handle
+	s.open[of] = func(event watch.EventType, object metav1.Object) {
+		handling.Lock()
+		defer handling.Unlock()
+		handle(event, object)
+	}
 	s.starts[of]++
 	start := s.starts[of]
 	s.mutex.Unlock()

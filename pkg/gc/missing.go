@@ -25,7 +25,7 @@ type bookmarkingSources interface {
 
 var _ bookmarkingSources = &plane.Set{}
 
-// presentChildren are those that one watch has reported, and not yet as deleted.
+// presentChildren are those that one watch has reported, and not yet as deleted. They need no lock: a watch delivers one event at a time.
 type presentChildren map[uint64]struct{}
 
 // presenceKey tells children of the same name in different consumers' workspaces apart. child is a childHash.
