@@ -20,9 +20,6 @@ import (
 )
 
 const (
-	// memoryLimit is that of a container. krop makes nine tenths of it the target of Go's collector. Here it gets that target, and no
-	// kernel enforces the limit: what is resident is compared with it.
-	memoryLimit = 1 << 30
 	// refusalAim is what a refusal may take.
 	refusalAim = time.Second
 	// floodPause lets the requests of a flood end, once their clients have left.
@@ -33,8 +30,10 @@ const (
 func limits(ctx context.Context, much size) ([]result, error) {
 	ctx, stop := context.WithCancel(ctx) // ends the servers of excesses
 	defer stop()
-	options := testbed.Options{WithoutHost: true, KropEnv: []string{fmt.Sprint("GOMEMLIMIT=", memoryLimit*9/10)}}
-	return onBed(ctx, much, options, func(b *bench) ([]result, error) {
+	return onBed(ctx, much, confined(much.confine), func(b *bench) ([]result, error) {
+		if err := b.checkConfined(ctx); err != nil {
+			return nil, err
+		}
 		if err := b.offer(ctx, testbed.Provider, blueprintOf(fives), fives, testbed.Consumer); err != nil {
 			return nil, err
 		}

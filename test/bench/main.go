@@ -38,6 +38,7 @@ type size struct {
 	rate               int           // creates, and gets, that a neighbour sends in a second
 	stock, bound, wide sizes         // instances, blueprints and children of one instance at which krop is compared with itself
 	baseline           string        // the commit whose krop this one is compared with
+	confine            string        // the command that gives krop a limit of memory
 	port               int           // the first of the servers'; free ones if zero
 	only               string        // the measures to take; the usual ones if empty
 }
@@ -67,6 +68,7 @@ func main() {
 	flag.Var(&much.bound, "scale-blueprints", "two numbers of bound blueprints, for the measure of this name")
 	flag.Var(&much.wide, "scale-children", "two numbers of children of one instance, for the measure of this name")
 	flag.StringVar(&much.baseline, "baseline", "06783dd47419", "the commit whose krop this one is compared with, for the measure of this name")
+	flag.StringVar(&much.confine, "confine", "", "a command that executes its last arguments in a cgroup with 1 GiB of memory, such as \"cgexec -g memory:NAME\", for the measure limits")
 	flag.IntVar(&much.port, "port", 0, "the first of the ports that servers take; free ones by default")
 	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas; by default all but scale-*: "+strings.Join(names(), ", "))
 	flag.Usage = func() {

@@ -164,8 +164,10 @@ func (b *Bed) AnotherKrop(name string, port int, flags ...string) (*Server, erro
 	args = append(args, b.options.KropFlags...)
 	args = append(args, fmt.Sprintf("--secure-port=%d", port))
 	server, err := b.newServer(name, kropBinary, port, append(args, flags...))
-	if err == nil {
-		server.spec.Env = append(server.spec.Env, b.options.KropEnv...)
+	if err != nil {
+		return nil, err
 	}
-	return server, err
+	server.spec.Env = append(server.spec.Env, b.options.KropEnv...)
+	server.spec.Launcher = b.options.KropLauncher
+	return server, nil
 }

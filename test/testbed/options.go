@@ -62,6 +62,8 @@ type Options struct {
 	KropFlags []string
 	// KropEnv is added to the environment of krop serve, as NAME=value.
 	KropEnv []string
+	// KropLauncher is a command that gets krop serve as its last arguments, and replaces itself with it, as nice does.
+	KropLauncher []string
 	// Progress takes a line per step. If nil, nothing is said.
 	Progress io.Writer
 }

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -20,6 +21,8 @@ type Spec struct {
 	Path string
 	// Args are its arguments, without the executable.
 	Args []string
+	// Launcher is a command that gets Path and Args as its last arguments, and replaces itself with them. It may be empty.
+	Launcher []string
 	// Env is added to the environment.
 	Env []string
 	// Dir is where it runs.
@@ -71,7 +74,8 @@ func (p *Process) run(log *os.File, started chan<- error) {
 
 func (s Spec) start(log *os.File) (*exec.Cmd, error) {
 	command := func() *exec.Cmd {
-		cmd := exec.Command(s.Path, s.Args...)
+		words := slices.Concat(s.Launcher, []string{s.Path}, s.Args)
+		cmd := exec.Command(words[0], words[1:]...)
 		cmd.Dir = s.Dir
 		cmd.Env = append(os.Environ(), s.Env...)
 		cmd.Stdout, cmd.Stderr = log, log
