@@ -58,7 +58,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 
 // checkAll dry-runs the children, and returns the plan that follows from the results.
 func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
-	for next := w.next(plan); len(next) > 0 && (!w.stopsAtLimits || !w.isOverLimit(plan)); next = w.next(plan) {
+	for next := w.next(plan); len(next) > 0 && !w.stopsAt(plan, w.isBlocked); next = w.next(plan) {
 		for _, done := range inParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.check(ctx, plan, a) }) {
 			w.recordAttempt(plan, done)
 		}
@@ -67,11 +67,15 @@ func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
 	return plan
 }
 
-// isOverLimit says whether the plan exceeds a limit, whatever further dry runs show. It is called after next.
-func (w *work) isOverLimit(plan *engine.Plan) (isOver bool) {
+// stopsAt says whether this is the last plan, since it exceeds a limit whatever further calls show. They can only affect the nodes
+// that mayChange selects.
+func (w *work) stopsAt(plan *engine.Plan, mayChange func(*engine.NodePlan) bool) (isOver bool) {
+	if !w.stopsAtLimits {
+		return false
+	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if w.isBlocked(node) && node.Outcome != engine.Pending {
+		if mayChange(node) && node.Outcome != engine.Pending {
 			return false // it may take less in the next plan
 		}
 		if node.Outcome == engine.Failed {

@@ -56,6 +56,9 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 			}
 			return plan
 		}
+		if w.stopsAt(plan, hasDependencies) {
+			return plan
+		}
 		if w.request.Reads != nil {
 			w.request.Reads(references)
 		}
@@ -69,6 +72,8 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 		}
 	}
 }
+
+func hasDependencies(node *engine.NodePlan) bool { return len(node.DependsOn) > 0 }
 
 func (w *work) unread(plan *engine.Plan) (unread []lookup, references []engine.Reference) {
 	seen := map[engine.ReferenceKey]bool{}

@@ -22,7 +22,7 @@ type work struct {
 	request  Request
 	// dryRun says that children are checked and not written.
 	dryRun bool
-	// stopsAtLimits says that a plan over a limit gets no further dry runs. A thousand of them take seconds.
+	// stopsAtLimits says that a plan over a limit gets no further reads and dry runs. They can take seconds, and so can the next plan.
 	stopsAtLimits bool
 	// rows are the inventory. When a child is known to be gone, its row loses the UID, so that another child of the same name can
 	// be created.
