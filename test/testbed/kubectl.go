@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 )
@@ -43,7 +44,7 @@ func (e *CommandError) Error() string {
 	return fmt.Sprintf("%s: exit code %d: %s", e.Command, e.Code, strings.TrimSpace(e.Stderr))
 }
 
-// Run runs kubectl. The error is a *CommandError if kubectl ran and failed.
+// Run runs kubectl. The error wraps a *CommandError if kubectl ran and failed.
 func (k Kubectl) Run(ctx context.Context, args ...string) (Output, error) {
 	return k.RunWithInput(ctx, "", args...)
 }
@@ -67,7 +68,23 @@ func (k Kubectl) RunWithInput(ctx context.Context, stdin string, args ...string)
 		return output, fmt.Errorf("run kubectl: %w", err)
 	}
 	typed := "kubectl " + strings.Join(args, " ")
-	return output, &CommandError{Command: typed, Code: command.ProcessState.ExitCode(), Output: output}
+	err = &CommandError{Command: typed, Code: command.ProcessState.ExitCode(), Output: output}
+	if len(args) > 0 && args[0] == "wait" && strings.Contains(output.Stderr, "timed out") {
+		err = fmt.Errorf("%w; %s", err, k.conditions(ctx, args[1:]))
+	}
+	return output, err
+}
+
+// conditions describes the objects that the arguments of kubectl wait select.
+func (k Kubectl) conditions(ctx context.Context, waitArgs []string) string {
+	selection := slices.DeleteFunc(slices.Clone(waitArgs), func(arg string) bool {
+		return strings.HasPrefix(arg, "--for=") || strings.HasPrefix(arg, "--timeout=") || arg == "--all"
+	})
+	output, err := k.Run(ctx, append([]string{"get", "-o=jsonpath={..conditions}"}, selection...)...)
+	if err != nil {
+		return err.Error()
+	}
+	return "conditions: " + output.Stdout
 }
 
 // Command is a kubectl to start, for what Run can't do, such as watching. It ends with the context.

@@ -19,6 +19,7 @@ func TestLongTheTestBedWithoutKrop(t *testing.T) {
 	first := start(t, options)
 	t.Run("UsersRuleTheirWorkspaceAndNothingElse", func(t *testing.T) { usersRuleTheirWorkspace(t, first) })
 	t.Run("KcpAndTheHostKnowOnlyTheirOwnUsers", func(t *testing.T) { serversKnowTheirUsers(t, first) })
+	t.Run("AWaitThatTimesOutShowsConditions", func(t *testing.T) { timedOutWait(t, first) })
 	t.Run("LogsAreTheOwnersAlone", func(t *testing.T) { privateLogs(t, first) })
 	t.Run("AFolderIsTakenWhileItsTestBedRuns", func(t *testing.T) { folderIsTaken(t, options) })
 	for _, user := range []testbed.User{testbed.Consumer, testbed.Host} {
@@ -54,6 +55,14 @@ func serversKnowTheirUsers(t *testing.T, bed *testbed.Bed) {
 		if !errors.As(err, &failed) || !strings.Contains(failed.Stderr, "must be logged in") {
 			t.Errorf("%s at the server of %s: %v", user, other, err)
 		}
+	}
+}
+
+func timedOutWait(t *testing.T, bed *testbed.Bed) {
+	_, err := bed.Kubectl(testbed.Admin).Run(t.Context(), "wait", "--for=condition=Never", "workspace/provider", "--timeout=2s")
+	var failed *testbed.CommandError
+	if !errors.As(err, &failed) || !strings.Contains(err.Error(), `"type":"WorkspaceScheduled"`) {
+		t.Errorf("the error is %v, want kubectl's with the workspace's conditions", err)
 	}
 }
 
