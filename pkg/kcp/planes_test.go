@@ -75,7 +75,7 @@ func TestConsumersWorkspaceThroughKcp(t *testing.T) {
 	w.apply(t, testbed.Provider, claiming)
 	w.apply(t, consumer, accepting)
 	w.kubectl(t, consumer, "wait", "apibinding/planes.example.org", "--for=jsonpath={.status.phase}=Bound", "--timeout="+patience.String())
-	// Until then, kcp may patch a new ConfigMap, which changes its resourceVersion even if it has the claim's label.
+	// While kcp applies a claim, it patches ConfigMaps. That changes the resourceVersion of a new one, even if it has the claim's label.
 	w.kubectl(t, consumer, "wait", "apibinding/planes.example.org", "--for=condition=PermissionClaimsApplied", "--timeout="+patience.String())
 	bound := w.cluster(t, consumer)
 	var p plane.Plane
