@@ -14,10 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/apiserver/pkg/cel/openapi/resolver"
 	"k8s.io/client-go/rest"
 	"k8s.io/kube-openapi/pkg/handler3"
-	"k8s.io/kube-openapi/pkg/spec3"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -27,13 +25,12 @@ import (
 const (
 	openAPIRoot  = "/openapi/v3"
 	schemaPrefix = "#/components/schemas/"
-	kindsOf      = "x-kubernetes-group-version-kind"
 	hashOf       = "hash"
 )
 
 // documents keeps resolved schemas under the hash of the document that they come from, so that a
 // changed document is another entry, and equal documents of different workspaces are one. Documents are not kept:
-// that of the core group alone takes tens of megabytes once parsed.
+// that of the core group alone takes megabytes.
 type documents struct {
 	limits  budget.Limits
 	schemas *schemaCache
@@ -101,12 +98,6 @@ func readIndex(ctx context.Context, client rest.Interface) (map[string]location,
 	return locations, nil
 }
 
-// document is the OpenAPI v3 of one group version.
-type document struct {
-	schemas map[string]*spec.Schema
-	kinds   map[schema.GroupVersionKind]string
-}
-
 // read reads and parses a document.
 func (d *documents) read(ctx context.Context, client rest.Interface, at location) (*document, error) {
 	data, err := d.fetch(ctx, client, at)
@@ -139,37 +130,14 @@ func (d *documents) fetch(ctx context.Context, client rest.Interface, at locatio
 	return data, d.limits.Check(budget.DocumentBytes, len(data))
 }
 
-func parse(path string, data []byte) (*document, error) {
-	var content struct {
-		Components spec3.Components `json:"components"`
+// resolve is that of the document, for one caller at a time.
+func (d *documents) resolve(ctx context.Context, doc *document, gvk schema.GroupVersionKind) (*spec.Schema, error) {
+	leave, err := d.parsing.Acquire(ctx, "")
+	if err != nil {
+		return nil, reach(err)
 	}
-	if err := json.Unmarshal(data, &content); err != nil {
-		return nil, reach(fmt.Errorf("OpenAPI document %s: %w", path, err))
-	}
-	doc := &document{schemas: content.Components.Schemas, kinds: map[schema.GroupVersionKind]string{}}
-	for name, definition := range doc.schemas {
-		var kinds []schema.GroupVersionKind
-		if err := definition.Extensions.GetObject(kindsOf, &kinds); err != nil {
-			return nil, fmt.Errorf("%s of %s: %w", kindsOf, name, err)
-		}
-		for _, gvk := range kinds {
-			doc.kinds[gvk] = name
-		}
-	}
-	return doc, nil
-}
-
-// resolve is the kind's schema with all references replaced by what they refer to; nil if the
-// document has no such kind.
-func (d *document) resolve(gvk schema.GroupVersionKind) (*spec.Schema, error) {
-	name, ok := d.kinds[gvk]
-	if !ok {
-		return nil, nil
-	}
-	return resolver.PopulateRefs(func(ref string) (*spec.Schema, bool) {
-		definition, ok := d.schemas[strings.TrimPrefix(ref, schemaPrefix)]
-		return definition, ok
-	}, name)
+	defer leave()
+	return doc.resolve(gvk, d.limits)
 }
 
 // groupVersionPath is how both discovery and the index name a group version.

@@ -202,7 +202,7 @@ func (s *Schemas) schema(ctx context.Context, gvk schema.GroupVersionKind) (*has
 	if err != nil {
 		return nil, err
 	}
-	resolved, err := doc.resolve(gvk)
+	resolved, err := s.documents.resolve(ctx, doc, gvk)
 	if err != nil {
 		return nil, fmt.Errorf("schema of %s: %w", gvk, err)
 	}
