@@ -108,7 +108,7 @@ func (v *version) prepareVersion(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := v.bindWithoutRereads(ctx); err != nil {
+	if err := v.bindWithoutRereads(ctx, layers, v.subject); err != nil {
 		return err
 	}
 	return errors.Join(v.warmUp(ctx), v.calm(ctx))

@@ -8,6 +8,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"go.opendefense.cloud/krop/test/testbed"
@@ -20,12 +21,11 @@ const (
 	// trialInstances tell these reads from others.
 	trialInstances = 4
 	// mostBindings is how often the chance is tried.
-	mostBindings = 10
+	mostBindings = 30
 )
 
-// isReread says whether the collector reads the children of the consumer's Layers again.
-func (b *bench) isReread(ctx context.Context) (bool, error) {
-	s := layersOf(b.consumer)
+// isReread says whether the collector reads the children of the consumer's instances again.
+func (b *bench) isReread(ctx context.Context, s *subject) (bool, error) {
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	if err := errors.Join(s.watch(watching), b.calm(ctx)); err != nil {
@@ -45,7 +45,7 @@ func (b *bench) isReread(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	_, err = together(0, trialInstances, 1, func(i int) error { return s.deleteWhole(ctx, name(i)) })
-	return after-before >= trialInstances*children, err
+	return after-before >= float64(trialInstances*s.children), err
 }
 
 // bindingReads counts the requests in kcp that have read one APIBinding.
@@ -72,21 +72,21 @@ func (b *bench) bindingReads(ctx context.Context) (reads float64, err error) {
 	return reads, err
 }
 
-// bindWithoutRereads replaces the consumer's binding of Layers until the collector leaves its children alone, so that two test beds
+// bindWithoutRereads replaces the consumer's binding of a resource until the collector leaves its children alone, so that two test beds
 // can be compared.
-func (b *bench) bindWithoutRereads(ctx context.Context) error {
+func (b *bench) bindWithoutRereads(ctx context.Context, resource schema.GroupVersionResource, s *subject) error {
 	for range mostBindings {
-		if is, err := b.isReread(ctx); !is || err != nil {
+		if is, err := b.isReread(ctx, s); !is || err != nil {
 			return err
 		}
 		err := wait.PollUntilContextTimeout(ctx, pace, patience, true, func(ctx context.Context) (bool, error) {
-			err := b.consumer.Resource(apiBindings).Delete(ctx, layers.Resource, metav1.DeleteOptions{})
+			err := b.consumer.Resource(apiBindings).Delete(ctx, resource.Resource, metav1.DeleteOptions{})
 			if apierrors.IsNotFound(err) {
 				return true, nil
 			}
 			return false, err
 		})
-		if err = errors.Join(err, b.bind(ctx, testbed.Provider, testbed.Consumer, layers)); err != nil {
+		if err = errors.Join(err, b.bind(ctx, testbed.Provider, testbed.Consumer, resource)); err != nil {
 			return err
 		}
 	}

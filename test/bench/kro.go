@@ -30,7 +30,7 @@ func besideKro(ctx context.Context, much size) ([]result, error) {
 		if err := b.offer(ctx, testbed.Provider, layersBlueprint, layers, testbed.Consumer); err != nil {
 			return nil, err
 		}
-		isReread, err := b.isReread(ctx)
+		isReread, err := b.isReread(ctx, layersOf(b.consumer))
 		if err != nil {
 			return nil, err
 		}

@@ -23,22 +23,18 @@ var orphans = v1alpha1.GroupVersion.WithResource("orphans")
 // cpuTick is the least processor time that can be told from none.
 const cpuTick = 10 * time.Millisecond
 
-// probes are taken in this order. Each leaves as many instances as it has found, once delete has run.
+// probe is one thing that may grow linearly with the size.
+type probe struct {
+	name string
+	// take returns a value for each turn.
+	take func(context.Context) ([]float64, error)
+	show func(float64) string
+}
+
+// probes are taken in this order. Each leaves as many instances as it has found.
 func (s *scale) probes() []probe {
 	all := []probe{
 		s.memory("memory", resident), s.memory("memory-live", live),
-		s.request("create", func(ctx context.Context, name string) error {
-			s.deletable = append(s.deletable, name)
-			_, err := s.createReady(ctx, name)
-			return err
-		}),
-		s.request("event", func(ctx context.Context, name string) error { return s.change(ctx, name, "changed") }),
-		s.request("delete", func(ctx context.Context, _ string) error {
-			oldest := s.deletable[0]
-			s.deletable = s.deletable[1:]
-			return s.deleteWhole(ctx, oldest)
-		}),
-		s.plain(),
 		s.repeated("backup", elapsed, s.much.rounds, func(ctx context.Context) error {
 			_, err := s.bed.RunKrop(ctx, "backup", filepath.Join(s.bed.Dir(), "backup.db"))
 			return err
@@ -49,18 +45,18 @@ func (s *scale) probes() []probe {
 		}),
 		// The sweep waits a second before it begins, so its processor time says more than how long it takes.
 		s.repeated("sweep", func(t turn) time.Duration { return max(t.krop, cpuTick) }, s.much.rounds, s.sweep),
-		s.repeated("rollout", elapsed, 1, func(ctx context.Context) error { return s.edit(ctx, s.edited, s.resources) }),
+		s.repeated("rollout", elapsed, 1, func(ctx context.Context) error { return s.edit(ctx, s.edited, 1) }),
 	}
-	start := timed("start", true, elapsed, func(ctx context.Context, _ int) (*sample, error) { return s.starts(ctx, s.much.rounds) })
-	return append(all, start, timed("resync", true, elapsed, s.resync))
+	start := timed("start", elapsed, func(ctx context.Context) (*sample, error) { return s.starts(ctx, s.much.rounds) })
+	return append(all, start, timed("resync", elapsed, s.resync))
 }
 
 // timed is a probe of what a sample's turns take.
-func timed(name string, linear bool, of statistic, take func(context.Context, int) (*sample, error)) probe {
+func timed(name string, of statistic, take func(context.Context) (*sample, error)) probe {
 	return probe{
-		name: name, linear: linear, show: func(value float64) string { return round(time.Duration(value)).String() },
-		take: func(ctx context.Context, size int) (values []float64, err error) {
-			taken, err := take(ctx, size)
+		name: name, show: func(value float64) string { return round(time.Duration(value)).String() },
+		take: func(ctx context.Context) (values []float64, err error) {
+			taken, err := take(ctx)
 			if err != nil {
 				return nil, err
 			}
@@ -84,29 +80,8 @@ func (s *scale) inTurns(ctx context.Context, times int, do func(i int) error) (*
 	return samples[0], nil
 }
 
-// request measures one for each of the same instances.
-func (s *scale) request(name string, do func(ctx context.Context, instance string) error) probe {
-	return timed(name, s.linearRequests, p50, func(ctx context.Context, size int) (*sample, error) {
-		ctx, stop := context.WithCancel(ctx)
-		defer stop()
-		if err := s.watch(ctx); err != nil {
-			return nil, err
-		}
-		return s.inTurns(ctx, s.requests, func(i int) error { return do(ctx, fmt.Sprintf("probe%dx%d", size, i)) })
-	})
-}
-
-// plain is a write that krop has no part in.
-func (s *scale) plain() probe {
-	return timed("configmap", false, p50, func(ctx context.Context, _ int) (*sample, error) {
-		return s.inTurns(ctx, s.much.operations, func(int) error {
-			return errors.Join(create(ctx, s.consumer, configMaps, configMap("plain")), s.configMaps.Delete(ctx, "plain", metav1.DeleteOptions{}))
-		})
-	})
-}
-
 func (s *scale) repeated(name string, of statistic, times int, do func(context.Context) error) probe {
-	return timed(name, true, of, func(ctx context.Context, _ int) (*sample, error) {
+	return timed(name, of, func(ctx context.Context) (*sample, error) {
 		return s.inTurns(ctx, times, func(int) error { return do(ctx) })
 	})
 }
@@ -114,8 +89,8 @@ func (s *scale) repeated(name string, of statistic, times int, do func(context.C
 // memory is all that krop has, and not only what was added.
 func (s *scale) memory(name string, of func(footprint) float64) probe {
 	return probe{
-		name: name, linear: true, show: func(bytes float64) string { return fmt.Sprintf("%.0f MiB", bytes/mebi) },
-		take: func(ctx context.Context, _ int) ([]float64, error) {
+		name: name, show: func(bytes float64) string { return fmt.Sprintf("%.0f MiB", bytes/mebi) },
+		take: func(ctx context.Context) ([]float64, error) {
 			if err := s.calm(ctx); err != nil {
 				return nil, err
 			}
@@ -163,7 +138,7 @@ func (s *scale) sweep(ctx context.Context) error {
 }
 
 // resync measures the pass over all instances that follows a start, from when krop is ready.
-func (s *scale) resync(ctx context.Context, _ int) (*sample, error) {
+func (s *scale) resync(ctx context.Context) (*sample, error) {
 	taken := &sample{what: "resync"}
 	return taken, s.measure(taken, func() ([]time.Duration, error) {
 		_, err := s.awaitPasses(ctx, s.stocked)
