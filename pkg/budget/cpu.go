@@ -14,18 +14,9 @@ import (
 // It is global, since the cores are the process's.
 var CPU = NewCPUSlots(max(1, runtime.GOMAXPROCS(0)-1))
 
-// cpuBurst is how long slots that have been idle may be used before they rest.
-const cpuBurst = time.Second
-
-// CPUSlots are given to tenants in turn. Beyond cpuBurst, a slot rests after each use for as long as it was used, so that lasting work
-// gets half of its cores: there are other processes on the machine. Safe for concurrent use.
-type CPUSlots struct {
-	slots *FairSemaphore
-
-	mutex sync.Mutex
-	// rested is when the slots will have been idle for as long as they were used.
-	rested time.Time
-}
+// CPUSlots are given to tenants in turn. After each use a slot rests for as long as it was used, so that this work gets half
+// of its cores: there are other processes on the machine. Safe for concurrent use.
+type CPUSlots struct{ slots *FairSemaphore }
 
 // NewCPUSlots makes a number of slots.
 func NewCPUSlots(count int) *CPUSlots {
@@ -41,25 +32,7 @@ func (s *CPUSlots) Acquire(ctx context.Context, tenant string) (release func(), 
 		return nil, Limits{}.More(CPUSeconds)
 	}
 	began := time.Now()
-	return func() {
-		if rest := s.restAfter(began); rest > 0 {
-			time.AfterFunc(rest, free)
-		} else {
-			free()
-		}
-	}, nil
-}
-
-// restAfter counts a use that ends now, and returns how long its slot has to rest.
-func (s *CPUSlots) restAfter(began time.Time) time.Duration {
-	s.mutex.Lock()
-	defer s.mutex.Unlock()
-	if s.rested.Before(began) {
-		s.rested = began
-	}
-	used := time.Since(began)
-	s.rested = s.rested.Add(2 * used / time.Duration(s.slots.size))
-	return min(used, time.Until(s.rested)-cpuBurst)
+	return func() { time.AfterFunc(time.Since(began), free) }, nil
 }
 
 // CPUSlot is the slot that a request may have while it works on its body. The request must release it before it waits for

@@ -2,53 +2,29 @@ package budget
 
 import (
 	"context"
-	"strconv"
-	"sync"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 )
 
-func TestBeyondABurstSlotsRestForAsLongAsTheyWereUsed(t *testing.T) {
-	const use = 12 * time.Millisecond
-	for _, count := range []int{1, 3} {
-		synctest.Test(t, func(t *testing.T) {
-			slots := NewCPUSlots(count)
-			for _, step := range []struct {
-				name             string
-				idle, work, rest time.Duration
-			}{
-				{"a burst", 0, 80 * use, 0},
-				{"lasting work after a long pause", time.Hour, 1000 * use, 1000*use - cpuBurst},
-				{"more of it", 0, 1000 * use, 1000 * use},
-				{"after half a pause", cpuBurst / 2, 1000 * use, 1000*use - cpuBurst/2},
-			} {
-				time.Sleep(step.idle)
-				began := time.Now()
-				var tenants sync.WaitGroup
-				var done atomic.Int64
-				for tenant := range count {
-					tenants.Go(func() {
-						for done.Add(int64(use)) <= int64(count)*int64(step.work) {
-							release, err := slots.Acquire(t.Context(), strconv.Itoa(tenant))
-							if err != nil {
-								t.Error(err)
-								return
-							}
-							time.Sleep(use)
-							release()
-						}
-					})
-				}
-				tenants.Wait()
-				// The last uses of several slots don't end together.
-				if rest := time.Since(began) - step.work; (rest - step.rest).Abs() > time.Duration(2*count)*use {
-					t.Errorf("%d slots, %s: they have rested for %s, want %s", count, step.name, rest, step.rest)
-				}
-			}
-		})
+func TestASlotRestsForAsLongAsItWasUsed(t *testing.T) {
+	slots := NewCPUSlots(1)
+	release, err := slots.Acquire(t.Context(), "a")
+	if err != nil {
+		t.Fatal(err)
 	}
+	began := time.Now()
+	for time.Since(began) < 20*time.Millisecond { // is work
+	}
+	used := time.Since(began)
+	release()
+	again, err := slots.Acquire(t.Context(), "b")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if waited := time.Since(began) - used; waited < used {
+		t.Errorf("used for %s, and given away again after %s", used, waited)
+	}
+	again()
 }
 
 func TestASlotIsReleasedOnce(t *testing.T) {
