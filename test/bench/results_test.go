@@ -82,12 +82,17 @@ func TestOneSlowTurnCountsForAP99(t *testing.T) {
 	}
 }
 
-func TestOnlyLinearProbesMayGrowWithTheSize(t *testing.T) {
-	for linear, want := range map[bool]float64{true: 0.5, false: 5} {
-		p := probe{linear: linear, show: func(float64) string { return "" }}
-		if r := p.result("x", sizes{10, 100}, []float64{2}, []float64{10}); r.Ratio != want {
-			t.Errorf("linear is %t: the ratio is %v, want %v", linear, r.Ratio, want)
-		}
+func TestOnlyLinearResultsMayGrowWithTheSize(t *testing.T) {
+	at, p := sizes{10, 100}, probe{show: func(float64) string { return "" }}
+	if r := p.result("x", at, []float64{2}, []float64{10}); r.Ratio != 0.5 || r.Aim != 1 {
+		t.Errorf("a probe: %s", r)
+	}
+	steady := at.label(newResult("x", steadyAim, "10", "2", 5))
+	if steady.Ratio != 5 || steady.Aim != steadyAim || steady.Krop != "10 at 100" {
+		t.Errorf("a request: %s", steady)
+	}
+	if r := at.linear(steady); r.Ratio != 0.5 || r.Aim != 1 || r.Beside != "10 times 2 at 10" {
+		t.Errorf("a linear request: %s", r)
 	}
 }
 
