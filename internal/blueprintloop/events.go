@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -35,6 +36,7 @@ func (e events) Put(blueprint Stored) {
 	e.add(e.running, blueprint.Key)
 	e.watchHost(e.running, blueprint.Key, blueprint.Object)
 	e.count(blueprint.Key, blueprint.Object)
+	e.queue.order.setUnfinished(blueprint.Key, isUnfinished(blueprint.Object))
 	if e.onlyRollsOut(blueprint.Key, blueprint.Object) {
 		e.queue.toFollow.Add(blueprint.Key)
 	} else {
@@ -48,9 +50,18 @@ func (e events) Gone(last Stored) {
 	defer e.mutex.Unlock()
 	delete(e.seen, last.Key)
 	e.queue.blueprints.Add(last.Key)
+	e.queue.order.setUnfinished(last.Key, false)
 }
 
 func (e events) Synced() { e.allListed() }
+
+// isUnfinished says whether a blueprint is being deleted, or is not Ready with its present spec.
+func isUnfinished(blueprint *unstructured.Unstructured) bool {
+	conditions, _ := engine.StatusConditions(blueprint) // krop has written them
+	ready := meta.FindStatusCondition(conditions, v1alpha1.ConditionReady)
+	return blueprint.GetDeletionTimestamp() != nil ||
+		ready == nil || ready.Status != metav1.ConditionTrue || ready.ObservedGeneration != blueprint.GetGeneration()
+}
 
 // add remembers a blueprint, and watches the kinds of its workspace.
 func (c *Controller) add(ctx context.Context, key v1alpha1.InstanceKey) {

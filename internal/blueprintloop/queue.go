@@ -24,6 +24,7 @@ const (
 type Queue struct {
 	catalog    *registry.Catalog
 	blueprints workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
+	order      *order // of blueprints
 	// rollouts has the blueprints whose instances have changed. They don't wait for others that are being compiled.
 	rollouts workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
 	// toFollow has those whose rollout a replica has just stored. Counting their instances would store a newer count, and so on without a pause.
@@ -33,16 +34,21 @@ type Queue struct {
 
 // NewQueue makes the queue of one Controller. The catalog says which blueprint an export belongs to.
 func NewQueue(catalog *registry.Catalog) *Queue {
+	order := newOrder()
 	return &Queue{
-		catalog: catalog, blueprints: newWorkqueue("blueprints"), rollouts: newWorkqueue("rollouts"), toFollow: newWorkqueue("stored_rollouts"),
+		catalog: catalog, blueprints: newWorkqueue("blueprints", order), order: order,
+		rollouts: newWorkqueue("rollouts", newOrder()), toFollow: newWorkqueue("stored_rollouts", newOrder()),
 		loaded: make(chan struct{}),
 	}
 }
 
-func newWorkqueue(name string) workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey] {
+func newWorkqueue(name string, order *order) workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey] {
+	type key = v1alpha1.InstanceKey
+	due := workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[key]{Name: name, Queue: order})
+	delayed := workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[key]{Name: name, Queue: due})
 	return workqueue.NewTypedRateLimitingQueueWithConfig(
-		workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](retryFirst, retryMost),
-		workqueue.TypedRateLimitingQueueConfig[v1alpha1.InstanceKey]{Name: name})
+		workqueue.NewTypedItemExponentialFailureRateLimiter[key](retryFirst, retryMost),
+		workqueue.TypedRateLimitingQueueConfig[key]{DelayingQueue: delayed})
 }
 
 // keyOf names a blueprint. The key has no Export: krop's own is not known when the queue is made.
