@@ -1,6 +1,7 @@
 package plane
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -75,12 +76,20 @@ func (d *document) resolve(gvk schema.GroupVersionKind, limits budget.Limits) (*
 // expansion is the size of a schema while its references are replaced. It can double with each level of references, so the limits
 // can't wait for the result.
 type expansion struct {
-	limits        budget.Limits
-	fields, bytes int
+	limits                 budget.Limits
+	fields, objects, bytes int
 }
+
+// objectsPerField is how many JSON objects a field may take on average. A reference with a default takes that many, most others one.
+const objectsPerField = 4
 
 // add counts one use of a component, and decodes it if that is within the limits.
 func (e *expansion) add(c *component) error {
+	// Any object or null may be decoded to a whole schema, also where it is no field, as in allOf.
+	e.objects += bytes.Count(c.text, []byte("{")) + bytes.Count(c.text, []byte("null"))
+	if e.objects/objectsPerField > max(e.limits.Of(budget.KindFields), budget.KindFields.Default) {
+		return e.limits.Exceeded(budget.KindFields, "more with their subschemas")
+	}
 	if c.decoded == nil {
 		var fields outline
 		_ = utiljson.Unmarshal(c.text, &fields) // it skips what is no schema, such as additionalProperties: true

@@ -39,7 +39,9 @@ func TestReferencesAreExpandedOnlyUpToTheLimits(t *testing.T) {
 		want        *budget.Bound
 	}{
 		"fields that double":         {60, twoReferences, `{}`, budget.KindFields},
-		"elements that double":       {60, `{"items":NEXT,"additionalProperties":NEXT}`, `{}`, budget.DocumentBytes},
+		"elements that double":       {60, `{"items":NEXT,"additionalProperties":NEXT}`, `{}`, budget.KindFields},
+		"many alternatives":          {0, "", `{"anyOf":[` + strings.Repeat("{},", 1<<18) + `{}]}`, budget.KindFields},
+		"many that are null":         {0, "", `{"allOf":[` + strings.Repeat("null,", 1<<18) + `{}]}`, budget.KindFields},
 		"a long text in many fields": {10, twoReferences, `{"description":"` + strings.Repeat("a", 1<<20) + `"}`, budget.DocumentBytes},
 	} {
 		_, err := resolveLevels(t, test.levels, test.level, test.last, nil)
