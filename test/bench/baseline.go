@@ -23,6 +23,9 @@ const baselineAim = 1.1
 // briefTurns is the number of turns that last less than a second. Their ratios vary too much for ten to decide baselineAim.
 const briefTurns = 3 * turns
 
+// yieldTime is how long rollouts yield after a user's write.
+const yieldTime = 5 * time.Second
+
 // version is one krop on a test bed of its own, with what was measured of it.
 type version struct {
 	*contender
@@ -62,7 +65,7 @@ func besideBaseline(ctx context.Context, much size) (_ []result, err error) {
 				err = takeTurns(ctx, bursts, now, older, (*version).burst)
 			}
 			if err == nil {
-				err = takeTurns(ctx, much, now, older, (*version).editAll)
+				err = takeTurns(ctx, bursts, now, older, (*version).editAll)
 			}
 			if stop(); err != nil {
 				return nil, err
@@ -142,9 +145,11 @@ func (v *version) otherCreates(ctx context.Context, much size, round int) error 
 		}))
 }
 
-func (v *version) editAll(ctx context.Context, much size, _ int) error {
-	if err := errors.Join(v.pieces.ensure(ctx, much.compared), v.calm(ctx)); err != nil {
-		return err
+func (v *version) editAll(ctx context.Context, much size, round int) error {
+	if round == 0 { // a rollout would yield to these creates
+		if err := errors.Join(v.pieces.ensure(ctx, much.compared), pause(ctx, yieldTime), v.calm(ctx)); err != nil {
+			return err
+		}
 	}
 	return v.measure(&v.edits, func() ([]time.Duration, error) {
 		return together(0, 1, 1, func(int) error { return v.editPieces(ctx) })

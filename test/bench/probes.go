@@ -68,21 +68,17 @@ func timed(name string, of statistic, take func(context.Context) (*sample, error
 	}
 }
 
-// inTurns measures one operation so many times, once the servers are calm.
-func (s *scale) inTurns(ctx context.Context, times int, do func(i int) error) (*sample, error) {
-	if err := s.calm(ctx); err != nil {
-		return nil, err
-	}
-	samples, err := s.byTurns(plan{to: times, turns: turns, clients: 1}, operation{what: s.name, do: do})
-	if err != nil {
-		return nil, err
-	}
-	return samples[0], nil
-}
-
+// repeated is a probe that measures one operation so many times, once the servers are calm.
 func (s *scale) repeated(name string, of statistic, times int, do func(context.Context) error) probe {
 	return timed(name, of, func(ctx context.Context) (*sample, error) {
-		return s.inTurns(ctx, times, func(int) error { return do(ctx) })
+		if err := s.calm(ctx); err != nil {
+			return nil, err
+		}
+		samples, err := s.byTurns(plan{to: times, turns: turns, clients: 1}, operation{what: s.name, do: func(int) error { return do(ctx) }})
+		if err != nil {
+			return nil, err
+		}
+		return samples[0], nil
 	})
 }
 
