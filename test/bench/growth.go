@@ -28,17 +28,22 @@ func (f footprint) since(before footprint, added float64) footprint {
 	return footprint{(f.live - before.live) / added, (f.resident - before.resident) / added, (f.goroutines - before.goroutines) / added, (f.watches - before.watches) / added}
 }
 
-// footprint is krop's, after it has collected its garbage.
+// footprint is krop's, once it is calm and has collected its garbage.
 func (b *bench) footprint(ctx context.Context) (f footprint, err error) {
+	if err := b.calm(ctx); err != nil {
+		return f, err
+	}
 	if f.watches, err = b.countWatches(ctx); err != nil {
 		return f, err
 	}
-	err = b.get(ctx, b.bed.KropURL()+"/debug/pprof/heap?gc=1", func(body io.Reader) error {
-		_, err := io.Copy(io.Discard, body)
-		return err
-	})
-	if err != nil {
-		return f, err
+	for range 2 { // what is in a sync.Pool survives one collection
+		err = b.get(ctx, b.bed.KropURL()+"/debug/pprof/heap?gc=1", func(body io.Reader) error {
+			_, err := io.Copy(io.Discard, body)
+			return err
+		})
+		if err != nil {
+			return f, err
+		}
 	}
 	used, err := b.bed.Krop.Usage()
 	if err != nil {

@@ -87,9 +87,6 @@ func (s *scale) memory(name string, of func(footprint) float64) probe {
 	return probe{
 		name: name, show: func(bytes float64) string { return fmt.Sprintf("%.0f MiB", bytes/mebi) },
 		take: func(ctx context.Context) ([]float64, error) {
-			if err := s.calm(ctx); err != nil {
-				return nil, err
-			}
 			now, err := s.footprint(ctx)
 			return []float64{of(now)}, err
 		},
