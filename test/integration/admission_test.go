@@ -128,7 +128,7 @@ func valve(name string, replicas int, text string) string {
 }
 
 func TestTheProvidersAdmissionAppliesAsForAnOrdinaryExport(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	must(t, bed.AddUser(t.Context(), "valves"))
 	must(t, bed.PrepareProvider(t.Context(), "valves"))
 	provider := as(t, "valves")
@@ -276,7 +276,7 @@ func TestAdmissionRulesAreNeverSkippedSilently(t *testing.T) {
 
 // The test asks as a shard of kcp v0.33 does, which names the user.
 func TestAnApplyThatCreatesNeedsTheVerbCreate(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer := newConsumer(t, "patching")
 	target, client := theEndpoint(t)+"/clusters/"+consumer.cluster()+admissionBundles+"/ruled", shardClient(t)
 	apply := func(user, target, body, query, want string) error {
@@ -305,7 +305,7 @@ func TestAnApplyThatCreatesNeedsTheVerbCreate(t *testing.T) {
 
 // docs/differences.md says so. Once this fails, krop can pass on the warnings about children.
 func TestKcpDropsTheWarningsAboutClaimedObjects(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer := newConsumer(t, "child-warnings")
 	must(t, bed.Apply(t.Context(), consumer.user, readTestdata(t, "admission/children.yaml")))
 	const path, child = "/api/v1/namespaces/default/configmaps?dryRun=All", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"child"}}`

@@ -10,7 +10,7 @@ import (
 
 // TestHelmInstallsUpgradesAndRemovesTheApplication does not wait for what Helm has to wait for.
 func TestHelmInstallsUpgradesAndRemovesTheApplication(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer := newApplicationConsumer(t, "helmedapps")
 	app := consumer.application("helmed-blog")
 	chart, err := loader.Load(applicationFile("chart"))

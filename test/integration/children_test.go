@@ -52,7 +52,7 @@ spec:
 `
 
 func TestChildrenAreWhatTheBlueprintSays(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer, badges := theOffers(t), newUser(t, "badge-holder"), authored("badges")
 	accounts := corev1.SchemeGroupVersion.WithResource("serviceaccounts")
 	provider.submits(badgeBlueprint, true, "the reference to the instance is left out")

@@ -44,7 +44,7 @@ func (a actor) isTold(instance string, names ...string) error {
 }
 
 func TestCommandLineShowsWhatAnInstanceWaitsFor(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer := newConsumer(t, "looks")
 	consumer.create(bundle("waits", map[string]any{"parts": []any{"a", "b"}}))
 	seen := consumer.sees("bundle/waits")
@@ -64,7 +64,7 @@ func TestCommandLineShowsWhatAnInstanceWaitsFor(t *testing.T) {
 }
 
 func TestCommandLineShowsNestedInstances(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer := newGrower(t, "climbs")
 	consumer.grows("ash", "hello")
 	branch := nodeIn(t, consumer.sees("tree/ash"), "branch")
@@ -80,7 +80,7 @@ func TestCommandLineShowsNestedInstances(t *testing.T) {
 
 // The command that krop why names resolves what it speaks of.
 func TestCommandLineBindsAnAPIAndNamesWhatIsNotAccepted(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer := newUser(t, "binds")
 	const export = "root:offers:bundles.test.example.org"
 	t.Log("\n" + consumer.kubectl("krop", "bind", export))
@@ -100,7 +100,7 @@ func TestCommandLineBindsAnAPIAndNamesWhatIsNotAccepted(t *testing.T) {
 }
 
 func TestCommandLineNamesTheChildThatFails(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer := theOffers(t), newUser(t, "fails")
 	provider.publish("frails", "Frail", configMapOn(v1alpha1.TargetProvider), map[string]any{"id": "named", "template": map[string]any{
 		"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": "${provider.data.name}"},

@@ -57,7 +57,7 @@ func (a actor) makesVolume(name, policy string) *unstructured.Unstructured {
 }
 
 func TestTheConsumerChoosesWhatHappensToData(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer := newVolumes(t, "data")
 
 	// Delete is the default. A choice counts as soon as it is made, and needs no other change.
@@ -91,7 +91,7 @@ func TestTheConsumerChoosesWhatHappensToData(t *testing.T) {
 }
 
 func TestRetainedDataOutlivesTheBinding(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer := newVolumes(t, "unbounddata")
 	kept := consumer.makesVolume("kept", "Retain")
 	consumer.makesVolume("deleted", "")
@@ -111,7 +111,7 @@ func TestRetainedDataOutlivesTheBinding(t *testing.T) {
 
 // TestAnInstanceGetsItsRetainedDataBack when its blueprint returns to the earlier name.
 func TestAnInstanceGetsItsRetainedDataBack(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer := newVolumes(t, "databack")
 	kept := consumer.makesVolume("kept", "Retain")
 	near, far := consumer.get(configMaps, "kept-near").GetUID(), provider.child(configMaps, kept, "far").GetUID()
@@ -137,7 +137,7 @@ func TestAnInstanceGetsItsRetainedDataBack(t *testing.T) {
 }
 
 func TestAChoiceThatTheProviderDoesNotAllowIsRejected(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer := newConsumer(t, "choices")
 	chooses := bundle("chooses", nil)
 	chooses.SetAnnotations(map[string]string{"krop.opendefense.cloud/data-policy": "Retain"})

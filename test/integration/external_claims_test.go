@@ -27,7 +27,7 @@ const (
 // TestChildrenOfASelectionStayWhileItsClaimComesAndGoes has kcp answer lists that lack objects which are there: after
 // a claim was accepted again, it shows them one by one.
 func TestChildrenOfASelectionStayWhileItsClaimComesAndGoes(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider := theOffers(t)
 	provider.kubectl("apply", "-f", testdata("mirrors.yaml"))
 	consumer := newUser(t, "flickers")

@@ -14,7 +14,7 @@ var gazes = layer{branches.provider, nestedResource("gazes"), "Gaze"}
 
 // TestAnInstanceThatAnotherReadsIsFollowed has krop serve what is read, too: nobody's admission marks it for kcp.
 func TestAnInstanceThatAnotherReadsIsFollowed(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	must(t, gazesReady())
 	user := testbed.User("gazes")
 	must(t, bed.AddUser(t.Context(), user))

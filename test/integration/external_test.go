@@ -33,7 +33,7 @@ func (a actor) applies(manifest string) {
 
 // TestWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly is about requests: each step is seen in what kubectl has applied.
 func TestWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer, _ := theReaders(t)
 	consumer.applies(reader("waits", map[string]any{"settings": "waits", "prices": "waits"}))
 	must(t, consumer.has(configMaps, "waits-plain", "waits", "data", "for"))
@@ -62,7 +62,7 @@ func TestWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly(t *testing.T) {
 
 // TestASelectionOfTheProvidersIsAList has it grow and shrink, and one of its objects keep the others waiting.
 func TestASelectionOfTheProvidersIsAList(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer, _ := theReaders(t)
 	onShelf := map[string]string{"shelf": "top"}
 	provider.writes(configMaps, "ConfigMap", "chair", onShelf, map[string]any{"state": "sold"})
@@ -87,7 +87,7 @@ func TestASelectionOfTheProvidersIsAList(t *testing.T) {
 
 // TestWhatIsOnlyReadStaysAsItIs compares all that is stored of it, from before there was an instance until after it is gone.
 func TestWhatIsOnlyReadStaysAsItIs(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer, _ := theReaders(t)
 	consumer.writes(configMaps, "ConfigMap", "stays", nil, map[string]any{"value": "v1"})
 	consumer.writes(secrets, "Secret", "stays", map[string]string{"tier": "stays"}, map[string]any{"key": encoded("secret")})
@@ -131,7 +131,7 @@ func stored(t *testing.T, objects ...*unstructured.Unstructured) string {
 // TestWhatIsOnlyReadIsClaimedForReading has one consumer accept the claim as it is, like all others in these tests, and
 // one reject it.
 func TestWhatIsOnlyReadIsClaimedForReading(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, _, _ := theReaders(t)
 	blueprint, err := provider.Resource(blueprints).Get(t.Context(), "readers", metav1.GetOptions{})
 	must(t, err)

@@ -10,7 +10,7 @@ import (
 )
 
 func TestGitOpsAnInstanceWaitsForTheNamespaceOfAnother(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	s := newGitopsScene(t, gitopsConsumer, "order")
 	commit := s.instance("Net", "one", "into: order-team") + s.instance("Team", "order-team", "")
 	s.fails(s.fluxApply(commit), v1alpha1.AnnotationWaitForOthers)
@@ -20,7 +20,7 @@ func TestGitOpsAnInstanceWaitsForTheNamespaceOfAnother(t *testing.T) {
 }
 
 func TestGitOpsOneCommitCorrectsAnObjectAndAddsItsReader(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	s := newGitopsScene(t, gitopsConsumer, "stale")
 	s.fluxSyncs(s.instance("Net", "one", "range: text"))
 	app := s.instance("App", "web", "net: one")
@@ -33,7 +33,7 @@ func TestGitOpsOneCommitCorrectsAnObjectAndAddsItsReader(t *testing.T) {
 }
 
 func TestGitOpsARenamedInstanceWaitsForTheNameOfItsChild(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	s := newGitopsScene(t, gitopsConsumer, "renamed")
 	named := func(name string) string { return s.instance("Net", name, "map: shared, range: "+name) }
 	must(t, s.helm.Install(t.Context(), helm.ChartOf(named("old"))))
@@ -53,7 +53,7 @@ func TestGitOpsARenamedInstanceWaitsForTheNameOfItsChild(t *testing.T) {
 }
 
 func TestGitOpsForceDeletesNoDataForANameThatIsTaken(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	s := newGitopsScene(t, gitopsConsumer, "force")
 	s.fluxSyncs(s.configMap("taken") + s.instance("Net", "one", ""))
 	data, colliding := s.read(s.configMap("one")).GetUID(), s.instance("Net", "one", "map: taken")
@@ -69,7 +69,7 @@ func TestGitOpsForceDeletesNoDataForANameThatIsTaken(t *testing.T) {
 }
 
 func TestGitOpsASetIsDeletedInAnyOrder(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	s := newGitopsScene(t, gitopsConsumer, "sets")
 	set := waitingForOthers(s.instance("Net", "one", `range: "1"`) + s.instance("App", "app", "net: one") + s.instance("Site", "site", "net: one"))
 	must(t, s.helm.Install(t.Context(), helm.ChartOf(set)))
@@ -81,7 +81,7 @@ func TestGitOpsASetIsDeletedInAnyOrder(t *testing.T) {
 }
 
 func TestGitOpsADroppedInstanceKeepsItsChildrenWhileItIsUsed(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	s := newGitopsScene(t, gitopsConsumer, "dropped")
 	used, other, app := s.instance("Net", "one", `range: "1"`), s.instance("Net", "two", ""), s.instance("App", "web", "net: one")
 	must(t, s.helm.Install(t.Context(), helm.ChartOf(used+other)))

@@ -13,7 +13,7 @@ import (
 )
 
 func TestGitOpsHelmUpgradesAndRollsBackAnInstance(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	s := newGitopsScene(t, gitopsConsumer, "plain")
 	first := s.instance("Net", "one", `range: "1"`)
 	must(t, s.helm.Install(t.Context(), helm.ChartOf(first)))
@@ -28,7 +28,7 @@ func TestGitOpsHelmUpgradesAndRollsBackAnInstance(t *testing.T) {
 }
 
 func TestGitOpsToolsWaitForAPausedChange(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	s := newGitopsScene(t, gitopsConsumer, "paused")
 	first, second := s.instance("Net", "one", `range: "1"`), s.instance("Net", "one", `range: "2"`)
 	must(t, s.helm.Install(t.Context(), helm.ChartOf(first)))
@@ -49,7 +49,7 @@ func TestGitOpsToolsWaitForAPausedChange(t *testing.T) {
 }
 
 func TestGitOpsFluxFailsEarlyForAFailedInstance(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	s := newGitopsScene(t, gitopsConsumer, "failed")
 	app := s.instance("App", "web", "net: one")
 	must(t, s.fluxApply(app))
@@ -79,7 +79,7 @@ spec:
 }
 
 func TestGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	p := newGitopsScene(t, gitopsProvider, "rollout")
 	good, broken := gitopsBlueprint("", "schema.spec.text"), gitopsBlueprint("", "string(int(schema.spec.text))")
 	must(t, p.helm.Install(t.Context(), helm.ChartOf(good)))
@@ -128,7 +128,7 @@ func TestGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
 }
 
 func TestGitOpsReplacingAnInstanceCausesNoWarning(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	s := newGitopsScene(t, gitopsConsumer, "replaced")
 	s.fluxSyncs(s.instance("Net", "one", ""))
 	output, err := bed.Kubectl(s.user).RunWithInput(t.Context(), s.instance("Net", "one", "range: b"), "replace", "-f", "-")

@@ -65,7 +65,7 @@ func settled(ctx context.Context) error {
 // unsettled is set once a test has left something behind. Later tests are not checked: they would fail for its sake.
 var unsettled bool
 
-// alone is for tests that stop or disturb a server, or that need everything else to be quiet. They don't call t.Parallel, so
+// alone is for tests that stop or disturb a server, or that need everything else to be quiet. They don't call amongOthers, so
 // Go runs them one after another, before all others. krop check runs after each of them, and once after all others.
 func alone(t *testing.T) {
 	t.Helper()

@@ -9,7 +9,7 @@ import (
 )
 
 func TestAnOperationRunsForTheInstancesOfAllConsumers(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	c := newChore(t, "watering")
 	c.plant(c.east, "fern")
 	c.plant(c.west, "fern", "ivy")
@@ -29,7 +29,7 @@ func TestAnOperationRunsForTheInstancesOfAllConsumers(t *testing.T) {
 }
 
 func TestLongAnOperationStopsAfterTooManyFailures(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	c := newChore(t, "pruning")
 	c.plant(c.east, "rose", "thistle")
 	c.plant(c.west, "rose", "tulip")
@@ -45,7 +45,7 @@ func TestLongAnOperationStopsAfterTooManyFailures(t *testing.T) {
 }
 
 func TestLongAWriteThatFailsItsDryRunKeepsAllOthersBack(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	c := newChore(t, "repotting")
 	c.plant(c.east, "palm")
 	const writes = "writes: [{target: consumer, apiVersion: v1, kind: ConfigMap}, {target: host, apiVersion: v1, kind: Secret, namespace: default}]"
@@ -65,7 +65,7 @@ func TestLongAWriteThatFailsItsDryRunKeepsAllOthersBack(t *testing.T) {
 }
 
 func TestLongConcurrentRunsFollowThePolicy(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	const running, succeeded = v1alpha1.RunRunning, v1alpha1.RunSucceeded
 	for policy, states := range map[string][]v1alpha1.RunState{
 		"Allow": {running, running}, "Forbid": {running, v1alpha1.RunPending}, "Replace": {v1alpha1.RunCancelled, running},
@@ -101,7 +101,7 @@ func TestLongConcurrentRunsFollowThePolicy(t *testing.T) {
 }
 
 func TestLongTheGuideToOperationsWorks(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	const provider, consumer = "choresprovider", "choresconsumer"
 	must(t, addGardeners(t.Context(), provider, consumer))
 	names := strings.NewReplacer(".playground/", ".playground/chores", "root:provider", "root:"+provider)

@@ -13,7 +13,7 @@ import (
 
 // TestCommandsOnPagesWork runs the commands of the README and of the tour that continues it, in their order.
 func TestCommandsOnPagesWork(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	must(t, bed.AllowBinding(t.Context(), testbed.Provider, testbed.Consumer))
 	if shown := followPage(t, "README.md", strings.NewReplacer()); !strings.Contains(shown, "True") {
 		t.Errorf("the README ends with\n%s\nwant an object that is ready", shown)
@@ -23,7 +23,7 @@ func TestCommandsOnPagesWork(t *testing.T) {
 
 // The demo has the same example in the playground's workspaces, so this test has its own.
 func TestCommandsOfTheDatabaseExampleWork(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	const provider, consumer = "readmeprovider", "readmeconsumer"
 	must(t, bed.AddUser(t.Context(), provider))
 	must(t, bed.AddUser(t.Context(), consumer))

@@ -34,7 +34,7 @@ func (a actor) isProtected(resource schema.GroupVersionResource, name string, re
 
 // TestAProtectedInstanceCanNotBeDeleted by name or with others. That of the same name in another workspace can.
 func TestAProtectedInstanceCanNotBeDeleted(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	theOffers(t)
 	consumer, other := newConsumer(t, "protects"), newConsumer(t, "unprotected")
 	for _, actor := range []actor{consumer, other} {
@@ -56,7 +56,7 @@ func TestAProtectedInstanceCanNotBeDeleted(t *testing.T) {
 }
 
 func TestAProtectedInstanceGoesWithItsNamespaceAndOutlivesItsBinding(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer := theOffers(t), newConsumer(t, "protectedends")
 	inTeam := newInstanceIn(t, consumer, "team", "precious")
 	left := consumer.create(bundle("precious", nil))
@@ -137,7 +137,7 @@ func TestAnInstanceThatAnotherUsesCanNotBeDeleted(t *testing.T) {
 
 // TestAProtectedPartProtectsTheWhole has a leaf that is part of a tree, and another one that somebody uses.
 func TestAProtectedPartProtectsTheWhole(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer := newGazer(t, "parts")
 	consumer.grows("oak", "text")
 	consumer.grows("elm", "text")
@@ -153,7 +153,7 @@ func TestAProtectedPartProtectsTheWhole(t *testing.T) {
 
 // TestWhatIsUsedGoesAfterItsUsers holds the user by a finalizer while their namespace is being deleted.
 func TestWhatIsUsedGoesAfterItsUsers(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer := newGazer(t, "order")
 	made := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": "team"}}}
 	_, err := consumer.Resource(namespaces).Create(t.Context(), made, metav1.CreateOptions{})
@@ -175,7 +175,7 @@ func TestWhatIsUsedGoesAfterItsUsers(t *testing.T) {
 
 // TestANewRevisionLeavesAProtectedChild that it no longer has, until the protection ends.
 func TestANewRevisionLeavesAProtectedChild(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer, provider := newGrower(t, "twigs"), as(t, branches.provider)
 	const blueprint = `{apiVersion: krop.opendefense.cloud/v1alpha1, kind: ResourceGraphDefinition,
   metadata: {name: twigs, annotations: {krop.opendefense.cloud/allow-data-loss: leaf}},
@@ -204,7 +204,7 @@ func TestANewRevisionLeavesAProtectedChild(t *testing.T) {
 
 // TestADeclaredUseProtectsAnInstance by another object, and for a reason alone.
 func TestADeclaredUseProtectsAnInstance(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer := theOffers(t), newConsumer(t, "declares")
 	consumer.kubectl("krop", "bind", "root:krop:usages.krop.opendefense.cloud")
 	used := consumer.create(bundle("used", nil))
@@ -226,7 +226,7 @@ func TestADeclaredUseProtectsAnInstance(t *testing.T) {
 
 // TestNothingHoldsAWorkspaceOrABlueprintForEver deletes what protected, paused and used instances are in.
 func TestNothingHoldsAWorkspaceOrABlueprintForEver(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	theOffers(t)
 	provider := newProvider(t, "forces")
 	consumer, leaver := newConsumerOf(t, "forced", provider.user), newGazer(t, "leaver")

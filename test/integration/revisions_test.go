@@ -88,7 +88,7 @@ func (a actor) revisionOf(name string, want int64) error {
 
 // TestInstancesFollowTheirBlueprintAsFarAsConsumersLetThem adds a kind of children, takes it back, and drops the last one.
 func TestInstancesFollowTheirBlueprintAsFarAsConsumersLetThem(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider := theOffers(t)
 	provider.publishCrates("ConfigMap")
 	tenants := map[testbed.User]actor{}

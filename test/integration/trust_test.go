@@ -24,7 +24,7 @@ import (
 const shard = "kcp-shard"
 
 func TestConsumersDoNotSeeEachOther(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, one, two := theOffers(t), newConsumer(t, "apart-one"), newConsumer(t, "apart-two")
 	watcher, err := two.in(bundles).Watch(t.Context(), metav1.ListOptions{})
 	must(t, err)
@@ -56,7 +56,7 @@ func TestConsumersDoNotSeeEachOther(t *testing.T) {
 }
 
 func TestConsumerCannotReachTheWorkspaceOfAnother(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	one, two := newConsumer(t, "reach-one"), newConsumer(t, "reach-two")
 	one.create(bundle("private", nil))
 	config, err := bed.Config(two.user)
@@ -71,7 +71,7 @@ func TestConsumerCannotReachTheWorkspaceOfAnother(t *testing.T) {
 }
 
 func TestUnboundConsumerIsNotServed(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	stranger := newUser(t, "stranger")
 	_, err := stranger.in(bundles).List(t.Context(), metav1.ListOptions{})
 	if !apierrors.IsNotFound(err) {
@@ -85,7 +85,7 @@ func TestUnboundConsumerIsNotServed(t *testing.T) {
 }
 
 func TestKropBelievesOnlyTheShard(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	consumer := newConsumer(t, "believes")
 	consumer.create(bundle("guarded", nil))
 	target := theEndpoint(t) + "/clusters/" + consumer.cluster() + "/apis/test.example.org/v1alpha1/namespaces/default/bundles/guarded"
@@ -110,7 +110,7 @@ func TestKropBelievesOnlyTheShard(t *testing.T) {
 }
 
 func TestPathsCannotLeaveTheirCluster(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	one, two := newConsumer(t, "paths-one"), newConsumer(t, "paths-two")
 	one.create(bundle("secret", map[string]any{"text": "of one"}))
 	base := theEndpoint(t) + "/clusters/"
@@ -134,7 +134,7 @@ func TestPathsCannotLeaveTheirCluster(t *testing.T) {
 
 // TestExportsAreApart has a second provider with an offering of its own: it gets at nothing of the first one's.
 func TestExportsAreApart(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	first, consumer := theOffers(t), newConsumer(t, "exports")
 	consumer.create(bundle("of-first", nil))
 	rival := newUser(t, "rival")

@@ -31,7 +31,7 @@ func childless(name, kind string, resources ...any) *unstructured.Unstructured {
 }
 
 func TestPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider := theOffers(t)
 	_, err := provider.Resource(blueprints).Create(t.Context(), childless("keepsakes", "Keepsake"), metav1.CreateOptions{})
 	must(t, err)
@@ -65,7 +65,7 @@ func TestPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
 }
 
 func TestBlueprintIsRefusedWhereKropMayNotComposeItsKinds(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider := theOffers(t)
 	role := map[string]any{"id": "role", "target": "provider", "template": map[string]any{
 		"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": map[string]any{"name": "any"},

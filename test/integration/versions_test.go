@@ -118,7 +118,7 @@ func vault(gvr schema.GroupVersionResource, name string, spec map[string]any) *u
 
 // TestAnAPIMovesForwardWhileClientsUseIt moves an API from v1alpha1 to v1beta1 while clients write, and uses both versions afterwards.
 func TestAnAPIMovesForwardWhileClientsUseIt(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, consumer, v := theOffers(t), newUser(t, "moving"), vaultsOf("moving")
 	v.publish(provider, vaultsV1alpha1)
 	v.bind(consumer, "configmaps")
@@ -233,7 +233,7 @@ func (a actor) seesInBoth(v vaults) {
 
 // TestAnInstanceThatKeepsItsRevisionIsReadInTheVersionOfThat has a consumer who doesn't accept a claim that the new version needs.
 func TestAnInstanceThatKeepsItsRevisionIsReadInTheVersionOfThat(t *testing.T) {
-	t.Parallel()
+	amongOthers(t)
 	provider, slow, v := theOffers(t), newUser(t, "keeping"), vaultsOf("keeping")
 	v.publish(provider, vaultsV1alpha1)
 	v.bind(slow, "configmaps")

@@ -39,6 +39,7 @@ type Server struct {
 
 	mu      sync.Mutex
 	process *process.Process
+	readyAt time.Time
 }
 
 // Start starts the server and returns when it is ready. More flags and environment can be given for this one
@@ -48,7 +49,20 @@ func (s *Server) Start(ctx context.Context, with ...StartOption) error {
 	if err != nil {
 		return err
 	}
-	return started.AwaitReady(ctx, readyTimeout, s.ready)
+	if err := started.AwaitReady(ctx, readyTimeout, s.ready); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.readyAt = time.Now()
+	return nil
+}
+
+// Uptime is the time since Start last succeeded.
+func (s *Server) Uptime() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return time.Since(s.readyAt)
 }
 
 // Ready says what is wrong unless the server runs and is ready.
