@@ -6,7 +6,7 @@ import (
 )
 
 // Every ten minutes from its start, kcp v0.32 writes all replicated roles, role bindings and endpoint slices to its cache server again,
-// two at a time. No export is published meanwhile. That takes seconds, unless tests keep kcp busy: then it can take over a minute.
+// two at a time. New exports wait behind them: for seconds if kcp is idle, and for longer while tests keep it busy.
 const (
 	rewritePeriod = 10 * time.Minute
 	// beforeRewrite lets most running tests end. It includes the time from the start of kcp's informers until kcp is ready.
