@@ -17,11 +17,18 @@ import-paths = $(patsubst ./%,$(MODULE)/%,$(patsubst %/,%,$(1)))
 list = $(shell go list -e -find $(call import-paths,$(1)))
 
 # Long topologies and soak runs, for make test-long. make test leaves them out, unless PACKAGES names them.
-LONG_PACKAGES ?= ./test/absence ./test/shards ./test/chaos ./test/connections ./test/images
+LONG_PACKAGES ?= ./test/shards ./test/chaos ./test/connections ./test/images
 
 # Tests of other packages that only make test-long runs.
 LONG_TESTS := ^TestLong
 LONG_TESTS_IN ?= $(sort $(addprefix ./,$(dir $(shell git grep -l '^func TestLong' -- '*_test.go'))))
+
+# make test-long runs so many packages at once. Those with many tests begin first, so that no core is idle at the end.
+LONG_JOBS ?= 2
+long-packages = $(call import-paths,$(LONG_PACKAGES))
+long-others = $(filter-out $(long-packages),$(call import-paths,$(LONG_TESTS_IN)))
+long-first = $(filter %/integration %/absence %/agent %/upgrade,$(long-others))
+long-parts = $(long-first:%=%=$(LONG_TESTS)) $(long-packages:%=%=.) $(patsubst %,%=$(LONG_TESTS),$(filter-out $(long-first),$(long-others)))
 
 # What make test runs, and how. Most tests wait for servers most of the time, so several run at once, whatever the number
 # of cores. Packages boot servers of their own: two at a time leave each of them enough of a small machine. Those that take
@@ -117,9 +124,8 @@ run-tests = $(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(1))"
 test: build testbed-binaries ## Run the tests, against a real kcp and kube-apiserver where one is needed (PACKAGES=./pkg/engine/... runs some)
 	@$(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)'
 
-test-long: build testbed-binaries ## Run the long topologies and soak runs
-	@$(call run-tests,$(LONG_PACKAGES))
-	@$(call run-tests,$(LONG_TESTS_IN)) -run '$(LONG_TESTS)'
+test-long: build testbed-binaries chromium ## Run the long topologies and soak runs, LONG_JOBS=2 packages at once, and list the result and duration of each
+	@$(if $(race),hack/races.sh) hack/long.sh "$(LONG_JOBS)" "$(strip $(long-parts))" $(if $(race),-race) $(TEST_FLAGS)
 
 test-unit: ## Run the tests that need no other server, with the race detector
 	@hack/test.sh "$(UNIT_PACKAGES)" -race $(TEST_FLAGS)

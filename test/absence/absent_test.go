@@ -39,7 +39,7 @@ func TestWhatGoesWhileKropIsDownIsOnlyAbsent(t *testing.T) {
 	unbound.awaitChildren(before.without("none-*", "data-*"))
 }
 
-func TestTheGracePeriodOfAProviderBeginsWhenItHasLeft(t *testing.T) {
+func TestLongTheGracePeriodOfAProviderBeginsWhenItHasLeft(t *testing.T) {
 	s := newScene(t, "left").bind()
 	s.applyCrate("none", "", "data: false")
 	s.applyCrate("safe", protected, "")
@@ -68,7 +68,7 @@ func TestTheGracePeriodOfAProviderBeginsWhenItHasLeft(t *testing.T) {
 	s.awaitChildren(before.without("none-*", "safe-disk", "safe-plain")) // krop can't reach the others
 }
 
-func TestADeletedBindingOnlyTakesAlongWhatNobodyKeeps(t *testing.T) {
+func TestLongADeletedBindingOnlyTakesAlongWhatNobodyKeeps(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "unbound").bind()
 	orphaned, retained := v1alpha1.AnnotationDataPolicy+": Orphan", v1alpha1.AnnotationDataPolicy+": Retain"
@@ -92,7 +92,7 @@ func TestADeletedBindingOnlyTakesAlongWhatNobodyKeeps(t *testing.T) {
 	}
 }
 
-func TestABindingThatIsDeletedWithCascadeOrphanKeepsEverything(t *testing.T) {
+func TestLongABindingThatIsDeletedWithCascadeOrphanKeepsEverything(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "cascade").bind()
 	s.applyCrate("a", "", "")

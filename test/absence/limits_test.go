@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOrphansCountAgainstLimitsAndCanStillBeTakenBack(t *testing.T) {
+func TestLongOrphansCountAgainstLimitsAndCanStillBeTakenBack(t *testing.T) {
 	s := newScene(t, "counted").bind()
 	var restore func()
 	whileDown(t, func() { restore = backUp(t, "krop") })

@@ -102,7 +102,7 @@ func (s scene) migrateWithCrashes(file string, seen sets.Set[string]) error {
 	}
 }
 
-func TestAMigrationKeepsEveryChildWhereverItIsInterrupted(t *testing.T) {
+func TestLongAMigrationKeepsEveryChildWhereverItIsInterrupted(t *testing.T) {
 	s, file := newUnprepared(t, "moving"), filepath.Join(t.TempDir(), "saved.json")
 	s.apply(s.provider, oldCRD)
 	s.publishOld(oldBlueprint)
@@ -184,7 +184,7 @@ func (s scene) restartAndCollect() {
 	}
 }
 
-func TestAMigrationAsksBeforeChangesAndHandsChildrenToTheirInstanceAlone(t *testing.T) {
+func TestLongAMigrationAsksBeforeChangesAndHandsChildrenToTheirInstanceAlone(t *testing.T) {
 	t.Parallel()
 	s, file := newUnprepared(t, "asked"), filepath.Join(t.TempDir(), "saved.json")
 	s.exportStored("ResourceGraphDefinition", v1alpha1.GroupVersion.Group, "Cluster")
@@ -251,7 +251,7 @@ func (s scene) withoutLastInstance(file string) string {
 	return file + ".short"
 }
 
-func TestAMigrationLosesNoInstanceToRulesConsumersOrAnOlderFile(t *testing.T) {
+func TestLongAMigrationLosesNoInstanceToRulesConsumersOrAnOlderFile(t *testing.T) {
 	t.Parallel()
 	s, file := newUnprepared(t, "returning"), filepath.Join(t.TempDir(), "saved.json")
 	s.exportStored("ResourceGraphDefinition", v1alpha1.GroupVersion.Group, "Cluster")
@@ -305,7 +305,7 @@ func TestAMigrationLosesNoInstanceToRulesConsumersOrAnOlderFile(t *testing.T) {
 	s.refused(s.provider, "", migrateCommand(file, "--apply"), "All children of Crate default/b")
 }
 
-func TestAnExportIsNotTakenOverWhileKcpStoresInstances(t *testing.T) {
+func TestLongAnExportIsNotTakenOverWhileKcpStoresInstances(t *testing.T) {
 	t.Parallel()
 	s := newUnprepared(t, "stored")
 	s.exportStored("Crate", crates.Group, "Namespaced")

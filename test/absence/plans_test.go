@@ -62,7 +62,7 @@ func (s scene) awaitRack() {
 	s.kubectl(s.consumer, "wait", "rack/rack", "--for=condition=Ready", "--timeout="+patience.String())
 }
 
-func TestOnlyAUsersChangeDeletesDataAlsoInNestedInstances(t *testing.T) {
+func TestLongOnlyAUsersChangeDeletesDataAlsoInNestedInstances(t *testing.T) {
 	t.Parallel()
 	s := newRacks(t, "reader")
 	s.applyRack("", "extra: [p, q]")
@@ -92,7 +92,7 @@ func TestOnlyAUsersChangeDeletesDataAlsoInNestedInstances(t *testing.T) {
 	s.awaitOrphans()
 }
 
-func TestARevisionOnlyDeletesDataThatAllowDataLossHasNamed(t *testing.T) {
+func TestLongARevisionOnlyDeletesDataThatAllowDataLossHasNamed(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "revised").bind()
 	pinned := v1alpha1.AnnotationGraphRevision + `: "1"`
@@ -120,7 +120,7 @@ func TestARevisionOnlyDeletesDataThatAllowDataLossHasNamed(t *testing.T) {
 	}
 }
 
-func TestAParentProtectsItsNestedInstanceAndGoesWhenThatAPIIsWithdrawn(t *testing.T) {
+func TestLongAParentProtectsItsNestedInstanceAndGoesWhenThatAPIIsWithdrawn(t *testing.T) {
 	t.Parallel()
 	s := newRacks(t, "parent")
 	s.applyRack("", "")

@@ -94,7 +94,7 @@ func TestInstancesTakeTheirChildrenBackAfterTheVolumeWasLostAndWhenItIsBack(t *t
 	s.awaitOrphans()
 }
 
-func TestARestoreOfKcpToBeforeABindingKeepsTheInstances(t *testing.T) {
+func TestLongARestoreOfKcpToBeforeABindingKeepsTheInstances(t *testing.T) {
 	s := newScene(t, "rewound")
 	withoutKcp := func(do func()) {
 		must(t, bed.KCP.Stop())
@@ -131,7 +131,7 @@ func (s scene) replace(user testbed.User, resource schema.GroupVersionResource, 
 	must(s.T, err)
 }
 
-func TestRestoredChildrenAreTakenBackUnlessAConsumerHasReplacedThem(t *testing.T) {
+func TestLongRestoredChildrenAreTakenBackUnlessAConsumerHasReplacedThem(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "replaced").bind()
 	s.applyCrate("a", "", "")

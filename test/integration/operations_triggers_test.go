@@ -63,7 +63,7 @@ func TestLongAnOperationWithoutATriggerRunsOnce(t *testing.T) {
 	must(t, c.hasWritten(c.host, configMaps, "first", "edited"))
 }
 
-func TestLongAScheduleTrimsItsHistoryAndLeavesData(t *testing.T) {
+func TestAScheduleTrimsItsHistoryAndLeavesData(t *testing.T) {
 	amongOthers(t)
 	c := newChore(t, "harvest")
 	c.define(choreNote("{{ $run.name }}")+choreObject("scratch", "v1", "Secret", "{{ $run.name }}", ""),

@@ -160,9 +160,9 @@ func newTwin(name string) *unstructured.Unstructured {
 	return instance("Twin", name, map[string]any{"size": int64(1)})
 }
 
-// TestLongTwoKropsOnOneEtcd: what is written through one is served by the other, blueprints too; they divide the loop, and when
+// TestTwoKropsOnOneEtcd: what is written through one is served by the other, blueprints too; they divide the loop, and when
 // one is killed the other has all of it.
-func TestLongTwoKropsOnOneEtcd(t *testing.T) {
+func TestTwoKropsOnOneEtcd(t *testing.T) {
 	alone(t)
 	provider, consumer := theOffers(t), newConsumer(t, "replicated")
 	both := startReplicas(t)

@@ -40,10 +40,10 @@ type fate struct {
 	deleting, deleted bool
 }
 
-// TestLongKillLosesNothingAndLeavesNothing kills krop at random moments while instances are written, and checks what
+// TestKillLosesNothingAndLeavesNothing kills krop at random moments while instances are written, and checks what
 // must hold once it is back: what was acknowledged is there, what was deleted is gone, each instance has its
 // children as its spec says, and no child belongs to no instance.
-func TestLongKillLosesNothingAndLeavesNothing(t *testing.T) {
+func TestKillLosesNothingAndLeavesNothing(t *testing.T) {
 	alone(t)
 	provider, consumer := theOffers(t), newConsumer(t, "crashes")
 	seed := uint64(time.Now().UnixNano())

@@ -17,8 +17,8 @@ import (
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
-// TestLongWhoMayDoWhat asks as everybody for everything and compares the answers with the table.
-func TestLongWhoMayDoWhat(t *testing.T) {
+// TestWhoMayDoWhat asks as everybody for everything and compares the answers with the table.
+func TestWhoMayDoWhat(t *testing.T) {
 	bed := theBed(t)
 	targets, clients := setUp(t, bed), map[caller]client{}
 	for _, who := range callers {

@@ -75,7 +75,7 @@ func TestLongAnOutageInTheMiddleOfAnUpgradeChangesNothing(t *testing.T) {
 }
 
 // It runs alone, since it ends krop.
-func TestLongARestartAndARollbackNeedNoRegistry(t *testing.T) {
+func TestARestartAndARollbackNeedNoRegistry(t *testing.T) {
 	p := newInstaller(t, "offline")
 	p.publish("disk 1.0.0")
 	p.publish("shop 1.0.0", "disk ^1")

@@ -35,7 +35,7 @@ func TestLongASharedDependencyGoesWithItsLastUser(t *testing.T) {
 	p.blueprints("")
 }
 
-func TestLongNeitherAnUpgradeNorARemovalTakesABlueprintWithInstances(t *testing.T) {
+func TestNeitherAnUpgradeNorARemovalTakesABlueprintWithInstances(t *testing.T) {
 	t.Parallel()
 	p := newInstaller(t, "keeping")
 	consumer := p.as(testbed.Consumer)

@@ -36,9 +36,9 @@ var (
 	serviceAccounts = schema.GroupVersionResource{Version: "v1", Resource: "serviceaccounts"}
 )
 
-// TestLongUpgradeUnderLoad: two replicas of an older version are replaced, one after the other. No write is refused, but for those that
+// TestUpgradeUnderLoad: two replicas of an older version are replaced, one after the other. No write is refused, but for those that
 // resent explains, nothing is lost, and children of instances that nobody touches only get their marks.
-func TestLongUpgradeUnderLoad(t *testing.T) {
+func TestUpgradeUnderLoad(t *testing.T) {
 	version := olderVersion()
 	t.Logf("upgrading from %s", version)
 	older := replaceable(t, version)
