@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -38,7 +39,8 @@ func newValidateCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 		Long: `Check blueprints without applying them: their schema, and every expression and template against the kinds that they create. No
 server is needed: the kinds of Kubernetes are built in, and files can define others. The exit code is 1 if anything is wrong.
 
-Instances are checked against their blueprints. Blueprints of kro are taken as they are.`,
+Instances are checked against their blueprints. If several files define a kind, its instances in folders only get warnings.
+Blueprints of kro are taken as they are.`,
 		Example: `  krop validate -f blueprint.yaml
 
   # With the CustomResourceDefinitions and APIResourceSchemas of a folder
@@ -124,8 +126,23 @@ func (o validateOptions) check(ctx context.Context, in *inputs, d *document) (pr
 	case b.program == nil:
 		return []problem{d.warning("", fmt.Sprintf("%s is not checked: its blueprint does not compile with these files", d.title()))}, "", nil
 	default:
-		return in.checkInstance(ctx, b, d), fmt.Sprintf("%s: %s is valid", d.File, d.title()), nil
+		if problems = in.checkInstance(ctx, b, d); errorsIn(problems) != nil && o.leavesBlueprintOpen(in, b, d) {
+			for i := range problems {
+				problems[i].Warning = true
+			}
+			return append(problems, d.warning("", fmt.Sprintf("%s may be meant for another blueprint than %s: name both files with -f to get errors", d.title(), b.File))), "", nil
+		}
+		return problems, fmt.Sprintf("%s: %s is valid", d.File, d.title()), nil
 	}
+}
+
+// leavesBlueprintOpen says that an instance was only found in a folder, and that another file defines its kind too. That it does not
+// fit the chosen blueprint is no error then.
+func (o validateOptions) leavesBlueprintOpen(in *inputs, chosen *blueprint, instance *document) bool {
+	named := slices.ContainsFunc(o.files, func(name string) bool { return name == "-" || filepath.Clean(name) == filepath.Clean(instance.File) })
+	return !named && slices.ContainsFunc(in.blueprints, func(b *blueprint) bool {
+		return !b.isSchema && b.defines() == chosen.defines() && filepath.Clean(b.File) != filepath.Clean(chosen.File)
+	})
 }
 
 func (o validateOptions) checkBlueprint(ctx context.Context, in *inputs, b *blueprint) (problems []problem, err error) {

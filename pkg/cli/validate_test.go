@@ -50,3 +50,27 @@ func TestServerIsAskedForABlueprintOfKroAsOneOfKrop(t *testing.T) {
 		t.Error(said)
 	}
 }
+
+func TestAnInvalidInstanceFailsUnlessItsFolderLeavesItsBlueprintOpen(t *testing.T) {
+	example := os.DirFS("../../examples/project")
+	folder := t.TempDir()
+	if err := os.CopyFS(folder, example); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(folder)
+	check := func(fails bool, args string) {
+		t.Helper()
+		said := run(strings.Fields("validate " + args)...)
+		if strings.Contains(said, "Error") != fails || !strings.Contains(said, "spec.tier") || strings.Contains(said, `"broken" is valid`) {
+			t.Errorf("%s: want the mistake named, and failure %t:\n%s", args, fails, said)
+		}
+	}
+	check(false, "-f .")
+	check(true, "-f . -f ./invalid.yaml")
+	check(true, "-f blueprint.yaml -f blueprint-v2.yaml -f invalid.yaml")
+	if err := os.Remove("blueprint-v2.yaml"); err != nil {
+		t.Fatal(err)
+	}
+	check(true, "-f .")
+	check(true, "-f . -f ./blueprint.yaml")
+}
