@@ -56,6 +56,8 @@ type existsError struct {
 	policy v1alpha1.ConflictPolicy
 	// remedy says how the user can let the instance have the object; may be empty.
 	remedy string
+	// public says that the user may read the remedy on shared planes too.
+	public bool
 }
 
 // Error says which instance owns the object. It is only for krop's log, since the user may not be allowed to read the object.
@@ -139,7 +141,7 @@ func problemOf(request Request, f finding) *problem {
 		return newProblem(http.StatusUnprocessableEntity, engine.Truncated(expression.Error()))
 	case isOver, errors.As(f.err, new(irreplaceable)):
 		return newProblem(http.StatusUnprocessableEntity, f.err.Error())
-	case errors.As(f.err, &exists) && own:
+	case errors.As(f.err, &exists) && (own || exists.public):
 		return newProblem(http.StatusConflict, exists.advice())
 	case errors.As(f.err, &exists) && exists.isRetained() && exists.object.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == request.instanceKey().String():
 		return newProblem(http.StatusConflict, fmt.Sprintf("data of a deleted instance of this name is retained on the %s plane: use another name, or ask the provider to release it", f.key.Target))
@@ -148,7 +150,7 @@ func problemOf(request Request, f finding) *problem {
 	case errors.As(f.err, &exists):
 		return withheld(request, http.StatusConflict, "an object of this name exists already")
 	case errors.Is(f.err, errNameReserved):
-		return newProblem(http.StatusConflict, errNameReserved.Error())
+		return newProblem(http.StatusConflict, f.err.Error())
 	case errors.Is(f.err, errOvertaken):
 		return newProblem(http.StatusServiceUnavailable, errOvertaken.Error())
 	case denied:
