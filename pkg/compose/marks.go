@@ -103,8 +103,17 @@ func (c *Composer) Mark(ctx context.Context, request Request) error {
 }
 
 func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource) error {
+	return c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+		return request.remarked(row, inventory, live)
+	})
+}
+
+// childEdit returns a changed copy of a row's child; nil if nothing changes.
+type childEdit func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured
+
+func (c *Composer) editAll(ctx context.Context, request Request, rows []v1alpha1.ComposedResource, edit childEdit) error {
 	return cmp.Or(inParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) error {
-		err := retry.RetryOnConflict(retry.DefaultRetry, func() error { return c.mark(ctx, request, row, inventory) })
+		err := retry.RetryOnConflict(retry.DefaultRetry, func() error { return c.mark(ctx, request, row, edit) })
 		if err == nil || plane.IsGone(err) {
 			return nil
 		}
@@ -112,7 +121,7 @@ func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory
 	})...)
 }
 
-func (c *Composer) mark(ctx context.Context, request Request, row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource) error {
+func (c *Composer) mark(ctx context.Context, request Request, row v1alpha1.ComposedResource, edit childEdit) error {
 	at, err := c.plane(ctx, request, row.Target)
 	if err != nil {
 		return err
@@ -122,7 +131,7 @@ func (c *Composer) mark(ctx context.Context, request Request, row v1alpha1.Compo
 	if err != nil || !request.owns(row, live) {
 		return err
 	}
-	if marked := request.remarked(row, inventory, live); marked != nil {
+	if marked := edit(row, live); marked != nil {
 		_, err = at.Update(ctx, gvr, marked, plane.WriteOptions{FieldManager: engine.FieldManager(request.Instance.GetUID())})
 	}
 	return err

@@ -88,6 +88,8 @@ type InstanceConfig struct {
 	InstancesChanged func(export v1alpha1.ExportKey, pause time.Duration)
 	// IsPaused says whether the blueprint of an export is paused. May be nil.
 	IsPaused func(v1alpha1.ExportKey) bool
+	// Safeguards may be nil. Then the children of paused instances keep their marks and owners.
+	Safeguards Safeguards
 	// StepTimeout returns how long a step of an export's rollout may take. If it is nil, no pass yields to requests.
 	StepTimeout func(v1alpha1.ExportKey) time.Duration
 	// IsLoading says whether the blueprint of an export is stored and not served, so that its instances are not known. May be nil.
@@ -120,6 +122,9 @@ func (c InstanceConfig) withDefaults() InstanceConfig {
 	}
 	if c.Owners == nil {
 		c.Owners = noOwners{}
+	}
+	if c.Safeguards == nil {
+		c.Safeguards = noSafeguards{}
 	}
 	if c.Kcp == nil {
 		c.Kcp = unknownKcp{}

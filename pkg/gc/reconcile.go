@@ -94,9 +94,9 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		}
 	}
 
-	// Leave a paused instance as it is.
+	// Leave a paused instance as it is, apart from the marks and owners of its children.
 	if why := r.whyPaused(instance); why != "" {
-		return resultPaused, r.report(ctx, instance, engine.SummarizePaused(instance, why))
+		return resultPaused, r.pause(ctx, instance, why)
 	}
 	if instance.GetDeletionTimestamp() != nil {
 		return r.teardown(ctx, instance)

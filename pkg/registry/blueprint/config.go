@@ -105,6 +105,8 @@ type Config struct {
 	Policies *policy.Enforcer
 	// Functions may be nil. The names in pipelines are not checked then.
 	Functions Functions
+	// Routes may be nil. The export of a paused blueprint then keeps the route that it has.
+	Routes Routes
 }
 
 // New makes the REST storage of blueprints, and the reconciler to which it hands what it has stored. It starts nothing.

@@ -29,6 +29,21 @@ func (r *Reconciler) pause(ctx context.Context, blueprint *v1alpha1.ResourceGrap
 	return errPaused
 }
 
+// Routes tells kcp where krop serves an export. pkg/kcp implements it.
+type Routes interface {
+	// EnsureRoute changes neither the schema nor the claims of the export, and creates none.
+	EnsureRoute(ctx context.Context, program *engine.Program) error
+}
+
+// keepRouted updates the route of a paused blueprint, whose kind is still served. Publishing does that for the others.
+func (r *Reconciler) keepRouted(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
+	served, ok := r.Catalog.Lookup(exportOf(blueprint))
+	if v1alpha1.PausedBy(blueprint) == "" || r.Routes == nil || !ok || served.Blueprint() != blueprint.Name {
+		return nil
+	}
+	return r.Routes.EnsureRoute(ctx, served.Program)
+}
+
 // configure passes on what applies to all revisions of a blueprint alike.
 func (r *Reconciler) configure(export v1alpha1.ExportKey, blueprint *v1alpha1.ResourceGraphDefinition) (before registry.Settings) {
 	return r.Catalog.Configure(export, registry.Settings{

@@ -23,7 +23,7 @@ import (
 //	             kinds that the planes serve now.
 //	Outdated     Its newest revision is served and published. Since then a kind that it uses has changed, and the
 //	             blueprint does not compile against the new one. The condition Compiled is False and says why.
-//	Paused       An annotation pauses it. Its last revision is served, and nothing is published, moved or deleted.
+//	Paused       An annotation pauses it. Its last revision is served and routed, and nothing is published, moved or deleted.
 //	Withdrawing  It is being deleted, by a request or with its workspace. No instance can be created; the others can be
 //	             read, changed and deleted.
 //
@@ -68,6 +68,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, key v1alpha1.InstanceKey) (e
 
 	// Serve, publish and roll out, or withdraw.
 	err = r.advance(ctx, blueprint, nil)
+	unrouted := r.keepRouted(ctx, blueprint)
 
 	// Whatever came of that, see whether kcp routes the kind, the provider is still there, its admission rules apply, and its hosts are
 	// ready. Each step returns the error that decides when to try again.
@@ -75,7 +76,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, key v1alpha1.InstanceKey) (e
 	err = r.followWorkspace(ctx, blueprint, err)
 	err = r.followDependencies(ctx, key, err)
 	if errors.Is(err, errPaused) {
-		return true, nil
+		return true, unrouted
 	}
 	return true, err
 }

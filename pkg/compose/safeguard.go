@@ -1,0 +1,73 @@
+package compose
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// Safeguard writes what keeps the children of a paused instance from being deleted by mistake: the marks that they lack, and the present
+// bindings as owners. It takes no protection away, since the instance may come from a backup that is older than its children.
+func (c *Composer) Safeguard(ctx context.Context, request Request) error {
+	w, err := c.begin(ctx, request, false)
+	if err != nil {
+		return err
+	}
+	if err := c.editAll(ctx, request, named(w.rows), w.safeguarded); err != nil {
+		return err
+	}
+	return w.unbound
+}
+
+// safeguarded is nil if nothing changes.
+func (w *work) safeguarded(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+	if isTerminating(live) || !engine.Marked(live) {
+		return nil
+	}
+	out := live.DeepCopy()
+	out.SetAnnotations(saferMarks(live.GetAnnotations(), w.request.marksOf(row, w.rows)))
+	if present := bindingsOf(live); row.Target == v1alpha1.TargetConsumer && len(present) > 0 {
+		if wanted := w.ownersFor(row, present); !equality.Semantic.DeepEqual(present, wanted) {
+			out.SetOwnerReferences(append(slices.DeleteFunc(live.GetOwnerReferences(), engine.IsBinding), wanted...))
+		}
+	}
+	if equality.Semantic.DeepEqual(out.Object["metadata"], live.Object["metadata"]) {
+		return nil
+	}
+	return out
+}
+
+// ownersFor returns the bindings that are to own a child in place of the present ones.
+func (w *work) ownersFor(row v1alpha1.ComposedResource, present []metav1.OwnerReference) []metav1.OwnerReference {
+	switch {
+	case w.request.outlivesBinding(row.DeletionPolicy):
+		return nil
+	case w.composer.consumers == nil, w.unbound != nil:
+		return present
+	default:
+		return w.owners
+	}
+}
+
+// saferMarks adds those of the wanted marks to a child's annotations that are missing, or that keep more.
+func saferMarks(has, wanted map[string]string) map[string]string {
+	const data, protected, policy = v1alpha1.AnnotationHoldsData, v1alpha1.AnnotationInstanceProtected, v1alpha1.AnnotationDeletionPolicy
+	marks := maps.Clone(wanted)
+	maps.Copy(marks, has)
+	marks[data] = string(deletion.MostData(v1alpha1.DataMark(marks[data]), v1alpha1.DataMark(wanted[data])))
+	if wanted[protected] == "true" {
+		marks[protected] = "true"
+	}
+	if !v1alpha1.DeletionPolicy(marks[policy]).Keeps() {
+		marks[policy] = wanted[policy]
+	}
+	return marks
+}
