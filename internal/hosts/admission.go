@@ -36,6 +36,11 @@ func (r *REST) admit(ctx context.Context, object, old *unstructured.Unstructured
 	if err := r.checkAuthor(ctx, key, host.Spec.KubeconfigSecretRef); err != nil {
 		return err
 	}
+	if old == nil {
+		if err := r.inheritIdentity(ctx, object, host); err != nil {
+			return err
+		}
+	}
 	link, contact, err := r.controller.Connector.Open(ctx, key.Cluster, host.Spec)
 	problem := hostaccess.ProblemOf(err)
 	if problem == nil {

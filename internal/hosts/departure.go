@@ -18,9 +18,9 @@ import (
 // forgetPeriod is how long the record of a Host that was given up may outlast the last thing that names it.
 const forgetPeriod = time.Hour
 
-// giveUp records that somebody has declared a cluster gone. A Host that is only missing may be in a newer backup.
-func (c *Controller) giveUp(ctx context.Context, key v1alpha1.HostKey) error {
-	return c.GivenUp.Put(ctx, key.String(), []byte(time.Now().UTC().Format(time.RFC3339)))
+// giveUp records that somebody has declared a cluster gone, with the time and its identity. A Host that is only missing may be in a newer backup.
+func (c *Controller) giveUp(ctx context.Context, key v1alpha1.HostKey, identity string) error {
+	return c.GivenUp.Put(ctx, key.String(), []byte(time.Now().UTC().Format(time.RFC3339)+" "+identity))
 }
 
 func (c *Controller) whyMissing(ctx context.Context, key v1alpha1.HostKey) error {

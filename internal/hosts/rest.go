@@ -104,7 +104,7 @@ func (r *REST) checkUnused(ctx context.Context, host *unstructured.Unstructured,
 	if isDryRun {
 		return nil
 	}
-	if err := r.controller.giveUp(ctx, key); err != nil {
+	if err := r.controller.giveUp(ctx, key, identityIn(host)); err != nil {
 		return registry.Unavailable("the deletion can't be recorded now", err)
 	}
 	return nil

@@ -36,6 +36,12 @@ func (u *Users) of(ctx context.Context, key v1alpha1.HostKey) (users []string, e
 			users = append(users, fmt.Sprintf("blueprint %q", blueprint.GetName()))
 		}
 	}
+	placed, err := u.placedOn(ctx, key)
+	return append(users, placed...), err
+}
+
+// placedOn counts the instances and orphans that are on a Host.
+func (u *Users) placedOn(ctx context.Context, key v1alpha1.HostKey) (users []string, _ error) {
 	instances, err := u.countInstances(ctx, key)
 	if instances > 0 {
 		users = append(users, v1alpha1.Count(instances, "instance"))
