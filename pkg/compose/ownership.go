@@ -33,7 +33,7 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 	if w.dryRun {
 		return w.dryRunApply(ctx, at, a, live)
 	}
-	options.Disown = a.ownedExternal(live)
+	options.Disown, options.TakeOver = a.ownedExternal(live), a.foreign != nil && !engine.Marked(a.foreign)
 	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, nil), live, options)
 }
 
@@ -54,11 +54,33 @@ func (a attempt) ownedExternal(live *unstructured.Unstructured) *fieldpath.Set {
 	return a.node.OwnedExternal(a.child.Object, live)
 }
 
-// adoptable says whether the instance may adopt an existing object. No other instance may own it, and either the blueprint allows
+// adoptable says whether the instance may adopt an existing object.
+func (w *work) adoptable(a attempt) bool { return w.isAvailable(a) && w.foreignController(a) == nil }
+
+// foreignController returns the controller with which an adopted object would be deleted; nil if there is none. One that the template names
+// or that is part of the instance is not foreign. A former child comes back with whatever controller it has.
+func (w *work) foreignController(a attempt) *metav1.OwnerReference {
+	controller := metav1.GetControllerOf(a.foreign)
+	if controller == nil || engine.Marked(a.foreign) || a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == w.request.instanceKey().String() {
+		return nil
+	}
+	isNamed := func(owner metav1.OwnerReference) bool { return owner.UID == controller.UID }
+	if controller.UID == w.request.Instance.GetUID() || slices.ContainsFunc(a.child.Object.GetOwnerReferences(), isNamed) {
+		return nil
+	}
+	for _, child := range w.observed {
+		if child != nil && child.GetUID() == controller.UID {
+			return nil
+		}
+	}
+	return controller
+}
+
+// isAvailable says whether krop's own marks let the instance have an existing object. No other instance may own it, and either the blueprint allows
 // adoption, or an earlier instance of the same name has released it. On planes that tenants share, nobody else may adopt what an
 // instance has released: it may have another tenant's data. What was retained is nobody's until its annotation is removed, unless this
 // very instance has left it behind: then its blueprint has changed, and wants it again.
-func (w *work) adoptable(a attempt) bool {
+func (w *work) isAvailable(a attempt) bool {
 	releasedBy := a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy]
 	isRetained := a.foreign.GetAnnotations()[v1alpha1.AnnotationRetained] != ""
 	switch {

@@ -97,6 +97,12 @@ func isWrittenFor(object *unstructured.Unstructured, instance types.UID) bool {
 // inTheWay is the error for an object that the instance may not take.
 func (w *work) inTheWay(a attempt) *existsError {
 	exists := &existsError{object: a.foreign, policy: a.node.ConflictPolicy}
+	if controller := w.foreignController(a); controller != nil && w.isAvailable(a) {
+		exists.public = true // but for its controller, the instance would have the whole object
+		exists.remedy = fmt.Sprintf("it already exists and would be deleted with its controller %q: krop adopts it once that owner reference is removed",
+			engine.Truncated(controller.Kind+"/"+controller.Name))
+		return exists
+	}
 	handOver := fmt.Sprintf("delete it, or hand it over with the annotation %s='%s'", v1alpha1.AnnotationReleasedBy, w.request.instanceKey())
 	switch other := a.foreign.GetAnnotations()[v1alpha1.AnnotationInstance]; {
 	case other != "" && !w.request.isNamedBy(a.foreign) && !w.request.isCopyFor(a.node.Node, a.foreign):

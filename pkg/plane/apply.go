@@ -30,6 +30,12 @@ func (s *server) Apply(ctx context.Context, gvr schema.GroupVersionResource, des
 	if options.DryRun {
 		return s.dryRunApply(ctx, at, desired, live, options.FieldManager)
 	}
+	if options.TakeOver {
+		var err error
+		if live, err = takenOver(live, desired); err != nil {
+			return nil, err
+		}
+	}
 	inherits := slices.ContainsFunc(live.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return isPredecessor(entry, options.FieldManager)
 	})

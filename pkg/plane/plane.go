@@ -71,6 +71,8 @@ type WriteOptions struct {
 	Strict bool
 	// Disown are fields that the manager no longer owns after an Apply. They keep their values. May be nil.
 	Disown *fieldpath.Set
+	// TakeOver makes the manager the only owner of the fields of an Apply, also of those whose values stay.
+	TakeOver bool
 }
 
 // Planes gives the plane that a target means for an instance.
