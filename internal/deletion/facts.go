@@ -45,7 +45,7 @@ func (s Stored) OfRow(ctx context.Context, parent v1alpha1.InstanceKey, row v1al
 
 func (s Stored) addInstance(ctx context.Context, to *Facts, key v1alpha1.InstanceKey, instance *unstructured.Unstructured, depth int) error {
 	composition, err := engine.CompositionOf(instance)
-	to.Protected = to.Protected || v1alpha1.IsProtected(instance)
+	to.Protected = to.Protected || hasOwnProtection(instance)
 	for _, row := range composition.Resources {
 		if row.Name != "" && err == nil {
 			err = s.addRow(ctx, to, key, row, depth)
@@ -114,7 +114,11 @@ func OfChild(child metav1.Object) Facts {
 
 // IsProtected says whether an object is a protected instance, or part of one.
 func IsProtected(object metav1.Object) bool {
-	return v1alpha1.IsProtected(object) || object.GetAnnotations()[v1alpha1.AnnotationInstanceProtected] == "true"
+	return hasOwnProtection(object) || object.GetAnnotations()[v1alpha1.AnnotationInstanceProtected] == "true"
+}
+
+func hasOwnProtection(instance metav1.Object) bool {
+	return v1alpha1.IsProtected(instance) || instance.GetAnnotations()[v1alpha1.AnnotationProtectedByUsage] == "true"
 }
 
 // MostData is the mark of something that contains both. A missing or unknown mark counts as data.

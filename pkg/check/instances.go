@@ -94,7 +94,7 @@ func (i *instance) hasReason(reason string) bool {
 
 // isProtected says whether the instance is protected, or is part of one that is.
 func (i *instance) isProtected() bool {
-	return v1alpha1.IsProtected(i) || i.Annotations[v1alpha1.AnnotationInstanceProtected] == "true"
+	return v1alpha1.IsProtected(i) || i.Annotations[v1alpha1.AnnotationProtectedByUsage] == "true" || i.Annotations[v1alpha1.AnnotationInstanceProtected] == "true"
 }
 
 func (l *look) checkRow(ctx context.Context, i *instance, row v1alpha1.ComposedResource) {

@@ -42,6 +42,7 @@ func (w *work) setMarks(plan *engine.Plan) {
 			for _, key := range []string{v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained, v1alpha1.AnnotationBindings, v1alpha1.AnnotationCause, v1alpha1.AnnotationCreation} {
 				delete(annotations, key)
 			}
+			delete(annotations, v1alpha1.AnnotationProtectedByUsage)
 			maps.Copy(annotations, w.request.marksOf(v1alpha1.ComposedResource{
 				Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name,
 				HoldsData: engine.DataMarkOf(node.Node), DeletionPolicy: node.DeletionPolicy,

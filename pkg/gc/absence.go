@@ -87,6 +87,11 @@ func (r *reconciler) review(ctx context.Context, instance *unstructured.Unstruct
 	if err != nil {
 		return facts, fmt.Errorf("reading nested instances: %w", err)
 	}
+	if r.unwanted == v1alpha1.CauseBindingDeleted && !facts.Protected && instance.GetDeletionTimestamp() == nil { // it would go at once
+		if facts.Protected, err = config.Usages.Protects(ctx, instance); err != nil {
+			return facts, err
+		}
+	}
 	for _, child := range config.Orphans.ChildrenOf(instance.GetUID()) { // they would go with the instance
 		if orphan.IsUnlisted(child) && child.Kept != "" {
 			facts.Data = v1alpha1.DataHeld

@@ -100,6 +100,8 @@ type InstanceConfig struct {
 	Index *protection.Index
 	// Owners follows owner references; the controller runs it. May be nil.
 	Owners Owners
+	// Usages marks what Usages protect; the controller runs it. May be nil.
+	Usages Usages
 	// IsNamespaceEnding says whether the instance's namespace is known to be deleted. May be nil.
 	IsNamespaceEnding func(context.Context, v1alpha1.InstanceKey) bool
 	// Installation identifies this krop on a host that several krops share. There, only its own children can be orphans.
@@ -125,6 +127,9 @@ func (c InstanceConfig) withDefaults() InstanceConfig {
 	}
 	if c.Safeguards == nil {
 		c.Safeguards = noSafeguards{}
+	}
+	if c.Usages == nil {
+		c.Usages = noUsages{}
 	}
 	if c.Kcp == nil {
 		c.Kcp = unknownKcp{}

@@ -44,6 +44,7 @@ func (e *instanceEvents) Added(instance *unstructured.Unstructured) {
 func (e *instanceEvents) Modified(instance *unstructured.Unstructured) {
 	k := e.kind
 	k.controller.config.Owners.Put(k.export, instance)
+	k.controller.config.Usages.Put(instance)
 	why := changed(versionOf(instance))
 	why.background = !k.listed.Load() // a start is no event
 	k.controller.enqueue(k.put(instance), why)

@@ -78,6 +78,7 @@ func (l *InstanceController) Run(ctx context.Context) {
 	workers.Go(func() { l.resync(ctx) })
 	workers.Go(func() { l.resyncByLists(ctx) })
 	workers.Go(func() { l.config.Owners.Run(ctx) })
+	workers.Go(func() { l.config.Usages.Run(ctx) })
 	workers.Go(func() { l.bindingCheck.run(ctx, l.checkBindings) })
 	workers.Go(func() { l.sweep.run(ctx, l.sweepOrphans) })
 

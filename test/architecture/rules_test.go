@@ -116,7 +116,7 @@ var rules = []rule{
 		reason:    "a write is a line: it tells the loop of instances what is served and what it has written, and runs no controller",
 	},
 	{
-		packages:  []string{module + "/pkg/registry", module + "/internal/policy", module + "/internal/orphan", module + "/internal/owners", module + "/pkg/kcp"},
+		packages:  []string{module + "/pkg/registry", module + "/internal/policy", module + "/internal/orphan", module + "/internal/owners", module + "/internal/usages", module + "/pkg/kcp"},
 		except:    []string{module + "/pkg/registry/blueprint"},
 		forbidden: []string{module + "/pkg/registry/blueprint", module + "/internal/blueprintloop"},
 		reason:    "an edit of a blueprint has no way back: what comes after its reconciler only adds keys to a queue",
