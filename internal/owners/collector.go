@@ -14,6 +14,7 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/klog/v2"
@@ -58,12 +59,14 @@ type Collector struct {
 	watches *watches
 	// listed has the exports of which the graph knows all instances.
 	listed sync.Map
+	// deleted has the keys for which WasDeleted is true.
+	deleted *cache.LRUExpireCache
 }
 
 // New makes a collector. It changes nothing before Run.
 func New(config Config) *Collector {
 	c := &Collector{
-		config: config, graph: newGraph(), sweeps: newSweeps(),
+		config: config, graph: newGraph(), sweeps: newSweeps(), deleted: cache.NewLRUExpireCache(maxDeleted),
 		queue: workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](retryFirst, retryMost)),
 	}
 	c.watches = newWatches(c.watch)

@@ -110,6 +110,7 @@ func (c *Collector) Owned(instance *unstructured.Unstructured) (uids []types.UID
 
 // Gone is called with the last version of an instance that is gone.
 func (c *Collector) Gone(key v1alpha1.InstanceKey, instance *unstructured.Unstructured) {
+	c.noteGone(key, instance)
 	if instance.GetDeletionTimestamp() == nil || instance.GetAnnotations()[v1alpha1.AnnotationForceDelete] != "" {
 		return // no user has asked for it
 	}

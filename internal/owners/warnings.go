@@ -134,6 +134,10 @@ func (c *Collector) Reach(key v1alpha1.InstanceKey, policy metav1.DeletionPropag
 		}
 		reached = append(reached, name)
 	}
-	return fmt.Sprintf("the policy %s applies to children, %s. If another object has only this instance in its ownerReferences, kcp deletes it later",
-		policy, strings.Join(reached, ", "))
+	fate := "kcp deletes it later"
+	if policy == metav1.DeletePropagationOrphan {
+		fate = "remove that reference, or kcp deletes it with the next instance of this name"
+	}
+	return fmt.Sprintf("the policy %s applies to children, %s. If another object has only this instance in its ownerReferences, %s",
+		policy, strings.Join(reached, ", "), fate)
 }

@@ -21,6 +21,8 @@ type exports struct {
 	access access
 	// asked may be nil: see Dependencies.
 	asked func(v1alpha1.ExportKey)
+	// deletions may be nil too.
+	deletions Deletions
 	// addresses of the server in discovery documents.
 	addresses discovery.Addresses
 	// version answers /version.
@@ -37,6 +39,10 @@ func (s *exports) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	info, ok := request.RequestInfoFrom(r.Context())
 	if !ok {
 		writeStatus(w, r, apierrors.NewInternalError(errors.New("no request info in the context")))
+		return
+	}
+	if err := s.checkCollector(r, info); err != nil { // first, since the blueprint may be absent too
+		writeStatus(w, r, err)
 		return
 	}
 	served, err := s.access.check(r)

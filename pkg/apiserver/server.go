@@ -18,6 +18,7 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 	served := &exports{
 		access:    access{catalog: needs.Catalog, bindings: needs.Bindings, reviewer: needs.Reviewer, providerReviewer: needs.ProviderReviewer, policies: needs.Policies},
 		asked:     needs.Asked,
+		deletions: needs.Deletions,
 		addresses: discovery.DefaultAddresses{DefaultAddress: c.Generic.ExternalAddress},
 		version:   versionHandler(c.Generic),
 		limits:    c.Options.Limits,

@@ -107,6 +107,7 @@ type look struct {
 	// bindings by export and workspace; there is no entry for exports whose bindings could not be read
 	bindings map[v1alpha1.ExportKey]map[logicalcluster.Name]kcp.ConsumerBinding
 	labelled map[location]metav1.Object
+	claimed  []claimedResources
 	// partlyRead are the planes that may have more labelled objects
 	partlyRead sets.Set[listedPlane]
 
@@ -126,7 +127,7 @@ func once(ctx context.Context, config Config, kinds []kcp.OwnKind) (*Report, err
 	}
 	defer l.hosts.close()
 	for _, step := range []func(context.Context) error{
-		l.readStorage, l.readPublished, l.connectHosts, l.readLabelled, l.findUnusedNamespaces, l.checkConnections,
+		l.readStorage, l.readPublished, l.connectHosts, l.readLabelled, l.findAbsentOwners, l.findUnusedNamespaces, l.checkConnections,
 	} {
 		if err := step(ctx); err != nil {
 			return nil, err

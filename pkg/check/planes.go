@@ -78,6 +78,9 @@ func (l *look) readLabelledAt(ctx context.Context, from listedPlane, config *res
 	if err != nil {
 		l.notRead(from, from.String(), err)
 	}
+	if from.target == v1alpha1.TargetConsumer {
+		l.addClaimed(claimedResources{from, config, resources})
+	}
 	var confined []string
 	if from.target == v1alpha1.TargetHost {
 		confined, _ = l.config.Planes.On(from.host).HostNamespaces(ctx) // it has a configuration

@@ -89,6 +89,8 @@ type Report struct {
 	Orphans []v1alpha1.Orphan `json:"orphans,omitempty"`
 	// UnusedNamespaces are no differences either.
 	UnusedNamespaces []UnusedNamespace `json:"unusedNamespaces,omitempty"`
+	// AbsentOwners are no differences: the objects are their users'.
+	AbsentOwners []AbsentOwner `json:"absentOwners,omitempty"`
 }
 
 // drop removes the differences of one object.
@@ -105,6 +107,7 @@ func (r *Report) sort() {
 		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Reason, b.Reason))
 	})
 	r.NotChecked = slices.Compact(r.NotChecked)
+	r.AbsentOwners = sortedOwners(r.AbsentOwners)
 	orphantext.Sort(r.Orphans)
 }
 
@@ -128,6 +131,9 @@ func (r *Report) String() string {
 	}
 	for _, unused := range r.UnusedNamespaces {
 		fmt.Fprintf(&out, "unused: namespace %q on %s has no children: delete it if it holds no data that was kept\n", unused.Name, unused.Plane)
+	}
+	for _, absent := range r.AbsentOwners {
+		fmt.Fprintf(&out, "absent owner: %s\n", absent)
 	}
 	for _, u := range r.NotChecked {
 		fmt.Fprintf(&out, "not checked: %s: %s\n", u.What, u.Reason)
