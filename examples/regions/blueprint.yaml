@@ -23,16 +23,12 @@ spec:
     allowed: [Orphan, Retain]
   resources:
   - id: credentials
-    holdsData: true
-    # A new instance that takes over kept data must not change its password.
-    externalFields: [data.POSTGRES_PASSWORD]
+    generate:
+      POSTGRES_PASSWORD: {length: 24}
     template:
       apiVersion: v1
       kind: Secret
       metadata: {name: "${schema.metadata.name}-credentials"}
-      data:
-        # Whoever can read the instance can compute this. A real offering lets an operator choose the password.
-        POSTGRES_PASSWORD: ${bytes(random.seededString(24, schema.metadata.uid))}
   - id: service
     template:
       apiVersion: v1

@@ -86,6 +86,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	namespaces := instance.NewPlaneNamespaces(planes)
 	composer := compose.New(planes, bindings)
 	composer.Events, composer.Nested, composer.Functions = recorder, catalog, pipelines
+	composer.Reservations = storage.Values(reservationsFolder)
 	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})
 
 	since, err := enforcingSince(ctx, storage.Values(admissionFolder))
@@ -176,6 +177,9 @@ const replicaSuffixLength = 5
 
 // givenUpHostsFolder is where etcd has the Hosts that were deleted by force.
 const givenUpHostsFolder = "given-up-hosts"
+
+// reservationsFolder is where etcd has the names of Secrets that consumers have reserved.
+const reservationsFolder = "reserved-secrets"
 
 // unbindingsFolder is where etcd has the deletions of bindings that krop has seen.
 const unbindingsFolder = "unbindings"

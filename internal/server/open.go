@@ -23,7 +23,7 @@ func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error
 	options, planes, publisher, bindings := h.config.Options, h.kcp.planes, h.kcp.publisher, h.kcp.bindings
 	changes := followKinds(planes)
 	previews := compose.New(plane.ForPreview(planes), bindings)
-	previews.Functions = h.pipelines
+	previews.Functions, previews.Reservations = h.pipelines, h.storage.Values(reservationsFolder)
 	storage, reconciler := blueprint.New(blueprint.Config{
 		Export: h.export, Blueprints: store, Locks: h.locks, Catalog: h.catalog,
 		Revisions: blueprint.NewRevisions(h.records(h.stores["GraphRevision"]), h.storage.Values(schemasFolder)),

@@ -13,6 +13,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/leases"
+	"go.opendefense.cloud/krop/internal/reservation"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -68,6 +69,7 @@ func (k *krop) run(ctx context.Context, server *apiserver.Server, kinds []Kind) 
 	running.Go(func() error { return ignoreEnd(ctx, k.logRouting(ctx)) })
 	running.Go(func() error { return ignoreEnd(ctx, k.kcp.routes.RunAmong(ctx, (*leases.Leases)(k.leases))) })
 	running.Go(func() error { k.kcp.logProblems(ctx); return nil })
+	running.Go(func() error { reservation.Run(ctx, k.storage.Values(reservationsFolder), k.kcp.planes); return nil })
 	err := running.Wait()
 	stopCaches(k.catalog)
 	return err

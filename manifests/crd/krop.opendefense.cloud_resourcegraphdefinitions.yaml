@@ -310,6 +310,28 @@ spec:
                         minProperties: 1
                         type: object
                       type: array
+                    generate:
+                      additionalProperties:
+                        description: GeneratedValue is a random value of letters and
+                          digits in a Secret.
+                        properties:
+                          length:
+                            description: length is the number of characters. The default
+                              is 32. A change applies to the next value that is generated.
+                            format: int32
+                            maximum: 1024
+                            minimum: 8
+                            type: integer
+                          renewOn:
+                            description: renewOn is a text that may hold ${} expressions.
+                              Whenever its result changes, krop generates a new value.
+                            type: string
+                        type: object
+                      description: |-
+                        generate adds keys with random values to the template of a Secret. The values are stored only in that Secret, which
+                        therefore holds data.
+                      maxProperties: 64
+                      type: object
                     holdsData:
                       description: |-
                         holdsData says whether the object, or what belongs to it, holds data that can't be made again. By default, that is so
@@ -395,6 +417,11 @@ spec:
                       items:
                         type: string
                       type: array
+                    shared:
+                      description: shared says that all consumers may read whatever
+                        the externalRef finds in the provider's workspace or on the
+                        host.
+                      type: boolean
                     target:
                       description: |-
                         target is the plane on which the resource lives: the consumer's workspace, the provider's workspace, or the host

@@ -28,6 +28,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/reservation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
@@ -185,6 +186,9 @@ type Composer struct {
 	Nested NestedInstances
 	// Functions runs pipelines. If it is nil, they are unavailable. It must not be changed once the composer is used.
 	Functions Functions
+	// Reservations has the names of Secrets that consumers have reserved, such as an *etcd.Values. If it is nil, all references count as
+	// shared. It must not be changed once the composer is used.
+	Reservations reservation.Store
 
 	planes    plane.Planes
 	consumers Consumers

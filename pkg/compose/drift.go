@@ -26,7 +26,8 @@ type normalized struct {
 }
 
 func (w *work) driftOf(a attempt, object *unstructured.Unstructured) engine.Drift {
-	return engine.DriftOf(a.node.WithExternal(a.child.Object, nil), object, w.writeOptions().FieldManager)
+	desired := a.node.WithGenerated(a.child.Object, object, engine.GeneratedKey.Placeholder)
+	return engine.DriftOf(a.node.WithExternal(desired, nil), object, w.writeOptions().FieldManager)
 }
 
 // isUpToDate says whether it is known that applying an existing child would change nothing.
@@ -46,7 +47,7 @@ func (w *work) isUpToDate(a attempt) bool {
 // isOutdated says whether an existing child has to be written, whatever others have done to it.
 func (w *work) isOutdated(a attempt) bool {
 	live := a.child.Observed
-	return a.hash() != hashOf(live) || a.losesOwner() || a.ownedExternal(live) != nil ||
+	return a.hash() != hashOf(live) || a.node.LacksGenerated(live) || a.losesOwner() || a.ownedExternal(live) != nil ||
 		a.node.WithLeftoverKeys(a.child.Object, live, w.writeOptions().FieldManager) != nil
 }
 
@@ -70,6 +71,7 @@ func (w *work) isOnlyNormalized(ctx context.Context, at plane.Plane, a attempt) 
 	if drift.Taken {
 		return false
 	}
+	a.child.Object = a.node.WithGenerated(a.child.Object, live, engine.GeneratedKey.Placeholder)
 	answer, err := w.dryRunApply(ctx, at, a, live)
 	return err == nil && w.driftOf(a, answer).Hash == drift.Hash
 }

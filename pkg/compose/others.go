@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/reservation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -34,7 +35,7 @@ func dependsOnOthers(plan *engine.Plan, f finding) bool {
 		return false
 	case denied:
 		return f.key.Target == v1alpha1.TargetConsumer // the binding has to accept a claim
-	case errors.As(f.err, &exists), lacksNamespace(f.err), apierrors.HasStatusCause(f.err, corev1.NamespaceTerminatingCause):
+	case errors.As(f.err, &exists), errors.Is(f.err, reservation.ErrTaken), lacksNamespace(f.err), apierrors.HasStatusCause(f.err, corev1.NamespaceTerminatingCause):
 		return true
 	case errors.As(f.err, &answer):
 		return isRejectedForOthers(plan, f.node.ID, answer.Status())

@@ -46,6 +46,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 		more, warnings = w.checkReplacements(ctx, plan)
 		findings = append(findings, more...)
 	}
+	findings = w.reserveSecrets(ctx, plan, findings)
 	for _, f := range findings {
 		c.report(ctx, request, f)
 	}
@@ -132,7 +133,7 @@ func (w *work) findings(plan *engine.Plan) []finding {
 		}
 	}
 	for _, failed := range w.failedChildren(plan) {
-		if !w.awaitsClaim(failed.key.Target, failed.err) {
+		if !w.awaitsClaim(failed.key.Target, failed.err) && !w.onlyReadsTaken(failed) {
 			findings = append(findings, failed)
 		}
 	}

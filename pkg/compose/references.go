@@ -49,6 +49,9 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 		}
 		plan := w.request.Program.PlanWith(w.request.Instance, w.request.Consumer, input)
 		w.request.host = plan.Host
+		if w.guardSecrets(ctx, plan, w.dryRun) {
+			continue
+		}
 		unread, references := w.unread(plan)
 		if len(unread) == 0 {
 			if w.followPipeline(ctx, plan) {

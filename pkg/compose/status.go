@@ -77,6 +77,7 @@ func (c *Composer) evaluated(request Request, plan *engine.Plan, composition v1a
 		s.stalled = isLasting(request, finding{err: err})
 	}
 	s.health.Conditions = append(s.health.Conditions, request.responsive(s)...)
+	s.health.Conditions = append(s.health.Conditions, secretShared(plan, s.author)...)
 	return s
 }
 

@@ -40,6 +40,7 @@ type work struct {
 	// references is what the instance refers to, and unreadable why it could not be read.
 	references engine.ReadResults
 	unreadable map[engine.ReferenceKey]error
+	secrets    map[secretUse]secretCheck
 	// unsettled are the nodes with children that must still be written or have failed, and all nodes that depend on them. Their
 	// dependents wait, since the next plan may change them.
 	unsettled map[v1alpha1.NodeID]bool
@@ -79,7 +80,7 @@ func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*wo
 	w := &work{
 		composer: c, request: request, dryRun: dryRun, stored: composition.Resources, revision: composition.GraphRevision,
 		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{},
-		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{},
+		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, secrets: map[secretUse]secretCheck{},
 	}
 	if !w.movesRevision() {
 		request.Program.CompleteRows(composition.Resources)
@@ -276,17 +277,19 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 	a.child.Object = engine.WithData(a.withCreation(live))
 	switch a.child.Object = a.withRunFinalizer(live); {
 	case live == nil:
+		a = w.withGenerated(a, nil)
 		a.answer, a.err = w.create(ctx, at, a)
 	case a.needsReplacement(live):
 	case w.isOnlyNormalized(ctx, at, a):
 		a.answer = live
 	default:
+		a = w.withGenerated(a, live)
 		a.answer, a.err = w.apply(ctx, at, a, live)
 	}
 	if a.replaces = a.needsReplacement(live); a.replaces {
 		a.answer, a.err = w.replace(ctx, at, a, live)
 	}
-	a.err = concise(a.err, a.node.UpdatePolicy)
+	a.err = concise(w.hideGenerated(a), a.node.UpdatePolicy)
 	if errors.Is(a.err, errReplaced) || apierrors.IsAlreadyExists(a.err) || apierrors.IsConflict(a.err) || live != nil && plane.IsGone(a.err) {
 		now := w.read(ctx, reading{key: a.child.Key, gvr: a.node.GVR})
 		a.found = &now

@@ -78,6 +78,9 @@ func Released(child *unstructured.Unstructured, instance v1alpha1.InstanceKey, i
 	if policy == v1alpha1.DeletionRetain {
 		v1alpha1.Annotate(released, v1alpha1.AnnotationRetained, "true")
 	}
+	if record := child.GetAnnotations()[v1alpha1.AnnotationRenewOn]; record != "" {
+		v1alpha1.Annotate(released, v1alpha1.AnnotationRenewOn, record)
+	}
 	return released
 }
 

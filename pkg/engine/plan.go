@@ -65,6 +65,10 @@ type NodePlan struct {
 	// Reference is what an External node reads. It is also set if the object doesn't exist, but not while the reference can't be
 	// rendered.
 	Reference *Reference
+	// GuardedSecrets are what a Guarded node reads, and what it is going to read once the planned children are written.
+	GuardedSecrets []v1alpha1.ObjectKey
+	// SharesSecret is set by whoever acts on the plan, if another consumer has one of these too.
+	SharesSecret bool
 	// Found is what was read for Reference, in the order that expressions see it in.
 	Found []*unstructured.Unstructured
 	// Unreadable says why Reference could not be read, in words for the instance's user.

@@ -62,6 +62,9 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 		limits:     p.Limits,
 		nodes:      plan.Nodes,
 	}
+	if evaluation, ok := plan.evaluation.(selfNaming); ok {
+		evaluation.NameWith(planner.naming.final)
+	}
 	if evaluation, ok := plan.evaluation.(PipelineEvaluation); ok && p.Pipeline != nil {
 		planner.production = &production{Pipeline: p.Pipeline, planner: planner, evaluation: evaluation, plan: plan, input: input, override: override}
 	}
@@ -71,6 +74,7 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 	if planner.production != nil {
 		planner.production.finish()
 	}
+	planner.listGuarded()
 	plan.keepNamespaces()
 	plan.Status, plan.StatusWaiting, plan.StatusError = plan.evaluation.Status()
 	return plan, planner.production

@@ -83,6 +83,10 @@ type Node struct {
 	ConflictPolicy v1alpha1.ConflictPolicy
 	DeletionPolicy v1alpha1.DeletionPolicy
 	UpdatePolicy   v1alpha1.UpdatePolicy
+	// Generated are the keys with random values, if the children are Secrets.
+	Generated []GeneratedKey
+	// Guarded says that the node reads a Secret on a shared plane by a name that two consumers may both arrive at.
+	Guarded bool
 	// StatusReads are the fields of a status that expressions may read, for a node with the update policy RunOnce.
 	StatusReads []string
 	// Data is what the author says about HoldsData; nil if nothing.

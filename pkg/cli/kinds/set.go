@@ -63,13 +63,15 @@ type Set struct {
 
 var _ kro.Schemas = &Set{}
 
-// New is a set with Kubernetes' own kinds.
+// New is a set with Kubernetes' own kinds, and kcp's Workspace.
 func New() (*Set, error) {
 	known, err := builtin()
 	if err != nil {
 		return nil, err
 	}
-	return &Set{known: maps.Clone(known)}, nil
+	set := &Set{known: maps.Clone(known)}
+	set.addWorkspace()
+	return set, nil
 }
 
 // Add adds all served versions of a definition.

@@ -31,6 +31,7 @@ func (c *compilation) admit() {
 	c.checkRenames()
 	for _, r := range c.resources {
 		c.checkNaming(r)
+		c.checkShared(r)
 		c.checkUpdatePolicy(r)
 		c.checkOwners(r)
 		c.checkReachable(r)

@@ -28,6 +28,8 @@ type site struct {
 	// local are names besides resources: forEach variables. siblings are those that can't be read,
 	// since they are only being defined.
 	local, siblings []string
+	// own is the variable that has the final name of the object; empty outside templates.
+	own string
 }
 
 // Roles of expressions, as messages name them.
@@ -97,6 +99,7 @@ func (x *checker) compileExpression(at site, source *krocel.Expression) *checked
 		return e
 	}
 	e.compiled = &expression{program: program, source: source.UserExpression(), references: e.names, paths: e.chains}
+	x.syntax[e.compiled] = e.parsed
 	return e
 }
 
@@ -226,6 +229,8 @@ func (x *checker) unreadable(e *checked, name string) string {
 		return "runtime is only for conditions in the status"
 	case name == pipelineName && x.spec.Pipeline != nil && x.byID[name] == nil:
 		return unreadablePipeline(e)
+	case e.own != "" && (name == e.own || name == e.resource.ID):
+		return e.unreadableOwn(name)
 	case name == graph.EachVarName:
 		return "each is only for readyWhen of resources with forEach or a selector"
 	case e.resource != nil && name == e.resource.ID:

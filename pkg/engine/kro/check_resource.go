@@ -22,12 +22,12 @@ func (x *checker) compileResource(r *resource) *node {
 		return n
 	}
 	axes, env := x.compileForEach(r, n)
-	fields := x.compileTemplate(r, n, env)
+	n.ExternalFields = x.externalFields(r)
+	fields := append(x.compileTemplate(r, n, env), x.compileGenerate(r, n, env)...)
 	include := x.compileBooleans(site{resource: r, env: x.env, role: "includeWhen"}, r.IncludeWhen)
 	n.include = compiledOf(include)
 	n.ready = compiledOf(x.compileBooleans(x.readySite(r), r.ReadyWhen))
 	n.DependsOn, n.Reads = x.dependencies(r, slices.Concat(axes, fields, include))
-	n.ExternalFields = x.externalFields(r)
 	return n
 }
 
@@ -42,12 +42,13 @@ func compiledOf(expressions []*checked) []*expression {
 // compileTemplate compiles the expressions in the template. env declares the forEach variables.
 func (x *checker) compileTemplate(r *resource, n *node, env *cel.Env) []*checked {
 	n.template = &template{object: r.object, size: engine.JSONSize(r.object)}
-	axes := axisNames(r)
+	axes, at := axisNames(r), templateSite(r, n, env)
 	named := make(map[string]bool)
 	var out []*checked
 	for _, found := range x.templateExpressions(r) {
 		path := fieldpath.Build(found.segments)
-		e := x.compileExpression(site{resource: r, path: below(r.body(), found.segments), env: env, local: axes}, found.expression)
+		at.path = below(r.body(), found.segments)
+		e := x.compileExpression(at, found.expression)
 		x.checkOmit(r, e, path)
 		if e.output != nil {
 			x.checkFieldType(e, x.expectedType(r, found))
@@ -58,8 +59,8 @@ func (x *checker) compileTemplate(r *resource, n *node, env *cel.Env) []*checked
 			}
 		}
 		n.template.fields = append(n.template.fields, templateField{
-			path: path, segments: found.segments, expression: e.compiled,
-			perItem: slices.ContainsFunc(e.names, func(name string) bool { return slices.Contains(axes, name) }),
+			path: path, segments: found.segments, expression: e.compiled, readsOwnName: x.checkOwnName(e, path),
+			perItem: slices.ContainsFunc(e.names, func(name string) bool { return slices.Contains(axes, name) || name == at.own }),
 		})
 		out = append(out, e)
 	}

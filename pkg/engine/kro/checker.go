@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/google/cel-go/cel"
+	celast "github.com/google/cel-go/common/ast"
 	"github.com/google/cel-go/common/types"
 	krocel "github.com/kubernetes-sigs/kro/pkg/cel"
 	"github.com/kubernetes-sigs/kro/pkg/graph"
@@ -31,10 +32,12 @@ type checker struct {
 	parser   *parser.Parser
 	env      *cel.Env
 	provider *krocel.DeclTypeProvider
+	// syntax has the trees of compiled expressions, for warnings. A program doesn't keep them.
+	syntax map[*expression]celast.Expr
 }
 
 func newChecker(c *compilation, spec *apiextensionsv1.JSONSchemaProps) (*checker, error) {
-	x := &checker{compilation: c, byID: make(map[string]*resource), lookups: kroschema.NewCache()}
+	x := &checker{compilation: c, byID: make(map[string]*resource), lookups: kroschema.NewCache(), syntax: map[*expression]celast.Expr{}}
 	x.parser = parser.New(x.lookups)
 	for _, r := range c.resources {
 		if misnamed(r.ID, x.byID) == "" {

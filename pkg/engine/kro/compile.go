@@ -165,6 +165,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		return nil
 	}
 	c.noteStatusReads(nodes)
+	ofSecrets := append(checker.guardReferences(graph, spec, nodes), checker.seededSecrets(graph)...)
 	return &engine.Program{
 		Blueprint: c.name,
 		Export:    export,
@@ -176,7 +177,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Isolates:  graph.isolates,
 		Graph:     graph,
 		Limits:    c.limits,
-		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts()),
+		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.creatorsRights(), ofSecrets),
 
 		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,
@@ -246,6 +247,9 @@ func (r *resource) node() engine.Node {
 		DeletionPolicy: r.DeletionPolicy,
 		UpdatePolicy:   r.UpdatePolicy,
 		Data:           r.HoldsData,
+	}
+	if out.Data == nil && len(r.Generate) > 0 {
+		out.Data = new(true)
 	}
 	if r.Naming != nil {
 		out.Naming = *r.Naming

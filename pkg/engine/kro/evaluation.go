@@ -7,6 +7,7 @@ import (
 
 	"github.com/kubernetes-sigs/kro/pkg/graph"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -22,6 +23,7 @@ type evaluation struct {
 	schemaOnHost map[string]any
 	states       map[v1alpha1.NodeID]*state
 	meter        meter
+	finalName    func(*engine.Node, types.NamespacedName) (types.NamespacedName, error)
 }
 
 // state holds the results for one node. They are computed once, so that a graph with many paths between two nodes takes no

@@ -14,7 +14,7 @@ import (
 
 // failed is the error of an expression that can't succeed.
 func (ev *evaluation) failed(id v1alpha1.NodeID, e *expression, err error) error {
-	return &engine.ExpressionError{Node: id, Expression: e.source, Fields: e.instanceFields(ev.graph.nodes[id]), Message: err.Error(), Cause: err}
+	return &engine.ExpressionError{Node: id, Expression: e.source, Fields: e.instanceFields(ev.graph.nodes[id]), Message: ev.hideGenerated(err.Error()), Cause: err}
 }
 
 // failure converts an evaluation error: to *engine.Waiting if the value is missing in another resource, which may provide it

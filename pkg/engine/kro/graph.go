@@ -32,6 +32,8 @@ type compiledGraph struct {
 	steps []compiledStep
 }
 
+func (g *compiledGraph) nodeOf(r *resource) *node { return g.nodes[v1alpha1.NodeID(r.ID)] }
+
 // node is one resource with its expressions. Immutable.
 type node struct {
 	engine.Node
@@ -40,6 +42,7 @@ type node struct {
 	include  []*expression
 	ready    []*expression
 	axes     []axis
+	renewals []renewal
 	// reads are the nodes that the expressions of a produced node read, and after those that it waits for.
 	reads, after []v1alpha1.NodeID
 }
@@ -88,6 +91,8 @@ type templateField struct {
 	expression *expression
 	// perItem is set where the value depends on the forEach variables.
 	perItem bool
+	// readsOwnName is set where it depends on the final name of the object.
+	readsOwnName bool
 }
 
 // Start implements engine.Graph.
@@ -146,6 +151,11 @@ func (g *compiledGraph) expressions() []*expression {
 		all = append(all, slices.Concat(n.include, n.ready)...)
 		for _, axis := range n.axes {
 			all = append(all, axis.list)
+		}
+		for _, renewal := range n.renewals {
+			if renewal.expression != nil {
+				all = append(all, renewal.expression)
+			}
 		}
 		templates = append(templates, n.template)
 	}

@@ -58,24 +58,44 @@ func (ev *evaluation) renderOne(n *node, scope *scope, shared map[string]ref.Val
 		return nil, &engine.ExpressionError{Node: n.ID, Message: err.Error(), Cause: err}
 	}
 	object := runtime.DeepCopyJSON(n.template.object)
-	for _, field := range n.template.fields {
-		value, err := ev.fieldValue(n, field, scope, shared)
+	out := &unstructured.Unstructured{Object: object}
+	if err := ev.fill(n, out, scope, shared, false); err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(n.template.fields, func(field templateField) bool { return field.readsOwnName }) {
+		named, err := ev.withOwnName(n, scope, out)
 		if err != nil {
 			return nil, err
 		}
-		if err := put(object, field.segments, value); err != nil {
-			return nil, ev.failed(n.ID, field.expression, fmt.Errorf("at %s: %w", field.path, err))
+		if err := ev.fill(n, out, named, shared, true); err != nil {
+			return nil, err
 		}
 	}
 	removeOmitted(object)
 	if !n.External { // a selector with fewer terms would match more objects
 		n.types.values.withoutNulls(object)
 	}
-	out := &unstructured.Unstructured{Object: object}
 	if n.Namespaced && !n.Selects && out.GetNamespace() == "" {
 		out.SetNamespace(ev.instance.GetNamespace())
 	}
-	return out, nil
+	return out, ev.renderGenerated(n, scope, out)
+}
+
+// fill sets either the fields that read the object's own name, or all others.
+func (ev *evaluation) fill(n *node, object *unstructured.Unstructured, scope *scope, shared map[string]ref.Val, ownName bool) error {
+	for _, field := range n.template.fields {
+		if field.readsOwnName != ownName {
+			continue
+		}
+		value, err := ev.fieldValue(n, field, scope, shared)
+		if err != nil {
+			return err
+		}
+		if err := put(object.Object, field.segments, value); err != nil {
+			return ev.failed(n.ID, field.expression, fmt.Errorf("at %s: %w", field.path, err))
+		}
+	}
+	return nil
 }
 
 func (ev *evaluation) fieldValue(n *node, field templateField, scope *scope, shared map[string]ref.Val) (any, error) {

@@ -354,6 +354,18 @@ type Resource struct {
 	// +kubebuilder:validation:Type=object
 	Template runtime.RawExtension `json:"template,omitempty"`
 
+	// generate adds keys with random values to the template of a Secret. The values are stored only in that Secret, which
+	// therefore holds data.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxProperties=64
+	Generate map[string]GeneratedValue `json:"generate,omitempty"`
+
+	// shared says that all consumers may read whatever the externalRef finds in the provider's workspace or on the host.
+	//
+	// +optional
+	Shared bool `json:"shared,omitempty"`
+
 	// externalRef is an object to read. krop never writes, labels or deletes it.
 	//
 	// +optional

@@ -1,0 +1,159 @@
+// Package reservation keeps two consumers from using one Secret on a plane that they share. An operator writes such a Secret under a
+// name that it finds in a child, so krop can neither hash the name nor mark the Secret. A record in etcd says whose it is.
+package reservation
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+const (
+	// grace is how long a name stays reserved for a child that is not written yet. At least half of it is left when Check returns,
+	// which is longer than a write takes.
+	grace = 5 * time.Minute
+	// maxAttempts bounds how often Check starts over because others have changed the record.
+	maxAttempts = 8
+)
+
+// ErrTaken says that the Secret is another consumer's.
+var ErrTaken = errors.New("the name of the Secret is reserved for another consumer")
+
+var errContended = errors.New("the reservation of the Secret keeps changing")
+
+// Request is an instance that is about to use a Secret, or has just read it.
+type Request struct {
+	Secret   Secret
+	Consumer logicalcluster.Name
+	// Children are those of the instance that name the Secret, or are about to. Without any, nothing is reserved.
+	Children []Child
+	// DryRun says that no record is written.
+	DryRun bool
+}
+
+// Child is a child on the Secret's plane.
+type Child struct {
+	plane.Object
+	// Planned says that its template names the Secret.
+	Planned bool
+	// Live is nil unless the child exists and names the Secret.
+	Live *unstructured.Unstructured
+}
+
+// Check fails with ErrTaken if the consumer must neither read the Secret nor write a child that names it. Otherwise it reserves the
+// name. isShared says that several consumers have used the Secret before it was reserved; all of them may continue.
+func Check(ctx context.Context, store Store, at plane.Plane, request Request) (isShared bool, err error) {
+	for range maxAttempts {
+		stored, err := load(ctx, store, request.Secret.key())
+		if err != nil || stored.version == 0 && len(request.Children) == 0 {
+			return false, err
+		}
+		d := decision{Request: request, record: stored.record}
+		if d.evidence, err = look(ctx, at, request.Secret); err != nil {
+			return false, err
+		}
+		if err := d.decide(ctx); err != nil || request.DryRun || len(request.Children) == 0 {
+			return err == nil && len(d.record.Users) > 1, err
+		}
+		if saved, err := stored.replace(ctx, store, d.record); saved || err != nil {
+			return len(d.record.Users) > 1, err
+		}
+	}
+	return false, errContended
+}
+
+// decision turns the stored record into the next one.
+type decision struct {
+	Request
+	evidence
+	record record
+}
+
+func (d *decision) decide(ctx context.Context) error {
+	if err := d.dropFormerUsers(ctx); err != nil {
+		return err
+	}
+	if len(d.record.Users) == 0 {
+		if err := d.begin(ctx); err != nil {
+			return err
+		}
+	}
+	switch at := slices.IndexFunc(d.record.Users, d.isOwn); {
+	case at >= 0:
+		d.renew(&d.record.Users[at])
+	case d.record.Open: // one user is enough to keep the record while the provider replaces the Secret
+	case d.hasUsedBefore():
+		d.record.Users = append(d.record.Users, user{Consumer: d.Consumer})
+		d.renew(&d.record.Users[len(d.record.Users)-1])
+	default:
+		return ErrTaken
+	}
+	return nil
+}
+
+func (d *decision) isOwn(u user) bool { return u.Consumer == d.Consumer }
+
+// dropFormerUsers removes the other consumers who have nothing to do with the name any more. For a newcomer, any Secret of the name
+// counts as theirs: an operator may have replaced it since krop last saw it.
+func (d *decision) dropFormerUsers(ctx context.Context) error {
+	if d.live != nil && !slices.ContainsFunc(d.record.Users, d.isOwn) {
+		return nil
+	}
+	var kept []user
+	for _, u := range d.record.Users {
+		stays := d.isOwn(u) && !d.record.Open || d.live != nil && (d.record.Open || d.live.GetUID() == u.Seen)
+		if !stays {
+			var err error
+			if stays, err = d.isNamedBy(ctx, u); err != nil {
+				return err
+			}
+		}
+		if stays {
+			kept = append(kept, u)
+		}
+	}
+	d.record.Users = kept
+	return nil
+}
+
+// begin starts a record. A Secret that exists already may be from before an upgrade, or newer than a restored backup.
+func (d *decision) begin(ctx context.Context) error {
+	d.record = record{Secret: d.Secret, Since: time.Now(), Users: []user{{Consumer: d.Consumer}}}
+	if d.live == nil {
+		return nil
+	}
+	first, err := d.firstUser(ctx, d.Children)
+	if d.record.Open = first == nil; first != nil {
+		d.record.Users[0] = *first
+	}
+	return err
+}
+
+// hasUsedBefore says whether krop has written the name into one of the children before there was a record.
+func (d *decision) hasUsedBefore() bool {
+	return slices.ContainsFunc(d.Children, func(child Child) bool {
+		return d.isWrittenInto(child) && child.Live.GetCreationTimestamp().Time.Before(d.record.Since)
+	})
+}
+
+// renew notes what keeps the name reserved for the consumer.
+func (d *decision) renew(u *user) {
+	if d.live != nil {
+		u.Seen = d.live.GetUID()
+	}
+	for _, child := range d.Children[:min(len(d.Children), maxChildren)] {
+		u.add(child.Object)
+	}
+	switch {
+	case slices.ContainsFunc(d.Children, func(child Child) bool { return child.Live != nil }):
+		u.Until = time.Time{}
+	case time.Until(u.Until) < grace/2:
+		u.Until = time.Now().Add(grace)
+	}
+}
