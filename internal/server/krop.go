@@ -22,6 +22,7 @@ import (
 	"go.opendefense.cloud/krop/internal/owners"
 	"go.opendefense.cloud/krop/internal/policy"
 	"go.opendefense.cloud/krop/internal/protection"
+	"go.opendefense.cloud/krop/internal/usages"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -52,6 +53,7 @@ type krop struct {
 	blueprints *blueprintloop.Queue
 	instances  *gc.InstanceController
 	builder    *instance.Builder
+	owners     *owners.Collector
 }
 
 // assemble creates the parts of the server, each from earlier ones. What concerns a blueprint goes into their queue, whose controller
@@ -88,6 +90,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	composer.Events, composer.Nested, composer.Functions = recorder, catalog, pipelines
 	composer.Reservations = storage.Values(reservationsFolder)
 	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})
+	marker := usages.New(catalog, planes, bindings)
 
 	since, err := enforcingSince(ctx, storage.Values(admissionFolder))
 	if err != nil {
@@ -105,9 +108,9 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		IsPaused: catalog.IsPaused, StepTimeout: catalog.StepTimeout, IsLoading: catalog.Loading, IsNamespaceEnding: namespaces.IsEnding,
 		Unbindings: storage.Values(unbindingsFolder), Kcp: to.publisher, CheckNamespaces: true, Stored: catalog.StoredChild,
 		Orphans: orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
-		Tracing: config.Generic.TracerProvider,
+		Tracing: config.Generic.TracerProvider, Safeguards: composer, Usages: marker,
 	})
-	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle))
+	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle, marker.Handle))
 	providerHosts.Subscribe(instances.HostChanged)
 	providerHosts.Subscribe(blueprints.HostChanged)
 
@@ -119,7 +122,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
 		orphans: orphans, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
-		functions: functions, pipelines: pipelines,
+		functions: functions, pipelines: pipelines, owners: collector,
 	}, nil
 }
 
@@ -131,6 +134,7 @@ func (k *krop) dependencies() apiserver.Dependencies {
 		Reviewer:         apiserver.NewReviewer(k.reviewConfig),
 		ProviderReviewer: apiserver.NewReviewer(k.providerConfig),
 		Policies:         k.policies,
+		Deletions:        k.owners,
 		Asked:            k.kcp.bindings.Observe,
 		Live:             []healthz.HealthChecker{apiserver.Ticking("loop", gc.StalledAfter, k.instances.Tick)},
 		Ready: []healthz.HealthChecker{

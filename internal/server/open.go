@@ -32,7 +32,7 @@ func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error
 			Installation: h.storage.Installation, Limits: options.Limits,
 		},
 		Instances: h.builder, Controller: gc.NewExports(h.instances, bindings), Previews: previews,
-		Publisher: publisher, Consumers: bindings, Routing: h.kcp.routes, Rights: planes, Hosts: planes, Changes: changes,
+		Publisher: publisher, Routes: publisher, Consumers: bindings, Routing: h.kcp.routes, Rights: planes, Hosts: planes, Changes: changes,
 		Orphans: h.orphans, GracePeriod: options.ProviderGracePeriod, Events: h.events, Policies: h.policies, Functions: h.functions,
 	})
 	controller := blueprintloop.New(blueprintloop.Config{Queue: h.blueprints, Reconciler: reconciler, Kinds: changes, Resync: options.Resync})
