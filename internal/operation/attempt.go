@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
@@ -277,7 +278,7 @@ func (a *attempt) checkClaims(ctx context.Context) error {
 			return err
 		}
 		if at.resource.GroupResource() != a.served.Program.Resource() {
-			needed = append(needed, v1alpha1.PermissionClaim{Group: at.resource.Group, Resource: at.resource.Resource, Verbs: each.verbs})
+			needed = append(needed, claimscope.Wide(v1alpha1.PermissionClaim{Group: at.resource.Group, Resource: at.resource.Resource, Verbs: each.verbs}))
 		}
 	}
 	if missing, _ := a.Claims.Unaccepted(a.served.Export, logicalcluster.From(a.instance), needed); len(missing) > 0 {

@@ -21,6 +21,7 @@ func OwnKinds() []Kind {
 			definition: embedded(manifests.BlueprintCRD), open: openBlueprints, size: budget.BlueprintBytes,
 			annotations: []string{
 				v1alpha1.AnnotationForceDelete, v1alpha1.AnnotationPaused, v1alpha1.AnnotationWaitForOthers, v1alpha1.AnnotationAllowDataLoss,
+				v1alpha1.AnnotationAcceptIdentity,
 			},
 		},
 		{definition: embedded(manifests.RevisionCRD), open: openReadOnly},

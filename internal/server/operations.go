@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"golang.org/x/sync/errgroup"
 	"k8s.io/utils/clock"
 
 	"go.opendefense.cloud/krop/internal/operation"
@@ -21,8 +22,15 @@ func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error
 		Owns: h.leases.Owns, Events: h.events, Limits: h.config.Options.Limits, GracePeriod: h.config.Options.ProviderGracePeriod,
 		Clock: clock.RealClock{},
 	})
+	h.kcp.publisher.SetOperations(h.operations)
+	run := func(ctx context.Context) error {
+		both, ctx := errgroup.WithContext(ctx)
+		both.Go(func() error { return h.operations.Run(ctx) })
+		both.Go(func() error { return h.operations.FollowConsumerKinds(ctx, h.blueprints.ExportChanged) })
+		return both.Wait()
+	}
 	storage := operation.NewREST(h.operations)
-	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.operations.Run}, nil
+	return parts{storage: storage, status: registry.NewStatusREST(storage), run: run}, nil
 }
 
 // openOperationRuns comes after openOperations.

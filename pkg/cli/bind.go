@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -26,6 +25,7 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/internal/progress"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -38,6 +38,7 @@ type bindOptions struct {
 	print   *genericclioptions.PrintFlags
 	name    string
 	reject  []string
+	claims  string
 	roles   bool
 	dryRun  string
 	timeout time.Duration
@@ -49,11 +50,16 @@ func newBindCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 		Use:   "bind WORKSPACE:EXPORT",
 		Short: "Bring an API into your workspace",
 		Long: `Bring an API into your workspace. The command lists the permission claims of the APIExport, which are what the provider may do in
-your workspace, and accepts them in an APIBinding. If there is a binding already, it accepts the claims that are new.`,
+your workspace, and accepts them in an APIBinding. If there is a binding already, it accepts the claims that are new.
+
+If the API only creates Secrets, a new binding grants access to those alone. If the API needs more later, the command widens the claim.`,
 		Example: `  krop bind root:provider:databases.db.example.org
 
   # Only show the APIBinding
   krop bind root:provider:databases.db.example.org --dry-run=client -o yaml
+
+  # Only with access to the objects that the API creates, wherever that is enough
+  krop bind root:provider:databases.db.example.org --claims=own
 
   # Without access to Secrets
   krop bind root:provider:databases.db.example.org --reject secrets
@@ -62,12 +68,13 @@ your workspace, and accepts them in an APIBinding. If there is a binding already
   krop bind root:provider:databases.db.example.org --roles`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, args []string) error {
-			return options.run(command.Context(), command.OutOrStdout(), args[0])
+			return options.run(command.Context(), command.OutOrStdout(), command.ErrOrStderr(), args[0])
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	own.StringVar(&options.name, "name", "", "Name of the APIBinding. The default is that of the binding that there is, or the first part of the export's name.")
-	own.StringSliceVar(&options.reject, "reject", nil, "Claims to reject, by resource, such as secrets or deployments.apps.")
+	own.StringSliceVar(&options.reject, "reject", nil, "Claims to reject, by resource, such as secrets or deployments.apps, or * for all.")
+	own.StringVar(&options.claims, "claims", "", `"all" or "own": grant access to all objects of the claimed kinds, or only to the API's own where that is enough. By default, new claims get "own" for Secrets and "all" for other kinds.`)
 	own.BoolVar(&options.roles, "roles", false, "Also create ClusterRoles, so that whoever has the role view, edit or admin in your workspace can use the API accordingly.")
 	own.StringVar(&options.dryRun, "dry-run", "none", `"none", "client" or "server": only print the object, or have kcp check it without storing it.`)
 	own.DurationVar(&options.timeout, "timeout", bindTimeout, "How long to wait until the API can be used. 0 does not wait.")
@@ -77,13 +84,16 @@ your workspace, and accepts them in an APIBinding. If there is a binding already
 	return command
 }
 
-func (o bindOptions) run(ctx context.Context, out io.Writer, argument string) error {
+func (o bindOptions) run(ctx context.Context, out, notes io.Writer, argument string) error {
 	export, err := parseExport(argument)
 	if err != nil {
 		return err
 	}
 	if !slices.Contains([]string{"none", "client", "server"}, o.dryRun) {
 		return fmt.Errorf("--dry-run: %q is unknown; use none, client or server", o.dryRun)
+	}
+	if !slices.Contains([]string{"", claimsAll, claimsOwn}, o.claims) {
+		return fmt.Errorf("--claims: %q is unknown; use all or own", o.claims)
 	}
 	config, err := o.kubectl.ToRESTConfig()
 	if err != nil {
@@ -97,7 +107,7 @@ func (o bindOptions) run(ctx context.Context, out io.Writer, argument string) er
 	if err != nil {
 		return err
 	}
-	b := &binder{bindOptions: o, workspace: apis.RESTClient(), bindings: client.Resource(apiBindings), clusterRoles: client.Resource(clusterRoles), out: out}
+	b := &binder{bindOptions: o, workspace: apis.RESTClient(), bindings: client.Resource(apiBindings), clusterRoles: client.Resource(clusterRoles), out: out, notes: notes}
 	object, err := b.find(ctx, export)
 	if err != nil {
 		return err
@@ -113,22 +123,22 @@ func (o bindOptions) run(ctx context.Context, out io.Writer, argument string) er
 }
 
 // claimsOf reads what an export asks for, in the provider's workspace.
-func claimsOf(ctx context.Context, config *rest.Config, export exportName) ([]v1alpha1.PermissionClaim, error) {
+func claimsOf(ctx context.Context, config *rest.Config, export exportName) (exportClaims, error) {
 	config = rest.CopyConfig(config)
 	if export.Path != "" {
 		host, _, found := strings.Cut(config.Host, "/clusters/")
 		if !found {
-			return nil, fmt.Errorf("%s is not the address of a workspace in kcp: it has no /clusters/", config.Host)
+			return exportClaims{}, fmt.Errorf("%s is not the address of a workspace in kcp: it has no /clusters/", config.Host)
 		}
 		config.Host = host + "/clusters/" + export.Path
 	}
 	client, err := dynamic.NewForConfig(config)
 	if err != nil {
-		return nil, err
+		return exportClaims{}, err
 	}
 	object, err := client.Resource(apiExports).Get(ctx, export.Name, metav1.GetOptions{})
 	if err != nil {
-		return nil, err
+		return exportClaims{}, err
 	}
 	var content struct {
 		Spec struct {
@@ -136,7 +146,8 @@ func claimsOf(ctx context.Context, config *rest.Config, export exportName) ([]v1
 		} `json:"spec"`
 	}
 	err = runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &content)
-	return content.Spec.PermissionClaims, err
+	annotations := object.GetAnnotations()
+	return exportClaims{content.Spec.PermissionClaims, claimscope.OfferIn(annotations), annotations[v1alpha1.AnnotationCluster]}, err
 }
 
 // binder writes an APIBinding.
@@ -144,7 +155,7 @@ type binder struct {
 	bindOptions
 	bindings, clusterRoles dynamic.ResourceInterface
 	workspace              rest.Interface
-	out                    io.Writer
+	out, notes             io.Writer
 	printer                printers.ResourcePrinter // of show
 	// created says that ask has made the binding.
 	created bool
@@ -173,20 +184,23 @@ func (b *binder) find(ctx context.Context, export exportName) (*unstructured.Uns
 
 // ask reads the export's claims from the binding, for users who may bind the export and not read it. Without a binding, one that
 // accepts nothing is made first.
-func (b *binder) ask(ctx context.Context, object *unstructured.Unstructured) (*unstructured.Unstructured, []v1alpha1.PermissionClaim, error) {
+func (b *binder) ask(ctx context.Context, object *unstructured.Unstructured) (*unstructured.Unstructured, exportClaims, error) {
 	if object.GetUID() == "" {
 		if b.dryRun != "none" {
-			return nil, nil, errors.New("you may not read the APIExport, so that what it asks for is only known once it is bound: leave out --dry-run, or ask the provider for an APIBinding")
+			return nil, exportClaims{}, fmt.Errorf("you may not read the APIExport, so that what it asks for is only known once it is bound: "+
+				"ask the provider for the role %s:bind, or bind it without granting anything: use --reject='*' instead of --dry-run", bindingOf(object).export.Name)
 		}
 		var err error
 		if object, err = b.create(ctx, object); err != nil {
-			return nil, nil, err
+			return nil, exportClaims{}, err
 		}
 		b.created = true
 	}
+	giveUp := time.Now().Add(min(offerPatience, cmp.Or(b.timeout, bindTimeout)/2))
 	err := b.await(ctx, object.GetName(), func(_ context.Context, now *unstructured.Unstructured) bool {
 		object = now
-		return bindingOf(now).phase == "Bound"
+		seen := bindingOf(now)
+		return seen.phase == "Bound" && (!b.created || !seen.asked.lacksOffer(b.claims) || time.Now().After(giveUp))
 	})
 	return object, bindingOf(object).asked, err
 }
@@ -204,16 +218,23 @@ func (b *binder) await(ctx context.Context, name string, done func(context.Conte
 	return err
 }
 
-func (b *binder) write(ctx context.Context, object *unstructured.Unstructured, asked []v1alpha1.PermissionClaim, export exportName) error {
-	if err := accept(object, asked, b.reject); err != nil {
+func (b *binder) write(ctx context.Context, stored *unstructured.Unstructured, asked exportClaims, export exportName) error {
+	if b.claims == claimsOwn && !asked.hasOffer() && len(asked.claims) > 0 {
+		return fmt.Errorf("--claims=own: %w", errNoOffer)
+	}
+	object := stored.DeepCopy()
+	if err := accept(object, asked, b.reject, b.claims); err != nil {
 		return err
 	}
-	if *b.print.OutputFormat == "" {
-		if err := b.list(object, export); err != nil {
-			return err
-		}
+	listTo := b.out
+	if *b.print.OutputFormat != "" {
+		listTo = b.notes
 	}
-	written, done, err := b.store(ctx, object)
+	if err := b.list(listTo, object, export); err != nil {
+		return err
+	}
+	b.listScopes(object, asked)
+	written, done, err := b.store(ctx, stored, object)
 	if err != nil {
 		return err
 	}
@@ -293,13 +314,17 @@ func (b *binder) dryRunOption() []string {
 }
 
 // store writes the binding, and says what was done.
-func (b *binder) store(ctx context.Context, object *unstructured.Unstructured) (*unstructured.Unstructured, string, error) {
+func (b *binder) store(ctx context.Context, stored, object *unstructured.Unstructured) (*unstructured.Unstructured, string, error) {
+	withdrawn, err := b.withdraw(ctx, stored, object)
+	if err != nil {
+		return nil, "", err
+	}
 	dryRun := b.dryRunOption()
 	isNew := object.GetUID() == ""
 	switch {
 	case b.dryRun == "client" && isNew:
 		return object, "created", nil
-	case b.dryRun == "client":
+	case b.dryRun == "client", b.dryRun == "server" && withdrawn: // kcp can only check the first of two steps
 		return applicable(object), "configured", nil
 	case isNew:
 		written, err := b.create(ctx, object)
@@ -326,13 +351,13 @@ func applicable(object *unstructured.Unstructured) *unstructured.Unstructured {
 }
 
 // list shows the claims, and the answer to each.
-func (b *binder) list(object *unstructured.Unstructured, export exportName) error {
+func (b *binder) list(out io.Writer, object *unstructured.Unstructured, export exportName) error {
 	claims, _, err := unstructured.NestedSlice(object.Object, "spec", "permissionClaims")
 	if err != nil || len(claims) == 0 {
 		return err
 	}
-	_, _ = fmt.Fprintf(b.out, "%s may do this in your workspace:\n\n", export)
-	table := printers.GetNewTabWriter(b.out)
+	_, _ = fmt.Fprintf(out, "%s may do this in your workspace:\n\n", export)
+	table := printers.GetNewTabWriter(out)
 	_, _ = fmt.Fprintln(table, "RESOURCE\tVERBS\tANSWER")
 	for _, claim := range claims {
 		fields := claim.(map[string]any)
@@ -351,8 +376,8 @@ func (b *binder) list(object *unstructured.Unstructured, export exportName) erro
 	}
 	// Of every API: the provider can add functions to a blueprint without asking again.
 	if schema.ParseGroupResource(export.Name).Group != v1alpha1.GroupVersion.Group {
-		_, _ = fmt.Fprintln(b.out, "\nThe provider, and any functions that it calls, can see your instances, their children, and what they read.")
+		_, _ = fmt.Fprintln(out, "\nThe provider, and any functions that it calls, can see your instances, their children, and what they read.")
 	}
-	_, err = fmt.Fprintln(b.out)
+	_, err = fmt.Fprintln(out)
 	return err
 }

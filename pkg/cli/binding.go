@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/graph"
 )
@@ -56,7 +57,7 @@ type binding struct {
 	phase  string
 	bound  []schema.GroupResource
 	// asked are the claims of the export, as kcp tells the consumer.
-	asked []v1alpha1.PermissionClaim
+	asked exportClaims
 }
 
 func bindingOf(object *unstructured.Unstructured) binding {
@@ -67,6 +68,7 @@ func bindingOf(object *unstructured.Unstructured) binding {
 			} `json:"reference"`
 		} `json:"spec"`
 		Status struct {
+			Provider       string `json:"apiExportClusterName"`
 			Phase          string `json:"phase"`
 			BoundResources []struct {
 				Group    string `json:"group"`
@@ -78,7 +80,8 @@ func bindingOf(object *unstructured.Unstructured) binding {
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &content); err != nil {
 		return binding{} // of a version that isn't known: it binds nothing that is looked for
 	}
-	out := binding{export: content.Spec.Reference.Export, phase: content.Status.Phase, asked: content.Status.ExportPermissionClaims}
+	out := binding{export: content.Spec.Reference.Export, phase: content.Status.Phase}
+	out.asked = exportClaims{content.Status.ExportPermissionClaims, claimscope.OfferIn(object.GetAnnotations()), content.Status.Provider}
 	for _, bound := range content.Status.BoundResources {
 		out.bound = append(out.bound, schema.GroupResource{Group: bound.Group, Resource: bound.Resource})
 	}
@@ -104,22 +107,24 @@ func newBinding(name string, export exportName) *unstructured.Unstructured {
 	return object
 }
 
-// accept puts the answer to each claim into the binding. Selectors that are there stay: kcp lets nobody change them.
-func accept(object *unstructured.Unstructured, asked []v1alpha1.PermissionClaim, rejected []string) error {
-	before, _, err := unstructured.NestedSlice(object.Object, "spec", "permissionClaims")
-	if err != nil {
-		return err
-	}
-	claims := make([]any, 0, len(asked))
-	for _, claim := range asked {
+// accept puts the answer to each claim into the binding. scope is the value of --claims.
+func accept(object *unstructured.Unstructured, asked exportClaims, rejected []string, scope string) error {
+	before, _ := answersOf(object)
+	claims := make([]any, 0, len(asked.claims))
+	for _, claim := range asked.claims {
+		chosen := asked.selector(claim, before.selectorOf(claimedAPI{claim.Group, claim.Resource, claim.IdentityHash}), scope)
+		selector, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&chosen)
+		if err != nil {
+			return err
+		}
 		answer := map[string]any{
 			"group": claim.Group, "resource": claim.Resource, "verbs": accepted(claim.Verbs),
-			"state": "Accepted", "selector": selectorIn(before, claim),
+			"state": "Accepted", "selector": selector,
 		}
 		if claim.IdentityHash != "" {
 			answer["identityHash"] = claim.IdentityHash
 		}
-		if slices.Contains(rejected, claim.GroupResource().String()) {
+		if slices.Contains(rejected, "*") || slices.Contains(rejected, claim.GroupResource().String()) {
 			answer["state"] = "Rejected"
 		}
 		claims = append(claims, answer)
@@ -138,16 +143,6 @@ func accepted(asked []string) []any {
 		verbs = append(verbs, verb)
 	}
 	return verbs
-}
-
-func selectorIn(claims []any, of v1alpha1.PermissionClaim) any {
-	for _, claim := range claims {
-		known, is := claim.(map[string]any)
-		if is && known["resource"] == of.Resource && text(known["group"]) == of.Group && text(known["identityHash"]) == of.IdentityHash && known["selector"] != nil {
-			return known["selector"]
-		}
-	}
-	return map[string]any{"matchAll": true}
 }
 
 func text(value any) string {

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -29,7 +30,7 @@ func (w *work) awaitsClaim(target v1alpha1.Target, err error) bool {
 // isAccepted says whether krop has seen the consumer accept the claim on a resource. kcp's authorizer may learn of that later, and no
 // event says when.
 func (w *work) isAccepted(resource schema.GroupResource) bool {
-	claims := slices.DeleteFunc(slices.Clone(w.request.Program.Claims), func(claim v1alpha1.PermissionClaim) bool { return claim.GroupResource() != resource })
+	claims := slices.DeleteFunc(claimscope.Needs(w.request.Program), func(claim v1alpha1.PermissionClaim) bool { return claim.GroupResource() != resource })
 	if w.composer.consumers == nil || len(claims) == 0 {
 		return false
 	}

@@ -3,11 +3,13 @@ package compose
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strconv"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -22,7 +24,11 @@ func (r Request) hostKey() v1alpha1.HostKey {
 
 // plane is what a target means for the request's instance.
 func (c *Composer) plane(ctx context.Context, request Request, target v1alpha1.Target) (plane.Plane, error) {
-	return plane.On(c.planes, request.hostKey()).For(ctx, target, request.Program.Export, request.Consumer)
+	at, err := plane.On(c.planes, request.hostKey()).For(ctx, target, request.Program.Export, request.Consumer)
+	if err != nil || target != v1alpha1.TargetConsumer || c.consumers == nil {
+		return at, err
+	}
+	return c.withinClaims(request, at), nil
 }
 
 // place is the function place, with the name of the instance's Host.
@@ -37,6 +43,9 @@ func (r Request) place(target v1alpha1.Target) string {
 // hold retained data.
 func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstructured.Unstructured, error) {
 	created, err := at.Create(ctx, a.node.GVR, a.child.Object, w.createOptions(a.node.Node))
+	if errors.Is(err, claimscope.ErrHidden) {
+		return nil, hiddenObject()
+	}
 	if w.dryRun || !a.node.Isolated || !lacksNamespace(err) {
 		return created, err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -52,6 +53,10 @@ func (c Commands) advise(g *Graph, owner *Graph, node Node) *Advice {
 		return g.advisePipeline(node.Reason)
 	case says(engine.AcceptClaim):
 		return c.acceptClaims(owner.Instance)
+	case says(claimscope.ErrHidden.Error()):
+		return node.inspect("See whose object it is. If it belongs to this instance, bind the API again with --claims=all. Otherwise use another name.", "describe", "")
+	case says("doesn't show all objects"):
+		return &Advice{Text: "Keep the object: kcp hides it from krop for now. krop tries again by itself. If it stays so, tell the provider."}
 	case says("the provider's workspace: grant it"):
 		return &Advice{Text: "Ask the provider to give krop this right in its workspace."}
 	case says("the provider has to grant it"):

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -75,18 +76,23 @@ func (b *AcceptedClaims) Awaited(export v1alpha1.ExportKey, claims []v1alpha1.Pe
 
 func (c acceptedClaim) effective() []string { return c.Verbs }
 
-// unaccepted are the claims that none of a workspace's bindings accepts with all verbs.
+// unaccepted are the claims that none of a workspace's bindings accepts with all verbs, and for enough objects.
 func unaccepted(bindings iter.Seq[*ConsumerBinding], claims []v1alpha1.PermissionClaim, verbsOf func(acceptedClaim) []string) []v1alpha1.PermissionClaim {
-	return slices.DeleteFunc(slices.Clone(claims), func(claim v1alpha1.PermissionClaim) bool {
+	missing := slices.DeleteFunc(slices.Clone(claims), func(claim v1alpha1.PermissionClaim) bool {
 		for binding := range bindings {
 			for _, accepted := range binding.accepted {
-				if accepted.GroupResource() == claim.GroupResource() && allows(verbsOf(accepted), claim.Verbs) {
+				if accepted.GroupResource() == claim.GroupResource() && allows(verbsOf(accepted), claimscope.Plain(claim).Verbs) &&
+					(!accepted.onlyOwn || !claimscope.IsWide(claim)) {
 					return true
 				}
 			}
 		}
 		return false
 	})
+	for i := range missing {
+		missing[i] = claimscope.Plain(missing[i])
+	}
+	return missing
 }
 
 // allows says whether the verbs that were accepted are enough. Claims for writing ask for "*" and for each verb, of

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -41,6 +42,7 @@ type acceptedClaim struct {
 	v1alpha1.PermissionClaim // its verbs are those that take effect; none if the export doesn't claim it
 	claim                    apisv1alpha2.PermissionClaim
 	selector                 labels.Selector
+	onlyOwn                  bool // the selector is claimscope.Own
 	synced                   bool // kcp shows the export all that the claim is for
 }
 
@@ -91,6 +93,7 @@ func bindingOf(from *apisv1alpha2.APIBinding, before *ConsumerBinding) *Consumer
 		effective.Verbs = effectiveVerbs(claim.PermissionClaim, from.Status.ExportPermissionClaims)
 		result.accepted = append(result.accepted, acceptedClaim{
 			PermissionClaim: effective, claim: claim.PermissionClaim, selector: selector, synced: isSynced(from, claim),
+			onlyOwn: claimscope.IsOwn(claim.Selector.LabelSelector),
 		})
 	}
 	return result

@@ -60,14 +60,17 @@ func (c *completeReads) find(ctx context.Context, object plane.Object) (live *un
 	probe.SetGroupVersionKind(at.GVR.GroupVersion().WithKind(at.Kind))
 	probe.SetNamespace(at.Namespace)
 	probe.SetName(at.Name)
-	_, refusal := c.Create(ctx, at.GVR, probe, plane.WriteOptions{FieldManager: fieldManager, DryRun: true})
+	_, refusal := c.Plane.Create(ctx, at.GVR, probe, plane.WriteOptions{FieldManager: fieldManager, DryRun: true})
 	_, denied := plane.DeniedBy(refusal)
 	switch {
 	case refusal == nil, isNamespaceGoing(refusal):
 		return nil, at, err
 	case apierrors.IsInvalid(refusal) && c.bindings.servesIn(c.consumer, at.GVR.GroupResource()):
 		return nil, at, err // unlike other servers, krop looks up the name before it validates
-	case apierrors.IsAlreadyExists(refusal), denied && at.GVR.GroupResource() != namespaceResource:
+	case apierrors.IsAlreadyExists(refusal):
+		live, err = c.findHidden(ctx, at)
+		return live, at, err
+	case denied && at.GVR.GroupResource() != namespaceResource:
 		return nil, at, plane.ErrIncomplete
 	case plane.IsNotServed(refusal):
 		return nil, at, refusal
@@ -93,6 +96,10 @@ func (c *completeReads) getWhileSynced(ctx context.Context, object plane.Object)
 	if object.GVR.GroupResource() == namespaceResource {
 		isProof = showsWithoutSelector // unlike a child, it isn't krop that gives it the labels of a selector
 	}
+	return c.getWhile(ctx, object, isProof)
+}
+
+func (c *completeReads) getWhile(ctx context.Context, object plane.Object, isProof visibility) (live *unstructured.Unstructured, err error) {
 	failure := c.whileSynced(ctx, object.GVR.GroupResource(), isProof, func() error {
 		if live, err = c.Get(ctx, object); plane.IsGone(err) {
 			return nil
@@ -190,10 +197,7 @@ func shows(binding *apisv1alpha2.APIBinding, resource schema.GroupResource) bool
 
 // showsWithoutSelector is shows, unless the consumer has accepted the claim for some objects only.
 func showsWithoutSelector(binding *apisv1alpha2.APIBinding, resource schema.GroupResource) bool {
-	return slices.ContainsFunc(binding.Spec.PermissionClaims, func(claim apisv1alpha2.AcceptablePermissionClaim) bool {
-		return claim.State == apisv1alpha2.ClaimAccepted && claim.Group == resource.Group && claim.Resource == resource.Resource &&
-			claim.Selector.MatchAll && isSynced(binding, claim)
-	})
+	return showsWith(binding, resource, func(selector apisv1alpha2.PermissionClaimSelector) bool { return selector.MatchAll })
 }
 
 // isSynced says whether kcp has labelled all objects of a claim that is accepted.

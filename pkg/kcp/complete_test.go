@@ -136,6 +136,10 @@ func (a *answers) List(_ context.Context, gvr schema.GroupVersionResource, _ str
 	return []*unstructured.Unstructured{{Object: object}}, err
 }
 
+func (a *answers) Get(_ context.Context, object plane.Object) (*unstructured.Unstructured, error) {
+	return nil, apierrors.NewNotFound(object.GVR.GroupResource(), object.Name)
+}
+
 func (a *answers) Find(_ context.Context, object plane.Object) (*unstructured.Unstructured, plane.Object, error) {
 	return nil, object, apierrors.NewNotFound(object.GVR.GroupResource(), object.Name)
 }
@@ -192,7 +196,8 @@ func TestAnObjectIsGoneOnlyIfItCouldBeCreated(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b, store := newTracked()
 			store.Listed()
-			at := b.Complete(&answers{created: test.created}, testExport, "consumer1")
+			bound := apiBinding("consumer1", "1")
+			at := b.Complete(&answers{store: store, bindings: []*apisv1alpha2.APIBinding{bound, bound}, created: test.created}, testExport, "consumer1")
 			_, _, err := at.Find(t.Context(), plane.Object{GVR: configMapsV1, Kind: "ConfigMap", Namespace: "n", Name: "c"})
 			if plane.IsGone(err) != (test.want == nil) || test.want != nil && !errors.Is(err, test.want) {
 				t.Errorf("got %v, want %v", err, test.want)

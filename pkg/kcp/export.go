@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -48,6 +49,9 @@ func (p *publication) ensureExport(ctx context.Context, existing *apisv1alpha2.A
 	}
 	wanted.Name = p.export.Name
 	metav1.SetMetaDataLabel(&wanted.ObjectMeta, v1alpha1.LabelBlueprint, p.owner)
+	if p.offer.Blueprint != "" {
+		metav1.SetMetaDataAnnotation(&wanted.ObjectMeta, claimscope.Annotation, p.offer.String())
+	}
 	if !p.isHome() && !slices.Contains(wanted.Finalizers, v1alpha1.Finalizer) {
 		wanted.Finalizers = append(wanted.Finalizers, v1alpha1.Finalizer)
 	}
@@ -70,6 +74,9 @@ func (p *publication) writeExport(ctx context.Context, wanted *apisv1alpha2.APIE
 	object.SetKind(exportKind)
 	object.SetName(wanted.Name)
 	object.SetLabels(wanted.Labels)
+	if offer := wanted.Annotations[claimscope.Annotation]; offer != "" {
+		v1alpha1.Annotate(object, claimscope.Annotation, offer)
+	}
 	object.SetFinalizers(wanted.Finalizers)
 	exports := p.dynamic.Resource(apiExports.WithVersion("v1alpha2"))
 	if !exists {

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/internal/presentation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -26,7 +27,7 @@ import (
 // schema by themselves; a changed claim has to be accepted by each consumer. The export's identity and its claims are returned.
 //
 // It fails with Forbidden if krop's user lacks rights in the workspace, and with Conflict if the export belongs to somebody
-// else.
+// else. With v1alpha1.ErrIdentityInvalid, everything is published and the other results are valid.
 func (c *Client) Publish(ctx context.Context, program *engine.Program, claims []v1alpha1.PermissionClaim) (identityHash string, published []v1alpha1.PermissionClaim, err error) {
 	if published, err = c.identified(ctx, program, claims); err != nil {
 		return "", nil, err
@@ -36,8 +37,13 @@ func (c *Client) Publish(ctx context.Context, program *engine.Program, claims []
 		return "", nil, err
 	}
 	p.claims = published
-	identityHash, err = p.write(ctx)
-	return identityHash, published, err
+	if p.offer, err = c.offerOf(ctx, program, published); err != nil {
+		return "", nil, err
+	}
+	if identityHash, err = p.write(ctx); err != nil {
+		return "", published, err
+	}
+	return identityHash, published, p.invalidIdentity
 }
 
 // Check fails as Publish would, and writes nothing: it asks kcp for the same writes as a dry-run.
@@ -115,10 +121,12 @@ type publication struct {
 	owner  string // value of v1alpha1.LabelBlueprint: who may write the published objects
 	kinds  []publishedKind
 	claims []v1alpha1.PermissionClaim
-	stored bool     // by kcp, as any other kind: krop serves none of it
-	dryRun []string // option of all writes
+	offer  claimscope.Offer // if it is zero, the export keeps the one that it has
+	stored bool             // by kcp, as any other kind: krop serves none of it
+	dryRun []string         // option of all writes
 
-	changed bool // something had to be written
+	changed         bool  // something had to be written
+	invalidIdentity error // what write has found
 }
 
 // publishedKind is a blueprint's kind, or one of krop's own.
@@ -184,6 +192,7 @@ func (p *publication) write(ctx context.Context) (identityHash string, err error
 		}
 	}
 	if export.Status.IdentityHash != "" {
+		p.invalidIdentity = checkIdentity(export)
 		return export.Status.IdentityHash, nil
 	}
 	return p.waitForIdentity(ctx)

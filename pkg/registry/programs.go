@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
@@ -174,7 +175,7 @@ func (p *Programs) For(ctx context.Context, instance *unstructured.Unstructured,
 	if err != nil || next == nil || next.Revision == own.Revision {
 		return kept, err
 	}
-	unaccepted, known := p.unaccepted(logicalcluster.From(instance), AddedClaims(own.Claims, next.Claims))
+	unaccepted, known := p.unaccepted(logicalcluster.From(instance), AddedClaims(claimscope.Needs(own), claimscope.Needs(next)))
 	if !move || !known || len(unaccepted) > 0 {
 		kept.Unaccepted = unaccepted
 		return kept, nil

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -67,7 +68,7 @@ func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructur
 	p.run(ctx, candidates, sum.add)
 	if w.dryRun {
 		w.changes = sum.result()
-		w.changes.Awaiting, _, w.changes.Claims = w.Consumers.Awaited(edited.Export, edited.Claims)
+		w.changes.Awaiting, _, w.changes.Claims = w.Consumers.Awaited(edited.Export, claimscope.Needs(edited))
 	}
 	return w.checkData(ctx, after, sum)
 }

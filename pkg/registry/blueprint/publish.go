@@ -2,6 +2,7 @@ package blueprint
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -43,13 +44,14 @@ func (r *Reconciler) serveAndPublish(ctx context.Context, blueprint *v1alpha1.Re
 	}
 	used.setHealthy(blueprint)
 	identityHash, claims, err := r.Publisher.Publish(ctx, program, used.claims(program, revisions))
-	if err != nil {
+	if err != nil && !errors.Is(err, v1alpha1.ErrIdentityInvalid) {
 		if !wasServed && apierrors.IsConflict(err) && apierrors.IsConflict(r.Publisher.CheckOwner(ctx, program.Export, program.Blueprint)) {
 			r.stop(program.Export) // another replica has just published another blueprint as this export
 		}
 		return nil, err
 	}
-	blueprint.Status.IdentityHash, blueprint.Status.PermissionClaims = identityHash, claims
+	setIdentity(blueprint, identityHash, err)
+	blueprint.Status.PermissionClaims = claims
 	setRoles(blueprint, r.Publisher.EnsureRoles(ctx, program))
 	served.Programs.Retain(used.revisions)
 	return instances, r.Revisions.Prune(ctx, revisions, used.revisions)

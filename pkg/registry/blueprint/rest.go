@@ -23,6 +23,7 @@ import (
 	"k8s.io/apiserver/pkg/util/dryrun"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/internal/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -193,7 +194,7 @@ func (w *write) finish(ctx context.Context, stored *unstructured.Unstructured) (
 	}
 	if err != nil {
 		warning.AddWarning(ctx, "", fmt.Sprintf("stored, but not published yet; krop will retry: %v", err))
-	} else if waiting, of, claims := w.Consumers.Awaited(w.compiled.Program.Export, w.compiled.Program.Claims); waiting > 0 {
+	} else if waiting, of, claims := w.Consumers.Awaited(w.compiled.Program.Export, claimscope.Needs(w.compiled.Program)); waiting > 0 {
 		warning.AddWarning(ctx, "", fmt.Sprintf("%d of %d consumers must accept permission claims before their instances get this revision: %s",
 			waiting, of, v1alpha1.DescribeClaims(claims)))
 	}

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
@@ -99,6 +100,11 @@ func (r *Reconciler) candidates(newest *engine.Program, revisions []*v1alpha1.Gr
 	claims := map[int64][]v1alpha1.PermissionClaim{}
 	for _, revision := range revisions {
 		claims[revision.Spec.Revision] = registry.AddedClaims(revision.Spec.PermissionClaims, newest.Claims)
+	}
+	if served, ok := r.Catalog.Lookup(newest.Export); ok {
+		for _, program := range served.Programs.Loaded() { // only a program says for which objects it needs a claim
+			claims[program.Revision] = registry.AddedClaims(claimscope.Needs(program), claimscope.Needs(newest))
+		}
 	}
 	out := make([]rollout.Instance, 0, len(instances))
 	for i := range instances {

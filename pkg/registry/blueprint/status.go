@@ -169,7 +169,7 @@ func setServing(blueprint *v1alpha1.ResourceGraphDefinition, failure error) {
 // summarize sets Ready: false for the first step that is not true, except that Serving may be unknown
 // as long as nobody has bound the export.
 func summarize(blueprint *v1alpha1.ResourceGraphDefinition) {
-	for _, step := range []string{v1alpha1.ConditionCompiled, v1alpha1.ConditionPublished, v1alpha1.ConditionServing} {
+	for _, step := range []string{v1alpha1.ConditionCompiled, v1alpha1.ConditionPublished, v1alpha1.ConditionIdentityValid, v1alpha1.ConditionServing} {
 		found := meta.FindStatusCondition(blueprint.Status.Conditions, step)
 		if found == nil || found.Status == metav1.ConditionTrue || step == v1alpha1.ConditionServing && found.Status == metav1.ConditionUnknown {
 			continue

@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"reflect"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"go.opendefense.cloud/krop/internal/claimscope"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+func TestBindChoosesTheObjectsOfAClaim(t *testing.T) {
+	all, own := &claimSelector{MatchAll: true}, &claimSelector{LabelSelector: claimscope.Own("provider", "caches")}
+	renamed := &claimSelector{LabelSelector: claimscope.Own("provider", "stores")}
+	chosen := &claimSelector{LabelSelector: metav1.LabelSelector{MatchLabels: map[string]string{"shared": "true"}}}
+	const both, neither = "caches:configmaps,secrets", "caches:"
+	for name, c := range map[string]struct {
+		resource, offer, scope string
+		before, want           *claimSelector
+	}{
+		"new Secrets":                  {"secrets", both, "", nil, own},
+		"another new kind":             {"configmaps", both, "", nil, all},
+		"own for all kinds":            {"configmaps", both, claimsOwn, all, own},
+		"own is not enough":            {"secrets", neither, claimsOwn, nil, all},
+		"all on request":               {"secrets", both, claimsAll, own, all},
+		"a wide claim stays":           {"secrets", both, "", all, all},
+		"a narrow claim stays":         {"configmaps", both, "", own, own},
+		"the API needs more":           {"secrets", neither, "", own, all},
+		"an unknown offer widens none": {"secrets", "", "", own, own},
+		"the consumer's choice stays":  {"secrets", neither, claimsOwn, chosen, chosen},
+		"the blueprint was renamed":    {"secrets", both, "", renamed, own},
+	} {
+		asked := exportClaims{provider: "provider", offer: claimscope.OfferIn(map[string]string{claimscope.Annotation: c.offer})}
+		if got := asked.selector(v1alpha1.PermissionClaim{Resource: c.resource}, c.before, c.scope); !reflect.DeepEqual(&got, c.want) {
+			t.Errorf("%s: got %+v, want %+v", name, got, *c.want)
+		}
+	}
+}
