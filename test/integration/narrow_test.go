@@ -3,6 +3,8 @@ package integration
 import (
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -201,22 +203,20 @@ func TestNarrowClaimIsNotEnoughForAnOperation(t *testing.T) {
 	s := newLoginScene(t, "narrow-runs")
 	s.bind(ownSecrets)
 	must(t, s.order("app"))
-	function, err := choreFunction()
-	must(t, err)
-	s.provider.applies(function.Manifest("go-templating"))
+	unused := httptest.NewServer(http.NotFoundHandler()) // a skipped run calls no function
+	defer unused.Close()
+	s.provider.applies(fmt.Sprintf("apiVersion: %s\nkind: Function\nmetadata: {name: unused}\nspec: {address: %q, plaintext: true}", v1alpha1.GroupVersion, unused.Listener.Addr()))
 	s.provider.applies(`apiVersion: krop.opendefense.cloud/v1alpha1
 kind: Operation
 metadata: {name: audit}
 spec:
   for: {blueprint: logins}
   writes: [{target: consumer, apiVersion: v1, kind: Secret}]
-  steps:
-  - name: work
-    function: go-templating
-    input: {apiVersion: gotemplating.fn.crossplane.io/v1beta1, kind: GoTemplate, source: Inline, inline: {template: "{{ $none := 1 }}"}}
+  steps: [{name: work, function: unused}]
 `)
 	s.awaitOutput(s.provider, "the consumer has not accepted secrets", "get", "operationruns", "-o=json")
 	s.awaitOutput(s.consumer, allSecrets, s.bindCommand("--dry-run=client")...)
 	s.provider.kubectl("delete", "operation/audit", "--timeout=1m")
+	s.provider.kubectl("delete", "function/unused", "--timeout=1m")
 	s.awaitOutput(s.consumer, ownSecrets, s.bindCommand("--dry-run=client")...)
 }
