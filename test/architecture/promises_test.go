@@ -21,6 +21,7 @@ var promiseTests = []struct{ about, folder, name string }{
 	{"an absent binding", "absence", "TestWhatGoesWhileKropIsDownIsOnlyAbsent"},
 	{"an upgrade", "upgrade", "TestUpgradeUnderLoad"},
 	{"older data", "upgrade", "TestOlderDataKeepsItsUIDs"},
+	{"data of every kind", "upgrade", "TestDataOfTheLatestReleaseOpensWhole"},
 	{"access", "production", "TestWhoMayDoWhat"},
 	{"a package's upgrade", "shipping", "TestNeitherAnUpgradeNorARemovalTakesABlueprintWithInstances"},
 	{"a kill in a package's upgrade", "shipping", "TestARestartAndARollbackNeedNoRegistry"},

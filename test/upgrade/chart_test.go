@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,7 +23,16 @@ func chartIn(dir string) string { return filepath.Join(dir, "charts", "krop") }
 
 func TestPromisedChartValues(t *testing.T) {
 	t.Parallel()
-	wantNone(t, brokenValues(t, chartIn(checkoutOf(t, baseline)), chartIn(checkout)))
+	forEach(t, releases, func(t *testing.T, release string) {
+		wantNone(t, brokenValues(t, chartIn(checkoutOf(t, release)), chartIn(checkout)))
+	})
+}
+
+func TestPromisedValuesOfTheAgentsChart(t *testing.T) {
+	t.Parallel()
+	before := copyOf(t, chartIn(checkoutOf(t, latest))+"-agent")
+	must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/agent")))
+	wantNone(t, brokenValues(t, before, chartIn(checkout)+"-agent"))
 }
 
 func TestBrokenChartValuesAreNoticed(t *testing.T) {
@@ -39,8 +49,8 @@ func TestBrokenChartValuesAreNoticed(t *testing.T) {
 // the other one.
 func brokenValues(t *testing.T, before, after string) []string {
 	t.Helper()
-	schema := decoded[jsonSchema](t, before+"/values.schema.json")
-	broken := narrowed("values", schema, decoded[jsonSchema](t, after+"/values.schema.json"))
+	schema := schemaOf(t, before)
+	broken := narrowed("values", schema, schemaOf(t, after))
 	delete(schema.Properties, "global") // Helm sets it for subcharts
 	was, is := examplesOf(t, before, before), examplesOf(t, after, before)
 	for path, samples := range samplesOf(t, "", schema) {
@@ -53,6 +63,23 @@ func brokenValues(t *testing.T, before, after string) []string {
 		}
 	}
 	return broken
+}
+
+// schemaOf is the schema of a chart's values, with its definitions in place of references to them.
+func schemaOf(t *testing.T, chart string) jsonSchema {
+	t.Helper()
+	root := decoded[jsonSchema](t, chart+"/values.schema.json")
+	var resolve func(jsonSchema)
+	resolve = func(schema jsonSchema) {
+		for name, field := range schema.Properties {
+			if field.Ref != nil {
+				schema.Properties[name] = root.Definitions[strings.TrimPrefix(*field.Ref, "#/definitions/")]
+			}
+			resolve(field)
+		}
+	}
+	resolve(root)
+	return root
 }
 
 // example is a chart with a file of values.
@@ -100,7 +127,7 @@ func render(folder string, chosen values) (map[string]string, error) {
 		return nil, err
 	}
 	files, err := engine.Render(chart, all)
-	delete(files, "krop/templates/NOTES.txt")
+	delete(files, chart.Name()+"/templates/NOTES.txt")
 	return files, err
 }
 

@@ -12,7 +12,9 @@ import (
 
 func TestPromisedCommandsAndFlags(t *testing.T) {
 	t.Parallel()
-	wantNone(t, brokenCommands(t, checkoutOf(t, baseline), checkout))
+	forEach(t, releases, func(t *testing.T, release string) {
+		wantNone(t, brokenCommands(t, checkoutOf(t, release), checkout))
+	})
 }
 
 func TestFlagsOfTheOldestVersionAreAccepted(t *testing.T) {
@@ -44,7 +46,7 @@ var (
 // flagSamples are values by the type of a flag. Other types take a number.
 var flagSamples = map[string]string{
 	"": "true", "string": "text", "strings": "a,b", "stringArray": "text", "duration": "1m", "float32": "1.5", "ip": "127.0.0.1",
-	"moduleSpec": "file=1", "pattern": "file=1", "namedCertKey": "tls.crt,tls.key", "quantity": "1Ki",
+	"moduleSpec": "file=1", "pattern": "file=1", "namedCertKey": "tls.crt,tls.key", "quantity": "1Ki", "stringToString": "a=b",
 }
 
 // brokenCommands gives the krop of one checkout each command that the help of another has, with all its flags. With --help they are

@@ -22,7 +22,7 @@ var (
 	blueprints = schema.GroupVersionResource{Group: "krop.opendefense.cloud", Version: "v1alpha1", Resource: "resourcegraphdefinitions"}
 	exports    = schema.GroupVersionResource{Group: "apis.kcp.io", Version: "v1alpha2", Resource: "apiexports"}
 
-	// marks are all that an upgrade adds to a child.
+	// marks are those that every child has after an upgrade.
 	marks = []string{v1alpha1.AnnotationInstance, v1alpha1.AnnotationHoldsData, v1alpha1.AnnotationInstanceProtected, v1alpha1.AnnotationDeletionPolicy}
 )
 
@@ -30,46 +30,53 @@ var (
 // older one has set them up, and again after the other steps of an upgrade. In between, the older krop must refuse to start.
 func TestOlderDataKeepsItsUIDs(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{oldest, baseline} {
-		t.Run(version, func(t *testing.T) {
-			t.Parallel()
-			older := replaceable(t, version)
-			bed := start(t, testbed.Options{Checkout: older})
-			stored, composed := fill(t, bed), children(t, bed)
-			if len(stored) != 7 || len(composed) != 11 {
-				t.Fatalf("%d blueprints, exports and instances with %d children, want 7 and 11", len(stored), len(composed))
-			}
-			before := observe(t, bed)
-			intact := func() {
-				t.Helper()
-				restart(t, bed)
-				eventually(t, func() error { return unmarked(children(t, bed)) })
-				eventually(t, func() error { return unobserved(list(t, bed, testbed.Consumer, "", projects, disks)) })
-				settled(t, bed)
-				if diff := cmp.Diff(stored, identities(t, bed)); diff != "" {
-					t.Errorf("before (-) and after (+) the upgrade:\n%s", diff)
-				}
-				sameChildren(t, composed, children(t, bed))
-			}
-			replace(t, older, checkout)
-			intact()
-			setUpAgain(t, bed)
-			replace(t, older, checkoutOf(t, version))
-			refusesNewerData(t, bed)
-			replace(t, older, checkout)
-			intact()
-			// The changelog says that graphRevision has replaced this field of the oldest version.
-			delete(before.project.Properties["status"].Properties["composition"].Properties, "revision")
-			stillServes(t, bed, before)
-			if version == oldest { // going back would break promises of each kind
-				wantNoticed(t, observe(t, bed).brokenBy(before), "/graphrevisions answers", "discovery of graphrevisions lists watch",
-					"krop_plane_calls_total is a COUNTER", "krop_plane_calls_total has the label code", "Project.status.composition.references: is gone")
-			}
-			kubectl(t, bed, testbed.Consumer2, "delete", "disk/archive", "--timeout=60s")
-			if left := len(children(t, bed)); left != len(composed)-4 {
-				t.Errorf("%d of %d children are left after an instance with 4 was deleted", left, len(composed))
-			}
-		})
+	forEach(t, []string{oldest, baseline}, keepsItsUIDs)
+}
+
+// These commits have introduced the formats 3 and 4. No release writes them.
+func TestLongDataOfUnreleasedFormatsKeepsItsUIDs(t *testing.T) {
+	t.Parallel()
+	forEach(t, []string{"18102a83", "1100e2ad"}, keepsItsUIDs)
+}
+
+func keepsItsUIDs(t *testing.T, version string) {
+	older := replaceable(t, version)
+	bed := start(t, testbed.Options{Checkout: older})
+	stored, composed := fill(t, bed), children(t, bed)
+	if len(stored) != 7 || len(composed) != 11 {
+		t.Fatalf("%d blueprints, exports and instances with %d children, want 7 and 11", len(stored), len(composed))
+	}
+	before := observe(t, bed)
+	intact := func() {
+		t.Helper()
+		restart(t, bed)
+		eventually(t, func() error { return unmarked(children(t, bed)) })
+		eventually(t, func() error { return unobserved(list(t, bed, testbed.Consumer, "", projects, disks)) })
+		settled(t, bed)
+		if diff := cmp.Diff(stored, identities(t, bed)); diff != "" {
+			t.Errorf("before (-) and after (+) the upgrade:\n%s", diff)
+		}
+		now := children(t, bed)
+		sameChildren(t, composed, now)
+		composed = now // marks are written once
+	}
+	replace(t, older, checkout)
+	intact()
+	setUpAgain(t, bed)
+	replace(t, older, checkoutOf(t, version))
+	refusesNewerData(t, bed)
+	replace(t, older, checkout)
+	intact()
+	// The changelog says that graphRevision has replaced this field of the oldest version.
+	delete(before.project.Properties["status"].Properties["composition"].Properties, "revision")
+	stillServes(t, bed, before)
+	if version == oldest { // going back would break promises of each kind
+		wantNoticed(t, observe(t, bed).brokenBy(before), "/graphrevisions answers", "discovery of graphrevisions lists watch",
+			"krop_plane_calls_total is a COUNTER", "krop_plane_calls_total has the label code", "Project.status.composition.references: is gone")
+	}
+	kubectl(t, bed, testbed.Consumer2, "delete", "disk/archive", "--timeout=60s")
+	if left := len(children(t, bed)); left != len(composed)-4 {
+		t.Errorf("%d of %d children are left after an instance with 4 was deleted", left, len(composed))
 	}
 }
 
@@ -103,7 +110,7 @@ func setUpAgain(t *testing.T, bed *testbed.Bed) {
 func refusesNewerData(t *testing.T, bed *testbed.Bed) {
 	t.Helper()
 	must(t, bed.Krop.Stop())
-	if err := bed.Krop.Start(t.Context()); err == nil || !strings.Contains(err.Error(), "a newer krop has written this data") {
+	if err := bed.Krop.Start(t.Context()); err == nil || !strings.Contains(err.Error(), "start the newer krop again") {
 		t.Errorf("an older krop on newer data: %v, want it to refuse", err)
 	}
 }
@@ -177,8 +184,8 @@ func sameChildren(t *testing.T, before, after objects) {
 	t.Helper()
 	for name, was := range before {
 		is := after[name]
-		if is != nil && was.GetAnnotations()[v1alpha1.AnnotationInstance] == "" {
-			was, is = withoutMarks(was), withoutMarks(is)
+		if added := addedMarks(was, is); len(added) > 0 {
+			was, is = withoutMarks(was, added), withoutMarks(is, added)
 			expectBindingAsOwner(t, was, is)
 		}
 		if diff := cmp.Diff(was, is); diff != "" {
@@ -204,7 +211,20 @@ func expectBindingAsOwner(t *testing.T, was, is *unstructured.Unstructured) {
 	was.SetAnnotations(annotations)
 }
 
-func withoutMarks(child *unstructured.Unstructured) *unstructured.Unstructured {
+// addedMarks are the annotations of krop that a child has got.
+func addedMarks(was, is *unstructured.Unstructured) (added []string) {
+	if is == nil {
+		return nil
+	}
+	for key := range is.GetAnnotations() {
+		if _, had := was.GetAnnotations()[key]; !had && strings.HasPrefix(key, v1alpha1.Prefix) {
+			added = append(added, key)
+		}
+	}
+	return added
+}
+
+func withoutMarks(child *unstructured.Unstructured, marks []string) *unstructured.Unstructured {
 	child = child.DeepCopy()
 	child.SetResourceVersion("")
 	child.SetManagedFields(nil)

@@ -18,7 +18,9 @@ type jsonSchema = apiextensionsv1.JSONSchemaProps
 // The fields of instances are in TestPromisedRoutesMetricsAndInstanceFields.
 func TestPromisedFieldsOfOwnKinds(t *testing.T) {
 	t.Parallel()
-	wantNone(t, narrowed("kinds", ownKinds(t, checkoutOf(t, baseline)), ownKinds(t, checkout)))
+	forEach(t, releases, func(t *testing.T, release string) {
+		wantNone(t, narrowed("kinds", ownKinds(t, checkoutOf(t, release)), ownKinds(t, checkout)))
+	})
 }
 
 func TestBrokenFieldsAreNoticed(t *testing.T) {

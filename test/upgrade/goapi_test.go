@@ -19,7 +19,10 @@ const module = "go.opendefense.cloud/krop"
 
 func TestPromisedGoAPI(t *testing.T) {
 	t.Parallel()
-	wantNone(t, brokenGoAPI(goAPIOf(t, checkoutOf(t, baseline)), goAPIOf(t, checkout)))
+	now := goAPIOf(t, checkout)
+	forEach(t, releases, func(t *testing.T, release string) {
+		wantNone(t, brokenGoAPI(goAPIOf(t, checkoutOf(t, release)), now))
+	})
 }
 
 func TestBrokenGoAPIIsNoticed(t *testing.T) {

@@ -12,17 +12,34 @@ import (
 )
 
 const (
-	// baseline is the commit whose Go API, commands, flags, routes, metrics, chart values and API fields have to keep working.
+	// baseline is the first commit whose Go API, commands, flags, routes, metrics, chart values and API fields have to keep working.
 	baseline = "06783dd47419"
 	// oldest is the first commit whose data krop opens.
 	oldest = "0dddb9ce303a"
+	// latest is the last release, and latestFormat that of its data.
+	latest       = "a99e00fc"
+	latestFormat = 5
 )
 
-// olderVersion is the newest release before this commit, or the baseline until there is one.
+// releases are the commits whose promises hold.
+var releases = []string{baseline, latest}
+
+// forEach runs a test for several versions at once.
+func forEach(t *testing.T, versions []string, test func(t *testing.T, version string)) {
+	t.Helper()
+	for _, version := range versions {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			test(t, version)
+		})
+	}
+}
+
+// olderVersion is the newest tag before this commit, or latest until there is one.
 func olderVersion() string {
 	version, err := exec.Command("git", "describe", "--tags", "--abbrev=0", "--match=v*", "HEAD^").Output()
 	if err != nil {
-		return baseline
+		return latest
 	}
 	return strings.TrimSpace(string(version))
 }

@@ -23,22 +23,27 @@ import (
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
-// baselineMetrics is how many metrics the baseline has. Some only show once they have counted something.
-const baselineMetrics = 15
+// releasedMetrics is how many metrics a release shows with one instance. Some only show once they have counted something:
+// TestDataOfTheLatestReleaseOpensWhole compares those of functions, operations and packages.
+var releasedMetrics = map[string]int{baseline: 15, latest: 24}
 
 // TestOlderDataKeepsItsUIDs shows that this comparison can fail.
 func TestPromisedRoutesMetricsAndInstanceFields(t *testing.T) {
 	t.Parallel()
-	older := replaceable(t, baseline)
+	forEach(t, releases, servesAsBefore)
+}
+
+func servesAsBefore(t *testing.T, release string) {
+	older := replaceable(t, release)
 	bed := start(t, testbed.Options{Checkout: older, WithoutHost: true})
 	kubectl(t, bed, testbed.Consumer, "apply", "-f", "testdata/project.yaml")
 	var before served
 	eventually(t, func() error {
-		if before = observe(t, bed); before.metrics != baselineMetrics {
-			return fmt.Errorf("the baseline shows %d metrics, want %d", before.metrics, baselineMetrics)
+		if before = observe(t, bed); before.metrics != releasedMetrics[release] {
+			return fmt.Errorf("the release shows %d metrics, want %d", before.metrics, releasedMetrics[release])
 		}
 		if delete(before.failed, "/readyz/exports"); len(before.failed) > 0 {
-			return fmt.Errorf("the baseline does not answer, so these routes would not be compared: %v", before.failed)
+			return fmt.Errorf("the release does not answer, so these routes would not be compared: %v", before.failed)
 		}
 		return nil
 	})

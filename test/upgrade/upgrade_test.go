@@ -38,8 +38,11 @@ var (
 
 // TestUpgradeUnderLoad: two replicas of an older version are replaced, one after the other. No write is refused, but for those that
 // resent explains, nothing is lost, and children of instances that nobody touches only get their marks.
-func TestUpgradeUnderLoad(t *testing.T) {
-	version := olderVersion()
+func TestUpgradeUnderLoad(t *testing.T) { upgradeUnderLoad(t, olderVersion()) }
+
+func TestLongUpgradeOfTheBaselineUnderLoad(t *testing.T) { upgradeUnderLoad(t, baseline) }
+
+func upgradeUnderLoad(t *testing.T, version string) {
 	t.Logf("upgrading from %s", version)
 	older := replaceable(t, version)
 	bed := start(t, testbed.Options{Checkout: older, Faults: true})
@@ -72,14 +75,20 @@ func TestUpgradeUnderLoad(t *testing.T) {
 	sameChildren(t, before, children(t, bed))
 }
 
-// start starts an older krop, and offers Projects to the consumer.
-func start(t *testing.T, options testbed.Options) *testbed.Bed {
+func boot(t *testing.T, options testbed.Options) *testbed.Bed {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
 	defer cancel()
 	bed, err := testbed.Start(ctx, options)
 	must(t, err)
 	t.Cleanup(func() { must(t, bed.Stop()) })
+	return bed
+}
+
+// start starts an older krop, and offers Projects to the consumer.
+func start(t *testing.T, options testbed.Options) *testbed.Bed {
+	t.Helper()
+	bed := boot(t, options)
 	kubectl(t, bed, testbed.Provider, "apply", "-f", "testdata/projects.yaml")
 	bind(t, bed, testbed.Consumer, "projects")
 	return bed

@@ -1,0 +1,186 @@
+package upgrade
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"go.opendefense.cloud/krop/internal/storageformat"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/test/testbed"
+)
+
+// TestDataOfTheLatestReleaseOpensWhole has the release store each of its kinds, and instances that are paused, pinned, nested, used and
+// orphaned. After the upgrade each object has all that it had, and each of them still does its job.
+func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
+	t.Parallel()
+	older := replaceable(t, latest)
+	bed := start(t, testbed.Options{Checkout: older, HostInKCP: true, KropFlags: onLoopback})
+	s := shell{t: t, bed: bed, env: []string{"HOST=" + bed.Kubeconfig(testbed.Host)}}
+	s = s.withServices(`{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "census"}}`)
+	fill(t, bed)
+	fillEveryKind(s)
+	fillEveryState(s)
+	settled(t, bed)
+	stored, composed, served := everything(t, bed), children(t, bed), observe(t, bed)
+
+	replace(t, older, checkout)
+	restart(t, bed)
+	setUpAgain(t, bed)
+	if storageformat.Current > latestFormat {
+		replace(t, older, checkoutOf(t, latest))
+		refusesNewerData(t, bed)
+		replace(t, older, checkout)
+		restart(t, bed)
+	}
+	settled(t, bed)
+	eventually(t, func() error { return stored.keptBy(everything(t, bed)) })
+	sameChildren(t, composed, children(t, bed))
+
+	everyStateHolds(s)
+	everyKindWorks(s)
+	stillServes(t, bed, served)
+	settled(t, bed)
+	after := children(t, bed)
+	for name, was := range composed {
+		if is := after[name]; is == nil || is.GetUID() != was.GetUID() {
+			t.Errorf("%s was deleted", name)
+		}
+	}
+}
+
+// fillEveryKind installs a package whose Teams nest a Project and have a child on a Host, and runs its Operation.
+func fillEveryKind(s shell) {
+	s.t.Helper()
+	s.run(testbed.Provider, `
+		kubectl create secret generic eu --from-file=kubeconfig="$HOST"
+		sed "s/ADDRESS/$FUNCTION/" testdata/services.yaml | kubectl apply -f -
+		kubectl wait --for=condition=Ready --timeout=60s host/eu function/counter
+		krop bind root:provider:projects.example.org --timeout=60s
+		for version in 1.0.0 1.1.0; do
+			sed "s/VERSION/$version/" testdata/teams.yaml | krop package push "$REGISTRY/teams" -f - --schemas testdata/projects.yaml
+		done
+		kubectl create secret docker-registry registry --from-file="$DOCKER_CONFIG/config.json"`)
+	s.await(testbed.Provider, "testdata/package.sh teams 1.0.0 | kubectl apply -f -", "")
+	s.run(testbed.Provider, "kubectl wait --for=condition=Ready --timeout=60s package/teams")
+	s.run(testbed.Consumer, `
+		krop bind root:provider:teams.example.org --timeout=60s
+		krop bind root:krop:usages.krop.opendefense.cloud --timeout=60s`)
+	kubectl(s.t, s.bed, testbed.Consumer, "apply", "-f", "testdata/team-instances.yaml")
+	s.run(testbed.Consumer, "kubectl wait --for=condition=Ready --timeout=60s teams --all")
+	s.run(testbed.Provider, "krop run operation/census")
+}
+
+const teamVersions = "kubectl get configmap current pinned paused -o jsonpath='{.items[*].data.version}'"
+
+func fillEveryState(s shell) {
+	s.t.Helper()
+	s.run(testbed.Consumer2, `
+		kubectl annotate disk/archive krop.opendefense.cloud/deletion-protection=true
+		kubectl delete apibinding/disks`)
+	s.run(testbed.Consumer, "kubectl annotate team/pinned kro.run/graph-revision=1")
+	s.run(testbed.Provider, "testdata/package.sh teams 1.1.0 | kubectl apply -f -; krop rollout status package/teams")
+	s.await(testbed.Consumer, teamVersions, "1.1.0 1.0.0 1.1.0")
+	s.run(testbed.Consumer, `
+		kubectl annotate team/paused krop.opendefense.cloud/paused=true
+		kubectl patch configmap/paused --patch='{"data":{"version":"edited"}}'`)
+	s.await(testbed.Provider, "kubectl get orphans -o yaml", "BindingDeleted")
+}
+
+func everyStateHolds(s shell) {
+	s.t.Helper()
+	for _, used := range []string{"project/shop", "project/current"} { // by a Usage, and by its parent
+		if output, code := s.try(testbed.Consumer, "kubectl delete "+used); code == 0 || !strings.Contains(output, "(Conflict)") {
+			s.t.Errorf("deleting %s: %s, want a conflict", used, output)
+		}
+	}
+	s.run(testbed.Consumer, `kubectl patch team current pinned paused --type=merge --patch='{"spec":{"lead":"ben"}}'`)
+	const owners = "kubectl get project current pinned paused -o jsonpath='{.items[*].spec.owner}'"
+	s.await(testbed.Consumer, owners, "ben ben anna")
+	s.await(testbed.Consumer, teamVersions, "1.1.0 1.0.0 edited")
+	s.run(testbed.Consumer, "kubectl annotate team pinned paused krop.opendefense.cloud/paused- kro.run/graph-revision-")
+	s.await(testbed.Consumer, owners, "ben ben ben")
+	s.await(testbed.Consumer, teamVersions, "1.1.0 1.1.0 1.1.0")
+	bind(s.t, s.bed, testbed.Consumer2, "disks")
+	kubectl(s.t, s.bed, testbed.Consumer2, "wait", "--for=condition=Ready", "disk/archive")
+}
+
+func everyKindWorks(s shell) {
+	s.t.Helper()
+	s.run(testbed.Provider, "krop run operation/census; krop rollback package/teams; krop rollout status package/teams")
+	const onHost = "kubectl get configmaps -l krop.opendefense.cloud/blueprint=teams -o jsonpath='{.items[*].data.version}'"
+	s.await(testbed.Host, onHost, "1.0.0 1.0.0 1.0.0")
+	s.run(testbed.Provider, "testdata/package.sh teams '^1' | kubectl apply -f -")
+	s.await(testbed.Host, onHost, "1.1.0 1.1.0 1.1.0")
+}
+
+// everything is all instances, and all objects of the release's own kinds. It fails if a kind has none.
+func everything(t *testing.T, bed *testbed.Bed) objects {
+	t.Helper()
+	found := list(t, bed, testbed.Consumer, "", projects, disks, projects.GroupVersion().WithResource("teams"))
+	files, err := filepath.Glob(filepath.Join(checkoutOf(t, latest), "manifests", "crd", "*.yaml"))
+	must(t, err)
+	for _, file := range files {
+		user, plural := testbed.Provider, decoded[apiextensionsv1.CustomResourceDefinition](t, file).Spec.Names.Plural
+		if plural == "usages" {
+			user = testbed.Consumer
+		}
+		ofKind := list(t, bed, user, "", v1alpha1.GroupVersion.WithResource(plural))
+		if len(ofKind) == 0 {
+			t.Fatalf("there are no %s", plural)
+		}
+		maps.Copy(found, ofKind)
+	}
+	return found
+}
+
+// keptBy fails if a field has changed or gone, or if there is a new object, such as a revision, a run or an orphan.
+func (o objects) keptBy(after objects) error {
+	was, is := sets.New[string](), sets.New[string]()
+	for name, object := range o {
+		addFields(was, name, object.Object)
+	}
+	for name, object := range after {
+		if o[name] == nil {
+			return fmt.Errorf("the upgrade has created %s", name)
+		}
+		addFields(is, name, object.Object)
+	}
+	if broken := lost(was, is); len(broken) > 0 {
+		return errors.New(strings.Join(broken, "\n"))
+	}
+	return nil
+}
+
+// incidental fields record a write, or are for people.
+var incidental = regexp.MustCompile(`\.(resourceVersion|managedFields|lastTransitionTime|message)$`)
+
+// addFields adds "PATH is VALUE" for each leaf of decoded JSON. Conditions are told apart by their type.
+func addFields(fields sets.Set[string], path string, value any) {
+	if incidental.MatchString(path) {
+		return
+	}
+	switch value := value.(type) {
+	case values:
+		for name, field := range value {
+			addFields(fields, path+"."+name, field)
+		}
+	case []any:
+		for i, element := range value {
+			key := fmt.Sprint(i)
+			if condition, is := element.(values); is && strings.HasSuffix(path, ".conditions") {
+				key = fmt.Sprint(condition["type"])
+			}
+			addFields(fields, path+"["+key+"]", element)
+		}
+	default:
+		fields.Insert(fmt.Sprintf("%s is %v", path, value))
+	}
+}

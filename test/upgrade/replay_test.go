@@ -1,0 +1,180 @@
+package upgrade
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"go.opendefense.cloud/krop/test/testbed"
+)
+
+var record = flag.Bool("record", false, "write to testdata/commands what the latest release prints")
+
+// recordingPause lets the release finish its work before a command that only reads is recorded.
+const recordingPause = 2 * time.Second
+
+// TestPromisedDocumentedCommands replays testdata/commands/RELEASE.txt with the examples of that release, and with this checkout's krop
+// and manifests. "USER$ COMMAND" runs once, and "USER~ COMMAND" until it fits. The indented lines below it are what a release has printed.
+func TestPromisedDocumentedCommands(t *testing.T) {
+	t.Parallel()
+	forEach(t, releases, func(t *testing.T, release string) {
+		file := filepath.Join("testdata", "commands", release+".txt")
+		transcript, err := os.ReadFile(file)
+		must(t, err)
+		s := readerOf(t, release)
+		if *record {
+			recorded := entry.ReplaceAllStringFunc(string(transcript), func(text string) string { return stepOf(text).record(s, release) })
+			must(t, os.WriteFile(file, []byte(recorded), 0o600))
+			return
+		}
+		entries := entry.FindAllString(string(transcript), -1)
+		if len(entries) == 0 {
+			t.Fatalf("%s has no commands", file)
+		}
+		for _, text := range entries {
+			stepOf(text).replay(s)
+		}
+	})
+}
+
+// readerOf is the shell of somebody who follows the documentation of a release.
+func readerOf(t *testing.T, release string) shell {
+	t.Helper()
+	options := testbed.Options{WithoutHost: true}
+	if *record {
+		options.Checkout, options.KropFlags = replaceable(t, latest), onLoopback
+	}
+	s := shell{t: t, bed: boot(t, options), dir: t.TempDir()}
+	must(t, os.CopyFS(filepath.Join(s.dir, "examples"), os.DirFS(filepath.Join(checkoutOf(t, release), "examples"))))
+	must(t, os.Symlink(filepath.Join(checkout, "manifests"), filepath.Join(s.dir, "manifests")))
+	must(t, os.Symlink(filepath.Join(checkout, "test", "upgrade", "testdata"), filepath.Join(s.dir, "testdata")))
+	s.env = []string{"DATA=" + s.bed.DataDir("krop"), "KROP_URL=" + s.bed.KropURL()}
+	// The function stands in for that of the nightly backup.
+	return s.withServices(`{"apiVersion": "infra.example.org/v1", "kind": "DatabaseBackup", "metadata": {"name": "orders"}, "spec": {"server": "orders", "keepDays": 7}}`)
+}
+
+var entry = regexp.MustCompile(`(?m)^(\w+)([$~]) (.*)\n((?:    .*\n)*)`)
+
+// step is a command of a transcript.
+type step struct {
+	user                    testbed.User
+	prompt, command, output string
+}
+
+func stepOf(text string) step {
+	parts := entry.FindStringSubmatch(text)
+	return step{user: testbed.User(parts[1]), prompt: parts[2], command: parts[3], output: parts[4]}
+}
+
+func (c step) String() string { return string(c.user) + c.prompt + " " + c.command + "\n" }
+
+// run prints CLUSTER for the ids of workspaces.
+func (c step) run(s shell) (string, int) {
+	output, code := s.try(c.user, c.command)
+	for _, user := range []testbed.User{testbed.Provider, testbed.Consumer, testbed.Consumer2} {
+		cluster, err := s.bed.Cluster(s.t.Context(), user)
+		must(s.t, err)
+		output = strings.ReplaceAll(output, cluster, "CLUSTER")
+	}
+	return output, code
+}
+
+// record takes the output of the latest release, unless the command fails there and works in the release that has documented it.
+func (c step) record(s shell, release string) string {
+	if c.prompt == "~" {
+		time.Sleep(recordingPause)
+	}
+	output, code := c.run(s)
+	if code != 0 && release != latest {
+		if earlier, itsCode := c.run(s.withKropOf(checkoutOf(s.t, release))); itsCode == 0 {
+			output, code = earlier, 0
+		}
+	}
+	return c.String() + transcribed(output, code)
+}
+
+func (c step) replay(s shell) {
+	s.t.Helper()
+	check := func() error { return c.compare(transcribed(c.run(s))) }
+	if c.prompt == "~" {
+		eventually(s.t, check)
+	} else if err := check(); err != nil {
+		s.t.Error(err)
+	}
+}
+
+// compare wants all released lines, in their order. There may be more, such as warnings and new fields.
+func (c step) compare(output string) error {
+	if exitLine.FindString(output) != exitLine.FindString(c.output) {
+		return fmt.Errorf("%s%shas another exit code than the release:\n%s", c, output, c.output)
+	}
+	rest := slices.Collect(strings.Lines(output))
+	for line := range strings.Lines(c.output) {
+		i := slices.Index(rest, line)
+		if i < 0 {
+			return fmt.Errorf("%s%slacks this line of the release:\n%s", c, output, line)
+		}
+		rest = rest[i+1:]
+	}
+	return nil
+}
+
+var exitLine = regexp.MustCompile(`\[exit code -?\d+\]\n$`)
+
+// masks hide what differs from run to run, and what an added line changes in others.
+var masks = []struct {
+	pattern *regexp.Regexp
+	with    string
+}{
+	{regexp.MustCompile(`(?m)^(Waiting for .*|Rolling out .*|\S+: (Pending|Running)\b.*|.* \((\d+[ms])+\))$`), ""}, // progress
+	{regexp.MustCompile(`\d{4}-\d\d-\d\d(T[\d:.]+Z)?`), "TIME"},
+	{regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`), "UID"},
+	{regexp.MustCompile(`sha256:[0-9a-f]+`), "DIGEST"},
+	{regexp.MustCompile(`(127\.0\.0\.1|localhost):\d+`), "ADDRESS"},
+	{regexp.MustCompile(`-([a-z2-7]{13}|[0-9a-f]{12,16})\b`), "-HASH"},
+	{regexp.MustCompile(`\b(\d+[hms])+\b`), "AGE"},
+	{regexp.MustCompile(`(\S)  +`), "$1  "},
+	{regexp.MustCompile(`(?m),? *$`), ""},
+	{regexp.MustCompile(`(?m)^\[\]$`), "[\n]"},
+}
+
+func transcribed(output string, code int) string {
+	for _, mask := range masks {
+		output = mask.pattern.ReplaceAllString(output, mask.with)
+	}
+	if code != 0 {
+		output += fmt.Sprintf("\n[exit code %d]", code)
+	}
+	var text strings.Builder
+	for line := range strings.SplitSeq(output, "\n") {
+		if line != "" {
+			text.WriteString("    " + line + "\n")
+		}
+	}
+	return text.String()
+}
+
+func TestBrokenOutputIsNoticed(t *testing.T) {
+	released := step{output: transcribed("NAME  AGE\nshop  3s", 0)}
+	for _, c := range []struct {
+		output string
+		code   int
+		fits   bool
+	}{
+		{"Warning: new\nNAME    AGE\nshop    2m5s", 0, true},
+		{"NAME  AGE\nshop  3s", 1, false},
+		{"NAME  AGE", 0, false},
+		{"shop  3s\nNAME  AGE", 0, false},
+		{"ID  NAME  AGE\n1  shop  3s", 0, false},
+	} {
+		if err := released.compare(transcribed(c.output, c.code)); (err == nil) != c.fits {
+			t.Errorf("%q with exit code %d: %v, want it to fit: %t", c.output, c.code, err, c.fits)
+		}
+	}
+}

@@ -1,0 +1,3 @@
+image: {repository: registry.example.org/krop}
+replicas: 1
+serviceMonitor: {enabled: true}
