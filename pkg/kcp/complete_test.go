@@ -136,10 +136,6 @@ func (a *answers) List(_ context.Context, gvr schema.GroupVersionResource, _ str
 	return []*unstructured.Unstructured{{Object: object}}, err
 }
 
-func (a *answers) Get(_ context.Context, object plane.Object) (*unstructured.Unstructured, error) {
-	return nil, apierrors.NewNotFound(object.GVR.GroupResource(), object.Name)
-}
-
 func (a *answers) Find(_ context.Context, object plane.Object) (*unstructured.Unstructured, plane.Object, error) {
 	return nil, object, apierrors.NewNotFound(object.GVR.GroupResource(), object.Name)
 }
