@@ -17,7 +17,7 @@ var forUnitTests = []string{
 }
 
 // outsideWorkspace are the modules that build other projects' programs, with those projects' versions.
-var outsideWorkspace = []string{"hack/functions", "hack/kcp", "hack/kcp/codegen-stub", "hack/kro", "hack/kube", "hack/lint", "hack/registry", "hack/tools"}
+var outsideWorkspace = []string{"hack/functions", "hack/kcp", "hack/kcp/codegen-stub", "hack/kro", "hack/kube", "hack/lint", "hack/operators", "hack/registry", "hack/tools"}
 
 // Who imports a package of krop inherits its requirements.
 func TestProductRequiresOnlyWhatItContains(t *testing.T) {

@@ -33,7 +33,7 @@ func (b *Bed) startHost(ctx context.Context) error {
 	if err := b.startServer(ctx, b.Host); err != nil {
 		return err
 	}
-	return concurrently(ctx, b.prepareHost, b.startWorkloads)
+	return concurrently(ctx, b.prepareHost, b.startWorkloads, b.startOperators)
 }
 
 // addHostWorkspace makes the workspace that stands for the host, if one does.

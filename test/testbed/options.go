@@ -46,6 +46,9 @@ type Options struct {
 	// Workloads gives the host controllers, a scheduler and simulated nodes, and krop the rights of manifests/host/workloads.
 	// Deployments become available and Jobs complete, but no container runs.
 	Workloads bool
+	// Operators adds to Workloads what examples/certificate and examples/postgres need. cert-manager's controllers are real. Of
+	// CloudNativePG only the CRDs are: the test bed plays a Cluster's status, Secret and claims.
+	Operators bool
 	// AuditHost has the host record krop's requests for Bed.HostRequests.
 	AuditHost bool
 	// PlainWorkspaces gives the users that tests add a type of workspace without kcp's APIs for tenancy and topology. kcp needs less than
@@ -94,6 +97,9 @@ func (o Options) complete() (Options, error) {
 	if (o.Workloads || o.AuditHost) && !o.separateHost() {
 		return o, errors.New("workloads and the host's audit log need a separate host")
 	}
+	if o.Operators && !o.Workloads {
+		return o, errors.New("operators need a host that runs workloads")
+	}
 	return o, o.checkBinaries()
 }
 
@@ -125,6 +131,9 @@ func (o Options) checkBinaries() error {
 	if o.Workloads {
 		needed = append(needed, controllerManagerBinary, schedulerBinary, kwokBinary, kwokStages)
 	}
+	if o.Operators {
+		needed = append(needed, operatorsBinary, operatorCRDs)
+	}
 	if !o.WithoutKrop {
 		needed = append(needed, kropBinary)
 	}
@@ -152,6 +161,8 @@ const (
 	schedulerBinary         = "kube-scheduler"
 	kwokBinary              = "kwok"
 	kwokStages              = "kwok-stages.yaml" // its configuration, which is built with it
+	operatorsBinary         = "operators"
+	operatorCRDs            = "operators.crds"
 	kubectlBinary           = "kubectl"
 	kropBinary              = "krop"
 	etcdBinary              = "etcd"

@@ -1,0 +1,15 @@
+# Lets krop compose CloudNativePG's Clusters on the host.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: krop-postgres}
+rules:
+- apiGroups: [postgresql.cnpg.io]
+  resources: [clusters]
+  verbs: [get, list, watch, create, update, patch, delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: krop-postgres}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: krop-postgres}
+subjects:
+- {apiGroup: rbac.authorization.k8s.io, kind: User, name: krop}
