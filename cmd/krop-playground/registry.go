@@ -30,6 +30,9 @@ func addRegistry(ctx context.Context, bed *testbed.Bed, basePort int) (*testbed.
 	if err := bed.AddProvider(ctx, secondProvider); err != nil {
 		return nil, err
 	}
+	if err := bed.ShowExports(ctx, secondProvider, testbed.Consumer); err != nil {
+		return nil, err
+	}
 	fmt.Printf(registryUsage, registry.Address(), registry.EnvFile(), secondProvider)
 	return registry.Server, nil
 }

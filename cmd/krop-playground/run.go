@@ -62,6 +62,9 @@ func run(ctx context.Context, options testbed.Options, with extras) error {
 	if err != nil {
 		return explained(err)
 	}
+	if err := bed.ShowExports(ctx, testbed.Provider, testbed.Consumer, testbed.Consumer2); err != nil {
+		return errors.Join(err, bed.Stop())
+	}
 	restarted, err := with.add(ctx, bed, options.BasePort)
 	if err != nil {
 		return errors.Join(err, bed.Stop())

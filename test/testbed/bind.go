@@ -44,3 +44,13 @@ func (b *Bed) AwaitBound(ctx context.Context, user User, name string) error {
 	}
 	return nil
 }
+
+// ShowExports lets consumers read a provider's exports, which a dry run of krop bind needs.
+func (b *Bed) ShowExports(ctx context.Context, provider User, consumers ...User) error {
+	for _, consumer := range consumers {
+		if err := b.applySetup(ctx, provider, provider.Workspace(), "read-exports.yaml", consumer); err != nil {
+			return err
+		}
+	}
+	return nil
+}
