@@ -176,6 +176,17 @@ var rules = []rule{
 		reason:    "publishing needs the kind and the claims of a program, not how it was compiled",
 	},
 	{
+		packages:  []string{module + "/internal/reservation"},
+		forbidden: []string{module + "/pkg/compose", module + "/pkg/engine", module + "/pkg/registry"},
+		reason:    "it decides whose a Secret is from its record and the plane alone",
+	},
+	{
+		packages:  []string{module + "/internal/claimscope"},
+		forbidden: []string{module},
+		allowed:   []string{module + "/pkg/apis", module + "/pkg/engine", module + "/pkg/budget"},
+		reason:    "the server and krop bind agree on which claims can be narrow: it knows neither",
+	},
+	{
 		packages:  []string{module + "/pkg/gc"},
 		forbidden: []string{module + "/pkg/apiserver", module + "/pkg/registry/instance", module + "/pkg/registry/blueprint"},
 		reason:    "the loop works on stored state, not through the handlers of requests",
