@@ -53,8 +53,8 @@ race = $(filter 1,$(RACE))
 MINUTES ?= 5
 
 # Go's compiler spends a fifth of its time on collecting garbage. Its processes are short, and may use memory instead.
-build kcp-binaries host-binaries function-binaries registry-binary testbed-binaries verify-vet: export GOGC = off
-build kcp-binaries host-binaries function-binaries registry-binary testbed-binaries verify-vet: export GOMEMLIMIT = 2GiB
+build kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries verify-vet: export GOGC = off
+build kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries verify-vet: export GOMEMLIMIT = 2GiB
 
 SOURCES := cmd examples hack internal manifests pkg test
 
@@ -67,9 +67,9 @@ demo: build kcp-binaries ## Start a real kcp and krop, play the story of a provi
 	@hack/progress.sh "Compiling the demo" go build -o bin/krop-demo ./test/demo
 	@exec bin/krop-demo
 
-playground: build kcp-binaries host-binaries $(if $(filter 1,$(FUNCTIONS)),function-binaries registry-binary) ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster, FUNCTIONS=1 two composition functions and a registry
+playground: build kcp-binaries host-binaries $(if $(filter 1,$(FUNCTIONS)),function-binaries registry-binary) $(if $(filter 1,$(OPERATORS)),operator-binaries) ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster, FUNCTIONS=1 two composition functions and a registry, OPERATORS=1 cert-manager and a stand-in for CloudNativePG
 	@hack/progress.sh "Compiling the playground" go build -o bin/krop-playground ./cmd/krop-playground
-	@exec bin/krop-playground run --end-with-parent --dir "$(PLAYGROUND_DIR)" --port "$(PLAYGROUND_PORT)" $(topology) $(if $(filter 1,$(CLUSTER)),--cluster) $(if $(filter 1,$(FUNCTIONS)),--functions)
+	@exec bin/krop-playground run --end-with-parent --dir "$(PLAYGROUND_DIR)" --port "$(PLAYGROUND_PORT)" $(topology) $(if $(filter 1,$(CLUSTER)),--cluster) $(if $(filter 1,$(FUNCTIONS)),--functions) $(if $(filter 1,$(OPERATORS)),--operators)
 
 playground-clean: ## Forget the data of the playground
 	@go run ./cmd/krop-playground clean --dir "$(PLAYGROUND_DIR)"
@@ -109,7 +109,10 @@ function-binaries: ## Put two public composition functions there: function-go-te
 registry-binary: ## Put an OCI registry there, for packages
 	@hack/testbed-binaries.sh bin registry
 
-testbed-binaries: kcp-binaries host-binaries function-binaries registry-binary ## Put all of these there, and etcd, which only tests need
+operator-binaries: ## Put cert-manager's controllers there, and a stand-in for CloudNativePG
+	@hack/testbed-binaries.sh bin operators
+
+testbed-binaries: kcp-binaries host-binaries function-binaries registry-binary operator-binaries ## Put all of these there, and etcd, which only tests need
 	@hack/progress.sh "Compiling etcd" go build -o bin/etcd ./test/testbed/etcd
 
 kro-binary: ## Put kro's controller there, which only benchmarks need
@@ -136,7 +139,7 @@ fuzz: ## Run each fuzzer for FUZZ_TIME=5m; FUZZ=FuzzPlan runs one
 chromium:
 	@hack/chromium.sh
 
-chaos: build testbed-binaries ## Use krop while its servers and connections fail, for MINUTES=5; SEED= repeats a run, ONLY=agent or ONLY=functions plays one part, RACE=1 looks for data races in krop
+chaos: build testbed-binaries ## Use krop while its servers and connections fail, for MINUTES=5; SEED= repeats a run, ONLY=agent, ONLY=functions or ONLY=data plays one part, RACE=1 looks for data races in krop
 	@hack/progress.sh "Compiling the chaos test" go build -o bin/krop-chaos ./test/chaos
 	@exec $(if $(race),hack/races.sh) bin/krop-chaos --minutes="$(MINUTES)" $(topology) $(if $(SEED),--seed="$(SEED)") $(if $(SKIP),--skip="$(SKIP)") $(if $(ONLY),--only="$(ONLY)")
 
@@ -200,6 +203,6 @@ help: ## List these commands
 		/^##@ / {printf "\n%s\n", substr($$0, 5)} \
 		/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-.PHONY: kro-binary demo playground playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary testbed-binaries test test-long test-unit fuzz chaos bench verify update \
+.PHONY: kro-binary demo playground playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update \
 	verify-lint verify-scripts verify-ui verify-modules update-modules \
 	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated help
