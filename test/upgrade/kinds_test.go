@@ -42,7 +42,15 @@ func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
 	}
 	settled(t, bed)
 	eventually(t, func() error { return stored.keptBy(everything(t, bed)) })
-	sameChildren(t, composed, children(t, bed))
+	// The children of the Project with a Usage become protected.
+	s.await(testbed.Consumer, "kubectl get configmap/shop-settings -o yaml", v1alpha1.AnnotationInstanceProtected+`: "true"`)
+	others := objects{}
+	for name, child := range composed {
+		if !strings.HasPrefix(child.GetName(), "shop-") {
+			others[name] = child
+		}
+	}
+	sameChildren(t, others, children(t, bed))
 
 	everyStateHolds(s)
 	everyKindWorks(s)
