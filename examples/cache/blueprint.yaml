@@ -1,0 +1,61 @@
+# yaml-language-server: $schema=../../schemas/blueprint.json
+apiVersion: krop.opendefense.cloud/v1alpha1
+kind: ResourceGraphDefinition
+metadata:
+  name: caches
+spec:
+  schema:
+    group: services.example.org
+    apiVersion: v1alpha1
+    kind: Cache
+    spec:
+      rotation: string | default="initial"
+    status:
+      secretName: ${connection.metadata.name}
+  defaultTarget: host
+  resources:
+  - id: credentials
+    generate:
+      password: {length: 32, renewOn: "${schema.spec.rotation}"}
+    template:
+      apiVersion: v1
+      kind: Secret
+      metadata: {namespace: default, name: cache}
+  - id: server
+    template:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {namespace: default, name: cache}
+      spec:
+        selector:
+          matchLabels: {cache: "${server.metadata.name}"}
+        template:
+          metadata:
+            labels: {cache: "${server.metadata.name}"}
+            # Replaces the pod when the password changes.
+            annotations: {rotation: "${schema.spec.rotation}"}
+          spec:
+            containers:
+            - name: valkey
+              image: valkey/valkey:8
+              args: [--requirepass, $(password)]
+              envFrom:
+              - secretRef: {name: "${credentials.metadata.name}"}
+  - id: service
+    template:
+      apiVersion: v1
+      kind: Service
+      metadata: {namespace: default, name: cache}
+      spec:
+        selector: {cache: "${server.metadata.name}"}
+        ports: [{port: 6379}]
+  - id: connection
+    target: consumer
+    template:
+      apiVersion: v1
+      kind: Secret
+      metadata: {name: "${schema.metadata.name}-cache"}
+      stringData:
+        host: ${service.metadata.name}.default.svc
+      data:
+        password: ${credentials.data.password}

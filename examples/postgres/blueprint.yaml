@@ -1,0 +1,40 @@
+# yaml-language-server: $schema=../../schemas/blueprint.json
+apiVersion: krop.opendefense.cloud/v1alpha1
+kind: ResourceGraphDefinition
+metadata:
+  name: postgresclusters
+spec:
+  schema:
+    group: services.example.org
+    apiVersion: v1alpha1
+    kind: PostgresCluster
+    spec:
+      instances: integer | default=1 minimum=1 maximum=5
+      size: string | default="1Gi"
+    status:
+      readyInstances: ${cluster.status.readyInstances}
+      secretName: ${connection.metadata.name}
+  dataPolicy:
+    allowed: [Retain]
+  resources:
+  - id: cluster
+    target: host
+    template:
+      apiVersion: postgresql.cnpg.io/v1
+      kind: Cluster
+      metadata: {namespace: default, name: postgres}
+      spec:
+        instances: ${schema.spec.instances}
+        storage: {size: "${schema.spec.size}"}
+  - id: credentials
+    target: host
+    externalRef:
+      apiVersion: v1
+      kind: Secret
+      metadata: {namespace: default, name: "${cluster.metadata.name}-app"}
+  - id: connection
+    template:
+      apiVersion: v1
+      kind: Secret
+      metadata: {name: "${schema.metadata.name}-postgres"}
+      data: ${credentials.data}
