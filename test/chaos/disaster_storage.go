@@ -18,30 +18,35 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-// restoreOfKrop takes krop's etcd back to before instances were created, changed, replaced and deleted. Consumers apply the new ones again.
+// restoreOfKrop takes krop's etcd back to before instances were created, changed, replaced and deleted. Consumers apply the new ones again,
+// and confirm the restore of the changed ones.
 func (r *run) restoreOfKrop(*rand.Rand) []step {
-	file := filepath.Join(r.bed.Dir(), "krop.backup")
-	save := func(ctx context.Context) error {
-		_, err := r.bed.RunKrop(ctx, "backup", file)
+	return []step{
+		r.backUpKrop, r.deletes(changed, dropped), r.applies(older, changed, newer), r.settle, r.writeData,
+		whileDown(r.restoreKrop, r.members, r.krops),
+		r.awaitsOrphans(func(e entry) bool { return e.key == newer }),
+		r.confirmsRestore(older), r.applies(newer),
+	}
+}
+
+func (r *run) backupFile() string { return filepath.Join(r.bed.Dir(), "krop.backup") }
+
+func (r *run) backUpKrop(ctx context.Context) error {
+	_, err := r.bed.RunKrop(ctx, "backup", r.backupFile())
+	return err
+}
+
+func (r *run) restoreKrop(ctx context.Context) error {
+	file := r.backupFile()
+	if len(r.members) > 1 {
+		return errors.Join(r.restoreMembers(ctx, file), os.Remove(file))
+	}
+	content, err := os.ReadFile(file)
+	if err != nil {
 		return err
 	}
-	restore := func(ctx context.Context) error {
-		if len(r.members) > 1 {
-			return errors.Join(r.restoreMembers(ctx, file), os.Remove(file))
-		}
-		content, err := os.ReadFile(file)
-		if err != nil {
-			return err
-		}
-		replaced, err := backup.Restore(ctx, bytes.NewReader(content), backup.Target{Dir: r.bed.DataDir("krop-etcd"), Name: "krop"})
-		return errors.Join(err, os.RemoveAll(replaced), os.Remove(file))
-	}
-	return []step{
-		save, r.deletes(changed, dropped), r.applies(older, changed, newer), r.settle, r.writeData,
-		whileDown(restore, r.members, r.krops),
-		r.awaitsOrphans(func(e entry) bool { return e.key == newer }),
-		r.applies(newer),
-	}
+	replaced, err := backup.Restore(ctx, bytes.NewReader(content), backup.Target{Dir: r.bed.DataDir("krop-etcd"), Name: "krop"})
+	return errors.Join(err, os.RemoveAll(replaced), os.Remove(file))
 }
 
 // restoreMembers does what docs/backup.md does with etcdutl.

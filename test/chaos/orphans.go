@@ -95,9 +95,16 @@ func (s *survey) mayBlock(instance metav1.Object) bool {
 	})
 }
 
-// isOutdated says whether an orphan is an instance that its consumer sees again.
+// isOutdated says whether an orphan is an instance that its consumer sees again, in the namespace that it was created in.
 func (s *survey) isOutdated(o orphan) bool {
-	return o.Spec.Child == nil && o.Spec.Instance != nil && s.living[string(o.Spec.Instance.UID)]
+	return o.Spec.Child == nil && o.Spec.Instance != nil && s.living[string(o.Spec.Instance.UID)] && o.Spec.Cause != "NamespaceReplaced"
+}
+
+// isOfEarlierNamespace says whether krop leaves an instance as it is, since its namespace was replaced unnoticed.
+func (s *survey) isOfEarlierNamespace(instance metav1.Object) bool {
+	return slices.ContainsFunc(s.orphans, func(o orphan) bool {
+		return o.Spec.Cause == "NamespaceReplaced" && o.Spec.Instance != nil && o.Spec.Instance.UID == instance.GetUID()
+	})
 }
 
 // isLeftTo says whether only a consumer can delete a child: krop says so, or the child has outlived krop's access on purpose.

@@ -15,6 +15,7 @@ var allParts = []struct {
 	{"krop", chaos},
 	{"agent", agentChaos},
 	{"functions", functionChaos},
+	{"data", dataChaos},
 }
 
 func partNames() (names []string) {

@@ -1,0 +1,34 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// holdOf returns the token of an instance that is held after a restore, and fails for any other.
+func (c *client) holdOf(ctx context.Context, path string) (string, error) {
+	a := c.get(ctx, path)
+	if a.err != nil {
+		return "", a.err
+	}
+	token, _, _ := unstructured.NestedString(a.object.Object, "status", "composition", "hold")
+	if token == "" {
+		return "", fmt.Errorf("it is not held: %v", conditionsOf(a.object))
+	}
+	return token, nil
+}
+
+// confirmsRestore waits until instances are held, and has their consumers choose the restored state.
+func (r *run) confirmsRestore(these ...key) step {
+	return r.forAll(these, func(ctx context.Context, c *consumer, k key) error {
+		token, err := c.holdOf(ctx, k.path(firstVersion))
+		if err != nil {
+			return err
+		}
+		return until(ctx, patience, func(ctx context.Context) error {
+			return c.annotate(ctx, k, "krop.opendefense.cloud/confirm-restore", token).err
+		})
+	})
+}
