@@ -16,6 +16,7 @@ spec:
   resources:
   - id: cert
     target: host
+    holdsData: false # cert-manager can issue it again
     template:
       apiVersion: cert-manager.io/v1
       kind: Certificate
