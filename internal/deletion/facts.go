@@ -55,7 +55,7 @@ func (s Stored) addInstance(ctx context.Context, to *Facts, key v1alpha1.Instanc
 }
 
 func (s Stored) addRow(ctx context.Context, to *Facts, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource, depth int) error {
-	to.Data = MostData(to.Data, row.HoldsData)
+	to.Data = MostData(to.Data, engine.DataInRow(row).Reviewed(row.Key().GroupResource, nil, nil).Mark)
 	if s == nil || !row.Nested || row.DeletionPolicy.Keeps() {
 		return nil
 	}

@@ -41,6 +41,8 @@ type Facts struct {
 	OlderThanStorage bool
 	// Copied says that the object has the marks of a child, and that krop has not written it.
 	Copied bool
+	// Outdated says that whoever has asked may not have meant this object: the instance is from a backup, or from an earlier namespace.
+	Outdated bool
 	// UserWritable says that only marks make the object a child, and that a consumer may have written them.
 	UserWritable bool
 }
@@ -89,7 +91,11 @@ func Decide(f Facts) Decision {
 		return f.remove()
 	case v1alpha1.CauseBindingDeleted:
 		return f.removeUnless(f.Protected, v1alpha1.KeptProtected)
-	case v1alpha1.CauseRevisionChanged:
+	case v1alpha1.CauseNamespaceReplaced:
+		return keep(v1alpha1.KeptOtherNamespace)
+	case v1alpha1.CauseStatefulSetDeleted:
+		return keep(v1alpha1.KeptData)
+	case v1alpha1.CauseRevisionChanged, v1alpha1.CauseDependencyExcluded:
 		return f.removeUnless(f.Data != v1alpha1.DataNone && !f.Policy.Keeps(), v1alpha1.KeptData)
 	case v1alpha1.CauseReferenceChanged:
 		return f.removeUnless(f.Data != v1alpha1.DataNone && f.Data != v1alpha1.DataAssumed && !f.Policy.Keeps(), v1alpha1.KeptData)
@@ -139,6 +145,10 @@ func (f Facts) remove() Decision {
 		return keep(v1alpha1.KeptConsumer)
 	case f.BlueprintPaused:
 		return keep(v1alpha1.KeptPaused)
+	case f.Outdated && f.Protected:
+		return keep(v1alpha1.KeptProtected)
+	case f.Outdated && f.Data != v1alpha1.DataNone:
+		return keep(v1alpha1.KeptData)
 	case f.Policy.Keeps():
 		return Decision{Verdict: Release}
 	case f.NotEmpty:

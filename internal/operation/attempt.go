@@ -16,6 +16,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/claimscope"
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
@@ -259,6 +260,8 @@ func whyLeftAlone(instance *unstructured.Unstructured) string {
 		return "being deleted"
 	case v1alpha1.PausedBy(instance) != "":
 		return "paused"
+	case deletion.IsHeld(instance):
+		return "held after a restore"
 	case engine.IsOrphaned(instance):
 		return "an orphan"
 	default:

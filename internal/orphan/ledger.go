@@ -105,7 +105,7 @@ func (l *Ledger) ChildrenOf(instance types.UID) (children []v1alpha1.OrphanSpec)
 // Unlisted returns a consumer's children at the provider and on the host that no inventory lists.
 func (l *Ledger) Unlisted(export v1alpha1.ExportKey, consumer logicalcluster.Name) []v1alpha1.OrphanSpec {
 	return slices.DeleteFunc(l.All(), func(spec v1alpha1.OrphanSpec) bool {
-		return !IsUnlisted(spec) || IDOf(spec).Export != export || spec.Instance.Cluster != consumer.String()
+		return !IsUnlisted(spec) && spec.Cause != v1alpha1.CauseStatefulSetDeleted || IDOf(spec).Export != export || spec.Instance.Cluster != consumer.String()
 	})
 }
 

@@ -20,25 +20,29 @@ import (
 // causes and keptBecause are the API's values in words. Values of a newer krop are shown as they are.
 var (
 	causes = map[v1alpha1.Cause]string{
-		v1alpha1.CauseBindingDeleted:   "the consumer deleted the binding",
-		v1alpha1.CauseBindingAbsent:    "the consumer has no binding",
-		v1alpha1.CauseBindingOrphaned:  "the binding was deleted with --cascade=orphan",
-		v1alpha1.CauseNamespaceAbsent:  "its namespace is missing",
-		v1alpha1.CauseProviderAbsent:   "the provider is missing",
-		v1alpha1.CauseInstanceAbsent:   "the instance that created it is missing",
-		v1alpha1.CauseNotInInventory:   "its instance does not list it",
-		v1alpha1.CauseRevisionChanged:  "the blueprint no longer has it",
-		v1alpha1.CauseReferenceChanged: "an object that the instance reads has changed",
+		v1alpha1.CauseBindingDeleted:     "the consumer deleted the binding",
+		v1alpha1.CauseBindingAbsent:      "the consumer has no binding",
+		v1alpha1.CauseBindingOrphaned:    "the binding was deleted with --cascade=orphan",
+		v1alpha1.CauseNamespaceAbsent:    "its namespace is missing",
+		v1alpha1.CauseProviderAbsent:     "the provider is missing",
+		v1alpha1.CauseInstanceAbsent:     "the instance that created it is missing",
+		v1alpha1.CauseNotInInventory:     "its instance does not list it",
+		v1alpha1.CauseRevisionChanged:    "the blueprint no longer has it",
+		v1alpha1.CauseReferenceChanged:   "an object that the instance reads has changed",
+		v1alpha1.CauseDependencyExcluded: "a resource that it reads was switched off",
+		v1alpha1.CauseNamespaceReplaced:  "its namespace was deleted and created again",
+		v1alpha1.CauseStatefulSetDeleted: "its StatefulSet was deleted",
 	}
 	keptBecause = map[v1alpha1.Kept]string{
-		v1alpha1.KeptData:         "until you delete it: it holds data",
-		v1alpha1.KeptProtected:    "until you delete it: it is protected",
-		v1alpha1.KeptUnproven:     "until you delete it: krop can't ask all shards",
-		v1alpha1.KeptOtherStorage: "until you delete it: it is older than krop's storage",
-		v1alpha1.KeptCopy:         "until you delete it: somebody has restored or copied it",
-		v1alpha1.KeptPaused:       "while it is paused",
-		v1alpha1.KeptNotEmpty:     "while it is not empty",
-		v1alpha1.KeptConsumer:     "until the consumer deletes it",
+		v1alpha1.KeptData:           "until you delete it: it holds data",
+		v1alpha1.KeptProtected:      "until you delete it: it is protected",
+		v1alpha1.KeptUnproven:       "until you delete it: krop can't ask all shards",
+		v1alpha1.KeptOtherStorage:   "until you delete it: it is older than krop's storage",
+		v1alpha1.KeptCopy:           "until you delete it: somebody has restored or copied it",
+		v1alpha1.KeptPaused:         "while it is paused",
+		v1alpha1.KeptNotEmpty:       "while it is not empty",
+		v1alpha1.KeptConsumer:       "until the consumer deletes it",
+		v1alpha1.KeptOtherNamespace: "until you delete it, or the consumer takes it back",
 	}
 	// reach says which children of an instance krop can still delete, if not all.
 	reach = map[v1alpha1.Cause]string{

@@ -105,19 +105,21 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Composer: composer, Planes: planes, Sources: planes, Bindings: bindings, Leases: leases, Owners: collector,
 		StorageSince: storage.Since, Installation: storage.Installation, Resync: options.Resync,
 		UsageChanged: blueprints.ExportChanged, InstancesChanged: blueprints.InstancesChanged, Uses: registry.UsesOf(users.Awaited), Index: index,
-		IsPaused: catalog.IsPaused, StepTimeout: catalog.StepTimeout, IsLoading: catalog.Loading, IsNamespaceEnding: namespaces.IsEnding,
+		IsPaused: catalog.IsPaused, StepTimeout: catalog.StepTimeout, IsLoading: catalog.Loading, HasLoaded: catalog.Synced, IsNamespaceEnding: namespaces.IsEnding,
 		Unbindings: storage.Values(unbindingsFolder), Kcp: to.publisher, CheckNamespaces: true, Stored: catalog.StoredChild,
 		Orphans: orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
 		Tracing: config.Generic.TracerProvider, Safeguards: composer, Usages: marker,
 	})
+	composer.Neighbours = instances.Neighbours()
 	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle, marker.Handle))
 	providerHosts.Subscribe(instances.HostChanged)
 	providerHosts.Subscribe(blueprints.HostChanged)
 
 	builder := &instance.Builder{
 		NewStore: instanceStores(storage, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
-		Timeout: options.ComposeTimeout, Limits: options.Limits, Namespaces: namespaces, Quotas: instance.NewPlaneQuotas(planes, bindings),
-		Uses: registry.UsesOf(users.Users), Orphans: orphans.Unlisted, Owners: collector, Reads: instances.WillCompose, Composed: instances.Composed,
+		Timeout: options.ComposeTimeout, Limits: options.Limits, Namespaces: namespaces, NamespaceUID: namespaces.UID,
+		Quotas: instance.NewPlaneQuotas(planes, bindings),
+		Uses:   registry.UsesOf(users.Users), Orphans: orphans.Unlisted, Owners: collector, Reads: instances.WillCompose, Composed: instances.Composed,
 	}
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,

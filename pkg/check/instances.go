@@ -67,6 +67,8 @@ func (l *look) checkInstance(ctx context.Context, i *instance, orphans sets.Set[
 		return
 	case i.DeletionTimestamp != nil:
 		return // children go one after the other
+	case l.checkHold(ctx, i):
+		return
 	case i.hasReason(v1alpha1.ReasonPaused):
 		return // krop leaves it as it is
 	case i.hasReason(v1alpha1.ReasonOrphaned):
@@ -161,7 +163,7 @@ func hasMarks(child metav1.Object) bool {
 
 // needsOwner says whether kcp's garbage collector is to delete the child after its consumer has unbound.
 func needsOwner(row v1alpha1.ComposedResource) bool {
-	return row.Target == v1alpha1.TargetConsumer && !row.DeletionPolicy.Keeps()
+	return row.Target == v1alpha1.TargetConsumer && !row.DeletionPolicy.Keeps() && !row.Occupied
 }
 
 func (l *look) hasOwner(i *instance, child metav1.Object) bool {

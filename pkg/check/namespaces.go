@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -34,6 +35,9 @@ func (l *look) checkNamespace(ctx context.Context, instances []*instance) {
 	for _, i := range instances {
 		if found == nil && i.DeletionTimestamp == nil {
 			l.add(NoNamespace, i.at, nil, "its namespace doesn't exist")
+		}
+		if found != nil && i.DeletionTimestamp == nil && deletion.CheckNamespace(i, i.Status.Composition.NamespaceUID, found.GetUID()) != nil {
+			l.add(NoNamespace, i.at, nil, "its namespace was deleted and created again")
 		}
 	}
 }

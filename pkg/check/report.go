@@ -27,6 +27,8 @@ const (
 	Orphaned Problem = "Orphaned"
 	// Stale statuses don't say what is.
 	Stale Problem = "Stale"
+	// Held instances are older than a child, as after a restore.
+	Held Problem = "Held"
 	// NotServed objects are stored, and missing in what krop serves, or the other way round.
 	NotServed Problem = "NotServed"
 	// NoBlueprint is said of instances and exports whose blueprint isn't stored.

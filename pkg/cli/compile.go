@@ -129,7 +129,7 @@ func (in *inputs) problemsOf(b *blueprint) []problem {
 	if b.program == nil {
 		return problems
 	}
-	for _, about := range b.program.Warnings {
+	for _, about := range b.program.AllWarnings() {
 		problems = append(problems, b.warning(about.Field, about.Message))
 	}
 	if first := in.blueprintFor(b.kind.GVK()); first != b { // no error: the files may be for different workspaces

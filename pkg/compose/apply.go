@@ -40,6 +40,12 @@ func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, 
 	}
 	plan = w.rehearse(ctx, plan)
 	for {
+		if w.suspectsRestore(stored) { // a write may find another child
+			var held *Result
+			if stored, held, err = w.holdOrContinue(ctx, stored, statuses); held != nil || err != nil {
+				return held, err
+			}
+		}
 		next := w.next(plan)
 		if len(next) == 0 && w.showStatus(plan) {
 			plan = w.plan(ctx)
@@ -52,6 +58,9 @@ func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, 
 			if a.foreign != nil && w.adoptable(a) {
 				w.forgetUID(a.child.Key)
 			}
+		}
+		if stored, err = w.countRevision(ctx, stored, statuses); err != nil {
+			return nil, err
 		}
 		if stored, err = w.recordIdentities(ctx, plan, stored, statuses); err != nil {
 			return nil, err
@@ -103,6 +112,7 @@ func (w *work) conclude(ctx context.Context, plan *engine.Plan, stored *unstruct
 	result.Contested = len(w.composer.contestedChildren(w.request, rows)) > 0
 	result.Instance, err = recordStatus(ctx, statuses, stored, w.status(plan, rows))
 	if err == nil {
+		w.request.Instance = result.Instance // for its counter
 		result.Err = cmp.Or(result.Err, w.endRuns(ctx, rows), w.markUnwritten(ctx, rows))
 	}
 	return result, err

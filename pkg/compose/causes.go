@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -74,6 +75,32 @@ func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 			row.RequestedHash = plannedHash(plan, *row)
 		}
 	}
+	w.attributeToDependencies(plan)
+}
+
+// attributeToDependencies takes the user's request off the children that only leave with something that they read. That may show after the
+// update is stored.
+func (w *work) attributeToDependencies(plan *engine.Plan) {
+	for i := range w.rows {
+		if row := &w.rows[i]; row.Cause == v1alpha1.CauseInstanceChanged && !isLeaving(*row) && plan.IsExcludedWithDependency(v1alpha1.NodeID(row.ID)) {
+			row.Cause = v1alpha1.CauseDependencyExcluded
+		}
+	}
+}
+
+// sideEffects is one warning about the children that an update makes orphans of, if there are any.
+func (w *work) sideEffects(rows []v1alpha1.ComposedResource) []string {
+	var kept []string
+	for _, row := range rows {
+		if row.State == v1alpha1.StateOrphaned && row.Cause == v1alpha1.CauseDependencyExcluded && !isLeaving(*w.row(row.Key())) {
+			kept = append(kept, engine.Describe(row))
+		}
+	}
+	if len(kept) == 0 {
+		return nil
+	}
+	return []string{"the change switches off a resource that children with data read. They are kept as orphans, and are not updated until you undo it: " +
+		engine.Truncated(strings.Join(kept, ", "))}
 }
 
 // causeOfUpdate is that of the parent, if this updates a nested instance without anybody having asked for it.
@@ -148,7 +175,7 @@ func decided(row v1alpha1.ComposedResource, facts deletion.Facts) v1alpha1.Compo
 	return row
 }
 
-// CopyCauses gives the inventory of a paused instance, which otherwise stays as it is, the causes that Preflight has found.
+// CopyCauses gives the inventory of a paused instance, which otherwise stays as it is, the causes and the counter that Preflight has found.
 func CopyCauses(paused, checked *unstructured.Unstructured) error {
 	to, err := engine.CompositionOf(paused)
 	if err != nil || len(to.Resources) == 0 {
@@ -158,12 +185,17 @@ func CopyCauses(paused, checked *unstructured.Unstructured) error {
 	if err != nil {
 		return err
 	}
-	found := byChild(from.Resources)
-	for i, row := range to.Resources {
-		to.Resources[i].RequestedHash = found[childOf(row)].RequestedHash
-		if cause := found[childOf(row)].Cause; cause == "" || cause == v1alpha1.CauseInstanceChanged {
-			to.Resources[i].Cause = cause
+	to.Counter, to.Hold = from.Counter, from.Hold
+	copyCauses(to.Resources, from.Resources)
+	return engine.SetComposition(paused, to)
+}
+
+func copyCauses(to, from []v1alpha1.ComposedResource) {
+	found := byChild(from)
+	for i, row := range to {
+		to[i].RequestedHash = found[childOf(row)].RequestedHash
+		if cause := found[childOf(row)].Cause; cause == "" || cause == v1alpha1.CauseInstanceChanged || cause == v1alpha1.CauseDependencyExcluded {
+			to[i].Cause = cause
 		}
 	}
-	return engine.SetComposition(paused, to)
 }

@@ -149,6 +149,8 @@ func problemOf(request Request, f finding) *problem {
 		return newProblem(http.StatusConflict, "an object of this name exists already, as a child of another instance in this workspace")
 	case errors.As(f.err, &exists):
 		return withheld(request, http.StatusConflict, "an object of this name exists already")
+	case isInheritance(f.err):
+		return newProblem(http.StatusConflict, f.err.Error())
 	case errors.Is(f.err, errNameReserved):
 		return newProblem(http.StatusConflict, f.err.Error())
 	case errors.Is(f.err, errOvertaken):

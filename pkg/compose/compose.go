@@ -93,6 +93,8 @@ type Request struct {
 	Version func(child types.UID) string
 	// Unlisted are children of the instance that its inventory lacks. Their namespaces are not pruned.
 	Unlisted []v1alpha1.ObjectKey
+	// Outdated says that the instance is from an earlier namespace of its name. Teardown then leaves its data, as for one that is held.
+	Outdated bool
 	// Throttled are the objects whose changes the controller answers late, for the condition Responsive.
 	Throttled []v1alpha1.ObjectKey
 	// Reads is called before Apply reads objects that the instance only refers to. The caller can then watch them without missing a
@@ -106,6 +108,12 @@ type Request struct {
 func (r Request) instanceKey() v1alpha1.InstanceKey {
 	return v1alpha1.InstanceKey{
 		Export: r.Program.Export, Cluster: r.Consumer, Namespace: r.Instance.GetNamespace(), Name: r.Instance.GetName(),
+	}
+}
+
+func (r Request) childAt(key v1alpha1.ObjectKey) deletion.Child {
+	return deletion.Child{
+		ObjectKey: key, Host: r.hostKey().Name, Instance: r.instanceKey(), InstanceUID: r.Instance.GetUID(), NamespaceUID: deletion.NamespaceOf(r.Instance),
 	}
 }
 
@@ -133,6 +141,8 @@ type Result struct {
 	Changes *v1alpha1.Changes
 	// Warnings are for the Warning header: failures after the instance was stored, and skipped dry runs.
 	Warnings []string
+	// Left are the children that Teardown or Prune has taken out of the inventory, and has left as they are. They are orphans now.
+	Left []v1alpha1.ComposedResource
 	// Contested says that another manager keeps changing a child, as the status says. It has to be renewed after ContestMemory.
 	Contested bool
 	// Again is when the pipeline has to run again without an event; 0 if it needn't. Only Apply sets it.
@@ -189,6 +199,8 @@ type Composer struct {
 	// Reservations has the names of Secrets that consumers have reserved, such as an *etcd.Values. If it is nil, all references count as
 	// shared. It must not be changed once the composer is used.
 	Reservations reservation.Store
+	// Neighbours knows the children of other instances. It must not be changed once the composer is used.
+	Neighbours deletion.Neighbours
 
 	planes    plane.Planes
 	consumers Consumers
@@ -207,7 +219,8 @@ type Composer struct {
 func New(planes plane.Planes, consumers Consumers) *Composer {
 	registerMetrics()
 	return &Composer{
-		planes: planes, consumers: consumers, logged: cache.NewLRUExpireCache(maxLogged), contests: newContests(),
+		Neighbours: deletion.NoNeighbours{},
+		planes:     planes, consumers: consumers, logged: cache.NewLRUExpireCache(maxLogged), contests: newContests(),
 		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported), writes: &atomic.Int64{},
 	}
 }

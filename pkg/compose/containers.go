@@ -60,6 +60,11 @@ func (c *Composer) noteContents(ctx context.Context, request Request, inventory 
 			return fmt.Errorf("reading nested instances: %w", err)
 		}
 		facts.NotEmpty = slices.ContainsFunc(append(keys, request.Unlisted...), func(inner v1alpha1.ObjectKey) bool { return deletion.Contains(key, inner) })
+		if !facts.NotEmpty && deletion.Decide(facts).Verdict == deletion.Delete {
+			if facts.NotEmpty, err = c.Neighbours.IsOccupied(ctx, request.childAt(key)); err != nil {
+				return err
+			}
+		}
 		known[key] = facts
 	}
 	return nil

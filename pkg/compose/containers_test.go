@@ -56,7 +56,7 @@ func TestTheNamespaceAroundAChildThatStaysStaysToo(t *testing.T) {
 }
 
 func TestAnOrphanKeepsTheNamespaceOfItsNestedInstancesChildren(t *testing.T) {
-	f := newFixture(t, strings.Replace(housed, "POLICY", "Delete", 1), map[string]any{"size": "house"})
+	f := newFixture(t, strings.NewReplacer("POLICY", "Delete", "id: house", "id: house\n    holdsData: false").Replace(housed), map[string]any{"size": "house"})
 	parent, nested := f.write().Instance, &unstructured.Unstructured{Object: map[string]any{}}
 	house := rows(t, parent)["house"][0]
 	disk := v1alpha1.ComposedResource{Target: house.Target, APIVersion: "v1", Resource: "persistentvolumeclaims", Namespace: house.Name, Name: "disk"}

@@ -141,7 +141,7 @@ func (s schemas) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (k
 	if err != nil {
 		return kro.Kind{}, err
 	}
-	return kro.Kind{GVR: found.GVR, Namespaced: found.Namespaced, Schema: found.Schema}, nil
+	return kro.Kind{GVR: found.GVR, Namespaced: found.Namespaced, Schema: found.Schema, Managed: found.Managed}, nil
 }
 
 func (f *fixture) compile(text string) *engine.Program {

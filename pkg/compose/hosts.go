@@ -42,6 +42,9 @@ func (r Request) place(target v1alpha1.Target) string {
 // create creates a child, and its isolated namespace if that is absent. The namespace is no child: other instances use it too, and it may
 // hold retained data.
 func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstructured.Unstructured, error) {
+	if err := w.checkLeftClaims(a.child.Key); err != nil {
+		return nil, err
+	}
 	created, err := at.Create(ctx, a.node.GVR, a.child.Object, w.createOptions(a.node.Node))
 	if errors.Is(err, claimscope.ErrHidden) {
 		return nil, hiddenObject()

@@ -25,12 +25,16 @@ func (r Request) marksOf(row v1alpha1.ComposedResource, inventory []v1alpha1.Com
 	for _, inner := range contents(row, inventory) {
 		data = deletion.MostData(data, inner.HoldsData)
 	}
-	return map[string]string{
+	marks := map[string]string{
 		v1alpha1.AnnotationInstance:          r.instanceKey().String(),
 		v1alpha1.AnnotationHoldsData:         string(data),
 		v1alpha1.AnnotationInstanceProtected: strconv.FormatBool(deletion.IsProtected(r.Instance)),
 		v1alpha1.AnnotationDeletionPolicy:    string(cmp.Or(row.DeletionPolicy, v1alpha1.DeletionDelete)),
 	}
+	if row.DataBasis != "" {
+		marks[v1alpha1.AnnotationDataBasis] = string(row.DataBasis)
+	}
+	return marks
 }
 
 // setMarks puts the marks on the children of a plan, in place of any that their templates have.
@@ -39,13 +43,13 @@ func (w *work) setMarks(plan *engine.Plan) {
 		node := &plan.Nodes[i]
 		for _, child := range node.Children {
 			annotations := child.Object.GetAnnotations()
-			for _, key := range []string{v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained, v1alpha1.AnnotationBindings, v1alpha1.AnnotationCause, v1alpha1.AnnotationCreation} {
+			for _, key := range append([]string{v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained, v1alpha1.AnnotationBindings, v1alpha1.AnnotationDataBasis}, unplannedMarks...) {
 				delete(annotations, key)
 			}
 			delete(annotations, v1alpha1.AnnotationProtectedByUsage)
 			maps.Copy(annotations, w.request.marksOf(v1alpha1.ComposedResource{
 				Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name,
-				HoldsData: engine.DataMarkOf(node.Node), DeletionPolicy: node.DeletionPolicy,
+				HoldsData: node.DataFound().Mark, DataBasis: node.DataFound().Basis, DeletionPolicy: node.DeletionPolicy,
 			}, w.rows))
 			if node.Target == v1alpha1.TargetConsumer && node.DeletionPolicy == v1alpha1.DeletionRetain && len(w.owners) > 0 {
 				annotations[v1alpha1.AnnotationBindings] = strings.Join(w.bindingUIDs(), ",")
@@ -62,12 +66,15 @@ func (w *work) bindingUIDs() (uids []string) {
 	return uids
 }
 
+// unplannedMarks are only set when a child is written anyway.
+var unplannedMarks = []string{v1alpha1.AnnotationCause, v1alpha1.AnnotationCreation, v1alpha1.AnnotationCounter, v1alpha1.AnnotationNamespaceUID}
+
 // hasSameMarks says whether two versions of a child have the same hash, and describe themselves alike. Marks that no plan
 // has don't count.
 func hasSameMarks(a, b metav1.Object) bool {
 	ofA, ofB := a.GetAnnotations(), b.GetAnnotations()
 	return !slices.ContainsFunc(engine.MarkKeys(), func(key string) bool {
-		return key != v1alpha1.AnnotationCause && key != v1alpha1.AnnotationCreation && ofA[key] != ofB[key]
+		return ofA[key] != ofB[key] && !slices.Contains(unplannedMarks, key)
 	})
 }
 
@@ -80,8 +87,14 @@ func (r Request) outlivesBinding(policy v1alpha1.DeletionPolicy) bool {
 func (r Request) remarked(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
 	has, wanted := live.GetAnnotations(), map[string]string{}
 	maps.Copy(wanted, has)
-	maps.Copy(wanted, r.marksOf(row, inventory))
-	losesOwner := row.Target == v1alpha1.TargetConsumer && r.outlivesBinding(row.DeletionPolicy) && len(bindingsOf(live)) > 0
+	marks, isOutdated := r.marksOf(row, inventory), deletion.IsHeld(r.Instance) || r.isOlderThan(live)
+	if isOutdated { // it can add a protection, and take nothing away
+		maps.DeleteFunc(marks, func(key, value string) bool {
+			return key != v1alpha1.AnnotationInstanceProtected || value != "true" || isReleased(live)
+		})
+	}
+	maps.Copy(wanted, marks)
+	losesOwner := row.Target == v1alpha1.TargetConsumer && (row.Occupied || r.outlivesBinding(row.DeletionPolicy)) && len(bindingsOf(live)) > 0
 	if isTerminating(live) || maps.Equal(has, wanted) && !losesOwner {
 		return nil
 	}
@@ -90,7 +103,10 @@ func (r Request) remarked(row v1alpha1.ComposedResource, inventory []v1alpha1.Co
 	if losesOwner {
 		out.SetOwnerReferences(slices.DeleteFunc(out.GetOwnerReferences(), engine.IsBinding))
 	}
-	return out
+	if isOutdated {
+		return out
+	}
+	return r.withCounter(out, live, deletion.CounterOf(r.Instance))
 }
 
 // Mark updates the marks and the owners of an instance's children, and nothing else. So a new protection or data policy holds as
@@ -100,6 +116,7 @@ func (c *Composer) Mark(ctx context.Context, request Request) error {
 	if err != nil {
 		return err
 	}
+	request.Program.ReviewData(request.Instance, composition.Resources, nil)
 	return c.markAll(ctx, request, named(composition.Resources), composition.Resources)
 }
 

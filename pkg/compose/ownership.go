@@ -86,6 +86,8 @@ func (w *work) isAvailable(a attempt) bool {
 	switch {
 	case isRetained && !isWrittenFor(a.foreign, w.request.Instance.GetUID()):
 		return false
+	case w.checkNamespace(a) != nil:
+		return false
 	case engine.Marked(a.foreign):
 		return w.takesBack(a)
 	case releasedBy == w.request.instanceKey().String():

@@ -165,6 +165,14 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 	}
 	rows := w.describeRows(plan)
 	result := &Result{Instance: instance, Plan: plan, Seen: w.seen(), Warnings: append(warnings, w.skippedWarnings(plan)...)}
+	if held := w.findHold(plan); held != nil {
+		if w.request.DryRun && w.request.Changes { // what a confirmation would do
+			result.Changes = w.changes(ctx, plan, rows)
+		}
+		return w.admitHeld(result, rows, held)
+	}
+	w.counter = max(w.counter, w.newestCounter()) + 1
+	result.Warnings = append(result.Warnings, w.sideEffects(rows)...)
 	var next status
 	if w.request.DryRun {
 		next, result.Warnings = w.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)

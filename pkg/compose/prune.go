@@ -24,7 +24,7 @@ func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan
 		return nil, err
 	}
 	stale := engine.Stale(plan, composition.Resources)
-	if len(stale) == 0 {
+	if len(stale) == 0 || composition.Hold != "" {
 		return &Result{Instance: request.Instance.DeepCopy(), Plan: plan}, nil
 	}
 	ctx = Enter(ctx, PhaseDelete)
@@ -50,7 +50,7 @@ func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan
 	if err != nil {
 		return nil, err
 	}
-	result := &Result{Instance: recorded, Plan: plan, Err: failure}
+	result := &Result{Instance: recorded, Plan: plan, Left: r.spared, Err: failure}
 	if failure != nil {
 		result.Warnings = []string{failure.Error()}
 	}
@@ -152,7 +152,7 @@ func recordComposition(ctx context.Context, statuses StatusWriter, stored *unstr
 	}
 	recorded, err := statuses.Record(ctx, stored, next)
 	if err != nil {
-		return nil, fmt.Errorf("recording which children are to be deleted: %w", err)
+		return nil, fmt.Errorf("recording the inventory: %w", err)
 	}
 	return recorded, nil
 }

@@ -128,6 +128,7 @@ func (w *work) recordRead(r reading) {
 	case r.err == nil:
 		state.foreign = r.object
 	case plane.IsGone(r.err):
+		noteLoss(row)
 		w.forgetUID(r.key)
 	default:
 		state.err = r.err

@@ -41,7 +41,7 @@ func (c *Composer) wrote(ctx context.Context, request Request, a attempt, live *
 	case live == nil:
 		c.changed(ctx, request, a.node, a.child.Key, created)
 		if existedBefore(request.Instance, a) {
-			c.record(request, events.Event{Reason: v1alpha1.ReasonRecreated, Message: about + " was deleted, and krop has created it again"})
+			c.record(request, events.Event{Warning: a.row.LostUID != "", Reason: v1alpha1.ReasonRecreated, Message: about + " was deleted, and krop has created it again"})
 		}
 	case a.child.Observed == nil:
 		c.changed(ctx, request, a.node, a.child.Key, adopted)

@@ -31,6 +31,8 @@ func (l lookup) finding() finding {
 // plan makes a plan whose children can be written as they are.
 func (w *work) plan(ctx context.Context) *engine.Plan {
 	plan := w.readAndPlan(ctx)
+	w.request.Program.ReviewData(w.request.Instance, w.rows, w.observed)
+	w.attributeToDependencies(plan)
 	w.keepPlannedContainers(plan)
 	w.setOwners(plan)
 	w.setMarks(plan)

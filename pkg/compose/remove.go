@@ -22,11 +22,13 @@ type remover struct {
 	request  Request
 	// facts returns what the rule needs to know of a child.
 	facts func(v1alpha1.ComposedResource) deletion.Facts
+	// spared are the children that inOrder has taken out of the inventory, and has left as they are.
+	spared []v1alpha1.ComposedResource
 }
 
 // removerOfAll is for a cause that makes no difference between children with and without data.
-func (c *Composer) removerOfAll(request Request, cause v1alpha1.Cause) remover {
-	return remover{composer: c, request: request, facts: func(row v1alpha1.ComposedResource) deletion.Facts {
+func (c *Composer) removerOfAll(request Request, cause v1alpha1.Cause) *remover {
+	return &remover{composer: c, request: request, facts: func(row v1alpha1.ComposedResource) deletion.Facts {
 		return deletion.Facts{Cause: cause, Policy: row.DeletionPolicy}
 	}}
 }
@@ -36,6 +38,8 @@ type removal struct {
 	row v1alpha1.ComposedResource
 	// gone is set once the child is known not to exist, or not to be the instance's.
 	gone bool
+	// spared says that it is only gone from the inventory.
+	spared bool
 	// message says what it waits for, if it isn't gone.
 	message string
 	err     error
@@ -43,7 +47,7 @@ type removal struct {
 
 // inOrder deletes children so that none is deleted before what depends on it. next chooses those that may be deleted now.
 // It returns what is left of rows, which may have more than the children that are to go, and all errors.
-func (r remover) inOrder(ctx context.Context, rows, going []v1alpha1.ComposedResource, next func([]v1alpha1.ComposedResource) []v1alpha1.ComposedResource) (left []v1alpha1.ComposedResource, err error) {
+func (r *remover) inOrder(ctx context.Context, rows, going []v1alpha1.ComposedResource, next func([]v1alpha1.ComposedResource) []v1alpha1.ComposedResource) (left []v1alpha1.ComposedResource, err error) {
 	tried := map[v1alpha1.ObjectKey]bool{}
 	var failures []error
 	for {
@@ -56,6 +60,9 @@ func (r remover) inOrder(ctx context.Context, rows, going []v1alpha1.ComposedRes
 		for _, removal := range removals {
 			tried[removal.row.Key()] = true
 			failures = append(failures, removal.err)
+			if removal.spared {
+				r.spared = append(r.spared, removal.row)
+			}
 		}
 	}
 }
@@ -127,12 +134,20 @@ func (r remover) remove(ctx context.Context, row v1alpha1.ComposedResource) remo
 		found.live, err = EndRun(ctx, found.at, found.child.GVR, found.live)
 	}
 	switch live := found.live; {
-	case live == nil:
+	case live == nil, isReleased(live):
+	case r.leaves(row, live):
+		row.UID = live.GetUID()
+		return removal{row: row, gone: true, spared: true}
 	case deletion.Decide(r.facts(row)).Verdict == deletion.Release:
 		err = r.release(ctx, row, found)
 	case isTerminating(live):
 		return r.waitsFor(row, live)
 	default:
+		if stays, err := r.considerNeighbours(ctx, row, found); err != nil {
+			return r.failed(ctx, row, err)
+		} else if stays {
+			break
+		}
 		gone, failure := r.delete(ctx, row, found, metav1.Preconditions{UID: new(live.GetUID())})
 		if failure != nil && !apierrors.IsNotFound(failure) {
 			return r.failed(ctx, row, failure)
@@ -165,7 +180,7 @@ func (r remover) delete(ctx context.Context, row v1alpha1.ComposedResource, foun
 // deleteUnread deletes a child if it hasn't changed since it was last seen, and says whether it is gone. If it isn't, for whatever
 // reason, the child has to be read.
 func (r remover) deleteUnread(ctx context.Context, row v1alpha1.ComposedResource) bool {
-	if r.request.Version == nil || row.UID == "" {
+	if r.request.Version == nil || row.UID == "" || r.request.Outdated || engine.IsContainer(row.Key()) || row.Key().GroupResource == deletion.StatefulSets {
 		return false
 	}
 	version := r.request.Version(row.UID)
@@ -178,8 +193,14 @@ func (r remover) deleteUnread(ctx context.Context, row v1alpha1.ComposedResource
 }
 
 func (r remover) release(ctx context.Context, row v1alpha1.ComposedResource, found located) error {
-	uid := r.request.Instance.GetUID()
-	kept := engine.Released(found.live, r.request.instanceKey(), uid, row.DeletionPolicy)
+	if err := r.composer.Neighbours.RecordRelease(ctx, r.request.childAt(row.Key())); err != nil {
+		return err
+	}
+	uid, counter := r.request.Instance.GetUID(), deletion.CounterOf(r.request.Instance)
+	if isTerminating(r.request.Instance) { // its last change
+		counter++
+	}
+	kept := engine.Released(r.request.withCounter(found.live, nil, counter), r.request.instanceKey(), uid, row.DeletionPolicy)
 	_, err := found.at.Update(ctx, found.child.GVR, kept, plane.WriteOptions{FieldManager: engine.FieldManager(uid)})
 	if err == nil {
 		r.composer.changed(ctx, r.request, nodeOf(row), row.Key(), released)

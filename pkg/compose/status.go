@@ -63,6 +63,7 @@ func (w *work) intended(plan *engine.Plan, rows []v1alpha1.ComposedResource) sta
 func (w *work) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource) v1alpha1.Composition {
 	return v1alpha1.Composition{
 		GraphRevision: w.request.Program.Revision, Previous: w.request.Previous, Rejected: w.request.Rejected, Host: plan.Host,
+		Counter: w.counter, NamespaceUID: deletion.NamespaceOf(w.request.Instance),
 		ObservedGeneration: w.request.Instance.GetGeneration(), Resources: rows, References: plan.ComposedReferences(),
 	}
 }
@@ -76,8 +77,7 @@ func (c *Composer) evaluated(request Request, plan *engine.Plan, composition v1a
 		s.health = c.summarize(request, plan, composition.Resources, fmt.Errorf("conditions: %w", err))
 		s.stalled = isLasting(request, finding{err: err})
 	}
-	s.health.Conditions = append(s.health.Conditions, request.responsive(s)...)
-	s.health.Conditions = append(s.health.Conditions, secretShared(plan, s.author)...)
+	s.health.Conditions = slices.Concat(s.health.Conditions, request.responsive(s), secretShared(plan, s.author), dataRecreated(s))
 	return s
 }
 
@@ -148,6 +148,7 @@ func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
 		}
 		w.describeAwaited(plan, &rows[i])
 	}
+	w.request.acknowledgeLosses(rows)
 	rows = keepMessages(rows, w.stored)
 	failed := map[string]v1alpha1.ComposedResource{}
 	for _, row := range rows {
@@ -336,7 +337,7 @@ func mergeConditions(instance *unstructured.Unstructured, s status) ([]metav1.Co
 	for _, old := range known {
 		switch {
 		case isGiven(old.Type), old.Type == had.Type:
-		case isThrottling(old):
+		case isThrottling(old), s.evaluated && isDataRecreated(old):
 		case !s.evaluated:
 			others = append(others, old)
 		case s.unknown != nil:

@@ -95,8 +95,11 @@ func isWrittenFor(object *unstructured.Unstructured, instance types.UID) bool {
 }
 
 // inTheWay is the error for an object that the instance may not take.
-func (w *work) inTheWay(a attempt) *existsError {
+func (w *work) inTheWay(a attempt) error {
 	exists := &existsError{object: a.foreign, policy: a.node.ConflictPolicy}
+	if err := w.checkNamespace(a); err != nil && !exists.isRetained() {
+		return err
+	}
 	if controller := w.foreignController(a); controller != nil && w.isAvailable(a) {
 		exists.public = true // but for its controller, the instance would have the whole object
 		exists.remedy = fmt.Sprintf("it already exists and would be deleted with its controller %q: krop adopts it once that owner reference is removed",

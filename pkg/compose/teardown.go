@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -23,6 +24,7 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 		return false, nil, err
 	}
 	rows := named(composition.Resources)
+	request.Program.ReviewData(request.Instance, rows, nil)
 	switch {
 	case !slices.Contains(request.Instance.GetFinalizers(), v1alpha1.Finalizer):
 		rows = nil // krop took its finalizer off when the children were gone
@@ -37,16 +39,28 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 	}
 	keepContainers(rows, rows)
 	ctx = Enter(ctx, PhaseDelete)
-	left, failure := c.removerOfAll(request, v1alpha1.CauseInstanceDeleted).inOrder(ctx, rows, rows, engine.TeardownWave)
+	r := c.removerOfAll(request, v1alpha1.CauseInstanceDeleted)
+	if composition.Hold == "" {
+		if composition.Hold = r.holdAtTeardown(ctx, rows); composition.Hold != "" {
+			if request.Instance, err = recordComposition(ctx, statuses, request.Instance, composition); err != nil {
+				return false, nil, err
+			}
+		}
+	}
+	r.request.Outdated = request.Outdated || composition.Hold != ""
+	left, failure := r.inOrder(ctx, rows, rows, engine.TeardownWave)
 	if len(left)+len(v1alpha1.OthersFinalizers(request.Instance)) == 0 {
-		return true, &Result{Instance: request.Instance.DeepCopy()}, nil
+		return true, &Result{Instance: request.Instance.DeepCopy(), Left: r.spared}, nil
+	}
+	if len(r.spared) > 0 { // or else the next pass would delete them as unlisted children
+		composition.Hold = cmp.Or(composition.Hold, request.holdToken(composition.Counter))
 	}
 	composition.Resources = keepMessages(left, composition.Resources)
 	recorded, err := recordStatus(ctx, statuses, request.Instance, deletingStatus(request.Instance, composition, failure != nil))
 	if err != nil {
 		return false, nil, err
 	}
-	return len(left) == 0, &Result{Instance: recorded, Err: failure}, nil
+	return len(left) == 0, &Result{Instance: recorded, Left: r.spared, Err: failure}, nil
 }
 
 // MarkDeleting gives an instance whose deletion is about to be stored the status that goes with it. It asks no plane.

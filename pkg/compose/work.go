@@ -31,6 +31,8 @@ type work struct {
 	stored []v1alpha1.ComposedResource
 	// revision is the one that the instance had then.
 	revision int64
+	// counter is what children note when they are written. It is stored before that.
+	counter int64
 	// unstored says that rows must be stored before the next children are written.
 	unstored bool
 
@@ -78,13 +80,14 @@ func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*wo
 		return nil, err
 	}
 	w := &work{
-		composer: c, request: request, dryRun: dryRun, stored: composition.Resources, revision: composition.GraphRevision,
+		composer: c, request: request, dryRun: dryRun, stored: composition.Resources, revision: composition.GraphRevision, counter: composition.Counter,
 		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{},
 		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, secrets: map[secretUse]secretCheck{},
 	}
 	if !w.movesRevision() {
 		request.Program.CompleteRows(composition.Resources)
 	}
+	c.noteOccupied(ctx, request, composition.Resources)
 	w.setInventory(composition.Resources)
 	isChild := func(node engine.Node) bool { return node.Target == v1alpha1.TargetConsumer && !node.External }
 	if c.consumers != nil && slices.ContainsFunc(request.Program.Nodes, isChild) {
@@ -274,7 +277,7 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 		live = a.foreign
 	}
 	planned := a
-	a.child.Object = engine.WithData(a.withCreation(live))
+	a.child.Object = w.request.withCounter(engine.WithData(a.withCreation(live)), live, w.counter)
 	switch a.child.Object = a.withRunFinalizer(live); {
 	case live == nil:
 		a = w.withGenerated(a, nil)
@@ -353,7 +356,8 @@ func (w *work) setOwners(plan *engine.Plan) {
 			continue
 		}
 		for _, child := range node.Children {
-			switch {
+			switch row := w.row(child.Key); {
+			case row != nil && row.Occupied:
 			case w.unbound == nil:
 				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), w.owners...))
 			case child.Observed == nil:

@@ -11,6 +11,8 @@ var dataKinds = map[schema.GroupResource]bool{
 	{Resource: "persistentvolumeclaims"}:      true,
 	{Resource: "persistentvolumes"}:           true,
 	{Group: "apps", Resource: "statefulsets"}: true,
+	namespaces:  true, // others' objects go with these two
+	definitions: true,
 }
 
 // HoldsData says whether a node's children hold data that is lost if they are deleted: what the author says or, if nothing is
@@ -23,7 +25,7 @@ func DataMarkOf(node *Node) v1alpha1.DataMark {
 	switch {
 	case node.External, node.Data != nil && !*node.Data:
 		return v1alpha1.DataNone
-	case node.Data != nil, dataKinds[node.GVR.GroupResource()]:
+	case node.Data != nil, node.Stateful, dataKinds[node.GVR.GroupResource()]:
 		return v1alpha1.DataHeld
 	case node.Origin.Name != "":
 		return v1alpha1.DataAssumed

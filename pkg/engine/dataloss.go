@@ -40,7 +40,7 @@ const (
 	RiskReplaced
 )
 
-// DataAtRisk returns the resources that hold data and whose objects an edit may delete or replace: which objects there are, or how
+// DataAtRisk returns the resources that may hold data and whose objects an edit may delete or replace: which objects there are, or how
 // they are named, may depend on something that the edit changes. Whether an instance loses data can only be told by planning it.
 func DataAtRisk(before, after Edition) map[v1alpha1.NodeID]bool {
 	atRisk := map[v1alpha1.NodeID]bool{}
@@ -59,7 +59,7 @@ func Risks(before, after Edition) map[v1alpha1.NodeID]Risk {
 	for i := range before.Nodes {
 		node := &before.Nodes[i]
 		next := after.node(node.ID)
-		if node.External || !HoldsData(node) && (next == nil || !HoldsData(next)) {
+		if node.External || !HoldsData(node) && !node.mayShowData() && (next == nil || !HoldsData(next)) {
 			continue
 		}
 		risk := RiskReplaced
@@ -190,7 +190,7 @@ func sameDefault(was, is *apiextensionsv1.JSONSchemaProps) bool {
 // rows and the programs say which resources hold data.
 func DataOf(rows []v1alpha1.ComposedResource, programs ...*Program) []v1alpha1.ComposedResource {
 	return slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool {
-		holds := row.HoldsData == v1alpha1.DataHeld || slices.ContainsFunc(programs, func(program *Program) bool {
+		holds := row.HoldsData == v1alpha1.DataHeld && row.DataBasis != v1alpha1.DataPresumed || slices.ContainsFunc(programs, func(program *Program) bool {
 			node := program.node(v1alpha1.NodeID(row.ID))
 			return node != nil && node.GVR.GroupResource() == row.Key().GroupResource && HoldsData(node)
 		})

@@ -23,7 +23,7 @@ func (p *Program) DataPolicies() []v1alpha1.DeletionPolicy {
 
 // MayKeep says whether a node's children may be ones that stay when their instance is deleted.
 func (p *Program) MayKeep(node *Node) bool {
-	return node.DeletionPolicy.Keeps() || HoldsData(node) && slices.ContainsFunc(p.DataPolicies(), v1alpha1.DeletionPolicy.Keeps)
+	return node.DeletionPolicy.Keeps() || (HoldsData(node) || node.mayShowData()) && slices.ContainsFunc(p.DataPolicies(), v1alpha1.DeletionPolicy.Keeps)
 }
 
 // deletionPolicy is what happens to a node's children when the instance no longer needs them. What an instance has chosen counts even if
@@ -95,11 +95,15 @@ func (p *Program) ChooseDataPolicy(instance *unstructured.Unstructured) error {
 	if err != nil || len(composition.Resources) == 0 {
 		return err
 	}
+	p.ReviewData(instance, composition.Resources, nil)
 	kept := keptContainers{}
 	for i := range composition.Resources {
 		row := &composition.Resources[i]
 		if node := p.node(v1alpha1.NodeID(row.ID)); node != nil && row.Key().GroupResource == node.GVR.GroupResource() {
 			row.DeletionPolicy = p.deletionPolicy(node, instance)
+			if row.HoldsData == v1alpha1.DataHeld && !row.DeletionPolicy.Keeps() { // the row may know more than the node
+				row.DeletionPolicy = p.DataPolicyOf(instance)
+			}
 		} else if row.HoldsData != v1alpha1.DataNone && !row.DeletionPolicy.Keeps() { // an orphan of an earlier revision
 			row.DeletionPolicy = p.DataPolicyOf(instance)
 		}

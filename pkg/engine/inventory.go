@@ -61,7 +61,7 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 		row := p.childRow(node, child)
 		before := known[child.Key]
 		row.UID, row.Creation, row.HoldsReleased = before.UID, before.Creation, before.HoldsReleased
-		row.Nested, row.RequestedHash = before.Nested, before.RequestedHash
+		row.Nested, row.RequestedHash, row.LostUID, row.Occupied = before.Nested, before.RequestedHash, before.LostUID, before.Occupied
 		if child.Observed == nil {
 			row.Message = notWritten(row)
 		} else {
@@ -80,7 +80,8 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 // childRow is what is known of the child's node, with the child's name.
 func (p *Plan) childRow(node *NodePlan, child Child) v1alpha1.ComposedResource {
 	row := p.row(node)
-	row.Namespace, row.Name, row.HoldsData = child.Key.Namespace, child.Key.Name, DataMarkOf(node.Node)
+	data := node.DataFound()
+	row.Namespace, row.Name, row.HoldsData, row.DataBasis = child.Key.Namespace, child.Key.Name, data.Mark, data.Basis
 	row.ProducedKey = child.ProducedKey
 	return row
 }

@@ -75,6 +75,11 @@ func Unmarked(object *unstructured.Unstructured, instanceUID types.UID) *unstruc
 func Released(child *unstructured.Unstructured, instance v1alpha1.InstanceKey, instanceUID types.UID, policy v1alpha1.DeletionPolicy) *unstructured.Unstructured {
 	released := Unmarked(child, instanceUID)
 	v1alpha1.Annotate(released, v1alpha1.AnnotationReleasedBy, instance.String())
+	for _, key := range []string{v1alpha1.AnnotationCounter, v1alpha1.AnnotationNamespaceUID} {
+		if value, has := child.GetAnnotations()[key]; has {
+			v1alpha1.Annotate(released, key, value)
+		}
+	}
 	if policy == v1alpha1.DeletionRetain {
 		v1alpha1.Annotate(released, v1alpha1.AnnotationRetained, "true")
 	}
@@ -152,5 +157,6 @@ func MarkKeys() []string {
 		v1alpha1.AnnotationDesiredHash, v1alpha1.AnnotationDepth, v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained,
 		v1alpha1.AnnotationInstance, v1alpha1.AnnotationHoldsData, v1alpha1.AnnotationInstanceProtected, v1alpha1.AnnotationDeletionPolicy,
 		v1alpha1.AnnotationBindings, v1alpha1.AnnotationCause, v1alpha1.AnnotationCreation,
+		v1alpha1.AnnotationDataBasis, v1alpha1.AnnotationCounter, v1alpha1.AnnotationNamespaceUID,
 	}
 }

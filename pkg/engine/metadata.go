@@ -55,7 +55,8 @@ func (p *planner) keepsOwner(node *NodePlan, child v1alpha1.ObjectKey, owner met
 	case found.GetName() != owner.Name || found.GetKind() != owner.Kind:
 		return false, fmt.Errorf("an owner reference has the UID of resource %q, but not its kind and name: use ${%s.metadata.name}", from.ID, from.ID)
 	default:
-		return node.MayBeOwnedBy(from.Node), nil
+		// A child that is replaced when it changes must not change for a finalizer.
+		return node.MayBeOwnedBy(from.Node) && (node.UpdatePolicy.Replaces() || !p.showsData(node.Node, child)), nil
 	}
 }
 

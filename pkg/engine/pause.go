@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -33,6 +34,15 @@ func SummarizePaused(instance *unstructured.Unstructured, why string) Health {
 // SummarizeOrphaned describes an instance that krop leaves as it is until what is absent comes back.
 func SummarizeOrphaned(instance *unstructured.Unstructured, cause v1alpha1.Cause) Health {
 	why := fmt.Sprintf("kept as an orphan (%s)", cause)
+	if cause == v1alpha1.CauseNamespaceReplaced {
+		message := why + ": it belongs to an earlier namespace of this name. To take it back, set the annotation " + v1alpha1.AnnotationTakeBack +
+			" to the UID of the present namespace"
+		health := summarizeLeft(instance, v1alpha1.ReasonOrphaned, why, message)
+		// The new namespace's users can apply the same instance without changing it, and must not take it for theirs.
+		health.Summary = v1alpha1.SummaryError
+		health.Conditions = slices.Insert(health.Conditions, 0, Condition{v1alpha1.ConditionReady, conditionFalse, v1alpha1.ReasonOrphaned, message})
+		return health
+	}
 	return summarizeLeft(instance, v1alpha1.ReasonOrphaned, why, why+": krop continues if what is missing comes back")
 }
 

@@ -79,6 +79,9 @@ type NodePlan struct {
 	Err *ExpressionError
 	// Ready is set when all children are observed and every readyWhen holds.
 	Ready bool
+
+	// data is set if the objects or the instance say more than the blueprint.
+	data DataFinding
 }
 
 // Child is one object that should exist.

@@ -75,6 +75,7 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 		planner.production.finish()
 	}
 	planner.listGuarded()
+	planner.findData()
 	plan.keepNamespaces()
 	plan.Status, plan.StatusWaiting, plan.StatusError = plan.evaluation.Status()
 	return plan, planner.production

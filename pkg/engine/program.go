@@ -92,6 +92,8 @@ type Node struct {
 	// Data is what the author says about HoldsData; nil if nothing.
 	Data   *bool
 	Naming v1alpha1.Naming
+	// Stateful says that the kind is a custom one whose definition has a sign of state.
+	Stateful bool
 	// Isolated says that the node's objects are in isolated namespaces of the consumer, or are such namespaces.
 	Isolated bool
 	// Namespace is that of the template, if it has no expression.

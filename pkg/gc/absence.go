@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -16,25 +14,17 @@ import (
 	"go.opendefense.cloud/krop/internal/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 // This file finds out whether what an instance depends on is still there: its provider, its binding and its namespace.
-
-const (
-	// namespaceMemory is how long a namespace is taken to exist, so that it is read once for all of its instances at a start.
-	namespaceMemory = 30 * time.Second
-	// maxNamespaces bounds that memory, at some 200 bytes each.
-	maxNamespaces = 4096
-)
 
 // cause says why the instance is no longer wanted; empty if it is. known is false for an orphan of which it can't be told now whether
 // it still is one.
 func (r *reconciler) cause(ctx context.Context, instance *unstructured.Unstructured) (cause v1alpha1.Cause, known bool) {
 	ledger, binding := r.controller.config.Orphans, r.kind.index.bindingOf(instance.GetUID())
 	record := ledger.Get(r.orphanID(instance))
-	lackedNamespace := record != nil && record.Spec.Cause == v1alpha1.CauseNamespaceAbsent
+	lackedNamespace := record != nil && (record.Spec.Cause == v1alpha1.CauseNamespaceAbsent || record.Spec.Cause == v1alpha1.CauseNamespaceReplaced)
 	switch {
 	case r.kind.abandoned.Load():
 		return v1alpha1.CauseProviderDeleted, true
@@ -46,38 +36,15 @@ func (r *reconciler) cause(ctx context.Context, instance *unstructured.Unstructu
 		return "", true
 	case record != nil && isAboutBinding(record.Spec.Cause) && !binding.known:
 		return "", false
-	case !lackedNamespace && !r.background: // events are answered first
+	case !lackedNamespace && !r.background && r.knowsNamespace(instance): // events are answered first
 		return "", true
 	}
-	cause, err := r.checkNamespace(ctx)
+	cause, err := r.checkNamespace(ctx, instance)
 	return cause, err == nil || !lackedNamespace
 }
 
 func (r *reconciler) orphanID(instance *unstructured.Unstructured) orphan.ID {
 	return orphan.ID{Export: r.key.Export, UID: instance.GetUID()}
-}
-
-// checkNamespace finds a namespace that went while kcp could not ask krop to delete what is in it.
-func (r *reconciler) checkNamespace(ctx context.Context) (v1alpha1.Cause, error) {
-	key := v1alpha1.InstanceKey{Export: r.key.Export, Cluster: r.key.Cluster, Name: r.key.Namespace}
-	if _, exists := r.controller.namespaces.Get(key); exists || key.Name == "" || !r.controller.config.CheckNamespaces {
-		return "", nil
-	}
-	at, err := r.controller.config.Planes.For(ctx, v1alpha1.TargetConsumer, key.Export, key.Cluster)
-	if err != nil {
-		return "", err
-	}
-	namespace, _, err := at.Find(ctx, plane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}, Kind: "Namespace", Name: key.Name})
-	switch {
-	case plane.IsGone(err):
-		return v1alpha1.CauseNamespaceAbsent, nil
-	case err != nil:
-		return "", err
-	case namespace.GetDeletionTimestamp() != nil:
-		return v1alpha1.CauseNamespaceDeleted, nil
-	}
-	r.controller.namespaces.Add(key, struct{}{}, namespaceMemory)
-	return "", nil
 }
 
 // review returns the facts about an instance that is no longer wanted, and records it if it is an orphan.
@@ -123,7 +90,7 @@ func orphanInstance(key v1alpha1.InstanceKey, uid types.UID) *v1alpha1.OrphanIns
 
 // retire does what the rule says for an instance that is no longer wanted.
 func (r *reconciler) retire(ctx context.Context, instance *unstructured.Unstructured) (result, error) {
-	facts, err := r.review(ctx, instance)
+	instance, facts, err := r.reviewWithData(ctx, instance)
 	if err != nil {
 		return "", err
 	}

@@ -116,6 +116,9 @@ func (l *InstanceController) addCandidate(found candidate) {
 // checkChild is called with each event of a child. It may be an orphan if its instance doesn't list it.
 func (k *servedKind) checkChild(of planeResource, event watch.EventType, child metav1.Object) {
 	found := k.candidateOf(of, child)
+	if event == watch.Added {
+		k.controller.neighbours.checkClaimsOf(found)
+	}
 	if record := k.controller.config.Orphans.Get(found.id()); record != nil {
 		k.controller.addCandidate(candidateOfRecord(record.Spec))
 	}

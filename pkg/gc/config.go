@@ -94,6 +94,8 @@ type InstanceConfig struct {
 	StepTimeout func(v1alpha1.ExportKey) time.Duration
 	// IsLoading says whether the blueprint of an export is stored and not served, so that its instances are not known. May be nil.
 	IsLoading func(v1alpha1.ExportKey) bool
+	// HasLoaded says whether all stored blueprints have been loaded once. Until then, no container is deleted. May be nil.
+	HasLoaded func() bool
 	// Uses returns who uses an instance, which goes after its users. May be nil: then nobody does.
 	Uses registry.Uses
 	// Index says which kinds a workspace has instances of. If it is nil, all kinds are searched.
@@ -142,6 +144,9 @@ func (c InstanceConfig) withDefaults() InstanceConfig {
 	}
 	if c.StepTimeout == nil {
 		c.StepTimeout = func(v1alpha1.ExportKey) time.Duration { return 0 }
+	}
+	if c.HasLoaded == nil {
+		c.HasLoaded = func() bool { return true }
 	}
 	if c.IsLoading == nil {
 		c.IsLoading = func(v1alpha1.ExportKey) bool { return false }

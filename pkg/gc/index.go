@@ -45,6 +45,8 @@ type indexed struct {
 	binding  bindingState
 	// children are hashes of the children in the inventory, sorted.
 	children []uint64
+	// namespaceChecked says that this process has compared the instance with its namespace.
+	namespaceChecked bool
 	// keepsOrphans says that some of them are orphans, whose marks only a pass updates.
 	keepsOrphans bool
 	// references are the objects that the instance refers to, without owning them.

@@ -31,8 +31,10 @@ type InstanceController struct {
 	bindingCheck       *task
 	sweep              *task
 	candidates         *candidates
-	// namespaces were seen to exist a moment ago.
+	// namespaces has the UIDs of those that were seen a moment ago.
 	namespaces *cache.LRUExpireCache
+	neighbours *neighbours
+	began      time.Time
 
 	mutex   sync.Mutex
 	kinds   map[v1alpha1.ExportKey]*servedKind
@@ -59,6 +61,7 @@ func NewInstanceController(config InstanceConfig) *InstanceController {
 		namespaces:   cache.NewLRUExpireCache(maxNamespaces),
 		kinds:        map[v1alpha1.ExportKey]*servedKind{},
 	}
+	l.neighbours, l.began = newNeighbours(l), time.Now()
 	l.config.Leases.Subscribe(l.gained)
 	l.config.Orphans.Subscribe(l.checkRecord)
 	return l

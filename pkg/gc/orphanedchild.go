@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -78,11 +79,19 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 	if facts.UserWritable && !s.mayReport(o.candidate) {
 		return 0, nil
 	}
+	if engine.IsContainer(o.key()) && !facts.NotEmpty {
+		if facts.NotEmpty, err = s.neighbours.IsOccupied(ctx, o.child()); err != nil {
+			return 0, err
+		}
+	}
 	if facts, again, err = s.Orphans.Review(ctx, s.recordOf(o), facts, s.OrphanGracePeriod); err != nil {
 		return 0, err
 	}
 	switch decided := deletion.Decide(facts); decided.Verdict {
 	case deletion.Delete:
+		if err := s.neighbours.RecordClaims(ctx, o.child(), o.live); err != nil {
+			return 0, err
+		}
 		err = deletion.Run(facts, func() error {
 			_, err := o.at.Delete(ctx, o.found, metav1.Preconditions{UID: &o.uid, ResourceVersion: new(o.live.GetResourceVersion())})
 			return err
@@ -91,6 +100,9 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 			swept.Inc()
 		}
 	case deletion.Release:
+		if err := s.neighbours.RecordRelease(ctx, o.child()); err != nil {
+			return 0, err
+		}
 		released := engine.Released(o.live, o.instanceKey(), o.instance, facts.Policy)
 		_, err = o.at.Update(ctx, o.found.GVR, released, plane.WriteOptions{FieldManager: engine.FieldManager(o.instance)})
 	default:
@@ -119,10 +131,10 @@ func (s sweep) factsOf(o orphanedChild) deletion.Facts {
 	}
 	facts.UserWritable, facts.Copied, facts.OlderThanStorage = o.target == v1alpha1.TargetConsumer, deletion.IsCopy(o.live, o.instance), s.isOlderThanStorage(o.live)
 	if o.parent != nil {
-		facts.Cause, facts.InstancePaused = v1alpha1.CauseNotInInventory, v1alpha1.PausedBy(o.parent) != ""
+		facts.Cause, facts.InstancePaused = v1alpha1.CauseNotInInventory, v1alpha1.PausedBy(o.parent) != "" || deletion.IsHeld(o.parent)
 		facts.Protected = facts.Protected || deletion.IsProtected(o.parent)
 	}
-	if engine.IsNested(o.live) { // its own children may hold data
+	if facts.Data = s.dataOf(o); engine.IsNested(o.live) { // its own children may hold data
 		facts.Data = v1alpha1.DataHeld
 	}
 	return facts
@@ -152,18 +164,30 @@ func (s sweep) mayReport(c candidate) bool {
 	return len(reports) < maxReports
 }
 
-func (s sweep) recordOf(o orphanedChild) v1alpha1.OrphanSpec {
-	spec := orphan.Of(o.export, o.live.GetLabels()[v1alpha1.LabelBlueprint])
-	if s.kind != nil {
-		program, _ := s.kind.current()
-		spec.Blueprint = program.Blueprint
+// blueprintOf names the blueprint of a child. The kind may be nil: then only the label is known, which may be shortened.
+func (k *servedKind) blueprintOf(child metav1.Object) string {
+	if k == nil {
+		return child.GetLabels()[v1alpha1.LabelBlueprint]
 	}
+	program, _ := k.current()
+	return program.Blueprint
+}
+
+func (s sweep) recordOf(o orphanedChild) v1alpha1.OrphanSpec {
+	spec := orphan.Of(o.export, s.kind.blueprintOf(o.live))
 	spec.Instance = orphanInstance(o.instanceKey(), o.instance)
 	spec.Child = &v1alpha1.OrphanChild{
 		Target: o.target, Host: o.host, APIVersion: o.found.GVR.GroupVersion().String(), Kind: o.live.GetKind(), Resource: o.object.GVR.Resource,
 		Namespace: o.object.Namespace, Name: o.object.Name, UID: o.uid,
 	}
 	return spec
+}
+
+func (o orphanedChild) child() deletion.Child {
+	return deletion.Child{
+		ObjectKey: o.key(), Host: o.host, Instance: o.instanceKey(), InstanceUID: o.instance,
+		NamespaceUID: types.UID(o.live.GetAnnotations()[v1alpha1.AnnotationNamespaceUID]),
+	}
 }
 
 // instanceKey has no name if the instance is absent, and the child doesn't name it.

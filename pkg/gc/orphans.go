@@ -48,7 +48,7 @@ func (l *InstanceController) sweepOrphans(ctx context.Context) (done bool) {
 func (l *InstanceController) sweepExport(ctx context.Context, export v1alpha1.ExportKey, found []candidate) (first error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
-	s := sweep{InstanceConfig: &l.config, kind: l.kind(export)}
+	s := sweep{InstanceConfig: &l.config, kind: l.kind(export), neighbours: l.neighbours}
 	if s.kind != nil {
 		_, s.instances = s.kind.current()
 		s.stored = sync.OnceValues(func() (sets.Set[types.UID], error) { return s.instances.UIDs(ctx) })
@@ -73,6 +73,7 @@ func (l *InstanceController) sweepExport(ctx context.Context, export v1alpha1.Ex
 // sweep records, deletes and forgets the orphans among the children of one export.
 type sweep struct {
 	*InstanceConfig
+	neighbours *neighbours
 	// kind is nil if the export isn't served. Then orphans are only deleted by name.
 	kind      *servedKind
 	instances Instances
@@ -83,6 +84,9 @@ type sweep struct {
 
 // check does what the rule says for a candidate. again is the time until it has to be checked again; zero if an event will tell.
 func (s sweep) check(ctx context.Context, c candidate) (again time.Duration, err error) {
+	if record := s.Orphans.Get(c.id()); record != nil && record.Spec.Cause == v1alpha1.CauseStatefulSetDeleted {
+		return s.checkClaim(ctx, record.Spec)
+	}
 	if s.kind == nil && s.IsLoading(c.export) {
 		return sweepRetry, nil
 	}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -34,6 +35,8 @@ type reconciler struct {
 	background bool
 	// unwanted says why nothing wants the instance any more; empty if it is wanted.
 	unwanted v1alpha1.Cause
+	// namespace is the UID of the instance's namespace, if the pass has checked that.
+	namespace types.UID
 	// providerLost says that krop no longer waits for the provider's workspace.
 	providerLost bool
 	// seen are the children as the pass has read them to try another revision.
@@ -66,7 +69,7 @@ const tracer = "go.opendefense.cloud/krop"
 // the instance meanwhile.
 func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	// Read the instance from etcd.
-	r.seen, r.providerLost = nil, false
+	r.seen, r.providerLost, r.namespace = nil, false, ""
 	instance, err := r.instances.Get(ctx, r.key)
 	if apierrors.IsNotFound(err) {
 		r.kind.forgetKey(r.key)
@@ -89,6 +92,9 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		return r.retire(ctx, instance)
 	}
 	if instance.GetDeletionTimestamp() == nil {
+		if instance, err = r.recordNamespace(ctx, instance); err != nil {
+			return "", err
+		}
 		if err := r.controller.config.Orphans.Forget(ctx, r.orphanID(instance)); err != nil {
 			return "", err
 		}
@@ -135,14 +141,18 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	}
 	r.kind.put(pruned.Instance)
 	left := composition(pruned.Instance)
+	r.checkLeft(pruned)
 	r.kind.checkChildrenOf(pruned.Instance, left.Resources)
 
 	// Ignore the events of what was written or read just now. What has to be tried again waits for the backoff.
 	r.controller.observed.add(r.key, versionOf(pruned.Instance))
+	if deletion.IsHeld(instance) && left.Hold == "" { // a rollout may have passed it
+		r.controller.enqueue(r.key, resync)
+	}
 	if err := errors.Join(applied.Err, pruned.Err, retry); err != nil {
 		return "", err
 	}
-	if hasDeleting(left) {
+	if hasDeleting(left) && left.Hold == "" {
 		return resultWaiting, nil
 	}
 	return resultSynced, nil
@@ -275,7 +285,7 @@ func (r *reconciler) request(instance *unstructured.Unstructured) compose.Reques
 		}
 	}
 	return compose.Request{
-		Unlisted: unlisted, Throttled: r.throttled, Remembered: r.remembered, YieldsUntil: r.yieldsUntil,
+		Unlisted: unlisted, Outdated: r.isOfEarlierNamespace(instance), Throttled: r.throttled, Remembered: r.remembered, YieldsUntil: r.yieldsUntil,
 		Program: r.Program, Unaccepted: r.Unaccepted, Previous: r.Previous, Rejected: r.Rejected, Consumer: r.key.Cluster, Instance: instance, Stored: true,
 		Seen: r.seen, Version: func(child types.UID) string { return r.controller.observed.versionOf(r.key, child) },
 		Reads: func(references []engine.Reference) {

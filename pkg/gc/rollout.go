@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -43,6 +44,10 @@ func (r *reconciler) tryRevision(ctx context.Context, instance *unstructured.Uns
 	trying, cancel := context.WithTimeout(ctx, tryTimeout)
 	defer cancel()
 	tried, rejected := r.controller.config.Composer.Preflight(trying, r.request(instance))
+	if rejected == nil && deletion.IsHeld(tried.Instance) { // it only gets a revision that its children have already
+		r.Choice = kept
+		return nil, nil
+	}
 	if rejected == nil {
 		r.seen = tried.Seen
 		r.renewPrevious(trying, kept, instance)

@@ -78,6 +78,7 @@ func (k *servedKind) stop() {
 	k.index.close()
 	k.controller.config.Owners.Listed(k.export, false)
 	for uid, key := range k.index.all() {
+		k.controller.neighbours.forget(uid)
 		k.controller.config.Owners.Forget(key.Cluster, uid)
 	}
 }
@@ -162,6 +163,7 @@ func (k *servedKind) instanceDeleted(instance *unstructured.Unstructured) {
 
 func (k *servedKind) put(instance *unstructured.Unstructured) v1alpha1.InstanceKey {
 	key, usageChanged, progressed := k.index.put(instance)
+	k.controller.neighbours.put(key, instance)
 	k.changed(usageChanged, progressed, progressOf(instance))
 	return key
 }
@@ -170,6 +172,7 @@ func (k *servedKind) forget(uid types.UID) {
 	key, _ := k.index.find(uid)
 	k.controller.config.Owners.Forget(key.Cluster, uid)
 	k.controller.remembered.forget(key)
+	k.controller.neighbours.forget(uid)
 	wasUnbound := k.index.isUnbound(uid)
 	k.changed(k.index.remove(uid), true, progress{})
 	if wasUnbound && !k.index.hasInstancesIn(key.Cluster) {

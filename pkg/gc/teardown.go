@@ -36,15 +36,16 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 			return "", err
 		}
 	}
-	if err := r.deleteUnlisted(ctx, instance); err != nil {
-		return "", err
-	}
 	r.Choice = registry.Choice{Program: r.programs.Current()} // its own revision isn't needed for this
 	done, torn, err := r.controller.config.Composer.Teardown(ctx, r.request(instance), r.instances)
 	if err != nil {
 		return "", err
 	}
 	r.controller.observed.add(r.key, versionOf(torn.Instance))
+	defer r.checkLeft(torn) // when the instance is gone, or no longer lists them
+	if err := r.deleteUnlisted(ctx, torn.Instance); err != nil {
+		return "", err
+	}
 	if !done {
 		r.kind.put(torn.Instance)
 		return resultWaiting, torn.Err
@@ -61,6 +62,9 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 // deleteUnlisted asks the sweep to delete the instance's children that its inventory lacks since a restore. Protected ones only
 // go if a user has deleted the instance, and data only if its policy lets it.
 func (r *reconciler) deleteUnlisted(ctx context.Context, instance *unstructured.Unstructured) error {
+	if deletion.IsHeld(instance) || r.isOfEarlierNamespace(instance) {
+		return nil
+	}
 	ledger, keepsData := r.controller.config.Orphans, r.programs.Current().DataPolicyOf(instance).Keeps()
 	for _, child := range ledger.ChildrenOf(instance.GetUID()) {
 		if !orphan.IsUnlisted(child) || child.Kept == v1alpha1.KeptProtected && r.unwanted != "" || child.Kept != "" && keepsData {
@@ -81,6 +85,13 @@ func (r *reconciler) dropUnreachable(ctx context.Context, instance *unstructured
 	if !slices.ContainsFunc(left.Resources, isUnreachable) {
 		return instance, nil
 	}
+	for _, row := range left.Resources {
+		if row.Name != "" && isUnreachable(row) && row.DeletionPolicy.Keeps() {
+			if err := r.controller.neighbours.RecordRelease(ctx, childOf(r.key, instance, row.Key())); err != nil {
+				return nil, err
+			}
+		}
+	}
 	left.Resources = slices.DeleteFunc(left.Resources, isUnreachable)
 	reachable := instance.DeepCopy()
 	if err := engine.SetComposition(reachable, left); err != nil {
@@ -98,7 +109,7 @@ func (r *reconciler) dropUnreachable(ctx context.Context, instance *unstructured
 // deleted.
 func (r *reconciler) deleteNested(ctx context.Context, instance *unstructured.Unstructured) (left bool, err error) {
 	for _, row := range inventory(instance) {
-		if row.Target != v1alpha1.TargetConsumer || row.Name == "" || row.DeletionPolicy.Keeps() {
+		if row.Target != v1alpha1.TargetConsumer || row.Name == "" || row.DeletionPolicy.Keeps() || deletion.IsHeld(instance) {
 			continue
 		}
 		exists, err := r.controller.deleteChild(ctx, r.key.Cluster, instance.GetUID(), row)

@@ -97,6 +97,14 @@ func (g *Graph) hasLostHost() bool {
 	return slices.ContainsFunc(g.Nodes, func(node Node) bool { return node.Reason == v1alpha1.ReasonHostGivenUp })
 }
 
+// adviseHold names the safe way first.
+func adviseHold(instance Instance) *Advice {
+	return &Advice{
+		Text:    "Apply the latest version of the instance, and ask the provider to do so with the blueprint. Only if you want the older state back, confirm it:",
+		Command: fmt.Sprintf("kubectl annotate --overwrite %s%s %s=%s", word(instance.reference()), in(instance.Namespace), v1alpha1.AnnotationConfirmRestore, word(instance.Hold)),
+	}
+}
+
 // adviseResume says how to end a pause.
 func adviseResume(instance Instance) *Advice {
 	annotation := pausedBy.FindStringSubmatch(instance.Message)

@@ -102,6 +102,12 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 		if condition.Type == v1alpha1.ConditionSynced && engine.IsPipelineReason(condition.Reason) {
 			out.PipelineReason = condition.Reason
 		}
+		if condition.Type == v1alpha1.ConditionDataRecreated && condition.Reason == v1alpha1.ReasonRecreated {
+			out.DataRecreated = condition.Message
+		}
+		if condition.Type == v1alpha1.ConditionReady && condition.Reason == v1alpha1.ReasonHeld {
+			out.Hold = status.Composition.Hold
+		}
 		if condition.Reason == v1alpha1.ReasonOrphaned {
 			out.Orphaned, out.Message = true, condition.Message
 			return out

@@ -45,6 +45,10 @@ type Instance struct {
 	Protected bool `json:"protected,omitempty"`
 	// Throttled is the message of krop's condition Responsive, which names the objects that keep changing.
 	Throttled string `json:"throttled,omitempty"`
+	// Hold is the value for the annotation confirm-restore, while the instance is older than its children.
+	Hold string `json:"hold,omitempty"`
+	// DataRecreated is the message of that condition.
+	DataRecreated string `json:"dataRecreated,omitempty"`
 	// PipelineReason is FunctionUnavailable or PipelineFailed while the pipeline has no usable answer.
 	PipelineReason string `json:"pipelineReason,omitempty"`
 	// Revision of the blueprint that the instance has; 0 if it has none yet.

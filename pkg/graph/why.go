@@ -52,6 +52,10 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 		out.Advice = adviseResume(g.Instance)
 		return out
 	}
+	if g.Instance.Hold != "" {
+		out.Path, out.Advice = append(out.Path, Step{Message: g.Instance.Message}), adviseHold(g.Instance)
+		return out
+	}
 	if g.Instance.Ready == metav1.ConditionTrue {
 		switch {
 		case strings.Contains(g.Instance.Message, newerRevision):
@@ -78,6 +82,10 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 	for owner, cause := g, &causes[0]; cause != nil; owner, cause = cause.Graph, cause.Graph.cause() {
 		out.Path = append(out.Path, cause.step())
 		out.Advice = commands.advise(g, owner, *cause)
+		if nested := cause.Graph; nested != nil && nested.Instance.Hold != "" {
+			out.Path, out.Advice = append(out.Path, Step{Message: nested.Instance.Message}), adviseHold(nested.Instance)
+			break
+		}
 	}
 	return out
 }
@@ -254,6 +262,9 @@ func (e *Explanation) Write(w io.Writer) error {
 		if e.Advice.Command != "" {
 			fmt.Fprintf(&b, "\n  %s\n", e.Advice.Command)
 		}
+	}
+	if e.Instance.DataRecreated != "" {
+		fmt.Fprintf(&b, "\nIt has the condition DataRecreated:\n\n  %s\n", e.Instance.DataRecreated)
 	}
 	if e.Instance.Throttled != "" {
 		fmt.Fprintf(&b, "\nIt has the condition Responsive=False, so its status and its children may be late:\n\n  %s\n", e.Instance.Throttled)

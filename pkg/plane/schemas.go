@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,6 +27,8 @@ type ResourceType struct {
 	Namespaced bool
 	// Hash identifies all of the above: it is the same for the same content, also of different planes.
 	Hash string
+	// Managed says that the kind is in the category managed.
+	Managed bool
 }
 
 // UnknownKindError says that a plane doesn't serve a kind.
@@ -99,6 +102,7 @@ func (s *Schemas) Resolve(ctx context.Context, gvk schema.GroupVersionKind) (*Re
 		Schema:     resolved.schema,
 		GVR:        gvk.GroupVersion().WithResource(resource.Name),
 		Namespaced: resource.Namespaced,
+		Managed:    slices.Contains(resource.Categories, v1alpha1.CategoryManaged),
 		Hash:       fmt.Sprintf("%s/%t/%s", resource.Name, resource.Namespaced, resolved.hash),
 	}, nil
 }

@@ -26,7 +26,8 @@ func TestWhatGoesWhileKropIsDownIsOnlyAbsent(t *testing.T) {
 	homeless.awaitOrphans("a NamespaceAbsent Protected")
 	unbound.awaitChildren(before)
 	homeless.awaitChildren(inTeam)
-	homeless.kubectl(homeless.consumer, "create", "namespace", "team")
+	uid := homeless.kubectl(homeless.consumer, "create", "namespace", "team", "-o=jsonpath={.metadata.uid}")
+	homeless.kubectl(homeless.consumer, "annotate", "crate/a", "-n=team", v1alpha1.AnnotationTakeBack+"="+uid)
 	homeless.awaitOrphans()
 
 	whileDown(t, func() {}, "--orphan-grace-period=1s")

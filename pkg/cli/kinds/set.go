@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 
@@ -33,6 +34,7 @@ type kind struct {
 	Namespaced bool   `json:"namespaced"`
 	Schema     string `json:"schema"`
 	schemas    map[string]*spec.Schema
+	managed    bool
 }
 
 // builtin are the stable kinds of Kubernetes.
@@ -95,6 +97,7 @@ func (s *Set) Add(crd *apiextensionsv1.CustomResourceDefinition) error {
 			s.known[gvk] = kind{
 				APIVersion: gvk.GroupVersion().String(), Kind: gvk.Kind, Resource: crd.Spec.Names.Plural,
 				Namespaced: crd.Spec.Scope == apiextensionsv1.NamespaceScoped, Schema: name, schemas: document.Components.Schemas,
+				managed: slices.Contains(crd.Spec.Names.Categories, v1alpha1.CategoryManaged),
 			}
 		}
 	}
@@ -117,5 +120,5 @@ func (s *Set) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (kro.
 	if err != nil {
 		return kro.Kind{}, fmt.Errorf("%s: %w", gvk, err)
 	}
-	return kro.Kind{GVR: gvk.GroupVersion().WithResource(known.Resource), Namespaced: known.Namespaced, Schema: resolved}, nil
+	return kro.Kind{GVR: gvk.GroupVersion().WithResource(known.Resource), Namespaced: known.Namespaced, Schema: resolved, Managed: known.managed}, nil
 }

@@ -177,7 +177,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Isolates:  graph.isolates,
 		Graph:     graph,
 		Limits:    c.limits,
-		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.creatorsRights(), ofSecrets),
+		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes)),
 
 		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,
@@ -256,6 +256,7 @@ func (r *resource) node() engine.Node {
 	}
 	if r.kind != nil {
 		out.GVR, out.Namespaced = r.kind.GVR, r.kind.Namespaced
+		out.Stateful = r.isStateful()
 	}
 	out.Isolated, out.Namespace = r.isolated, r.literalMetadata("namespace")
 	if r.isolated && r.isNamespace() && !out.External {

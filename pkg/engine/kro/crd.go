@@ -141,6 +141,9 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"message":        describedString("Why the child is in this state."),
 			"deletionPolicy": enumerated("What happens to the child when it is no longer wanted.", v1alpha1.DeletionDelete, v1alpha1.DeletionOrphan, v1alpha1.DeletionRetain),
 			"holdsData":      describedString("Whether the child holds data: true, false, or assumed for kinds from an APIExport."),
+			"dataBasis":      describedString("What holdsData rests on: Declared, Detected or Presumed."),
+			"lostUID":        describedString("The uid of an earlier child with data that was lost, until a user acknowledges that."),
+			"occupied":       {Type: "boolean", Description: "Whether the child contains something that another instance keeps."},
 			"nested":         {Type: "boolean", Description: "Whether the child is itself an instance of a blueprint."},
 			"cause":          describedString("Why the instance no longer wants the child."),
 			"requestedHash":  describedString("The hash of an update that may delete data and that somebody has asked for, until it is written."),
@@ -164,6 +167,9 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"graphRevision":      describedInteger("The revision of the blueprint that the children were last planned with: a GraphRevision's spec.revision."),
 			"observedGeneration": describedInteger("The generation of the instance that the children were last planned for."),
 			"host":               describedString("The provider's Host that has the children with target host; absent for the administrator's host."),
+			"counter":            describedInteger("Grows with each change of spec, revision, protection or data policy. A child with a higher one shows a restore."),
+			"hold":               describedString("Set while krop changes no child, since some are newer than the instance. The value for the annotation confirm-restore."),
+			"namespaceUID":       describedString("The uid of the namespace that the instance belongs to."),
 			"previous": {
 				Type: "object", Description: "What the instance was before it got this revision.", Required: []string{"revision"},
 				Properties: map[string]apiextensionsv1.JSONSchemaProps{

@@ -26,6 +26,8 @@ type Kind struct {
 	Schema *spec.Schema
 	// Hash identifies the schema's content, so that blueprints can share what is made of it. It may be empty.
 	Hash string
+	// Managed says that the kind is in v1alpha1.CategoryManaged.
+	Managed bool
 }
 
 // KindNotFoundError says that a plane doesn't serve a kind.

@@ -63,13 +63,14 @@ func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructur
 		w.unlock() // nothing is written, so that nobody has to wait for the answer
 	}
 	if !w.dryRun || registry.OnlyChecks(ctx) {
-		candidates = slices.DeleteFunc(candidates, func(each candidate) bool { return len(each.data) == 0 })
+		candidates = worthPlanning(candidates)
 	}
 	p.run(ctx, candidates, sum.add)
 	if w.dryRun {
 		w.changes = sum.result()
 		w.changes.Awaiting, _, w.changes.Claims = w.Consumers.Awaited(edited.Export, claimscope.Needs(edited))
 	}
+	warnOfDropped(ctx, sum)
 	return w.checkData(ctx, after, sum)
 }
 

@@ -57,7 +57,7 @@ func (s *planeSchemas) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKi
 	if err != nil {
 		return kro.Kind{}, err
 	}
-	return kro.Kind{GVR: found.GVR, Namespaced: found.Namespaced, Schema: found.Schema, Hash: found.Hash}, nil
+	return kro.Kind{GVR: found.GVR, Namespaced: found.Namespaced, Schema: found.Schema, Hash: found.Hash, Managed: found.Managed}, nil
 }
 
 // Document implements Schemas.
@@ -190,7 +190,7 @@ func (k *usedKinds) ofRevision(program *engine.Program) []revisionKind {
 		found := k.known[kindKey{used.Target, used.GVK}]
 		kind := revisionKind{schema: found.Schema, RevisionKind: v1alpha1.RevisionKind{
 			Target: used.Target, APIVersion: used.GVK.GroupVersion().String(), Kind: used.GVK.Kind,
-			Resource: found.GVR.Resource, Namespaced: found.Namespaced, Hash: used.Hash, Document: used.Document,
+			Resource: found.GVR.Resource, Namespaced: found.Namespaced, Managed: found.Managed, Hash: used.Hash, Document: used.Document,
 		}}
 		for _, node := range program.Nodes {
 			if node.Target == used.Target && node.GVK == used.GVK && node.Origin.Name != "" {

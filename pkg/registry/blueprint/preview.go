@@ -72,6 +72,8 @@ type candidate struct {
 	instance *unstructured.Unstructured
 	// data are the children whose data the instance may lose.
 	data []v1alpha1.ComposedResource
+	// undeclared are the custom resources that it may lose, and of which nobody knows whether they hold data.
+	undeclared []v1alpha1.ComposedResource
 }
 
 // candidates returns the instances in the order in which to look at them: first those that may lose data. Each part is in the order of
@@ -84,7 +86,7 @@ func (p *preview) candidates(ctx context.Context) ([]candidate, error) {
 	var found []candidate
 	for i := range instances {
 		if instances[i].GetDeletionTimestamp() == nil {
-			found = append(found, candidate{instance: &instances[i], data: p.dataAtRisk(ctx, &instances[i])})
+			found = append(found, candidate{instance: &instances[i], data: p.dataAtRisk(ctx, &instances[i]), undeclared: p.undeclaredAtRisk(&instances[i])})
 		}
 	}
 	slices.SortFunc(found, func(a, b candidate) int {
@@ -135,6 +137,8 @@ type effect struct {
 	changes  *v1alpha1.Changes
 	// lost names the resources that lose data, or may do so if that can't be found out.
 	lost []string
+	// dropped names the resources that lose undeclared children.
+	dropped []string
 	// lostStatus names the fields of the status that would have no value any more.
 	lostStatus []string
 	// exact are the children outside of the consumer's workspace whose names krop doesn't make unique.
@@ -224,6 +228,7 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	if err == nil {
 		out.changes, out.lostStatus = result.Changes, lostStatus(of.instance, result.Instance)
 		p.countClaimed(of.instance, out.changes)
+		out.dropped = resourcesOf(slices.DeleteFunc(slices.Clone(of.undeclared), func(row v1alpha1.ComposedResource) bool { return p.keeps(result.Plan, of.instance, row) }))
 	}
 	return out
 }

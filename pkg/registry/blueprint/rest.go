@@ -141,7 +141,7 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 		}
 	}
 	w.compiled = compiled
-	for _, about := range compiled.Program.Warnings {
+	for _, about := range compiled.Program.AllWarnings() {
 		warning.AddWarning(ctx, "", about.Field+": "+about.Message)
 	}
 	setCompiled(blueprint, compiled.Program, nil)

@@ -131,7 +131,7 @@ func (r *Revisions) Kinds(ctx context.Context, revision *v1alpha1.GraphRevision)
 			}
 		}
 		used := usedKind{document: kind.Document, Kind: kro.Kind{
-			GVR: gvk.GroupVersion().WithResource(kind.Resource), Namespaced: kind.Namespaced, Schema: known, Hash: kind.Hash,
+			GVR: gvk.GroupVersion().WithResource(kind.Resource), Namespaced: kind.Namespaced, Schema: known, Hash: kind.Hash, Managed: kind.Managed,
 		}}
 		if kind.Hash == "" {
 			used.err = &kro.KindNotFoundError{Target: kind.Target, GVK: gvk}

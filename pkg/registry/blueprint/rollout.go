@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/claimscope"
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
@@ -116,7 +117,8 @@ func (r *Reconciler) candidates(newest *engine.Program, revisions []*v1alpha1.Gr
 		choice, _ := rollout.ChoiceOf(instance.GetAnnotations())
 		seen := rollout.Instance{
 			UID: instance.GetUID(), Consumer: logicalcluster.From(instance), Name: describeInstance(instance), Choice: choice, Composition: composition,
-			Health: healthOf(instance, composition), Reason: readyMessage(instance), Paused: v1alpha1.PausedBy(instance) != "" || engine.IsOrphaned(instance),
+			Health: healthOf(instance, composition), Reason: readyMessage(instance),
+			Paused: v1alpha1.PausedBy(instance) != "" || engine.IsOrphaned(instance) || deletion.IsHeld(instance),
 		}
 		if needed := claims[max(composition.GraphRevision, 1)]; len(needed) > 0 {
 			missing, known := r.Consumers.Unaccepted(newest.Export, logicalcluster.From(instance), needed)

@@ -34,6 +34,7 @@ type summary struct {
 	resources  map[v1alpha1.ResourceChanges]int // without their count
 	lost       map[string]*loss
 	lostStatus sets.Set[string]
+	dropped    sets.Set[string]
 	examples   []example
 }
 
@@ -43,7 +44,7 @@ type example struct {
 }
 
 func newSummary(candidates []candidate) *summary {
-	s := &summary{resources: map[v1alpha1.ResourceChanges]int{}, lost: map[string]*loss{}, lostStatus: sets.New[string]()}
+	s := &summary{resources: map[v1alpha1.ResourceChanges]int{}, lost: map[string]*loss{}, lostStatus: sets.New[string](), dropped: sets.New[string]()}
 	workspaces := sets.New[logicalcluster.Name]()
 	for _, each := range candidates {
 		workspaces.Insert(logicalcluster.From(each.instance))
@@ -86,6 +87,7 @@ func (s *summary) add(e effect) {
 	}
 	shown.Changes = *e.changes
 	s.lostStatus.Insert(e.lostStatus...)
+	s.dropped.Insert(e.dropped...)
 	for _, child := range e.changes.Children {
 		s.resources[v1alpha1.ResourceChanges{ID: child.ID, Target: child.Target, Kind: child.Kind, Action: child.Action}]++
 		shown.severity = max(shown.severity, severities[child.Action])

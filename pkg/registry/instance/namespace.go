@@ -12,9 +12,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -60,15 +62,21 @@ func NewPlaneNamespaces(planes plane.Planes) *PlaneNamespaces {
 
 // Check implements Namespaces.
 func (n *PlaneNamespaces) Check(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name, name string) error {
-	key := v1alpha1.InstanceKey{Export: export, Cluster: consumer, Name: name}
-	if _, ok := n.good.Get(key); ok {
-		return nil
-	}
-	err := n.check(ctx, export, consumer, name)
-	if err == nil {
-		n.good.Add(key, struct{}{}, namespaceMemory)
-	}
+	_, err := n.UID(ctx, v1alpha1.InstanceKey{Export: export, Cluster: consumer, Namespace: name})
 	return err
+}
+
+// UID identifies the namespace of an instance. It fails as Check does.
+func (n *PlaneNamespaces) UID(ctx context.Context, instance v1alpha1.InstanceKey) (types.UID, error) {
+	key := v1alpha1.InstanceKey{Export: instance.Export, Cluster: instance.Cluster, Name: instance.Namespace}
+	if uid, ok := n.good.Get(key); ok {
+		return uid.(types.UID), nil
+	}
+	uid, err := n.check(ctx, key.Export, key.Cluster, key.Name)
+	if err == nil {
+		n.good.Add(key, uid, namespaceMemory)
+	}
+	return uid, err
 }
 
 // Forget implements Namespaces.
@@ -81,7 +89,7 @@ func (n *PlaneNamespaces) IsEnding(ctx context.Context, instance v1alpha1.Instan
 	if instance.Namespace == "" {
 		return false
 	}
-	err := n.check(ctx, instance.Export, instance.Cluster, instance.Namespace)
+	_, err := n.check(ctx, instance.Export, instance.Cluster, instance.Namespace)
 	return apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 }
 
@@ -89,29 +97,29 @@ func (n *PlaneNamespaces) IsEnding(ctx context.Context, instance v1alpha1.Instan
 // be known everywhere yet.
 const absenceDelay = 300 * time.Millisecond
 
-func (n *PlaneNamespaces) check(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name, name string) error {
+func (n *PlaneNamespaces) check(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name, name string) (types.UID, error) {
 	unseen := fmt.Sprintf("namespace %q can't be read in the consumer's workspace now", name)
 	at, err := n.planes.For(ctx, v1alpha1.TargetConsumer, export, consumer)
 	if err != nil {
-		return registry.Unavailable(unseen, err)
+		return "", registry.Unavailable(unseen, err)
 	}
 	namespace, err := readNamespace(ctx, at, name)
 	switch {
 	case isAbsence(err, name):
-		return apierrors.NewNotFound(namespaceResource.GroupResource(), name)
+		return "", apierrors.NewNotFound(namespaceResource.GroupResource(), name)
 	case errors.Is(err, plane.ErrIncomplete):
-		return hiddenNamespace(name, err)
+		return "", hiddenNamespace(name, err)
 	case errors.Is(err, kcp.ErrShardDenies):
-		return registry.TryAgain(unseen + ": " + err.Error())
+		return "", registry.TryAgain(unseen + ": " + err.Error())
 	case apierrors.IsNotFound(err):
 		klog.FromContext(ctx).V(2).Info("namespaces aren't served yet", "export", export.String(), "cluster", consumer, "err", err)
-		return registry.TryAgain(unseen)
+		return "", registry.TryAgain(unseen)
 	case err != nil:
-		return registry.Unavailable(unseen, err)
+		return "", registry.Unavailable(unseen, err)
 	case namespace.GetDeletionTimestamp() != nil:
-		return terminating(namespaceResource.GroupResource(), name, name)
+		return "", terminating(namespaceResource.GroupResource(), name, name)
 	}
-	return nil
+	return namespace.GetUID(), nil
 }
 
 // hiddenNamespace tells the client to try again if the read says that this may help.
@@ -157,6 +165,24 @@ func (w *write) checkNamespace(ctx context.Context) error {
 		return terminating(w.DefaultQualifiedResource, w.key.Name, w.key.Namespace)
 	}
 	return err
+}
+
+// identifyNamespace notes the namespace's UID in an instance, or rejects one that belongs to an earlier namespace. If the namespace can't
+// be read, that is left to the controller.
+func (w *write) identifyNamespace(ctx context.Context, instance *unstructured.Unstructured) error {
+	if w.key.Namespace == "" || w.config.NamespaceUID == nil || w.request.NamespaceDenied != nil {
+		return nil
+	}
+	present, err := w.config.NamespaceUID(ctx, w.key)
+	if err != nil {
+		return nil
+	}
+	if err := deletion.CheckNamespace(instance, deletion.NamespaceOf(instance), present); err != nil {
+		taken := apierrors.NewAlreadyExists(w.DefaultQualifiedResource, w.key.Name) // tools answer the reason Conflict by deleting the instance
+		taken.ErrStatus.Message += ": " + err.Error()
+		return taken
+	}
+	return deletion.SetNamespace(instance, present)
 }
 
 // terminating rejects an object as kube-apiserver does, with the cause that namespace controllers look for.

@@ -20,7 +20,7 @@ func (r *REST) whyPaused(instance *unstructured.Unstructured) string {
 // instance gets that of one whose children are yet to be written. Once the pause ends, the controller writes them.
 func (w *write) keepStatus(result *compose.Result, before *unstructured.Unstructured) error {
 	composed, unapplied := result.Instance, result.WouldChangeChildren()
-	if status, ok := before.Object["status"].(map[string]any); ok {
+	if status, ok := before.Object["status"].(map[string]any); ok && w.request.Before != nil {
 		checked := composed.DeepCopy()
 		composed.Object["status"] = runtime.DeepCopyJSON(status)
 		if err := compose.CopyCauses(composed, checked); err != nil {

@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/protection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -98,6 +99,24 @@ const markTimeout = 5 * time.Second
 // marker is a Composer that can update marks alone, as compose.Composer can.
 type marker interface {
 	Mark(ctx context.Context, request compose.Request) error
+	IsCurrent(ctx context.Context, request compose.Request) bool
+}
+
+var _ marker = &compose.Composer{}
+
+// countMarks counts a new protection or data policy as a change. It doesn't if that could hide a restore, which the controller then finds.
+func (w *write) countMarks(ctx context.Context, instance, old *unstructured.Unstructured) error {
+	composer, ok := w.config.Composer.(marker)
+	if !ok || !w.newMarks {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, markTimeout)
+	defer cancel()
+	request := w.request
+	if request.Instance = old; !composer.IsCurrent(ctx, request) {
+		return nil
+	}
+	return deletion.SetCounter(instance, deletion.CounterOf(old)+1)
 }
 
 // markChildren passes a new protection or data policy on to the children before the answer: the binding may be deleted next.

@@ -48,6 +48,8 @@ type Builder struct {
 	NewStore   func(k *kind.Kind, export v1alpha1.ExportKey) (*kind.Store, error)
 	Composer   Composer
 	Namespaces Namespaces
+	// NamespaceUID is PlaneNamespaces.UID. May be nil: then namespaces of one name are not told apart.
+	NamespaceUID func(ctx context.Context, instance v1alpha1.InstanceKey) (types.UID, error)
 	// Quotas of consumers' namespaces; may be nil: then there are none.
 	Quotas Quotas
 	Locks  *registry.Locks

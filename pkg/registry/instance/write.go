@@ -248,13 +248,16 @@ func (w *write) prepare(ctx context.Context, instance, old *unstructured.Unstruc
 	if err := w.chooseRevision(ctx, instance, old); err != nil {
 		return err
 	}
-	if err := w.chooseDataPolicy(instance, old); err != nil {
+	if err := w.chooseDataPolicy(ctx, instance, old); err != nil {
 		return err
 	}
 	warnOfSwitches(ctx, instance)
 	w.admitOwners(ctx, instance, old)
 	w.paused, w.newMarks = w.whyPaused(instance), old != nil && compose.ChangesMarks(old, instance)
 	if w.sameChildren = old != nil && !w.request.Changes && !w.changesChildren(old, instance); w.sameChildren {
+		if err := w.countMarks(ctx, instance, old); err != nil {
+			return err
+		}
 		return registry.CheckSize(w.config.Limits, budget.InstanceBytes, instance)
 	}
 	if w.unlock == nil {
@@ -282,6 +285,9 @@ func (w *write) preflight(ctx context.Context, instance, old *unstructured.Unstr
 		}
 	}
 	if err := registry.CheckSize(w.config.Limits, budget.InstanceBytes, instance); err != nil {
+		return err
+	}
+	if err := w.identifyNamespace(ctx, instance); err != nil {
 		return err
 	}
 	w.request.Instance = instance

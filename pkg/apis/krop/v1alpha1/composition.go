@@ -71,6 +71,12 @@ type Composition struct {
 
 	// host is the provider's Host that has the instance's children with target host. Empty means the administrator's host.
 	Host string `json:"host,omitempty"`
+	// counter grows with each change of spec, revision, protection or data policy. A child with a higher one shows a restore.
+	Counter int64 `json:"counter,omitempty"`
+	// hold is set while krop changes no child, since some are newer than the instance. It is the value for the annotation confirm-restore.
+	Hold string `json:"hold,omitempty"`
+	// namespaceUID identifies the namespace that the instance belongs to.
+	NamespaceUID types.UID `json:"namespaceUID,omitempty"`
 
 	// resources has a row per child, and one for each node that has none yet.
 	//
@@ -118,6 +124,12 @@ type ComposedResource struct {
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 	// holdsData is true, false, or assumed for kinds from an APIExport. Empty counts as true.
 	HoldsData DataMark `json:"holdsData,omitempty"`
+	// dataBasis says what holdsData rests on.
+	DataBasis DataBasis `json:"dataBasis,omitempty"`
+	// lostUID is that of an earlier child with data that has gone without krop's doing, until a user acknowledges that.
+	LostUID types.UID `json:"lostUID,omitempty"`
+	// occupied says that the child, a namespace in the consumer's workspace, contains something that another instance keeps.
+	Occupied bool `json:"occupied,omitempty"`
 	// holdsReleased says that the child, a namespace, has an earlier child in it that a policy has kept. So it is kept too.
 	HoldsReleased bool `json:"holdsReleased,omitempty"`
 	// nested says that the child is itself an instance that krop stores.

@@ -58,7 +58,7 @@ const (
 	DataNone DataMark = "false"
 	// DataAssumed is for kinds from an APIExport of which the blueprint says nothing.
 	DataAssumed DataMark = "assumed"
-	// DataHeld is for holdsData: true, volumes and StatefulSets.
+	// DataHeld is for holdsData: true, and for children in which krop has detected data.
 	DataHeld DataMark = "true"
 )
 

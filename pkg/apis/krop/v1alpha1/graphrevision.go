@@ -99,6 +99,10 @@ type RevisionKind struct {
 	//
 	// +optional
 	Namespaced bool `json:"namespaced,omitempty"`
+	// managed says that the kind is in the category managed: its objects stand for resources outside the cluster.
+	//
+	// +optional
+	Managed bool `json:"managed,omitempty"`
 
 	// hash identifies resource, scope and schema of the kind. It is empty if the plane did not serve the kind.
 	//

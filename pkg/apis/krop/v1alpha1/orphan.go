@@ -89,6 +89,10 @@ type OrphanInstance struct {
 	// +optional
 	Name string `json:"name,omitempty"`
 
+	// namespaceUID identifies that namespace, if the orphan is a StatefulSet's claim.
+	//
+	// +optional
+	NamespaceUID types.UID `json:"namespaceUID,omitempty"`
 	// uid of the instance.
 	UID types.UID `json:"uid"`
 }
@@ -120,6 +124,10 @@ type OrphanChild struct {
 	// name of the child.
 	Name string `json:"name"`
 
+	// statefulSet names the StatefulSet that has left the child, a volume claim.
+	//
+	// +optional
+	StatefulSet string `json:"statefulSet,omitempty"`
 	// uid of the child.
 	UID types.UID `json:"uid"`
 }

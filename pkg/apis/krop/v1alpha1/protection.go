@@ -32,7 +32,10 @@ const ReasonPaused = "Paused"
 
 // OwnAnnotations are those of krop's that users write.
 func OwnAnnotations() []string {
-	return []string{AnnotationPaused, AnnotationWaitForOthers, AnnotationProtected, AnnotationDataPolicy}
+	return []string{
+		AnnotationPaused, AnnotationWaitForOthers, AnnotationProtected, AnnotationDataPolicy,
+		AnnotationConfirmRestore, AnnotationAcknowledgeDataLoss, AnnotationTakeBack,
+	}
 }
 
 // pauses says whether an annotation pauses its object.

@@ -1,0 +1,85 @@
+package deletion
+
+import (
+	"context"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// Child is an object with the instance that it belongs to.
+type Child struct {
+	v1alpha1.ObjectKey
+	// Host is the instance's Host; empty for the administrator's host.
+	Host                      string
+	Instance                  v1alpha1.InstanceKey
+	InstanceUID, NamespaceUID types.UID
+}
+
+// Place identifies an object among those of all instances.
+type Place struct {
+	// Workspace is empty on a host.
+	Workspace logicalcluster.Name
+	Host      v1alpha1.HostKey
+	schema.GroupResource
+	Namespace, Name string
+}
+
+// Place says where the child is.
+func (c Child) Place() Place {
+	at := Place{GroupResource: c.GroupResource, Namespace: c.Namespace, Name: c.Name}
+	switch c.Target {
+	case v1alpha1.TargetConsumer:
+		at.Workspace = c.Instance.Cluster
+	case v1alpha1.TargetProvider:
+		at.Workspace = c.Instance.Export.Cluster
+	default:
+		at.Host = c.Instance.Export.Host(c.Host)
+	}
+	return at
+}
+
+// Containers are the places of the objects that would take the child along.
+func (c Child) Containers() (places []Place) {
+	for _, c.ObjectKey = range engine.Containers(c.ObjectKey) {
+		places = append(places, c.Place())
+	}
+	return places
+}
+
+// StatefulSets create volume claims that outlive them.
+var StatefulSets = schema.GroupResource{Group: "apps", Resource: "statefulsets"}
+
+// Neighbours knows what a deletion means for objects that the instance's inventory doesn't list. Safe for concurrent use.
+type Neighbours interface {
+	// IsOccupied says whether a container has something in it that another instance keeps or protects, or has released.
+	IsOccupied(ctx context.Context, container Child) (bool, error)
+	// RecordRelease tells the containers of a child that they have to stay. Call it before the child is released.
+	RecordRelease(ctx context.Context, child Child) error
+	// RecordClaims makes orphans of the claims that will outlive a child, if that is a StatefulSet. Call it before the child is deleted.
+	RecordClaims(ctx context.Context, child Child, live *unstructured.Unstructured) error
+	// LeftClaims returns the instances whose claims a new StatefulSet would use.
+	LeftClaims(statefulSet Child) []v1alpha1.OrphanInstance
+}
+
+// NoNeighbours is for an instance that is alone.
+type NoNeighbours struct{}
+
+// IsOccupied implements Neighbours.
+func (NoNeighbours) IsOccupied(context.Context, Child) (bool, error) { return false, nil }
+
+// RecordRelease implements Neighbours.
+func (NoNeighbours) RecordRelease(context.Context, Child) error { return nil }
+
+// RecordClaims implements Neighbours.
+func (NoNeighbours) RecordClaims(context.Context, Child, *unstructured.Unstructured) error {
+	return nil
+}
+
+// LeftClaims implements Neighbours.
+func (NoNeighbours) LeftClaims(Child) []v1alpha1.OrphanInstance { return nil }

@@ -1,0 +1,78 @@
+package compose
+
+import (
+	"context"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// An instance's counter is stored before a child notes it. It only grows after the children were compared with it: otherwise a few writes
+// would hide a restore.
+
+// isOlderThan says whether a child was written for a later state of the instance.
+func (r Request) isOlderThan(child metav1.Object) bool {
+	return deletion.CounterOn(child, r.Instance.GetUID()) > deletion.CounterOf(r.Instance)
+}
+
+// withCounter is a child as it is about to be written. A write that only reverts drift leaves the counter. live may be nil.
+func (r Request) withCounter(child, live *unstructured.Unstructured, counter int64) *unstructured.Unstructured {
+	marks := map[string]string{
+		v1alpha1.AnnotationCounter:      deletion.CounterMark(r.Instance.GetUID(), counter),
+		v1alpha1.AnnotationNamespaceUID: string(deletion.NamespaceOf(r.Instance)),
+	}
+	child, keeps := child.DeepCopy(), live != nil && hasSameMarks(live, child)
+	for key, value := range marks {
+		if keeps {
+			value = live.GetAnnotations()[key]
+		}
+		if value != "" {
+			v1alpha1.Annotate(child, key, value)
+		}
+	}
+	return child
+}
+
+// newestCounter is the highest one on the children that were read.
+func (w *work) newestCounter() (newest int64) {
+	for _, state := range w.children {
+		if state.live != nil {
+			newest = max(newest, deletion.CounterOn(state.live, w.request.Instance.GetUID()))
+		}
+	}
+	return newest
+}
+
+// countRevision stores the next counter before the first child is written for another revision.
+func (w *work) countRevision(ctx context.Context, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
+	if !w.movesRevision() || w.counter != deletion.CounterOf(w.request.Instance) {
+		return stored, nil
+	}
+	return w.recordCounter(ctx, w.counter+1, stored, statuses)
+}
+
+// recordCounter also ends a hold.
+func (w *work) recordCounter(ctx context.Context, counter int64, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
+	composition, err := engine.CompositionOf(stored)
+	if err != nil {
+		return nil, err
+	}
+	w.counter, composition.Counter, composition.Hold = counter, counter, ""
+	return recordComposition(ctx, statuses, stored, composition)
+}
+
+// IsCurrent says whether all children of a stored instance could be read, and none is newer than it. The caller needs no lock.
+func (c *Composer) IsCurrent(ctx context.Context, request Request) bool {
+	composition, err := engine.CompositionOf(request.Instance)
+	r := remover{composer: c, request: request, facts: func(v1alpha1.ComposedResource) deletion.Facts { return deletion.Facts{} }}
+	return err == nil && composition.Hold == "" &&
+		!slices.Contains(inParallel(ctx, named(composition.Resources), func(ctx context.Context, row v1alpha1.ComposedResource) bool {
+			found, err := r.find(ctx, row)
+			return err == nil && (found.live == nil || !request.isOlderThan(found.live))
+		}), false)
+}

@@ -1,0 +1,177 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/events"
+)
+
+// After a restore of krop, an instance may be older than its children. To follow it could scale a database back, or end a protection. So
+// the instance is held: no child changes until its plan agrees with the newer ones, or its user confirms.
+
+// hold is why an instance is held.
+type hold struct {
+	// token differs for each restore, since the counter grows when a hold ends.
+	token string
+	// children describes those that the plan would turn back.
+	children []string
+}
+
+// tokenLength makes it unlikely that an old annotation answers a new question. Tokens are no secrets.
+const tokenLength = 7
+
+// tokenOf begins with a letter, so that YAML takes it for a string.
+func tokenOf(occasion string) string { return "k" + engine.HashOf(occasion)[:tokenLength] }
+
+// suspectsRestore says whether Apply has to decide about a hold before it goes on.
+func (w *work) suspectsRestore(stored *unstructured.Unstructured) bool {
+	return deletion.IsHeld(stored) || w.newestCounter() > w.counter
+}
+
+// findHold takes the last plan of a dry run. It returns nil if the children may follow it.
+func (w *work) findHold(plan *engine.Plan) *hold {
+	instance := w.request.Instance
+	if !w.suspectsRestore(instance) {
+		return nil
+	}
+	composition, _ := engine.CompositionOf(instance) // begin has read it
+	held := &hold{token: cmp.Or(composition.Hold, w.request.holdToken(w.newestCounter()))}
+	planned := map[v1alpha1.ObjectKey]*unstructured.Unstructured{}
+	for i := range plan.Nodes {
+		for _, child := range plan.Nodes[i].Children {
+			planned[child.Key] = child.Object
+		}
+	}
+	for _, row := range named(engine.Rows(plan, w.rows)) {
+		switch state := w.child(row.Key()); {
+		case state.live == nil && state.err != nil && row.UID != "":
+			held.children = append(held.children, engine.Describe(row)+" (it can't be read now)")
+		case state.live != nil && w.request.isOlderThan(state.live) && !isSameRequest(planned[row.Key()], state.live):
+			held.children = append(held.children, engine.Describe(row))
+		}
+	}
+	if len(held.children) == 0 || instance.GetAnnotations()[v1alpha1.AnnotationConfirmRestore] == held.token {
+		return nil
+	}
+	return held
+}
+
+func (r Request) holdToken(newest int64) string {
+	return tokenOf(deletion.CounterMark(r.Instance.GetUID(), newest))
+}
+
+// isSameRequest says whether a child was written for what the plan wants, and would lose no safeguard. planned may be nil.
+func isSameRequest(planned, live *unstructured.Unstructured) bool {
+	if planned == nil || hashOf(planned) != hashOf(live) {
+		return false
+	}
+	wants, has := deletion.OfChild(planned), deletion.OfChild(live)
+	isProtected := live.GetAnnotations()[v1alpha1.AnnotationInstanceProtected] == "true"
+	return (wants.Protected || !isProtected) && (wants.Policy == has.Policy || !has.Policy.Keeps()) &&
+		(wants.Data != v1alpha1.DataNone || has.Data == v1alpha1.DataNone)
+}
+
+// holdOrContinue stores a hold, or else a counter that no child exceeds. If the instance only seems old because another replica has just
+// changed it, both fail with a Conflict.
+func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, *Result, error) {
+	request := w.request
+	request.Instance = stored
+	composition, err := engine.CompositionOf(stored)
+	if err != nil {
+		return nil, nil, err
+	}
+	trial, plan := w.trial(ctx, request, false)
+	for key, state := range w.children { // the trial may have failed before it came to one
+		trial.child(key).live = cmp.Or(trial.child(key).live, state.live)
+	}
+	held := trial.findHold(plan)
+	if held == nil {
+		stored, err = w.recordCounter(ctx, max(w.counter, w.newestCounter(), trial.newestCounter())+1, stored, statuses)
+		return stored, nil, err
+	}
+	result := &Result{Plan: plan, Seen: w.seen(), Warnings: []string{held.message()}, Again: again(plan)}
+	if failed := trial.failedChildren(plan); len(failed) > 0 { // no event comes when a plane is back
+		result.Err = w.composer.report(ctx, request, failed[0])
+	}
+	if result.Instance, err = recordStatus(ctx, statuses, stored, held.status(request, composition)); err != nil {
+		return nil, nil, err
+	}
+	if composition.Hold == "" {
+		logger(ctx, request).Info("instance is held, since it is older than its children")
+		w.composer.record(request, events.Event{Warning: true, Reason: v1alpha1.ReasonHeld, Message: held.message()})
+	}
+	return result.Instance, result, nil
+}
+
+// admitHeld lets a write be stored with the hold. As in a pause, the inventory stays, and only learns what the user has asked for.
+func (w *work) admitHeld(result *Result, rows []v1alpha1.ComposedResource, held *hold) (*Result, error) {
+	composition, err := engine.CompositionOf(result.Instance)
+	if err != nil {
+		return nil, err
+	}
+	copyCauses(composition.Resources, rows)
+	result.Warnings = append(result.Warnings, held.message())
+	return result, setStatus(result.Instance, held.status(w.request, composition))
+}
+
+func (h *hold) message() string {
+	return fmt.Sprintf("the instance is older than its children, as after a restore, so krop changes none of them. Apply its latest version, "+
+		"or set the annotation %s=%s to turn these back, which may delete data: %s",
+		v1alpha1.AnnotationConfirmRestore, h.token, engine.Truncated(strings.Join(h.children, ", ")))
+}
+
+func (h *hold) status(request Request, composition v1alpha1.Composition) status {
+	composition.Hold, composition.ObservedGeneration = h.token, request.Instance.GetGeneration()
+	health := engine.Health{Summary: v1alpha1.SummaryError, BlockedBy: "held, since it is older than its children"}
+	for _, condition := range []string{v1alpha1.ConditionReady, v1alpha1.ConditionProgressing, v1alpha1.ConditionSynced} {
+		health.Conditions = append(health.Conditions, engine.Condition{
+			Type: condition, Status: string(metav1.ConditionFalse), Reason: v1alpha1.ReasonHeld, Message: h.message(),
+		})
+	}
+	return status{composition: composition, health: health, stalled: true, reportsGeneration: request.Program.ReportsGeneration()}
+}
+
+// holdAtTeardown finds the hold of an instance that is deleted before a pass has seen its children. It is empty if there is none.
+func (r remover) holdAtTeardown(ctx context.Context, rows []v1alpha1.ComposedResource) string {
+	if !slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.HoldsData != v1alpha1.DataNone }) {
+		return ""
+	}
+	newest := slices.Max(inParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) int64 {
+		if r.request.Version != nil && r.request.Version(row.UID) != "" {
+			return 0
+		}
+		if found, _ := r.find(ctx, row); found.live != nil && !isReleased(found.live) { // remove reads it again, and reports an error
+			return deletion.CounterOn(found.live, r.request.Instance.GetUID())
+		}
+		return 0
+	}))
+	if newest <= deletion.CounterOf(r.request.Instance) {
+		return ""
+	}
+	return r.request.holdToken(newest)
+}
+
+// leaves says whether a child has to stay as it is, since the request to remove it is outdated.
+func (r remover) leaves(row v1alpha1.ComposedResource, live *unstructured.Unstructured) bool {
+	facts, own := r.facts(row), deletion.OfChild(live)
+	facts.Outdated, facts.Protected = r.request.Outdated || r.request.isOlderThan(live), own.Protected
+	if facts.Data = deletion.MostData(row.HoldsData, own.Data); own.Policy.Keeps() && !facts.Policy.Keeps() {
+		facts.Data = v1alpha1.DataHeld
+	}
+	return facts.Outdated && !deletion.Decide(facts).Removes()
+}
+
+// isReleased says whether krop has let go of a child. An inventory from a backup may still list it.
+func isReleased(live metav1.Object) bool {
+	return live.GetAnnotations()[v1alpha1.AnnotationReleasedBy] != "" && live.GetLabels()[v1alpha1.LabelInstanceUID] == ""
+}

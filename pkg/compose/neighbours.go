@@ -1,0 +1,73 @@
+package compose
+
+import (
+	"context"
+	"errors"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// considerNeighbours is the last step before a child is deleted. It releases a container that others need, and says so. A nested instance may
+// have released a child in it a moment ago.
+func (r remover) considerNeighbours(ctx context.Context, row v1alpha1.ComposedResource, found located) (stays bool, err error) {
+	neighbours, child := r.composer.Neighbours, r.request.childAt(row.Key())
+	if !engine.IsContainer(row.Key()) {
+		return false, neighbours.RecordClaims(ctx, child, found.live)
+	}
+	if stays, err = neighbours.IsOccupied(ctx, child); !stays || err != nil {
+		return false, err
+	}
+	return true, r.release(ctx, row, found)
+}
+
+// noteOccupied finds the containers that the binding must not own, since kcp would delete them with it.
+func (c *Composer) noteOccupied(ctx context.Context, request Request, rows []v1alpha1.ComposedResource) {
+	for i := range rows {
+		if row := &rows[i]; row.Target == v1alpha1.TargetConsumer && row.UID != "" && engine.IsContainer(row.Key()) {
+			if occupied, err := c.Neighbours.IsOccupied(ctx, request.childAt(row.Key())); err == nil { // otherwise it stays as it was
+				row.Occupied = occupied
+			}
+		}
+	}
+}
+
+// errOthersClaims names neither the claims nor their instance, which may be another tenant's.
+var errOthersClaims = errors.New("it would use the volumes of another instance's StatefulSet of this name: use another name, or ask the provider to delete these orphans")
+
+// checkLeftClaims fails if a new child is a StatefulSet that would get somebody else's volumes.
+func (w *work) checkLeftClaims(key v1alpha1.ObjectKey) error {
+	if key.GroupResource != deletion.StatefulSets {
+		return nil
+	}
+	child := w.request.childAt(key)
+	for _, of := range w.composer.Neighbours.LeftClaims(child) {
+		if of.Cluster != child.Instance.Cluster.String() || of.Namespace != child.Instance.Namespace {
+			return errOthersClaims
+		}
+		if err := deletion.CheckNamespace(w.request.Instance, of.NamespaceUID, child.NamespaceUID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkNamespace fails if the object in a child's place was made for an instance of this name in an earlier namespace. What is in the
+// present namespace was put there by its users, and an isolated namespace belongs to no instance.
+func (w *work) checkNamespace(a attempt) error {
+	request, marks, key := w.request, a.foreign.GetAnnotations(), a.child.Key
+	isInside := key.Target == v1alpha1.TargetConsumer && key.Namespace == request.Instance.GetNamespace()
+	isOfKey := request.isNamedBy(a.foreign) || marks[v1alpha1.AnnotationReleasedBy] == request.instanceKey().String()
+	if !isOfKey || isInside || a.node.Isolated && engine.IsContainer(key) {
+		return nil
+	}
+	return deletion.CheckNamespace(request.Instance, types.UID(marks[v1alpha1.AnnotationNamespaceUID]), deletion.NamespaceOf(request.Instance))
+}
+
+// isInheritance says whether an error is one of these two checks.
+func isInheritance(err error) bool {
+	return errors.Is(err, errOthersClaims) || errors.As(err, new(deletion.OtherNamespace))
+}

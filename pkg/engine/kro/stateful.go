@@ -1,0 +1,43 @@
+package kro
+
+import (
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/kube-openapi/pkg/validation/spec"
+
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// isStateful is engine.Node.Stateful.
+func (r *resource) isStateful() bool {
+	return r.ExternalRef == nil && engine.IsCustom(r.kind.GVR.Group) && (r.kind.Managed || hasStorage(r.kind.Schema))
+}
+
+// hasStorage says whether a field at any depth is named after a storage class or a volume claim.
+func hasStorage(of *spec.Schema) bool {
+	if of == nil {
+		return false
+	}
+	for name, property := range of.Properties {
+		name = strings.ReplaceAll(strings.ToLower(name), "_", "")
+		if strings.Contains(name, "storageclass") || strings.Contains(name, "volumeclaim") || hasStorage(&property) {
+			return true
+		}
+	}
+	return of.Items != nil && hasStorage(of.Items.Schema) || of.AdditionalProperties != nil && hasStorage(of.AdditionalProperties.Schema)
+}
+
+// leftClaims warns of StatefulSets whose author has not said what happens to their volumes.
+func (c *compilation) leftClaims() (warnings []engine.Warning) {
+	const policy = "persistentVolumeClaimRetentionPolicy"
+	for _, r := range c.resources {
+		claims, _, _ := unstructured.NestedFieldNoCopy(r.object, "spec", "volumeClaimTemplates")
+		_, isSet, computed := unstructured.NestedFieldNoCopy(r.object, "spec", policy, "whenDeleted")
+		if r.gvk().GroupKind().String() == "StatefulSet.apps" && claims != nil && !isSet && computed == nil {
+			warnings = append(warnings, engine.Warning{Field: r.body().Child("spec", policy).String(), Message: c.about(r, "",
+				"its volume claims outlive the instance, and become orphans: set whenDeleted to Delete, or to Retain if you want that")})
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,138 @@
+package gc
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/orphan"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// A StatefulSet's volume claims outlive it unless it owns them. They have no marks, so only their Orphans know whose they are.
+
+var volumeClaims = schema.GroupVersionResource{Version: "v1", Resource: "persistentvolumeclaims"}
+
+// maxClaims bounds the list of the claims with a StatefulSet's labels. Other StatefulSets of the namespace may have the same.
+const maxClaims = 10000
+
+// RecordClaims implements deletion.Neighbours. krop need not have the right to list claims, and deletes the StatefulSet without it.
+func (n *neighbours) RecordClaims(ctx context.Context, child deletion.Child, live *unstructured.Unstructured) error {
+	if child.GroupResource != deletion.StatefulSets || child.Target != v1alpha1.TargetHost {
+		return nil
+	}
+	claims, err := n.claimsLeftBy(ctx, child, live)
+	if apierrors.IsForbidden(err) || plane.IsNotServed(err) || errors.As(err, new(*budget.Over)) {
+		loggerOf(ctx, child.Instance).Error(err, "the volume claims of a StatefulSet stay without an Orphan", "child", child.Namespace+"/"+child.Name)
+		return nil
+	}
+	for _, claim := range claims {
+		record := orphan.Of(child.Instance.Export, n.controller.kind(child.Instance.Export).blueprintOf(live))
+		record.Instance = orphanInstance(child.Instance, child.InstanceUID)
+		record.Instance.NamespaceUID = child.NamespaceUID
+		record.Child = &v1alpha1.OrphanChild{
+			Target: child.Target, Host: child.Host, APIVersion: volumeClaims.Version, Kind: "PersistentVolumeClaim", Resource: volumeClaims.Resource,
+			Namespace: child.Namespace, Name: claim.GetName(), UID: claim.GetUID(), StatefulSet: child.Name,
+		}
+		if _, _, err := n.controller.config.Orphans.Review(ctx, record, deletion.Facts{Cause: v1alpha1.CauseStatefulSetDeleted}, 0); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// claimsLeftBy also finds the claims of replicas that the StatefulSet had earlier.
+func (n *neighbours) claimsLeftBy(ctx context.Context, child deletion.Child, live *unstructured.Unstructured) ([]*unstructured.Unstructured, error) {
+	var set appsv1.StatefulSet
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(live.Object, &set); err != nil || len(set.Spec.VolumeClaimTemplates) == 0 || set.Spec.Selector == nil {
+		return nil, err
+	}
+	at, err := n.planeOf(ctx, child)
+	if err != nil {
+		return nil, err
+	}
+	claims, err := at.List(ctx, volumeClaims, set.Namespace, labels.SelectorFromSet(set.Spec.Selector.MatchLabels), maxClaims)
+	return slices.DeleteFunc(claims, func(claim *unstructured.Unstructured) bool {
+		return len(claim.GetOwnerReferences()) > 0 || engine.Marked(claim) ||
+			!slices.ContainsFunc(set.Spec.VolumeClaimTemplates, func(template corev1.PersistentVolumeClaim) bool {
+				ordinal, isOfTemplate := strings.CutPrefix(claim.GetName(), template.Name+"-"+set.Name+"-")
+				_, err := strconv.ParseUint(ordinal, 10, 32)
+				return isOfTemplate && err == nil
+			})
+	}), err
+}
+
+func (n *neighbours) planeOf(ctx context.Context, child deletion.Child) (plane.Plane, error) {
+	export := child.Instance.Export
+	return plane.On(n.controller.config.Planes, export.Host(child.Host)).For(ctx, child.Target, export, child.Instance.Cluster)
+}
+
+// claimRecords are the Orphans of the claims that a child would use, if it is a StatefulSet.
+func (n *neighbours) claimRecords(child deletion.Child) []v1alpha1.OrphanSpec {
+	if child.GroupResource != deletion.StatefulSets {
+		return nil
+	}
+	return slices.DeleteFunc(n.controller.config.Orphans.All(), func(record v1alpha1.OrphanSpec) bool {
+		return record.Cause != v1alpha1.CauseStatefulSetDeleted || record.Child.StatefulSet != child.Name || record.Child.Namespace != child.Namespace ||
+			child.Target != record.Child.Target || candidateOfRecord(record).located().Place().Host != child.Place().Host
+	})
+}
+
+// LeftClaims implements deletion.Neighbours.
+func (n *neighbours) LeftClaims(statefulSet deletion.Child) (instances []v1alpha1.OrphanInstance) {
+	for _, record := range n.claimRecords(statefulSet) {
+		instances = append(instances, *record.Instance)
+		n.controller.addCandidate(candidateOfRecord(record)) // claims are not watched, and it may be gone
+	}
+	return instances
+}
+
+// checkClaimsOf is called for a new child, which may have taken claims back.
+func (n *neighbours) checkClaimsOf(child candidate) { n.LeftClaims(child.located()) }
+
+// checkClaim forgets a claim that is gone or in use, and deletes one whose Orphan was deleted.
+func (s sweep) checkClaim(ctx context.Context, record v1alpha1.OrphanSpec) (again time.Duration, err error) {
+	c := candidateOfRecord(record)
+	var claim *unstructured.Unstructured
+	at, err := s.neighbours.planeOf(ctx, c.located())
+	if err == nil {
+		claim, err = at.Get(ctx, c.object)
+	}
+	switch {
+	case plane.IsGone(err), errors.Is(err, plane.ErrNoSuchHost), errors.Is(err, plane.ErrHostGone), err == nil && (claim.GetUID() != c.uid || engine.Marked(claim)):
+		return 0, s.Orphans.Forget(ctx, c.id())
+	case err != nil, claim.GetDeletionTimestamp() != nil:
+		return sweepRetry, err
+	}
+	switch set, err := at.Get(ctx, plane.Object{GVR: deletion.StatefulSets.WithVersion("v1"), Namespace: c.object.Namespace, Name: record.Child.StatefulSet}); {
+	case plane.IsGone(err):
+	case err != nil, set.GetDeletionTimestamp() != nil, !set.GetCreationTimestamp().After(record.Since.Time) && time.Since(record.Since.Time) < passTimeout:
+		return sweepRetry, err // the pass that has made the record may be about to delete it
+	default:
+		return 0, s.Orphans.Forget(ctx, c.id())
+	}
+	facts, _, err := s.Orphans.Review(ctx, record, deletion.Facts{Cause: record.Cause, BlueprintPaused: s.IsPaused(c.export)}, 0)
+	if err != nil || !deletion.Decide(facts).Removes() {
+		return 0, err
+	}
+	return sweepDelay, deletion.Run(facts, func() error {
+		_, err := at.Delete(ctx, c.object, metav1.Preconditions{UID: &c.uid})
+		return err
+	})
+}

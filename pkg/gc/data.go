@@ -1,0 +1,89 @@
+package gc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// An orphan gets no plan, so what its inventory or its marks say of data may be out of date when it expires.
+
+// reviewWithData is review, and also returns the instance with an inventory that knows all of its data.
+func (r *reconciler) reviewWithData(ctx context.Context, instance *unstructured.Unstructured) (_ *unstructured.Unstructured, facts deletion.Facts, err error) {
+	if instance, err = r.recordData(ctx, instance, nil); err != nil {
+		return nil, facts, err
+	}
+	if facts, err = r.review(ctx, instance); err != nil || !facts.Expired || facts.Cause == v1alpha1.CauseOrphanDeleted {
+		return instance, facts, err
+	}
+	observed, err := r.readUndeclared(ctx, instance)
+	if err != nil || len(observed) == 0 {
+		return instance, facts, err
+	}
+	if instance, err = r.recordData(ctx, instance, observed); err != nil {
+		return nil, facts, err
+	}
+	facts, err = r.review(ctx, instance)
+	return instance, facts, err
+}
+
+func (r *reconciler) recordData(ctx context.Context, instance *unstructured.Unstructured, observed engine.Observed) (*unstructured.Unstructured, error) {
+	reviewed := composition(instance)
+	before := slices.Clone(reviewed.Resources)
+	r.programs.Current().ReviewData(instance, reviewed.Resources, observed)
+	if slices.EqualFunc(before, reviewed.Resources, func(a, b v1alpha1.ComposedResource) bool { return engine.DataInRow(a) == engine.DataInRow(b) }) {
+		return instance, nil
+	}
+	next := instance.DeepCopy()
+	if err := engine.SetComposition(next, reviewed); err != nil {
+		return nil, err
+	}
+	return r.instances.Record(ctx, instance, next)
+}
+
+// readUndeclared reads the children that may have a sign of data by now, as far as krop could delete them.
+func (r *reconciler) readUndeclared(ctx context.Context, instance *unstructured.Unstructured) (engine.Observed, error) {
+	observed, planes := engine.Observed{}, plane.On(r.controller.config.Planes, r.key.Export.Host(engine.HostOf(instance)))
+	for _, row := range inventory(instance) {
+		isReachable := r.reaches(row.Target) && (r.unwanted != v1alpha1.CauseProviderAbsent || row.Target == v1alpha1.TargetHost)
+		if row.HoldsData != v1alpha1.DataNone || !engine.DataInRow(row).IsOpen() || !isReachable {
+			continue
+		}
+		at, err := planes.For(ctx, row.Target, r.key.Export, r.key.Cluster)
+		if err == nil {
+			observed[row.Key()], _, err = at.Find(ctx, plane.Object{GVR: row.GVR(), Kind: row.Kind, Namespace: row.Namespace, Name: row.Name})
+		}
+		if err != nil && !plane.IsGone(err) && !errors.Is(err, plane.ErrHostGone) {
+			return nil, fmt.Errorf("reading a child of an orphan: %w", err)
+		}
+	}
+	return observed, nil
+}
+
+// dataOf says whether a child holds data that no inventory lists.
+func (s sweep) dataOf(o orphanedChild) v1alpha1.DataMark {
+	resource := o.key().GroupResource
+	var node *engine.Node
+	if s.kind != nil {
+		program, _ := s.kind.current()
+		node = program.NodeOf(o.live.GetLabels()[v1alpha1.LabelNode], resource)
+	}
+	marked := engine.DataFinding{Mark: deletion.OfChild(o.live).Data, Basis: v1alpha1.DataBasis(o.live.GetAnnotations()[v1alpha1.AnnotationDataBasis])}
+	return marked.Reviewed(resource, node, o.live).Mark
+}
+
+// checkLeft asks the sweep for a look at the children that a composer has taken out of the inventory. They have had no event.
+func (r *reconciler) checkLeft(result *compose.Result) {
+	for _, row := range result.Left {
+		r.controller.addCandidate(r.kind.candidateOfRow(result.Instance, row))
+	}
+}

@@ -1,0 +1,200 @@
+package gc
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/client-go/util/retry"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/orphan"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry"
+)
+
+// neighbours implements deletion.Neighbours for the instances of all kinds. Its index only says which instances to read.
+type neighbours struct {
+	controller *InstanceController
+
+	mutex sync.Mutex
+	// instances has only those that own or occupy a container.
+	instances         map[types.UID]containerUse
+	owners, occupants map[deletion.Place]sets.Set[types.UID]
+}
+
+// containerUse is what an instance has to do with namespaces and definitions of kinds.
+type containerUse struct {
+	key v1alpha1.InstanceKey
+	// owns are its children. occupies would take along what it keeps or protects.
+	owns, occupies sets.Set[deletion.Place]
+}
+
+func newNeighbours(controller *InstanceController) *neighbours {
+	return &neighbours{
+		controller: controller, instances: map[types.UID]containerUse{},
+		owners: map[deletion.Place]sets.Set[types.UID]{}, occupants: map[deletion.Place]sets.Set[types.UID]{},
+	}
+}
+
+// Neighbours is for the field of that name of compose.Composer.
+func (l *InstanceController) Neighbours() deletion.Neighbours { return l.neighbours }
+
+func childOf(key v1alpha1.InstanceKey, instance *unstructured.Unstructured, object v1alpha1.ObjectKey) deletion.Child {
+	return deletion.Child{ObjectKey: object, Host: engine.HostOf(instance), Instance: key, InstanceUID: instance.GetUID()}
+}
+
+// located has only what deletion.Child.Place needs.
+func (c candidate) located() deletion.Child {
+	return deletion.Child{ObjectKey: c.key(), Host: c.host, Instance: v1alpha1.InstanceKey{Export: c.export, Cluster: c.consumer}}
+}
+
+func containerUseOf(key v1alpha1.InstanceKey, instance *unstructured.Unstructured) containerUse {
+	use := containerUse{key: key, owns: sets.New[deletion.Place](), occupies: sets.New[deletion.Place]()}
+	isLiving := instance.GetDeletionTimestamp() == nil
+	isProtected, keepsData := isLiving && deletion.IsProtected(instance), deletion.IsHeld(instance) || isLiving && engine.IsOrphaned(instance)
+	if isProtected {
+		use.occupies.Insert(childOf(key, instance, v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, Namespace: key.Namespace}).Containers()...)
+	}
+	for _, row := range inventory(instance) {
+		if row.Name == "" {
+			continue
+		}
+		child := childOf(key, instance, row.Key())
+		if engine.IsContainer(child.ObjectKey) {
+			use.owns.Insert(child.Place())
+		}
+		if isProtected || row.DeletionPolicy.Keeps() || isLiving && row.State == v1alpha1.StateOrphaned || keepsData && row.HoldsData != v1alpha1.DataNone {
+			use.occupies.Insert(child.Containers()...)
+		}
+	}
+	return use
+}
+
+func (n *neighbours) put(key v1alpha1.InstanceKey, instance *unstructured.Unstructured) {
+	n.controller.enqueueAll(n.set(instance.GetUID(), containerUseOf(key, instance)), resync)
+}
+
+func (n *neighbours) forget(uid types.UID) {
+	n.controller.enqueueAll(n.set(uid, containerUse{}), resync)
+}
+
+// set returns the other instances whose containers this one has entered or left.
+func (n *neighbours) set(uid types.UID, use containerUse) map[types.UID]v1alpha1.InstanceKey {
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	before := n.instances[uid]
+	reindex(n.owners, uid, before.owns, use.owns)
+	reindex(n.occupants, uid, before.occupies, use.occupies)
+	if delete(n.instances, uid); len(use.owns)+len(use.occupies) > 0 {
+		n.instances[uid] = use
+	}
+	concerned := map[types.UID]v1alpha1.InstanceKey{}
+	for container := range before.occupies.SymmetricDifference(use.occupies) {
+		for owner := range n.owners[container] {
+			concerned[owner] = n.instances[owner].key
+		}
+	}
+	delete(concerned, uid)
+	return concerned
+}
+
+func reindex(index map[deletion.Place]sets.Set[types.UID], uid types.UID, before, after sets.Set[deletion.Place]) {
+	for place := range before.Difference(after) {
+		remove(index, place, uid)
+	}
+	for place := range after {
+		insert(index, place, uid)
+	}
+}
+
+func (n *neighbours) keysIn(index map[deletion.Place]sets.Set[types.UID], container deletion.Place, except types.UID) (keys []v1alpha1.InstanceKey) {
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	for uid := range index[container] {
+		if uid != except {
+			keys = append(keys, n.instances[uid].key)
+		}
+	}
+	return keys
+}
+
+// checkLoaded fails until the index has all instances.
+func (n *neighbours) checkLoaded() error {
+	if n.controller.config.HasLoaded() && !slices.ContainsFunc(n.controller.allKinds(), func(kind *servedKind) bool { return !kind.listed.Load() }) {
+		return nil
+	}
+	return registry.TryAgain("krop is still loading the instances that may share a namespace with this one")
+}
+
+// read returns an instance with its storage; nil if it is gone.
+func (n *neighbours) read(ctx context.Context, key v1alpha1.InstanceKey) (*unstructured.Unstructured, Instances, error) {
+	kind := n.controller.kind(key.Export)
+	if kind == nil {
+		return nil, nil, nil
+	}
+	_, instances := kind.current()
+	instance, err := instances.Get(ctx, key)
+	if apierrors.IsNotFound(err) {
+		return nil, nil, nil
+	}
+	return instance, instances, err
+}
+
+// IsOccupied implements deletion.Neighbours. An occupant records a release before it leaves, so the owners are read last.
+func (n *neighbours) IsOccupied(ctx context.Context, container deletion.Child) (bool, error) {
+	place, loading := container.Place(), n.checkLoaded()
+	for _, key := range n.keysIn(n.occupants, place, container.InstanceUID) {
+		if occupant, _, err := n.read(ctx, key); err != nil || occupant != nil && containerUseOf(key, occupant).occupies.Has(place) {
+			return true, err
+		}
+	}
+	for _, key := range n.keysIn(n.owners, place, "") {
+		owner, _, err := n.read(ctx, key)
+		if err != nil || owner != nil && slices.ContainsFunc(inventory(owner), func(row v1alpha1.ComposedResource) bool {
+			return row.HoldsReleased && childOf(key, owner, row.Key()).Place() == place
+		}) {
+			return true, err
+		}
+	}
+	return slices.ContainsFunc(n.controller.config.Orphans.All(), func(spec v1alpha1.OrphanSpec) bool {
+		return orphan.IsUnlisted(spec) && spec.Kept != "" && spec.Instance.UID != container.InstanceUID &&
+			slices.Contains(candidateOfRecord(spec).located().Containers(), place)
+	}), loading
+}
+
+// RecordRelease implements deletion.Neighbours. The child's own instance keeps its containers by itself.
+func (n *neighbours) RecordRelease(ctx context.Context, child deletion.Child) error {
+	if err := n.checkLoaded(); err != nil {
+		return err
+	}
+	for _, container := range child.Containers() {
+		for _, key := range n.keysIn(n.owners, container, child.InstanceUID) {
+			if err := retry.RetryOnConflict(retry.DefaultRetry, func() error { return n.keepContainer(ctx, key, container) }); err != nil {
+				return registry.Unavailable("its namespace can't be marked as kept now", err)
+			}
+		}
+	}
+	return nil
+}
+
+func (n *neighbours) keepContainer(ctx context.Context, key v1alpha1.InstanceKey, container deletion.Place) error {
+	owner, instances, err := n.read(ctx, key)
+	if owner == nil || err != nil {
+		return err
+	}
+	next, made := owner.DeepCopy(), composition(owner)
+	for i, row := range made.Resources {
+		made.Resources[i].HoldsReleased = row.HoldsReleased || childOf(key, owner, row.Key()).Place() == container
+	}
+	if err := engine.SetComposition(next, made); err != nil {
+		return err
+	}
+	_, err = instances.Record(ctx, owner, next)
+	return err
+}

@@ -1,0 +1,47 @@
+package blueprint
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/apiserver/pkg/warning"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// maxUndeclared is how many instances an edit plans only for a warning. They are a random sample, and must not slow down each edit.
+const maxUndeclared = 20
+
+// undeclaredAtRisk returns the custom resources without holdsData and without a sign of data that the edit may drop.
+func (p *preview) undeclaredAtRisk(instance *unstructured.Unstructured) []v1alpha1.ComposedResource {
+	composition, _ := engine.CompositionOf(instance) // krop has written it
+	return slices.DeleteFunc(composition.Resources, func(row v1alpha1.ComposedResource) bool {
+		isUndeclared := row.DataBasis == v1alpha1.DataPresumed || row.DataBasis == v1alpha1.DataDetected && row.HoldsData == v1alpha1.DataNone
+		return !isUndeclared || row.UID == "" || row.Cause != "" || p.risk(instance, row) == engine.RiskNone
+	})
+}
+
+// worthPlanning are the instances that may lose data, and some that may lose undeclared children.
+func worthPlanning(candidates []candidate) (worth []candidate) {
+	left := maxUndeclared
+	for _, each := range candidates {
+		if len(each.data) > 0 {
+			worth = append(worth, each)
+		} else if len(each.undeclared) > 0 && left > 0 {
+			worth, left = append(worth, each), left-1
+		}
+	}
+	return worth
+}
+
+func warnOfDropped(ctx context.Context, sum *summary) {
+	for _, id := range sets.List(sum.dropped) {
+		if sum.lost[id] == nil {
+			warning.AddWarning(ctx, "", fmt.Sprintf("the change drops objects of resource %q, which has no holdsData: krop may delete them with any data that they hold", id))
+		}
+	}
+}
