@@ -21,6 +21,7 @@ func (c *Composer) Safeguard(ctx context.Context, request Request) error {
 	if err != nil {
 		return err
 	}
+	request.Program.ReviewData(request.Instance, w.rows, nil)
 	if err := c.editAll(ctx, request, named(w.rows), w.safeguarded); err != nil {
 		return err
 	}
@@ -48,7 +49,7 @@ func (w *work) safeguarded(row v1alpha1.ComposedResource, live *unstructured.Uns
 // ownersFor returns the bindings that are to own a child in place of the present ones.
 func (w *work) ownersFor(row v1alpha1.ComposedResource, present []metav1.OwnerReference) []metav1.OwnerReference {
 	switch {
-	case w.request.outlivesBinding(row.DeletionPolicy):
+	case row.Occupied, w.request.outlivesBinding(row.DeletionPolicy):
 		return nil
 	case w.composer.consumers == nil, w.unbound != nil:
 		return present
