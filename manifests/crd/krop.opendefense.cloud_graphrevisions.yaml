@@ -114,6 +114,10 @@ spec:
                     kind:
                       description: kind is its name.
                       type: string
+                    managed:
+                      description: 'managed says that the kind is in the category
+                        managed: its objects stand for resources outside the cluster.'
+                      type: boolean
                     namespaced:
                       description: namespaced says whether its objects live in namespaces.
                       type: boolean

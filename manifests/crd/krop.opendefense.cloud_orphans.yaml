@@ -95,6 +95,10 @@ spec:
                   resource:
                     description: resource is the child's plural resource name.
                     type: string
+                  statefulSet:
+                    description: statefulSet names the StatefulSet that has left the
+                      child, a volume claim.
+                    type: string
                   target:
                     description: target is the plane that the child lives on.
                     enum:
@@ -146,6 +150,10 @@ spec:
                     type: string
                   namespace:
                     description: namespace of the instance, if it has one.
+                    type: string
+                  namespaceUID:
+                    description: namespaceUID identifies that namespace, if the orphan
+                      is a StatefulSet's claim.
                     type: string
                   uid:
                     description: uid of the instance.

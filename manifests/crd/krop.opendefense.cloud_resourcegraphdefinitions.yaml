@@ -335,7 +335,8 @@ spec:
                     holdsData:
                       description: |-
                         holdsData says whether the object, or what belongs to it, holds data that can't be made again. By default, that is so
-                        for PersistentVolumeClaims, StatefulSets, and kinds that come from an APIExport, such as instances of other blueprints.
+                        for volumes, StatefulSets, Namespaces, CustomResourceDefinitions, kinds that come from an APIExport, and custom resources
+                        with a sign of state: the category managed, a storage class or volume claim in their schema, or a finalizer.
                       type: boolean
                     id:
                       description: 'id names the resource in expressions: ${id.status.field}.
