@@ -97,13 +97,13 @@ func (s *survey) mayBlock(instance metav1.Object) bool {
 
 // isOutdated says whether an orphan is an instance that its consumer sees again, in the namespace that it was created in.
 func (s *survey) isOutdated(o orphan) bool {
-	return o.Spec.Child == nil && o.Spec.Instance != nil && s.living[string(o.Spec.Instance.UID)] && o.Spec.Cause != "NamespaceReplaced"
+	return o.Spec.Child == nil && o.Spec.Instance != nil && s.living[string(o.Spec.Instance.UID)] && o.Spec.Cause != v1alpha1.CauseNamespaceReplaced
 }
 
 // isOfEarlierNamespace says whether krop leaves an instance as it is, since its namespace was replaced unnoticed.
 func (s *survey) isOfEarlierNamespace(instance metav1.Object) bool {
 	return slices.ContainsFunc(s.orphans, func(o orphan) bool {
-		return o.Spec.Cause == "NamespaceReplaced" && o.Spec.Instance != nil && o.Spec.Instance.UID == instance.GetUID()
+		return o.Spec.Cause == v1alpha1.CauseNamespaceReplaced && o.Spec.Instance != nil && o.Spec.Instance.UID == instance.GetUID()
 	})
 }
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // holdOf returns the token of an instance that is held after a restore, and fails for any other.
@@ -28,7 +30,7 @@ func (r *run) confirmsRestore(these ...key) step {
 			return err
 		}
 		return until(ctx, patience, func(ctx context.Context) error {
-			return c.annotate(ctx, k, "krop.opendefense.cloud/confirm-restore", token).err
+			return c.annotate(ctx, k, v1alpha1.AnnotationConfirmRestore, token).err
 		})
 	})
 }
