@@ -56,7 +56,7 @@ func (f *fixture) annotateInstance(key, value string) {
 	f.store.put(instance)
 }
 
-func (f *fixture) hold() string {
+func (f *fixture) holdToken() string {
 	f.Helper()
 	composition, err := engine.CompositionOf(f.store.get())
 	f.succeeds(err)
@@ -117,7 +117,7 @@ func TestARestoredInstanceNeitherChangesNorDeletesNewerData(t *testing.T) {
 				t.Error("it counts as current")
 			}
 			f.succeeds(f.composer.Mark(t.Context(), f.request()))
-			if f.settle(); f.hold() == "" || condition(t, f.store.get(), "Stalled") != "True" || condition(t, f.store.get(), "Ready") != "False" {
+			if f.settle(); f.holdToken() == "" || condition(t, f.store.get(), "Stalled") != "True" || condition(t, f.store.get(), "Ready") != "False" {
 				t.Errorf("it is not held: %v", f.store.get().Object["status"])
 			}
 			for _, deleted := range []*unstructured.Unstructured{f.store.get(), restored} { // after and before the first pass
@@ -135,14 +135,14 @@ func TestARestoredInstanceNeitherChangesNorDeletesNewerData(t *testing.T) {
 func TestWritesDoNotHideARestoreUntilOneIsTheLatestState(t *testing.T) {
 	f := restoredAfter(t, grow)
 	for _, note := range []string{"b", "c", "d"} {
-		if warned := f.userWrites(map[string]any{"note": note}); !strings.Contains(warned, v1alpha1.AnnotationConfirmRestore+"="+f.hold()) {
+		if warned := f.userWrites(map[string]any{"note": note}); !strings.Contains(warned, v1alpha1.AnnotationConfirmRestore+"="+f.holdToken()) {
 			t.Errorf("the write warns of %q", warned)
 		}
 	}
 	if size, note := f.child("store").Data["size"], f.child("note").Data["note"]; size != "3" || note != "a" {
 		t.Errorf("a held instance has written size %s and note %s", size, note)
 	}
-	if grow(f); f.hold() != "" || f.child("note").Data["note"] != "d" || condition(t, f.store.get(), "Stalled") != "" {
+	if grow(f); f.holdToken() != "" || f.child("note").Data["note"] != "d" || condition(t, f.store.get(), "Stalled") != "" {
 		t.Errorf("the hold lasts: %v", f.store.get().Object["status"])
 	}
 	if f.userWrites(map[string]any{"size": "2"}); f.child("store").Data["size"] != "2" {
@@ -153,17 +153,17 @@ func TestWritesDoNotHideARestoreUntilOneIsTheLatestState(t *testing.T) {
 func TestAConfirmationEndsOneHold(t *testing.T) {
 	f := restoredAfter(t, grow)
 	f.annotateInstance(v1alpha1.AnnotationConfirmRestore, "true")
-	if f.settle(); f.hold() == "" {
+	if f.settle(); f.holdToken() == "" {
 		t.Fatal("any value confirms")
 	}
-	f.annotateInstance(v1alpha1.AnnotationConfirmRestore, f.hold())
-	if f.settle(); f.hold() != "" || f.child("store").Data["size"] != "1" {
+	f.annotateInstance(v1alpha1.AnnotationConfirmRestore, f.holdToken())
+	if f.settle(); f.holdToken() != "" || f.child("store").Data["size"] != "1" {
 		t.Fatal("the confirmed state is not applied")
 	}
 	backup := f.store.get()
 	grow(f)
 	f.store.put(backup)
-	if f.settle(); f.hold() == "" || f.child("store").Data["size"] != "3" {
+	if f.settle(); f.holdToken() == "" || f.child("store").Data["size"] != "3" {
 		t.Error("the confirmation counts for the next restore")
 	}
 }
@@ -175,7 +175,7 @@ func TestOnlyItsOwnCounterHoldsAnInstance(t *testing.T) {
 		child.Annotations[v1alpha1.AnnotationCounter] = strings.Replace(mark, "UID", string(f.store.get().GetUID()), 1)
 		_, err := f.client.CoreV1().ConfigMaps(child.Namespace).Update(t.Context(), child, metav1.UpdateOptions{})
 		f.succeeds(err)
-		if f.settle(); f.hold() != "" {
+		if f.settle(); f.holdToken() != "" {
 			t.Errorf("%q holds it", mark)
 		}
 	}

@@ -39,6 +39,7 @@ var deletesOtherThings = map[string]string{
 	"pkg/kcp/deniedexport.go Delete":                          "passes on a call of a plane; its callers are checked",
 	"pkg/kcp/routetrial.go end":                               "a workspace that krop has made for one binding of its own",
 	"pkg/gc/unbindings.go forget":                             "a record of krop's own",
+	"internal/reservation/sweep.go sweepOne":                  "a record of krop's own",
 	"internal/orphan/store.go remove":                         "a record of krop's own",
 	"internal/migrate/clients.go remove":                      "what a provider has asked to move, and is saved in a file; never a child",
 	"internal/agent/instance/admit.go tryDeletion":            "a dry run",
