@@ -256,7 +256,7 @@ func instance(cluster, name, uid string, rows ...v1alpha1.ComposedResource) *uns
 		list = append(list, map[string]any{
 			"id": row.ID, "target": string(row.Target), "apiVersion": row.APIVersion, "kind": row.Kind,
 			"resource": row.Resource, "namespace": row.Namespace, "name": row.Name, "uid": string(row.UID), "state": "Ready",
-			"deletionPolicy": string(row.DeletionPolicy), "holdsData": string(cmp.Or(row.HoldsData, v1alpha1.DataNone)),
+			"deletionPolicy": string(row.DeletionPolicy), "holdsData": string(cmp.Or(row.HoldsData, v1alpha1.DataNone)), "dataBasis": string(row.DataBasis),
 		})
 	}
 	_ = unstructured.SetNestedSlice(object.Object, list, "status", "composition", "resources")

@@ -26,7 +26,7 @@ func innerProgram() *engine.Program {
 func innerRow(name, uid string, policy v1alpha1.DeletionPolicy) v1alpha1.ComposedResource {
 	return v1alpha1.ComposedResource{
 		ID: "inner", Target: v1alpha1.TargetConsumer, APIVersion: "example.org/v1", Kind: "Inner", Resource: "inners",
-		Namespace: "default", Name: name, UID: types.UID(uid), DeletionPolicy: policy,
+		Namespace: "default", Name: name, UID: types.UID(uid), DeletionPolicy: policy, DataBasis: v1alpha1.DataDeclared,
 	}
 }
 
