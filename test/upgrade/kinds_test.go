@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/storageformat"
@@ -41,6 +42,7 @@ func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
 		restart(t, bed)
 	}
 	settled(t, bed)
+	expectRecompiledTeams(s, stored)
 	eventually(t, func() error { return stored.keptBy(everything(t, bed)) })
 	// The children of the Project with a Usage become protected.
 	s.await(testbed.Consumer, "kubectl get configmap/shop-settings -o yaml", v1alpha1.AnnotationInstanceProtected+`: "true"`)
@@ -60,6 +62,24 @@ func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
 	for name, was := range composed {
 		if is := after[name]; is == nil || is.GetUID() != was.GetUID() {
 			t.Errorf("%s was deleted", name)
+		}
+	}
+}
+
+// expectRecompiledTeams checks the one revision that the upgrade makes, and updates what was stored to match. Teams nest Projects, whose
+// status has new fields, and a kind that changes gives a new revision of the same spec.
+func expectRecompiledTeams(s shell, stored objects) {
+	s.t.Helper()
+	s.run(testbed.Provider, "kubectl wait rgd/teams --for=jsonpath={.status.rollout.completedRevision}=3 --timeout=120s")
+	s.await(testbed.Consumer, "kubectl get team current pinned paused -o jsonpath='{.items[*].status.composition.graphRevision}'", "3 1 2")
+	const revision = "provider/graphrevisions/teams-r"
+	stored[revision+"3"] = &unstructured.Unstructured{Object: values{"spec": values{"graph": stored[revision+"2"].Object["spec"].(values)["graph"]}}}
+	for name, paths := range map[string][]string{
+		"provider/resourcegraphdefinitions/teams": {"status.revision", "status.rollout"},
+		"consumer/teams/current":                  {"status.composition.graphRevision", "status.composition.previous"},
+	} {
+		for _, path := range paths {
+			unstructured.RemoveNestedField(stored[name].Object, strings.Split(path, ".")...)
 		}
 	}
 }
