@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -41,6 +42,9 @@ func usagesOf(home logicalcluster.Name) v1alpha1.ExportKey {
 
 // usagesPerRead bounds what is in memory at a time. A workspace may have any number of usages, of up to a megabyte each.
 const usagesPerRead = 100
+
+// usagesTimeout bounds all pages. Nothing can stand in for this read, so a busy kcp gets more time than for a confirmation.
+const usagesTimeout = 10 * time.Second
 
 // Usages reads what the users of a workspace have declared about an instance there. home is krop's own workspace. They are read from kcp
 // itself, so that one that was just created counts. Workspaces that haven't bound the kind cost no read.
