@@ -114,6 +114,7 @@ func compareCompilers(t *testing.T, name string, blueprint *v1alpha1.ResourceGra
 	theirs, err := buildWithKro(t, blueprint, schemas)
 	program, errs := Compile(blueprint, testExport, schemas, Limits{})
 	switch {
+	case err != nil && len(errs) == 0 && readsOwnName(program):
 	case err != nil && len(errs) == 0:
 		t.Errorf("%s: krop accepts what kro rejects: %v", name, err)
 	case err == nil && len(errs) > 0:
@@ -133,6 +134,16 @@ func compareCompilers(t *testing.T, name string, blueprint *v1alpha1.ResourceGra
 			t.Errorf("%s: -kro +krop:\n%s", name, diff)
 		}
 		return true
+	}
+	return false
+}
+
+// readsOwnName says whether a template uses this addition of krop's.
+func readsOwnName(program *engine.Program) bool {
+	for _, n := range program.Graph.(*compiledGraph).nodes {
+		if slices.ContainsFunc(n.template.fields, func(f templateField) bool { return f.readsOwnName }) {
+			return true
+		}
 	}
 	return false
 }
