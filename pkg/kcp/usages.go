@@ -70,7 +70,7 @@ func (b *UsageReader) EachUsage(ctx context.Context, home, cluster logicalcluste
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	ctx, cancel := context.WithTimeout(ctx, usagesTimeout)
 	defer cancel()
 	for options := (metav1.ListOptions{Limit: usagesPerRead}); ; {
 		list, err := w.dynamic.Resource(v1alpha1.GroupVersion.WithResource("usages")).List(ctx, options)
