@@ -18,17 +18,46 @@ import (
 const counterBits = 50
 
 // CounterMark is the value of v1alpha1.AnnotationCounter.
-func CounterMark(instance types.UID, counter int64) string {
-	return fmt.Sprintf("%s/%d", instance, counter)
+func CounterMark(instance metav1.Object, counter int64) string {
+	return fmt.Sprintf("%s/%d/%d", instance.GetUID(), counter, instance.GetCreationTimestamp().Unix())
+}
+
+// counterMark is a CounterMark that was read. It is zero if the child has none, or a damaged one.
+type counterMark struct {
+	instance         types.UID
+	counter, created int64
+}
+
+func counterMarkOn(child metav1.Object) counterMark {
+	instance, numbers, _ := strings.Cut(child.GetAnnotations()[v1alpha1.AnnotationCounter], "/")
+	count, seconds, _ := strings.Cut(numbers, "/")
+	counter, badCounter := strconv.ParseInt(count, 10, counterBits)
+	created, badTime := strconv.ParseInt(seconds, 10, 64)
+	if badCounter != nil || badTime != nil {
+		return counterMark{}
+	}
+	return counterMark{types.UID(instance), counter, created}
 }
 
 // CounterOn returns the counter that a child has noted for an instance; 0 if it has none, or that of another instance.
 func CounterOn(child metav1.Object, instance types.UID) int64 {
-	number, isOwn := strings.CutPrefix(child.GetAnnotations()[v1alpha1.AnnotationCounter], string(instance)+"/")
-	if counter, err := strconv.ParseInt(number, 10, counterBits); isOwn && err == nil {
-		return counter
+	if mark := counterMarkOn(child); mark.instance == instance {
+		return mark.counter
 	}
 	return 0
+}
+
+// SuccessorOn returns the later instance of the same key for which the object in a row's place was written; empty if there is none. Two
+// instances of a key never exist at once, so this one is from a backup. An instance that has never had the child is a new one, whatever
+// the clocks of replicas say.
+func SuccessorOn(object, instance metav1.Object, key v1alpha1.InstanceKey, row v1alpha1.ComposedResource) types.UID {
+	mark, marks := counterMarkOn(object), object.GetAnnotations()
+	isOfKey := marks[v1alpha1.AnnotationInstance] == key.String() || marks[v1alpha1.AnnotationReleasedBy] == key.String()
+	isOwn := mark.instance == instance.GetUID() || object.GetLabels()[v1alpha1.LabelInstanceUID] == string(instance.GetUID())
+	if row.UID == "" || !isOfKey || isOwn || mark.created < instance.GetCreationTimestamp().Unix() {
+		return ""
+	}
+	return mark.instance
 }
 
 // CounterOf is v1alpha1.Composition.Counter.

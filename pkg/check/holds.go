@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -14,12 +15,13 @@ func (l *look) checkHold(ctx context.Context, i *instance) bool {
 		l.add(Held, i.at, nil, "it is older than its children, so krop changes none of them")
 		return true
 	}
+	key := v1alpha1.InstanceKey{Export: i.export, Cluster: i.at.cluster, Namespace: i.Namespace, Name: i.Name}
 	for _, row := range composition.Resources {
 		found, isLabelled := l.labelled[i.child(row)]
 		if !isLabelled && row.UID != "" { // it may have been released
 			found, _ = l.find(ctx, i, row) // checkRow reports the error
 		}
-		if found != nil && deletion.CounterOn(found, i.UID) > composition.Counter {
+		if found != nil && (deletion.CounterOn(found, i.UID) > composition.Counter || deletion.SuccessorOn(found, i, key, row) != "") {
 			l.add(Held, i.at, nil, "it is older than "+engine.Describe(row)+", so krop will hold it instead of turning that back")
 			return true
 		}

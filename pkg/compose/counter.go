@@ -6,6 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -23,7 +24,7 @@ func (r Request) isOlderThan(child metav1.Object) bool {
 // withCounter is a child as it is about to be written. A write that only reverts drift leaves the counter. live may be nil.
 func (r Request) withCounter(child, live *unstructured.Unstructured, counter int64) *unstructured.Unstructured {
 	marks := map[string]string{
-		v1alpha1.AnnotationCounter:      deletion.CounterMark(r.Instance.GetUID(), counter),
+		v1alpha1.AnnotationCounter:      deletion.CounterMark(r.Instance, counter),
 		v1alpha1.AnnotationNamespaceUID: string(deletion.NamespaceOf(r.Instance)),
 	}
 	child, keeps := child.DeepCopy(), live != nil && hasSameMarks(live, child)
@@ -46,6 +47,22 @@ func (w *work) newestCounter() (newest int64) {
 		}
 	}
 	return newest
+}
+
+// successorOn is the later instance of this key that has written a child, as it was read; empty if there is none.
+func (w *work) successorOn(state *childState) types.UID {
+	if state.live == nil || state.row < 0 {
+		return ""
+	}
+	return deletion.SuccessorOn(state.live, w.request.Instance, w.request.instanceKey(), w.rows[state.row])
+}
+
+// successor is one of these for all children, and the same one in each pass.
+func (w *work) successor() (uid types.UID) {
+	for _, state := range w.children {
+		uid = max(uid, w.successorOn(state))
+	}
+	return uid
 }
 
 // countRevision stores the next counter before the first child is written for another revision.

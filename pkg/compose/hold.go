@@ -35,7 +35,7 @@ func tokenOf(occasion string) string { return "k" + engine.HashOf(occasion)[:tok
 
 // suspectsRestore says whether Apply has to decide about a hold before it goes on.
 func (w *work) suspectsRestore(stored *unstructured.Unstructured) bool {
-	return deletion.IsHeld(stored) || w.newestCounter() > w.counter
+	return deletion.IsHeld(stored) || w.newestCounter() > w.counter || w.successor() != ""
 }
 
 // findHold takes the last plan of a dry run. It returns nil if the children may follow it.
@@ -45,7 +45,7 @@ func (w *work) findHold(plan *engine.Plan) *hold {
 		return nil
 	}
 	composition, _ := engine.CompositionOf(instance) // begin has read it
-	held := &hold{token: cmp.Or(composition.Hold, w.request.holdToken(w.newestCounter()))}
+	held := &hold{token: cmp.Or(composition.Hold, w.holdToken())}
 	planned := map[v1alpha1.ObjectKey]*unstructured.Unstructured{}
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
@@ -56,7 +56,7 @@ func (w *work) findHold(plan *engine.Plan) *hold {
 		switch state := w.child(row.Key()); {
 		case state.live == nil && state.err != nil && row.UID != "":
 			held.children = append(held.children, engine.Describe(row)+" (it can't be read now)")
-		case state.live != nil && w.request.isOlderThan(state.live) && !isSameRequest(planned[row.Key()], state.live):
+		case w.turnsBack(state, planned[row.Key()], w.observed[row.Key()]):
 			held.children = append(held.children, engine.Describe(row))
 		}
 	}
@@ -66,15 +66,34 @@ func (w *work) findHold(plan *engine.Plan) *hold {
 	return held
 }
 
-func (r Request) holdToken(newest int64) string {
-	return tokenOf(deletion.CounterMark(r.Instance.GetUID(), newest))
+// holdToken stays the same while a successor's children are taken back level by level, so that one confirmation covers them all.
+func (w *work) holdToken() string {
+	if successor := w.successor(); successor != "" {
+		return tokenOf(string(successor))
+	}
+	return w.request.holdToken(w.newestCounter())
 }
 
-// isSameRequest says whether a child was written for what the plan wants, and would lose no safeguard. planned may be nil.
-func isSameRequest(planned, live *unstructured.Unstructured) bool {
-	if planned == nil || hashOf(planned) != hashOf(live) {
+func (r Request) holdToken(newest int64) string {
+	return tokenOf(deletion.CounterMark(r.Instance, newest))
+}
+
+// turnsBack says whether following the plan would change a child that is newer than the instance. planned and tried, the result of its dry
+// run, may be nil.
+func (w *work) turnsBack(state *childState, planned, tried *unstructured.Unstructured) bool {
+	switch live := state.live; {
+	case live != nil && w.request.isOlderThan(live):
+		return planned == nil || hashOf(planned) != hashOf(live) || !keepsSafeguards(planned, live)
+	case planned != nil && w.successorOn(state) != "": // no hash can tell, since it covers the instance's UID
+		uid := w.request.Instance.GetUID()
+		return tried == nil || len(engine.Diff(engine.Unmarked(live, uid), engine.Unmarked(tried, uid))) > 0 || !keepsSafeguards(planned, live)
+	default:
 		return false
 	}
+}
+
+// keepsSafeguards says whether a child would keep its protection, its policy and its mark of data.
+func keepsSafeguards(planned, live *unstructured.Unstructured) bool {
 	wants, has := deletion.OfChild(planned), deletion.OfChild(live)
 	isProtected := live.GetAnnotations()[v1alpha1.AnnotationInstanceProtected] == "true"
 	return (wants.Protected || !isProtected) && (wants.Policy == has.Policy || !has.Policy.Keeps()) &&
@@ -96,7 +115,9 @@ func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstruct
 	}
 	held := trial.findHold(plan)
 	if held == nil {
-		stored, err = w.recordCounter(ctx, max(w.counter, w.newestCounter(), trial.newestCounter())+1, stored, statuses)
+		if newest := max(w.newestCounter(), trial.newestCounter()); newest > w.counter || composition.Hold != "" {
+			stored, err = w.recordCounter(ctx, max(w.counter, newest)+1, stored, statuses)
+		}
 		return stored, nil, err
 	}
 	result := &Result{Plan: plan, Seen: w.seen(), Warnings: []string{held.message()}, Again: again(plan)}

@@ -169,7 +169,7 @@ func TestAConfirmationEndsOneHold(t *testing.T) {
 }
 
 func TestOnlyItsOwnCounterHoldsAnInstance(t *testing.T) {
-	for _, mark := range []string{"", "other/99", "UID/many", "UID/9223372036854775807"} {
+	for _, mark := range []string{"", "other/99/1", "other/99/9999999999", "UID/many/1", "UID/9223372036854775807/1"} {
 		f := restoredAfter(t, grow)
 		child := f.child("store")
 		child.Annotations[v1alpha1.AnnotationCounter] = strings.Replace(mark, "UID", string(f.store.get().GetUID()), 1)

@@ -25,7 +25,7 @@ func (r *run) restoreOfKrop(*rand.Rand) []step {
 		r.backUpKrop, r.deletes(changed, dropped), r.applies(older, changed, newer), r.settle, r.writeData,
 		whileDown(r.restoreKrop, r.members, r.krops),
 		r.awaitsOrphans(func(e entry) bool { return e.key == newer }),
-		r.confirmsRestore(older), r.applies(newer),
+		r.confirmsRestore(older, changed), r.applies(newer),
 	}
 }
 

@@ -17,7 +17,8 @@ const (
 const (
 	// AnnotationDataBasis is the child's DataBasis.
 	AnnotationDataBasis = Prefix + "data-basis"
-	// AnnotationCounter is the instance's UID, a slash, and Composition.Counter, as they were when krop last changed or released the child.
+	// AnnotationCounter has the instance's UID, its Composition.Counter and its creation in Unix seconds, with slashes between them. krop
+	// sets it when it changes or releases the child.
 	AnnotationCounter = Prefix + "counter"
 	// AnnotationNamespaceUID is Composition.NamespaceUID at that time.
 	AnnotationNamespaceUID = Prefix + "namespace-uid"
