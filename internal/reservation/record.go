@@ -59,6 +59,7 @@ type record struct {
 
 // user is a consumer whose children name the Secret, or have done so.
 type user struct {
+	// Consumer is empty if only the Secret shows that there was one.
 	Consumer logicalcluster.Name `json:"consumer"`
 	Children []childName         `json:"children,omitempty"`
 	// Seen is the UID of the Secret that the consumer has had last.

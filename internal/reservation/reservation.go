@@ -129,6 +129,9 @@ func (d *decision) begin(ctx context.Context) error {
 		return nil
 	}
 	first, err := d.firstUser(ctx, d.Children)
+	if first == nil {
+		first = d.formerUser(d.Consumer, d.Children)
+	}
 	if d.record.Open = first == nil; first != nil {
 		d.record.Users[0] = *first
 	}

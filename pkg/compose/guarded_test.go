@@ -116,7 +116,12 @@ func (c namesake) leave() {
 
 func (f *fixture) issue(key string) {
 	f.Helper()
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "tls"}, StringData: map[string]string{"key": key}}
+	f.issueWith(key, nil)
+}
+
+func (f *fixture) issueWith(key string, annotations map[string]string) {
+	f.Helper()
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "tls", Annotations: annotations}, StringData: map[string]string{"key": key}}
 	if _, err := f.client.CoreV1().Secrets(f.providerNamespace).Create(f.Context(), secret, metav1.CreateOptions{}); err != nil {
 		f.Fatal(err)
 	}
@@ -268,4 +273,25 @@ func TestSecretIsSharedWithAConditionByThoseWhoSharedItBefore(t *testing.T) {
 	f.revoke()
 	f.issue("renewed")
 	first.gets("renewed", "")
+}
+
+func TestALeftoverSecretWithoutAReservationIsOnlyForTheInstanceThatItNames(t *testing.T) {
+	f, first, second := newIssuer(t, issuing)
+	reservations := f.composer.Reservations
+	f.composer.Reservations = nil
+	first.gets("", "")
+	f.issueWith("private", map[string]string{"example.org/certificate-name": first.child("cert").Name})
+	first.leave()
+
+	f.composer.Reservations = reservations
+	second.conflicts()
+	f.namesake("first").gets("private", "")
+	second.conflicts()
+}
+
+func TestAWordOnASecretIsNotTakenForTheHashOfAChild(t *testing.T) {
+	f, first, second := newIssuer(t, issuing)
+	f.issueWith("public", map[string]string{"example.org/component": "registry-configuration"})
+	first.gets("public", "")
+	second.gets("public", "")
 }
