@@ -137,6 +137,30 @@ func TestGenerateKeepsAnExistingKeyAndRenewsAMissingOne(t *testing.T) {
 	}
 }
 
+func TestGeneratedValueOutlivesARevisionThatDropsItsKey(t *testing.T) {
+	for name, line := range map[string]string{"renamed": "generate: {password: {}, key: {}}", "no key left": ""} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, generating, rotation(1))
+			f.write()
+			password, token := f.password(), string(f.login().Data["token"])
+			edited := strings.Replace(generating, generateLine, line, 1)
+			for _, blueprint := range []string{edited, strings.Replace(edited, "${schema.spec.user}", "you", 1), generating} {
+				f.program = f.compile(blueprint)
+				f.apply()
+				written := f.login()
+				if f.apply(); string(written.Data["token"]) != token || f.login().ResourceVersion != written.ResourceVersion {
+					t.Fatalf("want the token %q and no further write, got %v and then %v", token, written, f.login())
+				}
+				f.expectPassword(password, "a revision")
+			}
+			f.program = f.compile(strings.Replace(generating, generateLine, "holdsData: false\n    generate: {password: {}}", 1))
+			if f.apply(); f.login().Data["token"] != nil {
+				t.Error("the key stays in a Secret without data")
+			}
+		})
+	}
+}
+
 func TestPlansAndMessagesHideGeneratedValues(t *testing.T) {
 	f := newFixture(t, generating, rotation(1))
 	f.write()

@@ -3,6 +3,7 @@ package engine
 import (
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
@@ -31,16 +32,21 @@ func (k GeneratedKey) Placeholder() string {
 
 // PlanGenerated adds placeholders and record to a rendered Secret. renewOn has the results for the keys that have one.
 func (n *Node) PlanGenerated(secret *unstructured.Unstructured, renewOn map[string]string) error {
+	hashes := make(map[string]string, len(n.Generated))
 	for _, key := range n.Generated {
+		hashes[key.Name] = ""
 		unstructured.RemoveNestedField(secret.Object, secretStringData, key.Name) // an expression may give all of stringData
 		if err := unstructured.SetNestedField(secret.Object, encode(key.Placeholder()), secretData, key.Name); err != nil {
 			return err
 		}
 	}
-	hashes := make(map[string]string, len(renewOn))
 	for key, result := range renewOn {
 		hashes[key] = digest(result) // it may be long, or confidential
 	}
+	return setRenewOn(secret, hashes)
+}
+
+func setRenewOn(secret *unstructured.Unstructured, hashes map[string]string) error {
 	record, err := json.Marshal(hashes)
 	if err != nil {
 		return err
@@ -51,11 +57,11 @@ func (n *Node) PlanGenerated(secret *unstructured.Unstructured, renewOn map[stri
 // WithGenerated returns a planned child with the generated values of live, which may be nil. A value comes from draw if live lacks
 // it, or has recorded another renewOn. To add or remove renewOn is no change of it.
 func (n *Node) WithGenerated(child, live *unstructured.Unstructured, draw func(GeneratedKey) string) *unstructured.Unstructured {
-	if len(n.Generated) == 0 {
-		return child
-	}
 	if live == nil {
 		live = &unstructured.Unstructured{}
+	}
+	if child = n.withDroppedKeys(child, live); len(n.Generated) == 0 {
+		return child
 	}
 	out, wanted, recorded := child.DeepCopy(), renewOnOf(child), renewOnOf(live)
 	for _, key := range n.Generated {
@@ -64,6 +70,26 @@ func (n *Node) WithGenerated(child, live *unstructured.Unstructured, draw func(G
 			value = draw(key)
 		}
 		_ = unstructured.SetNestedField(out.Object, encode(value), secretData, key.Name) // PlanGenerated has set this field
+	}
+	return out
+}
+
+// withDroppedKeys keeps the generated keys of live that the plan no longer has. Nobody could make their values again, so an edit of the
+// blueprint only removes them if it says holdsData: false.
+func (n *Node) withDroppedKeys(child, live *unstructured.Unstructured) *unstructured.Unstructured {
+	if !isSecret(live) || n.Data != nil && !*n.Data {
+		return child
+	}
+	out := child
+	for name, hash := range renewOnOf(live) {
+		value := GeneratedKey{Name: name}.valueIn(live)
+		if _, isPlanned, _ := unstructured.NestedFieldNoCopy(withStringData(child.Object), secretData, name); isPlanned || value == "" {
+			continue
+		}
+		out = out.DeepCopy()
+		hashes := map[string]string{name: hash}
+		maps.Copy(hashes, renewOnOf(out))
+		_, _ = unstructured.SetNestedField(out.Object, encode(value), secretData, name), setRenewOn(out, hashes) // the API server rejects other types
 	}
 	return out
 }

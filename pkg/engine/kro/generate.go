@@ -34,7 +34,7 @@ func (r *resource) isSecret() bool { return r.gvk() == secrets }
 
 // compileGenerate adds the generated keys to a node that has its external fields, and returns the expressions of their renewOn.
 func (x *checker) compileGenerate(r *resource, n *node, env *cel.Env) (expressions []*checked) {
-	if len(r.Generate) == 0 || !x.checkGenerate(r) {
+	if r.Generate == nil || !x.checkGenerate(r) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Generate)) {
@@ -73,6 +73,8 @@ func (x *checker) checkGenerate(r *resource) bool {
 		x.reject(field.Forbidden(path, x.about(r, "", "only the template of a Secret can have generated values")))
 	case r.UpdatePolicy.Replaces():
 		x.reject(field.Forbidden(path, x.about(r, "", fmt.Sprintf("with updatePolicy %s, the Secret would lose its generated values", r.UpdatePolicy))))
+	case len(r.Generate) == 0: // API servers drop a key without a value
+		x.reject(field.Required(path, x.about(r, "", "name a key with its settings, or with {} for the defaults, as in password: {}")))
 	case len(r.Generate) > maxGeneratedKeys:
 		x.reject(field.TooMany(path, len(r.Generate), maxGeneratedKeys))
 	default:
@@ -87,6 +89,9 @@ func (x *checker) checkGeneratedKey(r *resource, n *node, key engine.GeneratedKe
 	}
 	if key.Length < engine.MinGeneratedLength || key.Length > maxGeneratedLength {
 		x.reject(field.Invalid(path.Child("length"), key.Length, x.about(r, "", validation.InclusiveRangeError(engine.MinGeneratedLength, maxGeneratedLength))))
+	}
+	if isImmutable, _, _ := unstructured.NestedBool(r.object, "immutable"); isImmutable && r.Generate[key.Name].RenewOn != "" {
+		x.reject(field.Forbidden(path.Child("renewOn"), x.about(r, "", "the values of an immutable Secret can't be renewed")))
 	}
 	for _, in := range []string{"data", "stringData"} {
 		if _, isSet, _ := unstructured.NestedFieldNoCopy(r.object, in, key.Name); isSet {

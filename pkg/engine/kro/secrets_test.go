@@ -65,24 +65,34 @@ func TestInvalidUsesOfGenerateSharedAndOwnName(t *testing.T) {
 		many = append(many, fmt.Sprintf("k%d: {}", i))
 	}
 	for resource, want := range map[string]string{
-		"generate: {k: {}}, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: s}}":                 "generate",
-		"generate: {k: {}}, externalRef: {apiVersion: v1, kind: Secret, metadata: {name: s}}":                 "generate",
-		"generate: {k: {}}, updatePolicy: RunOnce" + secret:                                                   "generate",
-		"generate: {" + strings.Join(many, ", ") + "}" + secret:                                               "generate",
-		"generate: {k: {}}, externalFields: [data]" + secret:                                                  "generate.k",
-		"generate: {user: {}}" + secret:                                                                       "generate.user",
-		"generate: {a/b: {}}" + secret:                                                                        "generate[a/b]",
-		"generate: {k: {length: 7}}" + secret:                                                                 "generate.k.length",
-		"generate: {k: {length: 1025}}" + secret:                                                              "generate.k.length",
-		"generate: {k: {renewOn: '${schema.spec.typo}'}}" + secret:                                            "generate.k.renewOn",
-		"generate: {k: {renewOn: '${schema.spec.text'}}" + secret:                                             "generate.k.renewOn",
-		"generate: {k: {renewOn: '${s.data.k}'}}" + secret:                                                    "generate.k.renewOn",
-		"shared: true" + secret:                                                                               "shared",
-		"template: {apiVersion: v1, kind: Secret, metadata: {name: '${s.metadata.name}'}}":                    "template.metadata.name",
+		"generate: {k: {}}, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: s}}": "generate",
+		"generate: {k: {}}, externalRef: {apiVersion: v1, kind: Secret, metadata: {name: s}}": "generate",
+		"generate: {k: {}}, updatePolicy: RunOnce" + secret:                                   "generate",
+		"generate: {" + strings.Join(many, ", ") + "}" + secret:                               "generate",
+		"generate: {k: {}}, externalFields: [data]" + secret:                                  "generate.k",
+		"generate: {}" + secret:                                                            "generate",
+		"generate: {user: {}}" + secret:                                                    "generate.user",
+		"generate: {a/b: {}}" + secret:                                                     "generate[a/b]",
+		"generate: {k: {length: 7}}" + secret:                                              "generate.k.length",
+		"generate: {k: {length: 1025}}" + secret:                                           "generate.k.length",
+		"generate: {k: {renewOn: '${schema.spec.typo}'}}" + secret:                         "generate.k.renewOn",
+		"generate: {k: {renewOn: '${schema.spec.text'}}" + secret:                          "generate.k.renewOn",
+		"generate: {k: {renewOn: '${s.data.k}'}}" + secret:                                 "generate.k.renewOn",
+		"shared: true" + secret:                                                            "shared",
+		"template: {apiVersion: v1, kind: Secret, metadata: {name: '${s.metadata.name}'}}": "template.metadata.name",
 		"template: {apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {a: '${s.metadata.uid}'}}": "template.stringData.a",
 	} {
 		if _, errs := compileResources(t, "  - {id: s, "+resource+"}"); len(errs) != 1 || errs[0].Field != "spec.resources[0]."+want {
 			t.Errorf("%s: got %v, want an error at %s", resource, errs, want)
+		}
+	}
+}
+
+func TestAnImmutableSecretCannotBeRenewed(t *testing.T) {
+	for value, want := range map[string]bool{"{renewOn: a}": true, "{}": false} {
+		_, errs := compileResources(t, "  - {id: s, generate: {k: "+value+"}, template: {apiVersion: v1, kind: Secret, metadata: {name: s}, immutable: true}}")
+		if got := slices.ContainsFunc(errs, func(err *field.Error) bool { return err.Field == "spec.resources[0].generate.k.renewOn" }); got != want {
+			t.Errorf("%s: got %v", value, errs)
 		}
 	}
 }

@@ -16,8 +16,8 @@ type GeneratedValue struct {
 }
 
 const (
-	// AnnotationRenewOn is on a Secret with generated values: a JSON object with a hash of the last renewOn of each key that has one.
-	// It stays on a Secret that is released.
+	// AnnotationRenewOn is on a Secret with generated values: a JSON object with their keys, and a hash of the last renewOn of those
+	// that have one. It stays on a Secret that is released.
 	AnnotationRenewOn = Prefix + "renew-on"
 
 	// ConditionSecretShared is true while an instance shares a Secret with another consumer, although its blueprint doesn't say
