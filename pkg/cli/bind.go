@@ -52,7 +52,8 @@ func newBindCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 		Long: `Bring an API into your workspace. The command lists the permission claims of the APIExport, which are what the provider may do in
 your workspace, and accepts them in an APIBinding. If there is a binding already, it accepts the claims that are new.
 
-If the API only creates Secrets, a new binding grants access to those alone. If the API needs more later, the command widens the claim.`,
+If the API creates Secrets and reads none of yours, a new binding grants access only to those that it creates.
+If the API needs more later, the command widens the claim.`,
 		Example: `  krop bind root:provider:databases.db.example.org
 
   # Only show the APIBinding
