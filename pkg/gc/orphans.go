@@ -114,6 +114,12 @@ func (s sweep) check(ctx context.Context, c candidate) (again time.Duration, err
 	case o.live.GetDeletionTimestamp() != nil:
 		_, err := compose.EndRun(ctx, o.at, o.found.GVR, o.live)
 		return sweepRetry, err
+	}
+	switch awaits, err := s.awaitsRestoredInstance(ctx, o); {
+	case err != nil:
+		return 0, err
+	case awaits:
+		return sweepRetry, s.forget(ctx, c) // the child has no event if that instance goes
 	default:
 		return s.decide(ctx, o)
 	}

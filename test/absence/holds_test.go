@@ -57,6 +57,27 @@ func TestLongARestoreHoldsInstancesThatAreOlderThanTheirChildren(t *testing.T) {
 	s.kubectl(s.consumer, "get", "configmap/released-near")
 }
 
+func TestLongTheChildrenOfASuccessorAreNoOrphansWhileTheRestoredInstanceIsHeld(t *testing.T) {
+	s := newScene(t, "succeeded").bind()
+	s.applyCrate("a", "", "")
+	var restore func()
+	whileDown(t, func() { restore = backUp(t, "krop") })
+	s.kubectl(s.consumer, "delete", "crate/a")
+	s.applyCrate("a", protected, "")
+	s.applyCrate("new", "", "data: false")
+	before := s.children()
+
+	whileDown(t, restore)
+	s.awaitHeld("a")
+	s.awaitOrphans("new-plain InstanceAbsent") // so the sweep has run
+	s.awaitChildren(before)
+
+	s.kubectl(s.consumer, "delete", "crate/a")
+	s.awaitOrphans("new-plain InstanceAbsent", "a-near InstanceAbsent InConsumerWorkspace", "a-far InstanceAbsent Protected",
+		"a-disk InstanceAbsent Protected", "a-plain InstanceAbsent Protected")
+	s.awaitChildren(before)
+}
+
 func TestLongAHoldEndsWhenTheProviderRepeatsAnEdit(t *testing.T) {
 	s, edited := newScene(t, "reedited").bind(), strings.Replace(crateBlueprint, `-disk"}`, `-disk", labels: {edited: "yes"}}`, 1)
 	s.applyCrate("a", "", "")
