@@ -145,6 +145,26 @@ func (w *work) admitHeld(result *Result, rows []v1alpha1.ComposedResource, held 
 	return result, setStatus(result.Instance, held.status(w.request, composition))
 }
 
+// onlyIfConfirmed turns the changes of a held instance into those of its confirmation. None of them happens without that.
+func onlyIfConfirmed(changes *v1alpha1.Changes, rows []v1alpha1.ComposedResource) *v1alpha1.Changes {
+	for i := range changes.Children {
+		child := &changes.Children[i]
+		if child.Action == v1alpha1.ActionWait {
+			continue
+		}
+		child.Anyway, child.Message = false, "only if you confirm the restore, since the instance is held"
+		if slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool {
+			return row.ID == child.ID && row.HoldsData != v1alpha1.DataNone
+		}) {
+			child.Message += ". This child holds data"
+		}
+		for j := range child.Fields {
+			child.Fields[j].Anyway = false
+		}
+	}
+	return changes
+}
+
 func (h *hold) message() string {
 	return fmt.Sprintf("the instance is older than its children, as after a restore, so krop changes none of them. Apply its latest version, "+
 		"or set the annotation %s=%s to turn these back, which may delete data: %s",

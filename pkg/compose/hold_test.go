@@ -150,6 +150,19 @@ func TestWritesDoNotHideARestoreUntilOneIsTheLatestState(t *testing.T) {
 	}
 }
 
+func TestThePlanOfAHeldInstanceIsThatOfItsConfirmation(t *testing.T) {
+	f := restoredAfter(t, grow)
+	f.settle()
+	request := f.request()
+	request.Before, request.Admission, request.Stored, request.DryRun, request.Changes = f.store.get(), true, true, true, true
+	result, err := f.composer.Preflight(t.Context(), request)
+	f.succeeds(err)
+	if got := result.Changes.Children; len(got) != 1 || got[0].ID != "store" || got[0].Anyway ||
+		!strings.Contains(got[0].Message, "confirm") || !strings.Contains(got[0].Message, "holds data") {
+		t.Errorf("the plan has %+v", got)
+	}
+}
+
 func TestAConfirmationEndsOneHold(t *testing.T) {
 	f := restoredAfter(t, grow)
 	f.annotateInstance(v1alpha1.AnnotationConfirmRestore, "true")

@@ -166,8 +166,8 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 	rows := w.describeRows(plan)
 	result := &Result{Instance: instance, Plan: plan, Seen: w.seen(), Warnings: append(warnings, w.skippedWarnings(plan)...)}
 	if held := w.findHold(plan); held != nil {
-		if w.request.DryRun && w.request.Changes { // what a confirmation would do
-			result.Changes = w.changes(ctx, plan, rows)
+		if w.request.DryRun && w.request.Changes {
+			result.Changes = onlyIfConfirmed(w.changes(ctx, plan, rows), rows)
 		}
 		return w.admitHeld(result, rows, held)
 	}

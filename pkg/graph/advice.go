@@ -100,7 +100,8 @@ func (g *Graph) hasLostHost() bool {
 // adviseHold names the safe way first.
 func adviseHold(instance Instance) *Advice {
 	return &Advice{
-		Text:    "Apply the latest version of the instance, and ask the provider to do so with the blueprint. Only if you want the older state back, confirm it:",
+		Text: "Apply the latest version of the instance, and ask the provider to do so with the blueprint. If you had deleted it, delete it again. " +
+			"Only if you want the older state back, confirm it:",
 		Command: fmt.Sprintf("kubectl annotate --overwrite %s%s %s=%s", word(instance.reference()), in(instance.Namespace), v1alpha1.AnnotationConfirmRestore, word(instance.Hold)),
 	}
 }
