@@ -80,7 +80,7 @@ func TestOneClusterLeavesPlacesToOthers(t *testing.T) {
 func TestARefusalNamesTheBoundOfTheCluster(t *testing.T) {
 	t.Parallel()
 	b, slow := startShared(t)
-	client := b.library(t)
+	client := b.flooding(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var calls sync.WaitGroup

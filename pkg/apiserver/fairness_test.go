@@ -75,6 +75,15 @@ func (b *bed) library(t *testing.T) *http.Client {
 	return &http.Client{Transport: transport}
 }
 
+// flooding is a client for hundreds of requests at once. They share a few connections: under the race detector, a handshake for each
+// would take all cores for ten seconds, and the tests beside it would miss the server's deadlines.
+func (b *bed) flooding(t *testing.T) *http.Client {
+	t.Helper()
+	client := b.library(t)
+	client.Transport.(*http.Transport).MaxConnsPerHost = 8 // of 100 streams each
+	return client
+}
+
 func (b *bed) widgetURL(cluster string) string {
 	return "https://localhost:" + b.port() + base + cluster + apis + "/namespaces/default/widgets/one"
 }
@@ -172,7 +181,7 @@ func next(t *testing.T, entered <-chan string) string {
 func TestTooManyRequestsAreRefusedWithRetryAfter(t *testing.T) {
 	t.Parallel()
 	b, slow := startSlow(t)
-	client := b.library(t)
+	client := b.flooding(t)
 	var refused, late atomic.Int32
 	var calls sync.WaitGroup
 	const more = 400 // than a cluster can have waiting
