@@ -29,6 +29,7 @@ func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
 	fill(t, bed)
 	fillEveryKind(s)
 	fillEveryState(s)
+	awaitCounts(s)
 	settled(t, bed)
 	stored, composed, served := everything(t, bed), children(t, bed), observe(t, bed)
 
@@ -120,6 +121,14 @@ func fillEveryState(s shell) {
 		kubectl annotate team/paused krop.opendefense.cloud/paused=true
 		kubectl patch configmap/paused --patch='{"data":{"version":"edited"}}'`)
 	s.await(testbed.Provider, "kubectl get orphans -o yaml", "BindingDeleted")
+}
+
+// awaitCounts waits until the blueprints have counted their instances, which takes up to half a minute. A start counts them at once, so
+// that the upgrade would seem to have changed an earlier count.
+func awaitCounts(s shell) {
+	s.t.Helper()
+	s.await(testbed.Provider, "kubectl get rgd disks projects teams -o jsonpath='{.items[*].status.instances}'", "2 4 3")
+	s.await(testbed.Provider, "kubectl get rgd disks projects -o jsonpath='{.items[*].status.rollout.instances[*].ready}'", "2 4")
 }
 
 func everyStateHolds(s shell) {
