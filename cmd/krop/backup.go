@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"go.opendefense.cloud/krop/internal/backup"
+	"go.opendefense.cloud/krop/internal/commands/backup"
 	"go.opendefense.cloud/krop/internal/server"
-	"go.opendefense.cloud/krop/internal/storageformat"
+	"go.opendefense.cloud/krop/internal/storage/storageformat"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/cli"
 )

@@ -18,8 +18,8 @@ import (
 	"k8s.io/klog/v2"
 	"k8s.io/klog/v2/ktesting"
 
-	"go.opendefense.cloud/krop/internal/encryption"
 	"go.opendefense.cloud/krop/internal/server"
+	"go.opendefense.cloud/krop/internal/storage/encryption"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"go.opendefense.cloud/krop/internal/migrate"
+	"go.opendefense.cloud/krop/internal/commands/migrate"
 )
 
 func newMigrateCommand() *cobra.Command {

@@ -12,8 +12,8 @@ import (
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
-	"go.opendefense.cloud/krop/internal/keyed"
-	"go.opendefense.cloud/krop/internal/remote"
+	"go.opendefense.cloud/krop/internal/clients/remote"
+	"go.opendefense.cloud/krop/internal/concurrent/keyed"
 )
 
 // connections has a goroutine for each Connection, which checks its workspace.

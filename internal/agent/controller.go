@@ -18,7 +18,7 @@ import (
 	"k8s.io/klog/v2"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
-	"go.opendefense.cloud/krop/internal/keyed"
+	"go.opendefense.cloud/krop/internal/concurrent/keyed"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"go.opendefense.cloud/krop/internal/dialer"
+	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/check"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/internal/operation"
+	"go.opendefense.cloud/krop/internal/kinds/operations"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -25,7 +25,7 @@ type home struct {
 	// storages are those of the kinds that are open so far.
 	storages map[string]rest.Storage
 	// operations is nil until that kind is open.
-	operations *operation.Controller
+	operations *operations.Controller
 }
 
 // serveOwnKinds waits for krop's own export, serves the kinds, and runs their controllers until ctx ends.

@@ -10,19 +10,19 @@ import (
 	"k8s.io/apiserver/pkg/server/healthz"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/blueprintloop"
-	"go.opendefense.cloud/krop/internal/dialer"
-	"go.opendefense.cloud/krop/internal/fence"
-	"go.opendefense.cloud/krop/internal/function"
-	"go.opendefense.cloud/krop/internal/functionimage"
-	"go.opendefense.cloud/krop/internal/functionkind"
-	"go.opendefense.cloud/krop/internal/hostaccess"
-	"go.opendefense.cloud/krop/internal/hosts"
-	"go.opendefense.cloud/krop/internal/orphan"
-	"go.opendefense.cloud/krop/internal/owners"
-	"go.opendefense.cloud/krop/internal/policy"
-	"go.opendefense.cloud/krop/internal/protection"
-	"go.opendefense.cloud/krop/internal/usages"
+	"go.opendefense.cloud/krop/internal/admission/policy"
+	"go.opendefense.cloud/krop/internal/clients/dialer"
+	"go.opendefense.cloud/krop/internal/clients/function"
+	"go.opendefense.cloud/krop/internal/clients/hostaccess"
+	"go.opendefense.cloud/krop/internal/controllers/blueprintloop"
+	"go.opendefense.cloud/krop/internal/controllers/owners"
+	"go.opendefense.cloud/krop/internal/controllers/usages"
+	"go.opendefense.cloud/krop/internal/deletion/orphan"
+	"go.opendefense.cloud/krop/internal/deletion/protection"
+	"go.opendefense.cloud/krop/internal/kinds/functionimage"
+	"go.opendefense.cloud/krop/internal/kinds/functions"
+	"go.opendefense.cloud/krop/internal/kinds/hosts"
+	"go.opendefense.cloud/krop/internal/storage/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -48,7 +48,7 @@ type krop struct {
 	orphans    *orphan.Ledger
 	policies   *policy.Enforcer
 	hosts      *hosts.Controller
-	functions  *functionkind.Controller
+	functions  *functions.Controller
 	pipelines  *function.Runner
 	blueprints *blueprintloop.Queue
 	instances  *gc.InstanceController
@@ -75,7 +75,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	})
 	planes := to.planes.WithHosts(providerHosts)
 	to.planes = planes
-	functions := functionkind.New(functionkind.Config{
+	functions := functions.New(functions.Config{
 		Planes: planes, Allowed: allowed, AllowedPlaintext: allowedPlaintext, Providers: to.publisher,
 		Owns: leases.Owns, Events: recorder, Limits: options.Limits, GracePeriod: options.ProviderGracePeriod,
 		Images: &functionimage.Runner{Planes: planes, Namespace: options.FunctionNamespace, Allowed: allowed},

@@ -3,11 +3,11 @@ package server
 import (
 	"context"
 
-	"go.opendefense.cloud/krop/internal/blueprintloop"
-	"go.opendefense.cloud/krop/internal/functionkind"
-	"go.opendefense.cloud/krop/internal/hosts"
-	"go.opendefense.cloud/krop/internal/orphan"
-	"go.opendefense.cloud/krop/internal/protection"
+	"go.opendefense.cloud/krop/internal/controllers/blueprintloop"
+	"go.opendefense.cloud/krop/internal/deletion/orphan"
+	"go.opendefense.cloud/krop/internal/deletion/protection"
+	"go.opendefense.cloud/krop/internal/kinds/functions"
+	"go.opendefense.cloud/krop/internal/kinds/hosts"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/gc"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -62,11 +62,11 @@ func openHosts(ctx context.Context, h *home, store *kind.Store) (parts, error) {
 }
 
 func openFunctions(ctx context.Context, h *home, store *kind.Store) (parts, error) {
-	users := functionkind.Users{
+	users := functions.Users{
 		Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Revisions: h.records(h.stores["GraphRevision"]), Operations: h.records(h.stores["Operation"]),
 	}
 	h.functions.Open(ctx, h.records(store), users)
-	storage := functionkind.NewREST(h.functions, store)
+	storage := functions.NewREST(h.functions, store)
 	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.functions.Run}, nil
 }
 

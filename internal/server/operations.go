@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/utils/clock"
 
-	"go.opendefense.cloud/krop/internal/operation"
+	"go.opendefense.cloud/krop/internal/kinds/operations"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
@@ -15,7 +15,7 @@ import (
 const operationChangesFolder = "operation-changes"
 
 func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error) {
-	h.operations = operation.New(operation.Config{
+	h.operations = operations.New(operations.Config{
 		Export: h.export, Operations: store, Runs: h.stores["OperationRun"], StoredFunctions: h.records(h.stores["Function"]),
 		Storage: h.storage.Backend, Changes: h.storage.Values(operationChangesFolder),
 		Catalog: h.catalog, Planes: h.kcp.planes, Claims: h.kcp.bindings, Functions: h.functions, Providers: h.kcp.publisher,
@@ -29,11 +29,11 @@ func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error
 		both.Go(func() error { return h.operations.FollowConsumerKinds(ctx, h.blueprints.ExportChanged) })
 		return both.Wait()
 	}
-	storage := operation.NewREST(h.operations)
+	storage := operations.NewREST(h.operations)
 	return parts{storage: storage, status: registry.NewStatusREST(storage), run: run}, nil
 }
 
 // openOperationRuns comes after openOperations.
 func openOperationRuns(_ context.Context, h *home, _ *kind.Store) (parts, error) {
-	return parts{storage: operation.NewRunREST(h.operations)}, nil
+	return parts{storage: operations.NewRunREST(h.operations)}, nil
 }

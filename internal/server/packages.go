@@ -7,8 +7,8 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/internal/dialer"
-	"go.opendefense.cloud/krop/internal/packagekind"
+	"go.opendefense.cloud/krop/internal/clients/dialer"
+	"go.opendefense.cloud/krop/internal/kinds/packages"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -21,15 +21,15 @@ func openPackages(_ context.Context, h *home, store *kind.Store) (parts, error) 
 	if err != nil {
 		return parts{}, err
 	}
-	installable := map[string]packagekind.Installable{}
+	installable := map[string]packages.Installable{}
 	for _, name := range []string{"Function", "ResourceGraphDefinition", "Operation"} {
 		storage, isOpen := h.storages[name].(rest.StandardStorage)
 		if !isOpen {
 			return parts{}, fmt.Errorf("its row must come after that of %s", name)
 		}
-		installable[name] = packagekind.Installable{Kind: h.stores[name].Kind, Storage: storage, Records: h.records(h.stores[name])}
+		installable[name] = packages.Installable{Kind: h.stores[name].Kind, Storage: storage, Records: h.records(h.stores[name])}
 	}
-	controller := packagekind.New(packagekind.Config{
+	controller := packages.New(packages.Config{
 		Packages: h.records(store), Contents: h.storage.Blobs(h.export.Cluster, v1alpha1.GroupVersion.WithResource(v1alpha1.PackageContents).GroupResource()),
 		Installable: installable, Instances: h.countInstances, Planes: planes, Allowed: allowed, Providers: h.kcp.publisher,
 		OwnUser: func(ctx context.Context, provider logicalcluster.Name, target v1alpha1.Target, host v1alpha1.HostKey) (string, error) {
@@ -37,7 +37,7 @@ func openPackages(_ context.Context, h *home, store *kind.Store) (parts, error) 
 		},
 		AssumeFunction: h.functions.Assume, Owns: h.leases.Owns, Events: h.events, Limits: options.Limits, GracePeriod: options.ProviderGracePeriod,
 	})
-	storage := packagekind.NewREST(controller, store)
+	storage := packages.NewREST(controller, store)
 	return parts{storage: storage, status: registry.NewStatusREST(storage), run: controller.Run}, nil
 }
 

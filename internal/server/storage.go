@@ -13,10 +13,10 @@ import (
 
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/datadir"
-	"go.opendefense.cloud/krop/internal/encryption"
-	"go.opendefense.cloud/krop/internal/storageformat"
-	"go.opendefense.cloud/krop/internal/storageid"
+	"go.opendefense.cloud/krop/internal/storage/datadir"
+	"go.opendefense.cloud/krop/internal/storage/encryption"
+	"go.opendefense.cloud/krop/internal/storage/storageformat"
+	"go.opendefense.cloud/krop/internal/storage/storageid"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )

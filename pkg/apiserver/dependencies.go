@@ -7,7 +7,7 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	"k8s.io/apiserver/pkg/server/healthz"
 
-	"go.opendefense.cloud/krop/internal/policy"
+	"go.opendefense.cloud/krop/internal/admission/policy"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )

@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/cert"
 
-	"go.opendefense.cloud/krop/internal/dialer"
+	"go.opendefense.cloud/krop/internal/clients/dialer"
 )
 
 // Validate checks all options, and reads the files that they name. It neither listens nor connects.

@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"go.opendefense.cloud/krop/internal/orphantext"
+	"go.opendefense.cloud/krop/internal/deletion/orphantext"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

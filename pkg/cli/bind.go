@@ -25,7 +25,7 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/claimscope"
+	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/internal/progress"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )

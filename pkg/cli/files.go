@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"go.opendefense.cloud/krop/internal/manifest"
+	"go.opendefense.cloud/krop/internal/commands/manifest"
 	"go.opendefense.cloud/krop/pkg/cli/kinds"
 )
 

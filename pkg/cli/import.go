@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"go.opendefense.cloud/krop/internal/crossplane"
+	"go.opendefense.cloud/krop/internal/commands/crossplane"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"go.opendefense.cloud/krop/internal/artifact"
-	"go.opendefense.cloud/krop/internal/crossplane"
+	"go.opendefense.cloud/krop/internal/clients/artifact"
+	"go.opendefense.cloud/krop/internal/commands/crossplane"
 )
 
 const providersStay = "krop installs no Providers: run it with Crossplane on the host, where the blueprint creates its managed resources"

@@ -16,7 +16,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/dynamic"
 
-	"go.opendefense.cloud/krop/internal/orphantext"
+	"go.opendefense.cloud/krop/internal/deletion/orphantext"
 	"go.opendefense.cloud/krop/internal/progress"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/artifact"
+	"go.opendefense.cloud/krop/internal/clients/artifact"
 )
 
 func newPackageCommand() *cobra.Command {

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/artifact"
-	"go.opendefense.cloud/krop/internal/artifact/resolve"
+	"go.opendefense.cloud/krop/internal/clients/artifact"
+	"go.opendefense.cloud/krop/internal/clients/artifact/resolve"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

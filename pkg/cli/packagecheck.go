@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/artifact"
+	"go.opendefense.cloud/krop/internal/clients/artifact"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

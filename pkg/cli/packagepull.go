@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"go.opendefense.cloud/krop/internal/artifact"
+	"go.opendefense.cloud/krop/internal/clients/artifact"
 	"go.opendefense.cloud/krop/pkg/cli/kinds"
 )
 

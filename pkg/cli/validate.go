@@ -18,7 +18,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/dynamic"
 
-	"go.opendefense.cloud/krop/internal/artifact"
+	"go.opendefense.cloud/krop/internal/clients/artifact"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

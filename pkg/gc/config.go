@@ -8,8 +8,8 @@ import (
 	"go.opentelemetry.io/otel/trace/noop"
 
 	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/orphan"
-	"go.opendefense.cloud/krop/internal/protection"
+	"go.opendefense.cloud/krop/internal/deletion/orphan"
+	"go.opendefense.cloud/krop/internal/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"

@@ -4,7 +4,7 @@
 //
 // One reconciliation of one instance is called a pass. For each kind that krop serves, the controller watches the stored instances
 // (servedkind.go), their children, and the objects that they refer to (watches.go). When an object changes, an index finds the
-// instances that it concerns (index.go). Their keys go into a queue that shares the workers fairly among tenants (internal/fairqueue). A
+// instances that it concerns (index.go). Their keys go into a queue that shares the workers fairly among tenants (internal/concurrent/fairqueue). A
 // worker takes a key and reconciles the instance under its lock: start reading at (*reconciler).reconcile. It reads the current
 // state itself, so events may be lost, repeated or out of order.
 //

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
-	"go.opendefense.cloud/krop/internal/sizedcache"
+	"go.opendefense.cloud/krop/internal/concurrent/sizedcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

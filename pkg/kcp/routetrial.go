@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/keyed"
+	"go.opendefense.cloud/krop/internal/concurrent/keyed"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

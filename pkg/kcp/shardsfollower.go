@@ -15,7 +15,7 @@ import (
 	"k8s.io/component-base/metrics/legacyregistry"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/keyed"
+	"go.opendefense.cloud/krop/internal/concurrent/keyed"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/keyed"
+	"go.opendefense.cloud/krop/internal/concurrent/keyed"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

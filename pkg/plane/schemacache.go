@@ -3,7 +3,7 @@ package plane
 import (
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
-	"go.opendefense.cloud/krop/internal/sizedcache"
+	"go.opendefense.cloud/krop/internal/concurrent/sizedcache"
 )
 
 // maxCachedFields is how many fields the cached schemas may have together, over all planes: at about a kilobyte each,

@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"go.opendefense.cloud/krop/internal/informer"
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
 )
 
 // Watch calls handle, from one goroutine, with every object of all clusters: first with Added for each stored one, then

@@ -6,11 +6,11 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/protection"
+	"go.opendefense.cloud/krop/internal/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// These names export what internal/protection implements.
+// These names export what internal/deletion/protection implements.
 
 // Uses returns who uses a stored instance of an export.
 type Uses func(ctx context.Context, export v1alpha1.ExportKey, used *unstructured.Unstructured) ([]User, error)

@@ -25,7 +25,7 @@ import (
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/definition"
-	"go.opendefense.cloud/krop/internal/remote"
+	"go.opendefense.cloud/krop/internal/clients/remote"
 )
 
 // Options say what is connected. The flags of krop connect describe them.

@@ -16,7 +16,7 @@ import (
 	"k8s.io/kube-openapi/pkg/handler3"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
-	"go.opendefense.cloud/krop/internal/presentation"
+	"go.opendefense.cloud/krop/internal/api/presentation"
 )
 
 // Reader reads one API. It remembers the last definition, and reads the schema again only if OpenAPI's index has another hash for it.

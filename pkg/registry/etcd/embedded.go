@@ -21,7 +21,7 @@ import (
 	"go.uber.org/zap"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/datadir"
+	"go.opendefense.cloud/krop/internal/storage/datadir"
 )
 
 // MemberName is the name of the only member of an embedded etcd.

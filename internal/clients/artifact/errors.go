@@ -1,0 +1,96 @@
+package artifact
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+	"unicode"
+
+	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
+
+	"go.opendefense.cloud/krop/internal/clients/artifact/resolve"
+	"go.opendefense.cloud/krop/internal/clients/dialer"
+)
+
+var (
+	// ErrUnavailable says that the same request may succeed later.
+	ErrUnavailable = errors.New("the registry is not available")
+	// ErrDenied says that credentials are missing or wrong.
+	ErrDenied = errors.New("the registry denies access")
+	// ErrUntrusted says that the registry's certificate can't be verified.
+	ErrUntrusted = errors.New("the registry's certificate is not trusted")
+	// ErrPlaintext says that a connection would have no TLS.
+	ErrPlaintext = errors.New("the registry, or a server that it refers to, doesn't use HTTPS")
+	// ErrDamaged says that a package is not what its digest or its format says.
+	ErrDamaged = errors.New("the package is damaged")
+	// ErrUnsigned says that a package has no valid signature of the key.
+	ErrUnsigned = errors.New("no valid signature of the key")
+
+	errTooLarge  = errors.New("the registry's answer is too large")
+	errReferral  = fmt.Errorf("the registry redirects to another server, or names a token server: %w", dialer.ErrNotAllowed)
+	errRedirects = errors.New("the registry redirects too often")
+	errRejected  = errors.New("the registry rejects the request")
+)
+
+// maxQuoted is the length of a package's own text in a message.
+const maxQuoted = 256
+
+func damaged(how string) error { return fmt.Errorf("%w: %s", ErrDamaged, how) }
+
+// printable makes text of a package fit for a message.
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return '?'
+	}, fmt.Sprintf("%.*s", maxQuoted, text))
+}
+
+// explain replaces the error of a request. The library's own texts quote answers and addresses, which can hold tokens.
+func explain(err error) error {
+	for _, own := range []error{errReferral, dialer.ErrNotAllowed, errTooLarge, ErrPlaintext, errRedirects, context.Canceled} {
+		if errors.Is(err, own) {
+			return own
+		}
+	}
+	answer, certificate, dial := (*transport.Error)(nil), (*tls.CertificateVerificationError)(nil), (*net.OpError)(nil)
+	switch {
+	case err == nil:
+		return nil
+	case errors.As(err, &answer):
+		return explainStatus(answer.StatusCode)
+	case errors.As(err, &certificate):
+		return fmt.Errorf("%w: %s", ErrUntrusted, printable(certificate.Err.Error()))
+	case errors.As(err, &tls.RecordHeaderError{}), errors.Is(err, http.ErrSchemeMismatch):
+		return ErrPlaintext
+	case errors.Is(err, dialer.ErrUnreachable):
+		return fmt.Errorf("%w: %w", ErrUnavailable, dialer.ErrUnreachable)
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("%w: it did not answer in time", ErrUnavailable)
+	case errors.As(err, &dial) && dial.Op == "dial": // only without a guarded dialer
+		return fmt.Errorf("%w: %w", ErrUnavailable, dial)
+	case strings.Contains(err.Error(), "realm"): // the library has no type for this
+		return errors.New("the registry names no token server that may be used: that needs HTTPS, and a name if its address is private")
+	default:
+		return fmt.Errorf("%w: the connection broke, or the answer was not that of a registry", ErrUnavailable)
+	}
+}
+
+func explainStatus(code int) error {
+	status := fmt.Sprintf("%d %s", code, http.StatusText(code))
+	switch {
+	case code == http.StatusUnauthorized || code == http.StatusForbidden:
+		return fmt.Errorf("%w (%s): check the credentials, and that the repository exists", ErrDenied, status)
+	case code == http.StatusNotFound:
+		return resolve.ErrNotFound
+	case code == http.StatusRequestTimeout || code == http.StatusTooManyRequests || code >= http.StatusInternalServerError:
+		return fmt.Errorf("%w (%s)", ErrUnavailable, status)
+	default:
+		return fmt.Errorf("%w (%s)", errRejected, status)
+	}
+}

@@ -1,0 +1,49 @@
+package orphantext_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"go.opendefense.cloud/krop/internal/deletion/orphantext"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+func tableOf(t *testing.T, orphan v1alpha1.Orphan) string {
+	t.Helper()
+	var out strings.Builder
+	if err := (orphantext.Table{Now: now}).Write(&out, []v1alpha1.Orphan{orphan}); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+func TestTableSaysHowLongAnOrphanIsKept(t *testing.T) {
+	later, earlier := &metav1.Time{Time: now.Add(20 * time.Hour)}, &metav1.Time{Time: now.Add(-time.Hour)}
+	for want, orphan := range map[string]v1alpha1.Orphan{
+		"  for another 20h":              {Spec: v1alpha1.OrphanSpec{DeleteAfter: later}},
+		"no longer: it is being deleted": {Spec: v1alpha1.OrphanSpec{DeleteAfter: earlier}},
+		"it is protected":                {Spec: v1alpha1.OrphanSpec{Kept: v1alpha1.KeptProtected}},
+		"it holds data":                  {Spec: v1alpha1.OrphanSpec{Kept: v1alpha1.KeptData, DeleteAfter: earlier}},
+		"without data for another 20h":   {Spec: v1alpha1.OrphanSpec{Kept: v1alpha1.KeptData, DeleteAfter: later}},
+		"OfANewerKrop":                   {Spec: v1alpha1.OrphanSpec{Kept: "OfANewerKrop"}},
+		"being deleted":                  {ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: earlier}, Spec: v1alpha1.OrphanSpec{Kept: v1alpha1.KeptData}},
+	} {
+		if text := tableOf(t, orphan); !strings.HasSuffix(text, want+"\n") {
+			t.Errorf("want %q at the end of\n%s", want, text)
+		}
+	}
+}
+
+func TestNamesCannotForgeLines(t *testing.T) {
+	spec := v1alpha1.OrphanSpec{Instance: &v1alpha1.OrphanInstance{Name: "a\nforged\x1b[2J"}}
+	for _, text := range []string{tableOf(t, v1alpha1.Orphan{Spec: spec}), orphantext.Extent(spec)} {
+		if !strings.Contains(text, `a\nforged\x1b[2J`) {
+			t.Errorf("the name is not escaped in %q", text)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package hosts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/deletion/orphan"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry"
+)
+
+// Users finds what still needs a Host.
+type Users struct {
+	Blueprints *registry.Records
+	Catalog    *registry.Catalog
+	Orphans    *orphan.Ledger
+	// Functions may be nil.
+	Functions *registry.Records
+}
+
+// of describes the Functions and blueprints that name a Host, and counts the instances and orphans that are on it. It fails unless it knows them all.
+func (u *Users) of(ctx context.Context, key v1alpha1.HostKey) (users []string, err error) {
+	if users, err = u.functionsOn(ctx, key); err != nil {
+		return nil, err
+	}
+	blueprints, err := u.Blueprints.ListIn(ctx, key.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	for _, blueprint := range blueprints {
+		if names, _, _ := unstructured.NestedStringSlice(blueprint.Object, "spec", "hosts", "names"); slices.Contains(names, key.Name) {
+			users = append(users, fmt.Sprintf("blueprint %q", blueprint.GetName()))
+		}
+	}
+	placed, err := u.placedOn(ctx, key)
+	return append(users, placed...), err
+}
+
+// placedOn counts the instances and orphans that are on a Host.
+func (u *Users) placedOn(ctx context.Context, key v1alpha1.HostKey) (users []string, _ error) {
+	instances, err := u.countInstances(ctx, key)
+	if instances > 0 {
+		users = append(users, v1alpha1.Count(instances, "instance"))
+	}
+	orphans := slices.DeleteFunc(u.Orphans.All(), func(spec v1alpha1.OrphanSpec) bool {
+		return spec.Child == nil || orphan.IDOf(spec).Export.Host(spec.Child.Host) != key
+	})
+	if len(orphans) > 0 {
+		users = append(users, v1alpha1.Count(len(orphans), "orphan"))
+	}
+	return users, err
+}
+
+func (u *Users) functionsOn(ctx context.Context, key v1alpha1.HostKey) (users []string, _ error) {
+	if u.Functions == nil {
+		return nil, nil
+	}
+	functions, err := u.Functions.ListIn(ctx, key.Cluster)
+	for _, function := range functions {
+		if host, _, _ := unstructured.NestedString(function.Object, "spec", "host"); host == key.Name {
+			users = append(users, fmt.Sprintf("Function %q", function.GetName()))
+		}
+	}
+	return users, err
+}
+
+func (u *Users) countInstances(ctx context.Context, key v1alpha1.HostKey) (count int, _ error) {
+	if !u.Catalog.Synced() {
+		return 0, registry.TryAgain("the blueprints are still being loaded")
+	}
+	for export, blueprint := range u.Catalog.ExportsIn(key.Cluster) {
+		if blueprint == "" { // krop's own
+			continue
+		}
+		served := u.Catalog.Storage(export)
+		if served == nil {
+			return count, registry.TryAgain(fmt.Sprintf("the blueprint %q is not loaded", blueprint))
+		}
+		instances, err := served.Records.List(ctx)
+		if err != nil {
+			return count, err
+		}
+		for i := range instances {
+			if engine.HostOf(&instances[i]) == key.Name && engine.HasHostChildren(&instances[i]) {
+				count++
+			}
+		}
+	}
+	return count, nil
+}

@@ -1,0 +1,238 @@
+package operations
+
+import (
+	"context"
+	"encoding/json"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry"
+)
+
+// A change that follows a run closely may have been caused by it. Each one adds to the object's heat, and any other change resets that.
+const (
+	echoTime = 10 * time.Second
+	// patchHeat is added after a run that has changed an existing object, and 1 after others, whose effects krop can't see.
+	patchHeat = 4
+	// throttleHeat lets five such runs follow each other at once.
+	throttleHeat               = 5 * patchHeat
+	firstThrottle, maxThrottle = 2 * time.Second, 10 * time.Minute
+)
+
+// changes is what a session knows about the objects whose changes start runs.
+type changes struct {
+	feed    *feed
+	endFeed context.CancelFunc
+	// source says what the feed was started for.
+	source  feedSource
+	tracked map[types.UID]*tracked
+	// startedAt is the revision of etcd from which the changes of instances count.
+	startedAt int64
+	// sweptAt is when the records of objects that are gone were last deleted.
+	sweptAt time.Time
+}
+
+type feedSource struct {
+	spec      string
+	instances *registry.Records
+}
+
+// record is stored for each object, apart from the history.
+type record struct {
+	// Change is the number of the last change that has started a run, and Value the hash of the value that needs no further one.
+	Change int64  `json:"change"`
+	Value  string `json:"value"`
+}
+
+type tracked struct {
+	record
+	// handled is the changedAt of the last change that has started a run. A value that has come back differs only in that.
+	handled time.Time
+	heat    int
+}
+
+func (s *session) stopFeed() {
+	if s.feed != nil {
+		s.endFeed()
+		s.changes = changes{}
+	}
+}
+
+// startFeed also replaces a feed whose Operation or store has changed.
+func (s *session) startFeed(ctx context.Context) error {
+	served, err := s.served(s.op.Operation)
+	if err != nil {
+		return err
+	}
+	source := feedSource{spec: shortHash(s.op.trigger(), s.op.Spec.When, engine.HashOf(s.op.Spec.For))}
+	if s.op.Spec.Watch == nil {
+		source.instances = served.Records
+	}
+	if s.feed != nil && s.source == source {
+		return nil
+	}
+	s.stopFeed()
+	var startedAt int64
+	if source.instances != nil {
+		if startedAt, err = s.markStart(ctx); err != nil {
+			return err
+		}
+	}
+	ctx, stop := context.WithCancel(s.running)
+	started := newFeed(s.executor, s.wake)
+	s.changes = changes{feed: started, endFeed: stop, source: source, tracked: map[types.UID]*tracked{}, startedAt: startedAt}
+	s.goroutines.Go(func() {
+		if source.instances == nil {
+			started.followWatched(ctx)
+		} else {
+			_ = informer.Reflect(ctx, source.instances.ListerWatcher(), started) // it only ends with ctx
+		}
+	})
+	return nil
+}
+
+func (p *pass) triggerByChanges(ctx context.Context) error {
+	if err := p.startFeed(ctx); err != nil {
+		return err
+	}
+	observed, problem := p.feed.snapshot()
+	if p.problem = problem; observed == nil {
+		return nil
+	}
+	summaries := p.summaries()
+	for uid, seen := range observed {
+		if err := p.triggerByChange(ctx, seen, summaries[uid]); err != nil {
+			return err
+		}
+	}
+	p.status.Trigger = p.op.trigger()
+	if time.Since(p.sweptAt) < reloadPeriod {
+		return nil
+	}
+	p.sweptAt = time.Now()
+	return p.forgetChanges(ctx, func(uid types.UID) bool {
+		_, exists := observed[uid]
+		return exists || uid == startRecord
+	})
+}
+
+func (p *pass) triggerByChange(ctx context.Context, seen observation, earlier summary) error {
+	known, err := p.track(ctx, seen, earlier.lastChange)
+	if err != nil {
+		return err
+	}
+	heat, delay := heatAfter(earlier.lastChange, known.heat, seen.changedAt)
+	isDue := seen.value != known.Value || seen.changedAt.After(known.handled)
+	if known.heat >= throttleHeat && delay > 0 && (isDue || time.Since(endOf(earlier.lastChange)) < echoTime) {
+		if p.throttled == nil || describe(seen.object) < describe(*p.throttled) {
+			p.throttled = &seen.object
+		}
+	}
+	if !isDue || !seen.mayRun || p.op.Spec.Suspend || p.mustWait(earlier) {
+		return nil
+	}
+	if delay > 0 {
+		if left := min(delay, delay-time.Since(endOf(earlier.lastChange))); left > 0 && time.Since(seen.changedAt) < delay {
+			p.lookAgain(p.now.Add(left))
+			return nil
+		}
+	}
+	change := known.Change + 1
+	run := newRun(p.op.Operation, p.op.RunName(v1alpha1.TriggerChange, string(seen.object.UID), strconv.FormatInt(change, 10)), v1alpha1.TriggerChange, p.now)
+	if run.Spec.Change, run.Spec.ValueHash = change, seen.value; p.op.Spec.Watch != nil {
+		run.Spec.Watched = &seen.object
+	} else {
+		run.Spec.Instance = &seen.object
+	}
+	if err := p.create(ctx, run); err != nil {
+		return err
+	}
+	known.handled, known.heat = seen.changedAt, heat
+	return p.store(ctx, seen, known, record{Change: change, Value: p.known[run.Name].Spec.ValueHash})
+}
+
+// heatAfter returns an object's heat with a change, and how long that has to wait.
+func heatAfter(last *v1alpha1.OperationRun, heat int, changedAt time.Time) (int, time.Duration) {
+	if last == nil || changedAt.IsZero() || changedAt.Sub(endOf(last)) > echoTime {
+		return 0, 0
+	}
+	var delay time.Duration
+	if heat >= throttleHeat {
+		delay = doubled(firstThrottle, (heat-throttleHeat)/patchHeat, maxThrottle)
+	}
+	if slices.ContainsFunc(last.Status.Writes, func(write v1alpha1.RunWrite) bool { return write.Action != v1alpha1.WriteCreate }) {
+		return heat + patchHeat, delay
+	}
+	return heat + 1, delay
+}
+
+// endOf is now for a run that has not finished.
+func endOf(run *v1alpha1.OperationRun) time.Time {
+	if end := run.Status.CompletionTime; end != nil {
+		return end.Time
+	}
+	return time.Now()
+}
+
+// track returns the record of an object. For one that has none, it stores the value from which changes count.
+func (p *pass) track(ctx context.Context, seen observation, lastRun *v1alpha1.OperationRun) (*tracked, error) {
+	known := p.tracked[seen.object.UID]
+	if known == nil {
+		stored, _, err := p.Changes.Get(ctx, p.recordName(seen.object.UID))
+		if known = (&tracked{}); err == nil && stored != nil {
+			err = json.Unmarshal(stored, &known.record)
+		}
+		if err != nil {
+			return nil, err
+		}
+		p.tracked[seen.object.UID] = known
+	}
+	next := known.record
+	if lastRun != nil && lastRun.Spec.Change > next.Change { // krop has stopped between creating the run and recording it
+		next = record{Change: lastRun.Spec.Change, Value: lastRun.Spec.ValueHash}
+	}
+	if !strings.HasPrefix(next.Value, p.op.trigger()+":") {
+		var err error
+		if next.Value, err = p.firstValue(ctx, seen, next.Value != ""); err != nil {
+			return nil, err
+		}
+	}
+	return known, p.store(ctx, seen, known, next)
+}
+
+func (p *pass) store(ctx context.Context, seen observation, known *tracked, next record) error {
+	if next == known.record {
+		return nil
+	}
+	data, _ := json.Marshal(next) // it has only a number and a text
+	err := p.Changes.Put(ctx, p.recordName(seen.object.UID), data)
+	if err == nil {
+		known.record = next
+	}
+	return err
+}
+
+func (s *session) recordName(object types.UID) string {
+	return path.Join(string(s.op.UID), string(object))
+}
+
+// forgetChanges deletes the records of all objects that are not kept.
+func (s *session) forgetChanges(ctx context.Context, isKept func(types.UID) bool) error {
+	versions, err := s.Changes.Versions(ctx, string(s.op.UID)+"/")
+	for name, version := range versions {
+		uid := types.UID(path.Base(name))
+		if !isKept(uid) && err == nil {
+			delete(s.tracked, uid)
+			err = s.Changes.Delete(ctx, name, version)
+		}
+	}
+	return err
+}

@@ -1,0 +1,92 @@
+package operations
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/registry"
+)
+
+func (s *setup) probed(status metav1.ConditionStatus, message string) {
+	stored, err := s.config.StoredFunctions.Get(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: "f"})
+	s.must(err)
+	next, err := withStatus(stored, &v1alpha1.FunctionStatus{Conditions: []metav1.Condition{
+		{Type: v1alpha1.ConditionReady, Status: status, Reason: "Probed", Message: message, LastTransitionTime: metav1.Now()},
+	}})
+	s.must(err)
+	_, err = s.config.StoredFunctions.Record(s.ctx, stored, next)
+	s.must(err)
+}
+
+func TestAnOperationIsNotReadyWithoutItsFunction(t *testing.T) {
+	s := start(t)
+	s.probed(metav1.ConditionFalse, "connection refused")
+	s.create(onRequest)
+	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonFunctionUnavailable)
+	s.contains(asJSON(s.operation().Status), "is not ready: connection refused")
+	s.equal(s.run(anyRun).Status.State, v1alpha1.RunSucceeded)
+
+	s.probed(metav1.ConditionTrue, "")
+	s.awaitPass()
+	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonSuspended)
+}
+
+func TestAnOperationIsNotReadyWithoutItsRights(t *testing.T) {
+	s := prepare(t)
+	s.create(onRequest + writesConfigMaps)
+	s.proxy.Fail(func(_ http.ResponseWriter, r *http.Request) bool {
+		r.Header.Set("Impersonate-User", "without-rights")
+		return false
+	})
+	stop := s.replica()
+	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonNoAccess)
+	s.contains(asJSON(s.operation().Status), `"message":"spec.writes[0]: krop's user may not get, create, patch configmaps`)
+
+	stop()
+	s.proxy.Fail(nil)
+	s.replica()
+	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonSuspended)
+}
+
+// messages are those of all runs, oldest first.
+func (s *setup) messages() string {
+	var all []string
+	for _, run := range s.runs() {
+		all = append(all, fmt.Sprintf("%s(%s)", run.Status.State, run.Status.Message))
+	}
+	return strings.Join(all, " ")
+}
+
+func TestARunSaysWhyItWaits(t *testing.T) {
+	for spec, want := range map[string]string{
+		"concurrencyPolicy: Forbid":                "waiting for an earlier run, since spec.concurrencyPolicy is Forbid",
+		"concurrencyPolicy: Allow, parallelism: 1": "waiting for other runs, since spec.parallelism is 1",
+	} {
+		t.Run(spec, func(t *testing.T) {
+			s := start(t)
+			s.instance("alpha/db", "", "")
+			release := s.holds()
+			s.create(onRequest + forAll + spec)
+			ask := func(id string) {
+				s.must(s.ask(v1alpha1.RunRequest{ID: id, Instance: &v1alpha1.RunObject{Name: "db"}}.String()))
+			}
+			s.config.Catalog.Configure(databases, registry.Settings{Paused: true})
+			ask("1")
+			s.await(`Pending(waiting: the blueprint "databases" is paused)`, s.messages)
+
+			s.config.Catalog.Configure(databases, registry.Settings{})
+			s.setClock(s.clock.Now().Add(time.Second))
+			s.awaitCalls(1)
+			ask("2")
+			s.await("Running() Pending("+want+")", s.messages)
+			release()
+			s.await("Succeeded() Succeeded()", s.messages)
+		})
+	}
+}

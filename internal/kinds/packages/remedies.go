@@ -1,0 +1,110 @@
+package packages
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry"
+)
+
+// remedy is what somebody has to do because krop's user may not: grant a right, apply a CRD, or bind an API.
+type remedy struct{ message, command string }
+
+// remedyOf returns nil if the rejection of an item has another cause.
+func (in *installation) remedyOf(ctx context.Context, it *item, rejection error) *remedy {
+	if forbidden, is := errors.AsType[*registry.MissingRightsError](rejection); is {
+		return in.grant(ctx, forbidden.Missing[0]) // a command is for one plane
+	}
+	for _, used := range kindsUsedBy(it.object) {
+		at := slices.DeleteFunc(causesOf(rejection), func(cause metav1.StatusCause) bool { return !strings.HasPrefix(cause.Field, used.path) })
+		if pin, isBrought := in.crds[used.GroupKind]; isBrought && len(at) > 0 {
+			where := "in this workspace"
+			if used.isHost {
+				where = "on the host"
+			}
+			return &remedy{
+				message: fmt.Sprintf("it needs the CRD of %s from the package %s %s (%s)", used.GroupKind, pin.Name, where, at[0].Message),
+				command: fmt.Sprintf("krop package pull %s@%s --crds | kubectl apply --server-side -f -", pin.Source, pin.Digest),
+			}
+		}
+		if used.isHost || !slices.ContainsFunc(at, func(cause metav1.StatusCause) bool { return strings.HasSuffix(cause.Field, ".kind") }) {
+			continue
+		}
+		for key, live := range in.live {
+			if export := textAt(live.Object, "status", "exportedAPI"); key.kind == kindBlueprint && export != "" && kindDefinedBy(live) == used.GroupKind {
+				return &remedy{message: fmt.Sprintf("it needs a binding to the API of %s in this workspace", key), command: "krop bind " + export}
+			}
+		}
+	}
+	return nil
+}
+
+// grant has a role for each resource, so that none gets the verbs of another.
+func (in *installation) grant(ctx context.Context, missing registry.MissingRights) *remedy {
+	who, where := fmt.Sprintf("user %q", missing.User), "in this workspace"
+	if missing.User == "" {
+		var err error
+		who = "krop's user"
+		if missing.User, err = in.OwnUser(ctx, in.cluster, missing.Target, missing.Host); err != nil {
+			missing.User = "NAME_OF_KROPS_USER"
+		}
+	}
+	if missing.Target == v1alpha1.TargetHost {
+		where = "on " + engine.DescribeHost(missing.Host.Name)
+	}
+	var texts, commands []string
+	for _, right := range missing.Rights {
+		verbs, resource := strings.Join(right.Verbs, ","), right.GroupResource.String()
+		hash := engine.HashOf([]string{missing.User, verbs, resource})
+		name := "krop-" + right.Resource + "-" + hash[len(hash)-suffixLength:]
+		role, namespace := "clusterrole", ""
+		if right.Namespace != "" {
+			role, namespace = "role", " --namespace="+shellWord(right.Namespace)
+		}
+		texts = append(texts, verbs+" "+resource)
+		commands = append(commands,
+			fmt.Sprintf("kubectl create %s %s --verb=%s --resource=%s%s", role, shellWord(name), verbs, shellWord(resource), namespace),
+			fmt.Sprintf("kubectl create %[1]sbinding %[2]s --%[1]s=%[2]s --user=%[3]s%[4]s", role, shellWord(name), shellWord(missing.User), namespace))
+	}
+	return &remedy{message: fmt.Sprintf("%s may not %s %s", who, strings.Join(texts, ", nor "), where), command: strings.Join(commands, " && ")}
+}
+
+// shellWord keeps a name from being read as a command.
+func shellWord(text string) string {
+	if strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:@") == "" {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+func statusOf(err error) metav1.Status {
+	var known apierrors.APIStatus
+	if errors.As(err, &known) {
+		return known.Status()
+	}
+	return metav1.Status{}
+}
+
+// causesOf returns a copy. A Status without causes is its own.
+func causesOf(rejection error) []metav1.StatusCause {
+	if details := statusOf(rejection).Details; details != nil && len(details.Causes) > 0 {
+		return slices.Clone(details.Causes)
+	}
+	return []metav1.StatusCause{{Message: rejection.Error()}}
+}
+
+// isRejection says whether trying again would not help.
+func isRejection(err error) bool {
+	code := statusOf(err).Code
+	return code >= http.StatusBadRequest && code < http.StatusInternalServerError && code != http.StatusTooManyRequests &&
+		!apierrors.IsNotFound(err) && !apierrors.IsAlreadyExists(err)
+}
