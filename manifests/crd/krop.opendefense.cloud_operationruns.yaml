@@ -138,6 +138,10 @@ spec:
                 required:
                 - name
                 type: object
+              watchedDeleted:
+                description: watchedDeleted says that the change is the deletion of
+                  that object.
+                type: boolean
             required:
             - operation
             - operationUID
@@ -220,6 +224,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              deadline:
+                description: deadline is when the run fails unless it has finished.
+                  A run over all instances has none, but each of its parts.
+                format: date-time
+                type: string
               instances:
                 description: instances counts the runs that are part of this one.
                 properties:
@@ -273,6 +282,10 @@ spec:
                   type: object
                 type: array
                 x-kubernetes-list-type: atomic
+              reason:
+                description: reason is RunWaiting while the message says what the
+                  run waits for, and RunDeadlineExceeded if it has run out of time.
+                type: string
               results:
                 description: results are the functions' messages.
                 items:
@@ -313,8 +326,8 @@ spec:
                   properties:
                     action:
                       description: action is Create, Update of what an earlier run
-                        has created, or Patch of the instance, a child or the watched
-                        object.
+                        has created, or Patch of the instance, a child, or what is
+                        watched or read.
                       type: string
                     apiVersion:
                       description: apiVersion of the object.

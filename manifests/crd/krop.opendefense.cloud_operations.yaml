@@ -72,6 +72,14 @@ spec:
           spec:
             description: spec says what runs, when, and what it may read and write.
             properties:
+              activeDeadlineSeconds:
+                description: |-
+                  activeDeadlineSeconds is how long a run may retry and wait for Jobs, from its first attempt. Then it fails, and its unfinished Jobs
+                  are deleted unless they hold data. With for, it counts for each instance. The default is 43200, which is 12 hours.
+                format: int32
+                maximum: 31536000
+                minimum: 1
+                type: integer
               backoffLimit:
                 description: backoffLimit is how often a run is retried, after 2,
                   4, 8... seconds. The default is 5.
@@ -82,7 +90,8 @@ spec:
               concurrencyPolicy:
                 description: |-
                   concurrencyPolicy says what happens if a run is due while another one for the same object is active: both run (Allow), the new one
-                  waits (Forbid), or the active one is cancelled (Replace). The default is Allow with a schedule, and Forbid without.
+                  waits (Forbid), or the active one is cancelled (Replace). The default is Allow with a schedule, and Forbid without. With for,
+                  it counts for each instance.
                 enum:
                 - Allow
                 - Forbid
@@ -106,6 +115,13 @@ spec:
                     maxLength: 253
                     minLength: 1
                     type: string
+                  maxActive:
+                    description: |-
+                      maxActive is for how many instances a run may be active at one time, including those that wait for Jobs. As many stuck Jobs delay
+                      all other instances until activeDeadlineSeconds. The default is no limit.
+                    format: int32
+                    minimum: 1
+                    type: integer
                   maxFailures:
                     anyOf:
                     - type: integer
@@ -171,8 +187,9 @@ spec:
                 maxLength: 4096
                 type: string
               parallelism:
-                description: parallelism is how many instances or watched objects
-                  are worked on at one time. The default is 4.
+                description: |-
+                  parallelism is how many instances or watched objects are worked on at one time. A run that waits for a Job or for its next attempt
+                  does not count. The default is 4.
                 format: int32
                 maximum: 32
                 minimum: 1
@@ -191,6 +208,12 @@ spec:
                       description: child is the id of a resource of the blueprint.
                         It selects the instance's children of that resource, instead
                         of name and selector.
+                      maxLength: 253
+                      type: string
+                    host:
+                      description: |-
+                        host is the name of a Host in this workspace, for the target host. The default is the instance's host or, for watch and without
+                        for, the administrator's.
                       maxLength: 253
                       type: string
                     id:
@@ -292,7 +315,7 @@ spec:
               steps:
                 description: |-
                   steps run in this order. Each one gets what the one before has returned. The first one gets the context
-                  krop.opendefense.cloud/run, with the run's name, operation, time and dryRun.
+                  krop.opendefense.cloud/run, with the run's name, operation, time, suffix and dryRun.
                 items:
                   description: OperationStep is one call of a function.
                   properties:
@@ -344,8 +367,9 @@ spec:
                   Runs that have begun go on, and krop run still starts one.
                 type: boolean
               timeZone:
-                description: timeZone of the schedule, such as Europe/Berlin. The
-                  default is UTC.
+                description: |-
+                  timeZone of the schedule, such as Europe/Berlin. The default is UTC. If the schedule names hours, a time that a change of the clocks
+                  skips runs at the change, and a time that it repeats runs once.
                 maxLength: 64
                 type: string
               watch:
@@ -357,6 +381,12 @@ spec:
                     description: apiVersion of the objects, such as v1 or batch/v1.
                     maxLength: 317
                     minLength: 1
+                    type: string
+                  host:
+                    description: |-
+                      host is the name of a Host in this workspace, for the target host. The default is the instance's host or, for watch and without
+                      for, the administrator's.
+                    maxLength: 253
                     type: string
                   kind:
                     description: kind of the objects.
@@ -432,6 +462,20 @@ spec:
                 - apiVersion
                 - kind
                 type: object
+              watchAlso:
+                description: |-
+                  watchAlso starts more runs: one for each watched object that has had none yet (Existing), and one for each that is gone (Deleted).
+                  Of a deleted object, functions get apiVersion, kind, namespace, name, uid and a deletionTimestamp.
+                items:
+                  description: WatchedState is a state of a watched object that starts
+                    a run only if the Operation asks for it.
+                  enum:
+                  - Existing
+                  - Deleted
+                  type: string
+                maxItems: 2
+                type: array
+                x-kubernetes-list-type: set
               when:
                 description: |-
                   when is a ${} condition of the variable object. While it is false or reads a missing field, a change waits, and other runs skip
@@ -444,8 +488,8 @@ spec:
                   with its kind.
                 items:
                   description: |-
-                    OperationWrite lets functions create objects of a kind. They may also change the instance, its children, a watched object in this
-                    workspace, and what earlier runs have created. Such a change removes no field.
+                    OperationWrite lets functions create objects of a kind. They may also change the instance, its children, what earlier runs have
+                    created, and objects that are watched or read, unless other tenants may share them. Such a change removes no field.
                   properties:
                     apiVersion:
                       description: apiVersion of the objects, such as v1 or batch/v1.
@@ -455,13 +499,19 @@ spec:
                     exactNames:
                       description: |-
                         exactNames keeps the names that functions return. Otherwise, new objects get a hash of the run appended on a host and, with for, in
-                        this workspace. Objects without a name always get one.
+                        this workspace. Objects without a name always get one. A name that ends with the suffix in the run's context is always kept.
                       type: boolean
                     holdsData:
                       description: holdsData keeps the objects that a run has created
                         when the run is deleted. The default is true, except for Jobs
                         and Pods.
                       type: boolean
+                    host:
+                      description: |-
+                        host is the name of a Host in this workspace, for the target host. The default is the instance's host or, for watch and without
+                        for, the administrator's.
+                      maxLength: 253
+                      type: string
                     kind:
                       description: kind of the objects.
                       maxLength: 63
@@ -507,7 +557,8 @@ spec:
               conditions:
                 description: |-
                   conditions: Ready says whether runs can start and work. Succeeded speaks of the last finished run. Throttled is true while changes
-                  wait because the operation keeps triggering itself.
+                  wait because the operation keeps triggering itself. Failing is true while the last run for any object has failed. Overdue is true
+                  while a run has not started or finished in time.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -628,6 +679,10 @@ spec:
                 description: trigger is a hash of the schedule, or of what is watched,
                   for which krop has recorded the starting point.
                 type: string
+              triggerRemoved:
+                description: triggerRemoved says that the Operation has had a trigger.
+                  Without one, it runs only on request.
+                type: boolean
             type: object
         required:
         - spec

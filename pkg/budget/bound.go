@@ -65,7 +65,9 @@ func (l Limits) Check(b *Bound, asked int) error {
 }
 
 // More is the error for something that was stopped at the limit, so that nobody knows how much it would have been.
-func (l Limits) More(b *Bound) error { return l.Exceeded(b, "more") }
+func (l Limits) More(b *Bound) error { return l.Exceeded(b, unknownAmount) }
+
+const unknownAmount = "more"
 
 // Exceeded is the error if what was asked for isn't a number.
 func (l Limits) Exceeded(b *Bound, asked string) error {
@@ -88,6 +90,9 @@ func (o *Over) Error() string {
 	unit := ""
 	if o.Unit != "" {
 		unit = " " + o.Unit
+	}
+	if o.Asked == unknownAmount {
+		return fmt.Sprintf("%s%s: the limit of %d%s is exceeded (%s)", Prefix, o.Of, o.Limit, unit, o.named())
 	}
 	return fmt.Sprintf("%s%s: %s, at most %d%s are allowed (%s)", Prefix, o.Of, o.Asked, o.Limit, unit, o.named())
 }

@@ -93,7 +93,7 @@ func TestEveryRefusalNamesItsBound(t *testing.T) {
 	if err := limits.Check(Resources, 3); err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
-	if err := (Limits{}).More(ChildBytes); !strings.HasSuffix(err.Error(), "more, at most 1048576 bytes are allowed (--max-child-bytes)") {
+	if err := (Limits{}).More(ChildBytes); !strings.HasSuffix(err.Error(), "the limit of 1048576 bytes is exceeded (--max-child-bytes)") {
 		t.Errorf("got %v", err)
 	}
 	if !IsBusy(fmt.Errorf("wrapped: %w", limits.More(Writes))) || IsBusy(limits.More(Resources)) {

@@ -58,7 +58,8 @@ type OperationSpec struct {
 	// +kubebuilder:validation:MaxLength=256
 	Schedule string `json:"schedule,omitempty"`
 
-	// timeZone of the schedule, such as Europe/Berlin. The default is UTC.
+	// timeZone of the schedule, such as Europe/Berlin. The default is UTC. If the schedule names hours, a time that a change of the clocks
+	// skips runs at the change, and a time that it repeats runs once.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
@@ -69,6 +70,14 @@ type OperationSpec struct {
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	StartingDeadlineSeconds *int32 `json:"startingDeadlineSeconds,omitempty"`
+
+	// activeDeadlineSeconds is how long a run may retry and wait for Jobs, from its first attempt. Then it fails, and its unfinished Jobs
+	// are deleted unless they hold data. With for, it counts for each instance. The default is 43200, which is 12 hours.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=31536000
+	ActiveDeadlineSeconds int32 `json:"activeDeadlineSeconds,omitempty"`
 
 	// onChange is a ${} expression of the variable object: the watched object, or else the instance. A run starts when its value changes.
 	// A missing field has the value null. The value that an instance has at first starts no run.
@@ -90,18 +99,28 @@ type OperationSpec struct {
 	// +optional
 	Watch *OperationObjects `json:"watch,omitempty"`
 
+	// watchAlso starts more runs: one for each watched object that has had none yet (Existing), and one for each that is gone (Deleted).
+	// Of a deleted object, functions get apiVersion, kind, namespace, name, uid and a deletionTimestamp.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=2
+	// +listType=set
+	WatchAlso []WatchedState `json:"watchAlso,omitempty"`
+
 	// suspend keeps schedules and changes from starting runs. Runs that have begun go on, and krop run still starts one.
 	//
 	// +optional
 	Suspend bool `json:"suspend,omitempty"`
 
 	// concurrencyPolicy says what happens if a run is due while another one for the same object is active: both run (Allow), the new one
-	// waits (Forbid), or the active one is cancelled (Replace). The default is Allow with a schedule, and Forbid without.
+	// waits (Forbid), or the active one is cancelled (Replace). The default is Allow with a schedule, and Forbid without. With for,
+	// it counts for each instance.
 	//
 	// +optional
 	ConcurrencyPolicy ConcurrencyPolicy `json:"concurrencyPolicy,omitempty"`
 
-	// parallelism is how many instances or watched objects are worked on at one time. The default is 4.
+	// parallelism is how many instances or watched objects are worked on at one time. A run that waits for a Job or for its next attempt
+	// does not count. The default is 4.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=1
@@ -131,7 +150,7 @@ type OperationSpec struct {
 	FailedRunsHistoryLimit int32 `json:"failedRunsHistoryLimit,omitempty"`
 
 	// steps run in this order. Each one gets what the one before has returned. The first one gets the context
-	// krop.opendefense.cloud/run, with the run's name, operation, time and dryRun.
+	// krop.opendefense.cloud/run, with the run's name, operation, time, suffix and dryRun.
 	//
 	// +kubebuilder:validation:Required
 	// +kubebuilder:validation:MinItems=1
@@ -168,6 +187,17 @@ const (
 	ConcurrencyReplace ConcurrencyPolicy = "Replace"
 )
 
+// WatchedState is a state of a watched object that starts a run only if the Operation asks for it.
+//
+// +kubebuilder:validation:Enum=Existing;Deleted
+type WatchedState string
+
+// The values of WatchedState.
+const (
+	WatchedExisting WatchedState = "Existing"
+	WatchedDeleted  WatchedState = "Deleted"
+)
+
 // OperationInstances selects instances.
 type OperationInstances struct {
 	// blueprint is the name of a ResourceGraphDefinition in this workspace.
@@ -186,6 +216,13 @@ type OperationInstances struct {
 	//
 	// +optional
 	MaxFailures *intstr.IntOrString `json:"maxFailures,omitempty"`
+
+	// maxActive is for how many instances a run may be active at one time, including those that wait for Jobs. As many stuck Jobs delay
+	// all other instances until activeDeadlineSeconds. The default is no limit.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	MaxActive int32 `json:"maxActive,omitempty"`
 }
 
 // OperationKind is a kind on a plane.
@@ -194,6 +231,13 @@ type OperationKind struct {
 	//
 	// +optional
 	Target Target `json:"target,omitempty"`
+
+	// host is the name of a Host in this workspace, for the target host. The default is the instance's host or, for watch and without
+	// for, the administrator's.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Host string `json:"host,omitempty"`
 
 	// apiVersion of the objects, such as v1 or batch/v1.
 	//
@@ -248,8 +292,8 @@ type OperationRead struct {
 	Child string `json:"child,omitempty"`
 }
 
-// OperationWrite lets functions create objects of a kind. They may also change the instance, its children, a watched object in this
-// workspace, and what earlier runs have created. Such a change removes no field.
+// OperationWrite lets functions create objects of a kind. They may also change the instance, its children, what earlier runs have
+// created, and objects that are watched or read, unless other tenants may share them. Such a change removes no field.
 type OperationWrite struct {
 	OperationKind `json:",inline"`
 
@@ -259,7 +303,7 @@ type OperationWrite struct {
 	HoldsData *bool `json:"holdsData,omitempty"`
 
 	// exactNames keeps the names that functions return. Otherwise, new objects get a hash of the run appended on a host and, with for, in
-	// this workspace. Objects without a name always get one.
+	// this workspace. Objects without a name always get one. A name that ends with the suffix in the run's context is always kept.
 	//
 	// +optional
 	ExactNames bool `json:"exactNames,omitempty"`
@@ -339,6 +383,11 @@ type OperationStatus struct {
 	// +optional
 	Trigger string `json:"trigger,omitempty"`
 
+	// triggerRemoved says that the Operation has had a trigger. Without one, it runs only on request.
+	//
+	// +optional
+	TriggerRemoved bool `json:"triggerRemoved,omitempty"`
+
 	// handled are the periods whose scheduled times start no run any more, even if the clock is set back.
 	//
 	// +optional
@@ -351,7 +400,8 @@ type OperationStatus struct {
 	ProviderLostAt *metav1.Time `json:"providerLostAt,omitempty"`
 
 	// conditions: Ready says whether runs can start and work. Succeeded speaks of the last finished run. Throttled is true while changes
-	// wait because the operation keeps triggering itself.
+	// wait because the operation keeps triggering itself. Failing is true while the last run for any object has failed. Overdue is true
+	// while a run has not started or finished in time.
 	//
 	// +optional
 	// +listType=map
@@ -379,6 +429,8 @@ type Period struct {
 const (
 	ConditionSucceeded = "Succeeded"
 	ConditionThrottled = "Throttled"
+	ConditionFailing   = "Failing"
+	ConditionOverdue   = "Overdue"
 )
 
 // Reasons of an Operation's conditions and events.
@@ -395,4 +447,6 @@ const (
 	ReasonTriggersItself = "TriggersItself"
 	// ReasonMissedSchedule says that a scheduled time has passed its starting deadline.
 	ReasonMissedSchedule = "MissedSchedule"
+	// ReasonRunOverdue says that a run is due and can't start, or is still active at the next scheduled time or after its deadline.
+	ReasonRunOverdue = "RunOverdue"
 )

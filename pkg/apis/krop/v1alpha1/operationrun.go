@@ -21,8 +21,10 @@ const (
 	LabelParentRun = Prefix + "parent-run"
 	// LabelRun, on an object that a run has created, has the name of the last run that has written it.
 	LabelRun = Prefix + "run"
-	// AnnotationRunOwner, on such an object, is a hash of the Operation's UID and of what the run was for.
+	// AnnotationRunOwner, on such an object, is a hash of the workspaces and names of the Operation and of the run's instance.
 	AnnotationRunOwner = Prefix + "run-owner"
+	// AnnotationRunWrite, on such an object, identifies the last write. A run's name does not: it can come again after a restore.
+	AnnotationRunWrite = Prefix + "run-write"
 )
 
 // OperationRun is one run of an Operation. Only krop writes it, and deleting it cancels it. A run over all instances has one more run for
@@ -103,6 +105,11 @@ type OperationRunSpec struct {
 	// +optional
 	Watched *RunObject `json:"watched,omitempty"`
 
+	// watchedDeleted says that the change is the deletion of that object.
+	//
+	// +optional
+	WatchedDeleted bool `json:"watchedDeleted,omitempty"`
+
 	// dryRun calls the functions and dry-runs the writes, but makes none.
 	//
 	// +optional
@@ -151,7 +158,7 @@ const (
 	RunRunning RunState = "Running"
 	// RunSucceeded runs have made all their writes.
 	RunSucceeded RunState = "Succeeded"
-	// RunFailed runs have used up their attempts, or have failed for an instance.
+	// RunFailed runs have used up their attempts or their time, or have failed for an instance.
 	RunFailed RunState = "Failed"
 	// RunSkipped runs don't apply to their instance.
 	RunSkipped RunState = "Skipped"
@@ -169,6 +176,11 @@ type OperationRunStatus struct {
 	// +optional
 	State RunState `json:"state,omitempty"`
 
+	// reason is RunWaiting while the message says what the run waits for, and RunDeadlineExceeded if it has run out of time.
+	//
+	// +optional
+	Reason string `json:"reason,omitempty"`
+
 	// message explains the state, or why the last attempt has failed.
 	//
 	// +optional
@@ -183,6 +195,11 @@ type OperationRunStatus struct {
 	//
 	// +optional
 	StartTime *metav1.Time `json:"startTime,omitempty"`
+
+	// deadline is when the run fails unless it has finished. A run over all instances has none, but each of its parts.
+	//
+	// +optional
+	Deadline *metav1.Time `json:"deadline,omitempty"`
 
 	// nextAttemptTime is set while the run waits after a failed attempt.
 	//
@@ -279,13 +296,13 @@ const (
 	WriteCreate RunAction = "Create"
 	// WriteUpdate changes an object that an earlier run has created. It belongs to this run then.
 	WriteUpdate RunAction = "Update"
-	// WritePatch changes the instance, a child or the watched object.
+	// WritePatch changes the instance, a child, or an object that is watched or read.
 	WritePatch RunAction = "Patch"
 )
 
 // RunWrite is an object that a run writes.
 type RunWrite struct {
-	// action is Create, Update of what an earlier run has created, or Patch of the instance, a child or the watched object.
+	// action is Create, Update of what an earlier run has created, or Patch of the instance, a child, or what is watched or read.
 	Action RunAction `json:"action"`
 	// target is the plane of the object.
 	Target Target `json:"target"`
@@ -331,6 +348,14 @@ type RunWrite struct {
 const (
 	ReasonOperationSucceeded = "OperationSucceeded"
 	ReasonOperationFailed    = "OperationFailed"
+)
+
+// Reasons in the status of a run.
+const (
+	// ReasonRunWaiting says that the message names what the run waits for.
+	ReasonRunWaiting = "RunWaiting"
+	// ReasonRunDeadlineExceeded says that the run has not finished within spec.activeDeadlineSeconds.
+	ReasonRunDeadlineExceeded = "RunDeadlineExceeded"
 )
 
 // RunRequest asks for a run, as the value of AnnotationRun.

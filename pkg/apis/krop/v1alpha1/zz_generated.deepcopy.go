@@ -917,6 +917,10 @@ func (in *OperationRunStatus) DeepCopyInto(out *OperationRunStatus) {
 		in, out := &in.StartTime, &out.StartTime
 		*out = (*in).DeepCopy()
 	}
+	if in.Deadline != nil {
+		in, out := &in.Deadline, &out.Deadline
+		*out = (*in).DeepCopy()
+	}
 	if in.NextAttemptTime != nil {
 		in, out := &in.NextAttemptTime, &out.NextAttemptTime
 		*out = (*in).DeepCopy()
@@ -988,6 +992,11 @@ func (in *OperationSpec) DeepCopyInto(out *OperationSpec) {
 		in, out := &in.Watch, &out.Watch
 		*out = new(OperationObjects)
 		(*in).DeepCopyInto(*out)
+	}
+	if in.WatchAlso != nil {
+		in, out := &in.WatchAlso, &out.WatchAlso
+		*out = make([]WatchedState, len(*in))
+		copy(*out, *in)
 	}
 	if in.BackoffLimit != nil {
 		in, out := &in.BackoffLimit, &out.BackoffLimit
