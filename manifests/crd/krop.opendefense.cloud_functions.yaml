@@ -85,6 +85,112 @@ spec:
                 description: plaintext calls the address without TLS. krop's administrator
                   has to allow that separately.
                 type: boolean
+              runtime:
+                description: runtime has settings for the pods of an image. It can
+                  be changed, and upgrades of a package keep it.
+                properties:
+                  args:
+                    description: args are the arguments of the image's entry point.
+                    items:
+                      maxLength: 1024
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  egress:
+                    description: |-
+                      egress lets the function connect to the networks that the host's owner allows, and to the cluster's DNS. By default, it can open
+                      no connection.
+                    type: boolean
+                  env:
+                    description: env has environment variables. For secret values,
+                      use the credentials of a step.
+                    items:
+                      description: FunctionVariable is an environment variable. It
+                        can't refer to objects of the host, which providers may share.
+                      properties:
+                        name:
+                          description: name of the variable.
+                          maxLength: 253
+                          pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                          type: string
+                        value:
+                          description: value of the variable.
+                          maxLength: 4096
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  mirror:
+                    description: mirror is a repository that replaces that of the
+                      image, such as registry.example.com/cache/function-kcl. The
+                      digest stays.
+                    maxLength: 255
+                    type: string
+                  pullSecretRef:
+                    description: |-
+                      pullSecretRef names a Secret in this workspace with the key .dockerconfigjson or .dockercfg. krop copies the login for the image to
+                      the host.
+                    properties:
+                      name:
+                        description: name of the Secret.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        type: string
+                      namespace:
+                        description: namespace of the Secret.
+                        maxLength: 63
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        type: string
+                    required:
+                    - name
+                    - namespace
+                    type: object
+                  resources:
+                    description: resources are those of each pod. krop's administrator
+                      bounds them on the administrator's host.
+                    properties:
+                      limits:
+                        description: limits are 2 CPUs and 1Gi of memory by default,
+                          or the administrator's bounds if those are lower.
+                        properties:
+                          cpu:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: cpu is a quantity such as 500m or 2.
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: memory is a quantity such as 512Mi.
+                            x-kubernetes-int-or-string: true
+                        type: object
+                      requests:
+                        description: requests are 50m of CPU and 64Mi of memory by
+                          default, or the limits if those are lower.
+                        properties:
+                          cpu:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: cpu is a quantity such as 500m or 2.
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: memory is a quantity such as 512Mi.
+                            x-kubernetes-int-or-string: true
+                        type: object
+                    type: object
+                type: object
               tlsSecretRef:
                 description: |-
                   tlsSecretRef names the Secret in this workspace with which krop calls the address. ca.crt verifies the function, and tls.crt and

@@ -64,6 +64,16 @@ spec:
           spec:
             description: spec says how krop reaches the cluster.
             properties:
+              functionEgress:
+                description: |-
+                  functionEgress has what Functions with spec.runtime.egress may connect to from this cluster: an IP address, a network, or * for all
+                  public addresses, each with an optional :PORT. None by default.
+                items:
+                  maxLength: 64
+                  type: string
+                maxItems: 32
+                type: array
+                x-kubernetes-list-type: set
               identity:
                 description: |-
                   identity is the UID of the cluster's namespace kube-system. krop sets it at the first contact, and leaves any other cluster

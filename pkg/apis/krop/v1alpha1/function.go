@@ -72,6 +72,11 @@ type FunctionSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	Host string `json:"host,omitempty"`
+
+	// runtime has settings for the pods of an image. It can be changed, and upgrades of a package keep it.
+	//
+	// +optional
+	Runtime *FunctionRuntime `json:"runtime,omitempty"`
 }
 
 // SecretReference names a Secret.
@@ -118,6 +123,9 @@ const (
 	// ReasonCertificateRejected says that the Secret lacks a key, or that its content can't be parsed.
 	ReasonCertificateRejected = "CertificateRejected"
 )
+
+// ReasonCallFailed is that of an event of a Function. It has the error that the function has answered a call with.
+const ReasonCallFailed = "CallFailed"
 
 // FunctionKey names a Function.
 //

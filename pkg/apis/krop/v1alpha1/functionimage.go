@@ -13,4 +13,6 @@ const (
 	ReasonDeployFailed = "DeployFailed"
 	// ReasonPodsNotReady says that krop waits for the function's pods or load balancer.
 	ReasonPodsNotReady = "PodsNotReady"
+	// ReasonRuntimeNotAllowed says that spec.runtime asks for more than the host's owner allows now. The pods run with what is allowed.
+	ReasonRuntimeNotAllowed = "RuntimeNotAllowed"
 )

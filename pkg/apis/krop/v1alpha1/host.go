@@ -63,6 +63,15 @@ type HostSpec struct {
 	// +kubebuilder:validation:items:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	// +listType=set
 	Namespaces []string `json:"namespaces,omitempty"`
+
+	// functionEgress has what Functions with spec.runtime.egress may connect to from this cluster: an IP address, a network, or * for all
+	// public addresses, each with an optional :PORT. None by default.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=64
+	// +listType=set
+	FunctionEgress []string `json:"functionEgress,omitempty"`
 }
 
 // KubeconfigReference names a key of a Secret.
