@@ -68,9 +68,9 @@ func cycle(way []*choice) *failure {
 type decision struct {
 	needs      []*need
 	candidates []candidate
-	// closed says that no digest can be added to the candidates.
-	closed bool
-	tried  int
+	// closed says that nothing can be added to the candidates, and unlisted that the tags are still to be added.
+	closed, unlisted bool
+	tried            int
 	// failed counts the versions that were chosen in vain.
 	failed int
 	// lessons are sets of needs that came up later. A version that violates all of a set would fail as the one before did.
@@ -115,10 +115,23 @@ func (d *decision) learn(f *failure) {
 	}
 	d.violated = append(d.violated, own.violated...)
 	for _, n := range own.violated {
-		if n.digest != "" && !d.closed && !slices.ContainsFunc(d.candidates, func(c candidate) bool { return c.digest == n.digest }) {
-			d.candidates = append(slices.Clip(d.candidates), candidate{digest: n.digest})
-		}
+		d.addNamedBy(n)
 	}
+}
+
+// addNamedBy adds the version or digest that a need names, since the list of tags may lack it.
+func (d *decision) addNamedBy(n *need) (namesOne bool) {
+	named, namesOne := n.only()
+	if namesOne && !d.closed && !slices.ContainsFunc(d.candidates, func(c candidate) bool { return c.reference() == named.reference() }) {
+		d.candidates = append(slices.Clip(d.candidates), named)
+	}
+	return namesOne
+}
+
+// dropLast removes the candidate that next has returned, which doesn't exist.
+func (d *decision) dropLast() {
+	d.tried--
+	d.candidates = slices.Delete(d.candidates, d.tried, d.tried+1)
 }
 
 // exhausted is the failure after the last candidate.

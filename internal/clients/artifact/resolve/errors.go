@@ -86,11 +86,12 @@ func (n *need) chain() string { return n.path() + n.Name + " " + cmp.Or(n.Versio
 // unmet describes needs that no candidate meets together.
 func unmet(needs []*need, candidates []candidate) *Error {
 	problem := &Error{Reason: Conflict, Name: needs[0].Name}
-	for _, c := range candidates {
-		if c.version != nil {
-			problem.Versions = append(problem.Versions, c.version.String())
-		}
+	versions := slices.DeleteFunc(slices.Clone(candidates), func(c candidate) bool { return c.version == nil })
+	slices.SortFunc(versions, highestFirst)
+	for _, c := range versions {
+		problem.Versions = append(problem.Versions, c.version.String())
 	}
+	problem.Versions = slices.Compact(problem.Versions)
 	for _, n := range needs {
 		if chain := n.chain(); !slices.Contains(problem.Chains, chain) {
 			problem.Chains = append(problem.Chains, chain)

@@ -51,6 +51,8 @@ func ParseVersion(text string) (*semver.Version, error) {
 type versionRange struct {
 	constraints *semver.Constraints
 	digest      string
+	// exact is set if the constraints name one version.
+	exact *semver.Version
 }
 
 func parseRange(text string) (versionRange, error) {
@@ -68,7 +70,27 @@ func parseRange(text string) (versionRange, error) {
 	if err != nil {
 		return versionRange{}, fmt.Errorf("%q is neither a range such as ^1.2 nor a digest", text)
 	}
-	return versionRange{constraints: constraints}, nil
+	exact, _ := ParseVersion(strings.TrimLeft(strings.TrimSpace(text), "= v")) // nil for any other range
+	return versionRange{constraints: constraints, exact: exact}, nil
+}
+
+// only is the one candidate that the range names, if it names one.
+func (r versionRange) only() (candidate, bool) {
+	return candidate{version: r.exact, digest: r.digest}, r.exact != nil || r.digest != ""
+}
+
+// FirstChoice returns the tag or digest that Resolve tries first for a requirement. It returns false if that takes the list of tags.
+func FirstChoice(r Requirement, keep []Release) (reference string, isKnown bool) {
+	for _, release := range keep {
+		if release.Name == r.Name && Allows(r.Version, release) {
+			return release.Digest, true
+		}
+	}
+	parsed, err := parseRange(r.Version)
+	if c, isOne := parsed.only(); err == nil && isOne {
+		return c.reference(), true
+	}
+	return "", false
 }
 
 // candidate is a version that may be tried. A tag has no digest before it is loaded, and a digest no version.

@@ -47,8 +47,10 @@ type Solution struct {
 
 // Resolve returns the highest versions that meet all ranges; packages nearer to the root come first. The ranges of other roots count too,
 // unless they are those of a release that the solution replaces. It fails with *Error, *budget.Over or an error of the index.
-func Resolve(index Index, root Requirement, others []Installed) (*Solution, error) {
-	s := &search{index: index, chosen: map[string]*choice{}, tags: map[string][]candidate{}, loaded: map[Requirement]candidate{}, installed: map[string][]candidate{}}
+//
+// A release to keep comes before all other versions of its package, if the index has its digest.
+func Resolve(index Index, root Requirement, others []Installed, keep ...Release) (*Solution, error) {
+	s := &search{index: index, keep: keep, chosen: map[string]*choice{}, tags: map[string][]candidate{}, loaded: map[Requirement]candidate{}, installed: map[string][]candidate{}}
 	first, err := needsOf(nil, "", root)
 	if err != nil {
 		return nil, err
@@ -75,6 +77,7 @@ func Resolve(index Index, root Requirement, others []Installed) (*Solution, erro
 // search is a depth-first search with conflict-directed backjumping: a failure names the choices that caused it, and no other is changed.
 type search struct {
 	index  Index
+	keep   []Release
 	chosen map[string]*choice
 	// others are the needs of the other roots, and installed their releases.
 	others    []*need
@@ -157,16 +160,13 @@ func (s *search) choose(queue []*need, ofOthers bool) (*failure, error) {
 	if err := s.offer(d, ofOthers); err != nil {
 		return nil, err
 	}
-	for c, more := d.next(&s.steps); more; c, more = d.next(&s.steps) {
-		s.prefetch(name, d)
-		c, err := s.load(name, c)
-		if errors.Is(err, ErrNotFound) {
-			continue
-		} else if err != nil {
+	for {
+		c, more, err := s.next(d)
+		if err != nil {
 			return nil, err
 		}
-		if d.excludes(c) {
-			continue
+		if !more {
+			break
 		}
 		failed, err := s.try(&choice{candidate: c, need: queue[0]}, queue, ofOthers)
 		if err != nil || failed == nil {
@@ -177,7 +177,7 @@ func (s *search) choose(queue []*need, ofOthers bool) (*failure, error) {
 			return failed, nil
 		}
 		d.learn(failed)
-		if isRoot := len(s.chosen) == 0; isRoot && s.passedOver == nil {
+		if isRoot := len(s.chosen) == 0; isRoot && s.passedOver == nil && s.kept(name) == nil {
 			s.passedOver = fmt.Errorf("%s %s was passed over: %w", name, c.release.Version, failed.problem)
 		}
 	}
@@ -186,31 +186,6 @@ func (s *search) choose(queue []*need, ofOthers bool) (*failure, error) {
 		s.first = failed.problem
 	}
 	return failed, nil
-}
-
-// offer gives a decision its candidates.
-func (s *search) offer(d *decision, ofOthers bool) error {
-	name := d.needs[0].Name
-	if ofOthers {
-		d.candidates, d.closed = s.installed[name], true
-		return nil
-	}
-	if err := (budget.Limits{}).Check(budget.PackageGraph, len(s.chosen)+1); err != nil {
-		return err
-	}
-	if i := slices.IndexFunc(d.needs, func(n *need) bool { return n.digest != "" }); i >= 0 {
-		d.candidates = []candidate{{digest: d.needs[i].digest}}
-		return nil
-	}
-	if _, listed := s.tags[name]; !listed {
-		tags, err := s.index.Tags(name)
-		if err != nil {
-			return err
-		}
-		s.tags[name] = candidatesOf(tags)
-	}
-	d.candidates = s.tags[name]
-	return nil
 }
 
 func (s *search) load(name string, c candidate) (candidate, error) {

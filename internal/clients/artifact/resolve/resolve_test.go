@@ -17,6 +17,8 @@ type registry struct {
 	releases  []Release
 	downloads int
 	broken    string
+	// lists counts the calls of Tags.
+	lists int
 	// unused were prefetched and not asked for. waits counts the downloads that were not prefetched.
 	unused []string
 	waits  int
@@ -58,6 +60,7 @@ func installed(root string, lines ...string) []Installed {
 var errOutage = errors.New("outage")
 
 func (r *registry) Tags(name string) (tags []string, err error) {
+	r.lists++
 	for _, release := range r.releases {
 		if release.Name == name {
 			tags = append(tags, release.Version, "latest", "9.9", "sha256-abc.sig")
@@ -132,6 +135,26 @@ func TestResolve(t *testing.T) {
 	} {
 		if got := outcome(Resolve(registryOf(c.releases...), requirement(c.root), c.others)); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
+		}
+	}
+}
+
+func TestTagsAreListedOnlyIfNoExactOrKeptVersionFits(t *testing.T) {
+	for _, c := range []struct {
+		root, keep, want string
+		lists            int
+	}{
+		{"a 1.0.0", "b 1.0.0", "b 1.0.0, a 1.0.0", 0},
+		{"a =v3.0.0", "b 1.0.0", "b 1.1.0, a 3.0.0", 0},
+		{"b *", "b 1.0.0", "b 1.0.0", 0},
+		{"a 2.0.0", "b 1.0.0", "b 1.2.0, a 2.0.0", 1},
+		{"a 1.0.0", "b 1.0.5", "b 1.2.0, a 1.0.0", 1},
+		{"b 1.1", "b 1.0.0", "b 1.1.0", 1},
+		{"b 7.0.0", "b 1.0.0", "no version of b matches: b 7.0.0 (found 1.2.0, 1.1.0, 1.0.0)", 1},
+	} {
+		r := registryOf("a 1.0.0: b ^1", "a 2.0.0: b ^1.1", "a 3.0.0: b 1.1.0", "b 1.0.0", "b 1.1.0", "b 1.2.0")
+		if got := outcome(Resolve(r, requirement(c.root), nil, release(c.keep))); got != c.want || r.lists != c.lists {
+			t.Errorf("%+v: got %s after %d lists", c, got, r.lists)
 		}
 	}
 }
@@ -226,7 +249,7 @@ func isSolution(chosen map[string]Release, r Requirement, above []string) bool {
 
 func TestResolveAgreesWithTryingAllCombinations(t *testing.T) {
 	names, versions := []string{"a", "b", "c", "d"}, []string{"1.0.0", "1.1.0", "2.0.0"}
-	ranges := []string{"*", "*", "^1", "^2", ">=1.1", "<1.1", "@1.0.0", "@2.0.0"}
+	ranges := []string{"*", "*", "^1", "^2", ">=1.1", "<1.1", "@1.0.0", "@2.0.0", "1.1.0"}
 	outcomes := map[Reason]int{}
 	for seed := range uint64(600) {
 		random, r := rand.New(rand.NewPCG(seed, 1)), registryOf()
@@ -252,7 +275,7 @@ func TestResolveAgreesWithTryingAllCombinations(t *testing.T) {
 				highest = max(highest, chosen["a"].Version)
 			}
 		}
-		solution, err := Resolve(r, root, []Installed{{Title: "other", Root: held}})
+		solution, err := Resolve(r, root, []Installed{{Title: "other", Root: held}}, r.releases[3+random.IntN(9)])
 		if problem, is := errors.AsType[*Error](err); is && highest == "" && len(problem.Chains) > 0 {
 			outcomes[problem.Reason]++
 			continue
