@@ -10,6 +10,7 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
 
@@ -18,7 +19,7 @@ import (
 const (
 	// maxTrials is how many calls a slow function gets at one time. With two, a consumer whose instance makes it slow blocks no other.
 	maxTrials = 2
-	// stallTime is how long calls wait for a slot while none of the provider's calls ends.
+	// stallTime is how long calls wait for a place in a full queue while none of the provider's calls ends.
 	stallTime = time.Second
 )
 
@@ -58,81 +59,61 @@ func (b *breaker) record(err error) {
 	}
 }
 
-// slots bound the calls of each provider. The zero value is ready for use.
-//
-// budget.FairSemaphore can't tell a long queue that moves from one that doesn't.
+// slots bound the calls of each provider. As many calls as may run can be queued. Each of those gets the slot of one that runs, so it
+// waits at most as long as a call may take. Further calls wait only while the queue moves, so that a function that hangs holds no more
+// workers than twice the slots. The zero value is ready for use.
 type slots struct {
-	mutex     sync.Mutex
-	providers map[logicalcluster.Name]*providerSlots
-}
-
-// providerSlots are forgotten when no call has or wants one.
-type providerSlots struct {
-	taken chan struct{}
-	users int
-	moved time.Time // when a slot was last taken or freed
+	// admitted are the calls that run or are queued.
+	admitted, running concurrent.Slots[logicalcluster.Name]
+	// moved has the time.Time at which each provider's queue has last moved. No entry means now.
+	moved sync.Map
 }
 
 // acquire fails with a *Problem. Otherwise release has to be called.
 func (s *slots) acquire(ctx context.Context, provider logicalcluster.Name, size int) (release func(), _ error) {
-	of := s.join(provider, size)
-	if !s.wait(ctx, of) {
-		s.leave(provider, of)
-		return nil, unreachable(fmt.Sprintf("%d other calls of the provider's functions are still running (--%s)", size, budget.FunctionCalls.Name), nil)
+	leave, err := s.admit(ctx, provider, 2*size)
+	if err != nil {
+		return nil, overloaded(size)
+	}
+	stop, err := s.running.Acquire(ctx, provider, size)
+	if err != nil {
+		leave()
+		return nil, overloaded(size)
 	}
 	return func() {
-		s.patience(of, true)
-		<-of.taken
-		s.leave(provider, of)
+		stop()
+		leave()
 	}, nil
 }
 
-func (s *slots) wait(ctx context.Context, of *providerSlots) (acquired bool) {
-	defer func() { s.patience(of, acquired) }()
-	select {
-	case of.taken <- struct{}{}:
-		return true
-	default:
-	}
-	for patience := s.patience(of, false); patience > 0; patience = s.patience(of, false) {
-		select {
-		case of.taken <- struct{}{}:
-			return true
-		case <-ctx.Done():
-			return false
-		case <-time.After(patience):
+func (s *slots) admit(ctx context.Context, provider logicalcluster.Name, size int) (leave func(), _ error) {
+	for deadline := s.stallsAt(provider); ; {
+		waiting, cancel := context.WithDeadline(ctx, deadline)
+		release, err := s.admitted.Acquire(waiting, provider, size)
+		cancel()
+		if err == nil {
+			s.moved.Store(provider, time.Now())
+			return func() {
+				release()
+				s.moved.Delete(provider)
+			}, nil
+		}
+		if ctx.Err() != nil {
+			return nil, err
+		}
+		if deadline = s.stallsAt(provider); !time.Now().Before(deadline) {
+			return nil, err
 		}
 	}
-	return false
 }
 
-// patience is how much longer it is worth waiting. hasMoved says that a slot has just been taken or freed.
-func (s *slots) patience(of *providerSlots, hasMoved bool) time.Duration {
-	s.mutex.Lock()
-	defer s.mutex.Unlock()
-	if hasMoved {
-		of.moved = time.Now()
-	}
-	return time.Until(of.moved.Add(stallTime))
+func (s *slots) stallsAt(provider logicalcluster.Name) time.Time {
+	moved, _ := s.moved.LoadOrStore(provider, time.Now())
+	return moved.(time.Time).Add(stallTime)
 }
 
-func (s *slots) join(provider logicalcluster.Name, size int) *providerSlots {
-	s.mutex.Lock()
-	defer s.mutex.Unlock()
-	if s.providers == nil {
-		s.providers = map[logicalcluster.Name]*providerSlots{}
-	}
-	if s.providers[provider] == nil {
-		s.providers[provider] = &providerSlots{taken: make(chan struct{}, size), moved: time.Now()}
-	}
-	s.providers[provider].users++
-	return s.providers[provider]
-}
-
-func (s *slots) leave(provider logicalcluster.Name, of *providerSlots) {
-	s.mutex.Lock()
-	defer s.mutex.Unlock()
-	if of.users--; of.users == 0 {
-		delete(s.providers, provider)
-	}
+// overloaded is also a *budget.Over. That tells it from an outage, after which clients are not asked to try again.
+func overloaded(size int) error {
+	message := fmt.Sprintf("%d other calls of the provider's functions are still running (--%s)", size, budget.FunctionCalls.Name)
+	return fmt.Errorf("%w: %w", unreachable(message, nil), budget.Limits{budget.FunctionCalls: size}.More(budget.FunctionCalls))
 }

@@ -2,6 +2,7 @@ package function
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -80,16 +81,30 @@ func TestAProviderWhoseCallsHangDelaysNoOther(t *testing.T) {
 		running.Go(func() { _, _ = runner.Run(t.Context(), stuck) })
 		<-entered
 	}
+	queued := make(chan error, budget.FunctionCalls.Default+1) // one more than the queue takes
+	for range cap(queued) {
+		running.Go(func() {
+			_, err := runner.Run(t.Context(), stuck)
+			queued <- err
+		})
+	}
+	equal(t, errors.As(<-queued, new(*budget.Over)), true)
 	fails[*engine.UnavailableError](t, runner, stuck, "--max-function-calls")
 	mustRun(t, runner, other)
 	equal(t, len(s.requests()), budget.FunctionCalls.Default)
 	close(released)
 	running.Wait()
 	mustRun(t, runner, stuck)
-	equal(t, len(runner.slots.providers), 0)
+	for range budget.FunctionCalls.Default {
+		succeeds(t, <-queued)
+	}
+	equal(t, runner.slots.admitted.Len()+runner.slots.running.Len(), 0)
+	for provider := range runner.slots.moved.Range {
+		t.Errorf("%s is remembered", provider)
+	}
 }
 
-func TestCallsWaitForSlotsOnlyWhileOthersEnd(t *testing.T) {
+func TestCallsWaitForAFullQueueOnlyWhileOthersEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var all slots
 		var running sync.WaitGroup
@@ -108,11 +123,21 @@ func TestCallsWaitForSlotsOnlyWhileOthersEnd(t *testing.T) {
 
 		release, err := all.acquire(t.Context(), "provider", 1)
 		succeeds(t, err)
-		defer release()
+		queued := make(chan error)
+		go func() {
+			_, err := all.acquire(t.Context(), "provider", 1)
+			queued <- err
+		}()
+		synctest.Wait()
 		for _, want := range []time.Duration{stallTime, 0} {
 			began := time.Now()
 			_, err := all.acquire(t.Context(), "provider", 1)
 			equal(t, []any{err != nil, time.Since(began)}, []any{true, want})
 		}
+
+		// The queued call waits for as long as the running one may take.
+		time.Sleep(time.Duration(budget.FunctionSeconds.Most) * time.Second)
+		release()
+		succeeds(t, <-queued)
 	})
 }
