@@ -24,6 +24,7 @@ import (
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
+	"go.opendefense.cloud/krop/internal/concurrent"
 )
 
 // Config is what the agent is run with.
@@ -49,7 +50,7 @@ type agent struct {
 	directory   *directory
 	connections *connections
 	// changed fires when anything changes that a loop of the agent depends on.
-	changed  *signal
+	changed  *concurrent.Signal
 	election *leaderelection.HealthzAdaptor
 }
 
@@ -95,7 +96,7 @@ func newAgent(ctx context.Context, config Config) (*agent, error) {
 		return nil, fmt.Errorf("identifying the cluster: %w", err)
 	}
 	a := &agent{
-		Config: config, local: local, typed: typed, changed: &signal{}, election: leaderelection.NewLeaderHealthzAdaptor(leaseDuration),
+		Config: config, local: local, typed: typed, changed: &concurrent.Signal{}, election: leaderelection.NewLeaderHealthzAdaptor(leaseDuration),
 		cluster: instance.Cluster{UID: system.UID, Objects: local.objects, Mapper: config.Mapper},
 	}
 	if a.directory, err = newDirectory(config.Cluster, config.Namespace, a.changed); err != nil {

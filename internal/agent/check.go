@@ -5,6 +5,7 @@ import (
 	"time"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/concurrent"
 )
 
 // Connections and APIs are checked now and then, since an open watch notices neither revoked credentials nor a server that hangs.
@@ -33,7 +34,7 @@ func check(ctx context.Context, known api.Problem, try func(context.Context) err
 		trying, cancel := context.WithTimeout(ctx, checkTimeout)
 		err := try(trying)
 		cancel()
-		if err == nil || known.Exists() || attempt == checkAttempts || !pause(ctx, attemptPause) {
+		if err == nil || known.Exists() || attempt == checkAttempts || concurrent.Sleep(ctx, attemptPause) != nil {
 			return err
 		}
 	}

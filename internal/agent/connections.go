@@ -13,13 +13,14 @@ import (
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
 	"go.opendefense.cloud/krop/internal/clients/remote"
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/internal/concurrent/keyed"
 )
 
 // connections has a goroutine for each Connection, which checks its workspace.
 type connections struct {
 	directory *directory
-	changed   *signal
+	changed   *concurrent.Signal
 	states    board[connectionState]
 }
 
@@ -46,7 +47,7 @@ func (c *connections) run(ctx context.Context) {
 	var checks keyed.Group[connectionKey]
 	defer checks.Wait()
 	for {
-		changed := c.changed.next()
+		changed := c.changed.Changed()
 		var keys []connectionKey
 		for _, connection := range c.directory.allConnections() {
 			secret := connection.Spec.KubeconfigSecretRef
@@ -85,7 +86,7 @@ func (c *connections) follow(ctx context.Context, key connectionKey) {
 			state.workspace = workspace
 		}
 		c.publish(ctx, key, state)
-		if !pause(ctx, intervalAfter(known)) {
+		if concurrent.Sleep(ctx, intervalAfter(known)) != nil {
 			return
 		}
 	}

@@ -37,7 +37,7 @@ func newController(a *agent) *controller {
 func (c *controller) run(ctx context.Context) {
 	defer c.syncers.Wait()
 	for ctx.Err() == nil {
-		changed, interval := c.changed.next(), checkInterval
+		changed, interval := c.changed.Changed(), checkInterval
 		if err := c.reconcile(ctx); err != nil && ctx.Err() == nil {
 			klog.FromContext(ctx).Error(err, "the agent's own objects can't be written")
 			interval = recheckInterval

@@ -19,6 +19,7 @@ import (
 	"k8s.io/klog/v2"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/concurrent"
 )
 
 // directory caches what the agent is configured by: its kinds, the Secrets of its namespace, and the metadata of definitions.
@@ -27,7 +28,7 @@ type directory struct {
 	connections, clusterBindings, bindings, secrets, definitions cache.SharedIndexInformer
 }
 
-func newDirectory(cluster *rest.Config, namespace string, changed *signal) (*directory, error) {
+func newDirectory(cluster *rest.Config, namespace string, changed *concurrent.Signal) (*directory, error) {
 	objects, err := dynamic.NewForConfig(cluster)
 	if err != nil {
 		return nil, err
@@ -46,7 +47,7 @@ func newDirectory(cluster *rest.Config, namespace string, changed *signal) (*dir
 	}
 	for _, informer := range d.informers() {
 		if _, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
-			AddFunc: func(any) { changed.fire() }, UpdateFunc: func(any, any) { changed.fire() }, DeleteFunc: func(any) { changed.fire() },
+			AddFunc: func(any) { changed.Broadcast() }, UpdateFunc: func(any, any) { changed.Broadcast() }, DeleteFunc: func(any) { changed.Broadcast() },
 		}); err != nil {
 			return nil, err
 		}

@@ -11,10 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/util/workqueue"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
+	"go.opendefense.cloud/krop/internal/concurrent/fairqueue"
 )
 
 const (
@@ -30,14 +30,12 @@ const (
 // otherwise be followed by a second pass, and a rejection by an endless row of them.
 type queue struct {
 	api  string
-	keys workqueue.TypedDelayingInterface[instance.Key]
+	keys *fairqueue.Workqueue[instance.Key]
 
 	mu      sync.Mutex
 	entries map[instance.Key]*entry
 	// parents has the instance whose last pass has read a nested instance, by the UID of that.
 	parents map[types.UID]instance.Key
-	// backlog waits for its first pass. It enters keys little by little, so that a new instance needn't wait for thousands of old ones.
-	backlog []instance.Key
 }
 
 // entry is all that the agent keeps of an instance.
@@ -79,15 +77,17 @@ func (e *entry) hasNews() bool {
 }
 
 func newQueue(api string) *queue {
-	return &queue{api: api, keys: workqueue.NewTypedDelayingQueue[instance.Key](), entries: map[instance.Key]*entry{}, parents: map[types.UID]instance.Key{}}
+	keys := fairqueue.NewWorkqueue(fairqueue.Config[instance.Key]{TenantOf: func(key instance.Key) string { return key.Namespace }, UrgentInARow: workers})
+	return &queue{api: api, keys: keys, entries: map[instance.Key]*entry{}, parents: map[types.UID]instance.Key{}}
 }
 
-// addLater adds an instance to the backlog.
+// addLater asks for the first pass of an instance that exists at the start. All other passes are urgent, so that a new instance needn't wait
+// for thousands of old ones.
 func (q *queue) addLater(key instance.Key) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.entries[key] = &entry{}
-	q.backlog = append(q.backlog, key)
+	q.keys.Add(key)
 }
 
 // add announces a change of an instance in the cluster.
@@ -152,13 +152,13 @@ func (q *queue) addNeighbours(changed metav1.Object) {
 func (q *queue) announce(key instance.Key, side instance.Side, changed metav1.Object) {
 	if e := q.entries[key]; e != nil {
 		e.announced = withVersion(e.announced, versionAt(side, changed))
+		q.keys.SetUrgent(key, true)
 		q.keys.Add(key)
 	}
 }
 
 // work waits for a key, and makes a pass if there is a reason for one. It returns false once the queue is shut down.
 func (q *queue) work(pass func(instance.Key, *instance.Memory, instance.Observer) instance.Outcome) bool {
-	q.feed()
 	key, isShutDown := q.keys.Get()
 	if isShutDown {
 		return false
@@ -172,15 +172,6 @@ func (q *queue) work(pass func(instance.Key, *instance.Memory, instance.Observer
 		}))
 	}
 	return true
-}
-
-func (q *queue) feed() {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	for len(q.backlog) > 0 && q.keys.Len() < workers {
-		q.keys.Add(q.backlog[0])
-		q.backlog = q.backlog[1:]
-	}
 }
 
 // begin returns nil if no pass is needed.
@@ -213,6 +204,7 @@ func (q *queue) end(key instance.Key, e *entry, outcome instance.Outcome) {
 	defer q.mu.Unlock()
 	if outcome.Gone && len(e.announced) == 0 && e.escaped == nil {
 		q.setResult(e, "")
+		q.keys.SetUrgent(key, false)
 		delete(q.entries, key)
 		return
 	}
@@ -224,6 +216,7 @@ func (q *queue) end(key instance.Key, e *entry, outcome instance.Outcome) {
 	}
 	delay := retryAfter(outcome, e.failures)
 	e.due = time.Now().Add(delay)
+	q.keys.SetUrgent(key, true)
 	q.keys.AddAfter(key, delay)
 }
 

@@ -76,3 +76,18 @@ func TestPassesAreRepeatedWithoutAnEvent(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangeDoesNotWaitForTheInstancesOfTheStart(t *testing.T) {
+	q := newQueue("test")
+	defer q.keys.ShutDown()
+	for _, name := range []string{"a", "b", "edited"} {
+		q.addLater(instance.Key{Name: name})
+	}
+	q.add(instance.Key{Name: "new"}, instance.InCluster, at("5"))
+	q.add(instance.Key{Name: "edited"}, instance.InCluster, at("6"))
+	for _, want := range []string{"new", "edited", "a", "b"} {
+		if key, _ := q.keys.Get(); key.Name != want {
+			t.Errorf("got %s, want %s", key.Name, want)
+		}
+	}
+}

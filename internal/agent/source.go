@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/metadata"
 
 	"go.opendefense.cloud/krop/internal/agent/instance"
+	"go.opendefense.cloud/krop/internal/concurrent"
 )
 
 const (
@@ -22,6 +23,7 @@ const (
 )
 
 // source is a watch of metadata. client-go's reflector won't do: it holds whole lists in memory, and retries failures without telling.
+// Its RetryWatcher hides all failures but 401, 403 and 410, and doesn't say when the watch is open.
 type source struct {
 	client                    *client
 	side                      instance.Side
@@ -51,7 +53,7 @@ func (s source) open(ctx context.Context) (follow func() error, _ error) {
 	}
 	return func() (err error) {
 		for err == nil {
-			if version, err = s.drain(events, version); err == nil && pause(ctx, watchPause) {
+			if version, err = s.drain(events, version); err == nil && concurrent.Sleep(ctx, watchPause) == nil {
 				events, err = s.watch(ctx, version)
 			} else if err == nil {
 				err = ctx.Err()

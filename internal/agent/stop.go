@@ -14,6 +14,7 @@ import (
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
+	"go.opendefense.cloud/krop/internal/concurrent"
 )
 
 const (
@@ -37,7 +38,7 @@ func (c *controller) reportStop(ctx context.Context) {
 	}
 	go func() {
 		defer cancel()
-		for pause(ctx, successorPoll) {
+		for concurrent.Sleep(ctx, successorPoll) == nil {
 			if now, err := c.otherLeader(ctx); err != nil || now != "" && now != first {
 				return
 			}
@@ -47,7 +48,7 @@ func (c *controller) reportStop(ctx context.Context) {
 	if first != "" { // it has crashed, unless it renews the Lease
 		patience = leaseDuration
 	}
-	if !pause(ctx, patience) {
+	if concurrent.Sleep(ctx, patience) != nil {
 		return
 	}
 	var errs []error

@@ -15,6 +15,7 @@ import (
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/definition"
 	"go.opendefense.cloud/krop/internal/agent/instance"
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -68,7 +69,7 @@ func (s *syncer) run(ctx context.Context) {
 	var last inputs
 	due := time.NewTimer(checkInterval)
 	for ctx.Err() == nil {
-		changed, route := s.changed.next(), s.directory.routeOf(s.name)
+		changed, route := s.changed.Changed(), s.directory.routeOf(s.name)
 		if in := s.inputsOf(route); in != last && in.connection != "" && (in.workspace != nil || in.problem.Exists()) {
 			last = in
 			s.publish(ctx, in, s.reconcile(ctx, route, in))
@@ -82,7 +83,7 @@ func (s *syncer) run(ctx context.Context) {
 		case <-s.session.ended():
 			s.stopSession()
 			last = inputs{}
-			pause(ctx, watchPause)
+			_ = concurrent.Sleep(ctx, watchPause)
 		}
 	}
 }

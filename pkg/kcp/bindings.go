@@ -95,7 +95,7 @@ func (b *Bindings) Track(export v1alpha1.ExportKey) (err error) {
 	shards, _ := b.client.shards.current()
 	b.exports[export] = newTrackedExport(b.bindingStore, export)
 	b.exports[export].setShards(shards)
-	b.tracking.send()
+	b.tracking.Broadcast()
 	return nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apiserver/pkg/endpoints/request"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -19,8 +20,8 @@ import (
 type bindingStore struct {
 	client   *Client
 	handle   func(Event)
-	routed   sync.Map // v1alpha1.ExportKey of exports for which kcp was seen to send requests to krop
-	tracking signal   // an export was added
+	routed   sync.Map          // v1alpha1.ExportKey of exports for which kcp was seen to send requests to krop
+	tracking concurrent.Signal // an export was added
 
 	mu      sync.RWMutex
 	exports map[v1alpha1.ExportKey]*trackedExport

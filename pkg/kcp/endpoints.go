@@ -37,14 +37,14 @@ func (b *Endpoints) shardsInUse(export v1alpha1.ExportKey) (shards []Shard, chan
 	defer b.mu.RUnlock()
 	tracked := b.exports[export]
 	if tracked == nil {
-		return nil, b.tracking.next()
+		return nil, b.tracking.Changed()
 	}
 	for _, on := range tracked.shards {
 		if on.inUse {
 			shards = append(shards, on.shard)
 		}
 	}
-	return shards, tracked.changed.next()
+	return shards, tracked.changed.Changed()
 }
 
 // ShardNameOf returns the shard on which a consumer was last seen, even if it has no binding now. It is the same for all exports.
@@ -123,7 +123,7 @@ func (b *Endpoints) WaitBound(ctx context.Context, export v1alpha1.ExportKey) er
 		return err
 	}
 	for {
-		changed := tracked.changed.next()
+		changed := tracked.changed.Changed()
 		if len(b.ShardsOf(export)) > 0 {
 			return nil
 		}

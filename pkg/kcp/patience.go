@@ -15,6 +15,7 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 
 	"go.opendefense.cloud/krop/internal/admission/bindwait"
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -49,7 +50,7 @@ func withPatience(ctx context.Context) (context.Context, context.CancelFunc) {
 // await waits until something holds for a workspace, and cuts the backoff of the watches short. It calls holds under the store's lock.
 func (t *trackedExport) await(ctx context.Context, cluster logicalcluster.Name, holds func(logicalcluster.Name) bool) bool {
 	for delay := readBackoff.DelayFunc(); ; {
-		changed := t.changed.next()
+		changed := t.changed.Changed()
 		t.bindings.mu.RLock()
 		done := holds(cluster)
 		t.bindings.mu.RUnlock()
@@ -73,17 +74,7 @@ func (s *shardBindings) backOff(ctx context.Context, delay time.Duration) {
 	case <-time.After(delay):
 	case <-ctx.Done():
 	}
-	sleep(ctx, time.Until(paced))
-}
-
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, pause time.Duration) bool {
-	select {
-	case <-time.After(pause):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	_ = concurrent.Sleep(ctx, time.Until(paced))
 }
 
 // hurry says that an export may have a binding that its watches have not seen.
@@ -117,7 +108,7 @@ func (c *completeReads) untilComplete(ctx context.Context, resource schema.Group
 		case time.Since(lastPending) > labelPatience:
 			return err
 		}
-		if !sleep(ctx, delay()) {
+		if concurrent.Sleep(ctx, delay()) != nil {
 			return claimPending{err}
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -108,7 +109,7 @@ func (w *publishedWatch) followSlices(ctx context.Context, untilAllowed func(con
 			plane.Reflect(ctx, "endpoint slices of "+w.cluster.String(), w.source(w.sliceResource), w.observer(late))
 			return
 		}
-		sleep(ctx, pause)
+		_ = concurrent.Sleep(ctx, pause)
 	}
 }
 

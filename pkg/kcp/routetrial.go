@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/internal/concurrent/keyed"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -58,7 +59,7 @@ type trial struct {
 
 func (t *trial) run(ctx context.Context) {
 	logged := false
-	for pause := routePeriod; sleep(ctx, pause); { // the router is checked first
+	for pause := routePeriod; concurrent.Sleep(ctx, pause) == nil; { // the router is checked first
 		done, err := t.step(ctx)
 		if done {
 			return

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -17,8 +18,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/apimachinery/pkg/watch"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -41,7 +43,7 @@ const (
 
 // shardDirectory is what is known of kcp's shards. Safe for concurrent use.
 type shardDirectory struct {
-	changed  signal
+	changed  concurrent.Signal
 	followed atomic.Bool // a watch keeps the list up to date
 	overlap  atomic.Bool // two shards show one workspace, so an address may lead to the wrong shard
 
@@ -73,7 +75,7 @@ func (d *shardDirectory) set(shards []Shard) {
 		}
 	}
 	d.list, d.several = shards, d.several || len(shards) > 1
-	d.changed.send()
+	d.changed.Broadcast()
 }
 
 // Shards returns kcp's shards by name, at least one. The result must not be changed. A user who may not list them gets the one at
@@ -90,7 +92,7 @@ func (c *Client) Shards(ctx context.Context) ([]Shard, error) {
 }
 
 // ShardsChanged is closed when a shard comes, goes, fails or recovers after the call. That is noticed while a Bindings tracks exports.
-func (c *Client) ShardsChanged() <-chan struct{} { return c.shards.changed.next() }
+func (c *Client) ShardsChanged() <-chan struct{} { return c.shards.changed.Changed() }
 
 // HasOneShard says whether kcp's Shard objects were read, and there is exactly one. The answer may be a few seconds old.
 func (c *Client) HasOneShard(ctx context.Context) bool {
@@ -194,7 +196,7 @@ func advertisedShard(object corev1alpha1.Shard) Shard {
 func (c *Client) watchShards(ctx context.Context) {
 	c.shards.followed.Store(true)
 	defer c.shards.followed.Store(false)
-	for delay := plane.WatchBackoff().DelayFunc(); ctx.Err() == nil; sleep(ctx, delay()) {
+	for delay := plane.WatchBackoff().DelayFunc(); ctx.Err() == nil; _ = concurrent.Sleep(ctx, delay()) {
 		// CheckShards reports the error.
 		if version, _ := c.refreshShards(ctx, 0); version != "" && c.awaitShardEvent(ctx, version) == nil {
 			delay = plane.WatchBackoff().DelayFunc()
@@ -207,15 +209,11 @@ func (c *Client) awaitShardEvent(ctx context.Context, version string) error {
 	if err != nil {
 		return err
 	}
-	watching, err := root.kcp.CoreV1alpha1().Shards().Watch(ctx, metav1.ListOptions{ResourceVersion: version})
-	if err != nil {
-		return err
+	err = informer.AwaitEvent(root.kcp.CoreV1alpha1().Shards().Watch(ctx, metav1.ListOptions{ResourceVersion: version}))
+	if errors.Is(err, io.EOF) { // kcp ends each watch after a while
+		return nil
 	}
-	defer watching.Stop()
-	if event := <-watching.ResultChan(); event.Type == watch.Error {
-		return apierrors.FromObject(event.Object)
-	}
-	return nil
+	return err
 }
 
 // shardReaderRole is the role in manifests.ShardRights.

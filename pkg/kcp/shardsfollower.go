@@ -15,6 +15,7 @@ import (
 	"k8s.io/component-base/metrics/legacyregistry"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/internal/concurrent/keyed"
 )
 
@@ -54,13 +55,13 @@ func (b *bindingStore) saveLocations(ctx context.Context) {
 	_, several := b.client.shards.current()
 	if err := b.client.locations.save(ctx, several); err != nil && ctx.Err() == nil {
 		klog.FromContext(ctx).Error(err, "the shards of consumers can't be stored; trying again")
-		sleep(ctx, healthTimeout)
+		_ = concurrent.Sleep(ctx, healthTimeout)
 	}
 }
 
 func (f *shardFollower) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		changed, tracking := f.client.ShardsChanged(), f.tracking.next()
+		changed, tracking := f.client.ShardsChanged(), f.tracking.Changed()
 		shards, several := f.client.shards.current()
 		f.passOn(shards)
 		if several {
@@ -97,7 +98,7 @@ func (f *shardFollower) passOn(shards []Shard) {
 			}
 			return nil
 		})
-		tracked.changed.send()
+		tracked.changed.Broadcast()
 		for _, event := range events {
 			tracked.change(func() *Event { return &event })
 		}

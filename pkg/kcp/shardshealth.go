@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -51,7 +52,7 @@ func (d *shardDirectory) setDown(shard Shard, down bool) (changed bool) {
 	default:
 		d.down.Delete(shard.Name)
 	}
-	d.changed.send()
+	d.changed.Broadcast()
 	return true
 }
 
@@ -60,7 +61,7 @@ func (d *shardDirectory) whileUp(ctx context.Context, name string) (context.Cont
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
 		for ctx.Err() == nil {
-			changed := d.changed.next()
+			changed := d.changed.Changed()
 			if err := d.checkUp(name); err != nil {
 				cancel(err)
 			}
@@ -76,7 +77,7 @@ func (d *shardDirectory) whileUp(ctx context.Context, name string) (context.Cont
 // probeHealth takes a shard for down if two reads in a row fail.
 func (c *Client) probeHealth(ctx context.Context, shard Shard, export v1alpha1.ExportKey) {
 	err := c.readOneBinding(ctx, shard, export)
-	if err != nil && sleep(ctx, listPace) {
+	if err != nil && concurrent.Sleep(ctx, listPace) == nil {
 		err = c.readOneBinding(ctx, shard, export)
 	}
 	switch {

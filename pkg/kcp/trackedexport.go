@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/flowcontrol"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -30,7 +31,7 @@ type trackedExport struct {
 	label    string // by which kcp shows objects to the export
 	bindings *bindingStore
 	reads    flowcontrol.RateLimiter
-	changed  signal
+	changed  concurrent.Signal
 	sending  sync.Mutex // keeps the events of all shards in order
 
 	// The lock of the store guards the rest.
@@ -64,7 +65,7 @@ func (t *trackedExport) change(do func() *Event) {
 	}
 	t.bindings.mu.Unlock()
 	if event != nil {
-		t.changed.send()
+		t.changed.Broadcast()
 		event.Export = t.export
 		t.bindings.handle(*event)
 	}
@@ -134,7 +135,7 @@ func (t *trackedExport) stop() {
 	for _, on := range t.shards {
 		on.stop()
 	}
-	t.changed.send()
+	t.changed.Broadcast()
 }
 
 // offer takes a workspace's bindings from a shard, unless its known shard may still have them. A move ends by deleting those, so

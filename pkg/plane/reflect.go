@@ -2,7 +2,6 @@ package plane
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -11,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/tools/cache"
 
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -41,7 +41,6 @@ func Reflect[T metav1.Object](ctx context.Context, name string, source *cache.Li
 
 // NewReflector is Reflect for callers that decide themselves when to list again.
 func NewReflector[T metav1.Object](name string, source *cache.ListWatch, observer Observer[T]) *cache.Reflector {
-	options := cache.ReflectorOptions{Name: name, Backoff: WatchBackoff()}
 	complete := *source
 	complete.ListWithContextFunc = func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 		if options.ResourceVersion != "0" {
@@ -49,7 +48,7 @@ func NewReflector[T metav1.Object](name string, source *cache.ListWatch, observe
 		}
 		return CompleteList(source.ListWithContext(ctx, options))
 	}
-	return cache.NewReflectorWithOptions(ListFirst{&complete}, nil, observed[T]{observer}, options)
+	return informer.NewReflector(name, &complete, WatchBackoff(), observed[T]{observer})
 }
 
 // Backoff of a watch that can't be started: short at first, because kcp serves an export or a kind a moment after it was bound or
@@ -66,46 +65,26 @@ func WatchBackoff() *wait.Backoff {
 }
 
 // ListFirst makes a reflector list before it watches: virtual workspaces don't promise the bookmark that ends a streamed list.
+//
+// Deprecated: Use NewReflector, which always lists first.
 type ListFirst struct{ *cache.ListWatch }
 
 // IsWatchListSemanticsUnSupported tells the reflector so.
 func (ListFirst) IsWatchListSemanticsUnSupported() bool { return true }
 
-// observed is an observer as a reflector's store.
+// observed is an observer as an informer.Sink.
 type observed[T metav1.Object] struct{ Observer[T] }
 
-// Add implements cache.ReflectorStore.
-func (o observed[T]) Add(object any) error { return o.Update(object) }
+func (o observed[T]) Added(object T)    { o.Put(object) }
+func (o observed[T]) Modified(object T) { o.Put(object) }
+func (o observed[T]) Deleted(last T)    { o.Remove(idOf(last), last) }
 
-// Update implements cache.ReflectorStore.
-func (o observed[T]) Update(object any) error {
-	typed, ok := object.(T)
-	if !ok {
-		return fmt.Errorf("unexpected %T in a watch", object)
-	}
-	o.Put(typed)
-	return nil
-}
-
-// Delete implements cache.ReflectorStore.
-func (o observed[T]) Delete(object any) error {
-	typed, ok := object.(T)
-	if !ok {
-		return fmt.Errorf("unexpected %T in a watch", object)
-	}
-	o.Remove(idOf(typed), typed)
-	return nil
-}
-
-// Replace implements cache.ReflectorStore.
-func (o observed[T]) Replace(list []any, _ string) error {
+func (o observed[T]) Replace(list []T) {
 	var unknown T
 	listed := sets.New[ObjectID]()
 	for _, object := range list {
-		if err := o.Update(object); err != nil {
-			return err
-		}
-		listed.Insert(idOf(object.(T)))
+		o.Put(object)
+		listed.Insert(idOf(object))
 	}
 	for _, id := range o.IDs() {
 		if !listed.Has(id) {
@@ -113,8 +92,4 @@ func (o observed[T]) Replace(list []any, _ string) error {
 		}
 	}
 	o.Listed()
-	return nil
 }
-
-// Resync implements cache.ReflectorStore.
-func (o observed[T]) Resync() error { return nil }

@@ -3,12 +3,12 @@ package registry
 import (
 	"context"
 	"math"
-	"sync"
 	"sync/atomic"
 
 	"golang.org/x/sync/semaphore"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -19,53 +19,12 @@ import (
 //
 // The zero value is ready. Safe for concurrent use.
 type Locks struct {
-	mutex sync.Mutex
-	held  map[v1alpha1.InstanceKey]*lock
-}
-
-type lock struct {
-	free  chan struct{} // holds one token while the lock is free
-	users int           // holders and waiters; the lock is forgotten at 0
+	held concurrent.Slots[v1alpha1.InstanceKey]
 }
 
 // Lock waits for the key's lock, or for the end of ctx, which it then returns as error.
 func (l *Locks) Lock(ctx context.Context, key v1alpha1.InstanceKey) (unlock func(), err error) {
-	entry := l.join(key)
-	select {
-	case <-entry.free:
-		return func() {
-			entry.free <- struct{}{}
-			l.leave(key, entry)
-		}, nil
-	case <-ctx.Done():
-		l.leave(key, entry)
-		return nil, ctx.Err()
-	}
-}
-
-func (l *Locks) join(key v1alpha1.InstanceKey) *lock {
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	if l.held == nil {
-		l.held = map[v1alpha1.InstanceKey]*lock{}
-	}
-	entry, ok := l.held[key]
-	if !ok {
-		entry = &lock{free: make(chan struct{}, 1)}
-		entry.free <- struct{}{}
-		l.held[key] = entry
-	}
-	entry.users++
-	return entry
-}
-
-func (l *Locks) leave(key v1alpha1.InstanceKey, entry *lock) {
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	entry.users--
-	if entry.users == 0 {
-		delete(l.held, key)
-	}
+	return l.held.Acquire(ctx, key, 1)
 }
 
 // LockForRequest takes the lock of what a request writes. It waits until waiting ends, and then fails with a timeout of that

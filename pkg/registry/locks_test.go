@@ -34,8 +34,8 @@ func TestLockIsHeldByOneAtATime(t *testing.T) {
 	if counter != writers*rounds {
 		t.Errorf("%d writes counted, want %d: two held the lock at once", counter, writers*rounds)
 	}
-	if len(locks.held) != 0 {
-		t.Errorf("%d locks are remembered although nobody holds one", len(locks.held))
+	if locks.held.Len() != 0 {
+		t.Errorf("%d locks are remembered although nobody holds one", locks.held.Len())
 	}
 }
 
@@ -65,7 +65,7 @@ func TestWaitingForALockEndsWithItsContext(t *testing.T) {
 		t.Errorf("%v, want Canceled", err)
 	}
 	unlock()
-	if len(locks.held) != 0 {
+	if locks.held.Len() != 0 {
 		t.Error("the lock is remembered although nobody holds it")
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/tools/cache"
 
-	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -74,7 +74,7 @@ func (s scene) follow(provider testbed.User) func(shard string, p project) error
 		}
 		source := &cache.ListWatch{ListWithContextFunc: list, WatchFuncWithContext: client.Watch}
 		// A streamed list would merge objects of the same name: client-go knows no workspaces.
-		go cache.NewReflector(plane.ListFirst{ListWatch: source}, &unstructured.Unstructured{}, stores[shard], 0).RunWithContext(s.Context())
+		go cache.NewReflector(informer.ListFirst(source), &unstructured.Unstructured{}, stores[shard], 0).RunWithContext(s.Context())
 	}
 	return func(want string, p project) error {
 		for shard, store := range stores {

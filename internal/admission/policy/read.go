@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/internal/clients/dialer"
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -171,7 +172,9 @@ func (r *reading) awaitChange(ctx context.Context, interval time.Duration, isDue
 	defer cancel()
 	ended := make(chan error, len(r.versions))
 	for resource, version := range r.versions {
-		go func() { ended <- r.awaitEvent(ctx, resource, version) }()
+		go func() {
+			ended <- informer.AwaitEvent(r.get().Resource(resource).Param("watch", "true").Param("resourceVersion", version).Watch(ctx))
+		}()
 	}
 	for {
 		select {
@@ -183,20 +186,4 @@ func (r *reading) awaitChange(ctx context.Context, interval time.Duration, isDue
 			}
 		}
 	}
-}
-
-func (r *reading) awaitEvent(ctx context.Context, resource, version string) error {
-	events, err := r.get().Resource(resource).Param("watch", "true").Param("resourceVersion", version).Watch(ctx)
-	if err != nil {
-		return err
-	}
-	defer events.Stop()
-	event, open := <-events.ResultChan()
-	if !open {
-		return io.EOF
-	}
-	if status, failed := event.Object.(*metav1.Status); failed {
-		return apierrors.FromObject(status)
-	}
-	return nil
 }

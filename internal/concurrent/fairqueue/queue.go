@@ -1,8 +1,8 @@
-// Package fairqueue shares the workers that reconcile instances fairly among tenants.
+// Package fairqueue shares workers fairly among tenants. Queue is for the loop of instances, and Workqueue for all other controllers.
+// Both have the order of turns.go.
 package fairqueue
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -24,18 +24,17 @@ const eventsPerBackground = 8
 type Queue[T Trigger[T]] struct {
 	slots Slots
 
-	mutex   sync.Mutex
-	wakeUp  *sync.Cond // there may be a key for a worker
-	closed  bool
-	entries map[v1alpha1.InstanceKey]*queuedKey[T]
-	// events and background are the two queues.
-	events, background *tenantQueue[T]
-	eventsInARow       int
-	waiting            int            // keys in the two queues
-	running            map[tenant]int // passes
-	progress           time.Time      // when a pass last began or ended
-	lastRequest        time.Time      // when Yield was called
-	rechecking         bool           // a timer will wake a worker for the keys that yield
+	mutex       sync.Mutex
+	wakeUp      *sync.Cond // there may be a key for a worker
+	closed      bool
+	entries     map[v1alpha1.InstanceKey]*queuedKey[T]
+	waiting     priorities[tenant, *queuedKey[T]] // events are urgent
+	running     map[tenant]int                    // passes
+	progress    time.Time                         // when a pass last began or ended
+	lastRequest time.Time                         // when Yield was called
+	rechecking  bool                              // a timer will wake a worker for the keys that yield
+	// yieldsUntil has the end of the patience of each export whose patient keys wait.
+	yieldsUntil map[v1alpha1.ExportKey]time.Time
 	// lastPatient has the patient pass that each export has begun last, while it runs.
 	lastPatient map[v1alpha1.ExportKey]patientPass
 }
@@ -73,14 +72,14 @@ type tenant struct {
 // queuedKey is a key that waits, is delayed, or is with a worker.
 type queuedKey[T Trigger[T]] struct {
 	key     v1alpha1.InstanceKey
-	trigger *T              // asks for a pass now; nil if nothing does
-	delayed *T              // asks for a pass when the timer ends; nil if nothing does
-	lane    lane            // in which it waits there
-	queue   *tenantQueue[T] // the queue in which the key waits; nil if it doesn't
-	since   time.Time       // when it began to wait
-	timer   *time.Timer     // set while it is delayed
-	due     time.Time       // when the timer ends
-	tenants []tenant        // whose slots its pass takes; nil if no worker has the key
+	trigger *T          // asks for a pass now; nil if nothing does
+	delayed *T          // asks for a pass when the timer ends; nil if nothing does
+	waits   bool        // for a worker
+	lane    lane        // in which it waits
+	since   time.Time   // when it began to wait
+	timer   *time.Timer // set while it is delayed
+	due     time.Time   // when the timer ends
+	tenants []tenant    // whose slots its pass takes; nil if no worker has the key
 }
 
 // New returns an empty queue.
@@ -88,7 +87,7 @@ func New[T Trigger[T]](slots Slots) *Queue[T] {
 	registerMetrics()
 	q := &Queue[T]{
 		slots: slots, entries: map[v1alpha1.InstanceKey]*queuedKey[T]{}, running: map[tenant]int{},
-		events: &tenantQueue[T]{}, background: &tenantQueue[T]{}, lastPatient: map[v1alpha1.ExportKey]patientPass{},
+		yieldsUntil: map[v1alpha1.ExportKey]time.Time{}, lastPatient: map[v1alpha1.ExportKey]patientPass{},
 	}
 	q.wakeUp = sync.NewCond(&q.mutex)
 	return q
@@ -157,26 +156,28 @@ func (e *queuedKey[T]) stopTimer() {
 	}
 }
 
-// enqueue puts a key into the queue of its trigger. One that waits in the background moves if something more urgent comes; the
-// place that it had is skipped. If a worker has the key, it waits until the worker is done. The mutex is held.
+// enqueue puts a key into the queue of its trigger. One that waits in the background moves if something more urgent comes.
+// If a worker has the key, it waits until the worker is done. The mutex is held.
 func (q *Queue[T]) enqueue(e *queuedKey[T]) {
 	if e.tenants != nil {
 		return
 	}
-	queue, lane := q.events, laneOf(*e.trigger)
-	if lane != noLane {
-		queue = q.background
-	}
-	if e.queue == queue && e.lane == lane || e.queue == q.events {
-		return
-	}
-	if e.queue == nil {
-		e.since = time.Now()
-		q.waiting++
+	lane := laneOf(*e.trigger)
+	switch {
+	case !e.waits:
+		e.waits, e.since = true, time.Now()
 		queueDepth.Inc()
+	case e.lane == lane || e.lane == noLane:
+		return
+	default:
+		q.waiting.background.remove(e, q.tenantsOf(e)...)
+		q.endYielding(e.key.Export)
 	}
-	e.queue, e.lane = queue, lane
-	queue.push(e, q.tenantsOf(e))
+	queue := &q.waiting.background
+	if e.lane = lane; lane == noLane {
+		queue = &q.waiting.urgent
+	}
+	queue.push(e, q.tenantsOf(e)...)
 	if lane == patientLane {
 		q.limitYielding(e)
 	}
@@ -186,7 +187,7 @@ func (q *Queue[T]) enqueue(e *queuedKey[T]) {
 // tenantsOf returns the tenants whose slots the key's pass needs. In the queue, they take turns in this order.
 func (q *Queue[T]) tenantsOf(e *queuedKey[T]) []tenant {
 	consumer := tenant{consumer: e.key.Cluster}
-	if e.queue == q.events {
+	if e.lane == noLane {
 		return []tenant{consumer}
 	}
 	return []tenant{{background: true, export: e.key.Export}, {lane: e.lane, export: e.key.Export}, {background: true, consumer: e.key.Cluster}, consumer}
@@ -209,19 +210,9 @@ func (q *Queue[T]) Get() (key v1alpha1.InstanceKey, why T, ok bool) {
 
 // next takes the next key whose tenants have free slots; nil if there is none. The mutex is held.
 func (q *Queue[T]) next() *queuedKey[T] {
-	first, second := q.events, q.background
-	if q.eventsInARow >= eventsPerBackground {
-		first, second = second, first
-	}
-	e := first.pop(first, q.hasSlot)
-	if e == nil {
-		e = second.pop(second, q.hasSlot)
-	}
-	if e == nil {
+	e, ok := q.waiting.pop(eventsPerBackground, q.hasSlot)
+	if !ok {
 		return nil
-	}
-	if q.eventsInARow++; e.queue == q.background {
-		q.eventsInARow = 0
 	}
 	e.tenants = q.tenantsOf(e)
 	for _, tenant := range e.tenants {
@@ -229,21 +220,21 @@ func (q *Queue[T]) next() *queuedKey[T] {
 	}
 	if e.lane == patientLane {
 		q.lastPatient[e.key.Export] = patientPass{e.key, time.Now()}
+		q.endYielding(e.key.Export)
 	}
-	e.queue = nil
-	q.waiting--
+	e.waits = false
 	q.progress = time.Now()
 	queueDepth.Dec()
 	queueDuration.Observe(time.Since(e.since).Seconds())
 	return e
 }
 
-// hasSlot says whether a pass of the tenant may begin. waiting are its keys.
-func (q *Queue[T]) hasSlot(t tenant, waiting *tenantQueue[T]) bool {
+// hasSlot says whether a pass of the tenant may begin.
+func (q *Queue[T]) hasSlot(t tenant) bool {
 	limit := q.slots.Consumer
 	switch {
 	case t.lane != noLane:
-		return !q.yields(t.export, waiting)
+		return t.lane == promptLane || !q.yields(t.export)
 	case t.background && t.consumer == "":
 		limit = q.slots.ExportInBackground
 	case t.background:
@@ -279,7 +270,7 @@ func (q *Queue[T]) Done(key v1alpha1.InstanceKey) {
 func (q *Queue[T]) IsIdle() bool {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
-	return q.waiting == 0 && len(q.running) == 0
+	return q.waiting.Len() == 0 && len(q.running) == 0
 }
 
 // OldestWait is how long the key has waited that has waited the longest; 0 if none waits.
@@ -288,7 +279,7 @@ func (q *Queue[T]) OldestWait() time.Duration {
 	defer q.mutex.Unlock()
 	longest := time.Duration(0)
 	for _, e := range q.entries {
-		if e.queue != nil {
+		if e.waits {
 			longest = max(longest, time.Since(e.since))
 		}
 	}
@@ -312,63 +303,3 @@ func (q *Queue[T]) ShutDown() {
 	}
 	q.wakeUp.Broadcast()
 }
-
-// tenantQueue is a tree: its leaves have keys in the order in which they were added, and the levels above have tenants that take
-// turns.
-type tenantQueue[T Trigger[T]] struct {
-	entries []*queuedKey[T]
-	order   []tenant // those that have keys, each once; whose turn is next comes first
-	tenants map[tenant]*tenantQueue[T]
-
-	yieldsUntil time.Time // zero except in a patient lane
-}
-
-// push appends a key to the queue of its tenants.
-func (t *tenantQueue[T]) push(e *queuedKey[T], of []tenant) {
-	if len(of) == 0 {
-		t.entries = append(t.entries, e)
-		return
-	}
-	below, ok := t.tenants[of[0]]
-	if !ok {
-		if t.tenants == nil {
-			t.tenants = map[tenant]*tenantQueue[T]{}
-		}
-		below = &tenantQueue[T]{}
-		t.tenants[of[0]] = below
-		t.order = append(t.order, of[0])
-	}
-	below.push(e, of[1:])
-}
-
-// pop removes the next key that waits in this queue and whose tenants all have a free slot; nil if there is none.
-func (t *tenantQueue[T]) pop(queue *tenantQueue[T], hasSlot func(tenant, *tenantQueue[T]) bool) *queuedKey[T] {
-	for len(t.entries) > 0 {
-		e := t.entries[0]
-		if t.entries = t.entries[1:]; e.queue == queue {
-			return e
-		}
-	}
-	for i := 0; i < len(t.order); {
-		next := t.order[i]
-		var e *queuedKey[T]
-		if hasSlot(next, t.tenants[next]) {
-			e = t.tenants[next].pop(queue, hasSlot)
-		}
-		switch {
-		case t.tenants[next].isEmpty():
-			t.order = slices.Delete(t.order, i, i+1)
-			delete(t.tenants, next)
-		case e != nil:
-			t.order = append(slices.Delete(t.order, i, i+1), next)
-		default:
-			i++
-		}
-		if e != nil {
-			return e
-		}
-	}
-	return nil
-}
-
-func (t *tenantQueue[T]) isEmpty() bool { return len(t.entries) == 0 && len(t.order) == 0 }

@@ -64,22 +64,29 @@ func (q *Queue[T]) YieldsUntil(key v1alpha1.InstanceKey, why T) time.Time {
 func (q *Queue[T]) HasPatient(export v1alpha1.ExportKey) bool {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
-	lanes := q.background.tenants[tenant{background: true, export: export}]
-	return lanes != nil && lanes.tenants[tenant{lane: patientLane, export: export}] != nil
+	_, waits := q.yieldsUntil[export]
+	return waits
 }
 
 // limitYielding makes the lane of a patient key yield no longer than the key may. The mutex is held.
 func (q *Queue[T]) limitYielding(e *queuedKey[T]) {
-	waiting := q.background.tenants[tenant{background: true, export: e.key.Export}].tenants[tenant{lane: patientLane, export: e.key.Export}]
-	if until := e.since.Add((*e.trigger).Patience()); waiting.yieldsUntil.IsZero() || until.Before(waiting.yieldsUntil) {
-		waiting.yieldsUntil = until
+	until := e.since.Add((*e.trigger).Patience())
+	if earlier, ok := q.yieldsUntil[e.key.Export]; !ok || until.Before(earlier) {
+		q.yieldsUntil[e.key.Export] = until
 	}
 }
 
-// yields says whether the next key of a lane has to wait. If so, a worker will ask again. The mutex is held.
-func (q *Queue[T]) yields(export v1alpha1.ExportKey, waiting *tenantQueue[T]) bool {
+// endYielding forgets the patience of an export once its patient lane is empty. The mutex is held.
+func (q *Queue[T]) endYielding(export v1alpha1.ExportKey) {
+	if !q.waiting.background.has(tenant{background: true, export: export}, tenant{lane: patientLane, export: export}) {
+		delete(q.yieldsUntil, export)
+	}
+}
+
+// yields says whether the next patient key of an export has to wait. If so, a worker will ask again. The mutex is held.
+func (q *Queue[T]) yields(export v1alpha1.ExportKey) bool {
 	isRunning := time.Since(q.lastPatient[export].began) < slowPass
-	if !isRunning || time.Since(q.lastRequest) >= requestMemory || !time.Now().Before(waiting.yieldsUntil) {
+	if !isRunning || time.Since(q.lastRequest) >= requestMemory || !time.Now().Before(q.yieldsUntil[export]) {
 		return false
 	}
 	if !q.rechecking {

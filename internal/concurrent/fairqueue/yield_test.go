@@ -92,7 +92,7 @@ func TestOnlyPatientPassesOfOneExportWaitForEachOther(t *testing.T) {
 			q.Done(keyOf("c", name))
 		}
 		q.Done(ofExport(keyOf("c", "other"), "other"))
-		if gets(t, "all are done", q); !q.IsIdle() || !q.background.isEmpty() {
+		if gets(t, "all are done", q); !q.IsIdle() || len(q.waiting.background.below) > 0 || len(q.yieldsUntil) > 0 {
 			t.Error("something is left in the queue")
 		}
 	})

@@ -2,20 +2,21 @@ package informer
 
 import (
 	"context"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/tools/cache"
+	"k8s.io/klog/v2"
+
+	"go.opendefense.cloud/krop/internal/concurrent"
 )
 
-// Index takes the place of an informer's store, and keeps only what it needs of each object. All calls come from one goroutine. No
-// method may change its argument.
+// relistPause is between two attempts to list. Storage that is down needs longer anyway.
+const relistPause = time.Second
+
+// Index keeps only what it needs of each object. Added is also called with each object that is listed.
 type Index interface {
-	// Added is called with each object that is listed or created.
-	Added(object *unstructured.Unstructured)
-	Modified(object *unstructured.Unstructured)
-	// Deleted is only called for a deletion that the watch has seen.
-	Deleted(last *unstructured.Unstructured)
+	Changes[*unstructured.Unstructured]
 	// Interrupted says that events may have been lost, and that a new list follows.
 	Interrupted()
 	// Listed is called after each list. What it didn't have is gone, for a reason that is not known.
@@ -24,43 +25,23 @@ type Index interface {
 
 // Reflect fills the index until ctx ends, and returns ctx's error.
 func Reflect(ctx context.Context, source Source, index Index) error {
-	reflector := cache.NewReflectorWithOptions(listFirst(source.ListWithContext, source.WatchWithContext), &unstructured.Unstructured{},
-		indexStore{index}, cache.ReflectorOptions{Backoff: &wait.Backoff{Duration: relistPause}})
-	again := false
-	wait.UntilWithContext(ctx, func(ctx context.Context) {
-		if again {
-			index.Interrupted()
+	reflector := NewReflector("stored objects", source, &wait.Backoff{Duration: relistPause}, indexSink{index})
+	for {
+		err := reflector.ListAndWatchWithContext(ctx)
+		if concurrent.Sleep(ctx, relistPause) != nil {
+			return ctx.Err()
 		}
-		again = true
-		logInterruption(ctx, reflector.ListAndWatchWithContext(ctx))
-	}, relistPause)
-	return ctx.Err()
-}
-
-// indexStore is an Index as a cache.ReflectorStore.
-type indexStore struct{ index Index }
-
-func (s indexStore) Add(object any) error {
-	s.index.Added(object.(*unstructured.Unstructured))
-	return nil
-}
-
-func (s indexStore) Update(object any) error {
-	s.index.Modified(object.(*unstructured.Unstructured))
-	return nil
-}
-
-func (s indexStore) Delete(object any) error {
-	s.index.Deleted(object.(*unstructured.Unstructured))
-	return nil
-}
-
-func (s indexStore) Replace(list []any, _ string) error {
-	for _, object := range list {
-		s.index.Added(object.(*unstructured.Unstructured))
+		// This is no error: watch caches refuse reads for a moment whenever they are filled.
+		klog.FromContext(ctx).V(2).Info("watch of stored objects starts anew", "err", err)
+		index.Interrupted()
 	}
-	s.index.Listed()
-	return nil
 }
 
-func (s indexStore) Resync() error { return nil }
+type indexSink struct{ Index }
+
+func (s indexSink) Replace(list []*unstructured.Unstructured) {
+	for _, object := range list {
+		s.Added(object)
+	}
+	s.Listed()
+}

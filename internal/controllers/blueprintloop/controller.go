@@ -6,8 +6,6 @@ package blueprintloop
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"runtime/debug"
 	"sync"
 	"time"
 
@@ -18,6 +16,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent/fairqueue"
 	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/internal/controllers/kindwatch"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -147,7 +146,7 @@ func (c *Controller) work(ctx context.Context) {
 
 func (c *Controller) reconcile(ctx context.Context, key v1alpha1.InstanceKey) {
 	exists := true
-	err := safely(ctx, key, func(ctx context.Context, key v1alpha1.InstanceKey) (err error) {
+	err := fairqueue.Safely(ctx, reconcileTimeout, key, func(ctx context.Context, key v1alpha1.InstanceKey) (err error) {
 		exists, err = c.reconciler.Reconcile(ctx, key)
 		return err
 	})
@@ -179,21 +178,16 @@ func (c *Controller) finish(ctx context.Context, key v1alpha1.InstanceKey, exist
 }
 
 // rollOut moves rollouts on until the controller ends.
-func (c *Controller) rollOut(ctx context.Context, due workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey], do func(context.Context, v1alpha1.InstanceKey) error) {
-	for {
-		key, stopped := due.Get()
-		if stopped {
-			return
-		}
-		if err := safely(ctx, key, do); err != nil && ctx.Err() == nil {
-			klog.FromContext(ctx).V(2).Info("rollout is tried again", "cluster", key.Cluster, "blueprint", key.Name, "err", err)
-			due.AddRateLimited(key)
-		} else {
-			due.Forget(key)
+func (c *Controller) rollOut(ctx context.Context, due *fairqueue.Workqueue[v1alpha1.InstanceKey], do func(context.Context, v1alpha1.InstanceKey) error) {
+	due.Work(ctx, reconcileTimeout, func(limited context.Context, key v1alpha1.InstanceKey) error {
+		err := do(limited, key)
+		if err == nil {
 			c.awaitStep(key)
+		} else if ctx.Err() == nil {
+			klog.FromContext(ctx).V(2).Info("rollout is tried again", "cluster", key.Cluster, "blueprint", key.Name, "err", err)
 		}
-		due.Done(key)
-	}
+		return err
+	})
 }
 
 // awaitStep looks at a rollout again when its present step times out.
@@ -202,21 +196,5 @@ func (c *Controller) awaitStep(key v1alpha1.InstanceKey) {
 		c.queue.RollOutAfter(key, after)
 	} else if ok {
 		c.queue.RollOutAfter(key, min(max(-after, time.Second), overduePause))
-	}
-}
-
-// safely does something with a time limit. If it panics, only this blueprint fails.
-func safely(ctx context.Context, key v1alpha1.InstanceKey, do func(context.Context, v1alpha1.InstanceKey) error) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
-	defer cancel()
-	defer recoverFor(ctx, key, &err)
-	return do(ctx, key)
-}
-
-// recoverFor makes an error of a panic over one blueprint. It has to be deferred.
-func recoverFor(ctx context.Context, key v1alpha1.InstanceKey, err *error) {
-	if panicked := recover(); panicked != nil {
-		*err = fmt.Errorf("panic: %v", panicked)
-		klog.FromContext(ctx).Error(*err, "blueprint panicked", "cluster", key.Cluster, "blueprint", key.Name, "stack", string(debug.Stack()))
 	}
 }

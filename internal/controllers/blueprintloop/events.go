@@ -36,7 +36,7 @@ func (e events) Put(blueprint Stored) {
 	e.add(e.running, blueprint.Key)
 	e.watchHost(e.running, blueprint.Key, blueprint.Object)
 	e.count(blueprint.Key, blueprint.Object)
-	e.queue.order.setUnfinished(blueprint.Key, isUnfinished(blueprint.Object))
+	e.queue.blueprints.SetUrgent(blueprint.Key, isUnfinished(blueprint.Object))
 	if e.onlyRollsOut(blueprint.Key, blueprint.Object) {
 		e.queue.toFollow.Add(blueprint.Key)
 	} else {
@@ -50,7 +50,7 @@ func (e events) Gone(last Stored) {
 	defer e.mutex.Unlock()
 	delete(e.seen, last.Key)
 	e.queue.blueprints.Add(last.Key)
-	e.queue.order.setUnfinished(last.Key, false)
+	e.queue.blueprints.SetUrgent(last.Key, false)
 }
 
 func (e events) Synced() { e.allListed() }

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	"k8s.io/client-go/util/workqueue"
 
+	"go.opendefense.cloud/krop/internal/concurrent/fairqueue"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -22,33 +22,26 @@ const (
 // Queue has the blueprints that are due. It is made before the parts that add to it and the Controller that takes from it, so that they
 // need not know each other. No method waits. Safe for concurrent use.
 type Queue struct {
-	catalog    *registry.Catalog
-	blueprints workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
-	order      *order // of blueprints
+	catalog *registry.Catalog
+	// blueprints can all be due after a start or a changed kind, and each takes several calls to kcp. So those that a provider waits for are urgent.
+	blueprints *fairqueue.Workqueue[v1alpha1.InstanceKey]
 	// rollouts has the blueprints whose instances have changed. They don't wait for others that are being compiled.
-	rollouts workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
+	rollouts *fairqueue.Workqueue[v1alpha1.InstanceKey]
 	// toFollow has those whose rollout a replica has just stored. Counting their instances would store a newer count, and so on without a pause.
-	toFollow workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
+	toFollow *fairqueue.Workqueue[v1alpha1.InstanceKey]
 	loaded   chan struct{}
 }
 
 // NewQueue makes the queue of one Controller. The catalog says which blueprint an export belongs to.
 func NewQueue(catalog *registry.Catalog) *Queue {
-	order := newOrder()
 	return &Queue{
-		catalog: catalog, blueprints: newWorkqueue("blueprints", order), order: order,
-		rollouts: newWorkqueue("rollouts", newOrder()), toFollow: newWorkqueue("stored_rollouts", newOrder()),
-		loaded: make(chan struct{}),
+		catalog: catalog, loaded: make(chan struct{}),
+		blueprints: newWorkqueue("blueprints"), rollouts: newWorkqueue("rollouts"), toFollow: newWorkqueue("stored_rollouts"),
 	}
 }
 
-func newWorkqueue(name string, order *order) workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey] {
-	type key = v1alpha1.InstanceKey
-	due := workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[key]{Name: name, Queue: order})
-	delayed := workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[key]{Name: name, Queue: due})
-	return workqueue.NewTypedRateLimitingQueueWithConfig(
-		workqueue.NewTypedItemExponentialFailureRateLimiter[key](retryFirst, retryMost),
-		workqueue.TypedRateLimitingQueueConfig[key]{DelayingQueue: delayed})
+func newWorkqueue(name string) *fairqueue.Workqueue[v1alpha1.InstanceKey] {
+	return fairqueue.NewWorkqueue(fairqueue.Config[v1alpha1.InstanceKey]{Name: name, TenantOf: fairqueue.ByWorkspace, RetryFirst: retryFirst, RetryMost: retryMost})
 }
 
 // keyOf names a blueprint. The key has no Export: krop's own is not known when the queue is made.

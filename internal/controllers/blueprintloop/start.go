@@ -5,12 +5,13 @@ import (
 
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent/fairqueue"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // load serves a blueprint that was stored at start. One that fails must not keep krop from getting ready.
 func (c *Controller) load(ctx context.Context, key v1alpha1.InstanceKey) {
-	if err := safely(ctx, key, c.reconciler.Load); err != nil && ctx.Err() == nil {
+	if err := fairqueue.Safely(ctx, reconcileTimeout, key, c.reconciler.Load); err != nil && ctx.Err() == nil {
 		klog.FromContext(ctx).Info("blueprint could not be loaded yet", "cluster", key.Cluster, "blueprint", key.Name, "err", err)
 	}
 }

@@ -16,9 +16,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/util/workqueue"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent/fairqueue"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -54,7 +54,7 @@ type Config struct {
 type Collector struct {
 	config  Config
 	graph   *graph
-	queue   workqueue.TypedRateLimitingInterface[v1alpha1.InstanceKey]
+	queue   *fairqueue.Workqueue[v1alpha1.InstanceKey]
 	sweeps  *sweeps
 	watches *watches
 	// listed has the exports of which the graph knows all instances.
@@ -66,8 +66,7 @@ type Collector struct {
 // New makes a collector. It changes nothing before Run.
 func New(config Config) *Collector {
 	c := &Collector{
-		config: config, graph: newGraph(), sweeps: newSweeps(), deleted: cache.NewLRUExpireCache(maxDeleted),
-		queue: workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](retryFirst, retryMost)),
+		config: config, graph: newGraph(), queue: newQueue(), sweeps: newSweeps(), deleted: cache.NewLRUExpireCache(maxDeleted),
 	}
 	c.watches = newWatches(c.watch)
 	return c
@@ -77,8 +76,8 @@ func New(config Config) *Collector {
 func (c *Collector) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	for range workers {
-		running.Go(func() { work(ctx, c.queue, c.process) })
-		running.Go(func() { work(ctx, c.sweeps.queue, c.sweep) })
+		running.Go(func() { c.queue.Work(ctx, workTimeout, c.process) })
+		running.Go(func() { c.sweeps.queue.Work(ctx, workTimeout, c.sweep) })
 	}
 	wait.Until(c.upkeep, upkeepPeriod, ctx.Done())
 	c.watches.stop()
@@ -87,26 +86,16 @@ func (c *Collector) Run(ctx context.Context) {
 	running.Wait()
 }
 
-func work[T comparable](ctx context.Context, queue workqueue.TypedInterface[T], do func(context.Context, T)) {
-	for {
-		item, closed := queue.Get()
-		if closed || ctx.Err() != nil {
-			return
-		}
-		limited, cancel := context.WithTimeout(ctx, workTimeout)
-		do(limited, item)
-		cancel()
-		queue.Done(item)
-	}
+func newQueue() *fairqueue.Workqueue[v1alpha1.InstanceKey] {
+	return fairqueue.NewWorkqueue(fairqueue.Config[v1alpha1.InstanceKey]{TenantOf: fairqueue.ByWorkspace, RetryFirst: retryFirst, RetryMost: retryMost})
 }
 
-func (c *Collector) process(ctx context.Context, key v1alpha1.InstanceKey) {
-	if err := c.collect(ctx, key); err != nil {
+func (c *Collector) process(ctx context.Context, key v1alpha1.InstanceKey) error {
+	err := c.collect(ctx, key)
+	if err != nil {
 		loggerOf(ctx, key).V(2).Info("owners of the instance can't be followed now", "err", err)
-		c.queue.AddRateLimited(key)
-		return
 	}
-	c.queue.Forget(key)
+	return err
 }
 
 func loggerOf(ctx context.Context, key v1alpha1.InstanceKey) klog.Logger {

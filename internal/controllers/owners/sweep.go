@@ -8,8 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/client-go/util/workqueue"
 
+	"go.opendefense.cloud/krop/internal/concurrent/fairqueue"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -18,14 +18,14 @@ const sweepDelay = 2 * time.Second
 
 // sweeps are the namespaces in which instances went with the policy Background, as keys without a name. Safe for concurrent use.
 type sweeps struct {
-	queue workqueue.TypedDelayingInterface[v1alpha1.InstanceKey]
+	queue *fairqueue.Workqueue[v1alpha1.InstanceKey]
 
 	mutex   sync.Mutex
 	deleted map[v1alpha1.InstanceKey][]types.UID
 }
 
 func newSweeps() *sweeps {
-	return &sweeps{queue: workqueue.NewTypedDelayingQueue[v1alpha1.InstanceKey](), deleted: map[v1alpha1.InstanceKey][]types.UID{}}
+	return &sweeps{queue: newQueue(), deleted: map[v1alpha1.InstanceKey][]types.UID{}}
 }
 
 func (s *sweeps) add(key v1alpha1.InstanceKey, uid types.UID) {
@@ -44,12 +44,13 @@ func (s *sweeps) take(in v1alpha1.InstanceKey) sets.Set[types.UID] {
 }
 
 // sweep deletes what the instances have owned. It tries only once: kcp does the same, minutes later.
-func (c *Collector) sweep(ctx context.Context, in v1alpha1.InstanceKey) {
+func (c *Collector) sweep(ctx context.Context, in v1alpha1.InstanceKey) error {
 	deleted := c.sweeps.take(in)
 	if len(deleted) == 0 {
-		return
+		return nil
 	}
 	if _, err := c.propagateToClaimed(ctx, in, deleted, metav1.DeletePropagationBackground); err != nil {
 		loggerOf(ctx, in).V(2).Info("objects of deleted owners are left to kcp", "err", err)
 	}
+	return nil
 }

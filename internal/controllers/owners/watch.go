@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/cache"
 
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -109,8 +110,7 @@ func (c *Collector) watchShard(ctx context.Context, kind claimed, objects metada
 		return plane.CompleteList(page, err)
 	}
 	source := &cache.ListWatch{ListWithContextFunc: list, WatchFuncWithContext: objects.Watch}
-	options := cache.ReflectorOptions{Name: "owners " + kind.gvr.String() + " of " + kind.export.String(), Backoff: plane.WatchBackoff()}
-	cache.NewReflectorWithOptions(plane.ListFirst{ListWatch: source}, &metav1.PartialObjectMetadata{}, seen, options).RunWithContext(ctx)
+	informer.NewReflector("owners "+kind.gvr.String()+" of "+kind.export.String(), source, plane.WatchBackoff(), seen).RunWithContext(ctx)
 }
 
 // deletions finds out from a watch with which policy objects are deleted. Only a finalizer shows Orphan and Foreground, and kcp removes
@@ -124,41 +124,29 @@ type deletions struct {
 	begun map[types.UID]metav1.DeletionPropagation
 }
 
-// Replace implements cache.ReflectorStore. What the list lacks is only absent.
-func (d *deletions) Replace(list []any, _ string) error {
+// Replace implements informer.Sink. What the list lacks is only absent.
+func (d *deletions) Replace(list []metav1.Object) {
 	d.begun = map[types.UID]metav1.DeletionPropagation{}
 	for _, object := range list {
-		d.put(object.(metav1.Object), "")
+		d.put(object, "")
 	}
 	d.listed()
-	return nil
 }
 
-// Add implements cache.ReflectorStore. A claim may have hidden the object until now.
-func (d *deletions) Add(object any) error {
-	d.put(object.(metav1.Object), "")
-	return nil
-}
+// Added implements informer.Sink. A claim may have hidden the object until now.
+func (d *deletions) Added(object metav1.Object) { d.put(object, "") }
 
-// Update implements cache.ReflectorStore.
-func (d *deletions) Update(object any) error {
-	d.put(object.(metav1.Object), metav1.DeletePropagationBackground)
-	return nil
-}
+// Modified implements informer.Sink.
+func (d *deletions) Modified(object metav1.Object) { d.put(object, metav1.DeletePropagationBackground) }
 
-// Delete implements cache.ReflectorStore.
-func (d *deletions) Delete(object any) error {
-	last := object.(metav1.Object)
+// Deleted implements informer.Sink.
+func (d *deletions) Deleted(last metav1.Object) {
 	d.put(last, "")
 	if last.GetDeletionTimestamp() == nil || d.begun[last.GetUID()] == metav1.DeletePropagationBackground {
 		d.report(last, metav1.DeletePropagationBackground)
 	}
 	delete(d.begun, last.GetUID())
-	return nil
 }
-
-// Resync implements cache.ReflectorStore.
-func (d *deletions) Resync() error { return nil }
 
 // put records the policy of an object that is being deleted. assumed counts if nothing else is known.
 func (d *deletions) put(object metav1.Object, assumed metav1.DeletionPropagation) {

@@ -26,10 +26,10 @@ func TestAPolicyIsOnlyReportedIfTheWatchHasSeenIt(t *testing.T) {
 	} {
 		var got []string
 		seen := &deletions{listed: func() {}, report: func(_ metav1.Object, policy metav1.DeletionPropagation) { got = append(got, string(policy)) }}
-		events := map[string]func(any) error{
-			"add": seen.Add, "update": seen.Update, "delete": seen.Delete,
-			"list":  func(object any) error { return seen.Replace([]any{object}, "") },
-			"empty": func(any) error { return seen.Replace(nil, "") },
+		events := map[string]func(metav1.Object){
+			"add": seen.Added, "update": seen.Modified, "delete": seen.Deleted,
+			"list":  func(object metav1.Object) { seen.Replace([]metav1.Object{object}) },
+			"empty": func(metav1.Object) { seen.Replace(nil) },
 		}
 		for step := range strings.FieldsSeq(steps) {
 			object := &metav1.ObjectMeta{UID: "owner"}
@@ -37,9 +37,7 @@ func TestAPolicyIsOnlyReportedIfTheWatchHasSeenIt(t *testing.T) {
 			if deleting {
 				object.DeletionTimestamp, object.Finalizers = new(metav1.Now()), strings.Split(finalizers, ",")
 			}
-			if err := events[event](object); err != nil {
-				t.Fatal(err)
-			}
+			events[event](object)
 		}
 		if !slices.Equal(got, strings.Fields(want)) {
 			t.Errorf("%s: reported %v, want %q", steps, got, want)

@@ -14,9 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
-	"k8s.io/client-go/util/workqueue"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent/fairqueue"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -47,7 +47,7 @@ type Marker struct {
 	catalog  *registry.Catalog
 	sources  plane.Sources
 	bindings *kcp.Bindings
-	queue    workqueue.TypedRateLimitingInterface[logicalcluster.Name]
+	queue    *fairqueue.Workqueue[logicalcluster.Name]
 
 	mutex sync.Mutex
 	// seen only decides whether an instance is worth a look. Its values are never changed.
@@ -58,7 +58,7 @@ type Marker struct {
 func New(catalog *registry.Catalog, sources plane.Sources, bindings *kcp.Bindings) *Marker {
 	return &Marker{
 		catalog: catalog, sources: sources, bindings: bindings, seen: map[logicalcluster.Name]protected{},
-		queue: workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[logicalcluster.Name](retryFirst, retryMost)),
+		queue: fairqueue.NewWorkqueue(fairqueue.Config[logicalcluster.Name]{TenantOf: logicalcluster.Name.String, RetryFirst: retryFirst, RetryMost: retryMost}),
 	}
 }
 
@@ -66,7 +66,7 @@ func New(catalog *registry.Catalog, sources plane.Sources, bindings *kcp.Binding
 func (m *Marker) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	for range workers {
-		running.Go(func() { m.work(ctx) })
+		running.Go(func() { m.queue.Work(ctx, workTimeout, m.process) })
 	}
 	wait.UntilWithContext(ctx, m.watch, watchRetry)
 	m.queue.ShutDown()
@@ -119,25 +119,15 @@ func (m *Marker) read(ctx context.Context, cluster logicalcluster.Name) (protect
 	return found, m.bindings.EachUsage(ctx, home, cluster, found.add)
 }
 
-func (m *Marker) work(ctx context.Context) {
-	for {
-		cluster, closed := m.queue.Get()
-		if closed || ctx.Err() != nil {
-			return
-		}
-		if err := m.markAll(ctx, cluster); err != nil {
-			klog.FromContext(ctx).V(2).Info("usages can't be followed now", "cluster", cluster, "err", err)
-			m.queue.AddRateLimited(cluster)
-		} else {
-			m.queue.Forget(cluster)
-		}
-		m.queue.Done(cluster)
+func (m *Marker) process(ctx context.Context, cluster logicalcluster.Name) error {
+	err := m.markAll(ctx, cluster)
+	if err != nil {
+		klog.FromContext(ctx).V(2).Info("usages can't be followed now", "cluster", cluster, "err", err)
 	}
+	return err
 }
 
 func (m *Marker) markAll(ctx context.Context, cluster logicalcluster.Name) error {
-	ctx, cancel := context.WithTimeout(ctx, workTimeout)
-	defer cancel()
 	wanted, err := m.read(ctx, cluster)
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apiserver/pkg/storage/feature"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
@@ -32,8 +33,8 @@ type Index struct {
 	backend *etcd.Backend
 
 	mutex   sync.Mutex
-	keys    *keyCounts    // nil while there is no watch
-	changed chan struct{} // closed and replaced with each change of keys
+	keys    *keyCounts        // nil while there is no watch
+	changed concurrent.Signal // of keys
 
 	scanning sync.Mutex
 	scanned  *keyCounts // what the last lookup has read itself; nil if none has
@@ -41,7 +42,7 @@ type Index struct {
 
 // NewIndex returns an index that is not loaded yet. Its answers are right, but slow, until Run has loaded it.
 func NewIndex(backend *etcd.Backend) *Index {
-	return &Index{backend: backend, changed: make(chan struct{})}
+	return &Index{backend: backend}
 }
 
 // Collections returns those of a workspace that are not empty, as of a time after the call began. That takes one read of etcd. If
@@ -86,9 +87,9 @@ func (x *Index) read(cluster logicalcluster.Name) (found []Collection, revision 
 	x.mutex.Lock()
 	defer x.mutex.Unlock()
 	if x.keys == nil {
-		return nil, 0, x.changed
+		return nil, 0, x.changed.Changed()
 	}
-	return x.keys.in(cluster), x.keys.revision, x.changed
+	return x.keys.in(cluster), x.keys.revision, x.changed.Changed()
 }
 
 // await reads the index once it has reached a revision.
@@ -161,6 +162,5 @@ func (x *Index) change(do func()) {
 	x.mutex.Lock()
 	defer x.mutex.Unlock()
 	do()
-	close(x.changed)
-	x.changed = make(chan struct{})
+	x.changed.Broadcast()
 }

@@ -3,37 +3,13 @@ package agent
 import (
 	"context"
 	"sync"
-	"time"
+
+	"go.opendefense.cloud/krop/internal/concurrent"
 )
 
-// signal wakes all who wait. The zero value can be used.
-type signal struct {
-	mu    sync.Mutex
-	fired chan struct{}
-}
-
-// next is closed by the next fire. Call it before reading the state, so that no change is missed.
-func (s *signal) next() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.fired == nil {
-		s.fired = make(chan struct{})
-	}
-	return s.fired
-}
-
-func (s *signal) fire() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.fired != nil {
-		close(s.fired)
-		s.fired = nil
-	}
-}
-
-// board is where goroutines publish their states by name. A change fires the signal.
+// board is where goroutines publish their states by name. Each change is broadcast.
 type board[S comparable] struct {
-	changed *signal
+	changed *concurrent.Signal
 	mu      sync.Mutex
 	states  map[string]S
 }
@@ -56,7 +32,7 @@ func (b *board[S]) set(ctx context.Context, name string, state S) bool {
 		b.states = map[string]S{}
 	}
 	b.states[name] = state
-	b.changed.fire()
+	b.changed.Broadcast()
 	return true
 }
 
@@ -71,14 +47,4 @@ func (b *board[S]) keep(isKept func(name string) bool) (forgotten []string) {
 		}
 	}
 	return forgotten
-}
-
-// pause returns false if ctx ends first.
-func pause(ctx context.Context, duration time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(duration):
-		return true
-	}
 }
