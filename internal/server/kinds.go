@@ -11,6 +11,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/kcp"
+	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
@@ -63,6 +64,11 @@ type parts struct {
 	storage, status rest.Storage
 	// run is the controller, if the kind has one. An error ends the server.
 	run func(context.Context) error
+}
+
+// reconciled are the parts of a kind whose controller writes its status.
+func reconciled(storage rest.StandardStorage, run func(context.Context) error) parts {
+	return parts{storage: storage, status: registry.NewStatusREST(storage), run: run}
 }
 
 // embedded panics if the binary has no such definition.

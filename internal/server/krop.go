@@ -14,11 +14,13 @@ import (
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/clients/hostaccess"
+	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/internal/controllers/blueprintloop"
 	"go.opendefense.cloud/krop/internal/controllers/owners"
 	"go.opendefense.cloud/krop/internal/controllers/usages"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/internal/deletion/protection"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/internal/kinds/functionimage"
 	"go.opendefense.cloud/krop/internal/kinds/functions"
 	"go.opendefense.cloud/krop/internal/kinds/hosts"
@@ -47,6 +49,7 @@ type krop struct {
 	events     *events.Recorder
 	orphans    *orphan.Ledger
 	policies   *policy.Enforcer
+	runtime    *kinds.Runtime
 	hosts      *hosts.Controller
 	functions  *functions.Controller
 	pipelines  *function.Runner
@@ -69,15 +72,14 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		return nil, err
 	}
 	fences, leases, recorder := fencesOf(storage), leasesOf(storage), events.New(to.planes, bindings)
+	runtime := runtimeOf(options, to, leases, recorder)
 	providerHosts := hosts.New(hosts.Config{
-		Connector: &hostaccess.Connector{Planes: to.planes, Allowed: allowed}, Providers: to.publisher, GivenUp: storage.Values(givenUpHostsFolder),
-		Owns: leases.Owns, Events: recorder, GracePeriod: options.ProviderGracePeriod,
+		Runtime: runtime, Connector: &hostaccess.Connector{Planes: to.planes, Allowed: allowed}, GivenUp: storage.Values(givenUpHostsFolder),
 	})
 	planes := to.planes.WithHosts(providerHosts)
 	to.planes = planes
 	functions := functions.New(functions.Config{
-		Planes: planes, Allowed: allowed, AllowedPlaintext: allowedPlaintext, Providers: to.publisher,
-		Owns: leases.Owns, Events: recorder, Limits: options.Limits, GracePeriod: options.ProviderGracePeriod,
+		Runtime: runtime, Planes: planes, Allowed: allowed, AllowedPlaintext: allowedPlaintext,
 		Images: &functionimage.Runner{Planes: planes, Namespace: options.FunctionNamespace, Allowed: allowed},
 	})
 	pipelines := &function.Runner{Functions: functions, Limits: options.Limits, Cache: function.NewCache(options.Limits)}
@@ -124,8 +126,14 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
 		orphans: orphans, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
-		functions: functions, pipelines: pipelines, owners: collector,
+		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector,
 	}, nil
+}
+
+func runtimeOf(options *apiserver.Options, to *connections, replicas *gc.Leases, recorder *events.Recorder) *kinds.Runtime {
+	return &kinds.Runtime{
+		Providers: to.publisher, GracePeriod: options.ProviderGracePeriod, Leases: (*leases.Leases)(replicas), Events: recorder, Limits: options.Limits,
+	}
 }
 
 // dependencies is what the HTTP server asks of the other parts.
@@ -138,7 +146,10 @@ func (k *krop) dependencies() apiserver.Dependencies {
 		Policies:         k.policies,
 		Deletions:        k.owners,
 		Asked:            k.kcp.bindings.Observe,
-		Live:             []healthz.HealthChecker{apiserver.Ticking("loop", gc.StalledAfter, k.instances.Tick)},
+		Live: []healthz.HealthChecker{
+			apiserver.Ticking("loop", gc.StalledAfter, k.instances.Tick),
+			apiserver.Ticking("kinds", gc.StalledAfter, k.runtime.Tick),
+		},
 		Ready: []healthz.HealthChecker{
 			apiserver.Probe("storage", k.storage.Check),
 			apiserver.Probe("kcp", k.kcp.publisher.ProveRouting),

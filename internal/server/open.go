@@ -56,18 +56,14 @@ func openHosts(ctx context.Context, h *home, store *kind.Store) (parts, error) {
 	users := &hosts.Users{
 		Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Functions: h.records(h.stores["Function"]), Catalog: h.catalog, Orphans: h.orphans,
 	}
-	h.hosts.Open(ctx, h.records(store), users)
-	storage := hosts.NewREST(h.hosts, store, h.config.Options.Limits)
-	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.hosts.Run}, nil
+	return reconciled(h.hosts.Open(ctx, store, users), h.hosts.Run), nil
 }
 
 func openFunctions(ctx context.Context, h *home, store *kind.Store) (parts, error) {
 	users := functions.Users{
 		Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Revisions: h.records(h.stores["GraphRevision"]), Operations: h.records(h.stores["Operation"]),
 	}
-	h.functions.Open(ctx, h.records(store), users)
-	storage := functions.NewREST(h.functions, store)
-	return parts{storage: storage, status: registry.NewStatusREST(storage), run: h.functions.Run}, nil
+	return reconciled(h.functions.Open(ctx, store, users), h.functions.Run), nil
 }
 
 // openUsages begins to follow who has bound the kind before any instance can be deleted.

@@ -17,6 +17,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"k8s.io/klog/v2"
+
+	"go.opendefense.cloud/krop/internal/concurrent"
 )
 
 const (
@@ -53,6 +55,8 @@ type Leases struct {
 	mutex  sync.RWMutex
 	owned  [leaseSlices]bool
 	gained []func(owns func(logicalcluster.Name) bool)
+
+	changed concurrent.Signal
 }
 
 // New makes the leases of a replica. prefix is where they are kept in etcd, apart from
@@ -99,6 +103,14 @@ func (l *Leases) Subscribe(gained func(owns func(logicalcluster.Name) bool)) {
 	l.gained = append(l.gained, gained)
 }
 
+// Changed is closed when this replica next gains or loses clusters.
+func (l *Leases) Changed() <-chan struct{} {
+	if l == nil {
+		return nil
+	}
+	return l.changed.Changed()
+}
+
 // Run claims this replica's slices until ctx ends, and releases them then.
 func (l *Leases) Run(ctx context.Context) {
 	for l != nil && ctx.Err() == nil {
@@ -108,10 +120,7 @@ func (l *Leases) Run(ctx context.Context) {
 			return
 		}
 		klog.FromContext(ctx).Error(err, "lease of this replica has ended; asking for another", "replica", l.name)
-		select {
-		case <-ctx.Done():
-		case <-time.After(leaseRetry):
-		}
+		_ = concurrent.Sleep(ctx, leaseRetry) // the loop sees the end too
 	}
 }
 
@@ -219,7 +228,10 @@ func (l *Leases) Set(owned []int) {
 		added[slice] = !l.owned[slice]
 		gain = gain || added[slice]
 	}
-	l.owned = now
+	if l.owned != now {
+		l.owned = now
+		l.changed.Broadcast()
+	}
 	subscribers := slices.Clone(l.gained)
 	l.mutex.Unlock()
 	if !gain {

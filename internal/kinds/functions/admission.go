@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apivalidation "k8s.io/apimachinery/pkg/api/validation"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -21,10 +20,8 @@ import (
 	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/function"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/budget"
-	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 func specPath(name string) *field.Path { return field.NewPath("spec", name) }
@@ -33,35 +30,32 @@ func invalid(f *v1alpha1.Function, errs ...*field.Error) error {
 	return apierrors.NewInvalid(v1alpha1.GroupVersion.WithKind("Function").GroupKind(), f.Name, errs)
 }
 
-// admit checks a new or changed Function. What may just be late, such as the Secret or the function itself, is a warning.
-func (r *REST) admit(ctx context.Context, object, old *unstructured.Unstructured) error {
-	f, err := ownkind.Decode[v1alpha1.Function](object)
-	if err != nil {
-		return apierrors.NewBadRequest(err.Error())
+type admission struct{ *Controller }
+
+// Admit checks a new or changed Function. What may just be late, such as the Secret or the function itself, is a warning.
+func (a admission) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Function]) (err error) {
+	f, old := w.Object, w.Old
+	if f.Spec.Image != "" {
+		w.AddFinalizer()
 	}
-	if f.Spec.Image != "" && f.DeletionTimestamp == nil && !slices.Contains(f.Finalizers, v1alpha1.Finalizer) {
-		object.SetFinalizers(append(object.GetFinalizers(), v1alpha1.Finalizer))
-	}
-	if old != nil && equality.Semantic.DeepEqual(object.Object["spec"], old.Object["spec"]) {
+	if !w.ChangesSpec() {
 		return nil
 	}
 	if errs := validate(f.Spec); len(errs) > 0 {
 		return invalid(f, errs...)
 	}
-	if old == nil {
-		err = r.checkCount(ctx, f)
-	} else {
+	if old != nil {
 		err = checkUnchanged(f, old)
 	}
 	switch {
 	case err != nil:
 		return err
 	case f.Spec.Image == "":
-		return r.admitAddress(ctx, f, object)
-	case r.controller.Images == nil:
+		return a.admitAddress(ctx, w)
+	case a.Images == nil:
 		return invalid(f, field.Forbidden(specPath("image"), errNoImages.Message))
 	case old == nil:
-		return r.controller.Images.Admit(ctx, f)
+		return a.Images.Admit(ctx, f)
 	default:
 		return nil
 	}
@@ -123,33 +117,27 @@ func checkUnchanged(f *v1alpha1.Function, old *unstructured.Unstructured) error 
 	return invalid(f, errs...)
 }
 
-func (r *REST) checkCount(ctx context.Context, f *v1alpha1.Function) error {
-	others, err := r.controller.records.ListIn(ctx, keyOf(f).Cluster)
-	if err != nil {
-		return registry.Unavailable("the Functions of the workspace can't be counted now", err)
-	}
-	return registry.Refused(r.controller.Limits.Check(budget.Functions, len(others)+1))
-}
-
 // admitAddress tries the function, and sets the status of the object.
-func (r *REST) admitAddress(ctx context.Context, f *v1alpha1.Function, object *unstructured.Unstructured) error {
-	if err := r.checkAuthor(ctx, f); err != nil {
+func (a admission) admitAddress(ctx context.Context, w *kinds.Write[v1alpha1.Function]) error {
+	f := w.Object
+	if err := w.CheckSecret(ctx, a.Planes, f.Spec.TLSSecretRef); err != nil {
 		return err
 	}
-	if guarded, flag := r.controller.dialerFor(f); errors.Is(guarded.Check(ctx, f.Spec.Address), dialer.ErrNotAllowed) {
+	if guarded, flag := a.dialerFor(f); errors.Is(guarded.Check(ctx, f.Spec.Address), dialer.ErrNotAllowed) {
 		return invalid(f, field.Forbidden(specPath("address"), fmt.Sprintf("krop's administrator has not allowed this address (%s)", flag)))
 	}
-	problem := function.ProblemOf(r.try(ctx, f))
+	problem := function.ProblemOf(a.try(ctx, f))
 	if from := f.Spec.TLSSecretRef; problem != nil && problem.Reason == v1alpha1.ReasonCertificateRejected {
 		return invalid(f, field.Invalid(specPath("tlsSecretRef"), from.Namespace+"/"+from.Name, problem.Message))
 	} else if problem != nil {
 		warning.AddWarning(ctx, "", "the Function is not ready: "+problem.Message)
 	}
-	return setStatus(object, statusOf(f, readyOf(f, problem)))
+	setStatus(f, problem)
+	return kinds.CopyStatus(w.Raw, f)
 }
 
-func (r *REST) try(ctx context.Context, f *v1alpha1.Function) error {
-	connection, err := r.controller.connect(ctx, f)
+func (a admission) try(ctx context.Context, f *v1alpha1.Function) error {
+	connection, err := a.connect(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -157,20 +145,11 @@ func (r *REST) try(ctx context.Context, f *v1alpha1.Function) error {
 	return connection.Probe(ctx)
 }
 
-// checkAuthor keeps a user from using a certificate that only krop may read. kcp names the user since v0.33.
-func (r *REST) checkAuthor(ctx context.Context, f *v1alpha1.Function) error {
-	author, from := registry.AuthorFrom(ctx), f.Spec.TLSSecretRef
-	if author == nil || from == nil {
-		return nil
+// AdmitDeletion rejects it while a blueprint, a retained revision or an Operation names the Function, unless an annotation forces it.
+func (a admission) AdmitDeletion(ctx context.Context, d *kinds.Deletion[v1alpha1.Function]) error {
+	overridden, err := d.CheckUnused(ctx, a.users.of, "nothing will call it any more")
+	if overridden != "" {
+		warning.AddWarning(ctx, "", "calls will fail, so that no instance is changed or repaired and no run succeeds, for "+overridden)
 	}
-	get := ownkind.RightToRead(*from)
-	switch denied, err := r.controller.Planes.DeniedTo(ctx, author, v1alpha1.ExportKey{Cluster: keyOf(f).Cluster}, []plane.Right{get}); {
-	case err != nil:
-		return registry.Unavailable("the rights of the Function's author can't be read now", err)
-	case len(denied) > 0:
-		return apierrors.NewForbidden(r.DefaultQualifiedResource, f.Name,
-			fmt.Errorf("user %q may not get the Secret %s/%s, as the author of a Function has to", author.GetName(), from.Namespace, from.Name))
-	default:
-		return nil
-	}
+	return err
 }

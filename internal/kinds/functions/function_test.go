@@ -57,7 +57,7 @@ func TestAnAddressIsHostAndPort(t *testing.T) {
 func TestNoAddressIsAllowedByDefault(t *testing.T) {
 	s := start(t, func(c *Config) { c.Allowed, c.AllowedPlaintext = dialer.AllowList{}, dialer.AllowList{} })
 	s.rejects(s.create("new", withTLS), apierrors.IsInvalid, "spec.address", "(--allowed-addresses)")
-	s.must(s.controller.records.Create(s.ctx, s.object("Function", "earlier", plaintext)))
+	s.must(s.controller.objects.Records.Create(s.ctx, s.object("Function", "earlier", plaintext)))
 	s.await("earlier", v1alpha1.ReasonAddressNotAllowed)
 }
 
@@ -134,7 +134,7 @@ func TestAFunctionStaysWhileABlueprintOrARevisionNamesIt(t *testing.T) {
 	s.addRevision()
 	s.rejects(s.remove("used"), apierrors.IsConflict, `blueprint "apps", revision "apps-r1"`)
 	s.must(s.controller.users.Blueprints.Delete(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: "apps"}))
-	s.rejects(s.remove("used"), apierrors.IsConflict, `named by revision "apps-r1"`)
+	s.rejects(s.remove("used"), apierrors.IsConflict, `needed by revision "apps-r1"`)
 	s.must(s.remove("unused"))
 	s.await("unused", gone)
 
@@ -149,7 +149,7 @@ func TestAFunctionStaysWhileAnOperationNamesIt(t *testing.T) {
 	s := start(t, nil)
 	s.must(errors.Join(s.create("used", plaintext), s.create("unused", plaintext)))
 	s.must(s.controller.users.Operations.Create(s.ctx, s.object("Operation", "backup", "steps: [{name: dump, function: used}]")))
-	s.rejects(s.remove("used"), apierrors.IsConflict, `named by operation "backup"`)
+	s.rejects(s.remove("used"), apierrors.IsConflict, `needed by operation "backup"`)
 	s.must(s.remove("unused"))
 	s.must(s.controller.users.Operations.Delete(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: "backup"}))
 	s.must(s.remove("used"))

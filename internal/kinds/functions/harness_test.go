@@ -26,6 +26,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/function"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -42,7 +43,7 @@ type setup struct {
 	plane.Plane
 	*testing.T
 	ctx        context.Context
-	rest       *REST
+	rest       *kinds.REST[v1alpha1.Function]
 	controller *Controller
 	server     *grpc.Server
 	address    string
@@ -68,8 +69,8 @@ func start(t *testing.T, change func(*Config)) *setup {
 	allowed, err := dialer.Parse([]string{s.address})
 	s.must(err)
 	config := Config{
-		Planes: s, Allowed: allowed, AllowedPlaintext: allowed, Images: s, Providers: s, GracePeriod: time.Hour, Limits: budget.Limits{budget.FunctionSeconds: 60},
-		Owns: func(logicalcluster.Name) bool { return true },
+		Planes: s, Allowed: allowed, AllowedPlaintext: allowed, Images: s,
+		Runtime: &kinds.Runtime{Providers: s, GracePeriod: time.Hour, Limits: budget.Limits{budget.FunctionSeconds: 60}},
 	}
 	if change != nil {
 		change(&config)
@@ -96,15 +97,14 @@ func (s *setup) open(config Config) {
 		s.must(store.WaitReady(s.Context()))
 		return store, registry.NewRecords(v1alpha1.ExportKey{Cluster: "home"}, store, &registry.Locks{})
 	}
-	store, records := open(manifests.FunctionCRD)
+	store, _ := open(manifests.FunctionCRD)
 	var users Users
 	_, users.Blueprints = open(manifests.BlueprintCRD)
 	_, users.Revisions = open(manifests.RevisionCRD)
 	_, users.Operations = open(manifests.OperationCRD)
 
 	s.controller = New(config)
-	s.controller.Open(s.Context(), records, users)
-	s.rest = NewREST(s.controller, store)
+	s.rest = s.controller.Open(s.Context(), store, users)
 	var running sync.WaitGroup
 	running.Go(func() { _ = s.controller.Run(s.Context()) })
 	s.Cleanup(running.Wait)
@@ -173,7 +173,7 @@ func (s *setup) create(name, spec string) error {
 // update repeats itself if the controller has written the status meanwhile.
 func (s *setup) update(name string, change func(*unstructured.Unstructured)) error {
 	for {
-		stored, _, err := s.controller.get(s.ctx, keyNamed(name))
+		stored, err := s.controller.objects.Records.Get(s.ctx, kinds.Key(keyNamed(name)).Record())
 		s.must(err)
 		change(stored)
 		if _, _, err = s.rest.Update(s.ctx, name, rest.DefaultUpdatedObjectInfo(stored), nil, nil, false, &metav1.UpdateOptions{}); !apierrors.IsConflict(err) {
@@ -197,7 +197,7 @@ func keyNamed(name string) v1alpha1.FunctionKey {
 
 // describe has what is stored of a Function, whether its image runs, and what a call would get.
 func (s *setup) describe(name string) string {
-	_, f, err := s.controller.get(s.ctx, keyNamed(name))
+	f, err := s.controller.objects.Get(s.ctx, kinds.Key(keyNamed(name)))
 	_, runs := s.running.Load(name)
 	_, problem := s.controller.Connection(s.ctx, keyNamed(name))
 	if err != nil {
@@ -206,12 +206,12 @@ func (s *setup) describe(name string) string {
 	return fmt.Sprintf("%v, lost: %t, runs: %t, calls: %v", f.Status.Conditions, f.Status.ProviderLostAt != nil, runs, problem)
 }
 
-// await makes the follower look again until the description has all parts.
+// await makes the reconciler look again until the description has all parts.
 func (s *setup) await(name string, parts ...string) {
 	s.Helper()
 	var last error
 	if wait.PollUntilContextTimeout(s.ctx, 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
-		s.controller.followers.Follow(keyNamed(name))
+		s.controller.loops.Follow(kinds.Key(keyNamed(name)))
 		last = lacks(s.describe(name), parts...)
 		return last == nil, nil
 	}) != nil {

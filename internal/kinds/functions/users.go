@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"go.opendefense.cloud/krop/internal/api/ownkind"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -16,7 +17,7 @@ type Users struct {
 }
 
 // of describes the blueprints, revisions and Operations that name a Function. Blueprints are read first, since revisions are made from them.
-func (u Users) of(ctx context.Context, key v1alpha1.FunctionKey) ([]string, error) {
+func (u Users) of(ctx context.Context, key kinds.Key) ([]string, error) {
 	blueprints, err := naming(ctx, u.Blueprints, key, "blueprint", func(b *v1alpha1.ResourceGraphDefinition) []string { return b.Spec.Pipeline.Functions() })
 	if err != nil {
 		return nil, err
@@ -40,7 +41,7 @@ func calledBy(operation *v1alpha1.Operation) (functions []string) {
 	return functions
 }
 
-func naming[T any](ctx context.Context, records *registry.Records, key v1alpha1.FunctionKey, what string, functionsOf func(*T) []string) (users []string, _ error) {
+func naming[T any](ctx context.Context, records *registry.Records, key kinds.Key, what string, functionsOf func(*T) []string) (users []string, _ error) {
 	stored, err := records.ListIn(ctx, key.Cluster)
 	if err != nil {
 		return nil, err

@@ -1,58 +1,42 @@
-// Package hosts serves the kind Host, and keeps a connection to the cluster of each. REST admits and stores Hosts. The Controller has a
-// goroutine for each stored Host, which follows its Secret and probes its cluster, so that one that hangs delays no other.
+// Package hosts serves the kind Host, and keeps a connection to the cluster of each. A Host's reconciler follows its Secret, and
+// probes its cluster.
 package hosts
 
 import (
 	"context"
 	"errors"
 	"sync"
-	"time"
 
-	"github.com/kcp-dev/logicalcluster/v3"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"go.opendefense.cloud/krop/internal/clients/hostaccess"
-	"go.opendefense.cloud/krop/internal/kinds/follow"
+	"go.opendefense.cloud/krop/internal/concurrent"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/events"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
-
-// Providers knows what has become of providers' workspaces. *kcp.Client is one. Both methods return false if they can't tell.
-type Providers interface {
-	IsEnding(ctx context.Context, cluster logicalcluster.Name) bool
-	HasLeft(ctx context.Context, cluster logicalcluster.Name) bool
-}
 
 // Config is what a Controller is made from.
 type Config struct {
+	*kinds.Runtime
 	Connector *hostaccess.Connector
-	Providers Providers
 	// GivenUp stores the Hosts that were deleted by force, for as long as something names them.
 	GivenUp *etcd.Values
-	// Owns says whether this replica writes the status of a workspace's Hosts. All replicas connect to them.
-	Owns   func(logicalcluster.Name) bool
-	Events *events.Recorder
-	// GracePeriod is how long krop waits for the Hosts of a provider whose workspace it has lost.
-	GracePeriod time.Duration
 }
 
 // Controller implements plane.Hosts. Safe for concurrent use.
 type Controller struct {
 	Config
-	// subscribers, records and users are set before anything runs.
+	// subscribers, objects and users are set before anything runs.
 	subscribers []func(v1alpha1.HostKey)
-	records     *registry.Records
+	objects     *kinds.Objects[v1alpha1.Host]
 	users       *Users
 
-	followers *follow.Set[v1alpha1.HostKey, *follower]
-	mutex     sync.Mutex
-	changed   chan struct{} // closed and replaced when the state of any Host changes
+	loops   *kinds.Controller[*reconciler]
+	changed concurrent.Signal // when the state of any Host changes
 }
 
 var _ plane.Hosts = &Controller{}
@@ -60,10 +44,8 @@ var _ plane.Hosts = &Controller{}
 // New makes a controller that knows no Host before Open.
 func New(config Config) *Controller {
 	registerMetrics()
-	c := &Controller{Config: config, changed: make(chan struct{})}
-	c.followers = follow.NewSet(keyOf, func(key v1alpha1.HostKey, loop *follow.Loop) *follower {
-		return &follower{Controller: c, key: key, loop: loop}
-	})
+	c := &Controller{Config: config}
+	c.loops = kinds.NewController(config.Runtime, kinds.Options{Kind: "Host", Timeout: passTimeout}, c.newReconciler)
 	return c
 }
 
@@ -73,10 +55,11 @@ func (c *Controller) Subscribe(changed func(v1alpha1.HostKey)) {
 	c.subscribers = append(c.subscribers, changed)
 }
 
-// Open gives the controller the stored Hosts. ctx ends with the server.
-func (c *Controller) Open(ctx context.Context, records *registry.Records, users *Users) {
-	c.records, c.users = records, users
-	c.followers.Open(ctx)
+// Open gives the controller the stored Hosts, and returns their REST storage. ctx ends with the server.
+func (c *Controller) Open(ctx context.Context, store *kind.Store, users *Users) *kinds.REST[v1alpha1.Host] {
+	c.objects, c.users = kinds.NewObjects[v1alpha1.Host](c.Runtime, store), users
+	c.loops.Open(ctx)
+	return kinds.NewREST(c.objects, budget.Hosts, func() kinds.Admission[v1alpha1.Host] { return admission{c} }, keepIdentity)
 }
 
 // Run follows all stored Hosts until ctx ends, and returns ctx's error when their connections are closed.
@@ -84,7 +67,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	var forgetting sync.WaitGroup
 	defer forgetting.Wait()
 	forgetting.Go(func() { wait.UntilWithContext(ctx, c.forgetGivenUp, forgetPeriod) })
-	return c.followers.Run(ctx, c.records.ListerWatcher())
+	return c.loops.Run(ctx, c.objects.Records.ListerWatcher())
 }
 
 // state is what is known of a Host. Both fields are nil until its first probe has ended.
@@ -94,27 +77,18 @@ type state struct {
 }
 
 func (c *Controller) stateOf(key v1alpha1.HostKey) (_ state, followed bool, changed <-chan struct{}) {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	if f, known := c.followers.Get(key); known {
-		return f.state, true, c.changed
+	changed = c.changed.Changed()
+	if f, known := c.loops.Get(kinds.Key(key)); known {
+		return *f.state.Load(), true, changed
 	}
-	return state{}, false, c.changed
+	return state{}, false, changed
 }
 
-// publish makes a change, and tells all who wait for one. change is called with the mutex, and says whether it has changed anything.
-func (c *Controller) publish(key v1alpha1.HostKey, change func() bool) {
-	c.mutex.Lock()
-	changed := change()
-	if changed {
-		close(c.changed)
-		c.changed = make(chan struct{})
-	}
-	c.mutex.Unlock()
-	if changed {
-		for _, tell := range c.subscribers {
-			tell(key)
-		}
+// publish tells of a change.
+func (c *Controller) publish(key kinds.Key) {
+	c.changed.Broadcast()
+	for _, tell := range c.subscribers {
+		tell(v1alpha1.HostKey(key))
 	}
 }
 
@@ -146,16 +120,16 @@ var (
 
 // find looks for a Host of which no event has come yet, and follows it. Otherwise it says why there is none.
 func (c *Controller) find(ctx context.Context, key v1alpha1.HostKey) error {
-	if !c.followers.IsOpen() {
+	if !c.loops.IsOpen() {
 		return errUnread
 	}
-	switch _, _, err := c.get(ctx, key); {
-	case apierrors.IsNotFound(err):
+	switch _, err := c.objects.Get(ctx, kinds.Key(key)); {
+	case errors.Is(err, kinds.ErrGone):
 		return c.whyMissing(ctx, key)
 	case err != nil:
 		return errUnread
 	}
-	if _, isFollowed := c.followers.Follow(key); !isFollowed {
+	if _, isFollowed := c.loops.Follow(kinds.Key(key)); !isFollowed {
 		return errUnread
 	}
 	return nil
@@ -174,27 +148,4 @@ func (c *Controller) Await(ctx context.Context, key v1alpha1.HostKey) *plane.Hos
 		}
 	}
 	return nil
-}
-
-// get reads a Host from etcd.
-func (c *Controller) get(ctx context.Context, key v1alpha1.HostKey) (*unstructured.Unstructured, *v1alpha1.Host, error) {
-	stored, err := c.records.Get(ctx, recordKey(key))
-	if err != nil {
-		return nil, nil, err
-	}
-	host, err := decode(stored)
-	return stored, host, err
-}
-
-func keyOf(host *unstructured.Unstructured) v1alpha1.HostKey {
-	return v1alpha1.HostKey{Cluster: logicalcluster.From(host), Name: host.GetName()}
-}
-
-func recordKey(key v1alpha1.HostKey) v1alpha1.InstanceKey {
-	return v1alpha1.InstanceKey{Cluster: key.Cluster, Name: key.Name}
-}
-
-func decode(object *unstructured.Unstructured) (*v1alpha1.Host, error) {
-	host := &v1alpha1.Host{}
-	return host, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, host)
 }

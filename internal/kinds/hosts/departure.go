@@ -6,17 +6,33 @@ import (
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	"k8s.io/klog/v2"
+	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 // This file is about Hosts that go while something names them, and about those whose provider goes.
 
 // forgetPeriod is how long the record of a Host that was given up may outlast the last thing that names it.
 const forgetPeriod = time.Hour
+
+// AdmitDeletion rejects it while something needs the Host, unless an annotation says that its cluster is gone.
+func (a admission) AdmitDeletion(ctx context.Context, d *kinds.Deletion[v1alpha1.Host]) error {
+	if overridden, err := d.CheckUnused(ctx, a.users.of, "its cluster is gone for good"); overridden == "" {
+		return err
+	}
+	warning.AddWarning(ctx, "", "instances on this Host can now be deleted without their children: whatever is still on its cluster stays there")
+	if d.DryRun {
+		return nil
+	}
+	if err := a.giveUp(ctx, v1alpha1.HostKey(kinds.KeyOf(d.Raw)), d.Object.Spec.Identity); err != nil {
+		return registry.Unavailable("the deletion can't be recorded now", err)
+	}
+	return nil
+}
 
 // giveUp records that somebody has declared a cluster gone, with the time and its identity. A Host that is only missing may be in a newer backup.
 func (c *Controller) giveUp(ctx context.Context, key v1alpha1.HostKey, identity string) error {
@@ -39,33 +55,22 @@ func (c *Controller) forgetGivenUp(ctx context.Context) {
 	records, _ := c.GivenUp.Versions(ctx, "")
 	for name, version := range records {
 		cluster, host, _ := strings.Cut(name, "/")
-		if users, err := c.users.of(ctx, v1alpha1.HostKey{Cluster: logicalcluster.Name(cluster), Name: host}); err == nil && len(users) == 0 {
+		if users, err := c.users.of(ctx, kinds.Key{Cluster: logicalcluster.Name(cluster), Name: host}); err == nil && len(users) == 0 {
 			_ = c.GivenUp.Delete(ctx, name, version)
 		}
 	}
 }
 
-func (f *follower) isOverdue(status v1alpha1.HostStatus) bool {
-	return status.ProviderLostAt != nil && time.Since(status.ProviderLostAt.Time) > f.GracePeriod
-}
-
-// deleteIfUnused deletes the Host of a lost provider if the rule says so. kcp deletes none of krop's kinds with a workspace.
-func (f *follower) deleteIfUnused(ctx context.Context, host *v1alpha1.Host, status v1alpha1.HostStatus) {
-	facts := deletion.Facts{Cause: v1alpha1.CauseProviderAbsent, Data: v1alpha1.DataNone, Expired: f.isOverdue(status)}
-	if f.ending {
-		facts.Cause = v1alpha1.CauseProviderDeleted
+// deleteIfUnused deletes the Host of a provider who is gone.
+func (f *reconciler) deleteIfUnused(ctx context.Context, host *v1alpha1.Host, provider kinds.Provider) error {
+	if !f.Owns(f.loop.Key.Cluster) || !provider.IsGone() {
+		return nil
 	}
-	if !f.Owns(f.key.Cluster) || !deletion.Decide(facts).Removes() {
-		return
+	if users, err := f.users.of(ctx, f.loop.Key); err != nil || len(users) > 0 {
+		return err
 	}
-	users, err := f.users.of(ctx, f.key)
-	facts.NotEmpty = err != nil || len(users) > 0
-	if deletion.Run(facts, func() error { return f.records.DeleteExactly(ctx, recordKey(f.key), host.UID) }) != nil {
-		return
+	if host.DeletionTimestamp != nil {
+		return f.objects.Release(ctx, host, provider)
 	}
-	klog.FromContext(ctx).Info("host deleted", "reason", facts.Cause)
-	if stored, _, err := f.get(ctx, f.key); err == nil { // whoever has set finalizers can't reach it any more
-		stored.SetFinalizers(nil)
-		_ = f.records.Finalize(ctx, stored) // the next check tries again
-	}
+	return f.objects.DeleteWithProvider(ctx, host, provider)
 }

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -23,7 +24,7 @@ type Users struct {
 }
 
 // of describes the Functions and blueprints that name a Host, and counts the instances and orphans that are on it. It fails unless it knows them all.
-func (u *Users) of(ctx context.Context, key v1alpha1.HostKey) (users []string, err error) {
+func (u *Users) of(ctx context.Context, key kinds.Key) (users []string, err error) {
 	if users, err = u.functionsOn(ctx, key); err != nil {
 		return nil, err
 	}
@@ -41,13 +42,13 @@ func (u *Users) of(ctx context.Context, key v1alpha1.HostKey) (users []string, e
 }
 
 // placedOn counts the instances and orphans that are on a Host.
-func (u *Users) placedOn(ctx context.Context, key v1alpha1.HostKey) (users []string, _ error) {
+func (u *Users) placedOn(ctx context.Context, key kinds.Key) (users []string, _ error) {
 	instances, err := u.countInstances(ctx, key)
 	if instances > 0 {
 		users = append(users, v1alpha1.Count(instances, "instance"))
 	}
 	orphans := slices.DeleteFunc(u.Orphans.All(), func(spec v1alpha1.OrphanSpec) bool {
-		return spec.Child == nil || orphan.IDOf(spec).Export.Host(spec.Child.Host) != key
+		return spec.Child == nil || orphan.IDOf(spec).Export.Host(spec.Child.Host) != v1alpha1.HostKey(key)
 	})
 	if len(orphans) > 0 {
 		users = append(users, v1alpha1.Count(len(orphans), "orphan"))
@@ -55,7 +56,7 @@ func (u *Users) placedOn(ctx context.Context, key v1alpha1.HostKey) (users []str
 	return users, err
 }
 
-func (u *Users) functionsOn(ctx context.Context, key v1alpha1.HostKey) (users []string, _ error) {
+func (u *Users) functionsOn(ctx context.Context, key kinds.Key) (users []string, _ error) {
 	if u.Functions == nil {
 		return nil, nil
 	}
@@ -68,7 +69,7 @@ func (u *Users) functionsOn(ctx context.Context, key v1alpha1.HostKey) (users []
 	return users, err
 }
 
-func (u *Users) countInstances(ctx context.Context, key v1alpha1.HostKey) (count int, _ error) {
+func (u *Users) countInstances(ctx context.Context, key kinds.Key) (count int, _ error) {
 	if !u.Catalog.Synced() {
 		return 0, registry.TryAgain("the blueprints are still being loaded")
 	}

@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,13 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/clients/function"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/kinds/follow"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -22,27 +20,23 @@ import (
 const (
 	// probePeriod is how late the status says that a function is down, and how late a renewed Secret is read. Calls don't wait for probes.
 	probePeriod = 10 * time.Second
-	// retryPeriod is the pause after a first failure. It doubles up to probePeriod.
-	retryPeriod = 500 * time.Millisecond
-	// checkTimeout bounds one look, if kcp, a host or etcd hang.
-	checkTimeout = time.Minute
+	// passTimeout bounds a pass, if kcp, a host or etcd hang.
+	passTimeout = time.Minute
 )
 
-// follower keeps the connection to one function.
-type follower struct {
+// reconciler keeps the connection to one function.
+type reconciler struct {
 	*Controller
-	key  v1alpha1.FunctionKey
-	loop *follow.Loop
-	// started is closed by start, once the first state is known or overdue. Only Run writes the state.
+	loop *kinds.Loop
+	// started is closed by start, once the first state is known or overdue. Only the loop writes the state.
 	started chan struct{}
 	start   func()
 	state   atomic.Pointer[state]
 
-	// Only Run uses the rest.
+	// Only the loop uses the rest.
 	uid      types.UID
 	endpoint function.Endpoint // of the connection
-	provider deletion.Provider
-	logged   string // the last message of the condition Ready
+	logged   string            // the last message of the condition Ready
 }
 
 // state has either a connection, or the reason that consumers get for its absence.
@@ -51,69 +45,53 @@ type state struct {
 	problem    error
 }
 
-func (c *Controller) newFollower(key v1alpha1.FunctionKey, loop *follow.Loop) *follower {
-	f := &follower{Controller: c, key: key, loop: loop, started: make(chan struct{})}
+func (c *Controller) newReconciler(loop *kinds.Loop) *reconciler {
+	f := &reconciler{Controller: c, loop: loop, started: make(chan struct{})}
 	f.start = sync.OnceFunc(func() { close(f.started) })
 	f.state.Store(&state{problem: errUnread})
 	time.AfterFunc(callTime(c.Limits), f.start) // calls must not wait longer for a Secret than for a function
 	return f
 }
 
-// Run implements follow.Follower.
-func (f *follower) Run(ctx context.Context) {
-	ctx = klog.NewContext(ctx, klog.FromContext(ctx).WithValues("cluster", f.key.Cluster, "function", f.key.Name))
-	defer f.set(state{problem: errMissing})
-	retry := retryPeriod
-	f.loop.Repeat(ctx, func(ctx context.Context) (pause time.Duration, exists bool) {
-		err := f.check(ctx)
-		if f.start(); err == nil {
-			pause, retry = probePeriod, retryPeriod
-		} else {
-			pause, retry = retry, min(2*retry, probePeriod)
-		}
-		return pause, !errors.Is(err, errMissing)
-	})
-}
-
-// check brings connection and status up to date. An error asks for another check soon.
-func (f *follower) check(running context.Context) error {
-	ctx, cancel := context.WithTimeout(running, checkTimeout)
-	defer cancel()
+// Reconcile brings connection and status up to date. All replicas connect, and one runs the image and writes the status.
+func (f *reconciler) Reconcile(ctx context.Context) (time.Duration, error) {
+	defer f.start()
 
 	// If etcd fails, the connection stays as it is.
-	_, stored, err := f.get(ctx, f.key)
-	if apierrors.IsNotFound(err) {
-		f.set(state{problem: errMissing})
-		return errMissing
-	} else if err != nil {
-		return err
+	stored, err := f.objects.Get(ctx, f.loop.Key)
+	if errors.Is(err, kinds.ErrGone) {
+		f.Close()
+	}
+	if err != nil {
+		return 0, err
 	}
 	if stored.UID != f.uid {
-		f.uid, f.provider = stored.UID, deletion.Provider{}
+		f.uid = stored.UID
 		f.state.Swap(&state{problem: errUnread}).close(f.Limits)
 	}
 
 	// Calls only need the connection, so it comes first.
-	err = f.connect(ctx, stored)
-	if !f.Owns(f.key.Cluster) {
-		return f.probe(ctx, err)
+	pause, failure := kinds.Jittered(probePeriod), f.connect(ctx, stored)
+	if !f.Owns(f.loop.Key.Cluster) {
+		return pause, waitingAfter(f.probe(ctx, failure))
 	}
 	if isLeaving, err := f.removeIfDue(ctx, stored); isLeaving {
-		return err
+		return pause, err
 	}
 	if stored.Spec.Image != "" && f.Images != nil {
-		if failed := f.Images.Ensure(ctx, stored); failed != nil {
-			err = failed
-		}
+		failure = cmp.Or(f.Images.Ensure(ctx, stored), failure)
 	}
-	if err = f.probe(ctx, err); running.Err() == nil {
-		f.report(ctx, stored, function.ProblemOf(err))
+	if failure = f.probe(ctx, failure); ctx.Err() != nil {
+		return 0, ctx.Err()
 	}
-	return err
+	return pause, f.report(ctx, stored, failure)
 }
 
+// Close implements kinds.Reconciler.
+func (f *reconciler) Close() { f.set(state{problem: errMissing}) }
+
 // probe returns an earlier error if there is one. It probes in any case, which replaces a dead connection.
-func (f *follower) probe(ctx context.Context, earlier error) (err error) {
+func (f *reconciler) probe(ctx context.Context, earlier error) (err error) {
 	if connection := f.state.Load().connection; connection != nil {
 		err = connection.Probe(ctx)
 	}
@@ -124,7 +102,7 @@ func (f *follower) probe(ctx context.Context, earlier error) (err error) {
 }
 
 // connect replaces the connection if the endpoint has changed. It keeps the connection while the endpoint can't be read.
-func (f *follower) connect(ctx context.Context, stored *v1alpha1.Function) error {
+func (f *reconciler) connect(ctx context.Context, stored *v1alpha1.Function) error {
 	isConnected := f.state.Load().connection != nil
 	endpoint, err := f.endpointOf(ctx, stored)
 	switch {
@@ -146,7 +124,7 @@ func (f *follower) connect(ctx context.Context, stored *v1alpha1.Function) error
 	return err
 }
 
-func (f *follower) set(next state) {
+func (f *reconciler) set(next state) {
 	f.state.Swap(&next).close(f.Limits)
 	f.start()
 }

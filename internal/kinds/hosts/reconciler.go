@@ -2,18 +2,19 @@ package hosts
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
-	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/clients/hostaccess"
-	"go.opendefense.cloud/krop/internal/kinds/follow"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -23,28 +24,26 @@ const (
 	probePeriod = 10 * time.Second
 	// retryPeriod is how late a Host is found to be back.
 	retryPeriod = 2 * time.Second
-	// lostPeriod is that for a provider that krop has lost. Each look lists bindings.
+	// lostPeriod is that for a provider that krop has lost.
 	lostPeriod = 30 * time.Second
 	// drainTime is how long calls may go on with credentials that were replaced. No call to a plane takes longer.
 	drainTime = 15 * time.Second
-	// checkTimeout bounds one look, if kcp or etcd hang.
-	checkTimeout = 30 * time.Second
+	// passTimeout bounds a pass, if kcp or etcd hang.
+	passTimeout = 30 * time.Second
 )
 
-// follower keeps the connection to one Host.
-type follower struct {
+// reconciler keeps the connection to one Host.
+type reconciler struct {
 	*Controller
-	key  v1alpha1.HostKey
-	loop *follow.Loop
-	// state is guarded by the controller's mutex. Only Run writes it.
-	state state
+	loop  *kinds.Loop
+	state atomic.Pointer[state]
 
-	// Only Run uses the rest.
+	// Only the loop uses the rest.
 	secret secretWatch
 	// kubeconfig is the last one that was read from the watched Secret.
 	kubeconfig []byte
-	// ending says that the provider's workspace was seen being deleted.
-	ending bool
+	// isGone says that the last pass has found no Host.
+	isGone bool
 	// session is nil unless the state has a connection.
 	session *session
 	reason  string // that the metric counts the Host with
@@ -58,95 +57,99 @@ type session struct {
 	spec       v1alpha1.HostSpec
 }
 
-// Run implements follow.Follower.
-func (f *follower) Run(ctx context.Context) {
-	ctx = klog.NewContext(ctx, klog.FromContext(ctx).WithValues("cluster", f.key.Cluster, "host", f.key.Name))
-	if isGone := f.loop.Repeat(ctx, f.check); isGone {
-		f.publish(f.key, func() bool { return true })
+func (c *Controller) newReconciler(loop *kinds.Loop) *reconciler {
+	f := &reconciler{Controller: c, loop: loop}
+	f.state.Store(&state{})
+	return f
+}
+
+// Reconcile brings connection and status up to date.
+func (f *reconciler) Reconcile(ctx context.Context) (time.Duration, error) {
+	// Read the Host from etcd. If that fails, the connection stays as it is.
+	host, err := f.objects.Get(ctx, f.loop.Key)
+	if f.isGone = errors.Is(err, kinds.ErrGone); err != nil {
+		if *f.state.Load() == (state{}) && !f.isGone {
+			f.set(nil, errUnread)
+		}
+		return retryPeriod, err
+	}
+
+	// Follow its Secret, and probe the cluster with it.
+	running := f.loop.Context()
+	if f.secret.follow(running, f.Connector.Planes, host, f.loop.Wake) {
+		f.kubeconfig = nil
+	}
+	provider, err := f.renewKubeconfig(ctx, host)
+	var contact hostaccess.Contact
+	if err == nil {
+		contact, err = f.connect(ctx, host)
+	}
+	if running.Err() != nil {
+		return 0, running.Err()
+	}
+
+	// Without a connection, calls fail at once. Once the provider is lost too, nobody could repair that.
+	problem := hostaccess.ProblemOf(err)
+	if problem != nil && provider.LostAt != nil && (f.kubeconfig == nil || provider.Overdue) {
+		f.set(nil, fmt.Errorf("%w: %s", plane.ErrHostGone, problem.Message))
+	} else if problem != nil {
+		f.set(nil, problem)
+	}
+	setStatus(host, contact, problem, provider)
+
+	switch err := f.report(ctx, host); {
+	case provider.LostAt != nil:
+		return kinds.Jittered(lostPeriod), cmp.Or(err, f.deleteIfUnused(ctx, host, provider))
+	case problem != nil && problem.Reason == v1alpha1.ReasonHostUnreachable:
+		return kinds.Jittered(retryPeriod), err
+	default:
+		return kinds.Jittered(probePeriod), err
+	}
+}
+
+// Close implements kinds.Reconciler.
+func (f *reconciler) Close() {
+	if f.isGone {
+		f.publish(f.loop.Key)
 	}
 	f.replace(nil)
 	f.count("")
 }
 
-// check brings connection and status up to date, and returns the time until the next check.
-func (f *follower) check(running context.Context) (pause time.Duration, exists bool) {
-	ctx, cancel := context.WithTimeout(running, checkTimeout)
-	defer cancel()
-
-	// Read the Host from etcd. If that fails, the connection stays as it is.
-	stored, host, err := f.get(ctx, f.key)
-	if err != nil {
-		if f.state == (state{}) && !apierrors.IsNotFound(err) {
-			f.set(nil, errUnread)
-		}
-		return retryPeriod, !apierrors.IsNotFound(err)
-	}
-
-	// Follow its Secret, and probe the cluster with it.
-	if f.secret.follow(running, f.Connector.Planes, host, f.loop.Wake) {
-		f.kubeconfig = nil
-	}
-	isLost, err := f.renewKubeconfig(ctx, host)
-	var contact hostaccess.Contact
-	if err == nil {
-		contact, err = f.connect(ctx, stored, host)
-	}
-	if running.Err() != nil {
-		return 0, true
-	}
-
-	// Without a connection, calls fail at once. Once the provider is lost too, nobody could repair that.
-	problem := hostaccess.ProblemOf(err)
-	status := statusOf(host, contact, problem, isLost)
-	if problem != nil && isLost && (f.kubeconfig == nil || f.isOverdue(status)) {
-		f.set(nil, fmt.Errorf("%w: %s", plane.ErrHostGone, problem.Message))
-	} else if problem != nil {
-		f.set(nil, problem)
-	}
-	f.report(ctx, host, status)
-
-	switch {
-	case isLost:
-		f.deleteIfUnused(ctx, host, status)
-		return lostPeriod, true
-	case problem != nil && problem.Reason == v1alpha1.ReasonHostUnreachable:
-		return retryPeriod, true
-	default:
-		return probePeriod, true
-	}
-}
-
 // renewKubeconfig reads the Secret. The last kubeconfig stays if that fails, or if the Secret has gone with its workspace: the
-// children of that provider have yet to be deleted. isLost says that the workspace is being deleted, or no longer uses krop.
-func (f *follower) renewKubeconfig(ctx context.Context, host *v1alpha1.Host) (isLost bool, _ error) {
-	kubeconfig, err := f.Connector.ReadKubeconfig(ctx, f.key.Cluster, host.Spec.KubeconfigSecretRef)
+// children of that provider have yet to be deleted.
+func (f *reconciler) renewKubeconfig(ctx context.Context, host *v1alpha1.Host) (kinds.Provider, error) {
+	kubeconfig, err := f.Connector.ReadKubeconfig(ctx, f.loop.Key.Cluster, host.Spec.KubeconfigSecretRef)
 	if err == nil {
 		f.kubeconfig = kubeconfig
-		return false, nil
+		return kinds.Provider{}, nil
 	}
-	f.ending = f.ending || f.Providers.IsEnding(ctx, f.key.Cluster)
-	isUnread := hostaccess.ProblemOf(err).Unread
-	if isLost = f.ending || isUnread && f.Providers.HasLeft(ctx, f.key.Cluster); !isLost && !isUnread {
+	isWithdrawn, maxAge := f.kubeconfig != nil && !hostaccess.ProblemOf(err).Unread, probePeriod
+	if isWithdrawn { // an earlier answer would not know of a deletion that has just begun
+		maxAge = 0
+	}
+	provider := f.loop.RecentProvider(ctx, host.Status.ProviderLostAt, maxAge)
+	if isWithdrawn && provider.LostAt == nil {
 		f.kubeconfig = nil
 	}
 	if f.kubeconfig != nil {
-		return isLost, nil
+		return provider, nil
 	}
-	return isLost, err
+	return provider, err
 }
 
 // connect probes the cluster, over the present connection if nothing has changed, and otherwise over a new one that replaces it.
-func (f *follower) connect(ctx context.Context, stored *unstructured.Unstructured, host *v1alpha1.Host) (hostaccess.Contact, error) {
+func (f *reconciler) connect(ctx context.Context, host *v1alpha1.Host) (hostaccess.Contact, error) {
 	if s := f.session; s != nil && bytes.Equal(s.kubeconfig, f.kubeconfig) && equality.Semantic.DeepEqual(s.spec, host.Spec) {
 		return s.link.Probe(ctx, host.Spec.Identity)
 	}
-	link, err := f.Connector.Dial(ctx, f.key.Cluster, f.kubeconfig)
+	link, err := f.Connector.Dial(ctx, f.loop.Key.Cluster, f.kubeconfig)
 	if err != nil {
 		return hostaccess.Contact{}, err
 	}
 	contact, err := link.Probe(ctx, host.Spec.Identity)
 	if err == nil && host.Spec.Identity == "" {
-		err = f.pin(ctx, stored, host, contact.Identity)
+		err = f.pin(ctx, host, contact.Identity)
 	}
 	if err == nil {
 		err = f.use(link, host.Spec)
@@ -158,22 +161,25 @@ func (f *follower) connect(ctx context.Context, stored *unstructured.Unstructure
 }
 
 // pin stores the identity of the first cluster that answers, before anything is written there.
-func (f *follower) pin(ctx context.Context, stored *unstructured.Unstructured, host *v1alpha1.Host, identity string) error {
-	pinned := stored.DeepCopy()
-	err := unstructured.SetNestedField(pinned.Object, identity, "spec", "identity")
+func (f *reconciler) pin(ctx context.Context, host *v1alpha1.Host, identity string) error {
+	pinned, err := f.objects.Records.Get(ctx, f.loop.Key.Record())
 	if err == nil {
-		pinned, err = f.records.Update(ctx, pinned)
+		pinned.SetResourceVersion(host.ResourceVersion) // of the Host that was probed
+		err = unstructured.SetNestedField(pinned.Object, identity, "spec", "identity")
+	}
+	if err == nil {
+		pinned, err = f.objects.Records.Update(ctx, pinned)
 	}
 	if err != nil {
 		f.loop.Wake() // another replica may have been first
 		return &hostaccess.Problem{Reason: v1alpha1.ReasonIdentityUnknown, Message: "the cluster's identity is not stored yet"}
 	}
-	host.Spec.Identity, host.Generation = identity, pinned.GetGeneration()
+	host.Spec.Identity, host.Generation, host.ResourceVersion = identity, pinned.GetGeneration(), pinned.GetResourceVersion()
 	return nil
 }
 
 // use makes the link the Host's connection.
-func (f *follower) use(link *hostaccess.Link, spec v1alpha1.HostSpec) error {
+func (f *reconciler) use(link *hostaccess.Link, spec v1alpha1.HostSpec) error {
 	user := rest.CopyConfig(link.Config)
 	user.Wrap(reportingTrouble(f.loop.Wake))
 	connection, err := f.Connector.Planes.ConnectHost(user, spec)
@@ -184,21 +190,19 @@ func (f *follower) use(link *hostaccess.Link, spec v1alpha1.HostSpec) error {
 }
 
 // set publishes a new session, or why there is none.
-func (f *follower) set(next *session, problem error) {
+func (f *reconciler) set(next *session, problem error) {
 	now := state{problem: problem}
 	if next != nil {
 		now.connection = next.HostConnection
 	}
-	f.publish(f.key, func() bool {
-		changed := now.connection != f.state.connection || fmt.Sprint(now.problem) != fmt.Sprint(f.state.problem)
-		f.state = now
-		return changed
-	})
+	if last := f.state.Swap(&now); now.connection != last.connection || fmt.Sprint(now.problem) != fmt.Sprint(last.problem) {
+		f.publish(f.loop.Key)
+	}
 	f.replace(next)
 }
 
 // replace ends the present session. If the Host has no other, calls that are under way end at once.
-func (f *follower) replace(next *session) {
+func (f *reconciler) replace(next *session) {
 	last := f.session
 	if f.session = next; last == nil {
 		return
