@@ -72,6 +72,143 @@ spec:
                   in addition to those of krop's system.
                 maxLength: 32768
                 type: string
+              overrides:
+                description: overrides are your settings for objects of the package
+                  and its dependencies. They hold for every version.
+                properties:
+                  functions:
+                    description: functions has settings for Functions with an image.
+                    items:
+                      description: FunctionOverride has the settings of one Function.
+                      properties:
+                        name:
+                          description: name of the Function in its package, without
+                            the suffix that krop gives to later versions.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                        runtime:
+                          description: runtime has fields that replace those of the
+                            Function's spec.runtime.
+                          properties:
+                            args:
+                              description: args are the arguments of the image's entry
+                                point.
+                              items:
+                                maxLength: 1024
+                                type: string
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            egress:
+                              description: |-
+                                egress lets the function connect to the networks that the host's owner allows, and to the cluster's DNS. By default, it can open
+                                no connection.
+                              type: boolean
+                            env:
+                              description: env has environment variables. For secret
+                                values, use the credentials of a step.
+                              items:
+                                description: FunctionVariable is an environment variable.
+                                  It can't refer to objects of the host, which providers
+                                  may share.
+                                properties:
+                                  name:
+                                    description: name of the variable.
+                                    maxLength: 253
+                                    pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                    type: string
+                                  value:
+                                    description: value of the variable.
+                                    maxLength: 4096
+                                    type: string
+                                required:
+                                - name
+                                type: object
+                              maxItems: 32
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - name
+                              x-kubernetes-list-type: map
+                            mirror:
+                              description: mirror is a repository that replaces that
+                                of the image, such as registry.example.com/cache/function-kcl.
+                                The digest stays.
+                              maxLength: 255
+                              type: string
+                            pullSecretRef:
+                              description: |-
+                                pullSecretRef names a Secret in this workspace with the key .dockerconfigjson or .dockercfg. krop copies the login for the image to
+                                the host.
+                              properties:
+                                name:
+                                  description: name of the Secret.
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                  type: string
+                                namespace:
+                                  description: namespace of the Secret.
+                                  maxLength: 63
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  type: string
+                              required:
+                              - name
+                              - namespace
+                              type: object
+                            resources:
+                              description: resources are those of each pod. krop's
+                                administrator bounds them on the administrator's host.
+                              properties:
+                                limits:
+                                  description: limits are 2 CPUs and 1Gi of memory
+                                    by default, or the administrator's bounds if those
+                                    are lower.
+                                  properties:
+                                    cpu:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      description: cpu is a quantity such as 500m
+                                        or 2.
+                                      x-kubernetes-int-or-string: true
+                                    memory:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      description: memory is a quantity such as 512Mi.
+                                      x-kubernetes-int-or-string: true
+                                  type: object
+                                requests:
+                                  description: requests are 50m of CPU and 64Mi of
+                                    memory by default, or the limits if those are
+                                    lower.
+                                  properties:
+                                    cpu:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      description: cpu is a quantity such as 500m
+                                        or 2.
+                                      x-kubernetes-int-or-string: true
+                                    memory:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      description: memory is a quantity such as 512Mi.
+                                      x-kubernetes-int-or-string: true
+                                  type: object
+                              type: object
+                          type: object
+                      required:
+                      - name
+                      - runtime
+                      type: object
+                    maxItems: 100
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                type: object
               publicKey:
                 description: publicKey is a key of cosign in PEM format. The package
                   and all of its dependencies must be signed with it.
@@ -104,8 +241,8 @@ spec:
                 type: string
               version:
                 description: |-
-                  version is a semantic version, a range such as ^1.2, or a digest. krop takes the highest version that all Packages of the workspace
-                  accept. It looks for a newer one only when the spec changes.
+                  version is a semantic version, a range such as ^1.2, or a digest. When you change it, krop takes the highest version that all
+                  Packages of the workspace accept. Installed dependencies stay unless a range forces them. krop upgrade looks for newer versions.
                 maxLength: 256
                 minLength: 1
                 type: string
@@ -204,6 +341,44 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              missingCRDs:
+                description: missingCRDs are those of the current revision that this
+                  workspace doesn't serve, and that none of its objects needs.
+                items:
+                  description: PackageObject is a blueprint, a Function or an Operation
+                    of a package.
+                  properties:
+                    command:
+                      description: command gives the object what it needs.
+                      type: string
+                    kind:
+                      description: kind of the object.
+                      type: string
+                    message:
+                      description: message explains the state.
+                      type: string
+                    name:
+                      description: name of the object.
+                      type: string
+                    package:
+                      description: package that has it.
+                      type: string
+                    reason:
+                      description: reason says in one word why the object is Blocked
+                        or NotReady, or that it is Kept for lack of a right.
+                      type: string
+                    state:
+                      description: state is Installed, Modified, NotReady, Pending,
+                        Blocked or Kept.
+                      type: string
+                  required:
+                  - kind
+                  - name
+                  - package
+                  - state
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               objects:
                 description: objects of the current revision in the order of their
                   installation, and those of earlier ones that stay.
@@ -226,6 +401,10 @@ spec:
                     package:
                       description: package that has it.
                       type: string
+                    reason:
+                      description: reason says in one word why the object is Blocked
+                        or NotReady, or that it is Kept for lack of a right.
+                      type: string
                     state:
                       description: state is Installed, Modified, NotReady, Pending,
                         Blocked or Kept.
@@ -243,6 +422,92 @@ spec:
                   speak of.
                 format: int64
                 type: integer
+              pending:
+                description: pending is what the spec asks for, while that needs a
+                  change of other Packages. The current revision stays installed until
+                  then.
+                properties:
+                  author:
+                    description: author is the user who has asked for it.
+                    properties:
+                      extra:
+                        additionalProperties:
+                          items:
+                            type: string
+                          type: array
+                        description: extra is what else the authenticator has said.
+                        type: object
+                      groups:
+                        description: groups of the user.
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      uid:
+                        description: uid of the user.
+                        type: string
+                      username:
+                        description: username of the user.
+                        type: string
+                    required:
+                    - username
+                    type: object
+                  cause:
+                    description: cause says how it came about, if not by a change
+                      of the spec.
+                    type: string
+                  consents:
+                    additionalProperties:
+                      type: string
+                    description: consents are those that the revision will have.
+                    type: object
+                  packages:
+                    description: packages, each after those that it depends on. The
+                      last one is the Package's own.
+                    items:
+                      description: PinnedPackage is one version of a package.
+                      properties:
+                        dependsOn:
+                          additionalProperties:
+                            type: string
+                          description: dependsOn has the version, range or digest
+                            that it needs of other packages, by their names.
+                          type: object
+                        digest:
+                          description: digest of its manifest.
+                          type: string
+                        name:
+                          description: name identifies the package in the workspace.
+                          type: string
+                        signedBy:
+                          description: signedBy has the fingerprints of the keys whose
+                            signatures krop has verified.
+                          items:
+                            type: string
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        size:
+                          description: size is how many bytes krop stores of it.
+                          format: int64
+                          type: integer
+                        source:
+                          description: source is the repository that it came from.
+                          type: string
+                        version:
+                          description: version of the package.
+                          type: string
+                      required:
+                      - digest
+                      - name
+                      - size
+                      - source
+                      - version
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - packages
+                type: object
               providerLostAt:
                 description: providerLostAt is when krop has first seen that this
                   workspace is being deleted, or no longer uses krop.
@@ -261,10 +526,62 @@ spec:
                       description: cause says how the revision came about, if not
                         by a change of the spec.
                       type: string
+                    consents:
+                      additionalProperties:
+                        type: string
+                      description: consents are annotations that allow harmful edits
+                        of blueprints, for this revision only. krop removes them once
+                        it is written.
+                      type: object
                     created:
                       description: created is when krop has chosen these versions.
                       format: date-time
                       type: string
+                    forOthers:
+                      description: forOthers are the versions to which this revision
+                        moves other Packages. krop removes them once those have their
+                        own revisions.
+                      items:
+                        description: PinnedPackage is one version of a package.
+                        properties:
+                          dependsOn:
+                            additionalProperties:
+                              type: string
+                            description: dependsOn has the version, range or digest
+                              that it needs of other packages, by their names.
+                            type: object
+                          digest:
+                            description: digest of its manifest.
+                            type: string
+                          name:
+                            description: name identifies the package in the workspace.
+                            type: string
+                          signedBy:
+                            description: signedBy has the fingerprints of the keys
+                              whose signatures krop has verified.
+                            items:
+                              type: string
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          size:
+                            description: size is how many bytes krop stores of it.
+                            format: int64
+                            type: integer
+                          source:
+                            description: source is the repository that it came from.
+                            type: string
+                          version:
+                            description: version of the package.
+                            type: string
+                        required:
+                        - digest
+                        - name
+                        - size
+                        - source
+                        - version
+                        type: object
+                      type: array
+                      x-kubernetes-list-type: atomic
                     number:
                       description: number counts the revisions of this Package.
                       format: int64

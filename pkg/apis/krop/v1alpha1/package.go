@@ -47,8 +47,8 @@ type PackageSpec struct {
 	// +kubebuilder:validation:MaxLength=512
 	Source string `json:"source"`
 
-	// version is a semantic version, a range such as ^1.2, or a digest. krop takes the highest version that all Packages of the workspace
-	// accept. It looks for a newer one only when the spec changes.
+	// version is a semantic version, a range such as ^1.2, or a digest. When you change it, krop takes the highest version that all
+	// Packages of the workspace accept. Installed dependencies stay unless a range forces them. krop upgrade looks for newer versions.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
@@ -70,6 +70,34 @@ type PackageSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	PublicKey string `json:"publicKey,omitempty"`
+
+	// overrides are your settings for objects of the package and its dependencies. They hold for every version.
+	//
+	// +optional
+	Overrides *PackageOverrides `json:"overrides,omitempty"`
+}
+
+// PackageOverrides are a provider's settings for the objects of a Package.
+type PackageOverrides struct {
+	// functions has settings for Functions with an image.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=100
+	// +listType=map
+	// +listMapKey=name
+	Functions []FunctionOverride `json:"functions,omitempty"`
+}
+
+// FunctionOverride has the settings of one Function.
+type FunctionOverride struct {
+	// name of the Function in its package, without the suffix that krop gives to later versions.
+	//
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=253
+	Name string `json:"name"`
+
+	// runtime has fields that replace those of the Function's spec.runtime.
+	Runtime FunctionRuntime `json:"runtime"`
 }
 
 // PackageStatus is what krop has chosen and installed.
@@ -90,6 +118,11 @@ type PackageStatus struct {
 	// +listType=atomic
 	Revisions []PackageRevision `json:"revisions,omitempty"`
 
+	// pending is what the spec asks for, while that needs a change of other Packages. The current revision stays installed until then.
+	//
+	// +optional
+	Pending *PendingRevision `json:"pending,omitempty"`
+
 	// author is the user who has caused the current revision. krop installs it with that user's rights. kcp names the user since v0.33.
 	//
 	// +optional
@@ -100,6 +133,12 @@ type PackageStatus struct {
 	// +optional
 	// +listType=atomic
 	Objects []PackageObject `json:"objects,omitempty"`
+
+	// missingCRDs are those of the current revision that this workspace doesn't serve, and that none of its objects needs.
+	//
+	// +optional
+	// +listType=atomic
+	MissingCRDs []PackageObject `json:"missingCRDs,omitempty"`
 
 	// providerLostAt is when krop has first seen that this workspace is being deleted, or no longer uses krop.
 	//
@@ -139,6 +178,40 @@ type PackageRevision struct {
 	//
 	// +listType=atomic
 	Packages []PinnedPackage `json:"packages"`
+
+	// forOthers are the versions to which this revision moves other Packages. krop removes them once those have their own revisions.
+	//
+	// +optional
+	// +listType=atomic
+	ForOthers []PinnedPackage `json:"forOthers,omitempty"`
+
+	// consents are annotations that allow harmful edits of blueprints, for this revision only. krop removes them once it is written.
+	//
+	// +optional
+	Consents map[string]string `json:"consents,omitempty"`
+}
+
+// PendingRevision is a revision that waits for other Packages. It has no number yet.
+type PendingRevision struct {
+	// cause says how it came about, if not by a change of the spec.
+	//
+	// +optional
+	Cause string `json:"cause,omitempty"`
+
+	// packages, each after those that it depends on. The last one is the Package's own.
+	//
+	// +listType=atomic
+	Packages []PinnedPackage `json:"packages"`
+
+	// consents are those that the revision will have.
+	//
+	// +optional
+	Consents map[string]string `json:"consents,omitempty"`
+
+	// author is the user who has asked for it.
+	//
+	// +optional
+	Author *PackageAuthor `json:"author,omitempty"`
 }
 
 // PinnedPackage is one version of a package.
@@ -206,6 +279,11 @@ type PackageObject struct {
 	// state is Installed, Modified, NotReady, Pending, Blocked or Kept.
 	State PackageObjectState `json:"state"`
 
+	// reason says in one word why the object is Blocked or NotReady, or that it is Kept for lack of a right.
+	//
+	// +optional
+	Reason string `json:"reason,omitempty"`
+
 	// message explains the state.
 	//
 	// +optional
@@ -242,6 +320,15 @@ const (
 	AnnotationPackageContent = Prefix + "package-content"
 	// AnnotationRollbackTo, in a write of a Package, names the revision to return to. It is never stored.
 	AnnotationRollbackTo = Prefix + "rollback-to"
+	// AnnotationUpgrade, in a write of a Package, asks for the highest versions within the ranges. It has names of packages, separated by
+	// commas, or * for the package and all of its dependencies. It is never stored.
+	AnnotationUpgrade = Prefix + "upgrade"
+	// AnnotationAllowBreakingOnce is AnnotationAllowBreaking for one write of a Package. It is never stored.
+	AnnotationAllowBreakingOnce = Prefix + "allow-breaking-changes-once"
+	// AnnotationAllowDataLossOnce is AnnotationAllowDataLoss for one write of a Package. It is never stored.
+	AnnotationAllowDataLossOnce = Prefix + "allow-data-loss-once"
+	// AnnotationAdopt, on a Package, names existing objects that it may overwrite, such as rgd/databases,operation/backup.
+	AnnotationAdopt = Prefix + "adopt"
 )
 
 // Reasons of the condition Ready of a Package, beside ReasonDeleting.
@@ -254,6 +341,22 @@ const (
 	ReasonBlocked = "Blocked"
 	// ReasonVersionConflict says that another Package, written at the same time, needs other versions.
 	ReasonVersionConflict = "VersionConflict"
+	// ReasonWaitingForPackages says that the version in the spec needs a change of other Packages.
+	ReasonWaitingForPackages = "WaitingForPackages"
+)
+
+// Reasons of an object of a Package. One that is NotReady has the reason of its own condition.
+const (
+	// ReasonNeedsRight says that krop's user or the Package's author lacks a right.
+	ReasonNeedsRight = "NeedsRight"
+	// ReasonNeedsCRD says that a CRD of the package has to be applied.
+	ReasonNeedsCRD = "NeedsCRD"
+	// ReasonNeedsBinding says that the workspace has to bind the API of another blueprint.
+	ReasonNeedsBinding = "NeedsBinding"
+	// ReasonNeedsConsent says that an annotation of the Package has to allow the write.
+	ReasonNeedsConsent = "NeedsConsent"
+	// ReasonNotInstallable says that the object is invalid, or belongs to another Package.
+	ReasonNotInstallable = "NotInstallable"
 )
 
 // Current is the revision that krop installs; nil if there is none.
@@ -276,10 +379,14 @@ func (r *PackageRevision) Root() PinnedPackage {
 //
 // +kubebuilder:object:generate=false
 type PackageChanges struct {
-	// packages whose version would change.
+	// packages of the workspace whose version would change.
 	Packages []VersionChange `json:"packages,omitempty"`
 	// objects that would change, or that would stay although the package no longer has them.
 	Objects []ObjectChange `json:"objects,omitempty"`
+	// others names the other Packages that would get a new revision.
+	Others []string `json:"others,omitempty"`
+	// waitsFor names the Packages that have to change before any of this happens.
+	WaitsFor []string `json:"waitsFor,omitempty"`
 }
 
 // VersionChange is a package before and after. A new one has no From, and one that is no longer needed has no To.
@@ -289,6 +396,8 @@ type VersionChange struct {
 	Name string `json:"name"`
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
+	// message says what else differs: the source, or the digest of the same version.
+	Message string `json:"message,omitempty"`
 }
 
 // ObjectChange is what would happen to an object of a package.
@@ -297,7 +406,7 @@ type VersionChange struct {
 type ObjectChange struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
-	// action is Create, Update or Delete; Release for an object that stays.
+	// action is Create, Adopt, Update or Delete; Release for an object that stays.
 	Action ChangeAction `json:"action"`
 	// message says what the object would wait for, or why it stays.
 	Message string `json:"message,omitempty"`
