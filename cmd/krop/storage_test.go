@@ -22,6 +22,7 @@ func TestOlderDataIsMarkedAndNewerDataRefused(t *testing.T) {
 	if got := openedStorage(t, options).Since; !got.Equal(since) {
 		t.Errorf("the storage is used since %s", got)
 	}
+	//lint:ignore SA1019 it has to keep working
 	if got, err := gc.StorageSince(t.Context(), raw.Client().Client, "/krop/since"); err != nil || !got.Equal(since) {
 		t.Errorf("StorageSince: %s, %v", got, err)
 	}

@@ -17,8 +17,8 @@ import (
 // it only has their own reads rejected.
 const collectorAgent = "/kcp-garbage-collector"
 
-// Deletions knows which instances were deleted. Implementations are safe for concurrent use.
-type Deletions interface {
+// deletions knows which instances were deleted. Implementations are safe for concurrent use.
+type deletions interface {
 	// WasDeleted says whether kcp may delete the objects that earlier instances of this key have owned.
 	WasDeleted(key v1alpha1.InstanceKey) bool
 }

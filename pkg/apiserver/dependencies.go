@@ -36,7 +36,7 @@ type Dependencies struct {
 	// Policies are the admission rules of providers. May be nil.
 	Policies *policy.Enforcer
 	// Deletions may be nil. Then kcp's garbage collector deletes the objects of any instance that it doesn't find.
-	Deletions Deletions
+	Deletions deletions
 	// Asked is called when a shard requests objects of an export, which proves that kcp routes the export here. May be nil.
 	Asked func(export v1alpha1.ExportKey)
 	// Live are the checks of /livez. Those of /readyz are Live, Ready and the catalog's own.

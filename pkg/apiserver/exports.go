@@ -22,7 +22,7 @@ type exports struct {
 	// asked may be nil: see Dependencies.
 	asked func(v1alpha1.ExportKey)
 	// deletions may be nil too.
-	deletions Deletions
+	deletions deletions
 	// addresses of the server in discovery documents.
 	addresses discovery.Addresses
 	// version answers /version.

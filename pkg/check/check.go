@@ -54,6 +54,8 @@ type Config struct {
 // of its differences count.
 //
 // It fails if krop's storage or kcp can't be read. What else can't be read is listed in the report.
+//
+// Deprecated: Use RunWithKinds, which can check all of krop's kinds.
 func Run(ctx context.Context, config Config, patience time.Duration) (*Report, error) {
 	blueprints, err := manifests.Blueprint()
 	if err != nil {

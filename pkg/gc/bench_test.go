@@ -28,6 +28,7 @@ func BenchmarkChildStatusToInstanceStatus(b *testing.B) {
 	ctx, cancel := context.WithCancel(b.Context())
 	defer cancel()
 	go func() {
+		//lint:ignore SA1019 the shortest way to see each stored version
 		_ = w.served.Records.Watch(ctx, func(_ watch.EventType, instance *unstructured.Unstructured) {
 			if instance != nil {
 				seen <- endpointOf(instance)

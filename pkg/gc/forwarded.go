@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"go.opendefense.cloud/krop/internal/concurrent/informer"
-	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/internal/controllers/blueprintloop"
 	"go.opendefense.cloud/krop/internal/controllers/kindwatch"
 	"go.opendefense.cloud/krop/internal/storage/storageid"
@@ -21,37 +20,26 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-// These names export what internal packages implement. They are defined types, since apidiff reports an alias as a changed type.
-
-// Leases divide the consumers' clusters among replicas that share an etcd. A single replica has none: nil owns all clusters.
-type Leases leases.Leases
-
-// NewLeases makes the leases of a replica. prefix is where they are kept in etcd; name is unique among the replicas.
-func NewLeases(client *clientv3.Client, prefix, name string) *Leases {
-	return (*Leases)(leases.New(client, prefix, name))
-}
-
-// Owns says whether this replica reconciles the cluster's instances now.
-func (l *Leases) Owns(cluster logicalcluster.Name) bool { return (*leases.Leases)(l).Owns(cluster) }
-
-// Subscribe calls gained whenever clusters come to this replica; its argument says which.
-func (l *Leases) Subscribe(gained func(owns func(logicalcluster.Name) bool)) {
-	(*leases.Leases)(l).Subscribe(gained)
-}
-
-// Run claims this replica's clusters until ctx ends, and releases them then.
-func (l *Leases) Run(ctx context.Context) { (*leases.Leases)(l).Run(ctx) }
+// Releases have exported these names, and krop no longer uses them. They are defined types, since apidiff reports an alias as a changed type.
 
 // CustomResourceDefinitions define kinds, on every plane.
+//
+// Deprecated: The controller of blueprints is internal to krop serve.
 var CustomResourceDefinitions = kindwatch.CustomResourceDefinitions
 
 // KindSources is how kinds are followed. *plane.Set is one.
+//
+// Deprecated: The controller of blueprints is internal to krop serve.
 type KindSources kindwatch.Sources
 
 // KindWatcher watches the objects that define kinds, in the workspaces of providers and on the host. Safe for concurrent use.
+//
+// Deprecated: The controller of blueprints is internal to krop serve.
 type KindWatcher kindwatch.Watcher
 
 // NewKindWatcher makes one that watches nothing yet. resources are, for each plane, the objects that its kinds come from.
+//
+// Deprecated: The controller of blueprints is internal to krop serve.
 func NewKindWatcher(sources KindSources, resources map[v1alpha1.Target][]schema.GroupVersionResource) *KindWatcher {
 	return (*KindWatcher)(kindwatch.New(sources, resources))
 }
@@ -64,16 +52,22 @@ func (k *KindWatcher) Changed(workspace logicalcluster.Name, kinds engine.UsedKi
 func (k *KindWatcher) watcher() *kindwatch.Watcher { return (*kindwatch.Watcher)(k) }
 
 // StorageSince is when the storage of instances was used for the first time. It is stored in etcd under key.
+//
+// Deprecated: krop serve reads this itself when it opens its storage.
 func StorageSince(ctx context.Context, client *clientv3.Client, key string) (time.Time, error) {
 	return storageid.Since(ctx, client, key)
 }
 
 // Installation identifies the storage of instances. It is stored in etcd under key.
+//
+// Deprecated: krop serve reads this itself when it opens its storage.
 func Installation(ctx context.Context, client *clientv3.Client, key string) (string, error) {
 	return storageid.Installation(ctx, client, key)
 }
 
 // StoredBlueprints watches the stored blueprints of all providers. registry.Records implements it.
+//
+// Deprecated: The controller of blueprints is internal to krop serve.
 type StoredBlueprints interface {
 	// Watch is like that of Instances.
 	Watch(ctx context.Context, handle func(watch.EventType, *unstructured.Unstructured)) error
@@ -81,6 +75,8 @@ type StoredBlueprints interface {
 
 // BlueprintConfig is what a BlueprintController is made from. The functions are the methods of blueprint.Reconciler; Ensure is its
 // Reconcile. Stored, KeyOf, Ensure and Loaded are required, and Uses with Kinds.
+//
+// Deprecated: The controller of blueprints is internal to krop serve.
 type BlueprintConfig struct {
 	Stored   StoredBlueprints
 	KeyOf    func(*unstructured.Unstructured) v1alpha1.InstanceKey
@@ -97,12 +93,16 @@ type BlueprintConfig struct {
 }
 
 // BlueprintController serves and publishes the stored blueprints.
+//
+// Deprecated: The controller of blueprints is internal to krop serve.
 type BlueprintController struct {
 	config BlueprintConfig
 	queue  *blueprintloop.Queue
 }
 
 // NewBlueprintController makes the controller. Run starts it.
+//
+// Deprecated: The controller of blueprints is internal to krop serve.
 func NewBlueprintController(config BlueprintConfig) *BlueprintController {
 	return &BlueprintController{config: config, queue: blueprintloop.NewQueue(&registry.Catalog{})}
 }

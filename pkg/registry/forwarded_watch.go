@@ -11,7 +11,9 @@ import (
 
 // Watch calls handle, from one goroutine, with every object of all clusters: first with Added for each stored one, then
 // once with Bookmark and nil, then with every change, until ctx ends. If the watch is interrupted and can't be resumed, it
-// calls handle with Error and nil, and starts again. krop's controllers use ListerWatcher instead.
+// calls handle with Error and nil, and starts again.
+//
+// Deprecated: Use ListerWatcher.
 func (r *Records) Watch(ctx context.Context, handle func(watch.EventType, *unstructured.Unstructured)) error {
 	return informer.Reflect(ctx, r.ListerWatcher(), eventFunc(handle))
 }

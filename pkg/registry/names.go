@@ -13,6 +13,8 @@ import (
 
 // TakenNames returns those exact names of an instance's children that the inventory of another instance lists. That one may not have
 // created its child yet, so that no dry run finds it.
+//
+// Deprecated: Use TakenNamesOn, which knows the Hosts of providers.
 func (c *Catalog) TakenNames(ctx context.Context, instance v1alpha1.InstanceKey, names sets.Set[v1alpha1.ObjectKey]) (taken sets.Set[v1alpha1.ObjectKey], err error) {
 	return c.TakenNamesOn(ctx, instance, "", names)
 }

@@ -90,6 +90,8 @@ func (p *Programs) Loaded() []*engine.Program {
 }
 
 // LoadUsed loads the programs of all revisions that instances have. This replica may not have needed them until now.
+//
+// Deprecated: Each revision is loaded when it is needed.
 func (p *Programs) LoadUsed(ctx context.Context) error {
 	for _, counted := range p.Rollout().Instances {
 		if _, err := p.compiled(ctx, counted.Revision); err != nil {

@@ -460,6 +460,7 @@ func TestWatchHandsOutWhatIsStoredThenEveryChange(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() {
+		//lint:ignore SA1019 it has to keep working
 		ended <- s.records.Watch(ctx, func(event watch.EventType, object *unstructured.Unstructured) {
 			if object == nil {
 				events <- string(event)
@@ -492,6 +493,7 @@ func TestACutOfTheWatchIsTold(t *testing.T) {
 	s := start(t)
 	events := make(chan string, 16)
 	go func() {
+		//lint:ignore SA1019 it has to keep working
 		_ = s.records.Watch(t.Context(), func(event watch.EventType, _ *unstructured.Unstructured) { events <- string(event) })
 	}()
 	wantEvent(t, events, "BOOKMARK")

@@ -1,4 +1,4 @@
-package gc
+package blueprintloop_test
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"go.opendefense.cloud/krop/internal/controllers/kindwatch"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -44,19 +45,18 @@ func (w *definitionsWatch) tell(event watch.EventType, name string) {
 func (w *definitionsWatch) synced() { w.handle(watch.Bookmark, nil) }
 
 // following is a controller over one blueprint, and the watch of its workspace's definitions, which has listed what is there.
-func following(t *testing.T, uses string, target v1alpha1.Target) (*KindWatcher, *looks, *shelf, *definitionsWatch) {
+func following(t *testing.T, uses string, target v1alpha1.Target) (*kindwatch.Watcher, *looks, *shelf, *definitionsWatch) {
 	t.Helper()
 	sources := &definitions{watches: make(chan *definitionsWatch, 2)}
-	kinds := NewKindWatcher(sources, map[v1alpha1.Target][]schema.GroupVersionResource{target: {CustomResourceDefinitions}})
+	kinds := kindwatch.New(sources, map[v1alpha1.Target][]schema.GroupVersionResource{target: {kindwatch.CustomResourceDefinitions}})
 	seen := newLooks()
-	shelf, _ := startBlueprints(t, BlueprintConfig{
-		Kinds: kinds,
-		Uses: func(_ v1alpha1.InstanceKey, on v1alpha1.Target, group string) bool {
+	shelf, _ := startBlueprints(t, script{
+		kinds: kinds,
+		uses: func(_ v1alpha1.InstanceKey, on v1alpha1.Target, group string) bool {
 			return on == target && (group == uses || group == "")
 		},
-		Ensure: func(_ context.Context, key v1alpha1.InstanceKey) (bool, error) { return seen.at(key.Name) < 1000, nil },
+		reconcile: func(_ context.Context, key v1alpha1.InstanceKey) (bool, error) { return seen.at(key.Name) < 1000, nil },
 	})
-	shelf.events <- watch.Event{Type: watch.Bookmark} // the start is over
 	shelf.tell(watch.Added, "widgets")
 	seen.await(t, 1)
 	watch := <-sources.watches
@@ -119,10 +119,10 @@ func TestWorkspaceOfABlueprintThatIsCreatedAgainDuringItsDeletionIsWatched(t *te
 	sources := &definitions{watches: make(chan *definitionsWatch, 3)}
 	looking, made := make(chan struct{}), make(chan struct{})
 	seen := newLooks()
-	shelf, _ := startBlueprints(t, BlueprintConfig{
-		Kinds: NewKindWatcher(sources, map[v1alpha1.Target][]schema.GroupVersionResource{v1alpha1.TargetProvider: {CustomResourceDefinitions}}),
-		Uses:  func(v1alpha1.InstanceKey, v1alpha1.Target, string) bool { return true },
-		Ensure: func(_ context.Context, key v1alpha1.InstanceKey) (bool, error) {
+	shelf, _ := startBlueprints(t, script{
+		kinds: kindwatch.New(sources, map[v1alpha1.Target][]schema.GroupVersionResource{v1alpha1.TargetProvider: {kindwatch.CustomResourceDefinitions}}),
+		uses:  func(v1alpha1.InstanceKey, v1alpha1.Target, string) bool { return true },
+		reconcile: func(_ context.Context, key v1alpha1.InstanceKey) (bool, error) {
 			if seen.at(key.Name) != 2 {
 				return true, nil
 			}
@@ -131,14 +131,13 @@ func TestWorkspaceOfABlueprintThatIsCreatedAgainDuringItsDeletionIsWatched(t *te
 			return false, nil // as it was when it was read
 		},
 	})
-	shelf.events <- watch.Event{Type: watch.Bookmark} // the start is over
 	shelf.tell(watch.Added, "widgets")
 	seen.await(t, 1)
 	first := <-sources.watches
 	shelf.tell(watch.Deleted, "widgets")
 	<-looking
 	shelf.tell(watch.Added, "widgets")
-	shelf.tell(watch.Error, "") // means nothing, and is taken once the one before has been taken up
+	shelf.tell(watch.Bookmark, "") // means nothing, and is taken once the one before has been taken up
 	close(made)
 	<-first.ended
 	select {
