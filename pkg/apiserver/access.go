@@ -7,11 +7,13 @@ import (
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apiserver/pkg/audit"
 	"k8s.io/apiserver/pkg/authorization/authorizer"
 	"k8s.io/apiserver/pkg/endpoints/filters"
 
 	"go.opendefense.cloud/krop/internal/admission/policy"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -111,7 +113,9 @@ func unreviewable(err error) bool { return apierrors.IsForbidden(err) || plane.I
 // denied is the error for users who don't come through kcp. It is the same for every reason, so that it doesn't reveal which
 // exports exist and who has bound them.
 func denied(who *caller, attributes authorizer.Attributes) error {
-	return forbidden("user %q cannot %s %s without going through kcp: %s", who.GetName(), attributes.GetVerb(), target(attributes), directAccess)
+	denial := forbidden("user %q cannot %s %s without going through kcp: %s", who.GetName(), attributes.GetVerb(), target(attributes), directAccess)
+	denial.ErrStatus.Details = &metav1.StatusDetails{Causes: []metav1.StatusCause{{Type: v1alpha1.CauseTypeNotFromShard}}}
+	return denial
 }
 
 // Authorize implements authorizer.Authorizer. Handlers ask it whether an apply may create the object.

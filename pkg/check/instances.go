@@ -119,7 +119,7 @@ func (l *look) checkRow(ctx context.Context, i *instance, row v1alpha1.ComposedR
 
 // isUnwritten says whether the row explains why its child doesn't exist.
 func isUnwritten(row v1alpha1.ComposedResource) bool {
-	return row.UID == "" && row.Message != engine.NotWrittenYet && !engine.WaitsForPipeline(row)
+	return row.UID == "" && !engine.WaitsForPipeline(row)
 }
 
 // compare says what is wrong with a child; found is nil if it doesn't exist.

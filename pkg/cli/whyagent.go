@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,7 +27,7 @@ func (r *instanceReader) explainAgent(ctx context.Context, explanation *graph.Ex
 		return
 	}
 	ready := readyOf(instance)
-	if !strings.HasPrefix(ready.Message, agent.NotSynced) {
+	if isKropsReason(ready.Reason) {
 		ready = r.connectionOf(ctx, resource.GroupResource())
 	}
 	if ready.Status == metav1.ConditionFalse {
@@ -38,6 +39,14 @@ func (r *instanceReader) explainAgent(ctx context.Context, explanation *graph.Ex
 	if advice != nil && advice.Command != "" && !strings.Contains(advice.Command, kindAndName(instance)) {
 		advice.Text = "This is about the workspace that the cluster is connected to. " + advice.Text
 	}
+}
+
+// isKropsReason says whether the condition Ready is absent or a copy of krop's. The agent's own has other reasons.
+func isKropsReason(reason string) bool {
+	return slices.Contains([]string{
+		"", v1alpha1.ReasonAllReady, v1alpha1.ReasonPending, v1alpha1.ReasonNotReady, v1alpha1.ReasonFailed, v1alpha1.ReasonDeleting,
+		v1alpha1.ReasonOrphaned, v1alpha1.ReasonHeld,
+	}, reason)
 }
 
 // connectionOf is the condition Ready of an API's Connection, as far as the user may read it. An agent that has crashed can't say so

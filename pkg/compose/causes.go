@@ -168,9 +168,11 @@ func decided(row v1alpha1.ComposedResource, facts deletion.Facts) v1alpha1.Compo
 	row.Cause = facts.Cause
 	switch {
 	case !deletion.Decide(facts).Removes():
-		row.State, row.WaitingFor, row.Message = v1alpha1.StateOrphaned, "", "is no longer part of the instance, and is kept since nobody has asked to delete its data"
+		row.State, row.WaitingFor = v1alpha1.StateOrphaned, ""
+		explanation{message: "is no longer part of the instance, and is kept since nobody has asked to delete its data"}.putInto(&row)
 	case row.State != v1alpha1.StateDeleting:
-		row.State, row.WaitingFor, row.Message = v1alpha1.StateDeleting, "", ""
+		row.State, row.WaitingFor = v1alpha1.StateDeleting, ""
+		explanation{reason: v1alpha1.ReasonDeleting}.putInto(&row)
 	}
 	return row
 }

@@ -58,6 +58,8 @@ type existsError struct {
 	remedy string
 	// public says that the user may read the remedy on shared planes too.
 	public bool
+	// conflict goes with the remedy; may be empty.
+	conflict v1alpha1.NameConflict
 }
 
 // Error says which instance owns the object. It is only for krop's log, since the user may not be allowed to read the object.
@@ -80,6 +82,13 @@ func (e *existsError) advice() string {
 	}
 }
 
+func (e *existsError) takenBy() v1alpha1.NameConflict {
+	if e.isRetained() {
+		return v1alpha1.NameReserved
+	}
+	return cmp.Or(e.conflict, v1alpha1.NameOfObject)
+}
+
 func (e *existsError) isRetained() bool {
 	return e.object.GetAnnotations()[v1alpha1.AnnotationRetained] != ""
 }
@@ -90,32 +99,39 @@ const retainedAdvice = "it holds data that was retained when its instance was de
 
 // problem is a finding in words for the instance's user. Its cause is for the log, and may contain addresses of krop's servers.
 type problem struct {
-	// subject is what the finding is about, and reason what is wrong with it.
-	subject, reason string
+	// subject is what the finding is about, and explanation what is wrong with it.
+	subject string
+	explanation
 	// code is that of a request that is rejected for it.
 	code int32
 	// causes of a child's API, by field of the child.
 	causes []metav1.StatusCause
-	// withheld says that reason has a reference to krop's log instead of the server's message.
+	// withheld says that message has a reference to krop's log instead of the server's message.
 	withheld bool
 	cause    error
 }
 
-// Error names subject and reason.
-func (p *problem) Error() string { return p.subject + ": " + p.reason }
+// Error names subject and message.
+func (p *problem) Error() string { return p.subject + ": " + p.message }
 
 // Unwrap is the cause.
 func (p *problem) Unwrap() error { return p.cause }
 
-func newProblem(code int32, reason string) *problem {
-	return &problem{code: code, reason: reason}
+func newProblem(code int32, reason, message string) *problem {
+	return &problem{code: code, explanation: explanation{reason: reason, message: message}}
+}
+
+func nameTaken(by v1alpha1.NameConflict, message string) *problem {
+	p := newProblem(http.StatusConflict, v1alpha1.ReasonNameTaken, message)
+	p.details = &v1alpha1.RowDetails{Conflict: by}
+	return p
 }
 
 func classify(request Request, f finding) *problem {
 	p := problemOf(request, f)
 	p.subject, p.cause = f.subject(), f.err
 	// What a nested instance suggests may not help its parent.
-	p.reason = strings.TrimSuffix(p.reason, v1alpha1.WaitForOthersHint)
+	p.message = strings.TrimSuffix(p.message, v1alpha1.WaitForOthersHint)
 	for i := range p.causes {
 		p.causes[i].Message = strings.TrimSuffix(p.causes[i].Message, v1alpha1.WaitForOthersHint)
 	}
@@ -136,42 +152,48 @@ func problemOf(request Request, f finding) *problem {
 	case engine.IsPipelineError(f.err):
 		return pipelineProblem(f.err)
 	case budget.IsBusy(f.err):
-		return newProblem(http.StatusTooManyRequests, over.Error())
+		return newProblem(http.StatusTooManyRequests, v1alpha1.ReasonPlaneUnavailable, over.Error())
 	case errors.As(f.err, &expression):
-		return newProblem(http.StatusUnprocessableEntity, engine.Truncated(expression.Error()))
+		return newProblem(http.StatusUnprocessableEntity, v1alpha1.ReasonExpressionFailed, engine.Truncated(expression.Error()))
 	case isOver, errors.As(f.err, new(irreplaceable)):
-		return newProblem(http.StatusUnprocessableEntity, f.err.Error())
+		return newProblem(http.StatusUnprocessableEntity, v1alpha1.ReasonChildRejected, f.err.Error())
 	case errors.As(f.err, &exists) && (own || exists.public):
-		return newProblem(http.StatusConflict, exists.advice())
+		return nameTaken(exists.takenBy(), exists.advice())
 	case errors.As(f.err, &exists) && exists.isRetained() && exists.object.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == request.instanceKey().String():
-		return newProblem(http.StatusConflict, fmt.Sprintf("data of a deleted instance of this name is retained on the %s plane: use another name, or ask the provider to release it", f.key.Target))
+		return nameTaken(v1alpha1.NameReserved, fmt.Sprintf("data of a deleted instance of this name is retained on the %s plane: use another name, or ask the provider to release it", f.key.Target))
 	case errors.As(f.err, &exists) && exists.object.GetLabels()[v1alpha1.LabelConsumerCluster] == request.Consumer.String():
-		return newProblem(http.StatusConflict, "an object of this name exists already, as a child of another instance in this workspace")
+		return nameTaken(v1alpha1.NameReserved, "an object of this name exists already, as a child of another instance in this workspace")
 	case errors.As(f.err, &exists):
-		return withheld(request, http.StatusConflict, "an object of this name exists already")
+		return withheld(request, nameTaken(v1alpha1.NameReserved, "an object of this name exists already"))
 	case isInheritance(f.err):
-		return newProblem(http.StatusConflict, f.err.Error())
+		return nameTaken(v1alpha1.NameReserved, f.err.Error())
 	case errors.Is(f.err, errNameReserved):
-		return newProblem(http.StatusConflict, f.err.Error())
+		return nameTaken(v1alpha1.NameReserved, f.err.Error())
 	case errors.Is(f.err, errOvertaken):
-		return newProblem(http.StatusServiceUnavailable, errOvertaken.Error())
+		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonNotWritten, errOvertaken.Error())
+	case denied && own:
+		p := newProblem(http.StatusForbidden, v1alpha1.ReasonClaimNotAccepted, permission(request, f, denial))
+		p.details = &v1alpha1.RowDetails{Claim: denial.Resource.String()}
+		return p
 	case denied:
-		return newProblem(http.StatusForbidden, permission(request, f, denial))
+		return newProblem(http.StatusForbidden, v1alpha1.ReasonPermissionMissing, permission(request, f, denial))
 	case errors.Is(f.err, plane.ErrNoHost):
-		return newProblem(http.StatusServiceUnavailable, fmt.Sprintf("krop has no %s plane: %v", f.key.Target, plane.ErrNoHost))
+		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonPlaneUnavailable, fmt.Sprintf("krop has no %s plane: %v", f.key.Target, plane.ErrNoHost))
 	case errors.Is(f.err, plane.ErrHostGone):
-		return newProblem(http.StatusServiceUnavailable, "the provider has given up "+request.place(f.key.Target))
+		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonHostGivenUp, "the provider has given up "+request.place(f.key.Target))
 	case plane.IsNotServed(f.err):
-		return newProblem(http.StatusServiceUnavailable, notServed(f.key))
+		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonKindNotServed, notServed(f.key))
+	case errors.As(f.err, &answer) && own && errors.Is(f.err, plane.ErrIncomplete):
+		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonClaimNotSynced, answer.Status().Message)
 	case errors.As(f.err, &answer) && own && plane.IsTransient(f.err):
-		return newProblem(http.StatusServiceUnavailable, answer.Status().Message)
+		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonPlaneUnavailable, answer.Status().Message)
 	case errors.As(f.err, &answer) && own:
 		return quoted(answer.Status())
 	case errors.As(f.err, &answer) && !plane.IsTransient(f.err):
 		return ofSharedPlane(request, f.key.Target, answer.Status())
 	default:
 		// What failed on the way says where krop's servers are, which is for logs only.
-		return newProblem(http.StatusServiceUnavailable, request.place(f.key.Target)+" can't be reached now")
+		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonPlaneUnavailable, request.place(f.key.Target)+" can't be reached now")
 	}
 }
 
@@ -201,7 +223,7 @@ var aboutChild = regexp.MustCompile(`^\S+ "[^"]*" is (?:forbidden|invalid): `)
 
 func quoted(said metav1.Status) *problem {
 	message := aboutChild.ReplaceAllString(said.Message, "")
-	p := newProblem(cmp.Or(said.Code, http.StatusInternalServerError), engine.Truncated(message))
+	p := newProblem(cmp.Or(said.Code, http.StatusInternalServerError), reasonOfAnswer(said), engine.Truncated(message))
 	if said.Details != nil {
 		p.causes = distinct(said.Details.Causes)
 	}
@@ -216,19 +238,19 @@ func ofSharedPlane(request Request, target v1alpha1.Target, said metav1.Status) 
 		for _, cause := range fields {
 			problems = append(problems, cause.Field+": "+cause.Message)
 		}
-		p := newProblem(http.StatusUnprocessableEntity, engine.Truncated(strings.Join(problems, "; ")))
+		p := newProblem(http.StatusUnprocessableEntity, reasonOfAnswer(said), engine.Truncated(strings.Join(problems, "; ")))
 		p.causes = fields
 		return p
 	}
-	code := cmp.Or(said.Code, http.StatusInternalServerError)
+	code, reason := cmp.Or(said.Code, http.StatusInternalServerError), reasonOfAnswer(said)
 	kind := fmt.Sprintf("the API server of %s answers %d %s", request.place(target), code, http.StatusText(int(code)))
 	switch {
-	case code == http.StatusForbidden && strings.Contains(said.Message, "exceeded quota"):
+	case reason == v1alpha1.ReasonQuotaExceeded:
 		kind = fmt.Sprintf("a quota in %s is used up", request.place(target))
 	case code == http.StatusNotFound && said.Details != nil && said.Details.Kind == namespaces.Resource:
 		kind = fmt.Sprintf("its namespace does not exist in %s", request.place(target))
 	}
-	return withheld(request, code, kind)
+	return withheld(request, newProblem(code, reason, kind))
 }
 
 // fieldCauses are the causes of a 422 that are about the object's own fields. A child that is itself an
@@ -248,13 +270,15 @@ func distinct(causes []metav1.StatusCause) []metav1.StatusCause {
 	return slices.DeleteFunc(slices.Clone(causes), func(cause metav1.StatusCause) bool {
 		isKnown := known.Has(cause)
 		known.Insert(cause)
-		return isKnown
+		return isKnown || canWait(cause) // which repeats another
 	})
 }
 
 // withheld returns a problem whose details are only in krop's log. The instance's UID identifies the log line.
-func withheld(request Request, code int32, kind string) *problem {
-	p := newProblem(code, fmt.Sprintf("%s; krop's log has the details under %s", kind, request.Instance.GetUID()))
+func withheld(request Request, p *problem) *problem {
+	p.details = cmp.Or(p.details, &v1alpha1.RowDetails{})
+	p.details.LogReference = string(request.Instance.GetUID())
+	p.message = fmt.Sprintf("%s; krop's log has the details under %s", p.message, p.details.LogReference)
 	p.withheld = true
 	return p
 }
@@ -373,7 +397,7 @@ func (c *Composer) report(ctx context.Context, request Request, f finding) *prob
 // isNews says whether to log the finding: only if the user does not see all of it, and it was not logged in the last hour. If a
 // plane can't be reached, that is logged once for all instances of an export.
 func (c *Composer) isNews(request Request, f finding, p *problem) bool {
-	about := fmt.Sprint(request.Program.Export, f.key.Target, p.reason)
+	about := fmt.Sprint(request.Program.Export, f.key.Target, p.message)
 	switch {
 	case p.withheld:
 		about += fmt.Sprint(request.Instance.GetUID(), f.key)

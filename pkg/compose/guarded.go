@@ -66,7 +66,7 @@ func (w *work) guardSecrets(ctx context.Context, plan *engine.Plan, dryRun bool)
 		for _, key := range node.GuardedSecrets {
 			err := w.guardSecret(ctx, plan, node, secretUse{key: key, isRead: len(node.Found) > 0, dryRun: dryRun})
 			if err != nil && node.Reference != nil && node.Reference.Object() == key && node.Unreadable == "" {
-				reason := w.composer.report(ctx, w.request, finding{node: node, key: key, err: err}).reason
+				reason := w.composer.report(ctx, w.request, finding{node: node, key: key, err: err}).message
 				w.references[node.Reference.Key()], w.unreadable[node.Reference.Key()] = engine.ReadResult{Failure: reason}, err
 				isOutdated = true
 			}

@@ -16,7 +16,7 @@ import (
 // hiddenObject is the conflict with an object that krop can't read. It may be a child that has lost its labels, so nobody is told to
 // delete it.
 func hiddenObject() *existsError {
-	return &existsError{object: &unstructured.Unstructured{}, remedy: claimscope.ErrHidden.Error() +
+	return &existsError{object: &unstructured.Unstructured{}, conflict: v1alpha1.NameOfHiddenObject, remedy: claimscope.ErrHidden.Error() +
 		": use another name, or if the object belongs to this instance, run krop bind with --claims=all"}
 }
 

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -46,7 +45,7 @@ func dependsOnOthers(plan *engine.Plan, f finding) bool {
 
 // isRejectedForOthers is true for a quota, a nested instance that could wait itself, and invalid values that all come from references.
 func isRejectedForOthers(plan *engine.Plan, node v1alpha1.NodeID, said metav1.Status) bool {
-	if said.Code == http.StatusForbidden && strings.Contains(said.Message, "exceeded quota") || strings.HasSuffix(said.Message, v1alpha1.WaitForOthersHint) {
+	if reason := reasonOfAnswer(said); reason == v1alpha1.ReasonQuotaExceeded || reason == v1alpha1.ReasonNestedBlocked {
 		return true
 	}
 	fields := fieldCauses(said)
@@ -75,11 +74,21 @@ func (w *work) verdict(plan *engine.Plan, findings []finding) (warnings []string
 		return []string{"accepted, and waits for other objects: " + engine.Truncated(summary(awaited))}, nil
 	}
 	rejected := rejectWrite(w.request, findings)
-	if status := &rejected.ErrStatus; !slices.ContainsFunc(findings, func(f finding) bool { return !dependsOnOthers(plan, f) }) {
-		status.Message += v1alpha1.WaitForOthersHint
-		status.Details.Causes[len(status.Details.Causes)-1].Message += v1alpha1.WaitForOthersHint // of a 422, kubectl only prints the causes
+	if !slices.ContainsFunc(findings, func(f finding) bool { return !dependsOnOthers(plan, f) }) {
+		suggestWaiting(&rejected.ErrStatus, engine.Marked(w.request.Instance))
 	}
 	return nil, rejected
+}
+
+// suggestWaiting tells people of the annotation. The parent of a nested instance learns of it by a cause. That has the field and message of
+// another one, since kubectl prints these once.
+func suggestWaiting(status *metav1.Status, isNested bool) {
+	last := &status.Details.Causes[len(status.Details.Causes)-1]
+	status.Message += v1alpha1.WaitForOthersHint
+	last.Message += v1alpha1.WaitForOthersHint // of a 422, kubectl only prints the causes
+	if isNested {
+		status.Details.Causes = append(status.Details.Causes, metav1.StatusCause{Type: v1alpha1.CauseTypeCanWait, Field: last.Field, Message: last.Message})
+	}
 }
 
 // rejectWrite is reject, except for an update that wants names which are taken. Flux's force and kubectl's --force answer the reasons

@@ -274,11 +274,11 @@ func again(plan *engine.Plan) time.Duration {
 func pipelineProblem(err error) *problem {
 	switch {
 	case budget.IsBusy(err):
-		return newProblem(http.StatusTooManyRequests, engine.Truncated(err.Error()))
+		return newProblem(http.StatusTooManyRequests, v1alpha1.ReasonFunctionUnavailable, engine.Truncated(err.Error()))
 	case engine.IsUnavailable(err):
-		return newProblem(http.StatusServiceUnavailable, engine.Truncated(err.Error()))
+		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonFunctionUnavailable, engine.Truncated(err.Error()))
 	default:
-		return newProblem(http.StatusUnprocessableEntity, engine.Truncated(err.Error()))
+		return newProblem(http.StatusUnprocessableEntity, v1alpha1.ReasonPipelineFailed, engine.Truncated(err.Error()))
 	}
 }
 

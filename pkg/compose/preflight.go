@@ -183,7 +183,8 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 		for i := range rows {
 			row := &rows[i]
 			if row.Name != "" && w.isToBeWritten(*row) && (row.State == v1alpha1.StateApplied || row.State == v1alpha1.StateReady) {
-				row.State, row.WaitingFor, row.Message = v1alpha1.StatePending, "", engine.Describe(*row)+" "+engine.NotWrittenYet
+				row.State, row.WaitingFor = v1alpha1.StatePending, ""
+				explanation{reason: v1alpha1.ReasonNotWritten, message: engine.Describe(*row) + " " + engine.NotWrittenYet}.putInto(row)
 			}
 		}
 		next = w.intended(plan, rows)

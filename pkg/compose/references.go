@@ -70,7 +70,7 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 		for _, done := range inParallel(ctx, unread, w.readReference) {
 			key, read := done.node.Reference.Key(), engine.ReadResult{Objects: done.objects}
 			if done.err != nil {
-				read.Failure = w.composer.report(ctx, w.request, done.finding()).reason
+				read.Failure = w.composer.report(ctx, w.request, done.finding()).message
 				w.unreadable[key] = done.err
 			}
 			w.references[key] = read

@@ -55,7 +55,7 @@ func reject(request Request, findings []finding) *Rejection {
 			worst = p
 		}
 		// Children of one list that fail for the same reason are one cause.
-		if id := fmt.Sprintf("%s %d %s", f.field(), p.code, p.reason); !seen[id] {
+		if id := fmt.Sprintf("%s %d %s", f.field(), p.code, p.message); !seen[id] {
 			seen[id] = true
 			causes = append(causes, causesOf(f, p)...)
 		}
@@ -71,7 +71,7 @@ func reject(request Request, findings []finding) *Rejection {
 // isOutage says that a retry within seconds is unlikely to help. kubectl would repeat the request ten times before it says anything.
 func isOutage(f finding) bool {
 	_, isHostDown := errors.AsType[*plane.HostError](f.err)
-	return isHostDown || engine.IsUnavailable(f.err) && !budget.IsBusy(f.err) || plane.TimedOut(f.err)
+	return isHostDown || engine.IsUnavailable(f.err) && !errors.As(f.err, new(*budget.Over)) || plane.TimedOut(f.err)
 }
 
 func rejection(request Request, worst *problem, causes []metav1.StatusCause) *apierrors.StatusError {
@@ -119,10 +119,10 @@ func outcome(code int32) string {
 // node.
 func causesOf(f finding, p *problem) []metav1.StatusCause {
 	if engine.IsPipelineError(f.err) {
-		return []metav1.StatusCause{{Type: causeType(p.code), Field: "spec", Message: p.reason}}
+		return []metav1.StatusCause{{Type: causeType(p.code), Field: "spec", Message: p.message}}
 	}
 	if failures := expressionErrors(f.err); len(failures) > 0 {
-		return []metav1.StatusCause{{Type: metav1.CauseTypeFieldValueInvalid, Field: fieldOf(f, failures[0]), Message: p.reason}}
+		return []metav1.StatusCause{{Type: metav1.CauseTypeFieldValueInvalid, Field: fieldOf(f, failures[0]), Message: p.message}}
 	}
 	own := slices.DeleteFunc(slices.Clone(p.causes), func(c metav1.StatusCause) bool { return c.Message == "" || c.Field == "" })
 	if len(own) == 0 {

@@ -40,9 +40,9 @@ type removal struct {
 	gone bool
 	// spared says that it is only gone from the inventory.
 	spared bool
-	// message says what it waits for, if it isn't gone.
-	message string
-	err     error
+	// explanation says what it waits for, if it isn't gone.
+	explanation
+	err error
 }
 
 // inOrder deletes children so that none is deleted before what depends on it. next chooses those that may be deleted now.
@@ -80,10 +80,8 @@ func without(rows []v1alpha1.ComposedResource, removals []removal) []v1alpha1.Co
 			continue
 		}
 		if tried {
-			row.State, row.WaitingFor, row.Message = v1alpha1.StateDeleting, "", engine.Truncated(removal.message)
-			if row.Reason = ""; errors.Is(removal.err, plane.ErrHostGone) {
-				row.Reason = v1alpha1.ReasonHostGivenUp
-			}
+			row.State, row.WaitingFor = v1alpha1.StateDeleting, ""
+			removal.putInto(&row)
 		}
 		left = append(left, row)
 	}
@@ -211,19 +209,21 @@ func (r remover) release(ctx context.Context, row v1alpha1.ComposedResource, fou
 // failed is a child that may still exist.
 func (r remover) failed(ctx context.Context, row v1alpha1.ComposedResource, err error) removal {
 	failure := r.composer.tell(ctx, r.request, finding{node: nodeOf(row), key: row.Key(), err: err}, v1alpha1.ReasonChildFailed)
-	return removal{row: row, message: "can't be deleted: " + failure.reason, err: failure}
+	why := failure.explanation
+	why.message = "can't be deleted: " + why.message
+	return removal{row: row, explanation: why, err: failure}
 }
 
 // goingAway says of an object that is being deleted what holds it.
-func goingAway(live metav1.Object) string {
+func goingAway(live metav1.Object) explanation {
 	if finalizers := live.GetFinalizers(); len(finalizers) > 0 {
-		return fmt.Sprintf("is being deleted and waits for finalizers %v", finalizers)
+		return explanation{reason: v1alpha1.ReasonWaitsForFinalizers, message: fmt.Sprintf("is being deleted and waits for finalizers %v", finalizers)}
 	}
-	return engine.BeingDeleted
+	return explanation{reason: v1alpha1.ReasonDeleting, message: engine.BeingDeleted}
 }
 
 func (r remover) waitsFor(row v1alpha1.ComposedResource, live metav1.Object) removal {
-	message := goingAway(live)
-	r.composer.recordBlocked(r.request, row, live, message)
-	return removal{row: row, message: message}
+	why := goingAway(live)
+	r.composer.recordBlocked(r.request, row, live, why.message)
+	return removal{row: row, explanation: why}
 }

@@ -18,7 +18,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // status is what an instance's status is made from.
@@ -64,7 +63,7 @@ func (w *work) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource) 
 	return v1alpha1.Composition{
 		GraphRevision: w.request.Program.Revision, Previous: w.request.Previous, Rejected: w.request.Rejected, Host: plan.Host,
 		Counter: w.counter, NamespaceUID: deletion.NamespaceOf(w.request.Instance),
-		ObservedGeneration: w.request.Instance.GetGeneration(), Resources: rows, References: plan.ComposedReferences(),
+		ObservedGeneration: w.request.Instance.GetGeneration(), Resources: rows, References: w.describeReferences(plan),
 	}
 }
 
@@ -76,6 +75,9 @@ func (c *Composer) evaluated(request Request, plan *engine.Plan, composition v1a
 	if s.author, s.unknown, err = plan.Conditions(s.health.Conditions); err != nil {
 		s.health = c.summarize(request, plan, composition.Resources, fmt.Errorf("conditions: %w", err))
 		s.stalled = isLasting(request, finding{err: err})
+	}
+	if s.composition.StatusWaitingFor = ""; s.health.Summary == v1alpha1.SummaryActive && len(plan.StatusWaiting) > 0 {
+		s.composition.StatusWaitingFor = engine.Truncated(plan.StatusWaiting[0].String())
 	}
 	s.health.Conditions = slices.Concat(s.health.Conditions, request.responsive(s), secretShared(plan, s.author), dataRecreated(s))
 	return s
@@ -168,29 +170,32 @@ func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 	if row.RequestedHash != "" && state.live != nil && row.RequestedHash == hashOf(state.live) {
 		row.RequestedHash = ""
 	}
+	planned := row.Reason
 	switch {
 	case row.State == v1alpha1.StateOrphaned:
 	case row.State == v1alpha1.StateDeleting: // Prune also looks at what the child contains
 		*row = decided(*row, deletion.Facts{Cause: causeOf(plan, *row), Data: row.HoldsData, Policy: row.DeletionPolicy})
 	case errors.Is(state.err, context.Canceled): // nothing is wrong with the child: there was no time for it
 	case errors.Is(state.err, errOvertaken):
-		row.State, row.WaitingFor, row.Message = v1alpha1.StatePending, "", engine.Describe(*row)+": "+errOvertaken.Error()
+		row.State, row.WaitingFor = v1alpha1.StatePending, ""
+		explanation{reason: v1alpha1.ReasonNotWritten, message: engine.Describe(*row) + ": " + errOvertaken.Error()}.putInto(row)
 	case state.err != nil:
 		row.State, row.WaitingFor = v1alpha1.StateFailed, ""
 		if w.awaitsClaim(key.Target, state.err) {
 			row.State = v1alpha1.StatePending
 		}
-		if errors.As(state.err, new(*existsError)) {
-			row.Reason = v1alpha1.ReasonNameTaken
-		} else if errors.Is(state.err, plane.ErrHostGone) {
-			row.Reason = v1alpha1.ReasonHostGivenUp
-		}
-		row.Message = engine.Truncated(classify(w.request, finding{node: nodeOf(*row), key: key, err: state.err}).reason)
+		classify(w.request, finding{node: nodeOf(*row), key: key, err: state.err}).putInto(row)
 	case state.skipped != nil:
-		row.State, row.Message = v1alpha1.StateUnverified, engine.Truncated(state.skipped.Error())
+		row.State = v1alpha1.StateUnverified
+		explanation{reason: v1alpha1.ReasonNotWritten, message: state.skipped.Error()}.putInto(row)
 	case observed != nil && isTerminating(observed) && !plan.IsCleanedUp(*row):
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""
-		row.Message = engine.Describe(*row) + " " + goingAway(observed) + engine.CreatedAgain
+		why := goingAway(observed)
+		why.message = engine.Describe(*row) + " " + why.message + engine.CreatedAgain
+		why.putInto(row)
+	}
+	if engine.IsPipelineReason(planned) && row.Reason != v1alpha1.ReasonNameTaken && row.Reason != v1alpha1.ReasonHostGivenUp {
+		row.Reason = planned // whatever else passes, the child can't be written before the pipeline works
 	}
 }
 
@@ -207,13 +212,22 @@ func (w *work) describeReason(plan *engine.Plan, row *v1alpha1.ComposedResource,
 			if !blocked {
 				break
 			}
-			row.WaitingFor, row.Message = string(dependency), plan.Explain(&engine.Waiting{Node: dependency})
+			row.WaitingFor = string(dependency)
+			await(row, v1alpha1.ReasonNotWritten, plan.Explain(&engine.Waiting{Node: dependency}))
 			node = plan.Node(dependency)
 		}
 	}
 	if reason, is := failed[row.WaitingFor]; is {
-		row.Message = engine.Truncated(engine.Describe(reason) + " has failed: " + reason.Message)
+		await(row, v1alpha1.ReasonPending, engine.Describe(reason)+" has failed: "+reason.Message)
 	}
+}
+
+// await explains a row by another node. A failed pipeline stays its reason.
+func await(row *v1alpha1.ComposedResource, reason, message string) {
+	if engine.IsPipelineReason(row.Reason) {
+		reason = row.Reason
+	}
+	explanation{reason: reason, message: message}.putInto(row)
 }
 
 // numbers in an answer change from one attempt to the next: what a quota has used, ports, times.
@@ -309,7 +323,7 @@ func trim(instance *unstructured.Unstructured, s status, earlier any) error {
 	s.composition.References = nil
 	rows := slices.Clone(s.composition.Resources)
 	for i := range rows {
-		rows[i].Message, rows[i].WaitingFor, rows[i].DependsOn = "", "", nil
+		rows[i].Message, rows[i].WaitingFor, rows[i].DependsOn, rows[i].Details = "", "", nil, nil
 	}
 	s.composition.Resources = rows
 	instance.Object["status"] = map[string]any{}

@@ -111,8 +111,10 @@ func (w *work) inTheWay(a attempt) error {
 	case other != "" && !w.request.isNamedBy(a.foreign) && !w.request.isCopyFor(a.node.Node, a.foreign):
 	case w.isRetainedByUnbinding(a.foreign):
 		exists.remedy = "it holds data that was retained when its instance was deleted with the APIBinding: " + handOver
+		exists.conflict = v1alpha1.NameOfReleasableObject
 	case a.isReplaced():
 		exists.remedy = "it already exists and has replaced the child of this instance: " + handOver
+		exists.conflict = v1alpha1.NameOfReleasableObject
 	}
 	return exists
 }

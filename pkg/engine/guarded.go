@@ -4,16 +4,11 @@ import (
 	"errors"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
-
-// expecting is an Evaluation that can tell which object a reference is going to read.
-type expecting interface {
-	Expected(id v1alpha1.NodeID) (types.NamespacedName, error)
-}
 
 // listGuarded sets GuardedSecrets after all nodes were visited. An operator writes a Secret as soon as a child names it, which may be
 // long before the reference to it can be rendered, and also if the reference is left out.
@@ -23,7 +18,7 @@ func (p *planner) listGuarded() {
 		if !node.Guarded || node.Target == v1alpha1.TargetHost && p.hostError != nil {
 			continue
 		}
-		evaluation, can := p.evaluation.(expecting)
+		evaluation, can := p.evaluation.(optional.Expecting)
 		if node.Reference != nil && !can {
 			node.Reference = nil // so that it is never read
 			node.decide(errors.New("the name of this Secret can't be reserved"))

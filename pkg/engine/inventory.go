@@ -63,7 +63,7 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 		row.UID, row.Creation, row.HoldsReleased = before.UID, before.Creation, before.HoldsReleased
 		row.Nested, row.RequestedHash, row.LostUID, row.Occupied = before.Nested, before.RequestedHash, before.LostUID, before.Occupied
 		if child.Observed == nil {
-			row.Message = notWritten(row)
+			setReason(&row, v1alpha1.ReasonNotWritten, notWritten(row))
 		} else {
 			if uid := child.Observed.GetUID(); uid != "" {
 				row.UID, row.Creation = uid, child.Observed.GetAnnotations()[v1alpha1.AnnotationCreation]
@@ -98,17 +98,17 @@ func (p *Plan) describeObserved(row *v1alpha1.ComposedResource, node *NodePlan, 
 	switch {
 	case node.Err != nil:
 	case !node.HasReadyWhen && child.verdict == VerdictReady:
-		row.State, row.WaitingFor, row.Message = v1alpha1.StateReady, "", ""
+		setReady(row)
 	case !node.HasReadyWhen && child.verdict == VerdictNotReady:
 		if reportReadiness(row, child.Observed); row.State == v1alpha1.StateReady {
-			row.State, row.Message = v1alpha1.StateApplied, Describe(*row)+" is not ready yet (says the pipeline)"
+			row.State, row.Reason, row.Message = v1alpha1.StateApplied, v1alpha1.ReasonNotReady, Describe(*row)+" is not ready yet (says the pipeline)"
 		}
 	case !node.HasReadyWhen:
 		reportReadiness(row, child.Observed)
 	case child.Ready:
-		row.State, row.WaitingFor, row.Message = v1alpha1.StateReady, "", ""
+		setReady(row)
 	case child.Waiting != nil:
-		row.WaitingFor, row.Message = Truncated(child.Waiting.String()), Truncated(p.Explain(child.Waiting))
+		p.setWaiting(row, child.Waiting)
 	}
 }
 
@@ -132,19 +132,23 @@ func (p *Plan) earlierRows(previous []v1alpha1.ComposedResource, wanted map[v1al
 			continue
 		}
 		node := writer(p, row)
-		switch row.Reason = ""; {
+		if IsPipelineReason(row.Reason) { // only this plan can tell whether the pipeline still fails
+			row.Reason = v1alpha1.ReasonFailed
+		}
+		switch {
 		case row.State == v1alpha1.StateOrphaned: // until it is wanted again
 		case stale(p, row, wanted):
 			row = deleting(row)
 		case node != nil:
 			current := p.row(node)
 			if successor := node.unwritten(); successor >= 0 && current.Message == "" {
-				current.Message = notWritten(p.childRow(node, node.Children[successor]))
+				setReason(&current, v1alpha1.ReasonNotWritten, notWritten(p.childRow(node, node.Children[successor])))
 			}
 			if !node.undecided() && p.keepsForPipeline(node, row) {
-				current.State, current.WaitingFor, current.Message = v1alpha1.StatePending, "", keptForPipeline(row)
+				current.State, current.WaitingFor = v1alpha1.StatePending, ""
+				setReason(&current, v1alpha1.ReasonKeptForPipeline, keptForPipeline(row))
 			}
-			row.State, row.WaitingFor, row.Reason, row.Message = current.State, current.WaitingFor, current.Reason, current.Message
+			row.State, row.WaitingFor, row.Reason, row.Details, row.Message = current.State, current.WaitingFor, current.Reason, current.Details, current.Message
 			p.noteResult(&row, node)
 		}
 		if node == nil {
@@ -160,7 +164,8 @@ func (p *Plan) earlierRows(previous []v1alpha1.ComposedResource, wanted map[v1al
 // to say so anew after each plan otherwise.
 func deleting(row v1alpha1.ComposedResource) v1alpha1.ComposedResource {
 	if row.State != v1alpha1.StateDeleting {
-		row.State, row.WaitingFor, row.Message = v1alpha1.StateDeleting, "", "is no longer part of the instance"
+		row.State, row.WaitingFor = v1alpha1.StateDeleting, ""
+		setReason(&row, v1alpha1.ReasonDeleting, "is no longer part of the instance")
 	}
 	return row
 }
@@ -188,11 +193,10 @@ func (p *Plan) row(n *NodePlan) v1alpha1.ComposedResource {
 		}
 	}
 	if n.Waiting != nil {
-		row.WaitingFor, row.Message = Truncated(n.Waiting.String()), Truncated(p.Explain(n.Waiting))
+		p.setWaiting(&row, n.Waiting)
 	}
 	if n.Err != nil {
-		row.Message = Truncated(n.failure()) // the row itself says which node it is about
-		row.Reason = p.pipelineReason(n.Err)
+		p.setFailure(&row, n)
 	}
 	return row
 }

@@ -2,11 +2,6 @@ package engine
 
 import "k8s.io/apimachinery/pkg/types"
 
-// selfNaming is an Evaluation whose templates can read the final names of their own objects.
-type selfNaming interface {
-	NameWith(final func(node *Node, written types.NamespacedName) (types.NamespacedName, error))
-}
-
 // final returns the namespace and the name that a child gets for those in its template.
 func (n naming) final(node *Node, name types.NamespacedName) (types.NamespacedName, error) {
 	err := n.place(node, &name.Namespace, &name.Name)

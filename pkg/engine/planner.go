@@ -9,6 +9,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // Plan plans what the instance should consist of. observed has the instance's existing children (see OwnedBy), or results of dry
@@ -37,9 +38,6 @@ func (p *Program) PlanWith(instance *unstructured.Unstructured, consumer logical
 	return plan
 }
 
-// abandonable is an Evaluation that can end early.
-type abandonable interface{ StopIf(abandoned func() bool) }
-
 // plan visits all nodes. If override isn't nil, the pipeline fails with it. The production is nil without a pipeline.
 func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalcluster.Name, input PlanInput, override error) (*Plan, *production) {
 	plan := &Plan{Nodes: make([]NodePlan, len(p.Nodes)), observed: input.Observed}
@@ -47,7 +45,7 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 		plan.Nodes[i].Node, plan.Nodes[i].DeletionPolicy = &p.Nodes[i], p.deletionPolicy(&p.Nodes[i], instance)
 	}
 	plan.evaluation = p.Graph.Start(withConsumer(instance, consumer))
-	if evaluation, ok := plan.evaluation.(abandonable); ok {
+	if evaluation, ok := plan.evaluation.(optional.Abandonable); ok {
 		evaluation.StopIf(input.Abandoned)
 	}
 	plan.Host, plan.HostError = p.chooseHost(plan.evaluation, instance)
@@ -62,7 +60,7 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 		limits:     p.Limits,
 		nodes:      plan.Nodes,
 	}
-	if evaluation, ok := plan.evaluation.(selfNaming); ok {
+	if evaluation, ok := plan.evaluation.(optional.SelfNaming[Node]); ok {
 		evaluation.NameWith(planner.naming.final)
 	}
 	if evaluation, ok := plan.evaluation.(PipelineEvaluation); ok && p.Pipeline != nil {

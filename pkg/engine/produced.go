@@ -111,7 +111,7 @@ func (r *production) knownChildren() map[string]v1alpha1.ObjectKey {
 			add(row.ProducedKey, child, unrecorded)
 		case isLeaving(row):
 			add(row.ProducedKey, child, leaving)
-		case row.Cause != "" || row.Message == keptForPipeline(row):
+		case row.Cause != "" || storedReason(row) == v1alpha1.ReasonKeptForPipeline:
 			add(row.ProducedKey, child, dropped)
 		default:
 			add(row.ProducedKey, child, wanted)

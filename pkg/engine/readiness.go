@@ -17,12 +17,12 @@ import (
 // reportReadiness sets the state of a child whose resource has no readyWhen: Ready, Applied or Unhealthy, by what the
 // child's own status says. A child without status is ready as soon as it exists.
 func reportReadiness(row *v1alpha1.ComposedResource, object *unstructured.Unstructured) {
-	row.State, row.WaitingFor, row.Message = v1alpha1.StateReady, "", ""
+	setReady(row)
 	result := statusOf(object)
 	if result == nil || result.Status == kstatus.CurrentStatus {
 		return
 	}
-	row.State = v1alpha1.StateApplied
+	row.State, row.Reason = v1alpha1.StateApplied, v1alpha1.ReasonNotReady
 	said := "is not ready yet"
 	if result.Status == kstatus.FailedStatus {
 		row.State, said = v1alpha1.StateUnhealthy, "has failed"

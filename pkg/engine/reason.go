@@ -14,29 +14,34 @@ const Needs = " is not ready yet: needs "
 // Explain says in a sentence what is awaited, for people who know Kubernetes and nothing of the blueprint: which object
 // lacks what. Waiting itself says it in terms of the blueprint.
 func (p *Plan) Explain(waiting *Waiting) string {
+	_, message := p.explain(waiting)
+	return message
+}
+
+func (p *Plan) explain(waiting *Waiting) (reason, message string) {
 	node := p.Node(waiting.Node)
 	if node == nil {
-		return waiting.Error()
+		return v1alpha1.ReasonPending, waiting.Error()
 	}
 	switch {
 	case waiting.Unread:
-		return "the pipeline waits until " + node.object("") + " can be read"
+		return v1alpha1.ReasonPending, "the pipeline waits until " + node.object("") + " can be read"
 	case waiting.Path != "":
-		return fmt.Sprintf("%s has no %s yet", node.object(waiting.Path), fieldOfObject(waiting.Path))
+		return v1alpha1.ReasonPending, fmt.Sprintf("%s has no %s yet", node.object(waiting.Path), fieldOfObject(waiting.Path))
 	case waiting.ReadyWhen:
-		return node.object(waiting.Element) + Needs + waiting.Expression
+		return v1alpha1.ReasonReadyWhenFalse, node.object(waiting.Element) + Needs + waiting.Expression
 	case waiting.Expression != "":
-		return node.object("") + " is not complete yet"
+		return v1alpha1.ReasonPending, node.object("") + " is not complete yet"
 	case node.Err != nil:
-		return node.object("") + " has failed: " + node.failure()
+		return v1alpha1.ReasonPending, node.object("") + " has failed: " + node.failure()
 	case waiting.Missing != "":
-		return node.object("") + " does not exist yet"
+		return v1alpha1.ReasonReferenceMissing, node.object("") + " does not exist yet"
 	case node.Unreadable != "":
-		return node.object("") + " " + cantBeRead + node.Unreadable
+		return v1alpha1.ReasonPending, node.object("") + " " + cantBeRead + node.Unreadable
 	case node.External:
-		return node.object("") + " has not been read yet"
+		return v1alpha1.ReasonPending, node.object("") + " has not been read yet"
 	default:
-		return node.object("") + " " + NotWrittenYet
+		return v1alpha1.ReasonNotWritten, node.object("") + " " + NotWrittenYet
 	}
 }
 

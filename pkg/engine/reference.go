@@ -95,7 +95,8 @@ func (p *Plan) referenceRow(node *NodePlan) v1alpha1.ComposedResource {
 	}
 	switch {
 	case node.Unreadable != "":
-		row.State, row.WaitingFor, row.Message = v1alpha1.StateFailed, "", Truncated(cantBeRead+node.Unreadable)
+		row.State, row.WaitingFor = v1alpha1.StateFailed, ""
+		setReason(&row, v1alpha1.ReasonReadFailed, cantBeRead+node.Unreadable)
 	case node.Outcome == Desired:
 		row.State = observedState(node)
 	}
@@ -117,7 +118,7 @@ func (p *Plan) composedReference(node *NodePlan) v1alpha1.ComposedReference {
 	row := p.referenceRow(node)
 	out := v1alpha1.ComposedReference{
 		ID: row.ID, Target: row.Target, APIVersion: row.APIVersion, Kind: row.Kind, Resource: row.Resource,
-		State: row.State, WaitingFor: row.WaitingFor, Message: row.Message, DependsOn: node.Reads,
+		State: row.State, WaitingFor: row.WaitingFor, Reason: row.Reason, Details: row.Details, Message: row.Message, DependsOn: node.Reads,
 	}
 	if node.Reference == nil {
 		return out

@@ -66,7 +66,7 @@ func IsReady(instance *unstructured.Unstructured) bool {
 func SummarizeDeleting(rows []v1alpha1.ComposedResource, finalizers []string, failed bool) Health {
 	var holders, going []string
 	for _, row := range TeardownWave(rows) {
-		if row.Message == BeingDeleted {
+		if storedReason(row) == v1alpha1.ReasonDeleting {
 			going = append(going, holder(row))
 		} else {
 			holders = append(holders, holder(row))
@@ -170,7 +170,7 @@ func summarizeRows(plan *Plan, rows []v1alpha1.ComposedResource) *rowSummary {
 
 // failure describes a failed row.
 func failure(row v1alpha1.ComposedResource) string {
-	if strings.HasPrefix(row.Message, cantBeRead) {
+	if row.Reason == v1alpha1.ReasonReadFailed {
 		return Describe(row) + " " + row.Message
 	}
 	return Describe(row) + ": " + row.Message
@@ -188,7 +188,7 @@ func reasonsOf(rows []v1alpha1.ComposedResource) []string {
 	var claims, awaited, others []string
 	for _, row := range rows {
 		switch {
-		case strings.Contains(row.Message, AcceptClaim), strings.Contains(row.Message, WaitsForOther):
+		case isObstacle(row.Reason) && row.Message != "":
 			claims = append(claims, row.Message)
 		case row.State == v1alpha1.StateUnverified:
 			others = append(others, Describe(row)+" "+NotWrittenYet)

@@ -6,9 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // Advice is what the reader can do about a cause.
@@ -26,13 +24,6 @@ type Commands struct {
 	ExportOf func(Instance) string
 }
 
-// Parts of messages.
-var (
-	readFields = regexp.MustCompile(`\(reads ([^)]*)\)`)
-	pausedBy   = regexp.MustCompile(`until the annotation (\S+) is removed`)
-	logEntry   = regexp.MustCompile(`krop's log has the details under (\S+)`)
-)
-
 // removeFinalizers is for objects that finalizers hold.
 const removeFinalizers = "A controller removes its finalizer when it has cleaned up. If that controller no longer exists, remove the finalizer yourself:"
 
@@ -40,59 +31,60 @@ const expressionFails = "Tell the provider: an expression of the blueprint fails
 
 // advise is about a cause. If that is a child of a nested instance, owner is that one.
 func (c Commands) advise(g *Graph, owner *Graph, node Node) *Advice {
-	says := func(parts ...string) bool {
-		for _, part := range parts {
-			if strings.Contains(node.Message, part) {
-				return true
-			}
-		}
-		return false
-	}
-	switch {
-	case node.blamesPipeline(): // first: a function can say anything
+	switch why := node.diagnosis(); {
+	case node.blamesPipeline():
 		return g.advisePipeline(node.Reason)
-	case says(engine.AcceptClaim):
+	case why.reason == v1alpha1.ReasonClaimNotAccepted:
 		return c.acceptClaims(owner.Instance)
-	case says(claimscope.ErrHidden.Error()):
+	case why.Conflict == v1alpha1.NameOfHiddenObject:
 		return node.inspect("See whose object it is. If it belongs to this instance, bind the API again with --claims=all. Otherwise use another name.", "describe", "")
-	case says("doesn't show all objects"):
+	case why.reason == v1alpha1.ReasonClaimNotSynced:
 		return &Advice{Text: "Keep the object: kcp hides it from krop for now. krop tries again by itself. If it stays so, tell the provider."}
-	case says("the provider's workspace: grant it"):
-		return &Advice{Text: "Ask the provider to give krop this right in its workspace."}
-	case says("the provider has to grant it"):
-		return &Advice{Text: "Ask the provider to give krop this right on its host."}
-	case says("the host cluster: grant it"):
-		return &Advice{Text: "Ask krop's administrator to give krop this right in the host cluster."}
-	case says("exceeded quota"):
+	case why.reason == v1alpha1.ReasonPermissionMissing:
+		return node.askForRight()
+	case why.reason == v1alpha1.ReasonQuotaExceeded && node.Plane == v1alpha1.TargetConsumer:
 		return &Advice{Text: "Delete objects that nobody needs, or ask for a larger quota:", Command: "kubectl describe resourcequotas" + in(node.Namespace)}
-	case says("a quota in "):
+	case why.reason == v1alpha1.ReasonQuotaExceeded:
 		return &Advice{Text: "Ask the provider for more room in this quota."}
-	case logEntry.MatchString(node.Message):
-		return &Advice{Text: "Send this reference to krop's administrator, who finds the details in krop's log: " + logEntry.FindStringSubmatch(node.Message)[1]}
-	case says("bind the APIExport"):
+	case why.LogReference != "":
+		return &Advice{Text: "Send this reference to krop's administrator, who finds the details in krop's log: " + why.LogReference}
+	case why.reason == v1alpha1.ReasonKindNotServed && node.Plane == v1alpha1.TargetConsumer && strings.Contains(node.APIVersion, "/"): // not the core group
 		return &Advice{Text: "krop tries again by itself. If it stays so, bind the API that has this kind. The provider knows its name."}
 	case node.Plane == v1alpha1.TargetHost && owner.hasLostHost():
 		return &Advice{Text: "This host will not come back. Delete the instance, and create another on a host that the provider offers."}
-	case says("can't be reached", "does not serve"):
+	case why.reason == v1alpha1.ReasonPlaneUnavailable, why.reason == v1alpha1.ReasonKindNotServed:
 		return &Advice{Text: "krop tries again by itself. If it stays so, tell " + node.keeper() + "."}
-	case says("finalizers"):
+	case why.reason == v1alpha1.ReasonWaitsForFinalizers:
 		return node.inspect(removeFinalizers, "edit", "")
-	case says(v1alpha1.AnnotationReleasedBy):
+	case why.Conflict == v1alpha1.NameOfReleasableObject:
 		return node.inspect("To keep the object, set the annotation that the message names. Otherwise delete it.", "edit", "")
-	case says("already exists"):
+	case why.Conflict == v1alpha1.NameOfObject:
 		return node.inspect("Use another name for the instance, or delete the object if nobody needs it.", "get", " -o yaml")
-	case node.State == v1alpha1.StateFailed || readFields.MatchString(node.Message):
+	case why.reason == v1alpha1.ReasonNestedBlocked:
+		return &Advice{Text: "Another object is in the way of this nested instance. Change what the message names, and krop tries again by itself."}
+	case node.State == v1alpha1.StateFailed, why.reason == v1alpha1.ReasonExpressionFailed:
 		return adviseFailure(g.Instance, owner, node)
-	case node.External && node.Plane == v1alpha1.TargetConsumer && says("does not exist"):
+	case node.External && node.Plane == v1alpha1.TargetConsumer && why.reason == v1alpha1.ReasonReferenceMissing:
 		return &Advice{Text: "Create this object, or correct the field of the instance that names it."}
-	case says(engine.NotWrittenYet, engine.CreatedAgain) || node.State == v1alpha1.StateDeleting:
+	case why.reason == v1alpha1.ReasonNotWritten, why.reason == v1alpha1.ReasonDeleting, node.State == v1alpha1.StateDeleting:
 		return &Advice{Text: "krop is working on it. Wait a moment."}
 	default:
 		return node.await()
 	}
 }
 
-// hasLostHost says whether the provider has given up the instance's host. Only children have a reason, and objects that are read have none.
+func (n Node) askForRight() *Advice {
+	switch {
+	case n.Plane != v1alpha1.TargetHost:
+		return &Advice{Text: "Ask the provider to give krop this right in its workspace."}
+	case n.Host != "":
+		return &Advice{Text: "Ask the provider to give krop this right on its host."}
+	default:
+		return &Advice{Text: "Ask krop's administrator to give krop this right in the host cluster."}
+	}
+}
+
+// hasLostHost says whether the provider has given up the instance's host.
 func (g *Graph) hasLostHost() bool {
 	return slices.ContainsFunc(g.Nodes, func(node Node) bool { return node.Reason == v1alpha1.ReasonHostGivenUp })
 }
@@ -108,11 +100,10 @@ func adviseHold(instance Instance) *Advice {
 
 // adviseResume says how to end a pause.
 func adviseResume(instance Instance) *Advice {
-	annotation := pausedBy.FindStringSubmatch(instance.Message)
-	if annotation == nil {
+	if instance.pausedBy == "" {
 		return &Advice{Text: "This is up to the provider. If it takes too long, ask them."}
 	}
-	return &Advice{Text: "Remove the annotation, and krop catches up:", Command: fmt.Sprintf("kubectl annotate %s%s %s-", word(instance.reference()), in(instance.Namespace), annotation[1])}
+	return &Advice{Text: "Remove the annotation, and krop catches up:", Command: fmt.Sprintf("kubectl annotate %s%s %s-", word(instance.reference()), in(instance.Namespace), instance.pausedBy)}
 }
 
 func (c Commands) acceptClaims(owner Instance) *Advice {
@@ -128,9 +119,9 @@ func (c Commands) adviseInstance(g *Graph) *Advice {
 	switch instance := g.Instance; {
 	case instance.PipelineReason != "":
 		return g.advisePipeline(instance.PipelineReason)
-	case strings.Contains(instance.Message, "finalizers"):
+	case instance.State == v1alpha1.SummaryDeleting && instance.hasFinalizers && !slices.ContainsFunc(g.Nodes, func(node Node) bool { return !node.External }):
 		return &Advice{Text: removeFinalizers, Command: instance.edit()}
-	case strings.HasPrefix(instance.Message, "status: "):
+	case instance.reason == v1alpha1.ReasonFailed: // and no child has: so it is the status or a condition
 		return &Advice{Text: expressionFails}
 	default:
 		return &Advice{Text: "krop is working on it. Wait a moment."}
@@ -144,7 +135,7 @@ func (n Node) await() *Advice {
 		return &Advice{Text: "Only the provider can repair this. Tell them the name of the object."}
 	case n.Plane != v1alpha1.TargetConsumer:
 		return &Advice{Text: "Only the provider can change this. If it takes too long, tell them the name of the object."}
-	case strings.Contains(n.Message, engine.Needs):
+	case n.diagnosis().reason == v1alpha1.ReasonReadyWhenFalse:
 		return n.inspect("Compare the object with this condition. If it can't become true, tell the provider:", "get", " -o yaml")
 	case n.Health == Unhealthy:
 		return n.inspect("Correct what the object reports:", "describe", "")

@@ -85,10 +85,10 @@ func TestABlueprintIsExplainedByItsConditions(t *testing.T) {
 		{ready + `{type: InstancesHealthy, status: "False", message: failed}, {type: RolledOut, status: "False", reason: RolloutStopped, message: stopped}`,
 			"is ready, but: stopped failed Correct the blueprint, or return to the last revision: krop rollback rgd/apps"},
 		{`{type: Compiled, status: "False", message: typo}, {type: Ready, status: "False", reason: CompileFailed, message: typo}`, "is not ready. typo Correct the blueprint"},
-		{`{type: Ready, status: "False", reason: Paused, message: paused until the annotation a/b is removed}`, "kubectl annotate rgd/apps a/b-"},
+		{`{type: Ready, status: "False", reason: Paused, message: anything}`, "kubectl annotate rgd/apps krop.opendefense.cloud/paused-"},
 	} {
 		blueprint := &v1alpha1.ResourceGraphDefinition{}
-		err := yaml.Unmarshal([]byte(`{metadata: {name: apps}, status: {conditions: [`+c.conditions+`]},
+		err := yaml.Unmarshal([]byte(`{metadata: {name: apps, annotations: {krop.opendefense.cloud/paused: "true"}}, status: {conditions: [`+c.conditions+`]},
   spec: {resources: [{id: map, template: {kind: ConfigMap, metadata: {labels: "${schema.metadata.labels}"}}}]}}`), blueprint)
 		if err != nil {
 			t.Fatal(err)

@@ -35,6 +35,7 @@ func OfBlueprint(blueprint *v1alpha1.ResourceGraphDefinition, reads map[string][
 	root := Instance{
 		APIVersion: v1alpha1.GroupVersion.String(), Kind: blueprintKind, Resource: "resourcegraphdefinitions", Name: blueprint.Name,
 		Ready: metav1.ConditionUnknown, Revision: blueprint.Status.Revision, CreatedAt: blueprint.CreationTimestamp.DeepCopy(),
+		pausedBy: v1alpha1.PausedBy(blueprint),
 	}
 	if ready := meta.FindStatusCondition(blueprint.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
 		root.Ready, root.Message, root.Paused = ready.Status, ready.Message, ready.Reason == v1alpha1.ReasonPaused

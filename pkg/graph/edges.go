@@ -49,7 +49,7 @@ func toldByReaders(id string, rows []v1alpha1.ComposedResource) string {
 func asRow(r v1alpha1.ComposedReference) v1alpha1.ComposedResource {
 	return v1alpha1.ComposedResource{
 		ID: r.ID, Target: r.Target, APIVersion: r.APIVersion, Kind: r.Kind, Resource: r.Resource, Namespace: r.Namespace, Name: r.Name,
-		UID: r.UID, State: r.State, WaitingFor: r.WaitingFor, Message: r.Message, DependsOn: r.DependsOn,
+		UID: r.UID, State: r.State, WaitingFor: r.WaitingFor, Reason: r.Reason, Details: r.Details, Message: r.Message, DependsOn: r.DependsOn,
 	}
 }
 

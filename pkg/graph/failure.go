@@ -8,11 +8,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-var (
-	failedExpression = regexp.MustCompile(`expression "((?:[^"\\]|\\.)*)`)
-	// variables finds the names in an expression that are no fields of something else.
-	variables = regexp.MustCompile(`(?:^|\\[nt]|[^\w.?'"])([a-zA-Z]\w*)`)
-)
+// variables finds the names in an expression that are no fields of something else.
+var variables = regexp.MustCompile(`(?:^|[^\w.?'"])([a-zA-Z]\w*)`)
 
 // source is an object from which a failed node takes values.
 type source struct {
@@ -23,10 +20,10 @@ type source struct {
 // adviseFailure says where the value comes from because of which a node has failed. owner is the instance, or a nested one.
 func adviseFailure(instance Instance, owner *Graph, node Node) *Advice {
 	sources, fields := owner.sourcesOf(node), fieldsRead(instance, owner.Instance, node)
-	expression := failedExpression.FindStringSubmatch(node.Message)
-	if expression != nil {
+	expression := node.diagnosis().Expression
+	if expression != "" {
 		// An expression that names nothing reads a variable of forEach, which can come from any source.
-		if named := namedIn(expression[1], append(sources, source{Node: node})); len(named) > 0 || fields != "" {
+		if named := namedIn(expression, append(sources, source{Node: node})); len(named) > 0 || fields != "" {
 			sources = named
 		}
 	}
@@ -35,7 +32,7 @@ func adviseFailure(instance Instance, owner *Graph, node Node) *Advice {
 		return &Advice{Text: "The expression also reads " + listed(sources) + ". If that is right, correct " + fields + ":", Command: instance.edit()}
 	case fields != "":
 		return &Advice{Text: "Correct " + fields + ":", Command: instance.edit()}
-	case expression != nil:
+	case expression != "":
 		return adviseSources(sources)
 	case len(sources) > 0 && node.Reason != v1alpha1.ReasonNameTaken: // a name is rarely read from another child
 		return &Advice{Text: "The rejected value comes from the instance, or from " + listed(sources) + ". To correct the instance:", Command: instance.edit()}
@@ -63,14 +60,14 @@ func adviseSources(sources []source) *Advice {
 
 // fieldsRead names the fields of its owner that a node's failed expression reads; empty if there are none.
 func fieldsRead(instance, owner Instance, node Node) string {
-	fields := readFields.FindStringSubmatch(node.Message)
+	fields := strings.Join(node.diagnosis().Fields, ", ")
 	switch {
-	case fields == nil:
+	case fields == "":
 		return ""
 	case owner != instance:
-		return "what the instance passes to " + fields[1] + " of " + owner.reference()
+		return "what the instance passes to " + fields + " of " + owner.reference()
 	default:
-		return fields[1]
+		return fields
 	}
 }
 

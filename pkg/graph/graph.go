@@ -90,10 +90,12 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 		Namespace: instance.GetNamespace(), Name: instance.GetName(),
 		Ready: metav1.ConditionUnknown, State: status.State, CreatedAt: createdAt(instance),
 		Protected: v1alpha1.IsProtected(instance), Revision: status.Composition.GraphRevision,
+		pausedBy: v1alpha1.PausedBy(instance), statusWaitingFor: status.Composition.StatusWaitingFor,
+		hasFinalizers: slices.ContainsFunc(v1alpha1.OthersFinalizers(instance), func(name string) bool { return !strings.HasPrefix(name, "agent."+v1alpha1.Prefix) }),
 	}
 	// All children are ready says nothing new of a ready instance; that it keeps an earlier revision does.
 	if ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); ready != nil {
-		out.Ready, out.Message = ready.Status, ready.Message
+		out.Ready, out.reason, out.Message = ready.Status, ready.Reason, ready.Message
 	}
 	for _, condition := range status.Conditions {
 		if condition.Type == v1alpha1.ConditionResponsive && condition.Reason == v1alpha1.ReasonChangesTooOften {
@@ -120,7 +122,7 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 	out.Paused = progressing.Reason == v1alpha1.ReasonPaused
 	keepsRevision := progressing.Reason == v1alpha1.ReasonClaimNotAccepted || progressing.Reason == v1alpha1.ReasonRevisionRejected
 	if out.Paused || out.Ready == metav1.ConditionTrue && keepsRevision {
-		out.Message = progressing.Message
+		out.reason, out.Message = progressing.Reason, progressing.Message
 	}
 	return out
 }
@@ -198,7 +200,7 @@ func nodeOf(row v1alpha1.ComposedResource) Node {
 		ID: row.ID, ResourceID: row.ID, Plane: row.Target,
 		APIVersion: row.APIVersion, Kind: row.Kind, Resource: row.Resource, Namespace: row.Namespace, Name: row.Name,
 		State: row.State, Health: healthOf(row.State), Message: row.Message, WaitingFor: row.WaitingFor, Reason: row.Reason, Key: row.ProducedKey,
-		Missing: isMissing(row),
+		Missing: isMissing(row), details: row.Details,
 	}
 }
 
@@ -246,7 +248,7 @@ func folded(rows []v1alpha1.ComposedResource) Node {
 	node := Node{
 		ID: first.ID, ResourceID: first.ID, Plane: first.Target, APIVersion: first.APIVersion, Kind: first.Kind, Resource: first.Resource,
 		State: first.State, Health: healthOf(first.State), Message: first.Message, WaitingFor: first.WaitingFor, Reason: first.Reason,
-		Collection: &Collection{Total: len(rows)},
+		Collection: &Collection{Total: len(rows)}, details: first.Details,
 	}
 	if first.State == v1alpha1.StateFailed && !node.blamesPipeline() {
 		node.Message = engine.Describe(first) + ": " + first.Message

@@ -3,7 +3,6 @@ package graph
 import (
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -12,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // Table shows graphs as trees, one line for each node.
@@ -143,9 +141,6 @@ func (t *Table) age(created *metav1.Time) string {
 	return duration.HumanDuration(t.Now.Sub(created.Time))
 }
 
-// claimed is the resource in a message that asks to accept a permission claim.
-var claimed = regexp.MustCompile(regexp.QuoteMeta(engine.AcceptClaim) + ` on (\S+) `)
-
 // message is what a node waits for, in the blueprint's words, which are short; or else what is wrong with it.
 func (t *Table) message(node Node) string {
 	text := node.Message
@@ -163,7 +158,7 @@ func (t *Table) message(node Node) string {
 }
 
 func (n Node) short() string {
-	claim := claimed.FindStringSubmatch(n.Message)
+	why := n.diagnosis()
 	said, own := strings.CutPrefix(n.Message, n.describe()+" ")
 	switch {
 	case n.External && missing.MatchString(n.WaitingFor):
@@ -172,8 +167,8 @@ func (n Node) short() string {
 		return said
 	case n.WaitingFor != "":
 		return "waits for " + strings.TrimSuffix(strings.TrimSpace(missing.ReplaceAllString(n.WaitingFor, "")), " (no schema: check the spelling)")
-	case claim != nil:
-		return "needs the permission claim on " + claim[1]
+	case why.Claim != "":
+		return "needs the permission claim on " + why.Claim
 	case n.Graph != nil: // its own children say it
 		return ""
 	default:

@@ -56,6 +56,15 @@ type Instance struct {
 	// Message is that of the condition Ready; of a paused instance, and of a ready one that keeps an earlier revision, it says why.
 	Message   string       `json:"message,omitempty"`
 	CreatedAt *metav1.Time `json:"createdAt,omitempty"`
+
+	// reason is that of the condition whose message is Message.
+	reason string
+	// pausedBy is the annotation that pauses it, if it has one.
+	pausedBy string
+	// statusWaitingFor is that of its composition.
+	statusWaitingFor string
+	// hasFinalizers says that it has others than those of krop and its agent.
+	hasFinalizers bool
 }
 
 // Health groups the states of a node by what a reader has to do about them.
@@ -93,7 +102,7 @@ type Node struct {
 	Health     Health         `json:"health"`
 	Message    string         `json:"message,omitempty"`
 	WaitingFor string         `json:"waitingFor,omitempty"`
-	// Reason names some causes of the state, as the inventory does.
+	// Reason says why it is in this state, as the inventory does.
 	Reason string `json:"reason,omitempty"`
 	// Key is the name under which a function has returned the object.
 	Key string `json:"key,omitempty"`
@@ -107,6 +116,9 @@ type Node struct {
 	External bool `json:"external,omitempty"`
 	// Graph is that of a nested instance, if the reader may see it.
 	Graph *Graph `json:"graph,omitempty"`
+
+	// details are those of its row; may be nil.
+	details *v1alpha1.RowDetails
 }
 
 // Collection counts the objects that a node stands for.

@@ -57,11 +57,11 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 		return out
 	}
 	if g.Instance.Ready == metav1.ConditionTrue {
-		switch {
-		case strings.Contains(g.Instance.Message, newerRevision):
+		switch g.Instance.reason {
+		case v1alpha1.ReasonClaimNotAccepted:
 			out.Path = append(out.Path, Step{Message: g.Instance.Message})
 			out.Advice = commands.acceptClaims(g.Instance)
-		case strings.Contains(g.Instance.Message, rejectedRevision):
+		case v1alpha1.ReasonRevisionRejected:
 			out.Path = append(out.Path, Step{Message: g.Instance.Message})
 		}
 		return out
@@ -107,28 +107,38 @@ func (g *Graph) cause() *Node {
 	if causes := g.causes(); len(causes) > 0 {
 		return &causes[0]
 	}
-	_, lacks, _ := strings.Cut(g.Instance.Message, engine.LeftOut)
-	for _, node := range g.Nodes {
-		if strings.HasPrefix(lacks, node.describe()+" ") {
-			return node.lacking(lacks)
-		}
+	awaited := g.awaitedByStatus()
+	if awaited == nil {
+		return nil
 	}
-	return nil
+	_, lacks, _ := strings.Cut(g.Instance.Message, engine.LeftOut)
+	return awaited.lacking(v1alpha1.ReasonPending, cmp.Or(lacks, g.Instance.Message))
+}
+
+// awaitedByStatus is the node that lacks a value for the instance's status; nil if there is none.
+func (g *Graph) awaitedByStatus() *Node {
+	if g.Instance.statusWaitingFor == "" {
+		return g.earlierAwaitedByStatus()
+	}
+	resource, path := reading(g.Instance.statusWaitingFor)
+	nodes := slices.DeleteFunc(slices.Clone(g.Nodes), func(node Node) bool { return node.ResourceID != resource })
+	if len(nodes) == 0 {
+		return nil
+	}
+	var index uint
+	if _, err := fmt.Sscanf(path, "[%d]", &index); err != nil || index >= uint(len(nodes)) || nodes[0].Collection != nil {
+		index = 0
+	}
+	return &nodes[index]
 }
 
 // lacking is a node that is ready, and lacks a value that somebody needs. The message says which.
-func (n Node) lacking(message string) *Node {
-	n.State, n.Health, n.Message = v1alpha1.StateApplied, Progressing, message
+func (n Node) lacking(reason, message string) *Node {
+	n.State, n.Health, n.Reason, n.Message = v1alpha1.StateApplied, Progressing, reason, message
 	return &n
 }
 
 const notSeenYet = "krop has not looked at it yet"
-
-// newerRevision begins the message of an instance that keeps its revision until a claim is accepted.
-const newerRevision = "a newer revision needs permission claims"
-
-// rejectedRevision begins the message of an instance that keeps its revision, since its children would be invalid with another one.
-const rejectedRevision = "the instance keeps revision"
 
 // causes are the nodes that keep the instance from being ready and wait for no other node, the most urgent first.
 func (g *Graph) causes() []Node {
@@ -143,7 +153,7 @@ func (g *Graph) causes() []Node {
 		case awaited == nil:
 			causes = append(causes, node)
 		case awaited.Health == Healthy && !slices.ContainsFunc(causes, func(known Node) bool { return known.ID == awaited.ID }):
-			causes = append(causes, *awaited.lacking(node.Message))
+			causes = append(causes, *awaited.lacking(node.diagnosis().reason, node.Message))
 		}
 	}
 	slices.SortStableFunc(causes, func(a, b Node) int {
@@ -177,14 +187,14 @@ func (g *Graph) waitingFor(node Node) []string {
 
 // rank orders causes: failures, then what the reader alone can resolve, then what somebody else is expected to do.
 func (n Node) rank() int {
-	switch {
+	switch reason := n.diagnosis().reason; {
 	case n.blamesPipeline():
 		return -1
 	case n.Health == Unhealthy:
 		return 0
-	case strings.Contains(n.Message, engine.AcceptClaim):
+	case reason == v1alpha1.ReasonClaimNotAccepted:
 		return 1
-	case n.State == v1alpha1.StateDeleting && n.Message == engine.BeingDeleted, strings.HasSuffix(n.Message, engine.NotWrittenYet):
+	case reason == v1alpha1.ReasonDeleting, reason == v1alpha1.ReasonNotWritten:
 		return 3
 	default:
 		return 2
@@ -206,7 +216,7 @@ func (n Node) sentence() string {
 		return n.Message
 	case n.Message == "" || n.Graph != nil && n.Graph.Instance.Ready != metav1.ConditionTrue:
 		return object + " is not ready"
-	case strings.Contains(n.Message, engine.AcceptClaim): // the advice says how
+	case n.diagnosis().reason == v1alpha1.ReasonClaimNotAccepted: // the advice says how
 		denied, _, _ := strings.Cut(n.Message, ": "+engine.AcceptClaim)
 		return denied + ", since the permission claim is not accepted"
 	case n.State == v1alpha1.StateDeleting:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -63,7 +64,7 @@ func (c *Client) probeOn(ctx context.Context, shard Shard, export v1alpha1.Expor
 		return checkProbeToken(shard, list.GetContinue())
 	case err == nil:
 		return nil
-	case several && strings.Contains(err.Error(), "without going through kcp"): // what krop tells users
+	case several && apierrors.HasStatusCause(err, v1alpha1.CauseTypeNotFromShard):
 		return shardFault{shard.Name, "krop takes it for a user; see --shard-names and --shard-router-names"}
 	case several && isSliceKindUnknown(err) && export.Name == HomeExport:
 		return shardFault{shard.Name, ErrLegacyHome.Error()}

@@ -243,7 +243,7 @@ spec:
 func TestThePlanAsAWholeIsBounded(t *testing.T) {
 	program := oneExpression(t, "string(lists.range(1000).all(i, i >= 0))", Limits{budget.PlanCost: 1000})
 	plan := program.Plan(oneInstance(nil), "c", nil, nil)
-	if node := plan.Nodes[0]; node.Outcome != engine.Failed || !strings.Contains(node.Err.Message, "at most 1000 units are allowed (--max-plan-cost)") {
+	if node := plan.Nodes[0]; node.Outcome != engine.Failed || !strings.Contains(node.Err.Message, "the limit of 1000 units is exceeded (--max-plan-cost)") {
 		t.Errorf("got %s, %v", node.Outcome, node.Err)
 	}
 }

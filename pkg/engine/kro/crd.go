@@ -137,7 +137,8 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"state": enumerated("How the child is.", v1alpha1.StatePending, v1alpha1.StateApplied, v1alpha1.StateReady, v1alpha1.StateUnhealthy, v1alpha1.StateIgnored,
 				v1alpha1.StateUnverified, v1alpha1.StateFailed, v1alpha1.StateDeleting, v1alpha1.StateOrphaned),
 			"waitingFor":     describedString("The resource and field that a pending child waits for."),
-			"reason":         describedString("Names some causes of the state for programs: NameTaken, HostGivenUp, FunctionUnavailable or PipelineFailed."),
+			"reason":         describedString("Why the child is in this state, for programs, such as NameTaken or QuotaExceeded."),
+			"details":        rowDetailsSchema(),
 			"message":        describedString("Why the child is in this state."),
 			"deletionPolicy": enumerated("What happens to the child when it is no longer wanted.", v1alpha1.DeletionDelete, v1alpha1.DeletionOrphan, v1alpha1.DeletionRetain),
 			"holdsData":      describedString("Whether the child holds data: true, false, or assumed for kinds from an APIExport."),
@@ -170,6 +171,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"counter":            describedInteger("Grows with each change of spec, revision, protection or data policy. A child with a higher one shows a restore."),
 			"hold":               describedString("Set while krop changes no child, since some are newer than the instance. The value for the annotation confirm-restore."),
 			"namespaceUID":       describedString("The uid of the namespace that the instance belongs to."),
+			"statusWaitingFor":   describedString("The resource and field that the status of a ready instance waits for."),
 			"previous": {
 				Type: "object", Description: "What the instance was before it got this revision.", Required: []string{"revision"},
 				Properties: map[string]apiextensionsv1.JSONSchemaProps{
@@ -212,8 +214,26 @@ func composedReferenceSchema(dependsOn apiextensionsv1.JSONSchemaProps) apiexten
 			"state": enumerated("How the object is: Pending if it doesn't exist.", v1alpha1.StatePending, v1alpha1.StateApplied, v1alpha1.StateReady,
 				v1alpha1.StateIgnored, v1alpha1.StateFailed),
 			"waitingFor": describedString("The resource and field that a pending reference waits for."),
+			"reason":     describedString("Why the reference is in this state, for programs, such as ReferenceMissing."),
+			"details":    rowDetailsSchema(),
 			"message":    describedString("Why the reference is in this state."),
 			"dependsOn":  dependsOn,
+		},
+	}
+}
+
+// rowDetailsSchema describes v1alpha1.RowDetails.
+func rowDetailsSchema() apiextensionsv1.JSONSchemaProps {
+	fields := listOf(apiextensionsv1.JSONSchemaProps{Type: "string"})
+	fields.Description, fields.XListType = "The fields of the instance that the expression reads.", ptr.To("atomic")
+	return apiextensionsv1.JSONSchemaProps{
+		Type: "object", Description: "The values that the message names, for programs.",
+		Properties: map[string]apiextensionsv1.JSONSchemaProps{
+			"expression":   describedString("The expression that has failed."),
+			"fields":       fields,
+			"claim":        describedString("The resource whose permission claim is not accepted."),
+			"conflict":     describedString("What has taken the name: Exists, Hidden, Releasable or Reserved."),
+			"logReference": describedString("Finds the server's answer in krop's log."),
 		},
 	}
 }

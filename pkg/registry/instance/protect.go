@@ -8,6 +8,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -60,10 +61,12 @@ func (r *REST) rejectOrWait(ctx context.Context, instance *unstructured.Unstruct
 		addWarnings(ctx, "the deletion waits: "+message)
 		return nil
 	}
-	if canWait {
-		message += v1alpha1.WaitForOthersHint
+	rejected := apierrors.NewConflict(r.DefaultQualifiedResource, instance.GetName(), errors.New("it can't be deleted: "+message))
+	if status := &rejected.ErrStatus; canWait {
+		status.Message += v1alpha1.WaitForOthersHint
+		status.Details.Causes = []metav1.StatusCause{{Type: v1alpha1.CauseTypeCanWait, Message: message}}
 	}
-	return apierrors.NewConflict(r.DefaultQualifiedResource, instance.GetName(), errors.New("it can't be deleted: "+message))
+	return rejected
 }
 
 // relations implements protection.Relations.

@@ -77,6 +77,8 @@ type Composition struct {
 	Hold string `json:"hold,omitempty"`
 	// namespaceUID identifies the namespace that the instance belongs to.
 	NamespaceUID types.UID `json:"namespaceUID,omitempty"`
+	// statusWaitingFor names node and path of the first value that the status of a ready instance lacks.
+	StatusWaitingFor string `json:"statusWaitingFor,omitempty"`
 
 	// resources has a row per child, and one for each node that has none yet.
 	//
@@ -116,8 +118,10 @@ type ComposedResource struct {
 	State State `json:"state"`
 	// waitingFor names node and path that a pending child waits for.
 	WaitingFor string `json:"waitingFor,omitempty"`
-	// reason names some causes of state for programs: NameTaken, HostGivenUp, FunctionUnavailable or PipelineFailed. Otherwise it is empty.
+	// reason says why the child is in this state, for programs. Ready, Ignored and Orphaned rows have none.
 	Reason string `json:"reason,omitempty"`
+	// details has the values that the message names.
+	Details *RowDetails `json:"details,omitempty"`
 	// message explains state.
 	Message string `json:"message,omitempty"`
 	// deletionPolicy as it was when the child was last applied; empty means Delete.

@@ -28,6 +28,10 @@ type ComposedReference struct {
 	State State `json:"state"`
 	// waitingFor names what a pending reference waits for.
 	WaitingFor string `json:"waitingFor,omitempty"`
+	// reason says why the reference is in this state, as in resources.
+	Reason string `json:"reason,omitempty"`
+	// details has the values that the message names.
+	Details *RowDetails `json:"details,omitempty"`
 	// message explains state.
 	Message string `json:"message,omitempty"`
 	// dependsOn is what the reference's own expressions read of other nodes, as in resources.

@@ -1,0 +1,64 @@
+package v1alpha1
+
+// Reasons of rows of status.composition. Rows also have ReasonNameTaken, ReasonHostGivenUp, ReasonClaimNotAccepted, ReasonPending,
+// ReasonNotReady, ReasonFailed, ReasonDeleting and the reasons of a pipeline. A row with waitingFor has the reason of what it waits for.
+const (
+	// ReasonNotWritten says that krop is about to write the child.
+	ReasonNotWritten = "NotWritten"
+	// ReasonReadyWhenFalse says that a readyWhen does not hold.
+	ReasonReadyWhenFalse = "ReadyWhenFalse"
+	// ReasonReferenceMissing says that an object that is only read does not exist.
+	ReasonReferenceMissing = "ReferenceMissing"
+	// ReasonReadFailed says that such an object could not be read, and that no other reason fits.
+	ReasonReadFailed = "ReadFailed"
+	// ReasonKeptForPipeline says that the child is no longer wanted, and stays until the pipeline's answer is complete.
+	ReasonKeptForPipeline = "KeptForPipeline"
+	// ReasonWaitsForFinalizers says that the child is being deleted, and has finalizers.
+	ReasonWaitsForFinalizers = "WaitsForFinalizers"
+	// ReasonExpressionFailed says that the resource can't be rendered for this instance.
+	ReasonExpressionFailed = "ExpressionFailed"
+	// ReasonChildRejected says that the child's API server, or one of krop's limits, has rejected it.
+	ReasonChildRejected = "ChildRejected"
+	// ReasonNestedBlocked says that the child is an instance that was rejected only for the state of other objects.
+	ReasonNestedBlocked = "NestedBlocked"
+	// ReasonQuotaExceeded says that a quota has no room for the child.
+	ReasonQuotaExceeded = "QuotaExceeded"
+	// ReasonPermissionMissing says that krop's user lacks a right in the provider's workspace or on the host.
+	ReasonPermissionMissing = "PermissionMissing"
+	// ReasonClaimNotSynced says that kcp does not show all objects of the kind yet.
+	ReasonClaimNotSynced = "ClaimNotSynced"
+	// ReasonKindNotServed says that the plane lacks the kind.
+	ReasonKindNotServed = "KindNotServed"
+	// ReasonPlaneUnavailable says that the plane can't be reached, or is too busy.
+	ReasonPlaneUnavailable = "PlaneUnavailable"
+)
+
+// NameConflict says what has taken a child's name.
+type NameConflict string
+
+const (
+	// NameOfObject is the conflict with an object that the consumer may know of.
+	NameOfObject NameConflict = "Exists"
+	// NameOfHiddenObject is the conflict with an object outside of the selector of a permission claim.
+	NameOfHiddenObject NameConflict = "Hidden"
+	// NameOfReleasableObject is the conflict with an object that AnnotationReleasedBy can hand over.
+	NameOfReleasableObject NameConflict = "Releasable"
+	// NameReserved is the conflict with retained data, or with another instance on a shared plane.
+	NameReserved NameConflict = "Reserved"
+)
+
+// RowDetails has the values that a row's message names, for programs.
+type RowDetails struct {
+	// expression is the one that has failed.
+	Expression string `json:"expression,omitempty"`
+	// fields are those of the instance that it reads.
+	//
+	// +listType=atomic
+	Fields []string `json:"fields,omitempty"`
+	// claim is the resource whose permission claim is not accepted.
+	Claim string `json:"claim,omitempty"`
+	// conflict says what has taken the name: Exists, Hidden, Releasable or Reserved.
+	Conflict NameConflict `json:"conflict,omitempty"`
+	// logReference finds the server's answer in krop's log, if the message leaves that out.
+	LogReference string `json:"logReference,omitempty"`
+}

@@ -1,0 +1,11 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// Types of causes by which krop recognises its own answers after they have passed through kcp.
+const (
+	// CauseTypeCanWait marks a rejection that AnnotationWaitForOthers would avoid: of a deletion, or of a write of a nested instance.
+	CauseTypeCanWait metav1.CauseType = "CanWaitForOthers"
+	// CauseTypeNotFromShard marks the denial of a request that has not come from a shard of kcp.
+	CauseTypeNotFromShard metav1.CauseType = "NotFromShard"
+)
