@@ -6,8 +6,10 @@ import (
 	"go.opendefense.cloud/krop/internal/controllers/blueprintloop"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/internal/deletion/protection"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/internal/kinds/functions"
 	"go.opendefense.cloud/krop/internal/kinds/hosts"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/gc"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -54,7 +56,9 @@ func openOrphans(ctx context.Context, h *home, store *kind.Store) (parts, error)
 
 func openHosts(ctx context.Context, h *home, store *kind.Store) (parts, error) {
 	users := &hosts.Users{
-		Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Functions: h.records(h.stores["Function"]), Catalog: h.catalog, Orphans: h.orphans,
+		Blueprints: h.records(h.stores["ResourceGraphDefinition"]), Catalog: h.catalog, Orphans: h.orphans,
+		Functions:  kinds.NewObjects[v1alpha1.Function](h.runtime, h.stores["Function"]),
+		Operations: kinds.NewObjects[v1alpha1.Operation](h.runtime, h.stores["Operation"]),
 	}
 	return reconciled(h.hosts.Open(ctx, store, users), h.hosts.Run), nil
 }

@@ -20,16 +20,10 @@ var deletesOtherThings = map[string]string{
 	"pkg/registry/blueprint/delete.go Delete":                 "only stores a request; a finalizer holds the object",
 	"pkg/registry/blueprint/delete.go DeleteCollection":       "passes on a user's request",
 	"pkg/registry/rest.go DeleteEach":                         "passes on a user's request",
-	"internal/kinds/hosts/rest.go Delete":                     "a user's request for a Host, which deletes nothing on its cluster",
-	"internal/kinds/hosts/rest.go DeleteCollection":           "passes on a user's request",
-	"internal/kinds/functions/rest.go Delete":                 "a user's request for a Function, which holds no data",
-	"internal/kinds/functions/rest.go DeleteCollection":       "passes on a user's request",
-	"internal/kinds/operations/rest.go Delete":                "only stores a request; a finalizer holds the object",
-	"internal/kinds/operations/rest.go DeleteCollection":      "passes on a user's request",
+	"internal/kinds/rest.go Delete":                           "a user's request for one of krop's own objects; a finalizer holds those that have made others",
+	"internal/kinds/rest.go DeleteCollection":                 "passes on a user's request",
 	"internal/kinds/operations/changes.go forgetChanges":      "a record of krop's own",
 	"internal/kinds/operations/rootsecret.go rootSecret":      "a value of krop's own, once it has an encrypted copy",
-	"internal/kinds/packages/rest.go Delete":                  "only stores a request; a finalizer holds the object",
-	"internal/kinds/packages/rest.go DeleteCollection":        "passes on a user's request",
 	"internal/kinds/packages/contents.go deleteUnused":        "content that no revision names",
 	"pkg/registry/etcd/blobs.go Delete":                       "its callers are checked",
 	"internal/kinds/hosts/departure.go forgetGivenUp":         "a record of krop's own",
@@ -107,7 +101,8 @@ func deletingFunctions(t *testing.T, name string, source any) (found []string) {
 				return true
 			}
 			on := root(method.X)
-			if strings.HasPrefix(method.Sel.Name, "Delete") && len(call.Args) > 1 && on != "slices" && on != "maps" {
+			asksItself := method.Sel.Name == "DeleteWithProvider" // of internal/kinds, whose body is checked
+			if strings.HasPrefix(method.Sel.Name, "Delete") && !asksItself && len(call.Args) > 1 && on != "slices" && on != "maps" {
 				found = append(found, function)
 			}
 			return on != "deletion" || method.Sel.Name != "Run"

@@ -19,13 +19,14 @@ type Users struct {
 	Blueprints *registry.Records
 	Catalog    *registry.Catalog
 	Orphans    *orphan.Ledger
-	// Functions may be nil.
-	Functions *registry.Records
+	Functions  *kinds.Objects[v1alpha1.Function]
+	Operations *kinds.Objects[v1alpha1.Operation]
 }
 
-// of describes the Functions and blueprints that name a Host, and counts the instances and orphans that are on it. It fails unless it knows them all.
+// of describes the Functions, Operations and blueprints that name a Host, and counts the instances and orphans that are on it.
+// It fails unless it knows them all.
 func (u *Users) of(ctx context.Context, key kinds.Key) (users []string, err error) {
-	if users, err = u.functionsOn(ctx, key); err != nil {
+	if users, err = u.runningOn(ctx, key); err != nil {
 		return nil, err
 	}
 	blueprints, err := u.Blueprints.ListIn(ctx, key.Cluster)
@@ -56,17 +57,30 @@ func (u *Users) placedOn(ctx context.Context, key kinds.Key) (users []string, _ 
 	return users, err
 }
 
-func (u *Users) functionsOn(ctx context.Context, key kinds.Key) (users []string, _ error) {
-	if u.Functions == nil {
-		return nil, nil
+// runningOn includes those that are being deleted: they have yet to remove their objects there.
+func (u *Users) runningOn(ctx context.Context, key kinds.Key) (users []string, _ error) {
+	functions, err := u.Functions.In(ctx, key.Cluster)
+	if err != nil {
+		return nil, err
 	}
-	functions, err := u.Functions.ListIn(ctx, key.Cluster)
 	for _, function := range functions {
-		if host, _, _ := unstructured.NestedString(function.Object, "spec", "host"); host == key.Name {
-			users = append(users, fmt.Sprintf("Function %q", function.GetName()))
+		if function.Spec.Host == key.Name {
+			users = append(users, fmt.Sprintf("Function %q", function.Name))
+		}
+	}
+	operations, err := u.Operations.In(ctx, key.Cluster)
+	for _, operation := range operations {
+		if namesHost(operation.Spec, key.Name) {
+			users = append(users, fmt.Sprintf("Operation %q", operation.Name))
 		}
 	}
 	return users, err
+}
+
+func namesHost(spec v1alpha1.OperationSpec, name string) bool {
+	return spec.Watch != nil && spec.Watch.Host == name ||
+		slices.ContainsFunc(spec.Reads, func(read v1alpha1.OperationRead) bool { return read.Host == name }) ||
+		slices.ContainsFunc(spec.Writes, func(write v1alpha1.OperationWrite) bool { return write.Host == name })
 }
 
 func (u *Users) countInstances(ctx context.Context, key kinds.Key) (count int, _ error) {
