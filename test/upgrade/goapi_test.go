@@ -1,7 +1,9 @@
 package upgrade
 
 import (
+	"bytes"
 	"fmt"
+	"go/token"
 	"go/types"
 	"os"
 	"path/filepath"
@@ -9,13 +11,25 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/gcexportdata"
 	"golang.org/x/tools/go/packages"
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 const module = "go.opendefense.cloud/krop"
+
+// moved has today's paths of the internal packages whose types are in released signatures. No other module can name such a path, so a
+// move breaks nobody.
+var moved = map[string]string{
+	"internal/orphan":     "internal/deletion/orphan",
+	"internal/policy":     "internal/admission/policy",
+	"internal/protection": "internal/deletion/protection",
+	"internal/fence":      "internal/storage/fence",
+	"internal/dialer":     "internal/clients/dialer",
+}
 
 func TestPromisedGoAPI(t *testing.T) {
 	t.Parallel()
@@ -28,10 +42,7 @@ func TestPromisedGoAPI(t *testing.T) {
 func TestBrokenGoAPIIsNoticed(t *testing.T) {
 	t.Parallel()
 	api := func(source string) *apidiff.Module {
-		dir := t.TempDir()
-		must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+module), 0o600))
-		must(t, os.WriteFile(filepath.Join(dir, "api.go"), []byte("package krop; "+source), 0o600))
-		return goAPIOf(t, dir)
+		return goAPIFrom(t, map[string]string{"api.go": "package krop; " + source})
 	}
 	const source = "func Gone() {}; func Open(int) {}; type Store interface{}; type Row struct{ ID int `json:\"id\"` }"
 	before := api(source)
@@ -40,21 +51,66 @@ func TestBrokenGoAPIIsNoticed(t *testing.T) {
 	wantNoticed(t, brokenGoAPI(before, after), "Gone: removed", "Open: changed", "Store.Close: added", `Row.ID is "id" in JSON`)
 }
 
+func TestOnlyAListedMoveOfAnInternalPackageIsAccepted(t *testing.T) {
+	t.Parallel()
+	api := func(folder, parameters string) *apidiff.Module {
+		return goAPIFrom(t, map[string]string{
+			"api.go":              fmt.Sprintf("package krop; import %q; func Open(%s) {}", module+"/"+folder, parameters),
+			folder + "/orphan.go": "package orphan; type Ledger struct{}; type Other struct{}",
+		})
+	}
+	before := api("internal/orphan", "orphan.Ledger")
+	wantNone(t, brokenGoAPI(before, api("internal/deletion/orphan", "orphan.Ledger")))
+	wantNoticed(t, brokenGoAPI(before, api("internal/elsewhere/orphan", "orphan.Ledger")), "Open: changed")
+	wantNoticed(t, brokenGoAPI(before, api("internal/deletion/orphan", "orphan.Other")), "Open: changed")
+	wantNoticed(t, brokenGoAPI(before, api("internal/deletion/orphan", "orphan.Ledger, int")), "Open: changed")
+}
+
+// goAPIFrom loads a module that has these files.
+func goAPIFrom(t *testing.T, sources map[string]string) *apidiff.Module {
+	t.Helper()
+	dir, files := t.TempDir(), fstest.MapFS{"go.mod": {Data: []byte("module " + module)}}
+	for name, source := range sources {
+		files[name] = &fstest.MapFile{Data: []byte(source)}
+	}
+	must(t, os.CopyFS(dir, files))
+	return goAPIOf(t, dir)
+}
+
 // goAPIOf loads the packages that another module can import.
 func goAPIOf(t *testing.T, dir string) *apidiff.Module {
 	t.Helper()
 	paths := strings.Fields(run(t, "go", "-C", dir, "list", "-e", "-f", `{{if ne .Name "main"}}{{.ImportPath}}{{end}}`, "work"))
 	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.Contains(path+"/", "/internal/") })
-	loaded, err := packages.Load(&packages.Config{Context: t.Context(), Dir: dir, Mode: packages.NeedName | packages.NeedTypes}, paths...)
+	loaded, err := packages.Load(&packages.Config{Context: t.Context(), Dir: dir, Mode: packages.NeedName | packages.NeedExportFile | packages.NeedFiles}, paths...)
 	must(t, err)
 	if len(loaded) == 0 || packages.PrintErrors(loaded) > 0 {
 		t.Fatalf("the packages in %s do not compile", dir)
 	}
+	imports := map[string]*types.Package{}
+	for from, to := range moved {
+		imports[module+"/"+from] = types.NewPackage(module+"/"+to, filepath.Base(to))
+	}
 	api := &apidiff.Module{Path: module}
 	for _, each := range loaded {
-		api.Packages = append(api.Packages, each.Types)
+		api.Packages = append(api.Packages, typesOf(t, each, imports))
 	}
 	return api
+}
+
+// typesOf reads a compiled package. The types that it takes from other packages are declared in those of imports.
+func typesOf(t *testing.T, compiled *packages.Package, imports map[string]*types.Package) *types.Package {
+	t.Helper()
+	if len(compiled.GoFiles) == 0 { // it only has tests
+		return types.NewPackage(compiled.PkgPath, compiled.Name)
+	}
+	archive, err := os.ReadFile(compiled.ExportFile)
+	must(t, err)
+	data, err := gcexportdata.NewReader(bytes.NewReader(archive))
+	must(t, err)
+	read, err := gcexportdata.Read(data, token.NewFileSet(), imports, compiled.PkgPath)
+	must(t, err)
+	return read
 }
 
 func brokenGoAPI(before, after *apidiff.Module) []string {
