@@ -1,6 +1,7 @@
 package architecture
 
 import (
+	"slices"
 	"strings"
 )
 
@@ -15,6 +16,8 @@ const (
 type rule struct {
 	// packages that the rule is about, with all below them.
 	packages []string
+	// alone leaves out the packages below them.
+	alone bool
 	// except are packages, with all below them, that it is not about.
 	except []string
 	// forbidden are import paths, with all below them.
@@ -146,6 +149,18 @@ var rules = []rule{
 		reason:    "a function gets what the plan has put into the call: running it reads nothing, so that krop render can do the same",
 	},
 	{
+		packages:  []string{module + "/internal/kinds"},
+		alone:     true,
+		forbidden: []string{module + "/internal/kinds", module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp"},
+		reason:    "one runtime serves all of krop's own kinds: a new kind changes nothing in it, and can be tested without kcp",
+	},
+	{
+		packages:  []string{module + "/internal/concurrent", module + "/internal/progress"},
+		forbidden: []string{module},
+		allowed:   []string{module + "/internal/concurrent", module + "/pkg/apis"},
+		reason:    "queues, watches and locks decide nothing about objects, so that even a plane can use them",
+	},
+	{
 		packages:  []string{module + "/internal/kinds/functions"},
 		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp", module + "/pkg/registry/blueprint"},
 		reason:    "requests and controllers share the connections to functions",
@@ -154,11 +169,6 @@ var rules = []rule{
 		packages:  []string{module + "/internal/kinds/packages"},
 		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp", module + "/pkg/registry/blueprint", module + "/internal/kinds/functions"},
 		reason:    "it writes other kinds as a user does, through their REST storages",
-	},
-	{
-		packages:  []string{module + "/internal/concurrent/informer", module + "/internal/kinds/follow"},
-		forbidden: []string{module + "/pkg/registry", module + "/pkg/engine", module + "/internal/deletion"},
-		reason:    "it says what was seen, of any kind, and decides nothing",
 	},
 	{
 		packages:  []string{module + "/internal/api/operationspec"},
@@ -250,6 +260,9 @@ var rules = []rule{
 
 // about says whether the rule is about a package.
 func (r rule) about(path string) bool {
+	if r.alone {
+		return slices.Contains(r.packages, path)
+	}
 	return under(path, r.packages) && !under(path, r.except)
 }
 
