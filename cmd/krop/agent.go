@@ -35,7 +35,6 @@ CustomResourceDefinition for each API that a ClusterBinding or a Binding lists. 
 				config.Replica = host + "_" + string(uuid.NewUUID())
 			}
 			keepHeapSmall()
-			releaseBinary()
 			return agent.Run(command.Context(), config)
 		},
 	}

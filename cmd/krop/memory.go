@@ -8,9 +8,6 @@ import (
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
-	"k8s.io/klog/v2"
-
-	"go.opendefense.cloud/krop/internal/resident"
 )
 
 // The process is idle if it allocates less than idleBytes in an idleInterval. That is about what one create takes.
@@ -50,12 +47,5 @@ func releaseWhenIdle(ctx context.Context, read func() heapBytes, release func())
 			released = now
 		}
 		before = now
-	}
-}
-
-// releaseBinary gives back the pages of the binary that only the start has needed.
-func releaseBinary() {
-	if err := resident.ReleaseBinary(); err != nil {
-		klog.Background().V(1).Info("the binary's unused pages stay resident", "err", err)
 	}
 }

@@ -31,7 +31,6 @@ krop is reached by shards over TLS, at --external-url. Objects are kept in an em
 				return err
 			}
 			tuneCollector(command.Context())
-			releaseBinary()
 			return server.Run(command.Context(), server.OwnKinds(), options)
 		},
 	}

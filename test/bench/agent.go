@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// agentMemory is what the agent may have resident.
+	// agentMemory is the anonymous memory that the agent may have.
 	agentMemory = 100 << 20
 	// agentPoll is how often its memory is read while it works.
 	agentPoll = 500 * time.Millisecond
@@ -28,7 +28,7 @@ type connected struct {
 	*bench
 	agent   *testbed.Agent
 	cluster dynamic.Interface
-	// mostMemory is the most that the agent was seen to have resident.
+	// mostMemory is the most anonymous memory that the agent was seen to have.
 	mostMemory int64
 }
 
@@ -166,7 +166,7 @@ func (c *connected) watchMemory(ctx context.Context, isDone func() bool) error {
 		if err := errors.Join(err, pause(ctx, agentPoll)); err != nil {
 			return err
 		}
-		c.mostMemory = max(c.mostMemory, used.Memory)
+		c.mostMemory = max(c.mostMemory, used.Anonymous)
 	}
 	return nil
 }

@@ -200,6 +200,6 @@ func (v *version) compareWith(older *version) []result {
 		v.edits.eachAgainst(&older.edits, "baseline-edit", baselineAim, elapsed),
 		v.prunes.eachAgainst(&older.prunes, "baseline-prune", baselineAim, elapsed),
 		v.starts.eachAgainst(&older.starts, "baseline-start", baselineAim, elapsed),
-		memoryAgainst("baseline-memory", baselineAim, v.resident, older.resident),
+		memoryAgainst("baseline-memory", baselineAim, v.anonymous, older.anonymous),
 	}
 }

@@ -18,14 +18,14 @@ import (
 // footprint is what krop takes while it does nothing.
 type footprint struct {
 	live       float64 // bytes of objects in memory that are in use
-	resident   float64 // bytes that the process has of the machine's memory
+	anonymous  float64 // bytes that the process has of the machine's memory, without mapped files
 	goroutines float64
 	watches    float64 // that it has open at API servers
 }
 
 // since is what each of some added things takes.
 func (f footprint) since(before footprint, added float64) footprint {
-	return footprint{(f.live - before.live) / added, (f.resident - before.resident) / added, (f.goroutines - before.goroutines) / added, (f.watches - before.watches) / added}
+	return footprint{(f.live - before.live) / added, (f.anonymous - before.anonymous) / added, (f.goroutines - before.goroutines) / added, (f.watches - before.watches) / added}
 }
 
 // footprint is krop's, once it is calm and has collected its garbage.
@@ -49,7 +49,7 @@ func (b *bench) footprint(ctx context.Context) (f footprint, err error) {
 	if err != nil {
 		return f, err
 	}
-	f.resident = float64(used.Memory)
+	f.anonymous = float64(used.Anonymous)
 	families, err := b.metrics(ctx, b.bed.KropURL())
 	if err != nil {
 		return f, err
@@ -150,7 +150,7 @@ func (b *bench) growth(ctx context.Context, what string, things *stock, count in
 }
 
 func (f footprint) line(count int) string {
-	return fmt.Sprintf("  %5d: %5.0f MiB in use, %5.0f MiB resident, %6.0f goroutines, %4.0f watches", count, f.live/mebi, f.resident/mebi, f.goroutines, f.watches)
+	return fmt.Sprintf("  %5d: %5.0f MiB in use, %5.0f MiB anonymous, %6.0f goroutines, %4.0f watches", count, f.live/mebi, f.anonymous/mebi, f.goroutines, f.watches)
 }
 
 // eachWithin compares what krop takes for one thing to what it may take.
@@ -163,7 +163,7 @@ func eachWithin(each []footprint, name string, limit float64, of func(footprint)
 }
 
 func live(f footprint) float64       { return f.live }
-func resident(f footprint) float64   { return f.resident }
+func anonymous(f footprint) float64  { return f.anonymous }
 func goroutines(f footprint) float64 { return f.goroutines }
 
 // instanceMemory measures idle instances.
@@ -173,8 +173,8 @@ func (b *bench) instanceMemory(ctx context.Context, much size) ([]result, error)
 		return nil, err
 	}
 	return []result{
-		eachWithin(each, "memory-live", consumerLimit, live, "%.0f KiB", kibi), // what is resident may grow into room that garbage had
-		eachWithin(each, "memory", consumerLimit, resident, "%.0f KiB", kibi),
+		eachWithin(each, "memory-live", consumerLimit, live, "%.0f KiB", kibi), // anonymous memory may grow into room that garbage had
+		eachWithin(each, "memory", consumerLimit, anonymous, "%.0f KiB", kibi),
 	}, nil
 }
 
@@ -186,7 +186,7 @@ func (b *bench) blueprintMemory(ctx context.Context, much size) ([]result, error
 	}
 	return []result{
 		eachWithin(each, "blueprints-live", liveLimit, live, "%.2f MiB", mebi),
-		eachWithin(each, "blueprints", blueprintLimit, resident, "%.2f MiB", mebi),
+		eachWithin(each, "blueprints", blueprintLimit, anonymous, "%.2f MiB", mebi),
 	}, nil
 }
 
@@ -197,7 +197,7 @@ func (b *bench) consumers(ctx context.Context, much size) ([]result, error) {
 		return nil, err
 	}
 	return []result{
-		eachWithin(each, "consumers", consumerLimit, live, "%.0f KiB", kibi), // what is resident also has the garbage of their creation
+		eachWithin(each, "consumers", consumerLimit, live, "%.0f KiB", kibi), // anonymous memory also has the garbage of their creation
 		eachWithin(each, "consumers-goroutines", goroutineLimit, goroutines, "%.2f", 1),
 	}, nil
 }

@@ -17,7 +17,7 @@ type contender struct {
 	server func() (process.Usage, error)
 
 	untilChildren, untilReady, events, bursts, afterBursts, deletes sample
-	resident                                                        []float64 // after each burst
+	anonymous                                                       []float64 // after each burst
 }
 
 // besideKro compares krop with kro's controller, on one kcp. Both get the same blueprint and the same requests, by turns.
@@ -58,7 +58,7 @@ func besideKro(ctx context.Context, much size) ([]result, error) {
 			krop.bursts.eachAgainst(&kro.bursts, "kro-burst", 0.25, elapsed),
 			krop.afterBursts.against(&kro.afterBursts, "kro-kcp-cpu", 0.25, kcpCPU),
 			krop.deletes.eachAgainst(&kro.deletes, "kro-deletes", 0.4, elapsed),
-			memoryAgainst("kro-memory", 3, krop.resident, kro.resident),
+			memoryAgainst("kro-memory", 3, krop.anonymous, kro.anonymous),
 		}, nil
 	})
 }
@@ -150,7 +150,7 @@ func (c *contender) burst(ctx context.Context, much size, round int) error {
 			return nil, err
 		}
 		used, err := c.server()
-		c.resident = append(c.resident, float64(used.Memory))
+		c.anonymous = append(c.anonymous, float64(used.Anonymous))
 		return c.bursts.turns[round].durations, errors.Join(err, c.calm(ctx))
 	})
 	if err != nil {

@@ -49,7 +49,7 @@ func limits(ctx context.Context, much size) ([]result, error) {
 		fmt.Println("not tried:", strings.Join(r.untried(), ", "))
 		return append(r.results(),
 			busy.creates.tailAgainst(&quiet.creates, "limits-neighbours", neighbourAim),
-			memoryAgainst("limits-memory", 1, []float64{slices.Max(r.resident)}, []float64{memoryLimit}),
+			memoryAgainst("limits-memory", 1, []float64{slices.Max(r.anonymous)}, []float64{memoryLimit}),
 		), r.failed
 	})
 }
@@ -57,10 +57,10 @@ func limits(ctx context.Context, much size) ([]result, error) {
 // refusals are the answers to all excesses.
 type refusals struct {
 	*bench
-	excesses []excess
-	took     []sample  // for each excess
-	failed   error     // those that were not refused by their limit
-	resident []float64 // krop's memory, at a pace
+	excesses  []excess
+	took      []sample  // for each excess
+	failed    error     // those that were not refused by their limit
+	anonymous []float64 // krop's memory, at a pace
 }
 
 // round tries each excess once.
@@ -72,7 +72,7 @@ func (r *refusals) round(ctx context.Context) error {
 	watching.Go(func() {
 		for err := error(nil); err == nil; err = pause(ctx, pace/5) {
 			if used, err := r.bed.Krop.Usage(); err == nil {
-				r.resident = append(r.resident, float64(used.Memory))
+				r.anonymous = append(r.anonymous, float64(used.Anonymous))
 			}
 		}
 	})

@@ -34,7 +34,7 @@ type probe struct {
 // probes are taken in this order. Each leaves as many instances as it has found.
 func (s *scale) probes() []probe {
 	all := []probe{
-		s.memory("memory", resident), s.memory("memory-live", live),
+		s.memory("memory", anonymous), s.memory("memory-live", live),
 		s.repeated("backup", elapsed, s.much.rounds, func(ctx context.Context) error {
 			_, err := s.bed.RunKrop(ctx, "backup", filepath.Join(s.bed.Dir(), "backup.db"))
 			return err

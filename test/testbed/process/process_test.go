@@ -109,7 +109,7 @@ func TestUsageCountsProcessorTimeAndMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if usage.CPU <= 0 || usage.CPU > time.Minute || usage.Memory < 100<<10 || usage.Memory > 1<<30 {
+	if usage.CPU <= 0 || usage.CPU > time.Minute || usage.Memory < 100<<10 || usage.Memory > 1<<30 || usage.Anonymous < 4<<10 || usage.Anonymous >= usage.Memory {
 		t.Errorf("usage is %v", usage)
 	}
 }

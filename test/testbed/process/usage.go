@@ -15,6 +15,8 @@ type Usage struct {
 	CPU time.Duration
 	// Memory is what it has resident now, in bytes.
 	Memory int64
+	// Anonymous is the part of Memory that no file backs (RssAnon): heap and stacks, without the binary or a mapped database.
+	Anonymous int64
 }
 
 const (
@@ -42,8 +44,26 @@ func usageOf(pid int) (Usage, error) {
 			return Usage{}, fmt.Errorf("read usage: %w", err)
 		}
 	}
+	anonymous, err := anonymousOf(pid)
+	if err != nil {
+		return Usage{}, fmt.Errorf("read usage: %w", err)
+	}
 	return Usage{
-		CPU:    time.Duration(numbers[0]+numbers[1]) * clockTick,
-		Memory: numbers[2] * int64(os.Getpagesize()),
+		CPU:       time.Duration(numbers[0]+numbers[1]) * clockTick,
+		Memory:    numbers[2] * int64(os.Getpagesize()),
+		Anonymous: anonymous,
 	}, nil
+}
+
+func anonymousOf(pid int) (int64, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return 0, err
+	}
+	var kibibytes int64
+	_, value, _ := strings.Cut(string(status), "\nRssAnon:")
+	if _, err := fmt.Sscanf(value, "%d kB", &kibibytes); err != nil {
+		return 0, fmt.Errorf("RssAnon: %w", err)
+	}
+	return kibibytes << 10, nil
 }

@@ -1,6 +1,0 @@
-//go:build !linux
-
-package resident
-
-// ReleaseBinary does nothing on this system.
-func ReleaseBinary() error { return nil }
