@@ -154,8 +154,8 @@ func (l *InstanceController) checkRecord(spec v1alpha1.OrphanSpec) {
 
 // checkRecords asks the sweep to check the records of some exports.
 func (l *InstanceController) checkRecords(of func(v1alpha1.ExportKey) bool) {
-	for _, spec := range l.config.Orphans.All() {
-		if spec.Instance != nil && of(orphan.IDOf(spec).Export) {
+	for _, spec := range l.config.Orphans.OfExports(of) {
+		if spec.Instance != nil {
 			l.addCandidate(candidateOfRecord(spec))
 		}
 	}

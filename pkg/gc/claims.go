@@ -85,12 +85,8 @@ func (n *neighbours) planeOf(ctx context.Context, child deletion.Child) (plane.P
 
 // claimRecords are the Orphans of the claims that a child would use, if it is a StatefulSet.
 func (n *neighbours) claimRecords(child deletion.Child) []v1alpha1.OrphanSpec {
-	if child.GroupResource != deletion.StatefulSets {
-		return nil
-	}
-	return slices.DeleteFunc(n.controller.config.Orphans.All(), func(record v1alpha1.OrphanSpec) bool {
-		return record.Cause != v1alpha1.CauseStatefulSetDeleted || record.Child.StatefulSet != child.Name || record.Child.Namespace != child.Namespace ||
-			child.Target != record.Child.Target || candidateOfRecord(record).located().Place().Host != child.Place().Host
+	return slices.DeleteFunc(n.controller.config.Orphans.ClaimsOf(child.ObjectKey), func(record v1alpha1.OrphanSpec) bool {
+		return candidateOfRecord(record).located().Place().Host != child.Place().Host
 	})
 }
 

@@ -162,7 +162,7 @@ func (n *neighbours) IsOccupied(ctx context.Context, container deletion.Child) (
 			return true, err
 		}
 	}
-	return slices.ContainsFunc(n.controller.config.Orphans.All(), func(spec v1alpha1.OrphanSpec) bool {
+	return n.controller.config.Orphans.AnyIn(place, func(spec v1alpha1.OrphanSpec) bool {
 		return orphan.IsUnlisted(spec) && spec.Kept != "" && spec.Instance.UID != container.InstanceUID &&
 			slices.Contains(candidateOfRecord(spec).located().Containers(), place)
 	}), loading

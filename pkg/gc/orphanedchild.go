@@ -150,18 +150,11 @@ func (s sweep) containsChildren(o orphanedChild) bool {
 	}) {
 		return true
 	}
-	return slices.ContainsFunc(s.Orphans.All(), func(other v1alpha1.OrphanSpec) bool {
-		return other.Child != nil && deletion.Contains(o.key(), candidateOfRecord(other).key()) &&
-			(o.target != v1alpha1.TargetProvider || other.Export.Cluster == o.export.Cluster.String()) &&
-			(o.target != v1alpha1.TargetConsumer || other.Instance.Cluster == o.consumer.String())
-	})
+	return s.Orphans.AnyIn(o.located().Place(), func(other v1alpha1.OrphanSpec) bool { return other.Child.Target == o.target })
 }
 
 func (s sweep) mayReport(c candidate) bool {
-	reports := slices.DeleteFunc(s.Orphans.All(), func(other v1alpha1.OrphanSpec) bool {
-		return other.Kept != v1alpha1.KeptConsumer || orphan.IDOf(other).Export != c.export || other.Instance.Cluster != c.consumer.String()
-	})
-	return len(reports) < maxReports
+	return s.Orphans.Reports(c.export, c.consumer) < maxReports
 }
 
 // blueprintOf names the blueprint of a child. The kind may be nil: then only the label is known, which may be shortened.

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -59,14 +57,13 @@ type Ledger struct {
 
 	mutex   sync.RWMutex
 	records map[ID]*v1alpha1.Orphan
-	// children has the records of children by their instances.
-	children map[types.UID]sets.Set[ID]
+	indexes indexes
 }
 
 // NewLedger makes a ledger that only has its records in memory, until Open is called.
 func NewLedger() *Ledger {
 	registerMetrics()
-	l := &Ledger{changed: func(v1alpha1.OrphanSpec) {}, records: map[ID]*v1alpha1.Orphan{}, children: map[types.UID]sets.Set[ID]{}}
+	l := &Ledger{changed: func(v1alpha1.OrphanSpec) {}, records: map[ID]*v1alpha1.Orphan{}}
 	l.store = memory{l}
 	return l
 }
@@ -90,23 +87,6 @@ func (l *Ledger) All() (all []v1alpha1.OrphanSpec) {
 		all = append(all, record.Spec)
 	}
 	return all
-}
-
-// ChildrenOf returns the orphans among the children of an instance.
-func (l *Ledger) ChildrenOf(instance types.UID) (children []v1alpha1.OrphanSpec) {
-	l.mutex.RLock()
-	defer l.mutex.RUnlock()
-	for id := range l.children[instance] {
-		children = append(children, l.records[id].Spec)
-	}
-	return children
-}
-
-// Unlisted returns a consumer's children at the provider and on the host that no inventory lists.
-func (l *Ledger) Unlisted(export v1alpha1.ExportKey, consumer logicalcluster.Name) []v1alpha1.OrphanSpec {
-	return slices.DeleteFunc(l.All(), func(spec v1alpha1.OrphanSpec) bool {
-		return !IsUnlisted(spec) && spec.Cause != v1alpha1.CauseStatefulSetDeleted || IDOf(spec).Export != export || spec.Instance.Cluster != consumer.String()
-	})
 }
 
 // IsUnlisted says whether the orphan is a child at the provider or on the host that no inventory lists.
@@ -204,22 +184,13 @@ func (l *Ledger) set(id ID, record *v1alpha1.Orphan) {
 func (l *Ledger) index(id ID, record *v1alpha1.Orphan) {
 	l.records[id] = record
 	count(record.Spec, 1)
-	if record.Spec.Child == nil {
-		return
-	}
-	instance := record.Spec.Instance.UID
-	if l.children[instance] == nil {
-		l.children[instance] = sets.New[ID]()
-	}
-	l.children[instance].Insert(id)
+	l.indexes.set(id, record.Spec, true)
 }
 
 func (l *Ledger) unindex(id ID, spec v1alpha1.OrphanSpec) {
 	delete(l.records, id)
 	count(spec, -1)
-	if spec.Child != nil && len(l.children[spec.Instance.UID].Delete(id)) == 0 {
-		delete(l.children, spec.Instance.UID)
-	}
+	l.indexes.set(id, spec, false)
 }
 
 // beginsAnew says that the grace period begins now, since the absence may have been unproven until now. A shard that was missing or
