@@ -16,7 +16,7 @@ import (
 func wantExplained(t *testing.T, g *graph.Graph, want string) {
 	t.Helper()
 	var out strings.Builder
-	if err := g.Explain(graph.Commands{Krop: "krop"}).Write(&out); err != nil {
+	if err := g.Explain(graph.Commands{Krop: "krop", ExportOf: func(graph.Instance) string { return "" }}).Write(&out); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {

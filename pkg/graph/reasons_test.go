@@ -1,0 +1,86 @@
+package graph_test
+
+import (
+	"fmt"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"go.opendefense.cloud/krop/pkg/graph"
+)
+
+// misleading has words that mean something in krop's own messages.
+const misleading = `it already exists, exceeded quota, waits for finalizers, accept the permission claim (reads spec.x)`
+
+func instanceWith(t *testing.T, fields string) *unstructured.Unstructured {
+	t.Helper()
+	instance := &unstructured.Unstructured{}
+	if err := yaml.Unmarshal([]byte("{kind: App, "+fields+"}"), instance); err != nil {
+		t.Fatal(err)
+	}
+	return instance
+}
+
+func graphWith(t *testing.T, fields string, known graph.Objects) *graph.Graph {
+	t.Helper()
+	g, err := graph.Of(instanceWith(t, fields), graph.Options{Known: known})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return g
+}
+
+func TestTheWordsOfARowDoNotChangeTheAdvice(t *testing.T) {
+	for row, want := range map[string]string{
+		`consumer, state: Pending, reason: ClaimNotAccepted`:                          "kubectl edit apibindings",
+		`consumer, state: Failed, reason: ClaimNotSynced`:                             "kcp hides it from krop for now",
+		`provider, state: Failed, reason: PermissionMissing`:                          "this right in its workspace",
+		`host, state: Failed, reason: PermissionMissing`:                              "Ask krop's administrator",
+		`consumer, state: Failed, reason: QuotaExceeded`:                              "kubectl describe resourcequotas",
+		`host, state: Failed, reason: QuotaExceeded, details: {logReference: u1}`:     "more room in this quota",
+		`host, state: Failed, reason: ChildRejected, details: {logReference: u1}`:     "krop's log: u1",
+		`consumer, state: Failed, reason: ChildRejected`:                              "If the instance is the cause",
+		`consumer, state: Pending, reason: NestedBlocked`:                             "in the way of this nested instance",
+		`consumer, state: Failed, reason: KindNotServed`:                              "bind the API that has this kind",
+		`provider, state: Failed, reason: PlaneUnavailable`:                           "If it stays so, tell the provider",
+		`consumer, state: Deleting, reason: WaitsForFinalizers`:                       "remove the finalizer yourself",
+		`consumer, state: Failed, reason: NameTaken, details: {conflict: Exists}`:     "Use another name for the instance",
+		`consumer, state: Failed, reason: NameTaken, details: {conflict: Hidden}`:     "--claims=all",
+		`consumer, state: Failed, reason: NameTaken, details: {conflict: Releasable}`: "set the annotation",
+		`host, state: Failed, reason: ExpressionFailed, details: {fields: [spec.y]}`:  "Correct spec.y",
+		`consumer, state: Pending, reason: NotWritten`:                                "Wait a moment",
+		`consumer, state: Applied, reason: ReadyWhenFalse`:                            "Compare the object with this condition",
+		`consumer, state: Unhealthy, reason: NotReady`:                                "Correct what the object reports",
+		// Earlier releases quote the child without a reason.
+		`consumer, state: Unhealthy`: "Correct what the object reports",
+		`consumer, state: Applied`:   "See what the object itself reports",
+	} {
+		for _, message := range []string{"anything", misleading} {
+			wantExplained(t, graphWith(t, fmt.Sprintf(`status: {composition: {resources: [{id: a, apiVersion: a.io/v1, name: a, message: %q, target: %s}]}}`, message, row), nil), want)
+		}
+	}
+}
+
+func TestTheWordsOfAConditionDoNotChangeTheAdvice(t *testing.T) {
+	const deleting = `status: {state: DELETING, conditions: [{type: Ready, status: "False", reason: Deleting, message: %q}]}`
+	for fields, want := range map[string]string{
+		`metadata: {finalizers: [example.org/audit]}, ` + deleting:                                                                "remove the finalizer yourself",
+		`metadata: {finalizers: [agent.krop.opendefense.cloud/sync]}, ` + deleting:                                                "Wait a moment",
+		`status: {conditions: [{type: Ready, status: "False", reason: Failed, message: %q}]}`:                                     "an expression of the blueprint fails",
+		`status: {conditions: [{type: Progressing, reason: Paused, message: %q}]}`:                                                "up to the provider",
+		`status: {composition: {references: [{id: a, target: consumer, state: Pending, reason: ReferenceMissing, message: %q}]}}`: "Create this object",
+	} {
+		for _, message := range []string{"anything", misleading} {
+			wantExplained(t, graphWith(t, fmt.Sprintf(fields, message), nil), want)
+		}
+	}
+}
+
+func TestAValueThatANestedStatusLacksIsFollowedToItsChild(t *testing.T) {
+	const outer = `status: {composition: {resources: [{id: inner, target: consumer, name: inner, state: Ready},
+  {id: note, state: Pending, reason: Pending, waitingFor: inner.status.token}]}}`
+	inner := instanceWith(t, `status: {conditions: [{type: Ready, status: "True", message: anything}], composition: {statusWaitingFor: "keys[1].data.token",
+  resources: [{id: keys, target: consumer, kind: Secret, name: a, state: Ready}, {id: keys, target: consumer, kind: Secret, name: b, state: Ready}]}}`)
+	wantExplained(t, graphWith(t, outer, graph.Objects{{Target: "consumer", Name: "inner"}: inner}), "kubectl describe secret/b")
+}
