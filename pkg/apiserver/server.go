@@ -10,6 +10,7 @@ import (
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/apiserver/pkg/server/healthz"
 
+	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -17,6 +18,7 @@ import (
 func (c *Config) New(needs Dependencies) (*Server, error) {
 	served := &exports{
 		access:    access{catalog: needs.Catalog, bindings: needs.Bindings, reviewer: needs.Reviewer, providerReviewer: needs.ProviderReviewer, policies: needs.Policies},
+		views:     optional.Or[shardViews](needs.Bindings, nil),
 		asked:     needs.Asked,
 		deletions: needs.Deletions,
 		addresses: discovery.DefaultAddresses{DefaultAddress: c.Generic.ExternalAddress},

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/utils/ptr"
 
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
@@ -24,11 +24,7 @@ import (
 const viewPeriod = 2 * time.Second
 
 // shardViews are Bindings that know the shard of each consumer.
-type shardViews interface {
-	ViewOf(ctx context.Context, export v1alpha1.ExportKey, shard string) (*kcp.ShardView, error)
-}
-
-var _ shardViews = &kcp.Bindings{}
+type shardViews = optional.ShardViews[kcp.ShardView]
 
 type collection interface {
 	rest.Storage
@@ -45,8 +41,8 @@ type shardCollection struct {
 // forShards wraps the storage of lists and watches.
 func (s *exports) forShards(storage rest.Storage, verb string) rest.Storage {
 	objects, lists := storage.(collection)
-	if views, known := s.access.bindings.(shardViews); known && lists && (verb == "list" || verb == "watch") {
-		return shardCollection{objects, views}
+	if s.views != nil && lists && (verb == "list" || verb == "watch") {
+		return shardCollection{objects, s.views}
 	}
 	return storage
 }

@@ -21,8 +21,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// AbsentOwner is an owner reference to an instance that is not stored. Only instances and objects of claimed kinds can be searched for one.
-type AbsentOwner struct {
+// absentOwner is an owner reference to an instance that is not stored. Only instances and objects of claimed kinds can be searched for one.
+type absentOwner struct {
 	// Plane and Object name the owned object, as in a Difference.
 	Plane  string `json:"plane"`
 	Object string `json:"object"`
@@ -33,13 +33,13 @@ type AbsentOwner struct {
 }
 
 // String quotes what users have written.
-func (a AbsentOwner) String() string {
+func (a absentOwner) String() string {
 	return fmt.Sprintf("%q on %s is owned by %q with the UID %q, which is not stored: the object stays; update or remove its owner reference",
 		a.Object, a.Plane, a.Owner, a.UID)
 }
 
-func sortedOwners(owners []AbsentOwner) []AbsentOwner {
-	slices.SortFunc(owners, func(a, b AbsentOwner) int {
+func sortedOwners(owners []absentOwner) []absentOwner {
+	slices.SortFunc(owners, func(a, b absentOwner) int {
 		return cmp.Or(cmp.Compare(a.Plane, b.Plane), cmp.Compare(a.Object, b.Object), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.UID, b.UID))
 	})
 	return slices.Compact(owners)
@@ -126,7 +126,7 @@ func (s ownerSearch) visit(at location, object metav1.Object) {
 			continue
 		}
 		s.mutex.Lock()
-		s.report.AbsentOwners = append(s.report.AbsentOwners, AbsentOwner{
+		s.report.AbsentOwners = append(s.report.AbsentOwners, absentOwner{
 			Plane: s.planeOf(at), Object: at.String(), Owner: engine.Truncated(owner.Kind + " " + owner.Name), UID: types.UID(engine.Truncated(string(owner.UID))),
 		})
 		s.mutex.Unlock()

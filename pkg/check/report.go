@@ -92,7 +92,7 @@ type Report struct {
 	// UnusedNamespaces are no differences either.
 	UnusedNamespaces []UnusedNamespace `json:"unusedNamespaces,omitempty"`
 	// AbsentOwners are no differences: the objects are their users'.
-	AbsentOwners []AbsentOwner `json:"absentOwners,omitempty"`
+	AbsentOwners []absentOwner `json:"absentOwners,omitempty"`
 }
 
 // drop removes the differences of one object.

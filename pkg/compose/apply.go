@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -26,6 +27,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	if err != nil {
 		return nil, err
 	}
+	w.instances = optional.Or[optional.InstanceReader](statuses, nil)
 	result, err := w.applyAll(ctx, statuses)
 	if isSuperseded(err) {
 		w.handOverCreated(ctx, statuses)
@@ -65,7 +67,7 @@ func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, 
 		if stored, err = w.recordIdentities(ctx, plan, stored, statuses); err != nil {
 			return nil, err
 		}
-		if err := w.checkCurrent(ctx, next, stored, statuses); err != nil {
+		if err := w.checkCurrent(ctx, next, stored); err != nil {
 			return nil, err
 		}
 		for _, done := range inParallel(ctx, next, w.writeChild) {

@@ -23,19 +23,13 @@ import (
 // cleanupTimeout bounds what a call does about the children that it has created in vain. Its own time may be up.
 const cleanupTimeout = 30 * time.Second
 
-// instanceReader is a StatusWriter that can read an instance without a cache, as registry.Records can.
-type instanceReader interface {
-	Get(ctx context.Context, key v1alpha1.InstanceKey) (*unstructured.Unstructured, error)
-}
-
 // checkCurrent fails with Conflict or NotFound if the attempts would overwrite objects for an outdated instance. It is called after
 // the objects were read. If one changes after that, its resourceVersion stops the write.
-func (w *work) checkCurrent(ctx context.Context, next []attempt, stored *unstructured.Unstructured, statuses StatusWriter) error {
-	reader, ok := statuses.(instanceReader)
-	if !ok || ctx.Err() != nil || !slices.ContainsFunc(next, attempt.mayUndoNewer) {
+func (w *work) checkCurrent(ctx context.Context, next []attempt, stored *unstructured.Unstructured) error {
+	if w.instances == nil || ctx.Err() != nil || !slices.ContainsFunc(next, attempt.mayUndoNewer) {
 		return nil
 	}
-	current, err := reader.Get(ctx, w.request.instanceKey())
+	current, err := w.instances.Get(ctx, w.request.instanceKey())
 	if err != nil {
 		return fmt.Errorf("reading the instance: %w", err)
 	}
@@ -66,14 +60,13 @@ func ChangesMarks(old, updated metav1.Object) bool {
 // now. If the instance is gone, it deletes them. What it can't do is left to the sweep.
 func (w *work) handOverCreated(ctx context.Context, statuses StatusWriter) {
 	created := slices.DeleteFunc(named(w.rows), func(row v1alpha1.ComposedResource) bool { return !w.child(row.Key()).created })
-	reader, ok := statuses.(instanceReader)
-	if !ok || len(created) == 0 {
+	if w.instances == nil || len(created) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	err := retry.OnError(retry.DefaultRetry, isSuperseded, func() error {
-		current, err := reader.Get(ctx, w.request.instanceKey())
+		current, err := w.instances.Get(ctx, w.request.instanceKey())
 		switch {
 		case err == nil && current.GetUID() == w.request.Instance.GetUID() && slices.Contains(current.GetFinalizers(), v1alpha1.Finalizer):
 			return addRows(ctx, statuses, current, created)

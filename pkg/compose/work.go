@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -50,6 +51,8 @@ type work struct {
 	owners  []metav1.OwnerReference
 	unbound error
 	calls   calls
+	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
+	instances optional.InstanceReader
 }
 
 // childState is what is known about one child.

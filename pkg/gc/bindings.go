@@ -102,9 +102,7 @@ func (k *servedKind) checkBinding(consumers ...logicalcluster.Name) {
 // checkAllBindings finds the consumers that have unbound while nobody watched.
 func (k *servedKind) checkAllBindings() {
 	consumers := k.index.consumersWithInstances()
-	if sharded, ok := k.controller.config.Bindings.(shardedBindings); ok {
-		sharded.Expect(k.export, consumers)
-	}
+	k.controller.config.adapted.bindings.Expect(k.export, consumers)
 	k.checkBinding(consumers...)
 }
 
@@ -154,7 +152,7 @@ func (k *servedKind) readBindings(ctx context.Context, consumers sets.Set[logica
 	if len(instances) == 0 {
 		return nil
 	}
-	lasting, unknown, doubtful := lastingAmong(ctx, k.controller.config.Bindings, k.export, sets.KeySet(instances))
+	lasting, unknown, doubtful := k.controller.config.adapted.bindings.LastingAmong(ctx, k.export, sets.KeySet(instances))
 	for consumer, of := range instances {
 		if unknown.Has(consumer) || doubtful.Has(consumer) && seen[consumer] != nil { // an unbinding would delete at once
 			continue

@@ -89,7 +89,7 @@ type InstanceConfig struct {
 	// IsPaused says whether the blueprint of an export is paused. May be nil.
 	IsPaused func(v1alpha1.ExportKey) bool
 	// Safeguards may be nil. Then the children of paused instances keep their marks and owners.
-	Safeguards Safeguards
+	Safeguards safeguards
 	// StepTimeout returns how long a step of an export's rollout may take. If it is nil, no pass yields to requests.
 	StepTimeout func(v1alpha1.ExportKey) time.Duration
 	// IsLoading says whether the blueprint of an export is stored and not served, so that its instances are not known. May be nil.
@@ -103,7 +103,7 @@ type InstanceConfig struct {
 	// Owners follows owner references; the controller runs it. May be nil.
 	Owners Owners
 	// Usages marks what Usages protect; the controller runs it. May be nil.
-	Usages Usages
+	Usages usageMarks
 	// IsNamespaceEnding says whether the instance's namespace is known to be deleted. May be nil.
 	IsNamespaceEnding func(context.Context, v1alpha1.InstanceKey) bool
 	// Installation identifies this krop on a host that several krops share. There, only its own children can be orphans.
@@ -118,6 +118,7 @@ type InstanceConfig struct {
 
 	// referencePause is budget.ReadPause.
 	referencePause time.Duration
+	adapted        adapted
 }
 
 func (c InstanceConfig) withDefaults() InstanceConfig {
@@ -160,6 +161,7 @@ func (c InstanceConfig) withDefaults() InstanceConfig {
 	if c.Workers == 0 {
 		c.Workers = DefaultWorkers
 	}
+	c.adapted = adapt(c)
 	c.referencePause = time.Duration(budget.ReadPause.Default) * time.Second
 	return c
 }

@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -75,24 +74,6 @@ func (unknownBindings) Holders(context.Context, v1alpha1.ExportKey) (holders set
 	return nil, false
 }
 
-// lastingBindings are Bindings that can tell which ones are being deleted, as kcp.Bindings can.
-type lastingBindings interface {
-	// Lasting is Holders, and says of each whether one of its bindings is not being deleted.
-	Lasting(ctx context.Context, export v1alpha1.ExportKey) (holders map[logicalcluster.Name]bool, known bool)
-}
-
-func lastingOf(ctx context.Context, bindings Bindings, export v1alpha1.ExportKey) (lasting map[logicalcluster.Name]bool, known bool) {
-	if exact, ok := bindings.(lastingBindings); ok {
-		return exact.Lasting(ctx, export)
-	}
-	holders, known := bindings.Holders(ctx, export)
-	lasting = make(map[logicalcluster.Name]bool, len(holders))
-	for holder := range holders {
-		lasting[holder] = true
-	}
-	return lasting, known
-}
-
 // Kcp says whether an absence is proven. kcp.Client implements it. All methods return false if they can't tell.
 type Kcp interface {
 	// HasOneShard says that what krop doesn't see is on no other shard.
@@ -111,10 +92,3 @@ func (unknownKcp) HasOneShard(context.Context) bool { return false }
 func (unknownKcp) HasLeft(context.Context, logicalcluster.Name) bool { return false }
 
 func (unknownKcp) IsAbsent(context.Context, logicalcluster.Name) bool { return false }
-
-// expirer is a Composer that can delete some children of an orphan, as compose.Composer can.
-type expirer interface {
-	Expire(ctx context.Context, request compose.Request, children []v1alpha1.ComposedResource, facts deletion.Facts, statuses compose.StatusWriter) (*compose.Result, error)
-}
-
-var _ expirer = &compose.Composer{}

@@ -1,29 +1,19 @@
 package gc
 
 import (
-	"context"
 	"hash/maphash"
 	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // A child that is deleted before a watch has seen it causes no event. That can happen before the first list, and while the watch is
 // interrupted. So after each list, instances get a pass if their inventory has a child that the watch doesn't know. The pass reads the child.
-
-// bookmarkingSources are Sources that say when they have listed children, as plane.Set does.
-type bookmarkingSources interface {
-	WatchWithBookmarks(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, blueprintLabel string, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error
-}
-
-var _ bookmarkingSources = &plane.Set{}
 
 // presentChildren are those that one watch has reported, and not yet as deleted. They need no lock: a watch delivers one event at a time.
 type presentChildren map[uint64]struct{}

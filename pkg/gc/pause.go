@@ -11,8 +11,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-// Safeguards keeps the marks and owners of a paused instance's children up to date. compose.Composer implements it.
-type Safeguards interface {
+// safeguards keeps the marks and owners of a paused instance's children up to date. compose.Composer implements it.
+type safeguards interface {
 	Safeguard(ctx context.Context, request compose.Request) error
 }
 

@@ -9,14 +9,12 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // The resync looks at every instance once per period, in case an event was lost. A pass reads each child, which costs an API server far
@@ -36,13 +34,6 @@ const (
 	// listTimePerInstance ends lists that would take about as long as the passes.
 	listTimePerInstance = 20 * time.Millisecond
 )
-
-// childLister are Sources that can list children, as plane.Set can.
-type childLister interface {
-	ListChildren(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, blueprintLabel string, gvr schema.GroupVersionResource, visit func(metav1.Object)) error
-}
-
-var _ childLister = &plane.Set{}
 
 func (l *InstanceController) slotTime() time.Duration { return l.config.Resync / resyncSlots }
 
@@ -139,8 +130,8 @@ func (k *servedKind) enqueueChanged(ctx context.Context, instances map[types.UID
 
 // unchangedChildren returns the childHash of each child that is listed at the version that its instance has observed.
 func (k *servedKind) unchangedChildren(ctx context.Context, instances map[types.UID]v1alpha1.InstanceKey) map[types.UID][]uint64 {
-	lister, ok := k.controller.config.Sources.(childLister)
-	if !ok {
+	lister := k.controller.config.adapted.lister
+	if lister == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(time.Duration(len(instances))*listTimePerInstance, passTimeout))

@@ -11,7 +11,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
 func TestALowerVersionIsNewAfterAMove(t *testing.T) {
@@ -57,11 +56,6 @@ func TestTheGracePeriodBeginsWhenAMissingShardIsBack(t *testing.T) {
 	}
 }
 
-var (
-	_ shardedBindings = &kcp.Bindings{}
-	_ shardedKcp      = &kcp.Client{}
-)
-
 // unlistedShard has the consumer "unlisted".
 type unlistedShard struct{ Bindings }
 
@@ -70,7 +64,7 @@ func (unlistedShard) IsOnEmptyShard(logicalcluster.Name) bool { return false }
 func (unlistedShard) Expect(v1alpha1.ExportKey, []logicalcluster.Name) {}
 
 func (s unlistedShard) LastingAmong(ctx context.Context, export v1alpha1.ExportKey, consumers sets.Set[logicalcluster.Name]) (holders map[logicalcluster.Name]bool, unknown, doubtful sets.Set[logicalcluster.Name]) {
-	holders, unknown, _ = lastingAmong(ctx, s.Bindings, export, consumers)
+	holders, unknown, _ = sharded(s.Bindings).LastingAmong(ctx, export, consumers)
 	return holders, unknown, sets.New(cluster("unlisted"))
 }
 

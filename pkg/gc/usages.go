@@ -6,8 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// Usages marks the instances that a Usage without a user protects. Implementations are safe for concurrent use.
-type Usages interface {
+// usageMarks marks the instances that a Usage without a user protects. Implementations are safe for concurrent use.
+type usageMarks interface {
 	// Run works until ctx ends.
 	Run(ctx context.Context)
 	// Put is called with each version of a stored instance. It must return quickly.

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -160,7 +161,7 @@ func (w *watches) follow(ctx context.Context, of watched, handle func(watch.Even
 	}
 	program, _ := w.kind.current()
 	watchChildren := sources.Watch
-	if with, ok := sources.(bookmarkingSources); ok {
+	if with, ok := sources.(optional.BookmarkingSources); ok {
 		watchChildren = with.WatchWithBookmarks
 	}
 	return watchChildren(ctx, of.target, w.kind.export, engine.BlueprintLabel(program.Blueprint), of.gvr, handle)

@@ -41,7 +41,7 @@ type Client struct {
 	home              logicalcluster.Path
 	shards            *shardDirectory
 	locations         *locations
-	operations        Operations // may be nil
+	operations        operationKinds // may be nil
 }
 
 // New makes a Client. It does not connect.

@@ -11,14 +11,14 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// Operations knows what the Operations of blueprints do.
-type Operations interface {
+// operationKinds knows what the Operations of blueprints do.
+type operationKinds interface {
 	// ConsumerKinds are the kinds that the Operations for a program's blueprint use in consumers' workspaces.
 	ConsumerKinds(ctx context.Context, program *engine.Program) ([]schema.GroupKind, error)
 }
 
 // SetOperations makes exports ask for all objects of the kinds that Operations use. Call it before the first Publish.
-func (c *Client) SetOperations(operations Operations) { c.operations = operations }
+func (c *Client) SetOperations(operations operationKinds) { c.operations = operations }
 
 func (c *Client) offerOf(ctx context.Context, program *engine.Program, claims []v1alpha1.PermissionClaim) (offer claimscope.Offer, err error) {
 	var operated []schema.GroupKind

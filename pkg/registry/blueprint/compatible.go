@@ -10,11 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kcp-dev/logicalcluster/v3"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/warning"
@@ -168,26 +166,9 @@ func (r *REST) use(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinit
 	}
 	use := usedBy{instances: len(instances)}
 	_ = wait.PollUntilContextTimeout(ctx, holdersPoll, holdersPatience, true, func(context.Context) (bool, error) {
-		holders, err := r.holdersOf(ctx, exportOf(blueprint))
+		holders, err := r.stores.adapted.ReadHolders(ctx, exportOf(blueprint))
 		use.holders, use.doubt = len(holders), err
 		return err == nil || use.isCertain() || errors.Is(err, kcp.ErrShardDown), nil
 	})
 	return use, nil
-}
-
-// holdersReader is a Consumers that says why it doesn't know the holders.
-type holdersReader interface {
-	ReadHolders(ctx context.Context, export v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], error)
-}
-
-var _ holdersReader = &kcp.Bindings{}
-
-func (r *REST) holdersOf(ctx context.Context, export v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], error) {
-	if reader, ok := r.Consumers.(holdersReader); ok {
-		return reader.ReadHolders(ctx, export)
-	}
-	if holders, known := r.Consumers.Holders(ctx, export); known {
-		return holders, nil
-	}
-	return nil, errors.New("the bindings are not known")
 }

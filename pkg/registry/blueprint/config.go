@@ -106,7 +106,7 @@ type Config struct {
 	// Functions may be nil. The names in pipelines are not checked then.
 	Functions Functions
 	// Routes may be nil. The export of a paused blueprint then keeps the route that it has.
-	Routes Routes
+	Routes routeKeeper
 }
 
 // New makes the REST storage of blueprints, and the reconciler to which it hands what it has stored. It starts nothing.
@@ -114,7 +114,7 @@ func New(config Config) (*REST, *Reconciler) {
 	if config.Orphans == nil {
 		config.Orphans = orphan.NewLedger()
 	}
-	shared := &stores{Config: config, records: registry.NewRecords(config.Export, config.Blueprints, config.Locks)}
+	shared := &stores{Config: config, adapted: adapt(config), records: registry.NewRecords(config.Export, config.Blueprints, config.Locks)}
 	reconciler := &Reconciler{stores: shared, since: time.Now()}
 	return &REST{Store: config.Blueprints.Main, Config: config, stores: shared, reconciler: reconciler}, reconciler
 }

@@ -23,7 +23,7 @@ func (r *Reconciler) followWorkspace(ctx context.Context, blueprint *v1alpha1.Re
 	case failure == nil:
 	case blueprint.DeletionTimestamp == nil && r.Publisher.IsEnding(ctx, key.Cluster): // otherwise Reconcile has asked already
 		return r.withdrawWithWorkspace(ctx, key)
-	case r.isAbsent(ctx, key.Cluster):
+	case r.adapted.IsAbsent(ctx, key.Cluster):
 		if gone, err := r.keepOrphan(ctx, blueprint); gone || err != nil {
 			return err
 		}
@@ -56,18 +56,6 @@ func recordOf(blueprint *v1alpha1.ResourceGraphDefinition) v1alpha1.OrphanSpec {
 func (r *Reconciler) forgetAbsence(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
 	unpublished := &v1alpha1.ResourceGraphDefinition{ObjectMeta: blueprint.ObjectMeta}
 	return errors.Join(r.Orphans.Forget(ctx, orphan.IDOf(recordOf(blueprint))), r.Orphans.Forget(ctx, orphan.IDOf(recordOf(unpublished))))
-}
-
-// absences is a Publisher that also tells of an absence that it can't prove, as kcp.Client does.
-type absences interface {
-	IsAbsent(ctx context.Context, cluster logicalcluster.Name) bool
-}
-
-func (r *Reconciler) isAbsent(ctx context.Context, provider logicalcluster.Name) bool {
-	if kcp, ok := r.Publisher.(absences); ok {
-		return kcp.IsAbsent(ctx, provider)
-	}
-	return r.Publisher.HasLeft(ctx, provider)
 }
 
 // keepOrphan records that the blueprint's provider is absent. The controller of instances follows that record. The blueprint goes

@@ -29,8 +29,8 @@ func (r *Reconciler) pause(ctx context.Context, blueprint *v1alpha1.ResourceGrap
 	return errPaused
 }
 
-// Routes tells kcp where krop serves an export. pkg/kcp implements it.
-type Routes interface {
+// routeKeeper tells kcp where krop serves an export. pkg/kcp implements it.
+type routeKeeper interface {
 	// EnsureRoute changes neither the schema nor the claims of the export, and creates none.
 	EnsureRoute(ctx context.Context, program *engine.Program) error
 }

@@ -7,22 +7,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/kcp"
 )
-
-// shardRouting is a Routing that knows on which shards an export can't be used.
-type shardRouting interface {
-	ShardProblems(export v1alpha1.ExportKey) error
-}
-
-var _ shardRouting = &kcp.RouteMonitor{}
 
 // storeShards sets or removes the condition ShardsServing.
 func (r *Reconciler) storeShards(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
-	var problems error
-	if shards, known := r.Routing.(shardRouting); known {
-		problems = shards.ShardProblems(exportOf(blueprint))
-	}
+	problems := r.adapted.ShardProblems(exportOf(blueprint))
 	if problems == nil && meta.FindStatusCondition(blueprint.Status.Conditions, v1alpha1.ConditionShardsServing) == nil {
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -99,24 +100,17 @@ func warnOfSwitches(ctx context.Context, instance *unstructured.Unstructured) {
 // markTimeout bounds how long an update of annotations waits for planes.
 const markTimeout = 5 * time.Second
 
-// marker is a Composer that can update marks alone, as compose.Composer can.
-type marker interface {
-	Mark(ctx context.Context, request compose.Request) error
-	IsCurrent(ctx context.Context, request compose.Request) bool
-}
-
-var _ marker = &compose.Composer{}
+type marker = optional.Marker[compose.Request]
 
 // countMarks counts a new protection or data policy as a change. It doesn't if that could hide a restore, which the controller then finds.
 func (w *write) countMarks(ctx context.Context, instance, old *unstructured.Unstructured) error {
-	composer, ok := w.config.Composer.(marker)
-	if !ok || !w.newMarks {
+	if w.marker == nil || !w.newMarks {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, markTimeout)
 	defer cancel()
 	request := w.request
-	if request.Instance = old; !composer.IsCurrent(ctx, request) {
+	if request.Instance = old; !w.marker.IsCurrent(ctx, request) {
 		return nil
 	}
 	return deletion.SetCounter(instance, deletion.CounterOf(old)+1)
@@ -124,14 +118,13 @@ func (w *write) countMarks(ctx context.Context, instance, old *unstructured.Unst
 
 // markChildren passes a new protection or data policy on to the children before the answer: the binding may be deleted next.
 func (w *write) markChildren(ctx context.Context, stored *unstructured.Unstructured) {
-	composer, ok := w.config.Composer.(marker)
-	if !ok || !w.newMarks {
+	if w.marker == nil || !w.newMarks {
 		return
 	}
 	marking, cancel := context.WithTimeout(ctx, markTimeout)
 	defer cancel()
 	w.request.Instance = stored
-	if err := composer.Mark(marking, w.request); err != nil {
+	if err := w.marker.Mark(marking, w.request); err != nil {
 		addWarnings(ctx, fmt.Sprintf("stored, but not all children could be written yet; krop will retry: %v", err))
 	}
 }

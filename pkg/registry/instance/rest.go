@@ -14,6 +14,7 @@ import (
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
 
+	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/storage/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -34,7 +35,12 @@ type REST struct {
 	programs *registry.Programs
 	records  *registry.Records
 	gate     *registry.Gate
+	// marker is nil if the Composer is none: then only the controller passes a protection on.
+	marker marker
 }
+
+// Every write gives its records to the composer, which needs this to notice that the replica is outdated.
+var _ optional.InstanceReader = REST{}.records
 
 // Composer is what a write needs of pkg/compose.
 type Composer interface {
@@ -105,7 +111,7 @@ func (b *Builder) Build(ctx context.Context, programs *registry.Programs, presen
 	}
 	main := &REST{
 		Store: store.Main, kind: k, config: b, programs: programs, gate: registry.NewGate(),
-		records: registry.NewRecords(program.Export, store, b.Locks),
+		records: registry.NewRecords(program.Export, store, b.Locks), marker: optional.Or[marker](b.Composer, nil),
 	}
 	return main.served(), nil
 }
