@@ -93,6 +93,11 @@ host:
   identity: ""
   # An existing namespace in which krop runs the images of all providers' Functions. With inCluster, the chart grants the rights there.
   functionNamespace: ""
+  # What Functions there may connect to, if they ask for egress: "10.8.0.0/16:443", or "*:443" for all public addresses.
+  functionEgress: []
+  # The most that each of them may ask for. By default, {cpu: 50m, memory: 64Mi} and {cpu: 2, memory: 1Gi}.
+  functionMaxRequests: {}
+  functionMaxLimits: {}
 
 # How long krop keeps orphans without data, such as 72h. 24h if empty. The first period is for an absent binding, namespace or instance,
 # the second for an absent provider.
@@ -103,6 +108,15 @@ providerGracePeriod: ""
 allowedAddresses: []
 # Addresses of Functions that krop may call without TLS, in the same form.
 allowedPlaintextAddresses: []
+
+# An HTTP proxy for the registries of Packages. They still have to be in allowedAddresses.
+registryProxy:
+  # Such as http://proxy.example.org:3128.
+  url: ""
+  # A Secret with USER:PASSWORD in the key "login".
+  loginSecret: ""
+  # Addresses that krop calls without the proxy, in the form of allowedAddresses.
+  noProxy: []
 
 # Runs krop bootstrap before each installation and upgrade.
 bootstrap:

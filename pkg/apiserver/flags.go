@@ -62,6 +62,12 @@ func (o *Options) addTrust(flags *pflag.FlagSet) {
 		"Addresses that providers may make krop call, as those of admission webhooks, Hosts, Functions and the registries of Packages: [WORKSPACE=]HOST[:PORT], where HOST is a name, *.suffix, * for all public addresses, an IP address or a network. None by default.")
 	flags.StringSliceVar(&o.AllowedPlaintextAddresses, "allowed-plaintext-addresses", o.AllowedPlaintextAddresses,
 		"Addresses of Functions that krop may call without TLS, in the form of --allowed-addresses. Calls carry instances and credentials. None by default.")
+	flags.StringVar(&o.RegistryProxy, "registry-proxy", o.RegistryProxy,
+		"HTTP proxy through which krop calls the registries of Packages, as http://HOST:PORT or https://HOST:PORT. They still have to be in --allowed-addresses.")
+	flags.StringVar(&o.RegistryProxyLoginFile, "registry-proxy-login-file", o.RegistryProxyLoginFile,
+		"File with USER:PASSWORD for --registry-proxy. It is read for each connection.")
+	flags.StringSliceVar(&o.RegistryNoProxy, "registry-no-proxy", o.RegistryNoProxy,
+		"Addresses that krop calls without --registry-proxy, in the form of --allowed-addresses.")
 	o.RequestHeader.AddFlags(flags)
 	flags.Lookup("requestheader-client-ca-file").Usage =
 		"Authorities that certificates of proxies are verified with. Only then are the users believed that they name in request headers."
@@ -84,6 +90,12 @@ func (o *Options) addClients(flags *pflag.FlagSet) {
 		"Confine krop to these namespaces of the host, so that it needs no rights in others. By default, it uses all.")
 	flags.StringVar(&o.FunctionNamespace, "function-namespace", o.FunctionNamespace,
 		"Existing namespace of the host in which krop runs the images of all providers' Functions. krop has to reach its Services. If you change it, delete the old one. By default, no image runs there.")
+	flags.StringSliceVar(&o.FunctionEgress, "function-egress", o.FunctionEgress,
+		"What Functions with spec.runtime.egress may connect to from --function-namespace, in the form of --allowed-addresses but without host names. None by default.")
+	flags.StringToStringVar(&o.FunctionMaxRequests, "function-max-requests", o.FunctionMaxRequests,
+		"The highest requests of a Function in --function-namespace. By default, cpu=50m,memory=64Mi.")
+	flags.StringToStringVar(&o.FunctionMaxLimits, "function-max-limits", o.FunctionMaxLimits,
+		"The highest limits of a Function in --function-namespace. By default, cpu=2,memory=1Gi.")
 	flags.StringVar(&o.VirtualWorkspaces.URL, "virtual-workspaces-url", o.VirtualWorkspaces.URL,
 		"https://host:port at which kcp itself serves virtual workspaces. Set it if the shard's --shard-virtual-workspace-url points at krop.")
 	flags.StringVar(&o.VirtualWorkspaces.ProxyCertFile, "proxy-client-cert-file", o.VirtualWorkspaces.ProxyCertFile,

@@ -67,6 +67,10 @@ type Options struct {
 	AllowedAddresses []string
 	// AllowedPlaintextAddresses are those of functions that krop may call without TLS.
 	AllowedPlaintextAddresses []string
+	// RegistryProxy is the URL of an HTTP proxy for registries, and RegistryProxyLoginFile has its USER:PASSWORD.
+	RegistryProxy, RegistryProxyLoginFile string
+	// RegistryNoProxy are the addresses that are called without it.
+	RegistryNoProxy []string
 
 	Kubeconfig string
 	// HostKubeconfig is that of the host cluster; HostInCluster says that krop runs in it. At most one is set.
@@ -78,6 +82,10 @@ type Options struct {
 	HostNamespaces []string
 	// FunctionNamespace is the namespace of the host in which the images of Functions run. If it is empty, none runs there.
 	FunctionNamespace string
+	// FunctionEgress are the networks that Functions there may connect to, if they ask for egress.
+	FunctionEgress []string
+	// FunctionMaxRequests and FunctionMaxLimits bound the cpu and memory of each of their pods.
+	FunctionMaxRequests, FunctionMaxLimits map[string]string
 	// Workspace is the path of krop's own workspace. Empty means root:krop.
 	Workspace string
 	// ExternalURL is the address that shards reach krop at. Empty means the one that krop bootstrap was given.

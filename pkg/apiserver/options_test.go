@@ -42,6 +42,12 @@ func TestEachBadFlagIsNamedOnce(t *testing.T) {
 		"--etcd-servers":                   {func(o *apiserver.Options) { o.Etcd.Servers = []string{"localhost:2379"} }},
 		"--etcd-certfile":                  {func(o *apiserver.Options) { o.Etcd.KeyFile = garbage }},
 		"--etcd-cafile":                    {func(o *apiserver.Options) { o.Etcd.CAFile = garbage }},
+		"--registry-proxy":                 {func(o *apiserver.Options) { o.RegistryProxy = "proxy:3128" }, func(o *apiserver.Options) { o.RegistryNoProxy = []string{"*"} }},
+		"--registry-proxy-login-file":      {func(o *apiserver.Options) { o.RegistryProxy, o.RegistryProxyLoginFile = "http://proxy", garbage }},
+		"--function-egress":                {func(o *apiserver.Options) { o.FunctionEgress = []string{"*"} }},
+		"--function-max-limits": {func(o *apiserver.Options) {
+			o.HostKubeconfig, o.FunctionNamespace, o.FunctionMaxLimits = o.Kubeconfig, "functions", map[string]string{"memory": "2GB"}
+		}},
 		"--resync":                         {func(o *apiserver.Options) { o.Resync = 0 }},
 		"--compose-timeout":                {func(o *apiserver.Options) { o.ComposeTimeout = 34 * time.Second }, func(o *apiserver.Options) { o.ComposeTimeout = 0 }},
 		"--max-requests-inflight":          {func(o *apiserver.Options) { o.Limits[budget.Reads] = 0 }},

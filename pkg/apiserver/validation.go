@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/cert"
 
+	"go.opendefense.cloud/krop/internal/api/functionspec"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 )
 
@@ -51,6 +52,9 @@ func (o *Options) validateTrust() []error {
 	}
 	if _, err := dialer.Parse(o.AllowedAddresses); err != nil {
 		problems = append(problems, fmt.Errorf("--allowed-addresses has an invalid entry: %w", err))
+	}
+	if _, err := dialer.ParseProxy(o.RegistryProxy, o.RegistryProxyLoginFile, o.RegistryNoProxy); err != nil {
+		problems = append(problems, err)
 	}
 	proxied := o.RequestHeader.ClientCAFile != ""
 	names := len(o.RequestHeader.AllowedNames) + len(o.ShardRouterNames)
@@ -116,12 +120,17 @@ func (o *Options) validateHost() error {
 	if err := o.validateFunctionNamespace(); err != nil {
 		return err
 	}
+	if _, err := functionspec.ParsePolicy(o.FunctionEgress, o.FunctionMaxRequests, o.FunctionMaxLimits); err != nil {
+		return err
+	}
 	_, err := o.host()
 	return err
 }
 
 func (o *Options) validateFunctionNamespace() error {
 	switch namespace := o.FunctionNamespace; {
+	case namespace == "" && len(o.FunctionEgress)+len(o.FunctionMaxRequests)+len(o.FunctionMaxLimits) > 0:
+		return errors.New("--function-egress, --function-max-requests and --function-max-limits need --function-namespace")
 	case namespace == "":
 		return nil
 	case len(content.IsDNS1123Label(namespace)) > 0:

@@ -165,7 +165,10 @@ func TestWrongValuesFailWithASentence(t *testing.T) {
 		{"one-replica", values{"certManager": values{"kcpClient": values{"name": "ca"}}}, "certManager.kcpClient needs kcp.url"},
 		{"one-replica", values{"host": values{"rules": []any{values{"apiGroups": []any{""}, "resources": []any{"pods"}, "verbs": []any{"get"}}}}}, "host.rules needs host.inCluster"},
 		{"one-replica", values{"host.identity": "4f1c"}, "host.identity needs host.inCluster or host.kubeconfigSecret"},
+		{"one-replica", values{"host.functionEgress": []any{"*"}}, "need host.functionNamespace"},
+		{"one-replica", values{"registryProxy.loginSecret": "login"}, "need registryProxy.url"},
 		// What values.schema.json finds.
+		{"one-replica", values{"registryProxy.url": "http://user:password@proxy"}, "at '/registryProxy/url'"},
 		{"one-replica", values{"orphanGracePeriod": "3d"}, "at '/orphanGracePeriod'"},
 		{"one-replica", values{"kcp.workspace": "root/krop"}, "at '/kcp/workspace'"},
 		{"one-replica", values{"replicaCount": int64(2)}, "additional properties 'replicaCount' not allowed"},

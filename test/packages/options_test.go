@@ -16,7 +16,9 @@ func withOptions(t *testing.T) values {
 		"host.kubeconfigSecret": "host", "host.identity": "4f1c", "host.functionNamespace": "functions", "orphanGracePeriod": "72h", "providerGracePeriod": "1h30m",
 		"allowedPlaintextAddresses": []any{"*.functions.svc:9443"},
 		"allowedAddresses":          []any{"*.example.org:443", "10.8.0.0/16"},
-		"bootstrap":                 values{"enabled": true, "kubeconfigSecret": "admin"},
+		"registryProxy":             values{"url": "http://proxy:3128", "loginSecret": "proxy-login", "noProxy": []any{"10.8.0.0/16"}},
+		"host.functionEgress":       []any{"*:443"}, "host.functionMaxRequests": values{"cpu": 0.5}, "host.functionMaxLimits": values{"cpu": int64(4), "memory": "4Gi"},
+		"bootstrap": values{"enabled": true, "kubeconfigSecret": "admin"},
 	})
 }
 
@@ -25,7 +27,9 @@ func TestValuesBecomeFlags(t *testing.T) {
 	chart := mustRender(t, withOptions(t))
 	pods := podsOf(t, chart)
 	for i, flags := range [][]string{
-		{"serve", workspace, "--etcd-prefix=/second", "--host-identity=4f1c", "--function-namespace=functions", "--orphan-grace-period=72h", "--provider-grace-period=1h30m", "--allowed-plaintext-addresses=*.functions.svc:9443", "--allowed-addresses=*.example.org:443,10.8.0.0/16"},
+		{"serve", workspace, "--etcd-prefix=/second", "--host-identity=4f1c", "--function-namespace=functions", "--orphan-grace-period=72h", "--provider-grace-period=1h30m", "--allowed-plaintext-addresses=*.functions.svc:9443", "--allowed-addresses=*.example.org:443,10.8.0.0/16",
+			"--registry-proxy=http://proxy:3128", "--registry-no-proxy=10.8.0.0/16",
+			"--function-egress=*:443", "--function-max-requests=cpu=0.5", "--function-max-limits=cpu=4", "--function-max-limits=memory=4Gi"},
 		{"bootstrap", workspace},
 	} {
 		for _, flag := range flags {
@@ -44,6 +48,7 @@ func TestReplacedSecretsReachThePod(t *testing.T) {
 	for _, c := range []struct{ flag, secret, key string }{
 		{"--kubeconfig", "krop-kubeconfig", "kubeconfig"},
 		{"--host-kubeconfig", "host", "kubeconfig"},
+		{"--registry-proxy-login-file", "proxy-login", "login"},
 		{"--encryption-provider-config", "keys", "config.yaml"},
 	} {
 		mount := mountOf(t, pod, c.secret)

@@ -69,6 +69,9 @@ proxy-client: {{ . }}
 {{- with $v.storage.etcd.secret }}
 etcd: {{ . }}
 {{- end }}
+{{- with ($v.registryProxy).loginSecret }}
+registry-proxy: {{ . }}
+{{- end }}
 {{- with $v.storage.encryptionSecret }}
 encryption: {{ . }}
 {{- end }}

@@ -115,6 +115,24 @@ spec:
             {{- with $v.host.functionNamespace }}
             - --function-namespace={{ . }}
             {{- end }}
+            {{- with $v.host.functionEgress }}
+            - {{ printf "--function-egress=%s" (join "," .) | quote }}
+            {{- end }}
+            {{- range $resource, $most := $v.host.functionMaxRequests }}
+            - --function-max-requests={{ $resource }}={{ $most }}
+            {{- end }}
+            {{- range $resource, $most := $v.host.functionMaxLimits }}
+            - --function-max-limits={{ $resource }}={{ $most }}
+            {{- end }}
+            {{- with ($v.registryProxy).url }}
+            - {{ printf "--registry-proxy=%s" . | quote }}
+            {{- end }}
+            {{- if ($v.registryProxy).loginSecret }}
+            - --registry-proxy-login-file=/etc/krop/registry-proxy/login
+            {{- end }}
+            {{- with ($v.registryProxy).noProxy }}
+            - {{ printf "--registry-no-proxy=%s" (join "," .) | quote }}
+            {{- end }}
             {{- with $v.host.identity }}
             - --host-identity={{ . }}
             {{- end }}

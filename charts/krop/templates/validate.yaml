@@ -56,3 +56,9 @@
 {{- if and $v.certManager.metricsClient (not $v.monitoring.names) }}
   {{- fail "certManager.metricsClient needs monitoring.names: the first is the certificate's" }}
 {{- end }}
+{{- if and (or $v.host.functionEgress $v.host.functionMaxRequests $v.host.functionMaxLimits) (not $v.host.functionNamespace) }}
+  {{- fail "host.functionEgress, host.functionMaxRequests and host.functionMaxLimits need host.functionNamespace" }}
+{{- end }}
+{{- if and (or ($v.registryProxy).loginSecret ($v.registryProxy).noProxy) (not ($v.registryProxy).url) }}
+  {{- fail "registryProxy.loginSecret and registryProxy.noProxy need registryProxy.url" }}
+{{- end }}

@@ -7,11 +7,15 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/url"
 	"path"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 )
@@ -30,7 +34,7 @@ const (
 
 // Options say how a client reaches registries.
 type Options struct {
-	// Dial opens all connections, also to token servers and after redirects, and no proxy is used. If it is nil, the client connects
+	// Dial opens all connections, also to token servers and after redirects, and knows the proxy. If it is nil, the client connects
 	// to any address, through the environment's proxy.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// CA has certificates in PEM that are trusted besides the system's.
@@ -46,6 +50,10 @@ type Client struct {
 	options     Options
 	connections *http.Transport
 	slots       chan struct{}
+
+	mutex sync.Mutex
+	// secrets are those of the logins in use.
+	secrets sets.Set[string]
 }
 
 // NewClient connects to nothing yet. The caller closes the client.
@@ -57,6 +65,9 @@ func NewClient(options Options) (*Client, error) {
 	}
 	if options.Dial == nil {
 		connections.Proxy, connections.DialContext = http.ProxyFromEnvironment, (&net.Dialer{Timeout: answerTimeout}).DialContext
+		connections.OnProxyConnectResponse = func(_ context.Context, _ *url.URL, request *http.Request, response *http.Response) error {
+			return dialer.CheckTunnel(request, response)
+		}
 	}
 	if len(options.CA) > 0 {
 		pool, err := x509.SystemCertPool()
@@ -69,9 +80,9 @@ func NewClient(options Options) (*Client, error) {
 		connections.TLSClientConfig.RootCAs = pool
 	}
 	if options.Keychain == nil {
-		options.Keychain = logins{}
+		options.Keychain = authn.NewMultiKeychain()
 	}
-	return &Client{options: options, connections: connections, slots: make(chan struct{}, maxRequests)}, nil
+	return &Client{options: options, connections: connections, slots: make(chan struct{}, maxRequests), secrets: sets.New[string]()}, nil
 }
 
 // Close ends the client's connections.
@@ -88,13 +99,15 @@ func (g guard) RoundTrip(request *http.Request) (*http.Response, error) {
 		}
 		return nil, err
 	}
-	response, err := g.connections.RoundTrip(request)
-	if errors.Is(err, dialer.ErrNotAllowed) && !isPing(request) {
-		return nil, errReferral
-	} else if err == nil {
-		response.Body = http.MaxBytesReader(nil, response.Body, maxAnswerBytes+1)
+	response, err := g.send(request)
+	if err != nil {
+		return nil, withAddress(request, err)
 	}
-	return response, err
+	if response.StatusCode >= http.StatusMultipleChoices {
+		g.keepOnlyReasons(response)
+	}
+	response.Body = http.MaxBytesReader(nil, response.Body, maxAnswerBytes+1)
+	return response, nil
 }
 
 // isPing finds the first request to a registry.

@@ -286,10 +286,12 @@ func TestDependenciesAreDownloadedTogether(t *testing.T) {
 }
 
 func TestASecretsCredentialsAreOnlyForTheirRegistry(t *testing.T) {
-	keychain := must(DockerConfig([]byte(`{"auths": {"https://example.org/v1/": {"username": "all", "password": "p"},
-		"example.org/team": {"auth": "dGVhbTpw"}, "docker.io": {"username": "hub", "password": "p"}}, "credsStore": "never-run"}`)))
+	keychain := must(PullSecret(map[string][]byte{".dockerconfigjson": []byte(`{"auths": {"https://example.org/v1/": {"username": "all", "password": "p"},
+		"*.example.org": {"username": "any"}, "eu.example.org": {"username": "eu"}, "https://app*.*.io:5000/v2/team/": {"username": "app"}, "[::1]": {"username": "ip"},
+		"example.org/team": {"auth": "dGVhbTpw"}, "docker.io": {"username": "hub", "password": "p"}}, "credsStore": "never-run"}`)}))
 	for repository, want := range map[string]string{
 		"example.org/a": "all", "example.org/team/a": "team", "example.org/teams/a": "all", "index.docker.io/a/b": "hub", "example.org:1/a": "", "example.org.net/a": "",
+		"us.example.org/a": "any", "eu.example.org/a": "eu", "a.us.example.org/a": "", "app1.x.io:5000/team/a": "app", "app1.x.io/team/a": "", "app1.x.io:5000/a": "", "[::1]/a": "ip",
 	} {
 		if got := must(must(authn.Resolve(t.Context(), keychain, must(parseRepository(repository)))).Authorization()); got.Username != want {
 			t.Errorf("%s: got %q, want %q", repository, got.Username, want)

@@ -1,6 +1,7 @@
 package artifact
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -14,6 +15,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/clients/artifact/resolve"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
+	"go.opendefense.cloud/krop/internal/clients/quote"
 )
 
 var (
@@ -31,7 +33,7 @@ var (
 	ErrUnsigned = errors.New("no valid signature of the key")
 
 	errTooLarge  = errors.New("the registry's answer is too large")
-	errReferral  = fmt.Errorf("the registry redirects to another server, or names a token server: %w", dialer.ErrNotAllowed)
+	errReferral  = errors.New("the registry refers to a token server or a storage")
 	errRedirects = errors.New("the registry redirects too often")
 	errRejected  = errors.New("the registry rejects the request")
 )
@@ -51,9 +53,35 @@ func printable(text string) string {
 	}, fmt.Sprintf("%.*s", maxQuoted, text))
 }
 
+// connectError says which server was refused or can't be reached.
+type connectError struct{ error }
+
+func (e connectError) Unwrap() error { return e.error }
+
+// withAddress adds host and port to an error of the dialer or a proxy. The rest of an address can hold tokens.
+func withAddress(request *http.Request, err error) error {
+	address := quote.Text(net.JoinHostPort(request.URL.Hostname(), cmp.Or(request.URL.Port(), "443")))
+	if failed, is := errors.AsType[*net.OpError](err); is && failed.Op == "proxyconnect" { // the user's own proxy
+		err = fmt.Errorf("%w: %w", &dialer.ProxyError{}, failed.Err)
+	}
+	switch {
+	case errors.Is(err, dialer.ErrUnreachable):
+		return connectError{fmt.Errorf("%w: %s: %w", ErrUnavailable, address, err)}
+	case !errors.Is(err, dialer.ErrNotAllowed):
+		return err
+	case isPing(request):
+		return connectError{fmt.Errorf("%s: %w", address, err)}
+	default:
+		return connectError{fmt.Errorf("%w at %s: %w", errReferral, address, err)}
+	}
+}
+
 // explain replaces the error of a request. The library's own texts quote answers and addresses, which can hold tokens.
 func explain(err error) error {
-	for _, own := range []error{errReferral, dialer.ErrNotAllowed, errTooLarge, ErrPlaintext, errRedirects, context.Canceled} {
+	if refused, is := errors.AsType[connectError](err); is {
+		return refused
+	}
+	for _, own := range []error{errTooLarge, ErrPlaintext, errRedirects, context.Canceled} {
 		if errors.Is(err, own) {
 			return own
 		}
@@ -63,13 +91,11 @@ func explain(err error) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &answer):
-		return explainStatus(answer.StatusCode)
+		return explainAnswer(answer)
 	case errors.As(err, &certificate):
 		return fmt.Errorf("%w: %s", ErrUntrusted, printable(certificate.Err.Error()))
 	case errors.As(err, &tls.RecordHeaderError{}), errors.Is(err, http.ErrSchemeMismatch):
 		return ErrPlaintext
-	case errors.Is(err, dialer.ErrUnreachable):
-		return fmt.Errorf("%w: %w", ErrUnavailable, dialer.ErrUnreachable)
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("%w: it did not answer in time", ErrUnavailable)
 	case errors.As(err, &dial) && dial.Op == "dial": // only without a guarded dialer
@@ -81,16 +107,36 @@ func explain(err error) error {
 	}
 }
 
-func explainStatus(code int) error {
+// explainAnswer quotes the reasons that keepOnlyReasons has left.
+func explainAnswer(answer *transport.Error) error {
+	code := answer.StatusCode
 	status := fmt.Sprintf("%d %s", code, http.StatusText(code))
+	var reasons []string
+	for _, reason := range answer.Errors {
+		reasons = append(reasons, reason.Message)
+	}
+	if said := quote.Text(strings.Join(reasons, "; ")); said != "" {
+		status += ": " + said
+	}
 	switch {
 	case code == http.StatusUnauthorized || code == http.StatusForbidden:
-		return fmt.Errorf("%w (%s): check the credentials, and that the repository exists", ErrDenied, status)
+		return deniedError{status, "check the credentials, and that the repository exists"}
 	case code == http.StatusNotFound:
 		return resolve.ErrNotFound
-	case code == http.StatusRequestTimeout || code == http.StatusTooManyRequests || code >= http.StatusInternalServerError:
+	case isOutage(code):
 		return fmt.Errorf("%w (%s)", ErrUnavailable, status)
 	default:
 		return fmt.Errorf("%w (%s)", errRejected, status)
 	}
 }
+
+func isOutage(code int) bool {
+	return code == http.StatusRequestTimeout || code == http.StatusTooManyRequests || code >= http.StatusInternalServerError
+}
+
+// deniedError is ErrDenied with the registry's answer.
+type deniedError struct{ status, advice string }
+
+func (e deniedError) Error() string { return fmt.Sprintf("%v (%s): %s", ErrDenied, e.status, e.advice) }
+
+func (e deniedError) Unwrap() error { return ErrDenied }

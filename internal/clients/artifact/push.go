@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 
 	"github.com/google/go-containerregistry/pkg/name"
@@ -22,6 +23,9 @@ import (
 // ErrExists says that the registry has the version with other content.
 var ErrExists = errors.New("this version exists with other content")
 
+// outages are the answers after which the library repeats a request. The client itself does that after a 429.
+var outages = []int{http.StatusRequestTimeout, http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+
 // PushOptions are the options of Push.
 type PushOptions struct {
 	// Force moves the tag of a version that exists with other content.
@@ -34,7 +38,8 @@ func (c *Client) Push(ctx context.Context, source string, graph *Graph, options 
 	if err := checkRepository(source, graph.Root()); err != nil {
 		return err
 	}
-	pusher, err := remote.NewPusher(remote.WithTransport(guard{c}), remote.WithAuthFromKeychain(c.options.Keychain), remote.WithUserAgent("krop"))
+	pusher, err := remote.NewPusher(remote.WithTransport(guard{c}), remote.WithAuthFromKeychain(c.options.Keychain), remote.WithUserAgent("krop"),
+		remote.WithRetryStatusCodes(outages...))
 	if err != nil {
 		return err
 	}
@@ -101,7 +106,7 @@ func (u upload) all(ctx context.Context, p *Package) error {
 		return err
 	}
 	for _, s := range p.signatures {
-		if s.isClassic() {
+		if s.isTagged() {
 			err = u.classic(ctx, s, tagOf(p.Digest)+classicSuffix)
 		} else {
 			err = u.image(ctx, s.image, u.Digest(hashOf(s.raw).String()))

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
@@ -46,7 +45,7 @@ var (
 type repository struct {
 	name.Repository
 	client *Client
-	login  func() (http.RoundTripper, error)
+	login  func() (session, error)
 }
 
 // repository logs in with this context, at the first request.
@@ -59,17 +58,7 @@ func (c *Client) repository(ctx context.Context, text string) (*repository, erro
 	if err != nil {
 		return nil, err
 	}
-	return &repository{Repository: parsed, client: c, login: sync.OnceValues(func() (http.RoundTripper, error) {
-		credentials, err := authn.Resolve(ctx, c.options.Keychain, parsed)
-		if err != nil {
-			return nil, errors.New("the credentials of Docker can't be read: check its config.json and its credential helper")
-		}
-		authenticated, err := transport.NewWithContext(ctx, parsed.Registry, credentials, transport.NewUserAgent(guard{c}, "krop"), []string{parsed.Scope(transport.PullScope)})
-		if err = explain(err); errors.Is(err, resolve.ErrNotFound) {
-			err = errors.New("there is no registry at this address")
-		}
-		return authenticated, err
-	})}, nil
+	return &repository{Repository: parsed, client: c, login: sync.OnceValues(func() (session, error) { return c.login(ctx, parsed) })}, nil
 }
 
 func (r *repository) url(path string) *url.URL {
@@ -94,12 +83,11 @@ func (r *repository) get(ctx context.Context, address *url.URL, limit int64) ([]
 	request.Header.Set("Accept", manifestTypes+",*/*")
 	response, err := (&http.Client{Transport: authenticated, CheckRedirect: dropCredentials}).Do(request)
 	if err != nil {
-		return nil, nil, explain(err)
+		return nil, nil, authenticated.explain(err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		_, _ = readAtMost(response.Body, maxManifestBytes) // keeps the connection
-		return nil, nil, explainStatus(response.StatusCode)
+		return nil, nil, authenticated.explain(transport.CheckError(response))
 	}
 	content, err := readAtMost(response.Body, limit)
 	return content, response.Header, explain(err)

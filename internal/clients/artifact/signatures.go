@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -17,6 +18,9 @@ const (
 	bundleType = "application/vnd.dev.sigstore.bundle"
 	// emptyType is what registries list as the type of a referrer if they only look at its config.
 	emptyType = "application/vnd.oci.empty.v1+json"
+	// classicReferrerType is that of the referrers of cosign 2, and payloadType that of their layers.
+	classicReferrerType = "application/vnd.dev.cosign.artifact.sig.v1+json"
+	payloadType         = "application/vnd.dev.cosign.simplesigning.v1+json"
 	// classicSuffix ends the tag under which cosign 2 keeps all signatures of a digest.
 	classicSuffix = ".sig"
 	// maxSignatureBytes holds a bundle with certificates and a log's proof several times. Larger bundles are attestations.
@@ -30,10 +34,16 @@ type image struct {
 	blobs    map[v1.Hash][]byte
 }
 
-// signature is a manifest of cosign: a referrer with a bundle, or else a classic one with a layer for each signature.
+// signature is a manifest of cosign: a referrer with a bundle, or a classic one with a layer for each signature, as a referrer or under a tag.
 type signature struct{ image }
 
-func (s signature) isClassic() bool { return s.manifest.Subject == nil }
+func (s signature) isTagged() bool { return s.manifest.Subject == nil }
+
+func isBundle(layer v1.Descriptor) bool {
+	return strings.HasPrefix(string(layer.MediaType), bundleType)
+}
+
+func isPayload(layer v1.Descriptor) bool { return layer.MediaType == payloadType }
 
 func blobsOf(manifest *v1.Manifest) []v1.Descriptor {
 	return append([]v1.Descriptor{manifest.Config}, manifest.Layers...)
@@ -49,7 +59,7 @@ func readSignature(raw []byte, blob getter) (signature, error) {
 		return signature{}, damaged("the manifest of a signature can't be read")
 	}
 	s := signature{image{raw: raw, manifest: manifest, blobs: map[v1.Hash][]byte{}}}
-	if !s.isClassic() && (len(manifest.Layers) != 1 || !strings.HasPrefix(string(manifest.Layers[0].MediaType), bundleType)) {
+	if !s.isTagged() && !slices.ContainsFunc(manifest.Layers, isPayload) && (len(manifest.Layers) != 1 || !isBundle(manifest.Layers[0])) {
 		return s, errNoSignature
 	}
 	if err := (budget.Limits{}).Check(budget.PackageSignatures, len(manifest.Layers)); err != nil {
@@ -68,7 +78,7 @@ func readSignature(raw []byte, blob getter) (signature, error) {
 	return s, nil
 }
 
-// signatures downloads those of both formats.
+// signatures downloads those of all formats.
 func (r *repository) signatures(ctx context.Context, digest string) (found []signature, err error) {
 	referrers, err := r.referrers(ctx, digest)
 	if err != nil {
@@ -76,7 +86,7 @@ func (r *repository) signatures(ctx context.Context, digest string) (found []sig
 	}
 	var references []string
 	for _, referrer := range referrers {
-		if kind := referrer.ArtifactType; strings.HasPrefix(kind, bundleType) || kind == emptyType || kind == "" {
+		if kind := referrer.ArtifactType; strings.HasPrefix(kind, bundleType) || kind == classicReferrerType || kind == emptyType || kind == "" {
 			references = append(references, referrer.Digest.String())
 		}
 	}
@@ -93,7 +103,7 @@ func (r *repository) signatures(ctx context.Context, digest string) (found []sig
 		case errors.Is(err, resolve.ErrNotFound), errors.Is(err, errNoSignature), errors.Is(err, ErrDamaged): // another one may be valid
 		case err != nil:
 			return nil, err
-		case s.isClassic() != resolve.IsDigest(reference):
+		case s.isTagged() != resolve.IsDigest(reference):
 			found = append(found, s)
 		}
 	}

@@ -86,7 +86,7 @@ func (g *Graph) Verify(key *Key) error {
 
 func (k *Key) accepts(s signature, digest string) bool {
 	return slices.ContainsFunc(s.manifest.Layers, func(layer v1.Descriptor) bool {
-		if s.isClassic() {
+		if !isBundle(layer) {
 			return k.acceptsClassic(s.blobs[layer.Digest], layer.Annotations[classicAnnotation], digest)
 		}
 		return k.acceptsBundle(s.blobs[layer.Digest], digest)

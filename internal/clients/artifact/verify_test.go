@@ -116,3 +116,23 @@ func TestEveryPartNeedsASignature(t *testing.T) {
 		t.Errorf("too many: %v", err)
 	}
 }
+
+// referrer is what cosign 2 writes with --registry-referrers-mode=oci-1-1.
+func (s signer) referrer(of, signs *Package) signature {
+	attached := s.classic(signs)
+	attached.manifest.Config.MediaType, attached.manifest.Subject = classicReferrerType, new(describe(types.OCIManifestSchema1, of.Manifest))
+	attached.raw = must(json.Marshal(attached.manifest))
+	return attached
+}
+
+func TestAClassicSignatureCanBeAReferrer(t *testing.T) {
+	t.Parallel()
+	s, author, shop, dir := serve(t), newSigner(), built("shop", "1.0.0"), t.TempDir()
+	request := Request{Source: s.source("shop"), Key: author.key()}
+	s.push(signed(shop, author.referrer(shop, built("shop", "1.0.1")), newSigner().referrer(shop, shop)))
+	_, err := s.client().Resolve(t.Context(), request)
+	failsWith(t, err, ErrUnsigned, "has only other signatures")
+	s.push(signed(shop, author.referrer(shop, shop)))
+	succeeds(t, must(s.client().Resolve(t.Context(), request)).WriteLayout(dir))
+	succeeds(t, must(ReadLayout(dir)).Verify(author.key()))
+}

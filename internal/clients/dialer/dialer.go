@@ -17,6 +17,8 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
+
+	"go.opendefense.cloud/krop/internal/clients/quote"
 )
 
 // connectTimeout ends attempts that net/http continues after their request has ended.
@@ -32,10 +34,13 @@ var (
 type Dialer struct {
 	list      AllowList
 	workspace logicalcluster.Name
+	proxy     *Proxy // may be nil
 }
 
 // For returns the dialer for addresses that were chosen in a workspace.
-func (l AllowList) For(workspace logicalcluster.Name) Dialer { return Dialer{l, workspace} }
+func (l AllowList) For(workspace logicalcluster.Name) Dialer {
+	return Dialer{list: l, workspace: workspace}
+}
 
 // Check says without connecting whether host:port is allowed now. If the name can't be resolved, the error is ErrUnreachable, and
 // also ErrNotAllowed if it doesn't exist and no entry has it.
@@ -62,27 +67,37 @@ func (c candidates) checkResolved(ips []netip.Addr, err error) error {
 	}
 }
 
-// DialContext opens a TCP connection to host:port. It fails with ErrNotAllowed, or logs the cause and fails with ErrUnreachable.
-func (d Dialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	entries := d.list.candidates(d.workspace, address)
-	if network != "tcp" || len(entries) == 0 {
-		return nil, ErrNotAllowed
+// DialContext opens a TCP connection to host:port. It logs the cause of a failure, and returns ErrNotAllowed, ErrUnreachable or a *ProxyError.
+func (d Dialer) DialContext(ctx context.Context, network, address string) (connection net.Conn, err error) {
+	switch entries := d.list.candidates(d.workspace, address); {
+	case network != "tcp" || len(entries) == 0:
+		err = ErrNotAllowed
+	case d.proxy != nil:
+		connection, err = d.dialByProxy(ctx, entries, address)
+	default:
+		connection, err = entries.dial(ctx, address)
 	}
-	guarded := net.Dialer{Timeout: connectTimeout, Control: func(_, resolved string, _ syscall.RawConn) error {
-		if to, err := netip.ParseAddrPort(resolved); err != nil || !entries.allow(to.Addr()) {
-			return ErrNotAllowed
-		}
-		return nil
-	}}
-	connection, err := guarded.DialContext(ctx, network, address)
 	if err == nil {
 		return connection, nil
 	}
-	klog.FromContext(ctx).Info("an address of a tenant can't be called", "cluster", d.workspace, "err", err)
+	klog.FromContext(ctx).Info("an address of a tenant can't be called", "cluster", d.workspace, "address", quote.Text(address), "err", err)
+	if ofProxy, is := errors.AsType[*ProxyError](err); is {
+		return nil, ofProxy
+	}
 	if errors.Is(err, ErrNotAllowed) {
 		return nil, ErrNotAllowed
 	}
 	return nil, ErrUnreachable
+}
+
+func (c candidates) dial(ctx context.Context, address string) (net.Conn, error) {
+	guarded := net.Dialer{Timeout: connectTimeout, Control: func(_, resolved string, _ syscall.RawConn) error {
+		if to, err := netip.ParseAddrPort(resolved); err != nil || !c.allow(to.Addr()) {
+			return ErrNotAllowed
+		}
+		return nil
+	}}
+	return guarded.DialContext(ctx, "tcp", address)
 }
 
 // RESTConfig is for clients that speak only HTTPS, use no proxy and have no credentials. Reading more than maxAnswer bytes of a

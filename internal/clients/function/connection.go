@@ -50,9 +50,11 @@ type Endpoint struct {
 	CA, Certificate, Key []byte
 	// Dial opens each connection. Nil allows any address.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Report gets the error of a call for an instance, in words for the provider. It must not block. May be nil.
+	Report func(message string)
 }
 
-// Equal compares all fields but Dial.
+// Equal compares all fields but Dial and Report.
 func (e Endpoint) Equal(other Endpoint) bool {
 	return e.Address == other.Address && e.ServerName == other.ServerName && e.Plaintext == other.Plaintext &&
 		bytes.Equal(e.CA, other.CA) && bytes.Equal(e.Certificate, other.Certificate) && bytes.Equal(e.Key, other.Key)
@@ -81,6 +83,8 @@ type Problem struct {
 	Reason string
 	// Message says nothing about krop's network.
 	Message string
+	// Detail is only for the provider: the function's own words as one bounded line, or the address that was refused. May be empty.
+	Detail string
 	// Slow says that the function has used up its time.
 	Slow bool
 	// Cause is for the log; may be nil. It is not wrapped, so that nobody takes it for an error of a child.
@@ -100,6 +104,11 @@ func ProblemOf(err error) *Problem {
 
 func unreachable(message string, cause error) *Problem {
 	return &Problem{Reason: v1alpha1.ReasonFunctionUnreachable, Message: message, Cause: cause}
+}
+
+func (p *Problem) with(detail string) *Problem {
+	p.Detail = text(detail)
+	return p
 }
 
 // Connection is the connection to one function. It connects when it is used, and again after each failure. Safe for concurrent use.
@@ -134,7 +143,7 @@ func Connect(endpoint Endpoint, limits budget.Limits) (*Connection, error) {
 	c.client, err = grpc.NewClient("passthrough:///"+endpoint.Address,
 		grpc.WithContextDialer(c.dial), grpc.WithNoProxy(), grpc.WithTransportCredentials(transport), grpc.WithUserAgent("krop"),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: c.timeout()}),
-		grpc.WithMaxHeaderListSize(maxHeaderBytes),
+		grpc.WithMaxHeaderListSize(maxHeaderBytes), grpc.WithStatsHandler(trailers{}),
 		grpc.WithDefaultCallOptions(grpc.ForceCodec(encoded{}), grpc.MaxCallRecvMsgSize(limits.Of(budget.FunctionBytes))))
 	if err != nil {
 		return nil, unreachable("its address is not host:port", err)
@@ -158,11 +167,11 @@ func (c *Connection) dial(ctx context.Context, _ string) (net.Conn, error) {
 	return socket, err
 }
 
-// Probe checks that the function answers, without running it. The error is a *Problem.
+// Probe checks that the function answers, without running it. The error is a *Problem for the provider.
 func (c *Connection) Probe(ctx context.Context) error {
 	calling, cancel := context.WithTimeout(ctx, c.timeout())
 	defer cancel()
-	err := c.client.Invoke(calling, methodHealth, new([]byte), new([]byte))
+	err := c.invoke(calling, methodHealth, new([]byte), new([]byte))
 	switch status.Code(err) {
 	case codes.OK, codes.Unimplemented:
 		return nil
@@ -172,7 +181,11 @@ func (c *Connection) Probe(ctx context.Context) error {
 			_ = last.socket.Close() // gRPC may have closed it
 		}
 	}
-	return ProblemOf(c.describe(ctx, err))
+	problem := ProblemOf(c.describe(ctx, err))
+	if problem.Reason == v1alpha1.ReasonAddressNotAllowed { // other details can differ each time, and a condition must not
+		problem.Message, problem.Detail = ForProvider(problem), ""
+	}
+	return problem
 }
 
 // call sends an encoded request, and returns the encoded answer. The error is a *Problem, unless the call can never succeed.
@@ -180,9 +193,9 @@ func (c *Connection) call(ctx context.Context, request []byte) (answer []byte, _
 	calling, cancel := context.WithTimeout(ctx, c.timeout())
 	defer cancel()
 	isBeta := c.isBeta.Load()
-	err := c.client.Invoke(calling, method(isBeta), &request, &answer)
+	err := c.invoke(calling, method(isBeta), &request, &answer)
 	if status.Code(err) == codes.Unimplemented {
-		if err = c.client.Invoke(calling, method(!isBeta), &request, &answer); err == nil {
+		if err = c.invoke(calling, method(!isBeta), &request, &answer); err == nil {
 			c.isBeta.Store(!isBeta)
 		}
 	}
@@ -198,6 +211,10 @@ func method(isBeta bool) string {
 
 // describe puts an error of gRPC into words for tenants. gRPC tells some causes apart only in its messages.
 func (c *Connection) describe(ctx context.Context, err error) error {
+	answered, isAnswered := errors.AsType[answeredError](err)
+	if isAnswered {
+		err = answered.error
+	}
 	said, last := status.Convert(err), c.lastDial.Load()
 	switch code := said.Code(); {
 	case err == nil:
@@ -212,12 +229,15 @@ func (c *Connection) describe(ctx context.Context, err error) error {
 		return fmt.Errorf("its answer is too large, or the request is too large for it: %w", c.limits.More(budget.FunctionBytes))
 	case code == codes.Unimplemented:
 		return unreachable("it serves neither v1 nor v1beta1 of the function protocol", err)
+	case isAnswered:
+		return unreachable(fmt.Sprintf("it answers with the gRPC error %s", code), err).with(said.Message())
 	case code != codes.Unavailable:
 		return unreachable(fmt.Sprintf("it answers with the gRPC error %s", code), err)
 	case last != nil && errors.Is(last.err, dialer.ErrNotAllowed):
-		return &Problem{Reason: v1alpha1.ReasonAddressNotAllowed, Message: "krop's administrator has not allowed its address", Cause: err}
+		return &Problem{Reason: v1alpha1.ReasonAddressNotAllowed, Message: "krop's administrator has not allowed its address", Detail: text(c.endpoint.Address), Cause: err}
 	case strings.Contains(said.Message(), "tls: "):
-		return unreachable("the TLS handshake with it fails", err)
+		_, why, _ := strings.Cut(said.Message(), "tls: ")
+		return unreachable("the TLS handshake with it fails", err).with(strings.TrimSuffix(why, `"`))
 	default:
 		return unreachable("it can't be reached", err)
 	}

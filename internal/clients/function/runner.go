@@ -112,6 +112,7 @@ func (p *run) converse(ctx context.Context, step engine.Step) (last reply, calls
 		}
 		next, err := p.exchange(ctx, connection, request)
 		if count(next, err); err != nil {
+			connection.report(p.call, step, err)
 			return last, calls, err
 		}
 		if last = next; last.ttl > 0 && (p.answer.TTL == 0 || last.ttl < p.answer.TTL) {
