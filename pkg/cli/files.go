@@ -28,17 +28,21 @@ type inputs struct {
 	// blueprints are those of both.
 	blueprints []*blueprint
 	kinds      *kinds.Set
+	// warnings are those of the reader. They go to standard error, whatever the format of the output is.
+	warnings []string
 }
 
 // readInputs reads the files and compiles their blueprints.
 func readInputs(files, schemas []string, stdin io.Reader) (in *inputs, err error) {
 	in = &inputs{}
-	if in.documents, err = readAll(files, stdin); err != nil {
+	if in.documents, in.warnings, err = readAll(files, stdin); err != nil {
 		return nil, err
 	}
-	if in.schemas, err = readAll(schemas, stdin); err != nil {
+	var ofSchemas []string
+	if in.schemas, ofSchemas, err = readAll(schemas, stdin); err != nil {
 		return nil, err
 	}
+	in.warnings = append(in.warnings, ofSchemas...)
 	in.schemas = slices.DeleteFunc(in.schemas, func(schema *document) bool {
 		return slices.ContainsFunc(in.documents, func(d *document) bool { return d.File == schema.File })
 	})
@@ -55,13 +59,13 @@ func (in *inputs) compile() (err error) {
 	return err
 }
 
-func readAll(names []string, stdin io.Reader) ([]*document, error) {
-	read, err := manifest.Read(names, stdin)
+func readAll(names []string, stdin io.Reader) (_ []*document, warnings []string, _ error) {
+	read, warnings, err := manifest.Read(names, stdin)
 	documents := make([]*document, 0, len(read))
 	for _, d := range read {
 		documents = append(documents, &document{Document: d, fromKro: convertFromKro(d.Object)})
 	}
-	return documents, err
+	return documents, warnings, err
 }
 
 // blueprintIn is nil if the document is no blueprint.

@@ -83,16 +83,18 @@ func (o importOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 	if err != nil {
 		return err
 	}
+	warnOf(stderr, in.warnings...)
 	if len(in.documents) == 0 && len(o.packages.functions) > 0 {
 		return o.packages.printFunctions(out)
 	}
 	has := func(is func(*document) bool) bool { return slices.ContainsFunc(in.documents, is) }
 	switch {
 	case has(func(d *document) bool { return crossplane.Converts(d.Object) }) && !has(func(d *document) bool { return d.fromKro }):
-		examples, err := readAll(o.examples, stdin)
+		examples, warnings, err := readAll(o.examples, stdin)
 		if err != nil {
 			return err
 		}
+		warnOf(stderr, warnings...)
 		return o.fromCrossplane(ctx, in, examples, out, stderr)
 	case has(func(d *document) bool { return isBlueprint(d.Object) }):
 		return o.fromKro(in, out, stderr)

@@ -118,7 +118,7 @@ func (c *crossplaneImport) draft() (*draft, error) {
 		}
 	}
 	result.text = strings.Join(texts, "---\n")
-	documents, err := readAll([]string{"-"}, strings.NewReader(result.text))
+	documents, _, err := readAll([]string{"-"}, strings.NewReader(result.text))
 	if err != nil {
 		return nil, err
 	}

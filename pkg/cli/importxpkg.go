@@ -101,7 +101,7 @@ func (x *xpkgs) add(in *inputs, name string, read *artifact.Xpkg) error {
 
 // readStream reads objects that are in no file of their own.
 func readStream(name string, stream []byte) ([]*document, error) {
-	documents, err := readAll([]string{"-"}, bytes.NewReader(stream))
+	documents, _, err := readAll([]string{"-"}, bytes.NewReader(stream))
 	if err != nil {
 		return nil, fmt.Errorf("%s%s", name, strings.TrimPrefix(err.Error(), "stdin"))
 	}

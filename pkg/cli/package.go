@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/clients/artifact"
+	"go.opendefense.cloud/krop/internal/commands/manifest"
 )
 
 func newPackageCommand() *cobra.Command {
@@ -39,7 +39,7 @@ func (o *registryOptions) addTo(flags *pflag.FlagSet) {
 func (o registryOptions) client() (_ *artifact.Client, err error) {
 	options := artifact.Options{Keychain: artifact.UserKeychain(), PlainHTTP: o.plainHTTP}
 	if o.caFile != "" {
-		if options.CA, err = os.ReadFile(o.caFile); err != nil {
+		if options.CA, err = manifest.ReadFile(o.caFile); err != nil {
 			return nil, fmt.Errorf("--ca-file: %w", err)
 		}
 	}

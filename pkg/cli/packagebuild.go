@@ -149,6 +149,7 @@ func (o buildOptions) build(command *cobra.Command, source string, include bool)
 	if err != nil {
 		return nil, err
 	}
+	warnOf(stderr, in.warnings...)
 	root, err := o.pack(in, stderr)
 	if err != nil {
 		return nil, err

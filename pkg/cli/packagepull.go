@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"go.opendefense.cloud/krop/internal/clients/artifact"
+	"go.opendefense.cloud/krop/internal/commands/manifest"
 	"go.opendefense.cloud/krop/pkg/cli/kinds"
 )
 
@@ -43,7 +44,7 @@ func (o pullOptions) key() (*artifact.Key, error) {
 	if o.keyFile == "" {
 		return nil, nil
 	}
-	content, err := os.ReadFile(o.keyFile)
+	content, err := manifest.ReadFile(o.keyFile)
 	if err != nil {
 		return nil, err
 	}

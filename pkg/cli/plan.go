@@ -81,7 +81,7 @@ The exit code is 0 if nothing would change, 1 if something would, and more than 
   kubectl get database orders -o yaml | sed 's/backup: true/backup: false/' | krop plan -f -`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			different, err := options.run(command.Context(), command.OutOrStdout())
+			different, err := options.run(command.Context(), command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
 			switch {
 			case err != nil:
 				return &Exit{Code: exitFailed, Err: err}
@@ -135,13 +135,8 @@ func (p *planned) isDifferent() bool {
 	return false
 }
 
-func (o planOptions) run(ctx context.Context, out io.Writer) (different bool, err error) {
-	namespace, enforced, err := o.kubectl.ToRawKubeConfigLoader().Namespace()
-	if err != nil {
-		return false, err
-	}
-	found, err := resource.NewBuilder(o.kubectl).Unstructured().NamespaceParam(namespace).DefaultNamespace().
-		FilenameParam(enforced, &o.files).Flatten().Do().Infos()
+func (o planOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.Writer) (different bool, err error) {
+	found, err := o.objects(stdin, stderr)
 	if err != nil && strings.Contains(err.Error(), `"ResourceGraphDefinition"`) && strings.Contains(err.Error(), kroVersion) {
 		return false, errors.New("this is a blueprint of kro: convert it with krop import")
 	}

@@ -53,7 +53,7 @@ Blueprints of kro are taken as they are.`,
   krop validate -f blueprint.yaml --server`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			return options.run(command.Context(), command.InOrStdin(), command.OutOrStdout())
+			return options.run(command.Context(), command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
@@ -66,7 +66,7 @@ Blueprints of kro are taken as they are.`,
 	return command
 }
 
-func (o validateOptions) run(ctx context.Context, stdin io.Reader, out io.Writer) error {
+func (o validateOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.Writer) error {
 	if !slices.Contains([]string{"", "json", "github"}, o.output) {
 		return fmt.Errorf("--output: %q is not a format; use one of %v", o.output, []string{"json", "github"})
 	}
@@ -74,6 +74,7 @@ func (o validateOptions) run(ctx context.Context, stdin io.Reader, out io.Writer
 	if err != nil {
 		return err
 	}
+	warnOf(stderr, in.warnings...)
 	problems := append([]problem{}, in.ignored()...)
 	var passed []string
 	for _, d := range in.documents {

@@ -18,7 +18,7 @@ func FuzzRead(f *testing.F) {
 		f.Add(text, "spec.a[1]")
 	}
 	f.Fuzz(func(t *testing.T, text, field string) {
-		documents, err := manifest.Read([]string{"-"}, strings.NewReader(text))
+		documents, _, err := manifest.Read([]string{"-"}, strings.NewReader(text))
 		if err != nil && !strings.HasPrefix(err.Error(), "stdin:") {
 			t.Errorf("the error does not name the file: %v", err)
 		}
@@ -37,7 +37,7 @@ func checkWrittenBack(t *testing.T, document *manifest.Document) {
 	if err != nil {
 		return // YAML cannot hold every text of JSON
 	}
-	again, err := manifest.Read([]string{"-"}, strings.NewReader(written))
+	again, _, err := manifest.Read([]string{"-"}, strings.NewReader(written))
 	if err != nil || len(again) != 1 {
 		t.Fatalf("%q is read as %d objects: %v", written, len(again), err)
 	}

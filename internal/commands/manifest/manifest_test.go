@@ -20,7 +20,7 @@ const (
 
 // found is each object's name with its place, or the error.
 func found(stdin string, names ...string) string {
-	documents, err := manifest.Read(names, strings.NewReader(stdin))
+	documents, _, err := manifest.Read(names, strings.NewReader(stdin))
 	if err != nil {
 		return err.Error()
 	}
@@ -89,7 +89,7 @@ func TestFoldersAreReadOnceAndByExtension(t *testing.T) {
 }
 
 func TestWritingNeverChangesAnotherValue(t *testing.T) {
-	documents, err := manifest.Read([]string{"-"}, strings.NewReader("apiVersion: &v v1 # note\nkind: A\nother: *v\n"))
+	documents, _, err := manifest.Read([]string{"-"}, strings.NewReader("apiVersion: &v v1 # note\nkind: A\nother: *v\n"))
 	if err != nil {
 		t.Fatal(err)
 	}

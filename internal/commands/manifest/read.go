@@ -7,15 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/cli-runtime/pkg/resource"
@@ -33,75 +27,28 @@ type Document struct {
 	before, after string
 }
 
-// Read reads files, folders with all below them, and - for standard input. A file that is named twice is read once.
-func Read(names []string, stdin io.Reader) ([]*Document, error) {
-	paths, err := expand(names)
+// Read returns the objects of what Load reads, with all below the folders. The warnings are for standard error.
+func Read(names []string, stdin io.Reader) (all []*Document, warnings []string, _ error) {
+	files, warnings, err := Load(names, stdin, true)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var all []*Document
-	for _, path := range paths {
-		var content []byte
-		if path == "-" {
-			path = "stdin"
-			content, err = io.ReadAll(stdin)
-		} else {
-			content, err = os.ReadFile(path)
-		}
+	for _, file := range files {
+		found, err := file.Documents()
 		if err != nil {
-			return nil, err
-		}
-		found, err := parse(path, content)
-		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		all = append(all, found...)
 	}
-	return all, nil
+	for _, d := range all {
+		warnings = append(warnings, d.spaceWarnings(d.node)...)
+	}
+	return all, warnings, nil
 }
 
-// expand replaces folders by those of their files that kubectl reads.
-func expand(names []string) (paths []string, err error) {
-	add := func(path string) {
-		if !slices.Contains(paths, path) {
-			paths = append(paths, path)
-		}
-	}
-	for _, name := range names {
-		if info, err := os.Stat(name); name == "-" || err != nil || !info.IsDir() {
-			add(name)
-			continue
-		}
-		// With the separator, a link to a folder is followed.
-		err := filepath.WalkDir(name+string(filepath.Separator), func(path string, entry fs.DirEntry, err error) error {
-			if err == nil && entry.IsDir() && isLayout(path) {
-				return fs.SkipDir
-			}
-			if err == nil && !entry.IsDir() && slices.Contains(resource.FileExtensions, filepath.Ext(path)) {
-				add(path)
-			}
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return paths, nil
-}
-
-// isLayout finds what krop package build has written among its own sources. Its index.json is no object.
-func isLayout(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, "oci-layout"))
-	return err == nil
-}
-
-func parse(file string, content []byte) ([]*Document, error) {
-	// cli-runtime does this only for files that it opens itself.
-	content, _, err := transform.Bytes(unicode.BOMOverride(unicode.UTF8.NewDecoder()), content)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	sections, err := sectionsOf(file, strings.ReplaceAll(string(content), "\r\n", "\n"))
+// Documents parses the file.
+func (f File) Documents() ([]*Document, error) {
+	sections, err := sectionsOf(f.Name, f.Text)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +57,7 @@ func parse(file string, content []byte) ([]*Document, error) {
 	for _, s := range sections {
 		found, err := s.documents()
 		if err != nil {
-			return nil, err
+			return nil, s.blameSpace(err)
 		}
 		if len(found) == 0 {
 			between.WriteString(s.text)

@@ -37,7 +37,7 @@ func (d *Document) YAML() (text string, lostComments bool, err error) {
 
 // isWrittenAs says whether kubectl reads the text as exactly this object.
 func (d *Document) isWrittenAs(text string) bool {
-	read, err := parse(d.File, []byte(text))
+	read, err := File{Name: d.File, Text: text}.Documents()
 	return err == nil && len(read) == 1 && sameJSON(read[0], d)
 }
 
