@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/internal/admission/policy"
+	"go.opendefense.cloud/krop/internal/api/functionspec"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/clients/hostaccess"
@@ -67,6 +68,10 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	if err != nil {
 		return nil, err
 	}
+	functionPolicy, err := functionspec.ParsePolicy(options.FunctionEgress, options.FunctionMaxRequests, options.FunctionMaxLimits)
+	if err != nil {
+		return nil, err
+	}
 	allowedPlaintext, err := dialer.Parse(options.AllowedPlaintextAddresses)
 	if err != nil {
 		return nil, err
@@ -80,7 +85,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	to.planes = planes
 	functions := functions.New(functions.Config{
 		Runtime: runtime, Planes: planes, Allowed: allowed, AllowedPlaintext: allowedPlaintext,
-		Images: &functionimage.Runner{Planes: planes, Namespace: options.FunctionNamespace, Allowed: allowed},
+		Images: &functionimage.Runner{Planes: planes, Namespace: options.FunctionNamespace, Allowed: allowed, Policy: functionPolicy, Hosts: providerHosts},
 	})
 	pipelines := &function.Runner{Functions: functions, Limits: options.Limits, Cache: function.NewCache(options.Limits)}
 	index := protection.NewIndex(storage.Backend)

@@ -111,6 +111,26 @@ func (s scene) order(name string) {
 	}
 }
 
+// changeSettings leaves a copy of a pull Secret on the host.
+func (s scene) changeSettings(name string) {
+	const settings = onHost + ", runtime: {egress: true, mirror: mirror.example.org/templating, pullSecretRef: {namespace: default, name: login}, resources: {limits: {cpu: 4}}}"
+	allow := func(entry string) error {
+		return s.apply(testbed.Provider, strings.Replace(host, "spec: {", "spec: {functionEgress: ["+entry+"], ", 1))
+	}
+	s.rejects(s.applyFunction(settings), "spec.runtime.egress: Forbidden")
+	s.rejects(allow("example.org"), "spec.functionEgress: Invalid")
+	s.must(allow("192.0.2.0/24"))
+	s.run(testbed.Provider, "create secret docker-registry login --docker-server=mirror.example.org --docker-username=u --docker-password=p")
+	s.must(s.applyFunction(settings))
+	for _, want := range []string{
+		"{.spec.template.spec.containers[0].resources.limits.cpu}=4 deployment/" + name,
+		"{.spec.egress[0].to[0].ipBlock.cidr}=192.0.2.0/24 networkpolicy/" + name,
+		"{.type}=kubernetes.io/dockerconfigjson secret/" + name + "-pull",
+	} {
+		s.run(testbed.Host, "-n krop-functions wait --for=jsonpath="+want+" "+patience)
+	}
+}
+
 func TestAnImageRunsOnAProvidersHostUntilItIsDeleted(t *testing.T) {
 	// The port is fixed, so each run has a loopback address of its own.
 	balancer := fmt.Sprintf("127.1.%d.%d", os.Getpid()>>8&0xff, os.Getpid()&0xff)
@@ -153,6 +173,7 @@ func TestAnImageRunsOnAProvidersHostUntilItIsDeleted(t *testing.T) {
 	s.run(testbed.Host, "-n krop-functions rollout status deployment/"+name+" "+patience)
 	between.Prefer(s.startBinary(name))
 	s.order("after")
+	s.changeSettings(name)
 	_, err = bed.Settled(t.Context())
 	s.must(err)
 

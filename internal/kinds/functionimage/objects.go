@@ -13,22 +13,23 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"go.opendefense.cloud/krop/internal/api/functionspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 var (
-	secrets         = kind{corev1.SchemeGroupVersion.WithResource("secrets"), "Secret"}
-	services        = kind{corev1.SchemeGroupVersion.WithResource("services"), "Service"}
-	deployments     = kind{appsv1.SchemeGroupVersion.WithResource("deployments"), "Deployment"}
-	networkPolicies = kind{networkingv1.SchemeGroupVersion.WithResource("networkpolicies"), "NetworkPolicy"}
+	secrets         = kind{resource: corev1.SchemeGroupVersion.WithResource("secrets"), name: "Secret"}
+	pullSecrets     = kind{resource: secrets.resource, name: secrets.name, suffix: "-pull"}
+	services        = kind{resource: corev1.SchemeGroupVersion.WithResource("services"), name: "Service"}
+	deployments     = kind{resource: appsv1.SchemeGroupVersion.WithResource("deployments"), name: "Deployment"}
+	networkPolicies = kind{resource: networkingv1.SchemeGroupVersion.WithResource("networkpolicies"), name: "NetworkPolicy"}
 	pods            = corev1.SchemeGroupVersion.WithResource("pods")
 )
 
-// Functions expect this port, variable and user from Crossplane.
+// Functions expect this port and user from Crossplane.
 const (
-	port                 = 9443
-	certificatesVariable = "TLS_SERVER_CERTS_DIR"
-	user                 = 2000
+	port = 9443
+	user = 2000
 )
 
 const (
@@ -61,15 +62,22 @@ func (s *site) metadata() metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: s.namespace, Name: s.name, Labels: labels}
 }
 
+func (s *site) metadataWithSettings() metav1.ObjectMeta {
+	metadata := s.metadata()
+	metadata.Annotations = s.granted.annotations
+	return metadata
+}
+
 func (s *site) secret(keys keySet) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: s.metadata(), Data: keys}
 }
 
-// networkPolicy lets the function open no connection. Callers need the client's certificate, wherever they come from.
+// networkPolicy lets the function open only the connections that are granted. Callers need the client's certificate, wherever they come from.
 func (s *site) networkPolicy() *networkingv1.NetworkPolicy {
-	return &networkingv1.NetworkPolicy{ObjectMeta: s.metadata(), Spec: networkingv1.NetworkPolicySpec{
+	return &networkingv1.NetworkPolicy{ObjectMeta: s.metadataWithSettings(), Spec: networkingv1.NetworkPolicySpec{
 		PodSelector: metav1.LabelSelector{MatchLabels: s.selector()},
 		PolicyTypes: []networkingv1.PolicyType{networkingv1.PolicyTypeIngress, networkingv1.PolicyTypeEgress},
+		Egress:      egressRules(s.granted.egress),
 		Ingress: []networkingv1.NetworkPolicyIngressRule{{
 			Ports: []networkingv1.NetworkPolicyPort{{Protocol: new(corev1.ProtocolTCP), Port: new(intstr.FromInt32(port))}},
 		}},
@@ -90,7 +98,7 @@ func (s *site) service() *corev1.Service {
 
 // deployment leaves the number of replicas to the host's operator. A pod only ends when its successor is ready.
 func (s *site) deployment(keys keySet) *appsv1.Deployment {
-	return &appsv1.Deployment{ObjectMeta: s.metadata(), Spec: appsv1.DeploymentSpec{
+	return &appsv1.Deployment{ObjectMeta: s.metadataWithSettings(), Spec: appsv1.DeploymentSpec{
 		Selector: &metav1.LabelSelector{MatchLabels: s.selector()},
 		Strategy: appsv1.DeploymentStrategy{
 			Type:          appsv1.RollingUpdateDeploymentStrategyType,
@@ -109,8 +117,12 @@ func (s *site) pod() corev1.PodSpec {
 	for _, key := range []string{caCertificate, serverCertificate, serverKey} {
 		files = append(files, corev1.KeyToPath{Key: key, Path: key})
 	}
+	var logins []corev1.LocalObjectReference
+	if settingsOf(s.function).PullSecretRef != nil {
+		logins = append(logins, s.pullReference())
+	}
 	return corev1.PodSpec{
-		AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
+		ImagePullSecrets: logins, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 		SecurityContext: &corev1.PodSecurityContext{
 			RunAsNonRoot: new(true), RunAsUser: new(int64(user)), RunAsGroup: new(int64(user)),
 			SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
@@ -125,9 +137,13 @@ func (s *site) pod() corev1.PodSpec {
 
 // container has limits, so that one provider's function can't starve another's.
 func (s *site) container() corev1.Container {
+	settings := settingsOf(s.function)
+	env := []corev1.EnvVar{{Name: functionspec.CertificatesVariable, Value: certificatesDir}}
+	for _, variable := range settings.Env {
+		env = append(env, corev1.EnvVar{Name: variable.Name, Value: variable.Value})
+	}
 	return corev1.Container{
-		Name: "function", Image: s.function.Spec.Image,
-		Env:          []corev1.EnvVar{{Name: certificatesVariable, Value: certificatesDir}},
+		Name: "function", Image: functionspec.Image(s.function.Spec), Args: settings.Args, Env: env,
 		Ports:        []corev1.ContainerPort{{Name: "grpc", Protocol: corev1.ProtocolTCP, ContainerPort: port}},
 		VolumeMounts: []corev1.VolumeMount{{Name: "tls", MountPath: certificatesDir, ReadOnly: true}, {Name: "tmp", MountPath: "/tmp"}},
 		// Functions have no health service.
@@ -136,10 +152,7 @@ func (s *site) container() corev1.Container {
 			PeriodSeconds: 2,
 		},
 		Lifecycle: &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: drainSeconds}}},
-		Resources: corev1.ResourceRequirements{
-			Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("50m"), corev1.ResourceMemory: resource.MustParse("64Mi")},
-			Limits:   corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2"), corev1.ResourceMemory: resource.MustParse("1Gi")},
-		},
+		Resources: s.granted.resources,
 		SecurityContext: &corev1.SecurityContext{
 			AllowPrivilegeEscalation: new(false), ReadOnlyRootFilesystem: new(true), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 		},

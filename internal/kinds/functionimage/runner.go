@@ -1,5 +1,5 @@
 // Package functionimage runs the image of a Function on a host: as a Deployment behind a Service and a NetworkPolicy, with a Secret that has
-// the Function's own certificate authority. All state is in these four objects, so any replica of krop can continue.
+// the Function's own certificate authority, and a copy of its pull Secret. All state is in these objects, so any replica of krop can continue.
 package functionimage
 
 import (
@@ -17,6 +17,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"go.opendefense.cloud/krop/internal/api/functionspec"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -31,6 +32,9 @@ type Runner struct {
 	Namespace string
 	// Allowed has the addresses of load balancers that may be called.
 	Allowed dialer.AllowList
+	// Policy is that of the administrator's host. Hosts has those of the others.
+	Policy functionspec.Policy
+	Hosts  Hosts
 }
 
 var errOff = problemf(v1alpha1.ReasonDeployFailed, "krop's administrator runs no images (--function-namespace): name a Host in spec.host, or run the function yourself")
@@ -61,6 +65,9 @@ func (r *Runner) ensure(ctx context.Context, f *v1alpha1.Function) error {
 	if err != nil {
 		return err
 	}
+	if s.granted, err = r.grant(ctx, f); err != nil {
+		return err
+	}
 	keys, err := s.ensureSecret(ctx, time.Now())
 	if err != nil {
 		return err
@@ -72,11 +79,33 @@ func (r *Runner) ensure(ctx context.Context, f *v1alpha1.Function) error {
 	if _, err := s.ensure(ctx, services, s.service()); err != nil {
 		return err
 	}
-	deployment, err := as[appsv1.Deployment](s.ensure(ctx, deployments, s.deployment(keys)))
-	if err != nil {
+	login, unusable := r.loginOf(ctx, f) // the last copy stays, and the pods still get renewed certificates
+	if err := s.ensurePullSecret(ctx, login); err != nil {
 		return err
 	}
-	return checkPods(deployment)
+	deployment, err := s.ensureDeployment(ctx, keys)
+	switch {
+	case err != nil:
+		return err
+	case unusable != nil:
+		return unusable
+	case len(s.granted.denied) > 0:
+		return problemf(v1alpha1.ReasonRuntimeNotAllowed, "it runs with less than it asks for: %v", s.granted.denied.ToAggregate())
+	default:
+		return checkPods(deployment)
+	}
+}
+
+func (s *site) ensureDeployment(ctx context.Context, keys keySet) (*appsv1.Deployment, error) {
+	live, err := s.read(ctx, deployments)
+	before, err := as[appsv1.Deployment](live, err)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.dropPullSecret(ctx, before); err != nil {
+		return nil, err
+	}
+	return as[appsv1.Deployment](s.write(ctx, deployments, s.deployment(keys), live))
 }
 
 func checkPods(deployment *appsv1.Deployment) error {
@@ -154,7 +183,7 @@ func (r *Runner) remove(ctx context.Context, f *v1alpha1.Function) error {
 	} else if len(left) > 0 {
 		return problemf(v1alpha1.ReasonPodsNotReady, "its pods are ending")
 	}
-	return errors.Join(s.remove(ctx, networkPolicies), s.remove(ctx, secrets))
+	return errors.Join(s.remove(ctx, networkPolicies), s.remove(ctx, secrets), s.remove(ctx, pullSecrets))
 }
 
 // explain quotes a host's answers, and nothing about krop's network.

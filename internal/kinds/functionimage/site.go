@@ -24,6 +24,8 @@ const fieldManager = "krop-function"
 type kind struct {
 	resource schema.GroupVersionResource
 	name     string
+	// suffix ends the name of the object. No name of a site ends in it.
+	suffix string
 }
 
 // object is a typed object of a kind.
@@ -32,19 +34,21 @@ type object interface {
 	runtime.Object
 }
 
-// site is where one Function runs. All of its objects have the same name.
+// site is where one Function runs. Its objects have its name.
 type site struct {
 	host            plane.Plane
 	function        *v1alpha1.Function
 	namespace, name string
 	dryRun          bool
+	// granted is only set for writes.
+	granted granted
 }
 
 // String is "namespace/name".
 func (s *site) String() string { return s.namespace + "/" + s.name }
 
 func (s *site) locate(of kind) plane.Object {
-	return plane.Object{GVR: of.resource, Namespace: s.namespace, Name: s.name}
+	return plane.Object{GVR: of.resource, Namespace: s.namespace, Name: s.name + of.suffix}
 }
 
 // owns is also true for what an earlier Function of the same name has left behind.
@@ -59,7 +63,7 @@ func (s *site) read(ctx context.Context, of kind) (*unstructured.Unstructured, e
 	case plane.IsGone(err):
 		return nil, nil
 	case err == nil && !s.owns(live):
-		return nil, problemf(v1alpha1.ReasonDeployFailed, "the host has another %s %s, without the label %s=%s", of.name, s, v1alpha1.LabelFunction, s.name)
+		return nil, problemf(v1alpha1.ReasonDeployFailed, "the host has another %s %s%s, without the label %s=%s", of.name, s, of.suffix, v1alpha1.LabelFunction, s.name)
 	default:
 		return live, err
 	}
@@ -94,7 +98,7 @@ func (s *site) write(ctx context.Context, of kind, wanted object, live *unstruct
 	switch {
 	case live == nil:
 		return s.host.Create(ctx, of.resource, desired, options)
-	case equality.Semantic.DeepDerivative(desired.Object, live.Object):
+	case equality.Semantic.DeepDerivative(desired.Object, live.Object) && desired.GetAnnotations()[annotationSettings] == live.GetAnnotations()[annotationSettings]:
 		return live, nil
 	default:
 		return s.host.Apply(ctx, of.resource, desired, live, options)
@@ -132,6 +136,6 @@ func (s *site) remove(ctx context.Context, of kind) error {
 	case err != nil:
 		return err
 	default:
-		return problemf(v1alpha1.ReasonPodsNotReady, "the %s %s is being deleted", of.name, s)
+		return problemf(v1alpha1.ReasonPodsNotReady, "the %s %s%s is being deleted", of.name, s, of.suffix)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/api/functionspec"
 	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/function"
@@ -41,7 +42,7 @@ func (a admission) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Function])
 	if !w.ChangesSpec() {
 		return nil
 	}
-	if errs := validate(f.Spec); len(errs) > 0 {
+	if errs := append(validate(f.Spec), functionspec.ValidateRuntime(f.Spec)...); len(errs) > 0 {
 		return invalid(f, errs...)
 	}
 	if old != nil {
@@ -54,11 +55,18 @@ func (a admission) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Function])
 		return a.admitAddress(ctx, w)
 	case a.Images == nil:
 		return invalid(f, field.Forbidden(specPath("image"), errNoImages.Message))
-	case old == nil:
-		return a.Images.Admit(ctx, f)
 	default:
-		return nil
+		return a.admitImage(ctx, w)
 	}
+}
+
+func (a admission) admitImage(ctx context.Context, w *kinds.Write[v1alpha1.Function]) error {
+	if settings := w.Object.Spec.Runtime; settings != nil {
+		if err := w.CheckSecret(ctx, a.Planes, settings.PullSecretRef); err != nil {
+			return err
+		}
+	}
+	return a.Images.Admit(ctx, w.Object)
 }
 
 func validate(spec v1alpha1.FunctionSpec) (errs field.ErrorList) {
@@ -130,7 +138,7 @@ func (a admission) admitAddress(ctx context.Context, w *kinds.Write[v1alpha1.Fun
 	if from := f.Spec.TLSSecretRef; problem != nil && problem.Reason == v1alpha1.ReasonCertificateRejected {
 		return invalid(f, field.Invalid(specPath("tlsSecretRef"), from.Namespace+"/"+from.Name, problem.Message))
 	} else if problem != nil {
-		warning.AddWarning(ctx, "", "the Function is not ready: "+problem.Message)
+		warning.AddWarning(ctx, "", "the Function is not ready: "+function.ForProvider(problem))
 	}
 	setStatus(f, problem)
 	return kinds.CopyStatus(w.Raw, f)

@@ -19,7 +19,7 @@ import (
 
 // Images runs the Functions that have an image. Except for Admit, an error should be a *function.Problem in words for the provider.
 type Images interface {
-	// Admit checks a new Function. The error is a Status.
+	// Admit checks a new or changed Function. The error is a Status.
 	Admit(ctx context.Context, f *v1alpha1.Function) error
 	// Ensure creates, repairs and renews what the function needs. One replica calls it every few seconds.
 	Ensure(ctx context.Context, f *v1alpha1.Function) error

@@ -13,6 +13,7 @@ import (
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -29,8 +30,18 @@ func (c *Controller) dialerFor(f *v1alpha1.Function) (_ dialer.Dialer, flag stri
 	return c.Allowed.For(logicalcluster.From(f)), "--allowed-addresses"
 }
 
-// endpointOf says how to reach a function now.
+// endpointOf is for a stored Function. The errors of its calls become its events, which only the provider sees.
 func (c *Controller) endpointOf(ctx context.Context, f *v1alpha1.Function) (function.Endpoint, error) {
+	endpoint, err := c.locate(ctx, f)
+	about := f.ObjectMeta.DeepCopy()
+	endpoint.Report = func(message string) {
+		c.objects.Event(about, events.Event{Warning: true, Reason: v1alpha1.ReasonCallFailed, Message: message})
+	}
+	return endpoint, err
+}
+
+// locate says how to reach a function now.
+func (c *Controller) locate(ctx context.Context, f *v1alpha1.Function) (function.Endpoint, error) {
 	if f.Spec.Image != "" {
 		if c.Images == nil {
 			return function.Endpoint{}, errNoImages
@@ -52,7 +63,7 @@ func (c *Controller) endpointOf(ctx context.Context, f *v1alpha1.Function) (func
 
 // connect returns a connection that the caller closes.
 func (c *Controller) connect(ctx context.Context, f *v1alpha1.Function) (*function.Connection, error) {
-	endpoint, err := c.endpointOf(ctx, f)
+	endpoint, err := c.locate(ctx, f)
 	if err != nil {
 		return nil, err
 	}

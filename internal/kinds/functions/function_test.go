@@ -34,9 +34,13 @@ func TestAnInvalidFunctionIsRejectedWithItsField(t *testing.T) {
 		withTLS + ", plaintext: true": "spec.plaintext: Forbidden",
 		withTLS + ", host: eu":        "spec.host: Forbidden",
 		image + ", address: ADDRESS":  "spec.address: Forbidden",
-		image + ", plaintext: true":   "spec.plaintext: Forbidden",
-		image:                         "spec.image: Forbidden",
-		plaintext:                     "has not allowed this address (--allowed-plaintext-addresses)",
+		withTLS + ", runtime: {}":     "spec.runtime: Forbidden",
+		image + ", runtime: {mirror: 'a.test/b:v1'}":               "spec.runtime.mirror: Invalid",
+		image + ", runtime: {env: [{name: TLS_SERVER_CERTS_DIR}]}": "spec.runtime.env[0].name: Forbidden",
+		image + ", runtime: {resources: {requests: {cpu: 3}}}":     "spec.runtime.resources.requests.cpu: Forbidden",
+		image + ", plaintext: true":                                "spec.plaintext: Forbidden",
+		image:                                                      "spec.image: Forbidden",
+		plaintext:                                                  "has not allowed this address (--allowed-plaintext-addresses)",
 	} {
 		s.rejects(s.create("wrong", spec), apierrors.IsInvalid, says)
 	}
@@ -90,6 +94,7 @@ func TestTheAuthorHasToBeAbleToReadTheSecret(t *testing.T) {
 	s.setSecret(&unstructured.Unstructured{})
 	s.ctx = registry.WithAuthor(s.ctx, &user.DefaultInfo{Name: "intern"})
 	s.rejects(s.create("new", withTLS), apierrors.IsForbidden, `"intern" may not get the Secret default/client`)
+	s.rejects(s.create("new", image+", runtime: {pullSecretRef: {namespace: default, name: client}}"), apierrors.IsForbidden, "default/client")
 	s.must(s.create("plain", plaintext))
 	s.rejects(s.update("plain", func(f *unstructured.Unstructured) {
 		f.Object["spec"] = s.object("Function", "plain", withTLS).Object["spec"]

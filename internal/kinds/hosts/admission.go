@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/hostaccess"
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -22,6 +23,10 @@ func (a admission) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Host]) err
 		return nil
 	}
 	object, host, from := w.Raw, w.Object, w.Object.Spec.KubeconfigSecretRef
+	if _, err := dialer.ParseNetworks(host.Spec.FunctionEgress); err != nil {
+		wrong := field.Invalid(field.NewPath("spec", "functionEgress"), field.OmitValueType{}, err.Error())
+		return apierrors.NewInvalid(v1alpha1.GroupVersion.WithKind("Host").GroupKind(), host.Name, field.ErrorList{wrong})
+	}
 	if err := w.CheckSecret(ctx, a.Connector.Planes, &v1alpha1.SecretReference{Namespace: from.Namespace, Name: from.Name}); err != nil {
 		return err
 	}

@@ -149,3 +149,12 @@ func (c *Controller) Await(ctx context.Context, key v1alpha1.HostKey) *plane.Hos
 	}
 	return nil
 }
+
+// Spec returns what is stored of a Host.
+func (c *Controller) Spec(ctx context.Context, key v1alpha1.HostKey) (v1alpha1.HostSpec, error) {
+	host, err := c.objects.Get(ctx, kinds.Key(key))
+	if err != nil {
+		return v1alpha1.HostSpec{}, &plane.HostError{Host: key, Cause: errUnread}
+	}
+	return host.Spec, nil
+}
