@@ -91,10 +91,11 @@ func (b *Bed) kropArgs() ([]string, error) {
 	}, kubeconfigs...)
 	args = append(args, b.requestHeaderArgs(frontProxyName)...)
 	args = append(args, b.storageArg())
-	if exists(filepath.Join(b.options.Checkout, "internal", "dialer")) { // an older krop doesn't know the flag
+	has := func(folder string) bool { return exists(filepath.Join(b.options.Checkout, "internal", folder)) }
+	if has("clients") || has("dialer") { // an older krop doesn't know the flag
 		args = append(args, "--allowed-addresses=127.0.0.1,::1")
 	}
-	if exists(filepath.Join(b.options.Checkout, "internal", "functionkind")) {
+	if has("kinds") || has("functionkind") {
 		args = append(args, "--allowed-plaintext-addresses=127.0.0.1,::1")
 	}
 	if b.options.proxied() {
