@@ -42,6 +42,8 @@ const (
 
 // DataAtRisk returns the resources that may hold data and whose objects an edit may delete or replace: which objects there are, or how
 // they are named, may depend on something that the edit changes. Whether an instance loses data can only be told by planning it.
+//
+// Deprecated: Use Risks.
 func DataAtRisk(before, after Edition) map[v1alpha1.NodeID]bool {
 	atRisk := map[v1alpha1.NodeID]bool{}
 	for id := range Risks(before, after) {

@@ -22,6 +22,8 @@ func (p *Program) DataPolicies() []v1alpha1.DeletionPolicy {
 }
 
 // MayKeep says whether a node's children may be ones that stay when their instance is deleted.
+//
+// Deprecated: It misses data that is only recognised on a plane. Use the DeletionPolicy in a plan.
 func (p *Program) MayKeep(node *Node) bool {
 	return node.DeletionPolicy.Keeps() || (HoldsData(node) || node.mayShowData()) && slices.ContainsFunc(p.DataPolicies(), v1alpha1.DeletionPolicy.Keeps)
 }

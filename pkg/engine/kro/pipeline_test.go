@@ -290,7 +290,7 @@ func TestAnyChangeOfThePipelinePutsItsDataAtRisk(t *testing.T) {
 		"what is read":               {"name: token}", "name: other}", []v1alpha1.NodeID{"backups", "servers"}},
 		"a new field":                {"{mode: string}", "{mode: string, size: integer}", []v1alpha1.NodeID{"backups", "servers"}},
 	} {
-		if got := slices.Sorted(maps.Keys(engine.DataAtRisk(before, compilePiped(t, test.from, test.to)))); !slices.Equal(got, test.want) {
+		if got := slices.Sorted(maps.Keys(engine.Risks(before, compilePiped(t, test.from, test.to)))); !slices.Equal(got, test.want) {
 			t.Errorf("%s: %v are at risk, want %v", name, got, test.want)
 		}
 	}
