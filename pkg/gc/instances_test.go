@@ -55,6 +55,7 @@ var secretNode = engine.Node{ID: "secret", Target: v1alpha1.TargetProvider, GVR:
 
 func (b *bed) start(t *testing.T, program *engine.Program) {
 	t.Helper()
+	b.config.adapted = adapt(b.config) // the test may have replaced a part
 	run(t, b.InstanceController)
 	b.Serve(testExport, only(program), b.stored)
 }

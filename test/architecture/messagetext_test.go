@@ -14,7 +14,46 @@ import (
 
 // textReaders are the functions that may look into the text of a message or an error, each with its reason.
 var textReaders = map[string]string{
-	// LIST
+	// Other servers and libraries that give nothing but text.
+	"internal/agent/instance:isOutdated":  "Kubernetes' store gives a failed precondition the reason of every other conflict",
+	"internal/clients/artifact:explain":   "the registry's client has no type for a rejected realm",
+	"internal/clients/function:describe":  "gRPC turns errors of size and of TLS into text, under codes that others have too",
+	"internal/commands/manifest:located":  "the YAML parser has the line only in its text",
+	"pkg/cli:decodeStrictly":              "a strict decoder has the unknown field only in its text",
+	"pkg/compose:isInvalidAnywhere":       "only a prefix tells a webhook's denial from the API server's own",
+	"pkg/compose:reasonOfAnswer":          "an exceeded quota is a 403 without a cause",
+	"pkg/compose:skipped":                 "a webhook without dry runs is a 400 without a cause",
+	"pkg/engine/kro:isMissing":            "CEL exports no type for a missing key",
+	"pkg/engine/kro:mayBeOfNull":          "CEL exports no type for an operation on null",
+	"pkg/engine/kro:namesKey":             "CEL has the missing key only in its text",
+	"pkg/engine/kro:scanned":              "fmt has no type for input that does not match",
+	"pkg/kcp:isDeniedByShard":             "kcp's front-proxy and its shards answer with the same 403",
+	"pkg/kcp:isRBACRefusal":               "authorizers and admission answer with the same 403",
+	"pkg/kcp:isSliceKindUnknown":          "kcp answers with a 500 without a cause",
+	"pkg/kcp:isUnresolved":                "kcp answers with a 500 without a cause",
+	"pkg/plane:DeniedBy":                  "authorizers name verb and resource only in their text",
+	"pkg/plane:asInvalid":                 "API servers name unknown and mistyped fields only in their text",
+	"pkg/registry/etcd:isEarlyCompaction": "raft only logs this error",
+
+	// What earlier releases have stored. Their words can't change any more.
+	"pkg/engine:storedReason":          "their rows have no reason",
+	"pkg/graph:earlierDiagnosis":       "their rows have no reason",
+	"pkg/graph:earlierAwaitedByStatus": "their compositions have no statusWaitingFor",
+
+	// These only change how a text is shown.
+	"pkg/cli:details":               "prints a fatal result once",
+	"pkg/compose:concise":           "shortens an API server's answer",
+	"pkg/compose:withoutLongValue":  "shortens an API server's answer",
+	"pkg/engine:withoutExpression":  "shortens a message for a column",
+	"pkg/engine/kro:inWords":        "rephrases CEL's compiler",
+	"pkg/engine/kro:issueHint":      "adds a hint to the words of CEL's compiler",
+	"pkg/engine/kro:overloadHint":   "adds a hint to the words of CEL's compiler",
+	"pkg/engine/kro:syntaxProblem":  "rephrases kro's parser",
+	"pkg/graph:cause":               "leaves out that all children are ready",
+	"pkg/graph:sentence":            "leaves out what the advice says",
+	"pkg/graph:short":               "leaves out the object that the line names",
+	"pkg/registry/kind:expectation": "leaves out a quoted value",
+	"pkg/registry/kind:withoutBody": "leaves out the quoted request",
 }
 
 func TestNothingDecidesByTheTextOfAMessage(t *testing.T) {
@@ -132,7 +171,7 @@ func (v messageVariables) isMessage(expression ast.Expr) bool {
 	case *ast.BinaryExpr:
 		return e.Op == token.ADD && (v.isMessage(e.X) || v.isMessage(e.Y))
 	case *ast.CallExpr:
-		if method, is := e.Fun.(*ast.SelectorExpr); is && messageName.MatchString(method.Sel.Name) {
+		if method, is := e.Fun.(*ast.SelectorExpr); is && messageName.MatchString(method.Sel.Name) || v.isMessage(e.Fun) {
 			return true
 		}
 		return textChange.MatchString(types.ExprString(e.Fun)) && slices.ContainsFunc(e.Args, func(argument ast.Expr) bool {
