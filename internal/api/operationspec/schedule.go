@@ -50,6 +50,9 @@ func ParseSchedule(text string, zone *time.Location) (Schedule, error) {
 		}
 		times = multiplesOf(delay.Delay)
 	}
+	if fields, is := times.(*cron.SpecSchedule); is && fields.Hour&allHours != allHours {
+		times = wallClock{fields}
+	}
 	if times.Next(time.Unix(0, 0).UTC()).IsZero() {
 		return Schedule{}, errors.New("this date does not exist")
 	}

@@ -25,7 +25,9 @@ func TestTheLastScheduledTimeIsDue(t *testing.T) {
 		{"0 3 * * *", "", "2026-07-01T02:59:59.9Z", "2026-06-30T03:00:00Z"},
 		{"0 3 * * *", "Europe/Berlin", "2026-07-01T12:00:00Z", "2026-07-01T01:00:00Z"},
 		{"0 3 * * *", "Europe/Berlin", "2026-12-01T12:00:00Z", "2026-12-01T02:00:00Z"},
-		{"30 2 * * *", "Europe/Berlin", "2026-03-29T12:00:00Z", "2026-03-28T01:30:00Z"}, // that day has no 2:30
+		{"30 2 * * *", "Europe/Berlin", "2026-03-29T12:00:00Z", "2026-03-29T01:00:00Z"}, // that day has no 2:30
+		{"30 2 * * *", "Europe/Berlin", "2026-10-25T12:00:00Z", "2026-10-25T00:30:00Z"}, // and that one has two
+		{"30 * * * *", "Europe/Berlin", "2026-10-25T01:40:00Z", "2026-10-25T01:30:00Z"},
 		{"@daily", "Asia/Kathmandu", "2026-07-01T12:00:00Z", "2026-06-30T18:15:00Z"},
 		{"0 0 29 2 *", "", "2027-07-01T00:00:00Z", "2024-02-29T00:00:00Z"},
 		{"@every 90s", "", "2026-07-01T00:02:00.5Z", "2026-07-01T00:01:30Z"},
@@ -81,5 +83,25 @@ func TestAScheduleGoesOnAfterTheClockWasFarAhead(t *testing.T) {
 	}
 	if ahead, back := runsAt(today.AddDate(1, 0, 0)), runsAt(today); ahead != 100 || back != 99 || len(handled) != 2 {
 		t.Errorf("%d runs ahead, %d back, and %v", ahead, back, handled)
+	}
+}
+
+// Havana and Santiago change their clocks at midnight, and Lord Howe by half an hour. The year is a leap year.
+func TestANightlyScheduleRunsOnceOnEachDayOfTheYear(t *testing.T) {
+	for _, zone := range []string{"Europe/Berlin", "America/New_York", "America/Havana", "America/Santiago", "Australia/Lord_Howe", "UTC"} {
+		for _, text := range []string{"@daily", "30 1 * * *", "0 2 * * *", "15 2 * * *", "0 3 * * *", "30 23 * * *"} {
+			schedule := scheduleOf(t, text, zone)
+			at := time.Date(2040, 1, 1, 0, 0, -1, 0, schedule.zone)
+			handled := Until(at)
+			for day := range 368 {
+				at = schedule.Next(at)
+				due, isDue := schedule.Due(handled, at)
+				handled = schedule.Handle(handled, due)
+				_, again := schedule.Due(handled, at.Add(time.Hour))
+				if local := at.In(schedule.zone); local.YearDay() != day%366+1 || !isDue || !due.Equal(at) || again {
+					t.Fatalf("%s in %s: run %d is at %v; due at %v: %t, an hour later: %t", text, zone, day+1, local, due, isDue, again)
+				}
+			}
+		}
 	}
 }
