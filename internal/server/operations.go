@@ -7,7 +7,6 @@ import (
 	"k8s.io/utils/clock"
 
 	"go.opendefense.cloud/krop/internal/kinds/operations"
-	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
@@ -18,9 +17,8 @@ func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error
 	h.operations = operations.New(operations.Config{
 		Export: h.export, Operations: store, Runs: h.stores["OperationRun"], StoredFunctions: h.records(h.stores["Function"]),
 		Storage: h.storage.Backend, Changes: h.storage.Values(operationChangesFolder),
-		Catalog: h.catalog, Planes: h.kcp.planes, Claims: h.kcp.bindings, Functions: h.functions, Providers: h.kcp.publisher,
-		Owns: h.leases.Owns, Events: h.events, Limits: h.config.Options.Limits, GracePeriod: h.config.Options.ProviderGracePeriod,
-		Clock: clock.RealClock{},
+		Catalog: h.catalog, Planes: h.kcp.planes, Claims: h.kcp.bindings, Functions: h.functions,
+		Runtime: h.runtime, Clock: clock.RealClock{},
 	})
 	h.kcp.publisher.SetOperations(h.operations)
 	run := func(ctx context.Context) error {
@@ -29,8 +27,7 @@ func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error
 		both.Go(func() error { return h.operations.FollowConsumerKinds(ctx, h.blueprints.ExportChanged) })
 		return both.Wait()
 	}
-	storage := operations.NewREST(h.operations)
-	return parts{storage: storage, status: registry.NewStatusREST(storage), run: run}, nil
+	return reconciled(operations.NewREST(h.operations), run), nil
 }
 
 // openOperationRuns comes after openOperations.

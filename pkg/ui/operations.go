@@ -99,7 +99,7 @@ func only[T any](ctx context.Context, objects *followed, kind, name string) (*T,
 func summarizeOperation(operation *v1alpha1.Operation) operationSummary {
 	spec, status := operation.Spec, operation.Status
 	out := operationSummary{
-		Name: operation.Name, Trigger: triggerOf(spec), Ready: metav1.ConditionUnknown, LastRun: status.LastRun, Next: status.NextScheduleTime,
+		Name: operation.Name, Trigger: triggerOf(operation), Ready: metav1.ConditionUnknown, LastRun: status.LastRun, Next: status.NextScheduleTime,
 		Suspended: spec.Suspend, Throttled: meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionThrottled),
 	}
 	if spec.For != nil {
@@ -111,14 +111,16 @@ func summarizeOperation(operation *v1alpha1.Operation) operationSummary {
 	return out
 }
 
-func triggerOf(spec v1alpha1.OperationSpec) string {
-	switch {
+func triggerOf(operation *v1alpha1.Operation) string {
+	switch spec := operation.Spec; {
 	case spec.Schedule != "":
 		return strings.TrimSpace(spec.Schedule + " " + spec.TimeZone)
 	case spec.Watch != nil:
 		return strings.TrimSpace("Change of " + spec.Watch.Kind + " " + spec.Watch.Name)
 	case spec.OnChange != "":
 		return "Change of " + spec.OnChange
+	case operation.Status.TriggerRemoved:
+		return "On request"
 	default:
 		return "Once"
 	}

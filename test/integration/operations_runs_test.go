@@ -118,3 +118,23 @@ func TestLongTheGuideToOperationsWorks(t *testing.T) {
 		return nil
 	})
 }
+
+func TestAStuckJobIsNoticedAndDelaysNoOtherInstance(t *testing.T) {
+	amongOthers(t)
+	c := newChore(t, "weeding")
+	c.plant(c.east, "bramble")
+	c.plant(c.west, "clover")
+	c.define(`{{ if eq $object.metadata.name "bramble" }}`+heldJob("stuck")+"{{ else }}"+choreNote("done")+"{{ end }}",
+		forPlants, everyTwoSeconds, "concurrencyPolicy: Forbid", "parallelism: 1",
+		"writes: [{target: host, apiVersion: v1, kind: ConfigMap, namespace: default}, {target: host, apiVersion: batch/v1, kind: Job, namespace: default, wait: true}]")
+	c.awaitNotes(3)
+	c.awaitOnHost(choreJobs, "stuck")
+	c.awaitCondition(v1alpha1.ConditionOverdue)
+	c.awaitEvent(c.provider, c.name, v1alpha1.ReasonRunOverdue)
+
+	c.edit(`{"suspend":true,"concurrencyPolicy":"Allow","activeDeadlineSeconds":2}`)
+	wantTexts(t, c.run(1, "--instance=bramble"), "spec.activeDeadlineSeconds")
+	c.awaitEvent(c.provider, c.name, v1alpha1.ReasonOperationFailed)
+	c.awaitEvent(c.east, "bramble", v1alpha1.ReasonOperationFailed)
+	c.awaitOnHost(choreJobs, "stuck") // that of the first run, which keeps its deadline
+}

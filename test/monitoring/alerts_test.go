@@ -17,12 +17,13 @@ import (
 // samples are values by series.
 type samples map[string]float64
 
-func TestAlertsOfStorageShardsAndOrphansFire(t *testing.T) {
+func TestAlertsOfStorageShardsOrphansAndOperationsFire(t *testing.T) {
 	const (
 		size, quota, gib = "krop_storage_size_bytes", "krop_storage_quota_bytes", 1 << 30
 		expiring         = `krop_gc_orphans{cause="BindingAbsent", expires="true", instance="a"}`
 		atOtherReplica   = `krop_gc_orphans{cause="BindingAbsent", expires="true", instance="b"}`
 		kept             = `krop_gc_orphans{cause="BindingAbsent", expires="false", instance="a"}`
+		failing, overdue = `krop_operation_conditions{condition="Failing"}`, `krop_operation_conditions{condition="Overdue"}`
 	)
 	alerts, err := monitoring.Alerts(checkout)
 	if err != nil {
@@ -44,6 +45,10 @@ func TestAlertsOfStorageShardsAndOrphansFire(t *testing.T) {
 		{"KropOrphansExpire", samples{expiring: 0, kept: 5}, nil},
 		{"KropOrphansKept", samples{expiring: 2, kept: 1}, []float64{1}},
 		{"KropOrphansKept", samples{expiring: 2, kept: 0}, nil},
+		{"KropOperationsFail", samples{failing: 2, overdue: 1}, []float64{2}},
+		{"KropOperationsFail", samples{failing: 0, overdue: 1}, nil},
+		{"KropOperationsOverdue", samples{failing: 2, overdue: 1}, []float64{1}},
+		{"KropOperationsOverdue", samples{failing: 2, overdue: 0}, nil},
 	} {
 		i := slices.IndexFunc(alerts, func(rule rulefmt.Rule) bool { return rule.Alert == c.alert })
 		if i < 0 {

@@ -134,3 +134,19 @@ groups:
           summary: krop has deleted {{ $value | humanize }} children without an instance in an hour
           description: A few are normal after a crash. Many follow a restored backup, or a host that two krops share.
           action: Unless you have restored a backup, look for a krop with a copy of the same data.
+      - alert: KropOperationsFail
+        # A later success ends the condition, maybe between two scrapes.
+        expr: sum(krop_operation_conditions{condition="Failing"}) > 0 or sum(increase(krop_operation_runs_total{state="Failed"}[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Runs of Operations have failed
+          description: A backup or another chore of a provider was not done.
+          action: Find "operation needs attention" in the log, and tell that provider. The Operation's events name the run.
+      - alert: KropOperationsOverdue
+        expr: sum(krop_operation_conditions{condition="Overdue"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} Operations have a run that has not started or finished in time"
+          description: A backup or another chore of a provider is late. Usually a Job is stuck, or a blueprint is paused.
+          action: Find "operation needs attention" in the log, and tell that provider. The condition Overdue names the run.

@@ -24,6 +24,13 @@ import (
 
 var specPath = field.NewPath("spec")
 
+// The kinds that runs treat specially.
+var (
+	JobKind    = batchv1.SchemeGroupVersion.WithKind("Job")
+	PodKind    = corev1.SchemeGroupVersion.WithKind("Pod")
+	SecretKind = corev1.SchemeGroupVersion.WithKind("Secret")
+)
+
 // Compiled is what is parsed of a spec. What the spec doesn't have is nil.
 type Compiled struct {
 	Schedule       *Schedule
@@ -55,12 +62,13 @@ func Compile(op *v1alpha1.Operation, limits budget.Limits) (Compiled, field.Erro
 		at := specPath.Child("reads").Index(i)
 		c.checkObjects(at, read.OperationObjects)
 		c.forbid(read.Child != "" && op.Spec.For == nil, at.Child("child"), "it needs spec.for")
+		c.forbid(read.Child != "" && read.Host != "", at.Child("host"), "a child is on the host of its instance")
 		c.forbid(read.Child != "" && (read.Name != "" || read.Selector != nil), at.Child("child"), "set only one of child, name and selector")
 	}
 	for i, write := range op.Spec.Writes {
 		at := specPath.Child("writes").Index(i)
 		c.checkKind(at, write.OperationKind)
-		c.forbid(write.Wait && KindOf(write.OperationKind) != batchv1.SchemeGroupVersion.WithKind("Job"), at.Child("wait"), "a run can only wait for Jobs")
+		c.forbid(write.Wait && KindOf(write.OperationKind) != JobKind, at.Child("wait"), "a run can only wait for Jobs")
 	}
 	c.checkSteps()
 	return c.Compiled, c.errs
@@ -106,6 +114,7 @@ func (c *compilation) compileChanges() {
 		return compiled
 	}
 	c.OnChange, c.When = expression("onChange", c.Spec.OnChange, false), expression("when", c.Spec.When, true)
+	c.forbid(len(c.Spec.WatchAlso) > 0 && c.Spec.Watch == nil, specPath.Child("watchAlso"), "it needs spec.watch")
 	if watch, at := c.Spec.Watch, specPath.Child("watch"); watch != nil {
 		c.checkObjects(at, *watch)
 		c.forbid(watch.Target == v1alpha1.TargetConsumer && c.Spec.For != nil, at.Child("target"), "of consumers' objects, only instances can be watched: use onChange alone")
@@ -130,6 +139,10 @@ func (c *compilation) checkKind(at *field.Path, of v1alpha1.OperationKind) {
 	_, err := schema.ParseGroupVersion(of.APIVersion)
 	c.check(at.Child("apiVersion"), of.APIVersion, err)
 	c.forbid(of.Target == v1alpha1.TargetConsumer && c.Spec.For == nil, at.Child("target"), "it needs spec.for")
+	c.forbid(of.Host != "" && of.Target != v1alpha1.TargetHost, at.Child("host"), "it needs the target host")
+	if of.Host != "" && len(validation.IsDNS1123Subdomain(of.Host)) > 0 {
+		c.errs = append(c.errs, field.Invalid(at.Child("host"), of.Host, "expected the name of a Host"))
+	}
 	c.forbid(of.Target == v1alpha1.TargetHost && engine.IsIsolatedNamespace(of.Namespace), at.Child("namespace"),
 		"this namespace belongs to a consumer: leave it out to use the instance's own")
 }
@@ -153,7 +166,7 @@ func (c *compilation) checkSteps() {
 		}
 		c.checkIDs(at.Index(i).Child("requiredResources"), step.RequiredResources, "", func(v1alpha1.OperationRead) bool { return true })
 		c.checkIDs(at.Index(i).Child("credentials"), step.Credentials, " that is a Secret with a name or a child", func(read v1alpha1.OperationRead) bool {
-			return KindOf(read.OperationKind) == corev1.SchemeGroupVersion.WithKind("Secret") && (read.Name != "" || read.Child != "")
+			return KindOf(read.OperationKind) == SecretKind && (read.Name != "" || read.Child != "")
 		})
 	}
 }
@@ -174,4 +187,17 @@ func SelectorOf(selector *metav1.LabelSelector) (labels.Selector, error) {
 // KindOf is the kind of an entry.
 func KindOf(of v1alpha1.OperationKind) schema.GroupVersionKind {
 	return schema.FromAPIVersionAndKind(of.APIVersion, of.Kind)
+}
+
+// TargetOf is the plane of an entry.
+func TargetOf(of v1alpha1.OperationKind) v1alpha1.Target {
+	return cmp.Or(of.Target, v1alpha1.TargetProvider)
+}
+
+// HoldsData says whether the objects of an entry outlast their run.
+func HoldsData(write v1alpha1.OperationWrite) bool {
+	if write.HoldsData != nil {
+		return *write.HoldsData
+	}
+	return KindOf(write.OperationKind) != JobKind && KindOf(write.OperationKind) != PodKind
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	fnv1 "github.com/crossplane/function-sdk-go/proto/v1"
 	"google.golang.org/protobuf/types/known/structpb"
@@ -43,7 +44,11 @@ func (r *Runner) Operate(ctx context.Context, call *engine.Call, initial map[str
 }
 
 func (p *run) operate(ctx context.Context, step engine.Step, outputs map[string]map[string]any) error {
-	last, _, err := p.converse(ctx, step)
+	began := time.Now()
+	last, calls, err := p.converse(ctx, step)
+	if p.Trace != nil {
+		p.Trace(p.traceOf(step, last.RunFunctionResponse, calls, time.Since(began)))
+	}
 	if err != nil {
 		return p.inWordsOfOperations(last, err)
 	}

@@ -7,20 +7,14 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/internal/api/operationspec"
-	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
-
-// maxOperations bounds those of a workspace: each has a goroutine, and may have a watch.
-const maxOperations = 100
 
 // admission checks one new or changed Operation. It calls no function.
 type admission struct {
@@ -28,45 +22,23 @@ type admission struct {
 	op     *compiled
 	served *registry.Served // nil without spec.for
 	errs   field.ErrorList
+	// denial says which right is missing, once a check has failed for that.
+	denial error
 }
 
-func (r *REST) admit(ctx context.Context, op *v1alpha1.Operation, old *unstructured.Unstructured) error {
-	if old != nil && isSameButSuspend(op, old) { // it must be possible to suspend an Operation whose blueprint is gone
-		return nil
-	}
-	parsed, errs := compile(op, r.controller.Limits)
+func (c *Controller) admit(ctx context.Context, op *v1alpha1.Operation) error {
+	parsed, errs := compile(op, c.Limits)
 	if len(errs) > 0 {
 		return invalid(op, errs...)
 	}
-	a := &admission{Controller: r.controller, op: parsed}
-	checks := []func(context.Context) error{a.checkFunctions, a.checkBlueprint, a.checkAccess}
-	if old == nil {
-		checks = append(checks, a.checkCount)
-	}
-	for _, check := range checks {
+	a := &admission{Controller: c, op: parsed}
+	for _, check := range []func(context.Context) error{a.checkFunctions, a.checkBlueprint, a.checkAccess} {
 		if err := check(ctx); err != nil {
 			return err
 		}
 	}
 	if len(a.errs) > 0 {
 		return invalid(op, a.errs...)
-	}
-	return nil
-}
-
-func isSameButSuspend(op *v1alpha1.Operation, old *unstructured.Unstructured) bool {
-	before, err := ownkind.Decode[v1alpha1.Operation](old)
-	before.Spec.Suspend = op.Spec.Suspend
-	return err == nil && equality.Semantic.DeepEqual(op.Spec, before.Spec)
-}
-
-func (a *admission) checkCount(ctx context.Context) error {
-	others, err := a.operations.ListIn(ctx, a.op.provider)
-	if err != nil {
-		return registry.Unavailable("the Operations of the workspace can't be counted now", err)
-	}
-	if len(others) >= maxOperations {
-		a.errs = append(a.errs, field.Forbidden(specPath, fmt.Sprintf("a workspace can have at most %d Operations", maxOperations)))
 	}
 	return nil
 }
@@ -120,7 +92,7 @@ func (c *compiled) uses() (uses []use) {
 	}
 	for i, write := range c.Spec.Writes {
 		verbs := []string{"get", "create", "patch"}
-		if !holdsData(write) {
+		if !operationspec.HoldsData(write) {
 			verbs = append(verbs, "delete")
 		}
 		uses = append(uses, use{OperationKind: write.OperationKind, at: specPath.Child("writes").Index(i), verbs: verbs})
@@ -144,8 +116,8 @@ func (a *admission) checkAccess(ctx context.Context) error {
 }
 
 func (a *admission) hostsOf(each use) []string {
-	if each.Target != v1alpha1.TargetHost || each.isWatch || a.served == nil || len(a.served.Program.Hosts) == 0 {
-		return []string{""}
+	if each.Target != v1alpha1.TargetHost || each.Host != "" || each.isWatch || a.served == nil || len(a.served.Program.Hosts) == 0 {
+		return []string{each.Host}
 	}
 	return a.served.Program.Hosts
 }
@@ -155,25 +127,29 @@ func (a *admission) checkUse(ctx context.Context, each use, host string) error {
 		a.errs = append(a.errs, field.Invalid(each.at.Child(name), value, why))
 		return nil
 	}
-	target := targetOf(each.OperationKind)
-	found, err := a.resolve(ctx, kindKey{provider: a.op.provider, target: target, host: host, kind: operationspec.KindOf(each.OperationKind)}, a.served)
+	onHost := each.OperationKind
+	onHost.Host = host
+	found, err := a.scope(a.op.provider, a.served).Locate(ctx, onHost)
+	target := found.Target
 	_, isUnknown := errors.AsType[*plane.UnknownKindError](err)
 	_, isHostDown := errors.AsType[*plane.HostError](err)
-	switch needsNamespace := found.namespaced && each.Namespace == "" && (a.served == nil || each.isWatch); {
+	switch needsNamespace := found.Namespaced && each.Namespace == "" && (a.served == nil || each.isWatch); {
 	case isUnknown:
 		return reject("kind", each.Kind, err.Error())
 	case errors.Is(err, plane.ErrNoHost):
 		return reject("target", string(target), "krop can't use a host: "+err.Error())
+	case each.Host != "" && errors.Is(err, plane.ErrNoSuchHost):
+		return reject("host", host, "this workspace has no such Host")
 	case isHostDown: // its runs will say so
 		return nil
 	case err != nil:
 		return registry.Unavailable(fmt.Sprintf("the kinds of the %s plane can't be read now", target), err)
-	case !found.namespaced && each.Namespace != "":
+	case !found.Namespaced && each.Namespace != "":
 		return reject("namespace", each.Namespace, "this kind has no namespaces")
 	case needsNamespace && (each.name != "" || target == v1alpha1.TargetHost):
 		return reject("namespace", "", "name the namespace of these objects")
 	}
-	right := plane.Right{GroupResource: found.resource.GroupResource(), Verbs: each.verbs, Namespace: each.Namespace}
+	right := plane.Right{GroupResource: found.Resource.GroupResource(), Verbs: each.verbs, Namespace: each.Namespace}
 	if !each.isWatch {
 		right.Name = each.name
 	}
@@ -198,7 +174,7 @@ func (a *admission) checkClaimed(each use, right plane.Right) {
 
 // checkRight asks a plane about krop's user, and the provider's workspace about the author too.
 func (a *admission) checkRight(ctx context.Context, each use, host string, right plane.Right) error {
-	export, target := v1alpha1.ExportKey{Cluster: a.op.provider}, targetOf(each.OperationKind)
+	export, target := v1alpha1.ExportKey{Cluster: a.op.provider}, operationspec.TargetOf(each.OperationKind)
 	planes := a.Planes.On(export.Host(host))
 	if author := registry.AuthorFrom(ctx); author != nil && target == v1alpha1.TargetProvider {
 		denied, err := planes.DeniedTo(ctx, author, export, []plane.Right{right})
@@ -248,8 +224,8 @@ func (a *admission) lacks(at *field.Path, missing registry.MissingRights, err er
 		return nil
 	}
 	right := missing.Rights[0]
-	why := fmt.Errorf("%s: %s may not %s %s; %s", at, who, strings.Join(right.Verbs, ", "), right.GroupResource, advice)
+	a.denial = fmt.Errorf("%s: %s may not %s %s; %s", at, who, strings.Join(right.Verbs, ", "), right.GroupResource, advice)
 	return &registry.MissingRightsError{
-		StatusError: apierrors.NewForbidden(a.Operations.Main.DefaultQualifiedResource, a.op.Name, why), Missing: []registry.MissingRights{missing},
+		StatusError: apierrors.NewForbidden(a.Operations.Main.DefaultQualifiedResource, a.op.Name, a.denial), Missing: []registry.MissingRights{missing},
 	}
 }

@@ -6,10 +6,12 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apiserver/pkg/authentication/user"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -27,6 +29,9 @@ func TestAdmissionNamesTheField(t *testing.T) {
 		`schedule: "@every -1s"`:                                                                    "whole seconds",
 		`schedule: "@daily", timeZone: Mars/Olympus`:                                                "spec.timeZone",
 		`schedule: "@daily", timeZone: Local`:                                                       "spec.timeZone",
+		`watchAlso: [Deleted]`:                                                                      "spec.watchAlso",
+		`writes: [{host: eu, ` + ofConfigMaps + `}]`:                                                "it needs the target host",
+		`watch: {target: host, host: eu, namespace: a, ` + ofConfigMaps + `}`:                       "no such Host",
 		`timeZone: UTC`:                                                                             "spec.timeZone",
 		`onChange: "${object.spec}"`:                                                                "spec.onChange",
 		forAll + `onChange: "${object.spec}", schedule: "@daily"`:                                   "spec.schedule",
@@ -113,8 +118,18 @@ func TestRequestsAreBounded(t *testing.T) {
 	s := prepare(t)
 	s.create("suspend: true")
 	op := s.operation()
-	for i := range maxUnfinished {
+	for i := range budget.UnfinishedRuns.Default {
 		s.must(s.controller.runs.save(s.ctx, newRun(op, op.RequestedRun(fmt.Sprint(i)), v1alpha1.TriggerRequest, s.clock.Now())))
 	}
 	s.equal(apierrors.IsTooManyRequests(s.ask("one more")), true)
+}
+
+func TestOperationsAreBounded(t *testing.T) {
+	s := prepare(t)
+	s.config.Limits[budget.Operations] = 1
+	s.create("")
+	second := s.parse(fmt.Sprintf("{apiVersion: %s, kind: Operation, metadata: {name: second}, spec: {steps: [{name: a, function: f}]}}", v1alpha1.GroupVersion))
+	_, err := s.rest.Create(s.ctx, second, nil, &metav1.CreateOptions{})
+	s.equal(apierrors.IsInvalid(err), true)
+	s.contains(err.Error(), budget.Operations.Name)
 }

@@ -10,24 +10,30 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 // progressPeriod is how often a run over all instances stores its counts at most.
 const progressPeriod = time.Second
 
-// batch is a run over all instances. Its parts are its memory: it has nothing but counts itself.
+// batch is a run over all instances. Its parts are its memory: it stores nothing but counts itself. Each part that has begun has a
+// goroutine, which uses only the first group of fields.
 type batch struct {
 	*executor
-	run *storedRun
+	// parent is the run as it was at the start.
+	parent  *v1alpha1.OperationRun
+	reports chan partReport
 
-	mutex    sync.Mutex
+	run        *storedRun
+	goroutines sync.WaitGroup
+	// ready are the parts to look at next, and blocked those whose instance had another run at the last look.
+	ready, blocked []*storedRun
+	hasStartedAll  bool
+	// active counts the parts in each phase.
+	active   [ended]int
 	progress v1alpha1.RunProgress
 	// failure is that of the first part that has failed.
 	failure string
@@ -35,124 +41,123 @@ type batch struct {
 	skipped map[string]int
 }
 
-func (e *executor) executeBatch(ctx context.Context, run *storedRun) error {
-	b := &batch{executor: e, run: run, skipped: map[string]int{}}
-	run.Status.State, run.Status.Attempts, run.Status.StartTime = v1alpha1.RunRunning, 1, cmp.Or(run.Status.StartTime, new(metav1.Now()))
-	left, err := b.partsLeft(ctx)
-	if err != nil {
-		return err
-	}
+// partReport says that a part has entered another phase. The last one hands the part back.
+type partReport struct {
+	from, to phase
+	part     *storedRun
+	err      error
+}
+
+func (e *executor) executeBatch(ctx context.Context, run *storedRun) (err error) {
+	b := &batch{executor: e, parent: run.DeepCopy(), reports: make(chan partReport), run: run, skipped: map[string]int{}}
 	endWait(&run.Status)
-	if err := b.store(ctx, b.progress); err != nil {
+	run.Status.State, run.Status.Attempts, run.Status.StartTime = v1alpha1.RunRunning, 1, cmp.Or(run.Status.StartTime, new(metav1.Now()))
+	if b.ready, err = b.partsLeft(ctx); err != nil {
 		return err
 	}
-	working, stop := context.WithCancel(ctx)
+	b.queue.list(run.Name, b.ready)
+	if err := b.store(ctx); err != nil {
+		return err
+	}
+	if err := b.executeParts(ctx); err != nil {
+		return err
+	}
+	return b.conclude(ctx)
+}
+
+func (b *batch) executeParts(ctx context.Context) (err error) {
+	defer b.goroutines.Wait()
+	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	ended := make(chan error)
-	go func() { ended <- b.executeAll(working, left) }()
-	for {
-		select {
-		case err := <-ended:
-			if err != nil {
-				return err
-			}
-			return b.conclude(ctx)
-		case <-time.After(progressPeriod):
-			if err := b.report(ctx); err != nil {
-				stop()
-				return cmp.Or(err, <-ended)
-			}
-		}
-	}
-}
-
-// partsLeft counts the parts that have finished, and returns the others: first those that have begun, and then new ones.
-func (b *batch) partsLeft(ctx context.Context) (left []*storedRun, _ error) {
-	stored, err := b.runs.partsOf(ctx, b.run.OperationRun)
-	if err != nil {
-		return nil, err
-	}
-	selected, err := b.selected(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, part := range stored {
-		if delete(selected, part.Spec.Instance.UID); part.Status.State.IsFinished() {
-			b.count(part)
-		} else {
-			left = append(left, part)
-		}
-	}
-	b.progress.Total = int32(len(stored) + len(selected))
-	// The order of UIDs spreads the load over consumers and shards.
-	for _, uid := range slices.Sorted(maps.Keys(selected)) {
-		left = append(left, b.newPart(selected[uid]))
-	}
-	return left, nil
-}
-
-func (b *batch) selected(ctx context.Context) (map[types.UID]v1alpha1.RunObject, error) {
-	served, err := b.runnable(b.op.Operation)
-	if err != nil {
-		return nil, err
-	}
-	instances, err := served.Records.List(ctx)
-	selected := make(map[types.UID]v1alpha1.RunObject, len(instances))
-	for i := range instances {
-		if b.op.Instances.Matches(labels.Set(instances[i].GetLabels())) {
-			selected[instances[i].GetUID()] = instanceOf(&instances[i])
-		}
-	}
-	return selected, err
-}
-
-func (b *batch) newPart(instance v1alpha1.RunObject) *storedRun {
-	of := b.run.Spec
-	part := newRun(b.op.Operation, b.op.RunName(of.Trigger, b.run.Name, string(instance.UID)), of.Trigger, of.Time.Time)
-	part.Labels[v1alpha1.LabelParentRun] = b.run.Name
-	part.Spec.Parent, part.Spec.Instance, part.Spec.Watched, part.Spec.DryRun = b.run.Name, &instance, of.Watched, of.DryRun
-	return part
-}
-
-// executeAll begins no further part once too many have failed. Those that have begun go on.
-func (b *batch) executeAll(ctx context.Context, parts []*storedRun) error {
-	running, working := errgroup.WithContext(ctx)
-	running.SetLimit(b.op.parallelism())
-	var concluding errgroup.Group // the next part doesn't wait for the disk
-	concluding.SetLimit(b.op.parallelism())
-	for i, part := range parts {
-		parts[i] = nil // a finished part is large
-		running.Go(func() error {
-			if working.Err() != nil || part.object == nil && b.hasStopped() {
-				return nil
-			}
-			succeeded, err := b.work(working, part)
-			if succeeded == nil {
-				return b.countUnless(err, part)
-			}
-			concluding.Go(func() error { return b.countUnless(succeeded.conclude(ctx, nil), part) })
+	period := time.NewTicker(progressPeriod)
+	defer period.Stop()
+	for err == nil {
+		moved := b.queue.changed.Changed()
+		if b.startParts(ctx); b.allActive()+len(b.ready)+len(b.blocked) == 0 {
 			return nil
-		})
-	}
-	return cmp.Or(running.Wait(), concluding.Wait(), ctx.Err())
-}
-
-func (b *batch) countUnless(err error, part *storedRun) error {
-	if err == nil {
-		b.count(part)
+		}
+		select {
+		case <-moved:
+		case report := <-b.reports:
+			err = b.take(report)
+		case <-period.C:
+			if *b.run.Status.Instances != b.progress || b.run.Status.Message != b.whyWaiting() {
+				err = b.store(ctx)
+			}
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
 	}
 	return err
 }
 
-func (b *batch) hasStopped() bool {
-	b.mutex.Lock()
-	defer b.mutex.Unlock()
-	return b.progress.Failed > b.op.maxFailures(b.progress.Total)
+func (b *batch) allActive() int { return b.active[starting] + b.active[retrying] + b.active[finishing] }
+
+// startParts begins no further part once too many have failed. Those that have begun go on.
+func (b *batch) startParts(ctx context.Context) {
+	if len(b.ready) == 0 {
+		b.ready, b.blocked = b.blocked, nil
+	}
+	most, spare := 1, int(b.op.maxFailures(b.progress.Total)-b.progress.Failed)
+	if b.op.concurrency() == v1alpha1.ConcurrencyAllow {
+		most = b.Limits.Of(budget.InstanceRuns)
+	}
+	for ; len(b.ready) > 0; b.ready[0], b.ready = nil, b.ready[1:] { // a finished part is large
+		part := b.ready[0]
+		switch isNew, instance := part.object == nil, part.Spec.Instance.UID; {
+		case isNew && spare < 0:
+			b.queue.leave(b.run.Name, instance)
+		case b.active[starting] >= b.op.parallelism(), isNew && !b.hasRoom(spare):
+			return
+		case b.queue.begin(b.run.Name, instance, most):
+			b.start(ctx, part)
+		case b.queue.isSuperseded(b.run.Name, instance):
+			part.Status.State, part.Status.Message = v1alpha1.RunSkipped, "an earlier run for the instance has not finished"
+			b.count(part)
+		default:
+			b.blocked = append(b.blocked, part)
+		}
+	}
+	if !b.hasStartedAll {
+		b.hasStartedAll = true
+		b.queue.markStarted(b.run.Name)
+	}
 }
 
+// hasRoom is false while more parts are being retried than may still fail: a broken pipeline would reach all instances meanwhile.
+func (b *batch) hasRoom(spareFailures int) bool {
+	most := int(b.op.Spec.For.MaxActive)
+	return b.active[retrying] <= spareFailures && (most == 0 || b.allActive() < most)
+}
+
+func (b *batch) start(ctx context.Context, part *storedRun) {
+	b.active[starting]++
+	b.goroutines.Go(func() {
+		current := starting
+		send := func(report partReport) {
+			report.from, current = current, report.to
+			select {
+			case b.reports <- report:
+			case <-ctx.Done():
+			}
+		}
+		err := recovering(ctx, func() error { return b.executePart(ctx, part, func(next phase) { send(partReport{to: next}) }) })
+		send(partReport{to: ended, part: part, err: err})
+	})
+}
+
+func (b *batch) take(report partReport) error {
+	if b.active[report.from]--; report.to != ended {
+		b.active[report.to]++
+	} else if report.err == nil {
+		b.count(report.part)
+	}
+	return report.err
+}
+
+// count is for a part that has finished.
 func (b *batch) count(part *storedRun) {
-	b.mutex.Lock()
-	defer b.mutex.Unlock()
+	b.queue.leave(b.run.Name, part.Spec.Instance.UID)
 	switch part.Status.State {
 	case v1alpha1.RunSucceeded:
 		b.progress.Succeeded++
@@ -165,20 +170,19 @@ func (b *batch) count(part *storedRun) {
 	}
 }
 
-// report stores the counts if they have changed.
-func (b *batch) report(ctx context.Context) error {
-	b.mutex.Lock()
-	progress := b.progress
-	b.mutex.Unlock()
-	if stored := b.run.Status.Instances; stored != nil && *stored == progress {
-		return nil
+func (b *batch) store(ctx context.Context) error {
+	status := &b.run.Status
+	if status.Instances, status.Reason, status.Message = new(b.progress), "", b.whyWaiting(); status.Message != "" {
+		status.Reason = v1alpha1.ReasonRunWaiting
 	}
-	return b.store(ctx, progress)
+	return b.runs.save(ctx, b.run)
 }
 
-func (b *batch) store(ctx context.Context, progress v1alpha1.RunProgress) error {
-	b.run.Status.Instances = &progress
-	return b.runs.save(ctx, b.run)
+func (b *batch) whyWaiting() string {
+	if len(b.blocked) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s for an earlier run of %s, such as %s", waiting, v1alpha1.Count(len(b.blocked), "instance"), describe(*b.blocked[0].Spec.Instance))
 }
 
 func (b *batch) whySkipped() string {
@@ -197,10 +201,10 @@ func (b *batch) conclude(ctx context.Context) error {
 		message += fmt.Sprintf(", %d were skipped (%s)", done.Skipped, b.whySkipped())
 	}
 	if done.Failed == 0 {
-		return b.finish(ctx, b.run, v1alpha1.RunSucceeded, engine.Truncated(message))
+		return b.finish(ctx, b.run, ending{state: v1alpha1.RunSucceeded, message: message})
 	}
 	if left := done.Total - done.Succeeded - done.Failed - done.Skipped; left > 0 {
 		message += fmt.Sprintf(", %d were not started after too many failures (spec.for.maxFailures)", left)
 	}
-	return b.finish(ctx, b.run, v1alpha1.RunFailed, engine.Truncated(fmt.Sprintf("%s, and %d have failed, such as %s", message, done.Failed, b.failure)))
+	return b.finish(ctx, b.run, ending{state: v1alpha1.RunFailed, message: fmt.Sprintf("%s, and %d have failed, such as %s", message, done.Failed, b.failure)})
 }

@@ -11,7 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -36,8 +36,8 @@ type changes struct {
 	tracked map[types.UID]*tracked
 	// startedAt is the revision of etcd from which the changes of instances count.
 	startedAt int64
-	// sweptAt is when the records of objects that are gone were last deleted.
-	sweptAt time.Time
+	// isSwept says that all stored records are tracked.
+	isSwept bool
 }
 
 type feedSource struct {
@@ -50,6 +50,9 @@ type record struct {
 	// Change is the number of the last change that has started a run, and Value the hash of the value that needs no further one.
 	Change int64  `json:"change"`
 	Value  string `json:"value"`
+	// Namespace and Name are set while the deletion of the object is to start a run.
+	Namespace string `json:"namespace,omitempty"`
+	Name      string `json:"name,omitempty"`
 }
 
 type tracked struct {
@@ -72,7 +75,7 @@ func (s *session) startFeed(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	source := feedSource{spec: shortHash(s.op.trigger(), s.op.Spec.When, engine.HashOf(s.op.Spec.For))}
+	source := feedSource{spec: operationplan.ShortHash(s.op.trigger(), s.op.Spec.When, engine.HashOf(s.op.Spec.For))}
 	if s.op.Spec.Watch == nil {
 		source.instances = served.Records
 	}
@@ -87,15 +90,9 @@ func (s *session) startFeed(ctx context.Context) error {
 		}
 	}
 	ctx, stop := context.WithCancel(s.running)
-	started := newFeed(s.executor, s.wake)
+	started := newFeed(s.executor, s.loop.Wake)
 	s.changes = changes{feed: started, endFeed: stop, source: source, tracked: map[types.UID]*tracked{}, startedAt: startedAt}
-	s.goroutines.Go(func() {
-		if source.instances == nil {
-			started.followWatched(ctx)
-		} else {
-			_ = informer.Reflect(ctx, source.instances.ListerWatcher(), started) // it only ends with ctx
-		}
-	})
+	s.goroutines.Go(func() { started.follow(ctx, source.instances) })
 	return nil
 }
 
@@ -114,14 +111,7 @@ func (p *pass) triggerByChanges(ctx context.Context) error {
 		}
 	}
 	p.status.Trigger = p.op.trigger()
-	if time.Since(p.sweptAt) < reloadPeriod {
-		return nil
-	}
-	p.sweptAt = time.Now()
-	return p.forgetChanges(ctx, func(uid types.UID) bool {
-		_, exists := observed[uid]
-		return exists || uid == startRecord
-	})
+	return p.sweep(ctx, observed)
 }
 
 func (p *pass) triggerByChange(ctx context.Context, seen observation, earlier summary) error {
@@ -130,13 +120,13 @@ func (p *pass) triggerByChange(ctx context.Context, seen observation, earlier su
 		return err
 	}
 	heat, delay := heatAfter(earlier.lastChange, known.heat, seen.changedAt)
-	isDue := seen.value != known.Value || seen.changedAt.After(known.handled)
+	isDue := seen.value != known.Value || seen.changedAt.After(known.handled) || known.Change == 0 && p.op.watchesAlso(v1alpha1.WatchedExisting)
 	if known.heat >= throttleHeat && delay > 0 && (isDue || time.Since(endOf(earlier.lastChange)) < echoTime) {
 		if p.throttled == nil || describe(seen.object) < describe(*p.throttled) {
 			p.throttled = &seen.object
 		}
 	}
-	if !isDue || !seen.mayRun || p.op.Spec.Suspend || p.mustWait(earlier) {
+	if !isDue || !seen.mayRun || p.op.Spec.Suspend || p.mustWait(seen.object.UID, earlier) {
 		return nil
 	}
 	if delay > 0 {
@@ -146,7 +136,8 @@ func (p *pass) triggerByChange(ctx context.Context, seen observation, earlier su
 		}
 	}
 	change := known.Change + 1
-	run := newRun(p.op.Operation, p.op.RunName(v1alpha1.TriggerChange, string(seen.object.UID), strconv.FormatInt(change, 10)), v1alpha1.TriggerChange, p.now)
+	name := p.op.RunName(v1alpha1.TriggerChange, string(seen.object.UID), strconv.FormatInt(change, 10), seen.value) // a restore turns the count back
+	run := newRun(p.op.Operation, name, v1alpha1.TriggerChange, p.now)
 	if run.Spec.Change, run.Spec.ValueHash = change, seen.value; p.op.Spec.Watch != nil {
 		run.Spec.Watched = &seen.object
 	} else {
@@ -186,13 +177,11 @@ func endOf(run *v1alpha1.OperationRun) time.Time {
 func (p *pass) track(ctx context.Context, seen observation, lastRun *v1alpha1.OperationRun) (*tracked, error) {
 	known := p.tracked[seen.object.UID]
 	if known == nil {
-		stored, _, err := p.Changes.Get(ctx, p.recordName(seen.object.UID))
-		if known = (&tracked{}); err == nil && stored != nil {
-			err = json.Unmarshal(stored, &known.record)
-		}
+		stored, err := p.readRecord(ctx, seen.object.UID)
 		if err != nil {
 			return nil, err
 		}
+		known = &tracked{record: stored}
 		p.tracked[seen.object.UID] = known
 	}
 	next := known.record
@@ -209,10 +198,13 @@ func (p *pass) track(ctx context.Context, seen observation, lastRun *v1alpha1.Op
 }
 
 func (p *pass) store(ctx context.Context, seen observation, known *tracked, next record) error {
+	if next.Namespace, next.Name = "", ""; seen.mayRun && p.op.watchesAlso(v1alpha1.WatchedDeleted) {
+		next.Namespace, next.Name = seen.object.Namespace, seen.object.Name
+	}
 	if next == known.record {
 		return nil
 	}
-	data, _ := json.Marshal(next) // it has only a number and a text
+	data, _ := json.Marshal(next) // it has only a number and texts
 	err := p.Changes.Put(ctx, p.recordName(seen.object.UID), data)
 	if err == nil {
 		known.record = next
@@ -224,14 +216,25 @@ func (s *session) recordName(object types.UID) string {
 	return path.Join(string(s.op.UID), string(object))
 }
 
+// readRecord returns the zero value if there is none.
+func (s *session) readRecord(ctx context.Context, object types.UID) (found record, _ error) {
+	stored, _, err := s.Changes.Get(ctx, s.recordName(object))
+	if err == nil && stored != nil {
+		err = json.Unmarshal(stored, &found)
+	}
+	return found, err
+}
+
 // forgetChanges deletes the records of all objects that are not kept.
-func (s *session) forgetChanges(ctx context.Context, isKept func(types.UID) bool) error {
+func (s *session) forgetChanges(ctx context.Context, keeps func(types.UID) (bool, error)) error {
 	versions, err := s.Changes.Versions(ctx, string(s.op.UID)+"/")
 	for name, version := range versions {
-		uid := types.UID(path.Base(name))
-		if !isKept(uid) && err == nil {
-			delete(s.tracked, uid)
+		isKept, err := keeps(types.UID(path.Base(name)))
+		if err == nil && !isKept {
 			err = s.Changes.Delete(ctx, name, version)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return err

@@ -17,7 +17,7 @@ import (
 
 // ConsumerKinds are the kinds that the Operations for a program's blueprint use in consumers' workspaces.
 func (c *Controller) ConsumerKinds(ctx context.Context, program *engine.Program) (kinds []schema.GroupKind, _ error) {
-	stored, err := c.operations.ListIn(ctx, program.Export.Cluster)
+	stored, err := c.operations.Records.ListIn(ctx, program.Export.Cluster)
 	for i := range stored {
 		if blueprint, used := consumerKindsOf(&stored[i]); blueprint == program.Blueprint {
 			kinds = append(kinds, used...)
@@ -41,7 +41,7 @@ func consumerKindsOf(stored *unstructured.Unstructured) (blueprint string, kinds
 
 // FollowConsumerKinds calls changed with the exports whose ConsumerKinds may have changed, until ctx ends.
 func (c *Controller) FollowConsumerKinds(ctx context.Context, changed func(v1alpha1.ExportKey)) error {
-	return informer.Run(ctx, c.operations.ListerWatcher(), consumerUses{
+	return informer.Run(ctx, c.operations.Records.ListerWatcher(), consumerUses{
 		known: map[v1alpha1.InstanceKey]string{},
 		changed: func(provider logicalcluster.Name) {
 			for export := range c.Catalog.ExportsIn(provider) {

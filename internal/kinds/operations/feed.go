@@ -3,9 +3,11 @@ package operations
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,16 +17,19 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/internal/api/operationspec"
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 const (
 	// minReadPause bounds how often changes make krop read the watched objects.
 	minReadPause = 250 * time.Millisecond
-	// rereadPeriod is how soon a change is found that the watch has not reported.
+	// rereadPeriod is how soon a change is found while the watch of a plane has not begun.
 	rereadPeriod = time.Minute
 )
 
@@ -45,6 +50,8 @@ type observation struct {
 type feed struct {
 	*executor
 	wake func()
+	// isWatching says that the watch of a plane has sent an event.
+	isWatching atomic.Bool
 
 	mutex    sync.Mutex
 	observed map[types.UID]observation
@@ -169,31 +176,56 @@ func (f *feed) Listed() {
 	f.wake()
 }
 
-// followWatched reads the watched objects after each event, until ctx ends. The watch of a plane has only their metadata.
-func (f *feed) followWatched(ctx context.Context) {
-	changed := make(chan struct{}, 1)
+// follow fills the feed until ctx ends: with the instances or, if they are nil, with the watched objects.
+func (f *feed) follow(ctx context.Context, instances *registry.Records) {
+	if instances != nil {
+		f.keepUp(ctx, func() error {
+			f.Interrupted()
+			return informer.Reflect(ctx, instances.ListerWatcher(), f)
+		})
+		return
+	}
+	var changed concurrent.Signal
 	var watching sync.WaitGroup
 	defer watching.Wait()
-	watching.Go(func() { f.watch(ctx, changed) })
-	for pause := time.Duration(0); sleep(ctx, minReadPause) == nil; {
-		select {
-		case <-changed:
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return
+	watching.Go(func() { f.keepUp(ctx, func() error { return f.watch(ctx, &changed) }) })
+	f.keepUp(ctx, func() error { return f.readOnChange(ctx, &changed) })
+}
+
+// keepUp starts something anew whenever it fails, until ctx ends. The failure is reported until the next complete list.
+func (f *feed) keepUp(ctx context.Context, do func() error) {
+	for ctx.Err() == nil {
+		if err := recovering(ctx, do); err != nil && ctx.Err() == nil {
+			f.fail(errors.New(withoutAddresses(ctx, err)))
 		}
-		found, err := f.read(ctx, f.op, v1alpha1.OperationRead{OperationObjects: *f.op.Spec.Watch}, subject{})
-		if pause = rereadPeriod; err != nil {
-			pause = maxPause
-			f.fail(fmt.Errorf("spec.watch: %s", withoutAddresses(ctx, err)))
-			continue
+		_ = concurrent.Sleep(ctx, maxPause) // the loop sees the end too
+	}
+}
+
+// readOnChange reads the watched objects after each event. The watch of a plane has only their metadata.
+func (f *feed) readOnChange(ctx context.Context, changed *concurrent.Signal) error {
+	for concurrent.Sleep(ctx, minReadPause) == nil {
+		next := changed.Changed()
+		found, err := f.scope(f.op.provider, nil).Read(ctx, v1alpha1.OperationRead{OperationObjects: *f.op.Spec.Watch})
+		if err != nil {
+			return fmt.Errorf("spec.watch: %w", err)
 		}
 		f.Interrupted()
 		for _, object := range found {
 			f.Added(object)
 		}
 		f.Listed()
+		var reread <-chan time.Time
+		if !f.isWatching.Load() {
+			reread = time.After(rereadPeriod)
+		}
+		select {
+		case <-next:
+		case <-reread:
+		case <-ctx.Done():
+		}
 	}
+	return nil
 }
 
 func (f *feed) fail(err error) {
@@ -203,24 +235,23 @@ func (f *feed) fail(err error) {
 	f.wake()
 }
 
-// watch signals the events of objects that may be selected. followWatched reports why it fails.
-func (f *feed) watch(ctx context.Context, changed chan<- struct{}) {
+// watch signals the events of objects that may be selected.
+func (f *feed) watch(ctx context.Context, changed *concurrent.Signal) error {
 	watched := f.op.Spec.Watch
 	selector, _ := operationspec.SelectorOf(watched.Selector) // it has compiled
 	signal := func(_ watch.EventType, object metav1.Object) {
-		if object == nil || fits(watched.Namespace, object.GetNamespace()) && fits(watched.Name, object.GetName()) && f.mayMatch(selector, object) {
-			select {
-			case changed <- struct{}{}:
-			default:
-			}
+		if !f.isWatching.Swap(true) || object == nil || operationplan.Fits(watched.Namespace, object.GetNamespace()) && operationplan.Fits(watched.Name, object.GetName()) && f.mayMatch(selector, object) {
+			changed.Broadcast()
 		}
 	}
-	for ctx.Err() == nil {
-		if at, err := f.locate(ctx, f.op, watched.OperationKind, subject{}); err == nil {
-			_ = f.Planes.WatchAll(ctx, at.target, v1alpha1.ExportKey{Cluster: f.op.provider}, at.resource, signal)
-		}
-		_ = sleep(ctx, maxPause)
+	at, err := f.scope(f.op.provider, nil).Locate(ctx, watched.OperationKind)
+	if err == nil {
+		err = f.planesOf(at).WatchAll(ctx, at.Target, v1alpha1.ExportKey{Cluster: f.op.provider}, at.Resource, signal)
 	}
+	if err != nil {
+		return fmt.Errorf("spec.watch: %w", err)
+	}
+	return nil
 }
 
 func (f *feed) mayMatch(selector labels.Selector, object metav1.Object) bool {

@@ -7,6 +7,7 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -16,7 +17,7 @@ const startRecord = "start"
 
 // markStart returns that revision. It is a new one if the Operation has another trigger, or selects other instances.
 func (s *session) markStart(ctx context.Context) (int64, error) {
-	name, followed := s.recordName(startRecord), shortHash(s.op.trigger(), s.op.Spec.For.Blueprint, engine.HashOf(s.op.Spec.For.Selector))
+	name, followed := s.recordName(startRecord), operationplan.ShortHash(s.op.trigger(), s.op.Spec.For.Blueprint, engine.HashOf(s.op.Spec.For.Selector))
 	stored, version, err := s.Changes.Get(ctx, name)
 	if err != nil || string(stored) == followed {
 		return version, err

@@ -4,110 +4,96 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync/atomic"
+	"slices"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/klog/v2"
+	"k8s.io/client-go/util/flowcontrol"
 
-	"go.opendefense.cloud/krop/internal/api/ownkind"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/kinds/follow"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 const (
-	// maxPause is how soon a follower notices what has no event: another owner, a blueprint that is back, or a jump of the clock.
+	// maxPause is how soon a follower notices what has no event: a blueprint or a Function that is back, or a jump of the clock. Such a
+	// pass reads only from memory.
 	maxPause = 5 * time.Second
-	// retryPause follows a pass that has failed.
-	retryPause = time.Second
-	// reloadPeriod is how soon a follower finds a run that a failed request has created.
-	reloadPeriod = time.Minute
+	// syncPause follows a pass before the blueprints are loaded.
+	syncPause = time.Second
 	// passTimeout bounds a pass. One that has to record thousands of instances goes on in the next.
 	passTimeout = 30 * time.Second
 )
 
-// follower looks after the Operation of one name. Only its own goroutine uses its session.
+// follower looks after the Operation of one name. Other goroutines only add notices, and wake its loop.
 type follower struct {
 	*Controller
-	key  v1alpha1.InstanceKey
-	loop *follow.Loop
-	// mustReload says that a user has deleted a run.
-	mustReload atomic.Bool
+	loop    *kinds.Loop
+	notices notices
+	// last is the Operation as it was last read or written; may be nil. Immutable.
+	last *v1alpha1.Operation
 	// session is nil unless this replica owns the Operation.
 	session *session
 }
 
+var _ kinds.Reconciler = &follower{}
+
 // session is what a follower has in memory while it owns an Operation. All of it can be read again from etcd.
 type session struct {
 	*executor
-	wake func()
+	loop *kinds.Loop
 	// running ends with the session. Workers and the feed run under it.
 	running context.Context
 	stop    context.CancelFunc
+	// generation is the one that was compiled; 0 if none was.
+	generation int64
+	// counted are the conditions for which the Operation is in the metrics.
+	counted []string
 
 	workers
 	changes
 	access
-	provider deletion.Provider
-	// request is the annotation for which the runs were loaded, and loadedAt when that was.
-	request  string
-	loadedAt time.Time
 }
 
-// Run implements follow.Follower.
-func (f *follower) Run(ctx context.Context) {
-	ctx = klog.NewContext(ctx, klog.FromContext(ctx).WithValues("cluster", f.key.Cluster, "operation", f.key.Name))
-	defer f.endSession()
-	f.loop.Repeat(ctx, func(ctx context.Context) (time.Duration, bool) {
-		pause, err := f.check(ctx)
-		if errors.Is(err, errGone) {
-			f.endSession()
-			return maxPause, false
-		}
-		if err != nil && ctx.Err() == nil && !apierrors.IsConflict(err) {
-			klog.FromContext(ctx).V(1).Info("operation can't be reconciled now", "err", err)
-		}
-		if err != nil {
-			return retryPause, true
-		}
-		return pause, true
-	})
-}
-
-var errGone = errors.New("the Operation is gone")
-
-func (f *follower) check(running context.Context) (time.Duration, error) {
-	ctx, cancel := context.WithTimeout(running, passTimeout)
-	defer cancel()
-	stored, err := f.operations.Get(ctx, f.key)
-	if apierrors.IsNotFound(err) {
-		return 0, errGone
-	} else if err != nil {
+// Reconcile implements kinds.Reconciler.
+func (f *follower) Reconcile(ctx context.Context) (time.Duration, error) {
+	if noticed := f.notices.take(); f.session != nil && slices.ContainsFunc(noticed, f.session.isNews) {
+		f.session.isLoaded = false
+	}
+	op, err := f.read(ctx)
+	isOurs := f.Owns(f.loop.Key.Cluster)
+	if f.session != nil && (!isOurs || errors.Is(err, kinds.ErrGone) || err == nil && f.session.op.UID != op.UID) {
+		f.Close()
+	}
+	switch {
+	case err != nil, !isOurs:
 		return 0, err
-	}
-	op, err := ownkind.Decode[v1alpha1.Operation](stored)
-	isOurs := f.Owns(f.key.Cluster)
-	if f.session != nil && (!isOurs || f.session.op.UID != op.UID) {
-		f.endSession()
-	}
-	// Until all blueprints are loaded, any of them may seem to be missing.
-	if err != nil || !isOurs || !f.Catalog.Synced() {
-		return retryPause, err
-	}
-	if f.session == nil {
-		if f.session, err = f.newSession(ctx, running, op); err != nil {
+	case !f.Catalog.Synced(): // any blueprint may seem to be missing
+		return syncPause, nil
+	case f.session == nil:
+		if f.session, err = f.newSession(ctx, op); err != nil {
 			return 0, err
 		}
 	}
-	if f.mustReload.Swap(false) {
-		f.session.loadedAt = time.Time{}
-	}
-	return f.session.pass(ctx, stored, op)
+	now := f.Clock.Now()
+	p := &pass{session: f.session, current: op, status: *op.Status.DeepCopy(), now: now, next: now.Add(maxPause)}
+	err = p.run(ctx)
+	f.last = p.current
+	return min(max(p.next.Sub(f.Clock.Now()), time.Millisecond), maxPause), err
 }
 
-func (f *follower) newSession(ctx, running context.Context, op *v1alpha1.Operation) (*session, error) {
+// read asks etcd only if the watch cache has another version than the last. The cache alone may lack the status of the last pass.
+func (f *follower) read(ctx context.Context) (*v1alpha1.Operation, error) {
+	if cached, err := f.operations.Records.GetCached(ctx, f.loop.Key.Record()); err == nil && f.last != nil && cached.GetResourceVersion() == f.last.ResourceVersion {
+		return f.last, nil
+	}
+	op, err := f.operations.Get(ctx, f.loop.Key)
+	if err == nil {
+		f.last = op
+	}
+	return op, err
+}
+
+func (f *follower) newSession(ctx context.Context, op *v1alpha1.Operation) (*session, error) {
 	secret, err := f.rootSecret(ctx)
 	if err != nil {
 		return nil, err
@@ -116,17 +102,22 @@ func (f *follower) newSession(ctx, running context.Context, op *v1alpha1.Operati
 	if err != nil {
 		return nil, err
 	}
-	s := &session{executor: &executor{Controller: f.Controller, op: &compiled{Operation: op, provider: f.key.Cluster}, keys: keys}, wake: f.loop.Wake}
-	s.known, s.working, s.removals = map[string]*v1alpha1.OperationRun{}, map[string]*worker{}, make(slots, maxRemovals)
-	s.lost = storedLoss(op)
-	s.running, s.stop = context.WithCancel(running)
+	reads := f.Limits.Of(budget.JobReads)
+	s := &session{loop: f.loop, executor: &executor{
+		Controller: f.Controller, op: &compiled{Operation: op, provider: f.loop.Key.Cluster},
+		shared: &shared{keys: keys, queue: queue{wake: f.loop.Wake}, jobReads: flowcontrol.NewTokenBucketRateLimiter(float32(reads), reads)},
+	}}
+	s.known, s.working, s.lost = map[string]*v1alpha1.OperationRun{}, map[string]*worker{}, storedLoss(op)
+	s.running, s.stop = context.WithCancel(f.loop.Context())
 	return s, nil
 }
 
-func (f *follower) endSession() {
+// Close implements kinds.Reconciler. It ends the session.
+func (f *follower) Close() {
 	if f.session != nil {
 		f.session.stop()
 		f.session.goroutines.Wait()
+		f.session.count(nil)
 		f.session = nil
 	}
 }
@@ -146,60 +137,54 @@ type pass struct {
 	unready string
 	// throttled is an object whose changes are slowed down.
 	throttled *v1alpha1.RunObject
+	// missed says which scheduled time this pass has given up.
+	missed string
 }
 
-func (s *session) pass(ctx context.Context, stored *unstructured.Unstructured, op *v1alpha1.Operation) (time.Duration, error) {
-	p := &pass{session: s, current: op, status: *op.Status.DeepCopy(), now: s.Clock.Now()}
-	p.next = p.now.Add(maxPause)
-	p.blocked = s.adopt(op)
-	p.collect()
-	if request := op.Annotations[v1alpha1.AnnotationRun]; request != s.request || time.Since(s.loadedAt) > reloadPeriod {
-		if err := s.load(ctx); err != nil {
-			return 0, err
+func (p *pass) run(ctx context.Context) (err error) {
+	p.blocked = p.adopt(p.current)
+	if p.collect(); !p.isLoaded {
+		if err := p.load(ctx); err != nil {
+			return err
 		}
-		s.request = request
 	}
-	if err := p.checkProvider(ctx); err != nil {
-		return 0, err
+	provider, err := p.checkProvider(ctx)
+	if err != nil {
+		return err
 	}
-	if op.DeletionTimestamp != nil {
-		return retryPause, p.finalize(ctx, stored)
+	if p.current.DeletionTimestamp != nil {
+		return p.finalize(ctx, provider)
 	}
-	if _, err := s.runnable(op); p.blocked == nil {
+	served, err := p.runnable(p.current)
+	if p.blocked == nil {
 		p.blocked = err
 	}
-	var err, failure error
 	if p.unready, err = p.unreadyFunction(ctx); err != nil {
-		return 0, err
+		return err
 	}
-	if p.blocked == nil {
-		failure = p.trigger(ctx)
-		p.removeDeleted()
-		p.startRuns()
-		p.trimHistory()
-		p.reviewAccess()
-	} else {
-		p.removeDeleted()
+	p.queue.update(p.op, p.unfinished())
+	if p.removeDeleted(); p.blocked != nil {
 		p.holdAll()
+		return p.report(ctx)
 	}
-	// Pauses get up to a fifth longer.
-	return p.next.Sub(p.now) * 4 / 5, cmp.Or(failure, p.report(ctx, stored))
+	failure := p.trigger(ctx)
+	p.startRuns()
+	p.trimHistory()
+	p.reviewAccess(served)
+	return cmp.Or(failure, p.report(ctx))
 }
 
 // adopt compiles a new generation. Runs that have begun keep theirs. It only fails if krop has changed since the spec was admitted.
 func (s *session) adopt(op *v1alpha1.Operation) error {
-	if s.slots != nil && s.op.Generation == op.Generation {
+	if s.generation == op.Generation {
 		return nil
 	}
 	parsed, errs := compile(op, s.Limits)
 	if len(errs) > 0 {
 		return errs.ToAggregate()
 	}
-	next := &executor{Controller: s.Controller, op: parsed, keys: s.keys, slots: s.slots}
-	if cap(next.slots) != parsed.parallelism() {
-		next.slots = make(slots, parsed.parallelism())
-	}
-	s.executor, s.isDoubted = next, true
+	s.executor, s.generation = &executor{Controller: s.Controller, shared: s.shared, op: parsed}, op.Generation
+	s.doubt()
 	return nil
 }
 

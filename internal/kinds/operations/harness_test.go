@@ -34,8 +34,10 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/api/operationspec"
 	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/internal/clients/function"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/internal/storage/encryption"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -57,7 +59,7 @@ var (
 	configMaps = schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}
 	secrets    = schema.GroupVersionResource{Version: "v1", Resource: "secrets"}
 	namespaces = schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}
-	jobs       = jobKind.GroupVersion().WithResource("jobs")
+	jobs       = operationspec.JobKind.GroupVersion().WithResource("jobs")
 )
 
 func TestMain(m *testing.M) {
@@ -91,7 +93,7 @@ type setup struct {
 	namespace  string
 	config     Config
 	controller *Controller
-	rest       *REST
+	rest       *kinds.REST[v1alpha1.Operation]
 	instances  *registry.Records
 	program    *engine.Program
 	proxy      *planetest.Workspaces
@@ -109,6 +111,11 @@ type setup struct {
 // prepare starts no controller.
 func prepare(t *testing.T) *setup {
 	t.Parallel()
+	return prepareAlone(t)
+}
+
+// prepareAlone is for tests that read the metrics of the process.
+func prepareAlone(t *testing.T) *setup {
 	s := &setup{T: t, namespace: "test-" + rand.String(8), clock: clocktesting.NewFakePassiveClock(time.Now()), client: dynamic.NewForConfigOrDie(server.Admin)}
 	s.ctx = genericapirequest.WithNamespace(etcd.WithCluster(t.Context(), provider), "")
 	s.put(namespaces, `{apiVersion: v1, kind: Namespace, metadata: {name: NS}}`)
@@ -120,13 +127,17 @@ func prepare(t *testing.T) *setup {
 	s.must(err)
 	s.config = Config{
 		Export:  v1alpha1.ExportKey{Cluster: "home"},
-		Catalog: &registry.Catalog{}, Planes: planes, Claims: s, Functions: s, Providers: s, Limits: limits, GracePeriod: time.Hour, Clock: s.clock,
-		Owns: func(logicalcluster.Name) bool { return true },
+		Catalog: &registry.Catalog{}, Planes: planes, Claims: s, Functions: s, Clock: s.clock,
+		Runtime: s.runtime(limits),
 	}
 	s.openStores()
 	s.controller = New(s.config)
 	s.rest = NewREST(s.controller)
 	return s
+}
+
+func (s *setup) runtime(limits budget.Limits) *kinds.Runtime {
+	return &kinds.Runtime{Providers: s, Limits: limits, GracePeriod: time.Hour}
 }
 
 func start(t *testing.T) *setup {
@@ -139,7 +150,9 @@ func start(t *testing.T) *setup {
 func (s *setup) replica() (stop func()) {
 	ctx, cancel := context.WithCancel(s.Context())
 	var running sync.WaitGroup
-	controller := New(s.config)
+	config := s.config
+	config.Runtime = s.runtime(config.Limits)
+	controller := New(config)
 	running.Go(func() { _ = controller.Run(ctx) })
 	stop = func() { cancel(); running.Wait() }
 	s.Cleanup(stop)
@@ -193,7 +206,7 @@ func (s *setup) openStores() {
 	s.program = &engine.Program{
 		Blueprint: "databases", Export: databases, CRD: &apiextensionsv1.CustomResourceDefinition{}, Isolates: true,
 		Claims: []v1alpha1.PermissionClaim{{Resource: "configmaps", Verbs: plane.ComposeVerbs}},
-		Nodes:  []engine.Node{{ID: "login", Target: v1alpha1.TargetProvider, GVK: secretKind}},
+		Nodes:  []engine.Node{{ID: "login", Target: v1alpha1.TargetProvider, GVK: operationspec.SecretKind}},
 	}
 	store := open(s.program.CRD, yaml.Unmarshal([]byte(databaseCRD), s.program.CRD))
 	s.instances = registry.NewRecords(databases, store, &registry.Locks{})
@@ -212,10 +225,13 @@ func (s *setup) Connection(context.Context, v1alpha1.FunctionKey) (*function.Con
 	return s.connection, nil
 }
 
-// Unaccepted says that the consumer "wary" has accepted nothing.
+// Unaccepted says that the consumer "wary" has accepted nothing. It panics for the consumer "cursed".
 func (s *setup) Unaccepted(_ v1alpha1.ExportKey, consumer logicalcluster.Name, claims []v1alpha1.PermissionClaim) ([]v1alpha1.PermissionClaim, bool) {
 	if consumer == "wary" {
 		return claims, true
+	}
+	if consumer == "cursed" {
+		panic("a bug")
 	}
 	return nil, true
 }
@@ -412,7 +428,7 @@ func (s *setup) remove(options metav1.DeleteOptions) {
 
 // operation is nil if it is gone.
 func (s *setup) operation() *v1alpha1.Operation {
-	stored, err := s.controller.operations.Get(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: "op"})
+	stored, err := s.controller.operations.Records.Get(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: "op"})
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
@@ -483,6 +499,13 @@ func (s *setup) await(want string, get func() string) {
 	}) != nil {
 		s.Fatalf("got %q, want %q\noperation: %s\nruns: %s", got, want, asJSON(s.operation()), asJSON(s.runs()))
 	}
+}
+
+// withStatus returns a copy of an object with another status.
+func withStatus[T any](object *unstructured.Unstructured, status *T) (_ *unstructured.Unstructured, err error) {
+	next := object.DeepCopy()
+	next.Object["status"], err = runtime.DefaultUnstructuredConverter.ToUnstructured(status)
+	return next, err
 }
 
 func asJSON(value any) string {

@@ -12,16 +12,16 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// maxHistory bounds the finished runs of an Operation, without their parts. Those of deleted instances leave only by it.
-const maxHistory = 3000
-
 // expired are the runs that the history has no room for. runs are sorted by age.
-func expired(op *compiled, runs []*v1alpha1.OperationRun) (old []*v1alpha1.OperationRun) {
+func expired(op *compiled, runs []*v1alpha1.OperationRun, limits budget.Limits) (old []*v1alpha1.OperationRun) {
 	type shelf struct {
 		subject          types.UID
 		isDry, isFailure bool
@@ -37,7 +37,7 @@ func expired(op *compiled, runs []*v1alpha1.OperationRun) (old []*v1alpha1.Opera
 		if on.isFailure {
 			room = cmp.Or(op.Spec.FailedRunsHistoryLimit, defaultFailedHistory)
 		}
-		if counts[on]++; counts[on] > room || total >= maxHistory {
+		if counts[on]++; counts[on] > room || total >= limits.Of(budget.FinishedRuns) {
 			old = append(old, run)
 		} else {
 			total++
@@ -59,17 +59,18 @@ const (
 
 // farewellOf follows the marks of an Operation or a run.
 func farewellOf(object metav1.Object, otherwise farewell) farewell {
-	switch marks := object.GetAnnotations(); {
-	case marks[v1alpha1.AnnotationOrphanChildren] == "true":
+	switch {
+	case kinds.KeepsDependents(object):
 		return keepObjects
-	case marks[v1alpha1.AnnotationForceDelete] == "true":
+	case kinds.IsForced(object):
 		return tryObjects
 	default:
 		return otherwise
 	}
 }
 
-// asRequested is the cause of these deletions: the author has set the limits of the history, or has deleted the run or the Operation.
+// asRequested is the cause of these deletions: the spec limits the history and the time of a run, or a user has deleted the run or the
+// Operation.
 var asRequested = deletion.Facts{Cause: deletion.CauseRequested}
 
 // remove deletes a run, after its parts and its objects.
@@ -83,7 +84,7 @@ func (e *executor) remove(ctx context.Context, run *storedRun, how farewell) err
 }
 
 func (c *Controller) removeOne(ctx context.Context, run *storedRun, how farewell) error {
-	if err := c.removeObjects(ctx, run.OperationRun, how); err != nil {
+	if err := c.removeObjects(ctx, run.OperationRun, run.Status.Writes, how); err != nil {
 		return err
 	}
 	err := deletion.Run(asRequested, func() error { return c.runs.records.DeleteExactly(ctx, keyOf(run.object), run.UID) })
@@ -99,10 +100,10 @@ func (e *executor) cancel(ctx context.Context, run *storedRun, how farewell, why
 		if run.Status.State.IsFinished() {
 			return nil
 		}
-		if err := e.removeObjects(ctx, run.OperationRun, farewellOf(run, how)); err != nil {
+		if err := e.removeObjects(ctx, run.OperationRun, run.Status.Writes, farewellOf(run, how)); err != nil {
 			return err
 		}
-		return e.finish(ctx, run, v1alpha1.RunCancelled, why)
+		return e.finish(ctx, run, ending{state: v1alpha1.RunCancelled, message: why})
 	})
 }
 
@@ -112,10 +113,13 @@ func (e *executor) partsFirst(ctx context.Context, run *storedRun, do func(conte
 	if err != nil {
 		return err
 	}
+	if e.op.isBatch(run.OperationRun) {
+		e.queue.list(run.Name, parts)
+	}
 	var running errgroup.Group
 	running.SetLimit(e.op.parallelism())
 	for _, part := range parts {
-		running.Go(func() error { return do(ctx, part) })
+		running.Go(func() error { return recovering(ctx, func() error { return do(ctx, part) }) })
 	}
 	if err := running.Wait(); err != nil {
 		return err
@@ -123,8 +127,8 @@ func (e *executor) partsFirst(ctx context.Context, run *storedRun, do func(conte
 	return do(ctx, run)
 }
 
-func (c *Controller) removeObjects(ctx context.Context, run *v1alpha1.OperationRun, how farewell) error {
-	for _, write := range slices.Backward(run.Status.Writes) {
+func (c *Controller) removeObjects(ctx context.Context, run *v1alpha1.OperationRun, writes []v1alpha1.RunWrite, how farewell) error {
+	for _, write := range slices.Backward(writes) {
 		if !write.DeletedWithRun || run.Spec.DryRun || how == keepObjects {
 			continue
 		}
@@ -147,12 +151,12 @@ func (c *Controller) removeObjects(ctx context.Context, run *v1alpha1.OperationR
 // removeObject deletes an object if it is still the run's. A row without a UID may be one that was written before a crash.
 func (c *Controller) removeObject(ctx context.Context, run *v1alpha1.OperationRun, write v1alpha1.RunWrite) error {
 	on, live, err := c.lookAt(ctx, run, write)
-	if err != nil || !fits(write.UID, live.GetUID()) || live.GetLabels()[v1alpha1.LabelRun] != run.Name || isChild(live) {
+	if err != nil || !operationplan.Fits(write.UID, live.GetUID()) || live.GetLabels()[v1alpha1.LabelRun] != run.Name || operationplan.IsChild(live) {
 		return err
 	}
 	return deletion.Run(asRequested, func() error {
 		only := metav1.Preconditions{UID: new(live.GetUID()), ResourceVersion: new(live.GetResourceVersion())}
-		_, err := on.Delete(ctx, placeOf(run, write).object(write.Namespace, write.Name), only)
+		_, err := on.Delete(ctx, objectAt(placeOf(run, write), write.Namespace, write.Name), only)
 		return err
 	})
 }

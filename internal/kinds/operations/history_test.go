@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 func (s *setup) awaitGone() {
@@ -102,13 +103,13 @@ func TestAnAbsentProviderKeepsItsOperationsAndADeletedOneDoesNot(t *testing.T) {
 func TestTheHistoryOfManyInstancesIsBounded(t *testing.T) {
 	op := &compiled{Operation: &v1alpha1.Operation{}}
 	var runs []*v1alpha1.OperationRun
-	for i := range maxHistory + 2 {
+	for i := range budget.FinishedRuns.Default + 2 {
 		run := newRun(op.Operation, fmt.Sprint(i), v1alpha1.TriggerChange, time.Time{})
 		run.Spec.Instance, run.Status.State = &v1alpha1.RunObject{UID: types.UID(run.Name)}, v1alpha1.RunSucceeded
 		runs = append(runs, run.OperationRun)
 	}
 	runs[0].Status.State = v1alpha1.RunRunning
-	if old := expired(op, runs); len(old) != 1 || old[0].Name != "1" {
+	if old := expired(op, runs, nil); len(old) != 1 || old[0].Name != "1" {
 		t.Errorf("%d runs have expired", len(old))
 	}
 }

@@ -2,58 +2,67 @@ package operations
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/internal/api/ownkind"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 // This file finds what would make runs fail. That keeps no trigger from starting one: it may be over before the run's last attempt.
 
-// accessPeriod is how often krop's rights are reviewed. While one is missing, and after a failed run, that is maxPause.
-const accessPeriod = time.Minute
+// maxReviewPause is how soon krop finds that a right is back, at the latest. The pause doubles from maxPause.
+const maxReviewPause = time.Minute
 
-// access is what a session knows of krop's rights for its Operation.
+// access is what a session knows of krop's rights for its Operation. While all is well, they are not reviewed.
 type access struct {
 	// lost is empty if the last review has found nothing.
 	lost string
 	// reviewing is nil unless a review is under way. It is closed without a result if a plane hasn't answered.
 	reviewing  chan string
 	reviewedAt time.Time
-	// isDoubted says that a run has failed or the spec has changed since.
+	// reviewedWith is the blueprint of the last review.
+	reviewedWith *engine.Program
+	// isDoubted asks for a review, and failures counts those in a row that have not ended well.
 	isDoubted bool
+	failures  int
 }
 
+// doubt is called when a run has failed, or the spec or the blueprint has changed.
+func (a *access) doubt() { a.isDoubted, a.failures = true, 0 }
+
 // reviewAccess takes the result of the last review, and starts the next one if it is due. A plane that hangs delays no pass.
-func (p *pass) reviewAccess() {
+func (p *pass) reviewAccess(served *registry.Served) {
 	select {
 	case lost, isKnown := <-p.reviewing:
 		if p.reviewing = nil; isKnown {
 			p.lost = lost
 		}
+		if !isKnown || lost != "" {
+			p.isDoubted, p.failures = true, p.failures+1
+		}
 	default:
 	}
-	period := accessPeriod
-	if p.lost != "" || p.isDoubted {
-		period = maxPause
+	if served != nil && served.Program != p.reviewedWith {
+		p.reviewedWith = served.Program
+		p.doubt()
 	}
-	if p.reviewing != nil || p.now.Sub(p.reviewedAt).Abs() < period {
+	if !p.isDoubted || p.reviewing != nil || p.now.Sub(p.reviewedAt).Abs() < doubled(maxPause, p.failures-1, maxReviewPause) {
 		return
 	}
 	result, with := make(chan string, 1), p.executor
 	p.reviewing, p.reviewedAt, p.isDoubted = result, p.now, false
 	p.goroutines.Go(func() {
-		defer p.wake()
+		defer p.loop.Wake()
 		defer close(result)
-		if lost, err := with.lostAccess(p.running); err == nil {
+		var lost string
+		if recovering(p.running, func() (err error) { lost, err = with.lostAccess(p.running); return err }) == nil {
 			result <- lost
 		}
 	})
@@ -65,10 +74,8 @@ func (e *executor) lostAccess(ctx context.Context) (_ string, err error) {
 	if a.served, err = e.served(e.op.Operation); err != nil {
 		return "", err
 	}
-	err = a.checkAccess(ctx)
-	if missing, is := errors.AsType[*registry.MissingRightsError](err); is {
-		_, why, _ := strings.Cut(missing.Error(), " is forbidden: ")
-		return why, nil
+	if err = a.checkAccess(ctx); a.denial != nil {
+		return a.denial.Error(), nil
 	}
 	if len(a.errs) > 0 {
 		return a.errs.ToAggregate().Error(), nil
@@ -78,7 +85,7 @@ func (e *executor) lostAccess(ctx context.Context) (_ string, err error) {
 
 // storedLoss keeps an Operation from being ready between a restart and the first review.
 func storedLoss(op *v1alpha1.Operation) string {
-	if ready := meta.FindStatusCondition(op.Status.Conditions, v1alpha1.ConditionReady); ready != nil && ready.Reason == v1alpha1.ReasonNoAccess {
+	if ready := kinds.ReadyOf(op.Status.Conditions); ready.Reason == v1alpha1.ReasonNoAccess {
 		return ready.Message
 	}
 	return ""
@@ -87,7 +94,7 @@ func storedLoss(op *v1alpha1.Operation) string {
 // unreadyFunction describes the first Function of the steps that is missing or has failed its probe.
 func (p *pass) unreadyFunction(ctx context.Context) (string, error) {
 	for _, step := range p.op.Spec.Steps {
-		stored, err := p.StoredFunctions.Get(ctx, v1alpha1.InstanceKey{Cluster: p.op.provider, Name: step.Function})
+		stored, err := p.StoredFunctions.GetCached(ctx, v1alpha1.InstanceKey{Cluster: p.op.provider, Name: step.Function})
 		if apierrors.IsNotFound(err) {
 			return fmt.Sprintf("this workspace has no Function %q", step.Function), nil
 		} else if err != nil {
@@ -97,7 +104,7 @@ func (p *pass) unreadyFunction(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if ready := meta.FindStatusCondition(f.Status.Conditions, v1alpha1.ConditionReady); ready != nil && ready.Status == metav1.ConditionFalse {
+		if ready := kinds.ReadyOf(f.Status.Conditions); ready.Status == metav1.ConditionFalse {
 			return fmt.Sprintf("the Function %q is not ready: %s", step.Function, ready.Message), nil
 		}
 	}

@@ -64,27 +64,29 @@ func (s *setup) messages() string {
 }
 
 func TestARunSaysWhyItWaits(t *testing.T) {
-	for spec, want := range map[string]string{
-		"concurrencyPolicy: Forbid":                "waiting for an earlier run, since spec.concurrencyPolicy is Forbid",
-		"concurrencyPolicy: Allow, parallelism: 1": "waiting for other runs, since spec.parallelism is 1",
+	for spec, second := range map[string]struct{ instance, want string }{
+		"concurrencyPolicy: Forbid":                {"db", "waiting for an earlier run, since spec.concurrencyPolicy is Forbid"},
+		"concurrencyPolicy: Allow":                 {"db", "waiting for another run of the instance"},
+		"concurrencyPolicy: Allow, parallelism: 1": {"other", "waiting for other runs, since spec.parallelism is 1"},
 	} {
 		t.Run(spec, func(t *testing.T) {
 			s := start(t)
 			s.instance("alpha/db", "", "")
+			s.instance("alpha/other", "", "")
 			release := s.holds()
 			s.create(onRequest + forAll + spec)
-			ask := func(id string) {
-				s.must(s.ask(v1alpha1.RunRequest{ID: id, Instance: &v1alpha1.RunObject{Name: "db"}}.String()))
+			ask := func(id, instance string) {
+				s.must(s.ask(v1alpha1.RunRequest{ID: id, Instance: &v1alpha1.RunObject{Name: instance}}.String()))
 			}
 			s.config.Catalog.Configure(databases, registry.Settings{Paused: true})
-			ask("1")
+			ask("1", "db")
 			s.await(`Pending(waiting: the blueprint "databases" is paused)`, s.messages)
 
 			s.config.Catalog.Configure(databases, registry.Settings{})
 			s.setClock(s.clock.Now().Add(time.Second))
 			s.awaitCalls(1)
-			ask("2")
-			s.await("Running() Pending("+want+")", s.messages)
+			ask("2", second.instance)
+			s.await("Running() Pending("+second.want+")", s.messages)
 			release()
 			s.await("Succeeded() Succeeded()", s.messages)
 		})

@@ -9,85 +9,66 @@ import (
 	"strings"
 
 	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
-	"k8s.io/apiserver/pkg/registry/rest"
 
+	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/internal/api/ownkind"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-var _ rest.StandardStorage = &REST{}
-
-// REST admits and stores Operations.
-type REST struct {
-	*genericregistry.Store
-	controller *Controller
-}
-
 // NewREST serves the Operations of a controller.
-func NewREST(controller *Controller) *REST {
-	return &REST{Store: controller.Operations.Main, controller: controller}
+func NewREST(controller *Controller) *kinds.REST[v1alpha1.Operation] {
+	return kinds.NewREST(controller.operations, budget.Operations, func() kinds.Admission[v1alpha1.Operation] { return requests{controller} })
 }
 
-func (r *REST) mutation(dryRun []string) *registry.Mutation {
-	return &registry.Mutation{Store: r.Store, Mutate: func(ctx context.Context, object, old *unstructured.Unstructured) error {
-		op, err := ownkind.Decode[v1alpha1.Operation](object)
-		if err != nil {
-			return apierrors.NewBadRequest(err.Error())
-		}
-		if op.DeletionTimestamp == nil && !slices.Contains(op.Finalizers, v1alpha1.Finalizer) {
-			object.SetFinalizers(append(object.GetFinalizers(), v1alpha1.Finalizer))
-		}
-		if err := r.admit(ctx, op, old); err != nil {
+// requests decides on users' requests for Operations.
+type requests struct{ *Controller }
+
+// Admit implements kinds.Admission.
+func (r requests) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Operation]) error {
+	op := w.Object
+	if w.AddFinalizer(); w.Old == nil { // it may be a copy, with the annotation of a request that is long done
+		return r.admit(ctx, op)
+	}
+	old, err := ownkind.Decode[v1alpha1.Operation](w.Old)
+	if err != nil {
+		return err
+	}
+	// It must be possible to suspend an Operation whose blueprint is gone.
+	if old.Spec.Suspend = op.Spec.Suspend; !equality.Semantic.DeepEqual(op.Spec, old.Spec) {
+		if err := r.admit(ctx, op); err != nil {
 			return err
 		}
-		// A new Operation may be a copy, with the annotation of a request that is long done.
-		if value := op.Annotations[v1alpha1.AnnotationRun]; old != nil && value != "" && value != old.GetAnnotations()[v1alpha1.AnnotationRun] {
-			return r.request(ctx, op, old, len(dryRun) > 0)
+	}
+	if hasTrigger(old) != hasTrigger(op) { // no follower may have seen the trigger
+		op.Status.TriggerRemoved = hasTrigger(old)
+		if err := kinds.CopyStatus(w.Raw, op); err != nil {
+			return err
 		}
-		return nil
-	}}
+	}
+	if value := op.Annotations[v1alpha1.AnnotationRun]; value != "" && value != old.Annotations[v1alpha1.AnnotationRun] {
+		return r.request(ctx, op, old, w.DryRun)
+	}
+	return nil
 }
 
-// Create implements rest.Creater.
-func (r *REST) Create(ctx context.Context, object runtime.Object, validate rest.ValidateObjectFunc, options *metav1.CreateOptions) (runtime.Object, error) {
-	return r.mutation(options.DryRun).Create(ctx, registry.AsObject(object), validate, options)
-}
-
-// Update implements rest.Updater.
-func (r *REST) Update(ctx context.Context, name string, info rest.UpdatedObjectInfo, createValidation rest.ValidateObjectFunc, updateValidation rest.ValidateObjectUpdateFunc, forceAllowCreate bool, options *metav1.UpdateOptions) (runtime.Object, bool, error) {
-	return r.mutation(options.DryRun).Update(ctx, name, info, createValidation, updateValidation, forceAllowCreate, options)
-}
-
-// Delete only marks the Operation: its finalizer holds it until its runs are gone. With the policy Orphan, their objects stay.
-func (r *REST) Delete(ctx context.Context, name string, validate rest.ValidateObjectFunc, options *metav1.DeleteOptions) (runtime.Object, bool, error) {
-	return r.Store.Delete(ctx, name, func(ctx context.Context, object runtime.Object) error {
-		if options != nil && options.PropagationPolicy != nil && *options.PropagationPolicy == metav1.DeletePropagationOrphan {
-			v1alpha1.Annotate(registry.AsObject(object), v1alpha1.AnnotationOrphanChildren, "true") // the store writes the object that it validates
-		}
-		if validate == nil {
-			return nil
-		}
-		return validate(ctx, object)
-	}, options)
-}
-
-// DeleteCollection deletes one by one, as Delete does.
-func (r *REST) DeleteCollection(ctx context.Context, validate rest.ValidateObjectFunc, options *metav1.DeleteOptions, listOptions *metainternalversion.ListOptions) (runtime.Object, error) {
-	return registry.DeleteEach(ctx, r, validate, options, listOptions)
+// AdmitDeletion implements kinds.Admission. The finalizer holds the Operation until its runs are gone. With the policy Orphan, their
+// objects stay.
+func (requests) AdmitDeletion(_ context.Context, d *kinds.Deletion[v1alpha1.Operation]) error {
+	d.StoreCascade()
+	return nil
 }
 
 var requestPath = field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationRun)
 
 // request creates the run that the annotation asks for. That comes before the annotation is stored, so that no request hides another.
-func (r *REST) request(ctx context.Context, op *v1alpha1.Operation, old *unstructured.Unstructured, onlyCheck bool) error {
+func (r requests) request(ctx context.Context, op, old *v1alpha1.Operation, onlyCheck bool) error {
 	value := op.Annotations[v1alpha1.AnnotationRun]
 	request, err := parseRequest(value)
 	switch {
@@ -98,26 +79,26 @@ func (r *REST) request(ctx context.Context, op *v1alpha1.Operation, old *unstruc
 	case op.Generation != old.GetGeneration():
 		return invalid(op, field.Forbidden(requestPath, "change the spec first, and ask for a run afterwards"))
 	}
-	run := newRun(op, op.RequestedRun(value), v1alpha1.TriggerRequest, r.controller.Clock.Now())
+	run := newRun(op, op.RequestedRun(value), v1alpha1.TriggerRequest, r.Clock.Now())
 	if run.Spec.DryRun = request.DryRun; request.Instance != nil {
 		if run.Spec.Instance, err = r.findInstance(ctx, op, *request.Instance); err != nil {
 			return err
 		}
 	}
-	others, err := r.controller.runs.of(ctx, op)
+	others, err := r.runs.of(ctx, op)
 	if err != nil {
 		return registry.Unavailable("the runs of the Operation can't be read now", err)
 	}
 	others = slices.DeleteFunc(others, func(other *storedRun) bool {
 		return other.Status.State.IsFinished() || other.Spec.Trigger != v1alpha1.TriggerRequest
 	})
-	if len(others) >= maxUnfinished {
-		return apierrors.NewTooManyRequests(fmt.Sprintf("%d requested runs have not finished yet", len(others)), registry.RetryAfterSeconds)
+	if err := r.Limits.Check(budget.UnfinishedRuns, len(others)+1); err != nil {
+		return registry.Refused(err)
 	}
 	if onlyCheck {
 		return nil
 	}
-	if err := r.controller.runs.save(ctx, run); err != nil && !apierrors.IsAlreadyExists(err) {
+	if err := r.runs.save(ctx, run); err != nil && !apierrors.IsAlreadyExists(err) {
 		return registry.Unavailable("the run can't be stored now", err)
 	}
 	return nil
@@ -133,9 +114,9 @@ func parseRequest(value string) (request v1alpha1.RunRequest, err error) {
 }
 
 // findInstance completes what a request says of an instance.
-func (r *REST) findInstance(ctx context.Context, op *v1alpha1.Operation, wanted v1alpha1.RunObject) (*v1alpha1.RunObject, error) {
+func (r requests) findInstance(ctx context.Context, op *v1alpha1.Operation, wanted v1alpha1.RunObject) (*v1alpha1.RunObject, error) {
 	reject := func(why string) error { return invalid(op, field.Invalid(requestPath, wanted.Name, why)) }
-	served, err := r.controller.served(op)
+	served, err := r.served(op)
 	if err != nil {
 		return nil, reject(err.Error())
 	} else if served == nil {
@@ -148,7 +129,7 @@ func (r *REST) findInstance(ctx context.Context, op *v1alpha1.Operation, wanted 
 	var found []v1alpha1.RunObject
 	for i := range instances {
 		is := instanceOf(&instances[i])
-		if is.Name == wanted.Name && fits(wanted.Cluster, is.Cluster) && fits(wanted.Namespace, is.Namespace) && fits(wanted.UID, is.UID) {
+		if is.Name == wanted.Name && operationplan.Fits(wanted.Cluster, is.Cluster) && operationplan.Fits(wanted.Namespace, is.Namespace) && operationplan.Fits(wanted.UID, is.UID) {
 			found = append(found, is)
 		}
 	}
@@ -162,9 +143,6 @@ func (r *REST) findInstance(ctx context.Context, op *v1alpha1.Operation, wanted 
 	}
 }
 
-// fits says whether a value is the wanted one, if one is wanted.
-func fits[T ~string](wanted, is T) bool { return wanted == "" || wanted == is }
-
 func instanceOf(instance *unstructured.Unstructured) v1alpha1.RunObject {
 	return v1alpha1.RunObject{
 		Cluster: logicalcluster.From(instance).String(), Namespace: instance.GetNamespace(), Name: instance.GetName(), UID: instance.GetUID(),
@@ -176,5 +154,5 @@ func describe(object v1alpha1.RunObject) string {
 }
 
 func invalid(op *v1alpha1.Operation, errs ...*field.Error) error {
-	return apierrors.NewInvalid(v1alpha1.GroupVersion.WithKind("Operation").GroupKind(), op.Name, errs)
+	return apierrors.NewInvalid(v1alpha1.GroupVersion.WithKind(kindName).GroupKind(), op.Name, errs)
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"go.opendefense.cloud/krop/internal/api/operationplan"
 )
 
 func TestAllReplicasGetOneSecretThatIsEncryptedAtRest(t *testing.T) {
@@ -26,7 +28,7 @@ func TestAllReplicasGetOneSecretThatIsEncryptedAtRest(t *testing.T) {
 			replicas.Wait()
 			secret, err := s.controller.rootSecret(s.ctx)
 			s.must(err)
-			s.equal([]bool{len(secret) > 16, fits(older, secret)}, []bool{true, true})
+			s.equal([]bool{len(secret) > 16, operationplan.Fits(older, secret)}, []bool{true, true})
 			for i := range got {
 				s.must(errs[i])
 				s.equal(got[i], secret)

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -59,14 +60,14 @@ func TestNothingIsWrittenUnlessAllDryRunsPass(t *testing.T) {
 	s.put(configMaps, configMap("theirs", "a: b"))
 	s.create(onRequest + "writes: [{namespace: NS, holdsData: false, " + ofConfigMaps + "}, {namespace: NS, apiVersion: v1, kind: Secret}]")
 	for answer, want := range map[string]string{
-		returning(configMap("good", ""), configMap("bad", "'a b': c")):                   `ConfigMap "NS/bad"`,
-		returning(configMap("good", ""), configMap("theirs", "a: c")):                    "it exists, and is neither",
-		returning(configMap("good", ""), configMap("good", "")):                          "twice",
-		returning(configMap("good", ""), job):                                            "spec.writes has no entry",
-		returning(configMap("large", "a: "+strings.Repeat("x", maxAnswerBytes))):         "a run can store",
-		returning("{apiVersion: v1, kind: Secret, immutable: hunter2, data: {a: YQ==}}"): "the server has answered",
-		"results: [{severity: SEVERITY_FATAL, message: no quorum}]":                      "no quorum",
-		"requirements: {resources: {a: {apiVersion: v1, kind: Pod, matchName: a}}}":      "add that kind to spec.reads",
+		returning(configMap("good", ""), configMap("bad", "'a b': c")):                          `ConfigMap "NS/bad"`,
+		returning(configMap("good", ""), configMap("theirs", "a: c")):                           "it exists, and is neither",
+		returning(configMap("good", ""), configMap("good", "")):                                 "twice",
+		returning(configMap("good", ""), job):                                                   "spec.writes has no entry",
+		returning(configMap("large", "a: "+strings.Repeat("x", budget.RunObjectBytes.Default))): budget.RunObjectBytes.Name,
+		returning("{apiVersion: v1, kind: Secret, immutable: hunter2, data: {a: YQ==}}"):        "the server has answered",
+		"results: [{severity: SEVERITY_FATAL, message: no quorum}]":                             "no quorum",
+		"requirements: {resources: {a: {apiVersion: v1, kind: Pod, matchName: a}}}":             "add that kind to spec.reads",
 	} {
 		s.answers(answer)
 		run := s.run(anyRun)
@@ -116,7 +117,7 @@ func TestARetryAfterARestartReusesTheAnswerAndShowsNoSecret(t *testing.T) {
 	s.await("Succeeded", s.states)
 	run := s.runs()[0]
 	s.equal([]any{len(s.calls()), run.Status.Attempts > 1, run.Status.Answer == nil}, []any{1, true, true})
-	s.equal(string(dataOf(&s.objects(secrets)[0])["password"]), "hunter2-hunter2")
+	s.equal(string(operationplan.DataOf(&s.objects(secrets)[0])["password"]), "hunter2-hunter2")
 }
 
 func TestARunForAllInstancesWritesToTheirOwnPlaces(t *testing.T) {
@@ -141,7 +142,7 @@ func TestARunForAllInstancesWritesToTheirOwnPlaces(t *testing.T) {
 			s.contains(run.Status.Message, "3 were skipped", "1: spec.when is false", "1: the instance is paused", "1: the consumer has not accepted")
 		}
 	}
-	s.equal([]any{len(s.calls()), required(s.calls()[0], watchedResource).GetName()}, []any{1, "one"})
+	s.equal([]any{len(s.calls()), required(s.calls()[0], operationplan.WatchedResource).GetName()}, []any{1, "one"})
 	note := s.objects(configMaps)[0]
 	s.equal([]any{note.GetName(), engine.Marked(&note), len(note.GetFinalizers())}, []any{"note", false, 0})
 	created, err := s.client.Resource(jobs).Namespace(isolated).List(s.ctx, metav1.ListOptions{})
@@ -263,7 +264,7 @@ func TestAHangingFunctionDelaysNoOtherProvider(t *testing.T) {
 	}
 	released := make(chan struct{})
 	s.answersBy(func(ctx context.Context, request *fnv1.RunFunctionRequest) string {
-		if required(request, watchedResource).GetName() != "" {
+		if required(request, operationplan.WatchedResource).GetName() != "" {
 			select {
 			case <-released:
 			case <-ctx.Done():

@@ -2,18 +2,18 @@ package operations
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/apiserver/pkg/util/dryrun"
 	"k8s.io/client-go/util/retry"
 
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -85,8 +85,8 @@ func (r *RunREST) delete(ctx context.Context, run *storedRun, options *metav1.De
 func (r *RunREST) isLookedAfter(ctx context.Context, run *v1alpha1.OperationRun) (bool, error) {
 	provider := logicalcluster.From(run)
 	if run.Spec.Parent == "" {
-		op, err := r.controller.operations.Get(ctx, v1alpha1.InstanceKey{Cluster: provider, Name: run.Spec.Operation})
-		if apierrors.IsNotFound(err) {
+		op, err := r.controller.operations.Get(ctx, kinds.Key{Cluster: provider, Name: run.Spec.Operation})
+		if errors.Is(err, kinds.ErrGone) {
 			return false, nil
 		}
 		return err == nil && op.GetUID() == run.Spec.OperationUID, err
@@ -104,20 +104,3 @@ func (r *RunREST) isLookedAfter(ctx context.Context, run *v1alpha1.OperationRun)
 	return false, apierrors.NewForbidden(r.controller.Runs.Main.DefaultQualifiedResource, run.Name,
 		fmt.Errorf("it is part of a run that has not finished: to cancel that, delete operationrun/%s", run.Spec.Parent))
 }
-
-// deletedRuns calls itself with the key of the Operation whenever it sees a marked run. The request may have reached another replica.
-type deletedRuns func(v1alpha1.InstanceKey)
-
-var _ informer.Index = deletedRuns(nil)
-
-func (tell deletedRuns) Added(run *unstructured.Unstructured) {
-	if run.GetDeletionTimestamp() != nil {
-		name, _, _ := unstructured.NestedString(run.Object, "spec", "operation")
-		tell(v1alpha1.InstanceKey{Cluster: logicalcluster.From(run), Name: name})
-	}
-}
-
-func (tell deletedRuns) Modified(run *unstructured.Unstructured) { tell.Added(run) }
-func (deletedRuns) Deleted(*unstructured.Unstructured)           {}
-func (deletedRuns) Interrupted()                                 {}
-func (deletedRuns) Listed()                                      {}

@@ -64,7 +64,7 @@ func TestAPartIsDeletedWithItsRunOrAfterIt(t *testing.T) {
 		s.instance(fmt.Sprintf("consumer%d/db", i), "", "")
 	}
 	s.answers(returning(job, configMap("backup", "")))
-	s.create(onRequest + forAll + waitsForJobs + "parallelism: 2")
+	s.create(onRequest + waitsForJobs + "for: {blueprint: databases, maxActive: 2}")
 	s.must(s.ask("now"))
 	s.awaitJobs(2)
 	aPart := func() (part *v1alpha1.OperationRun) {

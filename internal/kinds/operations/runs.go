@@ -31,6 +31,8 @@ type storedRun struct {
 	*v1alpha1.OperationRun
 	// object is nil until the run is stored.
 	object *unstructured.Unstructured
+	// parentUID is set while the run is executed as a part of another.
+	parentUID types.UID
 }
 
 // newRun makes a pending run that is not stored yet.
@@ -54,6 +56,11 @@ func subjectOf(run *v1alpha1.OperationRun) types.UID {
 // byAge sorts runs in the order of their creation, as far as the clock tells it.
 func byAge(a, b *v1alpha1.OperationRun) int {
 	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), a.Spec.Time.Compare(b.Spec.Time.Time), cmp.Compare(a.Name, b.Name))
+}
+
+// byEnd sorts finished runs. It counts whole seconds, as etcd has them.
+func byEnd(a, b *v1alpha1.OperationRun) int {
+	return cmp.Or(cmp.Compare(endOf(a).Unix(), endOf(b).Unix()), byAge(a, b))
 }
 
 // runStore reads and writes OperationRuns.
@@ -111,7 +118,7 @@ func (s runStore) save(ctx context.Context, run *storedRun) error {
 // beginSave stores a run as it is now. The caller may go on changing it, and has to call await before it saves it again.
 func (s runStore) beginSave(ctx context.Context, run *storedRun) (await func() error) {
 	copied, saved := &storedRun{OperationRun: run.DeepCopy(), object: run.object}, make(chan error, 1)
-	go func() { saved <- s.save(ctx, copied) }()
+	go func() { saved <- recovering(ctx, func() error { return s.save(ctx, copied) }) }()
 	return func() error {
 		err := <-saved
 		run.object, run.UID, run.CreationTimestamp = copied.object, copied.UID, copied.CreationTimestamp

@@ -11,26 +11,20 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
-	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/internal/api/operationplan"
+	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 // Whoever may read runs need not be allowed to read Secrets. This file keeps their values out of runs.
 
-const (
-	// maxAnswerBytes leaves room in etcd for base64, and for the rest of the run.
-	maxAnswerBytes = 512 << 10
-	// minSecretLength keeps values such as a port or "admin" from being replaced all over a message.
-	minSecretLength = 6
-	// shortHashBytes keeps the names of millions of objects apart.
-	shortHashBytes = 6
-)
+// minSecretLength keeps values such as a port or "admin" from being replaced all over a message.
+const minSecretLength = 6
 
 // keys are those of one Operation.
 type keys struct {
@@ -52,13 +46,13 @@ func newKeys(secret string, op string) (*keys, error) {
 }
 
 // seal encrypts the objects of a run. They stay inside the run, so encryption at rest covers them too.
-func (k *keys) seal(run string, objects []*unstructured.Unstructured) ([]byte, error) {
+func (k *keys) seal(run string, objects []*unstructured.Unstructured, limits budget.Limits) ([]byte, error) {
 	plain, err := json.Marshal(objects)
 	if err != nil {
 		return nil, err
 	}
-	if len(plain) > maxAnswerBytes {
-		return nil, fmt.Errorf("the returned objects have %d bytes, and a run can store %d", len(plain), maxAnswerBytes)
+	if err := limits.Check(budget.RunObjectBytes, len(plain)); err != nil {
+		return nil, err
 	}
 	return k.answers.Seal(nil, nil, plain, []byte(run)), nil
 }
@@ -78,34 +72,12 @@ func (k *keys) hash(text string) string {
 	return hex.EncodeToString(mac.Sum(nil)[:sha256.Size/2])
 }
 
-func shortHash(parts ...string) string {
-	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
-	return hex.EncodeToString(sum[:shortHashBytes])
-}
-
-// dataOf decodes the values of a Secret. Other objects have none.
-func dataOf(object *unstructured.Unstructured) map[string][]byte {
-	if object == nil || object.GroupVersionKind() != secretKind {
-		return nil
-	}
-	encoded, _ := engine.WithData(object).Object["data"].(map[string]any)
-	data := make(map[string][]byte, len(encoded))
-	for key, value := range encoded {
-		text := fmt.Sprint(value)
-		decoded, err := base64.StdEncoding.DecodeString(text)
-		if data[key] = decoded; err != nil { // a function has forgotten to encode it
-			data[key] = []byte(text)
-		}
-	}
-	return data
-}
-
 // redaction has the values of the Secrets that a run has read or is to write, longest first.
 type redaction []string
 
 func (r *redaction) add(objects ...*unstructured.Unstructured) {
 	for _, object := range objects {
-		for _, value := range dataOf(object) {
+		for _, value := range operationplan.DataOf(object) {
 			if len(value) >= minSecretLength {
 				*r = append(*r, string(value), base64.StdEncoding.EncodeToString(value))
 			}

@@ -2,13 +2,14 @@ package operations
 
 import (
 	"cmp"
+	"slices"
+	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/internal/api/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -22,14 +23,11 @@ const (
 	defaultSuccessfulHistory = 3
 	defaultFailedHistory     = 1
 	defaultMaxFailures       = "10%"
+	// defaultDeadline ends a nightly run well before the next one.
+	defaultDeadline = 12 * time.Hour
 )
 
-var (
-	specPath   = field.NewPath("spec")
-	jobKind    = batchv1.SchemeGroupVersion.WithKind("Job")
-	podKind    = corev1.SchemeGroupVersion.WithKind("Pod")
-	secretKind = corev1.SchemeGroupVersion.WithKind("Secret")
-)
+var specPath = field.NewPath("spec")
 
 // compiled is one generation of an Operation, with what is parsed of it. Immutable.
 type compiled struct {
@@ -43,8 +41,12 @@ func compile(op *v1alpha1.Operation, limits budget.Limits) (*compiled, field.Err
 	return &compiled{Operation: op, provider: logicalcluster.From(op), Compiled: parsed}, errs
 }
 
-func targetOf(of v1alpha1.OperationKind) v1alpha1.Target {
-	return cmp.Or(of.Target, v1alpha1.TargetProvider)
+func hasTrigger(op *v1alpha1.Operation) bool {
+	return op.Spec.Schedule != "" || op.Spec.OnChange != "" || op.Spec.Watch != nil
+}
+
+func (c *compiled) watchesAlso(state v1alpha1.WatchedState) bool {
+	return slices.Contains(c.Spec.WatchAlso, state)
 }
 
 func (c *compiled) followsChanges() bool { return c.Spec.OnChange != "" || c.Spec.Watch != nil }
@@ -53,9 +55,9 @@ func (c *compiled) followsChanges() bool { return c.Spec.OnChange != "" || c.Spe
 func (c *compiled) trigger() string {
 	switch {
 	case c.Schedule != nil:
-		return shortHash(c.Spec.Schedule, c.Spec.TimeZone)
+		return operationplan.ShortHash(c.Spec.Schedule, c.Spec.TimeZone)
 	case c.followsChanges():
-		return shortHash(c.Spec.OnChange, engine.HashOf(c.Spec.Watch))
+		return operationplan.ShortHash(c.Spec.OnChange, engine.HashOf(c.Spec.Watch))
 	default:
 		return ""
 	}
@@ -69,6 +71,10 @@ func (c *compiled) concurrency() v1alpha1.ConcurrencyPolicy {
 }
 
 func (c *compiled) parallelism() int { return int(cmp.Or(c.Spec.Parallelism, defaultParallelism)) }
+
+func (c *compiled) deadline() time.Duration {
+	return cmp.Or(time.Duration(c.Spec.ActiveDeadlineSeconds)*time.Second, defaultDeadline)
+}
 
 func (c *compiled) backoffLimit() int32 {
 	return *cmp.Or(c.Spec.BackoffLimit, new(int32(defaultBackoffLimit)))

@@ -11,7 +11,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/events"
+	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 // trigger creates the runs that are due. A trigger is recorded after its run exists. If that fails, the next pass meets the run by its name.
@@ -25,13 +25,14 @@ func (p *pass) trigger(ctx context.Context) error {
 	if p.op.Schedule != nil {
 		return p.triggerBySchedule(ctx)
 	}
+	p.status.TriggerRemoved = p.status.TriggerRemoved || p.status.Trigger != "" // an older krop may have admitted the edit
 	p.status.Trigger, p.status.Handled = "", nil
-	if p.op.Spec.Suspend || p.status.LastScheduleTime != nil {
+	if p.op.Spec.Suspend || p.status.TriggerRemoved || p.status.LastScheduleTime != nil {
 		return nil
 	}
 	err := p.create(ctx, newRun(p.op.Operation, p.op.RunName(v1alpha1.TriggerOnce), v1alpha1.TriggerOnce, p.now))
 	if err == nil {
-		p.status.LastScheduleTime = new(metav1.NewTime(p.now))
+		p.status.LastScheduleTime = new(metav1.NewTime(p.now).Rfc3339Copy())
 	}
 	return err
 }
@@ -56,9 +57,9 @@ func (p *pass) triggerBySchedule(ctx context.Context) error {
 	case !isDue:
 		return nil
 	case deadline != nil && p.now.Sub(at) > time.Duration(*deadline)*time.Second:
-		p.tell(events.Event{Warning: true, Reason: v1alpha1.ReasonMissedSchedule, Message: fmt.Sprintf(
-			"the run for %s could not start within %d seconds", at.Format(time.RFC3339), *deadline)})
-	case p.mustWait(p.summaries()[""]):
+		p.missed = fmt.Sprintf("the run for %s could not start within %d seconds", at.Format(time.RFC3339), *deadline)
+		p.warn(v1alpha1.ReasonMissedSchedule, p.missed)
+	case p.mustWait("", p.summaries()[""]):
 		return nil
 	default:
 		name := p.op.RunName(v1alpha1.TriggerSchedule, strconv.FormatInt(at.Unix(), 10))
@@ -94,6 +95,6 @@ func (w *workers) summaries() map[types.UID]summary {
 }
 
 // mustWait says whether a trigger has to wait for earlier runs. It gets no run until then, so that triggers don't pile up.
-func (p *pass) mustWait(earlier summary) bool {
-	return earlier.unfinished >= maxUnfinished || earlier.unfinished > 0 && p.op.concurrency() == v1alpha1.ConcurrencyForbid
+func (p *pass) mustWait(subject types.UID, earlier summary) bool {
+	return earlier.unfinished >= p.Limits.Of(budget.UnfinishedRuns) || p.op.concurrency() == v1alpha1.ConcurrencyForbid && p.queue.holdsBack(subject)
 }

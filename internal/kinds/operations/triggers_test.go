@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -87,7 +88,7 @@ func TestConcurrencyIsThatOfACronJob(t *testing.T) {
 func (s *setup) versions() string {
 	var all []string
 	for _, call := range s.calls() {
-		all = append(all, fieldOf(required(call, watchedResource), "spec", "version"))
+		all = append(all, fieldOf(required(call, operationplan.WatchedResource), "spec", "version"))
 	}
 	return strings.Join(all, " ")
 }
@@ -221,7 +222,7 @@ func TestAWatchedObjectStartsRunsWhenItIsCreatedOrChanged(t *testing.T) {
 	s.put(configMaps, labelled("second", "key: created"))
 	s.await("Succeeded Succeeded db:Succeeded db:Succeeded", s.states)
 	for i, want := range []string{"rotated", "created"} {
-		s.equal([]string{required(s.calls()[i], watchedResource).GetName(), fieldOf(required(s.calls()[i], changedResource), "data", "key")}, []string{"db", want})
+		s.equal([]string{required(s.calls()[i], operationplan.WatchedResource).GetName(), fieldOf(required(s.calls()[i], operationplan.ChangedResource), "data", "key")}, []string{"db", want})
 	}
 }
 
@@ -252,4 +253,55 @@ func TestTheDelayOfAnEchoGrowsAndEnds(t *testing.T) {
 	if heat, delay := heatAfter(last, heat, end.Add(time.Minute)); heat != 0 || delay != 0 {
 		t.Errorf("a later change has heat %d, and waits %v", heat, delay)
 	}
+}
+
+func TestRemovingATriggerStartsNothing(t *testing.T) {
+	for name, spec := range map[string]string{"onChange": onVersion, "schedule": hourly, "watch": "watch: {namespace: NS, " + ofConfigMaps + "}"} {
+		t.Run(name, func(t *testing.T) {
+			s := prepare(t)
+			s.create(spec) // no follower sees the trigger
+			s.must(s.update(func(op *unstructured.Unstructured) { unstructured.RemoveNestedField(op.Object, "spec", name) }))
+			s.replica()
+			s.awaitPass()
+			s.awaitPass()
+			s.equal(s.states(), "")
+			s.equal(s.run(anyRun).Status.State, v1alpha1.RunSucceeded)
+		})
+	}
+}
+
+func TestASuspendedOperationKeepsItsOneRun(t *testing.T) {
+	s := start(t)
+	s.create("suspend: true")
+	s.awaitPass()
+	s.set(false, "spec", "suspend")
+	s.await("Succeeded", s.states)
+}
+
+func TestExistingAndDeletedObjectsStartRunsIfThatIsAskedFor(t *testing.T) {
+	s := prepare(t)
+	for _, name := range []string{"early", "late", "unselected", "unwanted"} {
+		s.put(configMaps, "{apiVersion: v1, kind: ConfigMap, metadata: {name: "+name+", namespace: NS, labels: {a: b}}}")
+	}
+	remove := func(name string) {
+		s.must(s.client.Resource(configMaps).Namespace(s.namespace).Delete(s.ctx, name, metav1.DeleteOptions{}))
+	}
+	stop := s.replica()
+	s.create(`watchAlso: [Existing, Deleted], when: "${object.metadata.name != 'unwanted'}", watch: {namespace: NS, selector: {matchLabels: {a: b}}, ` + ofConfigMaps + "}")
+	s.awaitStates("Succeeded", 3)
+	s.put(configMaps, configMap("unselected", ""))
+	remove("unwanted")
+	remove("early")
+	s.awaitStates("Succeeded", 4)
+	stop()
+	remove("late")
+	s.replica()
+	s.awaitStates("Succeeded", 5)
+	s.awaitPass()
+	var deleted []string
+	for _, call := range s.calls()[3:] {
+		object := required(call, operationplan.WatchedResource)
+		deleted = append(deleted, fmt.Sprint(object.GetName(), " ", object.GetDeletionTimestamp() != nil))
+	}
+	s.equal(deleted, []string{"early true", "late true"})
 }

@@ -2,7 +2,6 @@ package operations
 
 import (
 	"context"
-	"strings"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -17,19 +16,19 @@ type waitError struct{ why string }
 func (e *waitError) Error() string { return waiting + ": " + e.why }
 func (e *waitError) Unwrap() error { return errPostponed }
 
-// explain stores why a run waits.
+// explain stores why a run may not go on. Its deadline counts anew afterwards.
 func (e *executor) explain(ctx context.Context, run *storedRun, message string) error {
 	if message = engine.Truncated(message); run.Status.Message == message || run.Status.State.IsFinished() {
 		return nil
 	}
-	run.Status.Message = message
+	run.Status.Reason, run.Status.Message, run.Status.Deadline = v1alpha1.ReasonRunWaiting, message, nil
 	return e.runs.save(ctx, run)
 }
 
 // endWait keeps the message of a failed attempt.
 func endWait(status *v1alpha1.OperationRunStatus) {
-	if strings.HasPrefix(status.Message, waiting) {
-		status.Message = ""
+	if status.Reason == v1alpha1.ReasonRunWaiting || status.State == v1alpha1.RunPending {
+		status.Reason, status.Message = "", ""
 	}
 }
 

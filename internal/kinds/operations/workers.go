@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -12,13 +13,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/events"
 )
 
 const (
-	// maxUnfinished bounds the requested runs of an Operation, and the triggered ones for one object. Further triggers wait.
-	maxUnfinished = 100
 	// workerPause follows a worker that has failed, before the next one takes its run.
 	workerPause = 2 * time.Second
 	// maxRemovals is how many runs of an Operation are deleted at one time.
@@ -27,9 +26,10 @@ const (
 
 // workers has the runs of an Operation that are not part of another, and at most one goroutine for each.
 type workers struct {
-	known      map[string]*v1alpha1.OperationRun
-	working    map[string]*worker
-	removals   slots
+	known   map[string]*v1alpha1.OperationRun
+	working map[string]*worker
+	// isLoaded is false while etcd may have runs or deletions that are not known.
+	isLoaded   bool
 	goroutines sync.WaitGroup
 }
 
@@ -70,7 +70,7 @@ func (s *session) load(ctx context.Context) error {
 	for _, run := range runs {
 		s.remember(run.OperationRun)
 	}
-	s.loadedAt = time.Now()
+	s.isLoaded = true
 	return nil
 }
 
@@ -82,12 +82,18 @@ func (s *session) create(ctx context.Context, run *storedRun) error {
 	}
 	if err == nil {
 		s.remember(run.OperationRun)
+	} else {
+		s.isLoaded = false // it may have been stored all the same
 	}
 	return err
 }
 
 func (w *workers) byAge() []*v1alpha1.OperationRun {
 	return slices.SortedFunc(maps.Values(w.known), byAge)
+}
+
+func (w *workers) unfinished() []*v1alpha1.OperationRun {
+	return slices.DeleteFunc(w.byAge(), func(run *v1alpha1.OperationRun) bool { return run.Status.State.IsFinished() })
 }
 
 // assign starts a worker for a run. One with another task is stopped first, and a later pass starts the new one.
@@ -102,27 +108,31 @@ func (s *session) assign(name string, task task, do func(*executor, context.Cont
 	w, with := &worker{task: task, stop: stop, done: make(chan struct{})}, s.executor
 	s.working[name] = w
 	s.goroutines.Go(func() {
-		defer s.wake()
+		defer s.loop.Wake()
 		defer close(w.done)
 		defer stop()
-		run, err := with.runs.get(ctx, with.op.provider, name)
-		if w.isGone = apierrors.IsNotFound(err); w.isGone {
-			return
-		} else if err == nil {
-			err = do(with, ctx, run)
-		}
-		if err == nil {
-			w.left, w.isGone = run.OperationRun, task == removing
-		} else if ctx.Err() == nil {
+		if err := recovering(ctx, func() error { return w.run(ctx, with, name, do) }); err != nil && ctx.Err() == nil {
 			klog.FromContext(ctx).V(1).Info("work on a run is postponed", "err", err)
-			if wait, hasReason := errors.AsType[*waitError](err); hasReason {
-				if stored, err := with.runs.get(ctx, with.op.provider, name); err == nil { // without what the attempt has changed
-					_ = with.explain(ctx, stored, wait.Error()) // the next worker tries again
-				}
-			}
-			_ = sleep(ctx, workerPause)
+			_ = concurrent.Sleep(ctx, workerPause) // the worker ends either way
 		}
 	})
+}
+
+func (w *worker) run(ctx context.Context, with *executor, name string, do func(*executor, context.Context, *storedRun) error) error {
+	run, err := with.runs.get(ctx, with.op.provider, name)
+	if w.isGone = apierrors.IsNotFound(err); w.isGone {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if err = do(with, ctx, run); err == nil {
+		w.left, w.isGone = run.OperationRun, w.task == removing
+	} else if wait, hasReason := errors.AsType[*waitError](err); hasReason {
+		if stored, err := with.runs.get(ctx, with.op.provider, name); err == nil { // without what the attempt has changed
+			_ = with.explain(ctx, stored, wait.Error()) // the next worker tries again
+		}
+	}
+	return err
 }
 
 // collect takes the results of the workers that have returned.
@@ -137,9 +147,9 @@ func (p *pass) collect() {
 			delete(p.known, name)
 		} else if w.left != nil {
 			p.remember(w.left)
-			if w.left.Status.State == v1alpha1.RunFailed && !w.left.Spec.DryRun {
-				p.isDoubted = true
-				p.tell(events.Event{Warning: true, Reason: v1alpha1.ReasonOperationFailed, Message: "run " + name + ": " + w.left.Status.Message})
+			if isFailure(w.left) {
+				p.doubt()
+				p.warn(v1alpha1.ReasonOperationFailed, describeRun(w.left)+": "+w.left.Status.Message)
 			}
 		}
 	}
@@ -147,35 +157,34 @@ func (p *pass) collect() {
 
 // startRuns applies the concurrency policy to the unfinished runs. Dry runs neither wait nor make others wait.
 func (p *pass) startRuns() {
-	runs := slices.DeleteFunc(p.byAge(), func(run *v1alpha1.OperationRun) bool { return run.Status.State.IsFinished() })
+	runs := p.unfinished()
+	p.queue.update(p.op, runs)
 	newest := map[types.UID]string{}
 	for _, run := range runs {
 		if !run.Spec.DryRun && run.DeletionTimestamp == nil {
 			newest[subjectOf(run)] = run.Name
 		}
 	}
-	policy, busy, isBatchAhead := p.op.concurrency(), map[types.UID]bool{}, false
+	policy, most := p.op.concurrency(), 1
+	if policy == v1alpha1.ConcurrencyAllow {
+		most = math.MaxInt
+	}
 	for _, run := range runs {
-		subject, isBatch := subjectOf(run), p.op.isBatch(run)
-		switch {
+		switch subject := subjectOf(run); {
 		case run.DeletionTimestamp != nil: // others wait until its Jobs are deleted
-		case run.Spec.DryRun || policy == v1alpha1.ConcurrencyAllow:
-			p.assign(run.Name, executing, (*executor).execute)
-			continue
-		case policy == v1alpha1.ConcurrencyReplace && newest[subject] != run.Name:
+		case policy == v1alpha1.ConcurrencyReplace && !run.Spec.DryRun && newest[subject] != run.Name:
 			p.assign(run.Name, cancelling, func(e *executor, ctx context.Context, run *storedRun) error {
 				return e.cancel(ctx, run, tryObjects, "a newer run has replaced it")
 			})
-		case !busy[subject] && !isBatchAhead && (!isBatch || len(busy) == 0):
+		case p.op.isBatch(run), p.queue.begin(run.Name, subject, most): // the parts of a batch wait, each for itself
 			p.assign(run.Name, executing, (*executor).execute)
 		default:
 			p.hold(run, waiting+" for an earlier run, since spec.concurrencyPolicy is "+string(policy))
 		}
-		busy[subject], isBatchAhead = true, isBatchAhead || isBatch
 	}
 }
 
-func (p *pass) trimHistory() { p.removeRuns(expired(p.op, p.byAge()), deleteObjects) }
+func (p *pass) trimHistory() { p.removeRuns(expired(p.op, p.byAge(), p.Limits), deleteObjects) }
 
 // removeDeleted removes the runs that users have deleted.
 func (p *pass) removeDeleted() {
@@ -183,10 +192,14 @@ func (p *pass) removeDeleted() {
 }
 
 func (p *pass) removeRuns(runs []*v1alpha1.OperationRun, how farewell) {
-	shared := p.removals
 	for _, run := range runs {
 		p.assign(run.Name, removing, func(e *executor, ctx context.Context, run *storedRun) error {
-			return shared.with(ctx, func() error { return e.remove(ctx, run, how) })
+			release, err := e.slots.Acquire(ctx, slotKey{task: removing}, maxRemovals)
+			if err != nil {
+				return err
+			}
+			defer release()
+			return e.remove(ctx, run, how)
 		})
 	}
 }

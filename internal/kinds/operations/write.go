@@ -8,38 +8,35 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"go.opendefense.cloud/krop/internal/api/ownkind"
+	"go.opendefense.cloud/krop/internal/api/operationplan"
+	"go.opendefense.cloud/krop/internal/api/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-const (
-	managerPrefix = "krop-operation-"
-	// A run looks at its Jobs often at first, since many take a second.
-	firstJobPause, maxJobPause = 250 * time.Millisecond, 10 * time.Second
-)
+const managerPrefix = "krop-operation-"
 
-var errTaken = errors.New("it exists, and is neither the instance, nor its child, nor an earlier run's. Use another name, or none")
+var errTaken = errors.New("it exists, and is neither the instance, nor its child, nor an earlier run's. Use another name, or add it to spec.reads to change it")
 
 func describeWrite(write v1alpha1.RunWrite) string {
 	return fmt.Sprintf("%s %q (%s)", write.Kind, path.Join(write.Namespace, write.Name), write.Target)
 }
 
 // writeAll makes the writes that are left, or their dry runs.
-func (a *attempt) writeAll(ctx context.Context, objects []*unstructured.Unstructured, dryRun bool) error {
-	for i, object := range objects {
+func (a *attempt) writeAll(ctx context.Context, dryRun bool) error {
+	for i, object := range a.objects {
 		write := &a.run.Status.Writes[i]
 		if write.Written {
 			continue
+		}
+		if _, isShort := shortTTL(*write, object); isShort {
+			object = withTTL(object, int64(awaitedTTL.Seconds()))
 		}
 		uid, err := a.write(ctx, write, object, dryRun)
 		switch {
@@ -55,14 +52,14 @@ func (a *attempt) writeAll(ctx context.Context, objects []*unstructured.Unstruct
 
 func (a *attempt) createsNamespaceOf(inner v1alpha1.RunWrite) bool {
 	return slices.ContainsFunc(a.run.Status.Writes, func(outer v1alpha1.RunWrite) bool {
-		return !outer.Written && slices.Contains(engine.Containers(objectKeyOf(inner)), objectKeyOf(outer))
+		return !outer.Written && outer.Host == inner.Host && slices.Contains(engine.Containers(operationplan.ObjectKeyOf(inner)), operationplan.ObjectKeyOf(outer))
 	})
 }
 
 // withoutValues drops a server's words about a Secret, which may quote it. Missing rights and namespaces are reported before it is read.
 func withoutValues(object *unstructured.Unstructured, err error) error {
 	var answer apierrors.APIStatus
-	if _, isDenied := plane.DeniedBy(err); object.GroupVersionKind() != secretKind || isDenied || apierrors.IsNotFound(err) || !errors.As(err, &answer) {
+	if _, isDenied := plane.DeniedBy(err); object.GroupVersionKind() != operationspec.SecretKind || isDenied || apierrors.IsNotFound(err) || !errors.As(err, &answer) {
 		return err
 	}
 	status := answer.Status()
@@ -83,22 +80,22 @@ func (a *attempt) write(ctx context.Context, write *v1alpha1.RunWrite, object *u
 	options := plane.WriteOptions{FieldManager: managerOf(a.op.UID, object), DryRun: dryRun, Strict: true}
 	uid := write.UID
 	if write.Action != v1alpha1.WritePatch {
-		created, err := on.Create(ctx, at.resource, object, options)
+		created, err := on.Create(ctx, at.Resource, object, options)
 		if err == nil {
 			write.Action = v1alpha1.WriteCreate
 			return created.GetUID(), nil
 		} else if !apierrors.IsAlreadyExists(err) {
 			return "", err
 		}
-		live, err := on.Get(ctx, at.object(write.Namespace, write.Name))
+		live, err := on.Get(ctx, objectAt(at, write.Namespace, write.Name))
 		switch {
 		case err != nil:
 			return "", err
-		case live.GetAnnotations()[v1alpha1.AnnotationRunOwner] != ownerOf(a.run.OperationRun) || isChild(live):
+		case !a.plan.Owns(live):
 			return "", errTaken
-		case live.GetLabels()[v1alpha1.LabelRun] == a.run.Name:
+		case live.GetLabels()[v1alpha1.LabelRun] == a.run.Name && live.GetAnnotations()[v1alpha1.AnnotationRunWrite] == object.GetAnnotations()[v1alpha1.AnnotationRunWrite]:
 			return live.GetUID(), nil
-		case at.kind == jobKind || at.kind == podKind || live.GetDeletionTimestamp() != nil:
+		case at.Kind == operationspec.JobKind || at.Kind == operationspec.PodKind || live.GetDeletionTimestamp() != nil:
 			return "", errors.New("an earlier run has used this name. Use another one, or none")
 		}
 		write.Action, uid = v1alpha1.WriteUpdate, live.GetUID()
@@ -106,7 +103,7 @@ func (a *attempt) write(ctx context.Context, write *v1alpha1.RunWrite, object *u
 	// With only a UID, Apply takes over nobody's fields, and no change of the status gets in its way.
 	same := &unstructured.Unstructured{}
 	same.SetUID(uid)
-	_, err = on.Apply(ctx, at.resource, object, same, options)
+	_, err = on.Apply(ctx, at.Resource, object, same, options)
 	return uid, err
 }
 
@@ -115,7 +112,7 @@ func (a *attempt) write(ctx context.Context, write *v1alpha1.RunWrite, object *u
 func managerOf(op types.UID, object *unstructured.Unstructured) string {
 	var shape strings.Builder
 	writeShape(&shape, object.Object)
-	return managerPrefix + shortHash(string(op), shape.String())
+	return managerPrefix + operationplan.ShortHash(string(op), shape.String())
 }
 
 func writeShape(to *strings.Builder, value any) {
@@ -136,53 +133,6 @@ func writeShape(to *strings.Builder, value any) {
 	}
 }
 
-// awaitJobs returns when the Jobs that the run waits for have completed.
-func (a *attempt) awaitJobs(ctx context.Context) error {
-	for _, write := range a.run.Status.Writes {
-		for pause := firstJobPause; write.Wait; pause = min(2*pause, maxJobPause) {
-			isComplete, err := a.hasCompleted(ctx, write)
-			if err != nil {
-				return fmt.Errorf("%s: %w", describeWrite(write), err)
-			} else if isComplete {
-				break
-			}
-			if message := waiting + " for " + describeWrite(write); a.run.Status.Message != message {
-				if a.run.Status.Message = message; a.runs.save(ctx, a.run) != nil {
-					return errPostponed
-				}
-			}
-			if err := sleep(ctx, pause); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// hasCompleted fails finally for a Job that has failed: it has had its own retries. An outage uses up no attempt.
-func (a *attempt) hasCompleted(ctx context.Context, write v1alpha1.RunWrite) (bool, error) {
-	_, live, err := a.lookAt(ctx, a.run.OperationRun, write)
-	switch {
-	case plane.IsTransient(err):
-		return false, nil
-	case plane.IsGone(err), err == nil && live.GetUID() != write.UID:
-		return false, &ending{v1alpha1.RunFailed, describeWrite(write) + " was deleted before krop saw it complete"}
-	case err != nil:
-		return false, err
-	}
-	job, err := ownkind.Decode[batchv1.Job](live)
-	for _, condition := range job.Status.Conditions {
-		switch {
-		case condition.Status != corev1.ConditionTrue:
-		case condition.Type == batchv1.JobComplete:
-			return true, nil
-		case condition.Type == batchv1.JobFailed:
-			return false, &ending{v1alpha1.RunFailed, describeWrite(write) + " has failed: " + condition.Message}
-		}
-	}
-	return false, err
-}
-
 // lookAt reads an object that a run has listed.
 func (c *Controller) lookAt(ctx context.Context, run *v1alpha1.OperationRun, write v1alpha1.RunWrite) (plane.Plane, *unstructured.Unstructured, error) {
 	at := placeOf(run, write)
@@ -190,6 +140,6 @@ func (c *Controller) lookAt(ctx context.Context, run *v1alpha1.OperationRun, wri
 	if err != nil {
 		return nil, nil, err
 	}
-	live, err := on.Get(ctx, at.object(write.Namespace, write.Name))
+	live, err := on.Get(ctx, objectAt(at, write.Namespace, write.Name))
 	return on, live, err
 }
