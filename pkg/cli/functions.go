@@ -66,20 +66,28 @@ func (f *localFunctions) close() {
 }
 
 // run answers the call of a plan.
-func (f *localFunctions) run(ctx context.Context, call *engine.Call) engine.Reply {
+func (f *localFunctions) run(ctx context.Context, call *engine.Call) (reply engine.Reply) {
+	reply.Err = f.withRunner(call, func(runner *function.Runner) (err error) {
+		reply.Answer, err = runner.Run(ctx, call)
+		return err
+	})
+	return reply
+}
+
+// withRunner keeps the traces of a call, and explains its error to the user.
+func (f *localFunctions) withRunner(call *engine.Call, run func(*function.Runner) error) error {
 	f.traces = nil
 	for _, step := range call.Steps {
 		if f.connections[step.Function] == nil {
-			return engine.Reply{Err: &engine.UnavailableError{Step: step.Name, Message: fmt.Sprintf(
-				"the function %q has no address: start it with --insecure, and add --function %s=localhost:9443", step.Function, step.Function)}}
+			return &engine.UnavailableError{Step: step.Name, Message: fmt.Sprintf(
+				"the function %q has no address: start it with --insecure, and add --function %s=localhost:9443", step.Function, step.Function)}
 		}
 	}
-	runner := function.Runner{Functions: f.connections, Trace: func(trace function.StepTrace) { f.traces = append(f.traces, trace) }}
-	answer, err := runner.Run(ctx, call)
+	err := run(&function.Runner{Functions: f.connections, Trace: func(trace function.StepTrace) { f.traces = append(f.traces, trace) }})
 	if unavailable, is := errors.AsType[*engine.UnavailableError](err); is && unavailable.Cause != nil { // the user's own network
-		err = &engine.UnavailableError{Step: unavailable.Step, Message: fmt.Sprintf("the function is unavailable: %v", unavailable.Cause)}
+		return &engine.UnavailableError{Step: unavailable.Step, Message: fmt.Sprintf("the function is unavailable: %v", unavailable.Cause)}
 	}
-	return engine.Reply{Answer: answer, Err: err}
+	return err
 }
 
 func isFunction(object *unstructured.Unstructured) bool {

@@ -24,6 +24,7 @@ import (
 type renderOptions struct {
 	files, schemas []string
 	output         string
+	operation      string
 	functions      functionAddresses
 	verbosity      int
 }
@@ -38,14 +39,20 @@ func newRenderCommand() *cobra.Command {
 Some children need values of others that a controller sets, and objects that are only read. Give these in another file: take an
 object as it was printed, and add its status.
 
-A blueprint with a pipeline needs its functions. Start each with --insecure, and give its address.`,
+A blueprint with a pipeline needs its functions. Start each with --insecure, and give its address.
+
+With --operation, or if the files have an Operation and no instance, it shows what a run of the Operation would write. The other
+objects of the files stand for those that the run reads and watches.`,
 		Example: `  krop render -f blueprint.yaml -f instance.yaml
 
   # As it will be once the server has an endpoint
   krop render -f blueprint.yaml -f instance.yaml -f observed.yaml
 
   # With a pipeline, and what each of its steps changes
-  krop render -f blueprint.yaml -f instance.yaml --function go-templating=localhost:9443 -v`,
+  krop render -f blueprint.yaml -f instance.yaml --function go-templating=localhost:9443 -v
+
+  # What an Operation would write for the instance
+  krop render -f blueprint.yaml -f instance.yaml -f operation.yaml --operation nightly-backup --function go-templating=localhost:9443`,
 		Args: onlyALevel,
 		RunE: func(command *cobra.Command, _ []string) error {
 			return options.run(command.Context(), command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
@@ -55,6 +62,7 @@ A blueprint with a pipeline needs its functions. Start each with --insecure, and
 	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints, their instances, and objects that exist; - for standard input.")
 	own.StringSliceVar(&options.schemas, "schemas", nil, "Files and folders that define more kinds: CustomResourceDefinitions, APIResourceSchemas and other blueprints.")
 	own.StringVarP(&options.output, "output", "o", "yaml", "Output format: yaml or json.")
+	own.StringVar(&options.operation, "operation", "", "Name of an Operation in the files. Shows what its runs would write, instead of the children.")
 	options.functions.addTo(own, "NAME=HOST:PORT of a function that the pipeline calls. It is called without TLS.")
 	addVerbosity(own, &options.verbosity)
 	describe(command, own, nil)
@@ -67,6 +75,7 @@ func (o renderOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 	if err != nil {
 		return err
 	}
+	warnOf(stderr, in.warnings...)
 	problems := in.ignored()
 	for _, b := range in.blueprints {
 		if !b.isSchema {
@@ -83,6 +92,9 @@ func (o renderOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 	}
 	defer functions.close()
 	all, problems := in.render(ctx, functions)
+	if operations := in.operations(o.operation); errorsIn(problems) == nil && (o.operation != "" || len(all) == 0 && len(operations) > 0) {
+		return (&runRenderer{options: o, in: in, instances: all, functions: functions, stderr: stderr}).print(ctx, out, operations)
+	}
 	if o.verbosity > 0 {
 		printSteps(stderr, all)
 	}
@@ -124,7 +136,9 @@ func (in *inputs) render(ctx context.Context, functions *localFunctions) (all []
 		return all, problems
 	}
 	for _, d := range in.documents {
-		if !used.Has(d.Object) && !isBlueprint(d.Object) && !d.definesKind() && !isFunction(d.Object) {
+		if !used.Has(d.Object) && isOperation(d.Object) {
+			problems = append(problems, d.warning("", fmt.Sprintf("%s is not used: to see what it would write, add --operation=%s", d.title(), d.Object.GetName())))
+		} else if !used.Has(d.Object) && !isBlueprint(d.Object) && !d.definesKind() && !isFunction(d.Object) {
 			problems = append(problems, d.warning("", fmt.Sprintf("%s is not used: no child and nothing that is read has its apiVersion, kind, namespace and name", d.title())))
 		}
 	}
@@ -214,7 +228,7 @@ func (r rendered) addTo(text *strings.Builder, list *unstructured.UnstructuredLi
 }
 
 func (o renderOptions) print(out io.Writer, all []rendered) error {
-	list := &unstructured.UnstructuredList{Object: map[string]any{"apiVersion": "v1", "kind": "List"}}
+	list := &unstructured.UnstructuredList{}
 	var text strings.Builder
 	for _, r := range all {
 		if len(all) > 1 {
@@ -224,11 +238,18 @@ func (o renderOptions) print(out io.Writer, all []rendered) error {
 			return err
 		}
 	}
+	return o.write(out, text.String(), list)
+}
+
+// write prints one of the two formats.
+func (o renderOptions) write(out io.Writer, text string, list *unstructured.UnstructuredList) error {
 	switch o.output {
 	case "json":
+		list.SetAPIVersion("v1")
+		list.SetKind("List")
 		return printJSON(out, list.UnstructuredContent())
 	case "yaml":
-		_, err := io.WriteString(out, text.String())
+		_, err := io.WriteString(out, text)
 		return err
 	default:
 		return fmt.Errorf("--output: %q is not a format; use one of %v", o.output, []string{"yaml", "json"})

@@ -99,6 +99,8 @@ type outcome struct {
 	Status     map[string]any `json:"status,omitempty"`
 	Conditions []string       `json:"conditions,omitempty"`
 	Results    []string       `json:"results,omitempty"`
+	// Outputs are those of an Operation's steps.
+	Outputs map[string]map[string]any `json:"outputs,omitempty"`
 }
 
 // addOutcome adds that as a comment, so that all objects of the output are children.
@@ -110,10 +112,14 @@ func addOutcome(text *strings.Builder, plan *engine.Plan) error {
 	for _, c := range plan.Answer.Conditions {
 		out.Conditions = append(out.Conditions, strings.Join(slices.DeleteFunc([]string{c.Type + "=" + c.Status, c.Reason, c.Message}, isEmpty), ", "))
 	}
-	for _, result := range plan.Answer.Results {
+	return out.addTo(text, plan.Answer.Results)
+}
+
+func (out outcome) addTo(text *strings.Builder, results []engine.StepResult) error {
+	for _, result := range results {
 		out.Results = append(out.Results, fmt.Sprintf("step %s says %s", result.Step, result.Message))
 	}
-	if len(out.Status)+len(out.Conditions)+len(out.Results) == 0 {
+	if len(out.Status)+len(out.Conditions)+len(out.Results)+len(out.Outputs) == 0 {
 		return nil
 	}
 	written, err := yaml.Marshal(out)
