@@ -64,6 +64,7 @@ func TestWhatWouldBeDroppedIsAnError(t *testing.T) {
 		first + "---\npassword: secret\n":         "stdin:6: expected an object",
 		first + "---\nkind: B\n":                  "stdin:6: expected an object",
 		first + "---\n- kind: B\n":                "stdin:6: expected an object",
+		strings.ReplaceAll(both, "\n", "\r"):      "stdin:1: its lines end in CR",
 		both + "a: b: c\n":                        "stdin:10: yaml: mapping values",
 		both + "  labels: {a: 1}\n":               "stdin:6: unable to decode",
 	} {
