@@ -36,7 +36,10 @@ func OwnKinds() []Kind {
 		{definition: embedded(manifests.OperationRunCRD), open: openOperationRuns},
 		{
 			definition: embedded(manifests.PackageCRD), open: openPackages,
-			annotations: []string{v1alpha1.AnnotationAllowDataLoss, v1alpha1.AnnotationRollbackTo},
+			annotations: []string{
+				v1alpha1.AnnotationAllowDataLoss, v1alpha1.AnnotationAdopt, v1alpha1.AnnotationRollbackTo, v1alpha1.AnnotationUpgrade,
+				v1alpha1.AnnotationAllowBreakingOnce, v1alpha1.AnnotationAllowDataLossOnce,
+			},
 		},
 		{definition: embedded(manifests.UsageCRD), open: openUsages, storedByKcp: true},
 	}

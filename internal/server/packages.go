@@ -21,6 +21,10 @@ func openPackages(_ context.Context, h *home, store *kind.Store) (parts, error) 
 	if err != nil {
 		return parts{}, err
 	}
+	proxy, err := dialer.ParseProxy(options.RegistryProxy, options.RegistryProxyLoginFile, options.RegistryNoProxy)
+	if err != nil {
+		return parts{}, err
+	}
 	installable := map[string]packages.Installable{}
 	for _, name := range []string{"Function", "ResourceGraphDefinition", "Operation"} {
 		storage, isOpen := h.storages[name].(rest.StandardStorage)
@@ -30,15 +34,17 @@ func openPackages(_ context.Context, h *home, store *kind.Store) (parts, error) 
 		installable[name] = packages.Installable{Kind: h.stores[name].Kind, Storage: storage, Records: h.records(h.stores[name])}
 	}
 	controller := packages.New(packages.Config{
-		Packages: h.records(store), Contents: h.storage.Blobs(h.export.Cluster, v1alpha1.GroupVersion.WithResource(v1alpha1.PackageContents).GroupResource()),
-		Installable: installable, Instances: h.countInstances, Planes: planes, Allowed: allowed, Providers: h.kcp.publisher,
+		Runtime: h.runtime, Store: store, Revisions: h.records(h.stores["GraphRevision"]),
+		Contents:    h.storage.Blobs(h.export.Cluster, v1alpha1.GroupVersion.WithResource(v1alpha1.PackageContents).GroupResource()),
+		Installable: installable, Instances: h.countInstances, Planes: planes, Allowed: allowed, Proxy: proxy, AssumeFunction: h.functions.Assume,
 		OwnUser: func(ctx context.Context, provider logicalcluster.Name, target v1alpha1.Target, host v1alpha1.HostKey) (string, error) {
 			return planes.On(host).User(ctx, target, v1alpha1.ExportKey{Cluster: provider})
 		},
-		AssumeFunction: h.functions.Assume, Owns: h.leases.Owns, Events: h.events, Limits: options.Limits, GracePeriod: options.ProviderGracePeriod,
+		Discover: func(ctx context.Context, provider logicalcluster.Name) (packages.Discovery, error) {
+			return planes.Schemas(ctx, v1alpha1.TargetProvider, v1alpha1.ExportKey{Cluster: provider})
+		},
 	})
-	storage := packages.NewREST(controller, store)
-	return parts{storage: storage, status: registry.NewStatusREST(storage), run: controller.Run}, nil
+	return reconciled(controller.REST(), controller.Run), nil
 }
 
 // countInstances is 0 for a blueprint that has no storage here. The deletion of a blueprint counts again.

@@ -36,11 +36,6 @@ func (l oneLogin) Resolve(authn.Resource) (authn.Authenticator, error) {
 // PullSecret reads the data of a Secret of the type kubernetes.io/dockerconfigjson or kubernetes.io/dockercfg. It runs no helpers.
 func PullSecret(data map[string][]byte) (Keychain, error) { return readPullSecret(data) }
 
-// DockerConfig is PullSecret for the value of the key .dockerconfigjson.
-func DockerConfig(content []byte) (Keychain, error) {
-	return PullSecret(map[string][]byte{corev1.DockerConfigJsonKey: content})
-}
-
 // PullSecretFor returns a .dockerconfigjson for a kubelet, with only the login of a Secret that is for the image.
 func PullSecretFor(image string, data map[string][]byte) ([]byte, error) {
 	config, err := readPullSecret(data)

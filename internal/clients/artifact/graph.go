@@ -2,6 +2,7 @@ package artifact
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
@@ -46,6 +47,10 @@ type Request struct {
 	Version string
 	// Others are the workspace's other roots, whose ranges count too.
 	Others []Installed
+	// Keep has the versions that stay unless a range forces them.
+	Keep []Release
+	// Stored may be nil. It is asked for a digest that the registry doesn't have, and fails with resolve.ErrNotFound if it has none either.
+	Stored func(name, digest string) (*Package, error)
 	// Key, if there is one, must have signed every package.
 	Key *Key
 	// Signatures asks for all signatures, so that they can be copied.
@@ -61,7 +66,7 @@ func (c *Client) Resolve(ctx context.Context, request Request) (*Graph, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	d := &downloads{ctx: ctx, client: c, source: request.Source, seen: map[string]*Package{}, guessed: map[string]bool{}}
+	d := &downloads{ctx: ctx, client: c, request: request, seen: map[string]*Package{}, guessed: map[string]bool{}}
 	defer d.guesses.Wait()
 	defer cancel()
 	root := Requirement{Name: name, Version: request.Version}
@@ -73,7 +78,7 @@ func (c *Client) Resolve(ctx context.Context, request Request) (*Graph, error) {
 		_, _ = d.packages.get(root, func() (*Package, error) { return p, nil })
 		d.guess(p)
 	}
-	solution, err := resolve.Resolve(d, root, request.Others)
+	solution, err := resolve.Resolve(d, root, request.Others, request.Keep...)
 	if err != nil {
 		return nil, err
 	}
@@ -99,11 +104,11 @@ func (c *Client) Resolve(ctx context.Context, request Request) (*Graph, error) {
 }
 
 // downloads is the resolver's index. The resolver asks for one thing after the other, so each header starts the downloads that will
-// probably be asked for: the highest version in each of its ranges.
+// probably be asked for: the kept or the highest version in each of its ranges.
 type downloads struct {
-	ctx    context.Context
-	client *Client
-	source string
+	ctx     context.Context
+	client  *Client
+	request Request
 
 	repositories once[string, *repository]
 	tags         once[string, []string]
@@ -117,7 +122,7 @@ type downloads struct {
 }
 
 func (d *downloads) repository(name string) (*repository, error) {
-	return d.repositories.get(name, func() (*repository, error) { return d.client.repository(d.ctx, Beside(d.source, name)) })
+	return d.repositories.get(name, func() (*repository, error) { return d.client.repository(d.ctx, Beside(d.request.Source, name)) })
 }
 
 // Tags implements resolve.Index.
@@ -158,6 +163,9 @@ func (d *downloads) download(name, reference string) (*Package, error) {
 		}
 		progress.Step(d.ctx, "Downloading "+referenceOf(r.Name(), reference))
 		p, err := r.download(d.ctx, reference)
+		if errors.Is(err, resolve.ErrNotFound) && d.request.Stored != nil && resolve.IsDigest(reference) {
+			p, err = d.request.Stored(name, reference)
+		}
 		// A signature covers the header, not the tag: without this, any signed package could be passed off as any other.
 		if err == nil && (p.Name != name || reference != p.Version && reference != p.Digest) {
 			err = fmt.Errorf("its header says that it is %s", p)
@@ -187,7 +195,7 @@ func (d *downloads) guess(p *Package) {
 		}
 		d.guessed[r.Name] = true
 		d.guesses.Go(func() {
-			reference, found := r.Version, resolve.IsDigest(r.Version)
+			reference, found := resolve.FirstChoice(r, d.request.Keep)
 			if !found {
 				tags, _ := d.Tags(r.Name)
 				reference, found = resolve.Highest(tags, r.Version)

@@ -1,38 +1,35 @@
 package packages
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"maps"
 	"slices"
-	"strconv"
+	"strings"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"go.opendefense.cloud/krop/internal/api/ownkind"
-	"go.opendefense.cloud/krop/internal/clients/artifact"
-	"go.opendefense.cloud/krop/internal/clients/artifact/resolve"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-var rollbackPath = field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationRollbackTo)
+// requests are the annotations that ask for a revision. They are never stored.
+var requests = []string{v1alpha1.AnnotationRollbackTo, v1alpha1.AnnotationUpgrade, v1alpha1.AnnotationAllowBreakingOnce, v1alpha1.AnnotationAllowDataLossOnce}
 
-// write is one create or update.
-type write struct {
-	*REST
-	isDryRun bool
-	unlock   func() // nil unless the request has the workspace's lock
+var _ kinds.Admission[v1alpha1.Package] = &admission{}
+
+// admission decides on one request.
+type admission struct {
+	*Controller
+	unlock func() // nil unless the request has the workspace's lock
 	// last is kept since the store admits again if the controller has written the status meanwhile.
-	last *verdict
+	last verdict
 }
 
 // verdict is the result of revise for one input.
@@ -45,195 +42,129 @@ type verdict struct {
 
 func specPath(name string) *field.Path { return field.NewPath("spec", name) }
 
+func annotationPath(key string) *field.Path { return field.NewPath("metadata", "annotations").Key(key) }
+
+// listIn splits an annotation at commas.
+func listIn(p *v1alpha1.Package, key string) []string {
+	return strings.Fields(strings.ReplaceAll(p.Annotations[key], ",", " "))
+}
+
 func invalid(p *v1alpha1.Package, errs ...*field.Error) error {
 	return apierrors.NewInvalid(v1alpha1.GroupVersion.WithKind("Package").GroupKind(), p.Name, errs)
 }
 
-// admit gives a Package a revision if its spec changes, or if it is rolled back. All other writes pass.
-func (w *write) admit(ctx context.Context, object, old *unstructured.Unstructured) error {
-	p, err := ownkind.Decode[v1alpha1.Package](object)
-	if err != nil {
-		return apierrors.NewBadRequest(err.Error())
-	}
-	_, isRollback := p.Annotations[v1alpha1.AnnotationRollbackTo]
-	switch {
-	case registry.AsksForChanges(ctx) && !w.isDryRun:
+// Admit gives a Package a revision if its spec changes, or if an annotation asks for one. All other writes pass.
+func (a *admission) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Package]) error {
+	p := w.Object
+	switch w.Finish = a.finish; {
+	case registry.AsksForChanges(ctx) && !w.DryRun:
 		return apierrors.NewBadRequest("krop-changes needs dryRun=All")
-	case old != nil && !isRollback && equality.Semantic.DeepEqual(object.Object["spec"], old.Object["spec"]):
+	case !w.ChangesSpec() && !slices.ContainsFunc(requests, func(key string) bool { return metav1.HasAnnotation(p.ObjectMeta, key) }):
 		return nil
 	case p.DeletionTimestamp != nil:
 		return invalid(p, field.Forbidden(field.NewPath("spec"), "the Package is being deleted"))
-	case old != nil:
-		p.Generation = old.GetGeneration() + 1 // also if a rollback leaves the spec as it is
+	case w.Old != nil:
+		p.Generation = w.Old.GetGeneration() + 1 // also if the spec stays as it is
 	}
 	stored := p.Status.Objects
-	if input := engine.HashOf([]any{p.UID, p.Generation, p.Spec, p.Annotations, p.Status.Revisions}); w.last == nil || w.last.input != input {
-		w.last = &verdict{input: input, revised: p}
-		w.last.changes, w.last.err = w.revise(ctx, p)
+	if input := engine.HashOf([]any{p.UID, p.Generation, p.Spec, p.Annotations, p.Status.Revisions, p.Status.Pending}); a.last.input != input {
+		a.last = verdict{input: input, revised: p}
+		a.last.changes, a.last.err = a.revise(ctx, w)
 	}
-	if w.last.err != nil {
-		return w.last.err
+	if a.last.err != nil {
+		return a.last.err
 	}
-	p = w.last.revised
+	p = a.last.revised
 	for _, row := range stored { // the controller may have listed more since the first try
 		if !slices.ContainsFunc(p.Status.Objects, func(known v1alpha1.PackageObject) bool { return keyOfRow(known) == keyOfRow(row) }) {
 			p.Status.Objects = append(p.Status.Objects, kept(row, ""))
 		}
 	}
-	return encode(p, object)
+	w.AddFinalizer()
+	return encode(p, w.Raw)
 }
 
-func encode(p *v1alpha1.Package, object *unstructured.Unstructured) (err error) {
-	unstructured.RemoveNestedField(object.Object, "metadata", "annotations", v1alpha1.AnnotationRollbackTo)
-	if !slices.Contains(object.GetFinalizers(), v1alpha1.Finalizer) {
-		object.SetFinalizers(append(object.GetFinalizers(), v1alpha1.Finalizer))
+func encode(p *v1alpha1.Package, object *unstructured.Unstructured) error {
+	for _, key := range requests {
+		unstructured.RemoveNestedField(object.Object, "metadata", "annotations", key)
 	}
 	object.SetGeneration(p.Generation)
-	if object.Object["spec"], err = runtime.DefaultUnstructuredConverter.ToUnstructured(&p.Spec); err != nil {
-		return err
-	}
-	if err := setStatus(object, p.Status); err != nil {
+	specOf(object)["source"], specOf(object)["version"] = p.Spec.Source, p.Spec.Version
+	if err := kinds.CopyStatus(object, p); err != nil {
 		return err
 	}
 	return registry.Refused(budget.Limits{}.Check(budget.StoredBytes, engine.JSONSize(object.Object)))
 }
 
-// revise chooses versions, checks what they would do, and stores their content. It changes p.
-func (w *write) revise(ctx context.Context, p *v1alpha1.Package) (changes v1alpha1.PackageChanges, _ error) {
+// revise chooses versions, checks what they would do, and stores their content. It changes w.Object.
+func (a *admission) revise(ctx context.Context, w *kinds.Write[v1alpha1.Package]) (changes v1alpha1.PackageChanges, _ error) {
 	ctx, cancel := withShare(ctx, admissionShare)
 	defer cancel()
-	c, before := w.controller, p.Status.DeepCopy().Current()
-	all, err := w.workspaceOf(ctx, p)
-	if err != nil {
-		return changes, err
-	}
-	p.Status.Author = authorOf(registry.AuthorFrom(ctx))
-	choose := c.resolve
-	if _, isRollback := p.Annotations[v1alpha1.AnnotationRollbackTo]; isRollback {
-		choose = c.rollBack
-	}
-	next, packages, err := choose(ctx, p, all)
-	if err != nil {
-		return changes, err
-	}
-	for _, other := range all {
-		if current := other.Status.Current(); current != nil {
-			next.Sequence = max(next.Sequence, current.Sequence+1)
+	for _, override := range overridesOf(w.Object) { // a Package of another author may be the one that writes the Function
+		if err := w.CheckSecret(ctx, a.Planes, override.Runtime.PullSecretRef); err != nil {
+			return changes, err
 		}
 	}
-	addRevision(&p.Status, next)
-	if err := c.checkWorkspace(p, all); err != nil {
-		return changes, err
-	}
-	in, err := c.compare(ctx, p, all, packages)
+	c, err := a.newChooser(ctx, w)
 	if err != nil {
-		return changes, registry.Unavailable("the objects of the workspace can't be read now", err)
-	}
-	changes.Packages = versionChanges(before, &next)
-	if changes.Objects, err = in.preview(ctx, w.isDryRun); err != nil {
 		return changes, err
 	}
-	p.Status.Objects = in.inventory()
-	setReady(p, v1alpha1.ReasonInstalling, fmt.Sprintf("krop installs %s %s", next.Root().Name, next.Root().Version))
-	for i := 0; i < len(packages) && !w.isDryRun; i++ {
-		if err := c.store(ctx, in.cluster, packages[i]); err != nil {
+	m, err := c.choose(ctx)
+	if err != nil {
+		return changes, err
+	}
+	record := c.commit
+	if len(m.blockers) > 0 {
+		record = c.postpone
+	}
+	if changes, err = record(ctx, m, w.DryRun); err != nil {
+		return changes, err
+	}
+	if err := c.checkSize(); err != nil {
+		return changes, err
+	}
+	if !w.DryRun {
+		if err := c.store(ctx, c.p, c.downloads); err != nil {
 			return changes, registry.Unavailable("the package can't be stored now", err)
 		}
+	}
+	if !registry.AsksForChanges(ctx) { // otherwise the answer says it
+		warnOf(ctx, changes, w.DryRun)
 	}
 	return changes, nil
 }
 
-// workspaceOf returns the stored Packages beside p. Unless this is a dry run, no other request of this replica changes them until finish.
-func (w *write) workspaceOf(ctx context.Context, p *v1alpha1.Package) (_ []*v1alpha1.Package, err error) {
-	cluster := logicalcluster.From(p)
-	if w.unlock == nil && !w.isDryRun {
-		if w.unlock, err = w.workspaces.Lock(ctx, v1alpha1.InstanceKey{Cluster: cluster}); err != nil {
+// newChooser reads the Packages of the workspace. Unless this is a dry run, no other request of this replica changes them until finish.
+func (a *admission) newChooser(ctx context.Context, w *kinds.Write[v1alpha1.Package]) (_ *chooser, err error) {
+	p, cluster := w.Object, logicalcluster.From(w.Object)
+	if a.unlock == nil && !w.DryRun {
+		if a.unlock, err = a.choosing.Acquire(ctx, cluster, 1); err != nil {
 			return nil, registry.TryAgain("another Package of the workspace is still being resolved")
 		}
 	}
-	all, err := w.controller.packagesIn(ctx, cluster)
+	stored, err := a.packagesIn(ctx, cluster)
 	if err != nil {
 		return nil, registry.Unavailable("the Packages of the workspace can't be read now", err)
 	}
-	if len(without(all, p)) < len(all) {
-		return all, nil
+	c := &chooser{Controller: a.Controller, workspace: workspaceOf(stored), p: p, downloads: downloads{}}
+	c.asked = v1alpha1.PendingRevision{Author: authorOf(registry.AuthorFrom(ctx)), Consents: consentsOfWrite(p)}
+	before := named(c.workspace.packages, p.Name)
+	if before == nil { // counted again, since creates may have queued for the lock
+		return c, registry.Refused(a.Limits.Check(budget.Packages, len(stored)+1))
 	}
-	return all, registry.Refused(w.controller.Limits.Check(budget.Packages, len(all)+1))
-}
-
-// rollBack returns a stored revision, and makes the spec name exactly its version. It calls no registry.
-func (c *Controller) rollBack(ctx context.Context, p *v1alpha1.Package, all []*v1alpha1.Package) (next v1alpha1.PackageRevision, _ []*artifact.Package, _ error) {
-	to := p.Annotations[v1alpha1.AnnotationRollbackTo]
-	var numbers []string
-	for _, revision := range p.Status.Revisions {
-		numbers = append(numbers, strconv.FormatInt(revision.Number, 10))
-	}
-	i := slices.Index(numbers, to)
-	if i < 0 {
-		return next, nil, invalid(p, field.Invalid(rollbackPath, to, fmt.Sprintf("there is no such revision; the revisions are %v", numbers)))
-	}
-	next = v1alpha1.PackageRevision{Cause: "rollback to " + to, Packages: p.Status.Revisions[i].DeepCopy().Packages}
-	for i := range next.Packages {
-		next.Packages[i].SignedBy = signersOf(next.Packages[i].Digest, all)
-	}
-	root, byDigest := next.Root(), resolve.IsDigest(p.Spec.Version)
-	if p.Spec.Source, p.Spec.Version = root.Source, root.Version; byDigest {
-		p.Spec.Version = root.Digest
-	}
-	packages, err := c.load(ctx, logicalcluster.From(p), next.Packages)
-	if err != nil {
-		return next, nil, registry.Unavailable("the content of revision "+to+" can't be read", err)
-	}
-	return next, packages, nil
-}
-
-// signersOf are the keys with which krop has verified a package for any revision of the workspace.
-func signersOf(digest string, all []*v1alpha1.Package) (signers []string) {
-	for _, p := range all {
-		for _, revision := range p.Status.Revisions {
-			for _, pin := range revision.Packages {
-				if pin.Digest == digest {
-					signers = union(signers, pin.SignedBy)
-				}
-			}
-		}
-	}
-	return signers
-}
-
-// checkWorkspace rejects a revision that doesn't suit all Packages, or that is too much to store. all has p as it is stored.
-func (c *Controller) checkWorkspace(p *v1alpha1.Package, all []*v1alpha1.Package) error {
-	after := append(without(all, p), p)
-	_, known := settle(all)
-	_, conflicts := settle(after)
-	maps.DeleteFunc(conflicts, func(name string, _ error) bool { return name != p.Name && known[name] != nil })
-	if names := slices.Sorted(maps.Keys(conflicts)); len(names) > 0 {
-		return invalid(p, field.Invalid(specPath("version"), p.Spec.Version, cmp.Or(conflicts[p.Name], conflicts[names[0]]).Error()))
-	}
-	size := func() (total int) {
-		for _, each := range sizesOf(after...) {
-			total += int(each)
-		}
-		return total
-	}
-	for size() > c.Limits.Of(budget.PackageStoredBytes) && len(p.Status.Revisions) > 2 { // the one before stays, for a rollback
-		p.Status.Revisions = p.Status.Revisions[1:]
-	}
-	if _, isRollback := p.Annotations[v1alpha1.AnnotationRollbackTo]; isRollback {
-		return nil // it stores nothing new
-	}
-	return registry.Refused(c.Limits.Check(budget.PackageStoredBytes, size()))
+	p.Status = *before.Status.DeepCopy()
+	return c, nil
 }
 
 // finish ends the request, and adds the changes to the answer if it asks for them.
-func (w *write) finish(ctx context.Context, stored runtime.Object, err error) (runtime.Object, error) {
-	if w.unlock != nil {
-		w.unlock()
+func (a *admission) finish(ctx context.Context, stored runtime.Object, err error) (runtime.Object, error) {
+	if a.unlock != nil {
+		a.unlock()
 	}
 	if err != nil || !registry.AsksForChanges(ctx) {
 		return stored, err
 	}
-	changes, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&cmp.Or(w.last, &verdict{}).changes)
+	changes, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&a.last.changes)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -29,32 +30,47 @@ type content struct {
 	Layer    []byte `json:"layer"`
 }
 
-// store writes a package again if it is there, which keeps it from being collected meanwhile.
-func (c *Controller) store(ctx context.Context, cluster logicalcluster.Name, p *artifact.Package) error {
-	document, err := json.Marshal(content{Manifest: p.Manifest, Layer: p.Layer})
-	if err != nil {
-		return err
+// downloads has what a request has downloaded, by digest.
+type downloads map[string]content
+
+func (d downloads) size() (total int) {
+	for _, each := range d {
+		total += len(each.Manifest) + len(each.Layer)
 	}
-	return c.Contents.Put(ctx, etcd.BlobKey{Owner: cluster, Name: p.Digest}, document)
+	return total
 }
 
-// load reads the packages of a revision.
-func (c *Controller) load(ctx context.Context, cluster logicalcluster.Name, pins []v1alpha1.PinnedPackage) ([]*artifact.Package, error) {
-	packages := make([]*artifact.Package, len(pins))
-	for i, pin := range pins {
+// store writes the downloads that a Package pins. One that is there is written again, which keeps it from being collected meanwhile.
+func (c *Controller) store(ctx context.Context, p *v1alpha1.Package, all downloads) error {
+	for digest := range sizesOf(p) {
+		if downloaded, is := all[digest]; is {
+			document, err := json.Marshal(downloaded)
+			if err != nil {
+				return err
+			}
+			if err := c.Contents.Put(ctx, etcd.BlobKey{Owner: logicalcluster.From(p), Name: digest}, document); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// read unpacks a package from the downloads, or else from the storage.
+func (c *Controller) read(ctx context.Context, cluster logicalcluster.Name, pin v1alpha1.PinnedPackage, fresh downloads) (*artifact.Package, error) {
+	packed, isFresh := fresh[pin.Digest]
+	if !isFresh {
 		document, err := c.Contents.Get(ctx, etcd.BlobKey{Owner: cluster, Name: pin.Digest})
 		if err != nil {
 			return nil, err
 		}
-		var stored content
-		if err = json.Unmarshal(document, &stored); err == nil {
-			packages[i], err = artifact.Read(stored.Manifest, stored.Layer)
-		}
-		if err != nil || packages[i].Digest != pin.Digest {
-			return nil, fmt.Errorf("%s %s: %w", pin.Name, pin.Version, errNoContent)
-		}
+		_ = json.Unmarshal(document, &packed) // what is damaged has another digest
 	}
-	return packages, nil
+	unpacked, err := artifact.Read(packed.Manifest, packed.Layer)
+	if err != nil || unpacked.Digest != pin.Digest {
+		return nil, fmt.Errorf("%s %s: %w", pin.Name, pin.Version, errNoContent)
+	}
+	return unpacked, nil
 }
 
 // collect runs until ctx ends.
@@ -98,10 +114,15 @@ func (c *Controller) deleteUnused(ctx context.Context, before map[etcd.BlobKey]i
 func sizesOf(packages ...*v1alpha1.Package) map[string]int64 {
 	sizes := map[string]int64{}
 	for _, p := range packages {
+		var pins []v1alpha1.PinnedPackage
 		for _, revision := range p.Status.Revisions {
-			for _, pin := range revision.Packages {
-				sizes[pin.Digest] = pin.Size
-			}
+			pins = slices.Concat(pins, revision.Packages, revision.ForOthers)
+		}
+		if p.Status.Pending != nil {
+			pins = append(pins, p.Status.Pending.Packages...)
+		}
+		for _, pin := range pins {
+			sizes[pin.Digest] = pin.Size
 		}
 	}
 	return sizes

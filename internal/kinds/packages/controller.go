@@ -1,38 +1,33 @@
-// Package packages serves the kind Package. REST chooses versions in the request, checks what they would do, and stores their content.
+// Package packages serves the kind Package. Admission chooses versions in the request, checks what they would do, and stores their content.
 // The Controller has a goroutine for each workspace with Packages, which writes that content through the REST storages of its kinds. It
 // never calls a registry.
 //
-// Start reading at revise in admission.go, and continue at check in follower.go.
+// Start reading at revise in admission.go, and continue at run in pass.go.
 package packages
 
 import (
 	"context"
-	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"golang.org/x/sync/errgroup"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apiserver/pkg/authentication/user"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/internal/concurrent/informer"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/kinds/follow"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
-	"go.opendefense.cloud/krop/pkg/events"
-	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
-// Planes reads Secrets and the rights of authors in providers' workspaces. *plane.Set is one.
-type Planes interface {
-	plane.Planes
-	DeniedTo(ctx context.Context, who user.Info, export v1alpha1.ExportKey, rights []plane.Right) ([]plane.Right, error)
+// Discovery finds the kinds of a workspace. *plane.Schemas is one.
+type Discovery interface {
+	// Resource fails with *plane.UnknownKindError if the kind is not served.
+	Resource(ctx context.Context, gvk schema.GroupVersionKind) (_ schema.GroupVersionResource, namespaced bool, _ error)
 }
 
 // Installable is a kind whose objects packages install.
@@ -45,53 +40,57 @@ type Installable struct {
 
 // Config is what a Controller is made from.
 type Config struct {
-	// Packages are the stored ones, and Contents has what their revisions pin.
-	Packages *registry.Records
+	*kinds.Runtime
+	// Store has the Packages, and Contents what their revisions pin.
+	Store    *kind.Store
 	Contents *etcd.Blobs
 	// Installable has the kinds by their names.
 	Installable map[string]Installable
+	// Revisions are those of blueprints, which keep the Functions that they name.
+	Revisions *registry.Records
 	// Instances counts those of a published blueprint.
 	Instances func(ctx context.Context, export v1alpha1.ExportKey) (int, error)
 	// AssumeFunction lets the dry runs with the returned context use a Function that is not stored. With a nil spec, it can't be called.
 	AssumeFunction func(ctx context.Context, key v1alpha1.FunctionKey, spec *v1alpha1.FunctionSpec) context.Context
-	Planes         Planes
+	Planes         kinds.Planes
+	Discover       func(ctx context.Context, provider logicalcluster.Name) (Discovery, error)
 	// OwnUser is the name of krop's user on a plane.
 	OwnUser func(ctx context.Context, provider logicalcluster.Name, target v1alpha1.Target, host v1alpha1.HostKey) (string, error)
-	// Allowed has the addresses of the registries.
-	Allowed   dialer.AllowList
-	Providers deletion.Providers
-	// Owns says whether this replica installs a workspace's Packages.
-	Owns   func(logicalcluster.Name) bool
-	Events *events.Recorder
-	Limits budget.Limits
-	// GracePeriod is how long krop keeps the Packages of a provider whose workspace it has lost.
-	GracePeriod time.Duration
+	// Allowed has the addresses of the registries. Proxy is nil if they are reached directly.
+	Allowed dialer.AllowList
+	Proxy   *dialer.Proxy
 }
 
 // Controller installs the stored Packages.
 type Controller struct {
 	Config
-	followers *follow.Set[logicalcluster.Name, *follower]
+	objects *kinds.Objects[v1alpha1.Package]
+	loops   *kinds.Controller[*reconciler]
+	// choosing lets one request at a time choose the versions of a workspace.
+	choosing concurrent.Slots[logicalcluster.Name]
 }
 
 // New makes a controller, and starts nothing.
 func New(config Config) *Controller {
 	registerMetrics()
-	c := &Controller{Config: config}
-	c.followers = follow.NewSet(
-		func(p *unstructured.Unstructured) logicalcluster.Name { return logicalcluster.From(p) },
-		func(cluster logicalcluster.Name, loop *follow.Loop) *follower {
-			return &follower{Controller: c, cluster: cluster, loop: loop}
-		})
+	c := &Controller{Config: config, objects: kinds.NewObjects[v1alpha1.Package](config.Runtime, config.Store, v1alpha1.ReasonInstalling, v1alpha1.ReasonDeleting)}
+	c.loops = kinds.NewController(c.Runtime, kinds.Options{Kind: "Package", Timeout: passTimeout, ByWorkspace: true}, func(loop *kinds.Loop) *reconciler {
+		return &reconciler{Controller: c, loop: loop}
+	})
 	return c
+}
+
+// REST serves the Packages.
+func (c *Controller) REST() rest.StandardStorage {
+	return kinds.NewREST(c.objects, budget.Packages, func() kinds.Admission[v1alpha1.Package] { return &admission{Controller: c} })
 }
 
 // Run installs Packages and collects their content until ctx ends, and returns ctx's error.
 func (c *Controller) Run(ctx context.Context) error {
 	running, ctx := errgroup.WithContext(ctx)
-	c.followers.Open(ctx)
-	running.Go(func() error { return c.followers.Run(ctx, c.Packages.ListerWatcher()) })
+	running.Go(func() error { return c.loops.Run(ctx, c.objects.Records.ListerWatcher()) })
 	running.Go(func() error { return c.collect(ctx) })
+	running.Go(func() error { return informer.Run(ctx, c.Revisions.ListerWatcher(), revisionEvents{c}) })
 	for _, of := range c.Installable {
 		running.Go(func() error { return informer.Run(ctx, of.Records.ListerWatcher(), newObjectEvents(c)) })
 	}
@@ -100,19 +99,5 @@ func (c *Controller) Run(ctx context.Context) error {
 
 // packagesIn reads the Packages of a workspace from etcd.
 func (c *Controller) packagesIn(ctx context.Context, cluster logicalcluster.Name) ([]*v1alpha1.Package, error) {
-	stored, err := c.Packages.ListIn(etcd.WithoutCache(ctx), cluster)
-	if err != nil {
-		return nil, err
-	}
-	packages := make([]*v1alpha1.Package, len(stored))
-	for i := range stored {
-		if packages[i], err = ownkind.Decode[v1alpha1.Package](&stored[i]); err != nil {
-			return nil, err
-		}
-	}
-	return packages, nil
-}
-
-func keyOf(p *v1alpha1.Package) v1alpha1.InstanceKey {
-	return v1alpha1.InstanceKey{Cluster: logicalcluster.From(p), Name: p.Name}
+	return c.objects.In(etcd.WithoutCache(ctx), cluster)
 }

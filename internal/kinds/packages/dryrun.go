@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -15,10 +14,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apiserver/pkg/warning"
-	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/api/operationspec"
 	"go.opendefense.cloud/krop/internal/api/ownkind"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -29,11 +28,16 @@ const (
 	checkTime = 20 * time.Second
 	// maxDryRuns is how many run at once. Most of one is waiting for kcp.
 	maxDryRuns = 10
+	// maxRereads is how often a dry run starts again because its object has changed.
+	maxRereads = 3
 )
 
 // dryRun is the check of one item.
 type dryRun struct {
 	*item
+	in *installation
+	// live is nil if the object doesn't exist.
+	live *unstructured.Unstructured
 	// earlier are those of the items that would be written before it, and that it needs.
 	earlier []*dryRun
 
@@ -53,13 +57,12 @@ func (r *dryRun) AddWarning(_, text string) {
 	r.warnings = append(r.warnings, text)
 }
 
-// dryRunAll checks the unwritten items, and returns the results in their order. Functions come first, so that the others can use new ones
-// as if they were stored.
-func (in *installation) dryRunAll(ctx context.Context, isDryRun bool) (all []*dryRun) {
+// dryRunAll begins with Functions, so that the others can use new ones as if they were stored.
+func (v *preview) dryRunAll(ctx context.Context, isDryRun bool) {
+	in := v.own()
 	var functions, others []*dryRun
-	for _, it := range in.unwritten() {
-		run := &dryRun{item: it, earlier: slices.DeleteFunc(slices.Clone(all), func(other *dryRun) bool { return !needs(it.object, other.object) })}
-		if all = append(all, run); it.kind == kindFunction {
+	for _, run := range v.runs {
+		if run.kind == kindFunction {
 			functions = append(functions, run)
 		} else {
 			others = append(others, run)
@@ -75,12 +78,11 @@ func (in *installation) dryRunAll(ctx context.Context, isDryRun bool) (all []*dr
 	}
 	in.dryRunTogether(inner, functions)
 	for _, run := range functions {
-		if in.isNewFunction(run) {
+		if run.isNewFunction() {
 			inner = in.AssumeFunction(inner, v1alpha1.FunctionKey{Cluster: in.cluster, Name: run.name}, run.callableSpec())
 		}
 	}
 	in.dryRunTogether(inner, others)
-	return all
 }
 
 // dryRunTogether leaves half of the workspace's queue for compilations to other requests.
@@ -89,22 +91,38 @@ func (in *installation) dryRunTogether(ctx context.Context, runs []*dryRun) {
 	group.SetLimit(max(1, min(maxDryRuns, in.Limits.Of(budget.CompilesWaiting)/2)))
 	for _, run := range runs {
 		group.Go(func() error {
-			defer func() { // no handler recovers this goroutine
-				if value := recover(); value != nil {
-					klog.FromContext(ctx).Error(fmt.Errorf("%v\n%s", value, debug.Stack()), "dry run failed", "object", run.String())
-					run.err = apierrors.NewInternalError(errors.New("krop's log has the details"))
-				}
-			}()
-			run.err = in.dryRunItem(ctx, run)
+			run.err = kinds.Recovering(ctx, "Package", func() error { return run.check(registry.WithAuthor(ctx, userOf(run.in.p.Status.Author))) })
+			if errors.Is(run.err, kinds.ErrPanic) {
+				run.err = apierrors.NewInternalError(errors.New("krop's log has the details"))
+			}
 			return nil
 		})
 	}
 	_ = group.Wait() // each run has its own error
 }
 
-func (in *installation) isNewFunction(run *dryRun) bool {
-	live := in.live[run.objectKey]
-	return run.kind == kindFunction && (live == nil || live.GetDeletionTimestamp() != nil)
+// check reads the object again after a failure: the controller may be writing it for another Package.
+func (r *dryRun) check(ctx context.Context) error {
+	for rereads := 0; ; rereads++ {
+		failure := r.in.dryRunItem(ctx, r)
+		if failure == nil || rereads == maxRereads {
+			return failure
+		}
+		now, err := r.in.Installable[r.kind].Records.Get(ctx, v1alpha1.InstanceKey{Cluster: r.in.cluster, Name: r.name})
+		if apierrors.IsNotFound(err) {
+			now, err = nil, nil
+		}
+		if err != nil || isUnchanged(r.live, now) {
+			return failure
+		}
+		if r.live = now; r.isWritten(now) {
+			return nil
+		}
+	}
+}
+
+func (r *dryRun) isNewFunction() bool {
+	return r.kind == kindFunction && (r.live == nil || r.live.GetDeletionTimestamp() != nil)
 }
 
 // callableSpec is nil unless a Function has passed its dry run, and has answered in it. An image only runs once its Function is stored.
@@ -121,18 +139,17 @@ func (r *dryRun) callableSpec() *v1alpha1.FunctionSpec {
 
 // dryRunItem sets the change and the answer. It returns no error that something which is still to come may resolve.
 func (in *installation) dryRunItem(ctx context.Context, run *dryRun) error {
-	live := in.live[run.objectKey]
+	live := run.live
 	run.change = v1alpha1.ObjectChange{Kind: run.kind, Name: run.name, Action: v1alpha1.ActionCreate}
 	if live != nil && live.GetDeletionTimestamp() != nil {
 		run.postpone("it is checked once the one that is being deleted is gone")
 		return nil
 	}
 	if live != nil {
-		next, err := run.over(live, in.p)
-		if err != nil {
-			return err
-		}
-		run.change.Action, run.change.Fields = v1alpha1.ActionUpdate, fieldChanges(live, next)
+		run.change.Action, run.change.Fields = v1alpha1.ActionUpdate, fieldChanges(live, run.over(live, in.p))
+	}
+	if known := in.live[run.objectKey]; known != nil && !run.hasContent(known) && !in.owns(run.objectKey) {
+		run.change.Action = v1alpha1.ActionAdopt
 	}
 	if timeLeft(ctx) < checkTime {
 		run.postpone("there was no time to check it; the Package's status will have the result")
@@ -141,11 +158,11 @@ func (in *installation) dryRunItem(ctx context.Context, run *dryRun) error {
 	if !registry.OnlyChecks(ctx) {
 		ctx = warning.WithWarningRecorder(ctx, run)
 	}
-	answer, err := in.write(ctx, run.item, []string{metav1.DryRunAll})
+	answer, err := in.write(ctx, run.item, live, []string{metav1.DryRunAll})
 	if isRejection(err) {
 		return in.excuse(ctx, run, err)
 	}
-	silent := slices.IndexFunc(run.earlier, func(other *dryRun) bool { return in.isNewFunction(other) && other.callableSpec() == nil })
+	silent := slices.IndexFunc(run.earlier, func(other *dryRun) bool { return other.isNewFunction() && other.callableSpec() == nil })
 	if silent >= 0 && run.editsBlueprint() && (err == nil || apierrors.IsServiceUnavailable(err)) {
 		run.postpone(fmt.Sprintf("it is checked once %s is installed and answers; the Package's status will have the result", run.earlier[silent]))
 		return nil
@@ -161,7 +178,7 @@ func (in *installation) dryRunItem(ctx context.Context, run *dryRun) error {
 }
 
 func (r *dryRun) editsBlueprint() bool {
-	return r.kind == kindBlueprint && r.change.Action == v1alpha1.ActionUpdate
+	return r.kind == kindBlueprint && r.change.Action != v1alpha1.ActionCreate
 }
 
 // postpone says why the item's check is left to the controller.

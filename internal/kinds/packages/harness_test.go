@@ -18,9 +18,12 @@ import (
 	ociregistry "github.com/google/go-containerregistry/pkg/registry"
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/authentication/user"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
@@ -32,8 +35,10 @@ import (
 	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/internal/clients/artifact"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -50,10 +55,14 @@ type setup struct {
 	plane.Plane
 	*testing.T
 	ctx        context.Context
-	rest       *REST
+	rest       rest.StandardStorage
 	controller *Controller
-	follower   *follower
 	host, ca   string
+	// folder is where packages are pushed, and where new Packages look for them.
+	folder string
+	// hidden is the end of the paths that the registry doesn't have.
+	hidden  atomic.Pointer[string]
+	hasCRDs bool
 
 	down, ending, left atomic.Bool
 	// reject may fail the write of an object. instances are by blueprint, and denied has "user verb resource".
@@ -78,7 +87,7 @@ func start(t *testing.T) *setup {
 }
 
 func startAlone(t *testing.T) *setup {
-	s := &setup{T: t, instances: map[string]int{}, reject: func(*unstructured.Unstructured) error { return nil }}
+	s := &setup{T: t, folder: "team", instances: map[string]int{}, reject: func(*unstructured.Unstructured) error { return nil }}
 	s.as("alice")
 	images := ociregistry.New(ociregistry.Logger(log.New(io.Discard, "", 0)))
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -87,7 +96,9 @@ func startAlone(t *testing.T) *setup {
 		case s.stalled.Load():
 			<-r.Context().Done()
 		case s.down.Load():
-			w.WriteHeader(http.StatusTooManyRequests)
+			w.WriteHeader(http.StatusNotImplemented) // no client tries that again
+		case s.hidden.Load() != nil && strings.HasSuffix(r.URL.Path, *s.hidden.Load()):
+			w.WriteHeader(http.StatusNotFound)
 		case s.secret != nil && name+":"+password != "reader:word":
 			w.Header().Set("WWW-Authenticate", `Basic realm="test"`)
 			w.WriteHeader(http.StatusUnauthorized)
@@ -120,7 +131,7 @@ func (s *setup) open() {
 		s.must(err)
 		of, err := kind.New(definition)
 		s.must(err)
-		allowed := []string{v1alpha1.AnnotationForceDelete, v1alpha1.AnnotationAllowDataLoss, v1alpha1.AnnotationRollbackTo}
+		allowed := append([]string{v1alpha1.AnnotationForceDelete, v1alpha1.AnnotationAllowDataLoss, v1alpha1.AnnotationAdopt}, requests...)
 		store, err := kind.NewStore(of, kind.StoreOptions{Backend: backend, ExportCluster: "home", Allowed: allowed})
 		s.must(err)
 		s.Cleanup(store.Destroy)
@@ -134,9 +145,11 @@ func (s *setup) open() {
 	}
 	allowed, err := dialer.Parse([]string{s.host})
 	s.must(err)
-	store, records := open(manifests.PackageCRD)
+	store, _ := open(manifests.PackageCRD)
+	_, revisions := open(manifests.RevisionCRD)
 	s.controller = New(Config{
-		Packages: records, Contents: backend.Blobs("home", contentResource), Installable: installable, Planes: s, Allowed: allowed, Providers: s,
+		Runtime: &kinds.Runtime{Providers: s, GracePeriod: time.Hour}, Store: store, Revisions: revisions,
+		Contents: backend.Blobs("home", contentResource), Installable: installable, Planes: s, Allowed: allowed,
 		Instances: func(_ context.Context, export v1alpha1.ExportKey) (int, error) { return s.instances[export.Name], nil },
 		OwnUser: func(context.Context, logicalcluster.Name, v1alpha1.Target, v1alpha1.HostKey) (string, error) {
 			return "krop's", nil
@@ -145,9 +158,9 @@ func (s *setup) open() {
 			s.assumed = append(s.assumed, fmt.Sprint(key.Name, " ", spec != nil))
 			return ctx
 		},
-		Owns: func(logicalcluster.Name) bool { return true }, GracePeriod: time.Hour,
+		Discover: func(context.Context, logicalcluster.Name) (Discovery, error) { return s, nil },
 	})
-	s.rest, s.follower = NewREST(s.controller, store), &follower{Controller: s.controller, cluster: provider}
+	s.rest = s.controller.REST()
 }
 
 // notReady is an annotation with the reason why admitting leaves an object not ready.
@@ -172,9 +185,14 @@ func (a *admitting) mutation(dryRun []string) *registry.Mutation {
 		}
 		status := map[string]any{"observedGeneration": object.GetGeneration(), "conditions": []any{map[string]any{"type": "Ready", "status": "True"}}}
 		if object.GetKind() == kindBlueprint {
-			status["exportedAPI"] = object.GetName()
+			typed, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](object)
+			if err != nil {
+				return err
+			}
+			status["exportedAPI"], status["observedSpecHash"] = object.GetName(), engine.SpecHash(typed.Spec)
 		}
 		if reason := object.GetAnnotations()[notReady]; reason != "" {
+			delete(status, "observedSpecHash")
 			status["conditions"] = []any{map[string]any{"type": "Ready", "status": "False", "reason": reason}}
 		}
 		object.Object["status"] = status
@@ -205,6 +223,13 @@ func (s *setup) For(context.Context, v1alpha1.Target, v1alpha1.ExportKey, logica
 
 func (s *setup) Get(context.Context, plane.Object) (*unstructured.Unstructured, error) {
 	return s.secret, nil
+}
+
+func (s *setup) Resource(_ context.Context, gvk schema.GroupVersionKind) (_ schema.GroupVersionResource, namespaced bool, err error) {
+	if !s.hasCRDs {
+		err = &plane.UnknownKindError{GVK: gvk}
+	}
+	return schema.GroupVersionResource{}, false, err
 }
 
 func (s *setup) DeniedTo(_ context.Context, who user.Info, _ v1alpha1.ExportKey, rights []plane.Right) ([]plane.Right, error) {
@@ -252,7 +277,7 @@ func (s *setup) push(header string, objects ...*unstructured.Unstructured) strin
 	client, err := artifact.NewClient(artifact.Options{CA: []byte(s.ca), Dial: s.controller.Allowed.For(provider).DialContext})
 	s.must(err)
 	defer client.Close()
-	s.must(client.Push(s.Context(), s.host+"/team/"+h.Name, &artifact.Graph{Packages: []*artifact.Package{built}}, artifact.PushOptions{Force: true}))
+	s.must(client.Push(s.Context(), s.host+"/"+s.folder+"/"+h.Name, &artifact.Graph{Packages: []*artifact.Package{built}}, artifact.PushOptions{Force: true}))
 	return built.Digest
 }
 
@@ -285,7 +310,7 @@ func (s *setup) write(storage rest.StandardStorage, initial *unstructured.Unstru
 }
 
 func (s *setup) manifest(name string) *unstructured.Unstructured {
-	return object("Package", name, fmt.Sprintf("source: %q, ca: %q", s.host+"/team/"+name, s.ca))
+	return object("Package", name, fmt.Sprintf("source: %q, ca: %q", s.host+"/"+s.folder+"/"+name, s.ca))
 }
 
 func (s *setup) edit(name string, edits ...edit) error {
@@ -317,10 +342,23 @@ func (s *setup) remove(name string, options metav1.DeleteOptions) {
 	s.pass()
 }
 
-// pass is one check of the controller, which reads the state of the provider anew.
-func (s *setup) pass() {
-	s.follower = &follower{Controller: s.controller, cluster: provider}
-	s.follower.check(s.Context())
+// pass is one of the controller. It returns the Packages that are idle afterwards.
+func (s *setup) pass() sets.Set[string] {
+	next := s.newPass()
+	if err := next.run(s.Context()); err != nil {
+		s.Log(err)
+	}
+	return next.idle
+}
+
+func (s *setup) newPass() *pass {
+	stored, err := s.controller.packagesIn(s.Context(), provider)
+	s.must(err)
+	next := &pass{Controller: s.controller, workspace: workspaceOf(stored), cluster: provider, idle: sets.New[string]()}
+	if s.ending.Load() || s.left.Load() {
+		next.provider = kinds.Provider{LostAt: new(metav1.Now()), Ending: s.ending.Load(), Overdue: s.controller.GracePeriod < 0}
+	}
+	return next
 }
 
 func (s *setup) run() {
@@ -331,7 +369,7 @@ func (s *setup) run() {
 
 func (s *setup) stored(name string) *v1alpha1.Package {
 	s.Helper()
-	stored, err := s.controller.Packages.Get(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: name})
+	stored, err := s.controller.objects.Records.Get(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: name})
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
@@ -375,6 +413,13 @@ func (s *setup) says(name, reason string, parts ...string) {
 		s.Fatalf("generation %d has %+v, want %s", p.Generation, ready, reason)
 	}
 	s.contains(fmt.Sprintln(readyOf(p).Message, p.Status.Objects), parts...)
+}
+
+func (s *setup) is(name string, state kinds.State) {
+	s.Helper()
+	if conditions := s.stored(name).Status.Conditions; !meta.IsStatusConditionTrue(conditions, string(state)) {
+		s.Fatalf("got %v, want %s", conditions, state)
+	}
 }
 
 func (s *setup) await(what string, is func() bool) {

@@ -1,8 +1,11 @@
 package packages
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"k8s.io/klog/v2"
 
@@ -34,8 +37,10 @@ func (in *installation) install(ctx context.Context, isCurrent func() error) (ro
 // examine returns the row of an item, unless it is to be written now. earlier are the rows of the items before it.
 func (in *installation) examine(ctx context.Context, it *item, earlier []v1alpha1.PackageObject, denied []plane.Right) (_ v1alpha1.PackageObject, isDue bool) {
 	live := in.live[it.objectKey]
-	if err := in.checkWritable(it); err != nil {
-		return it.row(v1alpha1.ObjectBlocked, err.Error()), false
+	if err := in.checkWritable(it); errors.Is(err, errNotAdopted) {
+		return blocked(it, &problem{reason: v1alpha1.ReasonNeedsConsent, message: err.Error()}), false
+	} else if err != nil {
+		return blocked(it, &problem{reason: v1alpha1.ReasonNotInstallable, message: err.Error()}), false
 	}
 	switch right := in.rightToWrite(it); {
 	case live != nil && live.GetDeletionTimestamp() != nil:
@@ -69,7 +74,7 @@ func isWritten(row v1alpha1.PackageObject) bool {
 }
 
 func (in *installation) installItem(ctx context.Context, it *item) v1alpha1.PackageObject {
-	written, err := in.write(in.asAuthor(ctx), it, nil)
+	written, err := in.write(in.asAuthor(ctx), it, in.live[it.objectKey], nil)
 	switch {
 	case err == nil:
 		klog.FromContext(ctx).Info("object of a package written", "object", it.String(), "revision", in.p.Status.Revision)
@@ -78,25 +83,24 @@ func (in *installation) installItem(ctx context.Context, it *item) v1alpha1.Pack
 	case !isRejection(err):
 		return it.row(v1alpha1.ObjectPending, registry.Unavailable("it can't be written now", err).Error())
 	}
-	if remedy := in.remedyOf(ctx, it, err); remedy != nil {
-		return blocked(it, remedy)
-	}
 	if needsConsent(err) {
-		return it.row(v1alpha1.ObjectBlocked, err.Error()+" (on the Package)")
+		return blocked(it, &problem{reason: v1alpha1.ReasonNeedsConsent, message: err.Error() + " (on the Package)"})
 	}
-	return it.row(v1alpha1.ObjectBlocked, err.Error())
+	reason := v1alpha1.ReasonNotInstallable
+	if slices.ContainsFunc(kindsUsedBy(it.object), func(used usedKind) bool { return used.isUnknownIn(err) }) {
+		reason = v1alpha1.ReasonNeedsCRD // of no package, so there is no command
+	}
+	return blocked(it, cmp.Or(in.remedyOf(ctx, it, err), &problem{reason: reason, message: err.Error()}))
 }
 
-func blocked(it *item, by *remedy) v1alpha1.PackageObject {
-	row := it.row(v1alpha1.ObjectBlocked, by.message)
-	row.Command = by.command
-	return row
+func blocked(it *item, by *problem) v1alpha1.PackageObject {
+	return it.rowWith(v1alpha1.ObjectBlocked, *by)
 }
 
 func (in *installation) rowOfWritten(it *item) v1alpha1.PackageObject {
 	live := in.live[it.objectKey]
-	if why := whyNotReady(live); why != "" {
-		return it.row(v1alpha1.ObjectNotReady, why)
+	if why := whyNotReady(live); why.message != "" {
+		return it.rowWith(v1alpha1.ObjectNotReady, why)
 	}
 	if it.isModified(live) {
 		return it.row(v1alpha1.ObjectModified, "it was edited, and stays so until an upgrade changes it")

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -13,21 +12,16 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/util/sets"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/clients/artifact"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
-
-// suffixLength makes the versions of one Function differ.
-const suffixLength = 8
 
 // installation compares what a Package wants with what its workspace has. Admission and the controller work with one.
 type installation struct {
@@ -38,53 +32,82 @@ type installation struct {
 	// pins and items are empty if the Package is being deleted. Each item comes after those that it needs.
 	pins  []v1alpha1.PinnedPackage
 	items []*item
-	// crds has the packages that bring a kind's definition.
-	crds map[schema.GroupKind]v1alpha1.PinnedPackage
+	// crds are those that the packages bring.
+	crds map[schema.GroupKind]crd
 	// superseded are the live Functions that are other versions of items.
 	superseded []v1alpha1.PackageObject
 	// live has all objects of the workspace, also those of no package.
-	live map[objectKey]*unstructured.Unstructured
+	live objects
+	// wanted has the objects of the items. In a preview, it also has those of the other Packages that change.
+	wanted objects
+	// shared are the live objects that other Packages have listed as theirs.
+	shared sets.Set[objectKey]
+	// overridden has the Package whose override a Function gets, by the Function's name in its package.
+	overridden map[string]*v1alpha1.Package
 }
 
-// compare takes the Packages of the workspace, and the content of p's current revision; none if p is being deleted.
-func (c *Controller) compare(ctx context.Context, p *v1alpha1.Package, all []*v1alpha1.Package, packages []*artifact.Package) (*installation, error) {
-	in := &installation{
-		Controller: c, p: p, cluster: logicalcluster.From(p), others: without(all, p),
-		crds: map[schema.GroupKind]v1alpha1.PinnedPackage{}, live: map[objectKey]*unstructured.Unstructured{},
+// installationOf reads the objects of p's workspace, whose Packages are all. The result wants nothing until load is called.
+func (c *Controller) installationOf(ctx context.Context, p *v1alpha1.Package, all []*v1alpha1.Package) (*installation, error) {
+	live, err := c.liveIn(ctx, logicalcluster.From(p))
+	if err != nil {
+		return nil, err
 	}
+	return c.newInstallation(p, all, live), nil
+}
+
+func (c *Controller) liveIn(ctx context.Context, cluster logicalcluster.Name) (objects, error) {
+	live := objects{}
 	for name, of := range c.Installable {
-		stored, err := of.Records.ListIn(ctx, in.cluster)
+		stored, err := of.Records.ListIn(ctx, cluster)
 		if err != nil {
 			return nil, err
 		}
 		for i := range stored {
-			in.live[objectKey{name, stored[i].GetName()}] = &stored[i]
+			live[objectKey{name, stored[i].GetName()}] = &stored[i]
 		}
 	}
+	return live, nil
+}
+
+func (c *Controller) newInstallation(p *v1alpha1.Package, all []*v1alpha1.Package, live objects) *installation {
+	in := &installation{
+		Controller: c, p: p, cluster: logicalcluster.From(p), others: without(all, p), live: live,
+		crds: map[schema.GroupKind]crd{}, wanted: objects{}, shared: sets.New[objectKey](), overridden: map[string]*v1alpha1.Package{},
+	}
+	for key := range live {
+		if in.claimant(key) != nil { // without pins, every other Package counts
+			in.shared.Insert(key)
+		}
+	}
+	return in
+}
+
+// load adds the objects of the current revision.
+func (in *installation) load(ctx context.Context, fresh downloads) error {
 	functions := map[string]map[string]string{}
-	for i, content := range packages {
-		pin := p.Status.Current().Packages[i]
+	in.pins = currentPins(in.p)
+	for _, pin := range in.pins {
+		unpacked, err := in.read(ctx, in.cluster, pin, fresh)
+		if err != nil {
+			return err
+		}
 		functions[pin.Name] = map[string]string{}
 		for _, needed := range releaseOf(pin).DependsOn {
 			maps.Copy(functions[pin.Name], functions[needed.Name])
 		}
-		in.pins = append(in.pins, pin)
-		for _, object := range content.Objects {
-			in.add(pin, object.DeepCopy(), functions[pin.Name])
+		for _, object := range unpacked.Objects {
+			in.add(pin, object, functions[pin.Name])
 		}
 	}
-	return in, nil
-}
-
-func without(all []*v1alpha1.Package, p *v1alpha1.Package) []*v1alpha1.Package {
-	return slices.DeleteFunc(slices.Clone(all), func(other *v1alpha1.Package) bool { return other.Name == p.Name })
+	return nil
 }
 
 // add takes an object of a package. functions has the names under which the Functions of that package and its dependencies are installed.
 func (in *installation) add(pin v1alpha1.PinnedPackage, object *unstructured.Unstructured, functions map[string]string) {
+	name := object.GetName()
 	switch object.GetKind() {
 	case kindCRD:
-		in.crds[kindDefinedBy(object)] = pin
+		in.crds[kindDefinedBy(object)] = crdOf(object, pin)
 		return
 	case kindFunction:
 		in.superseded = append(in.superseded, in.otherVersionsOf(object, pin)...)
@@ -103,49 +126,21 @@ func (in *installation) add(pin v1alpha1.PinnedPackage, object *unstructured.Uns
 	}
 	if first := in.item(key); first != nil {
 		if key.kind != kindFunction || first.mark.Hash != it.mark.Hash {
-			first.invalid = fmt.Errorf("the packages %s and %s both have it", first.from.Name, pin.Name)
+			first.invalid = bothHave(first.from, pin)
 		}
 		return
 	}
 	if live := in.live[key]; key.kind == kindFunction && live != nil && packageOf(live) != "" && (markOf(live).Hash == it.mark.Hash || in.lists(key)) {
 		it.owner = packageOf(live)
 	}
-	in.items = append(in.items, it)
-}
-
-// nameOfFunction gives a new version of a Function another name, since Functions are immutable. The blueprints that name it change too,
-// so instances get it by a rollout. The same lets two packages have different versions under one name.
-func (in *installation) nameOfFunction(function *unstructured.Unstructured) string {
-	name, version := function.GetName(), versionOf(function)
-	suffixed := withVersion(name, version)
-	live, first := in.live[objectKey{kindFunction, name}], in.item(objectKey{kindFunction, name})
-	if in.live[objectKey{kindFunction, suffixed}] != nil || live != nil && packageOf(live) != "" && versionOf(live) != version ||
-		first != nil && versionOf(first.object) != version {
-		return suffixed
+	if key.kind == kindFunction && it.invalid == nil && imageOf(object) != "" {
+		it.predecessor, it.invalid = in.predecessorOf(it, name), in.override(it, name)
 	}
-	return name
+	in.items, in.wanted[key] = append(in.items, it), it.object
 }
 
-func versionOf(function *unstructured.Unstructured) string {
-	spec := specOf(function)
-	return engine.HashOf([]string{textAt(spec, "address"), textAt(spec, "image"), textAt(spec, "host")})
-}
-
-func withVersion(name, version string) string {
-	return strings.TrimRight(name[:min(len(name), validation.DNS1123SubdomainMaxLength-suffixLength-1)], ".-") + "-" + version[len(version)-suffixLength:]
-}
-
-// otherVersionsOf finds a package's Function under the names of its other versions. A deleted Package may have left these, so
-// status.objects need not list them.
-func (in *installation) otherVersionsOf(function *unstructured.Unstructured, pin v1alpha1.PinnedPackage) (rows []v1alpha1.PackageObject) {
-	for key, live := range in.live {
-		if key.kind == kindFunction && packageOf(live) == pin.Name && versionOf(live) != versionOf(function) &&
-			(key.name == function.GetName() || key.name == withVersion(function.GetName(), versionOf(live))) {
-			rows = append(rows, v1alpha1.PackageObject{Kind: key.kind, Name: key.name, Package: pin.Name})
-		}
-	}
-	slices.SortFunc(rows, func(a, b v1alpha1.PackageObject) int { return strings.Compare(a.Name, b.Name) })
-	return rows
+func bothHave(a, b v1alpha1.PinnedPackage) error {
+	return fmt.Errorf("the packages %s and %s both have it", a.Name, b.Name)
 }
 
 func (in *installation) item(key objectKey) *item {
@@ -155,55 +150,6 @@ func (in *installation) item(key objectKey) *item {
 	return nil
 }
 
-// lists says whether status.objects has a live object, with the package that its label names.
-func (in *installation) lists(key objectKey) bool {
-	return slices.ContainsFunc(in.p.Status.Objects, func(row v1alpha1.PackageObject) bool {
-		return keyOfRow(row) == key && row.Package == packageOf(in.live[key])
-	})
-}
-
-// owns says whether a live object is of a package that is or was part of the Package, or is a Function that the Package shares.
-func (in *installation) owns(key objectKey) bool {
-	return in.lists(key) || slices.ContainsFunc(in.p.Status.Revisions, func(r v1alpha1.PackageRevision) bool {
-		return hasPackage(r.Packages, packageOf(in.live[key]))
-	})
-}
-
-// claimant is another Package that wants a live object; nil if there is none. The workspace has one version of each package, so others
-// that have one of this Package's packages want no more of it than this one does.
-func (in *installation) claimant(key objectKey) *v1alpha1.Package {
-	owner := packageOf(in.live[key])
-	for _, other := range in.others {
-		current := other.Status.Current()
-		if other.DeletionTimestamp != nil || current == nil || hasPackage(in.pins, owner) && hasPackage(current.Packages, owner) {
-			continue
-		}
-		if slices.ContainsFunc(other.Status.Objects, func(row v1alpha1.PackageObject) bool {
-			return keyOfRow(row) == key && row.Package == owner && row.State != v1alpha1.ObjectKept
-		}) {
-			return other
-		}
-	}
-	return nil
-}
-
-// checkWritable fails if an item is invalid, or would take an object. An upgrade may move one from package to package.
-func (in *installation) checkWritable(it *item) error {
-	live := in.live[it.objectKey]
-	switch {
-	case it.invalid != nil || live == nil || it.isWritten(live):
-		return it.invalid
-	case packageOf(live) == "":
-		return fmt.Errorf("it exists and is not part of a package: delete it, or leave out the package %s", it.from.Name)
-	case !in.owns(it.objectKey):
-		return fmt.Errorf("it exists and is part of the package %s", packageOf(live))
-	case in.claimant(it.objectKey) != nil:
-		return fmt.Errorf("it exists and is part of the package %s, and %s needs it as it is", packageOf(live), titleOf(in.claimant(it.objectKey)))
-	default:
-		return nil
-	}
-}
-
 // unwritten are the items that differ from what krop has last written.
 func (in *installation) unwritten() []*item {
 	return slices.DeleteFunc(slices.Clone(in.items), func(it *item) bool { return it.isWritten(in.live[it.objectKey]) })
@@ -211,13 +157,10 @@ func (in *installation) unwritten() []*item {
 
 // inventory is status.objects with a row for each item. It is stored before the items are written, so that none is ever forgotten.
 func (in *installation) inventory() (rows []v1alpha1.PackageObject) {
-	stored := in.p.Status.Objects
 	for _, it := range in.items {
-		row := it.row(v1alpha1.ObjectPending, "")
-		if i := slices.IndexFunc(stored, func(s v1alpha1.PackageObject) bool { return keyOfRow(s) == it.objectKey && s.Package == row.Package }); i >= 0 && stored[i].State != v1alpha1.ObjectKept {
-			row = stored[i]
-		}
-		if hasStopped(row.Message) && !it.isWritten(in.live[it.objectKey]) { // that was the rollout of an earlier revision
+		row := in.storedRow(it)
+		// A row that speaks of an earlier revision must not make the Package ready, or stall it.
+		if row.State == "" || row.State == v1alpha1.ObjectKept || isWritten(row) && !it.isWritten(in.live[it.objectKey]) {
 			row = it.row(v1alpha1.ObjectPending, "")
 		}
 		rows = append(rows, row)
@@ -226,6 +169,23 @@ func (in *installation) inventory() (rows []v1alpha1.PackageObject) {
 		rows = append(rows, kept(row, "it stays until the current revision is written"))
 	}
 	return rows
+}
+
+// relist gives a derived revision its inventory, so that the other Packages see what it claims. If that fails, its installation tells.
+func (c *Controller) relist(ctx context.Context, p *v1alpha1.Package, all []*v1alpha1.Package) {
+	if in, err := c.installationOf(ctx, p, all); err == nil && in.load(ctx, nil) == nil {
+		p.Status.Objects = in.inventory()
+	}
+}
+
+// storedRow is empty if status.objects doesn't have the item.
+func (in *installation) storedRow(it *item) v1alpha1.PackageObject {
+	for _, row := range in.p.Status.Objects {
+		if keyOfRow(row) == it.objectKey && row.Package == it.owner {
+			return row
+		}
+	}
+	return v1alpha1.PackageObject{}
 }
 
 // withoutValues keeps the deadline of a request, and hides the request from the storages of other kinds.
@@ -240,24 +200,28 @@ func (in *installation) asAuthor(ctx context.Context) context.Context {
 	return kind.WithInternal(registry.WithAuthor(ctx, userOf(in.p.Status.Author))) // newItem has removed all that is reserved
 }
 
-// write creates or updates an object. ctx is from asAuthor.
-func (in *installation) write(ctx context.Context, it *item, dryRun []string) (*unstructured.Unstructured, error) {
-	of, live := in.Installable[it.kind], in.live[it.objectKey]
+// write creates or updates an object, unless it is no longer as live. ctx is from asAuthor.
+func (in *installation) write(ctx context.Context, it *item, live *unstructured.Unstructured, dryRun []string) (*unstructured.Unstructured, error) {
+	of := in.Installable[it.kind]
 	if live == nil {
-		object, err := it.over(nil, in.p)
-		if err != nil {
-			return nil, err
-		}
-		created, err := of.Storage.Create(ctx, object, rest.ValidateAllObjectFunc, &metav1.CreateOptions{DryRun: dryRun})
+		created, err := of.Storage.Create(ctx, it.over(nil, in.p), rest.ValidateAllObjectFunc, &metav1.CreateOptions{DryRun: dryRun})
 		return registry.AsObject(created), err
 	}
 	edit := rest.DefaultUpdatedObjectInfo(nil, func(_ context.Context, _, stored runtime.Object) (runtime.Object, error) {
 		now := registry.AsObject(stored)
-		if now.GetUID() != live.GetUID() || markOf(now).Hash != markOf(live).Hash {
+		if !isUnchanged(live, now) {
 			return nil, apierrors.NewServiceUnavailable("it has just been changed")
 		}
-		return it.over(now, in.p)
+		return it.over(now, in.p), nil
 	})
 	updated, _, err := of.Storage.Update(ctx, it.name, edit, rest.ValidateAllObjectFunc, rest.ValidateAllObjectUpdateFunc, false, &metav1.UpdateOptions{DryRun: dryRun})
 	return registry.AsObject(updated), err
+}
+
+// isUnchanged compares two reads of an object. Each is nil if there was none.
+func isUnchanged(before, now *unstructured.Unstructured) bool {
+	if before == nil || now == nil {
+		return before == now
+	}
+	return now.GetUID() == before.GetUID() && now.GetGeneration() == before.GetGeneration() && markOf(now).Hash == markOf(before).Hash
 }

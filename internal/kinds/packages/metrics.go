@@ -1,13 +1,11 @@
 package packages
 
 import (
-	"errors"
 	"sync"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/component-base/metrics"
 	"k8s.io/component-base/metrics/legacyregistry"
-
-	"go.opendefense.cloud/krop/internal/clients/artifact"
 )
 
 var (
@@ -25,7 +23,7 @@ var (
 
 func countResolution(err error) {
 	result := "resolved"
-	if errors.Is(err, artifact.ErrUnavailable) {
+	if apierrors.IsServiceUnavailable(err) {
 		result = "unavailable"
 	} else if err != nil {
 		result = "rejected"

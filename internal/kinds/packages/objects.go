@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -26,12 +25,8 @@ const (
 	kindOperation = "Operation"
 )
 
-var (
-	// settings are the fields of a spec that a provider tunes. They keep the provider's value through upgrades that don't change them.
-	settings = map[string][]string{kindFunction: {"tlsSecretRef"}, kindBlueprint: {"rollout", "limits"}, kindOperation: {"suspend"}}
-	// consents are the annotations that let a harmful edit pass. A blueprint gets them from the Package, and never from the publisher.
-	consents = []string{v1alpha1.AnnotationAllowDataLoss, v1alpha1.AnnotationAllowBreaking}
-)
+// objects are those of a workspace, of the kinds that packages install.
+type objects map[objectKey]*unstructured.Unstructured
 
 type objectKey struct{ kind, name string }
 
@@ -54,20 +49,45 @@ type item struct {
 	owner string
 	// invalid is set if the object doesn't fit its kind.
 	invalid error
+	// ignored says what krop has left out of the publisher's object.
+	ignored []string
+	// predecessor is the Function whose runtime a new one takes over; nil if there is none.
+	predecessor *unstructured.Unstructured
 }
 
 func (it *item) row(state v1alpha1.PackageObjectState, message string) v1alpha1.PackageObject {
 	return v1alpha1.PackageObject{Kind: it.kind, Name: it.name, Package: it.owner, State: state, Message: engine.Truncated(message)}
 }
 
+// problem is why an object is not written, not ready or not deleted. The command, if there is one, solves it.
+type problem struct{ reason, message, command string }
+
+func (it *item) rowWith(state v1alpha1.PackageObjectState, why problem) v1alpha1.PackageObject {
+	row := it.row(state, why.message)
+	row.Reason, row.Command = why.reason, why.command
+	return row
+}
+
 // mark is the value of AnnotationPackageContent. It describes the object in the package, before defaults.
 type mark struct {
 	Hash string `json:"hash"`
-	// Settings has the hashes of those that the package sets.
-	Settings map[string]string `json:"settings,omitempty"`
+	// Settings has the hashes of those that the package sets, and Overrides of those that a Package sets.
+	Settings  map[setting]string `json:"settings,omitempty"`
+	Overrides map[setting]string `json:"overrides,omitempty"`
 	// Labels and Annotations have the keys that the package sets.
 	Labels      []string `json:"labels,omitempty"`
 	Annotations []string `json:"annotations,omitempty"`
+	// Source is the repository of the package. Marks of storage format 5 have none.
+	Source string `json:"source,omitempty"`
+	// Adopted says that no package has created the object, so none deletes it.
+	Adopted bool `json:"adopted,omitempty"`
+	// Consents are the annotations that krop has copied from the Package, and has yet to remove.
+	Consents []string `json:"consents,omitempty"`
+}
+
+func (m mark) String() string {
+	encoded, _ := json.Marshal(m) // strings and a bool
+	return string(encoded)
 }
 
 func markOf(live *unstructured.Unstructured) (m mark) {
@@ -84,14 +104,15 @@ func newItem(object *unstructured.Unstructured, from v1alpha1.PinnedPackage, of 
 	it := &item{objectKey: objectKey{object.GetKind(), object.GetName()}, from: from, owner: from.Name, object: object}
 	object.SetLabels(withoutReserved(object.GetLabels()))
 	object.SetAnnotations(withoutReserved(object.GetAnnotations()))
-	it.mark = mark{
-		Hash: engine.HashOf(object.Object), Settings: map[string]string{},
-		Labels: slices.Sorted(maps.Keys(object.GetLabels())), Annotations: slices.Sorted(maps.Keys(object.GetAnnotations())),
-	}
-	for _, field := range settings[it.kind] {
-		if value, isSet := specOf(object)[field]; isSet {
-			it.mark.Settings[field] = engine.HashOf(value)
+	for _, s := range providerSettings {
+		if it.kind == kindFunction && s.hashIn(object) != "" {
+			s.removeFrom(object)
+			it.ignored = append(it.ignored, fmt.Sprintf("krop ignores the package's spec.%s: only you can set it, in spec.overrides", s))
 		}
+	}
+	it.mark = mark{
+		Hash: engine.HashOf(object.Object), Settings: hashesIn(object, settings[it.kind]), Source: from.Source,
+		Labels: slices.Sorted(maps.Keys(object.GetLabels())), Annotations: slices.Sorted(maps.Keys(object.GetAnnotations())),
 	}
 	var unknown []string
 	if unknown, it.invalid = of.Prepare(object); len(unknown) > 0 {
@@ -110,49 +131,47 @@ func specOf(object *unstructured.Unstructured) map[string]any {
 	return spec
 }
 
-// isWritten says whether the package has nothing new for an object, which may be nil.
-func (it *item) isWritten(live *unstructured.Unstructured) bool {
+// hasContent says whether the package has nothing new for an object, which may be nil.
+func (it *item) hasContent(live *unstructured.Unstructured) bool {
 	return live != nil && packageOf(live) == it.owner && markOf(live).Hash == it.mark.Hash
 }
 
-// isModified says whether somebody has edited more than the settings of a written object.
+// isWritten says whether the overrides have nothing new either.
+func (it *item) isWritten(live *unstructured.Unstructured) bool {
+	return it.hasContent(live) && maps.Equal(markOf(live).Overrides, it.mark.Overrides)
+}
+
+// isModified says whether an object's spec differs from the item's in more than the settings.
 func (it *item) isModified(live *unstructured.Unstructured) bool {
-	wanted, is := maps.Clone(specOf(it.object)), maps.Clone(specOf(live))
-	for _, field := range settings[it.kind] {
-		delete(wanted, field)
-		delete(is, field)
+	wanted, is := it.object.DeepCopy(), live.DeepCopy()
+	for _, s := range settings[it.kind] {
+		s.removeFrom(wanted)
+		s.removeFrom(is)
 	}
-	return !equality.Semantic.DeepEqual(wanted, is)
+	return !equality.Semantic.DeepEqual(specOf(wanted), specOf(is))
 }
 
 // over returns the object to write in place of live, which is nil if there is none. What others have added to its metadata stays.
-func (it *item) over(live *unstructured.Unstructured, p *v1alpha1.Package) (*unstructured.Unstructured, error) {
-	encoded, err := json.Marshal(it.mark)
-	if err != nil {
-		return nil, err
-	}
+func (it *item) over(live *unstructured.Unstructured, p *v1alpha1.Package) *unstructured.Unstructured {
 	next := cmp.Or(live, it.object).DeepCopy()
-	last, spec := markOf(next), runtime.DeepCopyJSON(specOf(it.object))
-	labels, annotations := replaced(next.GetLabels(), last.Labels, it.object.GetLabels()), replaced(next.GetAnnotations(), last.Annotations, it.object.GetAnnotations())
-	labels[v1alpha1.LabelPackage], annotations[v1alpha1.AnnotationPackageContent] = it.owner, string(encoded)
-	for _, key := range consents {
-		delete(annotations, key)
-		if value, isGiven := p.Annotations[key]; isGiven && live != nil && it.kind == kindBlueprint {
-			annotations[key] = value
-		}
+	last, now := markOf(next), it.mark
+	now.Adopted = last.Adopted || live != nil && packageOf(live) == ""
+	if it.owner != it.from.Name {
+		now.Source = last.Source
 	}
-	for _, field := range settings[it.kind] {
-		if spec != nil && last.Settings[field] == it.mark.Settings[field] {
-			delete(spec, field)
-			if value, isSet := specOf(next)[field]; isSet {
-				spec[field] = value
-			}
-		}
+	labels := replaced(next.GetLabels(), last.Labels, it.object.GetLabels())
+	annotations := replaced(next.GetAnnotations(), slices.Concat(last.Annotations, consents), it.object.GetAnnotations())
+	if given := consentsOf(p); live != nil && it.kind == kindBlueprint {
+		maps.Copy(annotations, given)
+		now.Consents = slices.Sorted(maps.Keys(given))
 	}
+	labels[v1alpha1.LabelPackage], annotations[v1alpha1.AnnotationPackageContent] = it.owner, now.String()
 	next.SetLabels(labels)
 	next.SetAnnotations(annotations)
-	next.Object["spec"] = spec
-	return next, nil
+	if next.Object["spec"] = runtime.DeepCopyJSON(specOf(it.object)); specOf(next) != nil {
+		it.keepSettings(next, live)
+	}
+	return next
 }
 
 func replaced(live map[string]string, before []string, now map[string]string) map[string]string {
@@ -164,7 +183,7 @@ func replaced(live map[string]string, before []string, now map[string]string) ma
 }
 
 // whyNotReady reads the status of an object as Helm and Flux do. It is empty if the object is ready.
-func whyNotReady(live *unstructured.Unstructured) string {
+func whyNotReady(live *unstructured.Unstructured) problem {
 	var status struct {
 		ObservedGeneration int64              `json:"observedGeneration"`
 		Conditions         []metav1.Condition `json:"conditions"`
@@ -173,15 +192,12 @@ func whyNotReady(live *unstructured.Unstructured) string {
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &status)
 	ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady)
 	if err != nil || ready == nil || status.ObservedGeneration < live.GetGeneration() {
-		return "krop has not looked at it yet"
+		return problem{reason: v1alpha1.ReasonPending, message: "krop has not looked at it yet"}
 	}
 	for _, c := range status.Conditions {
 		if c.Type == v1alpha1.ConditionStalled || c.Type == v1alpha1.ConditionReconciling || c.Type == ready.Type && c.Status != metav1.ConditionTrue {
-			return c.Reason + ": " + c.Message
+			return problem{reason: c.Reason, message: c.Reason + ": " + c.Message}
 		}
 	}
-	return ""
+	return problem{}
 }
-
-// hasStopped takes the result of whyNotReady.
-func hasStopped(why string) bool { return strings.HasPrefix(why, v1alpha1.ReasonRolloutStopped+": ") }

@@ -19,6 +19,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -133,7 +134,7 @@ func TestOfTwoPackagesThatWereAdmittedAtOnceTheLaterOneYields(t *testing.T) {
 		p := &v1alpha1.Package{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: v1alpha1.PackageSpec{Version: "1.0.0", PublicKey: key}}
 		signed := []string{fingerprint(key)}
 		addRevision(&p.Status, v1alpha1.PackageRevision{Sequence: sequence, Packages: []v1alpha1.PinnedPackage{
-			{Name: "base", Version: version, Digest: version, SignedBy: signed},
+			{Name: "base", Source: "team/base", Version: version, Digest: version, SignedBy: signed},
 			{Name: name, Version: "1.0.0", Digest: name, DependsOn: map[string]string{"base": within}, SignedBy: signed},
 		}})
 		return p
@@ -219,7 +220,9 @@ func TestTheStatusHasTheCommandForARightACRDAndABinding(t *testing.T) {
 	s.install("db", "^1")
 	s.contains(s.warnings, "--crds", "kubectl create clusterrole", `it is checked once blueprint "net" is written`)
 	s.says("db", v1alpha1.ReasonBlocked, "krop bind net", "krop package pull "+s.host+"/team/db@"+digest+" --crds",
-		"on the administrator's host", "--verb=get,create --resource=deployments.apps", `--user='krop'\''s'`, `Pending it waits for blueprint "granted"`)
+		"on the administrator's host", "--verb=get,create --resource=deployments.apps", `--user='krop'\''s'`, `Pending  it waits for blueprint "granted"`,
+		v1alpha1.ReasonNeedsBinding, v1alpha1.ReasonNeedsCRD, v1alpha1.ReasonNeedsRight)
+	s.is("db", kinds.Reconciling)
 	s.has("net=1")
 	s.reject = func(*unstructured.Unstructured) error { return nil }
 	s.pass()
@@ -264,7 +267,7 @@ func TestADryRunSaysWhatWouldChangeAndStoresNothing(t *testing.T) {
 	for _, change := range changes.Objects {
 		got += fmt.Sprintf(", %s %s", change.Action, change.Name)
 	}
-	if want := "[{db 1.0.0 2.0.0}] 3 1, Update db, Create new, Delete idle, Release used"; got != want {
+	if want := "[{db 1.0.0 2.0.0 }] 3 1, Update db, Create new, Delete idle, Release used"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	s.pass()
@@ -284,7 +287,8 @@ func TestAPackageTakesNothing(t *testing.T) {
 	s.must(s.apply("web", "^1"))
 	s.editBlueprint("web", func(o *unstructured.Unstructured) { o.SetLabels(map[string]string{v1alpha1.LabelPackage: "web"}) })
 	s.pass()
-	s.says("web", v1alpha1.ReasonBlocked, "it exists and is not part of a package")
+	s.says("web", v1alpha1.ReasonBlocked, "it exists and is not part of a package", v1alpha1.ReasonNeedsConsent)
+	s.is("web", kinds.Stalled)
 	s.remove("web", metav1.DeleteOptions{})
 	s.has("db=1 web=0")
 	s.rejects(s.apply("web", "^1"), apierrors.IsInvalid, "it exists and is not part of a package")
@@ -343,7 +347,7 @@ func TestWhatIsInUseOutlastsUpgradeAndDeletion(t *testing.T) {
 	s.editBlueprint("forced", annotate(v1alpha1.AnnotationForceDelete, "true"))
 	s.install("db", "^2")
 	s.has("db=1 forced=1 net=1 render")
-	s.says("db", v1alpha1.ReasonInstalled, "kept: ", "it has 2 instances", `net db Kept blueprint "db" needs it`)
+	s.says("db", v1alpha1.ReasonInstalled, "kept: ", "it has 2 instances", `net db Kept  blueprint "db" needs it`)
 
 	s.remove("db", metav1.DeleteOptions{})
 	s.contains(s.warnings, `blueprint "db" stays: it has 2 instances`, `Function "render" stays`, "force-delete")
@@ -433,9 +437,9 @@ func TestAReplicaThatStoodStillWritesNoOutdatedRevision(t *testing.T) {
 	s.push("db 1.0.0", blueprint("db", "1"))
 	s.push("db 2.0.0", blueprint("db", "2"))
 	s.install("db", "^1")
-	late := &follower{Controller: s.controller, cluster: provider, packages: []*v1alpha1.Package{s.stored("db")}}
+	late := s.newPass()
 	s.install("db", "^2")
-	if late.reconcileAll(s.Context()) {
+	if late.run(s.Context()) == nil {
 		t.Error("it has not noticed the change")
 	}
 	s.has("db=2")

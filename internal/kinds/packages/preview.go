@@ -3,147 +3,174 @@ package packages
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-// maxFields bounds the changes of one object in an answer.
-const maxFields = 100
+// preview checks what a write does to the objects of the whole workspace.
+type preview struct {
+	*Controller
+	// installations are those of the Package that is written, and then of the others that get a revision. They share the live objects.
+	installations []*installation
+	// runs has one for each object that would be written.
+	runs []*dryRun
+	// inventory is status.objects of the Package that is written.
+	inventory []v1alpha1.PackageObject
+}
 
-// preview dry-runs each object that a revision changes. It fails if any is rejected, unless that is for something that is still to come.
-func (in *installation) preview(ctx context.Context, isDryRun bool) (changes []v1alpha1.ObjectChange, _ error) {
-	if denied, err := in.deniedWrites(ctx); err != nil {
+// newPreview takes all Packages as they would be, and those of them that change.
+func (c *chooser) newPreview(ctx context.Context, all, changed []*v1alpha1.Package) (*preview, error) {
+	live, err := c.liveIn(ctx, logicalcluster.From(c.p))
+	if err != nil {
 		return nil, err
-	} else if len(denied) > 0 {
-		return nil, forbidden(in.p, in.authorLacks(denied...))
 	}
-	var errs field.ErrorList
+	v, wanted := &preview{Controller: c.Controller}, objects{}
+	all = slices.Clone(all)
+	for i := range all {
+		all[i] = new(*all[i]) // these get the new inventories, which say what is still claimed
+	}
+	for _, p := range changed {
+		in := c.newInstallation(p, all, live)
+		if err := in.load(ctx, c.downloads); err != nil {
+			return nil, err
+		}
+		v.add(in, currentPins(named(c.workspace.packages, p.Name)))
+		maps.Copy(wanted, in.wanted)
+		in.wanted = wanted
+	}
+	for _, in := range slices.Backward(v.installations) {
+		v.inventory = in.inventory()
+		named(all, in.p.Name).Status.Objects = v.inventory
+	}
+	return v, nil
+}
+
+// add makes the dry runs for an installation. What another Package could not write before is no reason to reject this write.
+func (v *preview) add(in *installation, before []v1alpha1.PinnedPackage) {
 	for _, it := range in.items {
-		if err := in.checkWritable(it); err != nil {
-			errs = append(errs, in.rejected(it, err)...)
+		i := slices.IndexFunc(v.runs, func(run *dryRun) bool { return run.objectKey == it.objectKey })
+		switch row := in.storedRow(it); {
+		case it.invalid == nil && it.isWritten(in.live[it.objectKey]):
+			it.object = in.live[it.objectKey] // so that many Packages don't hold a copy each
+		case i >= 0:
+			if first := v.runs[i]; it.kind != kindFunction && first.from.Name != it.from.Name {
+				first.invalid = bothHave(first.from, it.from)
+			}
+			it.object = v.runs[i].object
+		case len(v.installations) == 0 || !hasDigest(before, it.from.Digest) || isWritten(row):
+			earlier := slices.DeleteFunc(slices.Clone(v.runs), func(other *dryRun) bool { return !needs(it.object, other.object) })
+			v.runs = append(v.runs, &dryRun{item: it, in: in, live: in.live[it.objectKey], earlier: earlier})
 		}
+		in.wanted[it.objectKey] = it.object
 	}
-	if len(errs) > 0 {
-		return nil, invalid(in.p, errs...)
+	v.installations = append(v.installations, in)
+}
+
+func (v *preview) own() *installation { return v.installations[0] }
+
+// check dry-runs each object that changes. It fails if any is rejected, unless that is for something that is still to come.
+func (v *preview) check(ctx context.Context, isDryRun bool) (changes []v1alpha1.ObjectChange, _ error) {
+	if err := v.checkWritable(ctx); err != nil {
+		return nil, err
 	}
-	for _, run := range in.dryRunAll(ctx, isDryRun) {
-		for _, text := range run.warnings {
-			warningsOf{ctx, run.objectKey}.add(text)
-		}
+	v.dryRunAll(ctx, isDryRun)
+	var errs field.ErrorList
+	for _, run := range v.runs {
+		run.warn(ctx, slices.Concat(run.ignored, run.warnings)...)
 		if isRejection(run.err) {
-			errs = append(errs, in.rejected(run.item, run.err)...)
+			errs = append(errs, v.rejected(run, run.err)...)
 		} else if run.err != nil {
-			return nil, unavailable(run.item, run.err)
+			return nil, apierrors.NewServiceUnavailable(fmt.Sprintf("%s: %v", run, registry.Unavailable("it can't be checked now", run.err)))
 		}
 		changes = append(changes, run.change)
 	}
 	if len(errs) > 0 {
-		return nil, invalid(in.p, errs...)
+		return nil, invalid(v.own().p, errs...)
 	}
-	going, staying, err := in.sortLeftovers(ctx)
+	removals, err := v.removals(ctx)
 	if err != nil {
 		return nil, registry.Unavailable("what the earlier revision leaves can't be read now", err)
 	}
-	for _, row := range going {
-		change := v1alpha1.ObjectChange{Kind: row.Kind, Name: row.Name, Action: v1alpha1.ActionDelete}
-		if row.Kind == kindFunction {
-			change.Message = "once no revision of a blueprint names it"
+	v.own().warnOfOverrides(ctx)
+	missing, _ := v.own().missingCRDs(ctx) // after an error, only the status tells
+	for _, row := range missing {
+		warn(ctx, describeRow(row))
+	}
+	return append(changes, removals...), nil
+}
+
+func (v *preview) checkWritable(ctx context.Context) error {
+	for _, in := range v.installations {
+		if denied, err := in.deniedWrites(ctx); err != nil {
+			return err
+		} else if len(denied) > 0 {
+			return forbidden(v.own().p, in.authorLacks(denied...))
 		}
-		changes = append(changes, change)
+	}
+	var errs field.ErrorList
+	for _, run := range v.runs {
+		if err := run.in.checkWritable(run.item); err != nil {
+			errs = append(errs, v.rejected(run, err)...)
+		}
+	}
+	if len(errs) > 0 {
+		return invalid(v.own().p, errs...)
+	}
+	return nil
+}
+
+// removals says what becomes of the objects that no Package wants any more.
+func (v *preview) removals(ctx context.Context) (changes []v1alpha1.ObjectChange, _ error) {
+	seen := sets.KeySet(v.own().wanted)
+	add := func(row v1alpha1.PackageObject, action v1alpha1.ChangeAction, message string) {
+		if !seen.Has(keyOfRow(row)) {
+			seen.Insert(keyOfRow(row))
+			changes = append(changes, v1alpha1.ObjectChange{Kind: row.Kind, Name: row.Name, Action: action, Message: message})
+		}
+	}
+	var staying []v1alpha1.PackageObject
+	for _, in := range v.installations {
+		going, others, err := in.sortLeftovers(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range going {
+			message := ""
+			if row.Kind == kindFunction {
+				message = "once no revision of a blueprint names it"
+			}
+			add(row, v1alpha1.ActionDelete, message)
+		}
+		staying = append(staying, others...)
 	}
 	for _, row := range staying {
-		changes = append(changes, v1alpha1.ObjectChange{Kind: row.Kind, Name: row.Name, Action: v1alpha1.ActionRelease, Message: "it stays: " + row.Message})
+		add(row, v1alpha1.ActionRelease, "it stays: "+row.Message)
 	}
-	warnOf(ctx, changes, isDryRun)
 	return changes, nil
 }
 
-// warningsOf passes the warnings about an object on to the request.
-type warningsOf struct {
-	request context.Context
-	about   objectKey
-}
-
-func (w warningsOf) add(text string) {
-	warning.AddWarning(w.request, "", fmt.Sprintf("%s: %s", w.about, text))
-}
-
-// warnOf tells kubectl what needs attention. A dry run also names what it would delete.
-func warnOf(ctx context.Context, changes []v1alpha1.ObjectChange, isDryRun bool) {
-	for _, change := range changes {
-		about := warningsOf{ctx, objectKey{change.Kind, change.Name}}
-		switch {
-		case registry.AsksForChanges(ctx): // the answer says it
-		case change.Action == v1alpha1.ActionDelete && isDryRun:
-			about.add(strings.TrimSpace("it would be deleted " + change.Message))
-		case change.Action != v1alpha1.ActionDelete && change.Message != "":
-			about.add(change.Message)
-		}
+// rejected turns the rejection of an object into errors of the Package. An annotation that would allow it belongs on the object's Package.
+func (v *preview) rejected(run *dryRun, rejection error) (errs field.ErrorList) {
+	about := fmt.Sprintf("%s of %s %s: ", run, run.from.Name, run.from.Version)
+	if run.in != v.own() {
+		about = titleOf(run.in.p) + " has to move too: " + about
 	}
-}
-
-func isConsent(cause metav1.StatusCause) bool {
-	return slices.ContainsFunc(consents, func(key string) bool {
-		return cause.Field == field.NewPath("metadata", "annotations").Key(key).String()
-	})
-}
-
-// needsConsent says whether an edit is rejected for what it does to existing instances.
-func needsConsent(rejection error) bool { return slices.ContainsFunc(causesOf(rejection), isConsent) }
-
-// rejected turns the rejection of an object into errors of the Package. An annotation that would allow it belongs on the Package.
-func (in *installation) rejected(it *item, rejection error) (errs field.ErrorList) {
 	for _, cause := range causesOf(rejection) {
-		about, why := fmt.Sprintf("%s of %s %s: ", it, it.from.Name, it.from.Version), strings.TrimPrefix(cause.Message, "Forbidden: ")
-		if isConsent(cause) {
+		why := strings.TrimPrefix(cause.Message, "Forbidden: ")
+		if isConsent(cause) && run.in == v.own() {
 			errs = append(errs, &field.Error{Type: field.ErrorTypeForbidden, Field: cause.Field, Detail: about + why})
 		} else {
-			errs = append(errs, field.Invalid(specPath("version"), in.p.Spec.Version, about+strings.TrimPrefix(cause.Field+": "+why, ": ")))
+			errs = append(errs, field.Invalid(specPath("version"), v.own().p.Spec.Version, about+strings.TrimPrefix(cause.Field+": "+why, ": ")))
 		}
 	}
 	return errs
-}
-
-func unavailable(it *item, err error) error {
-	return apierrors.NewServiceUnavailable(fmt.Sprintf("%s: %v", it, registry.Unavailable("it can't be checked now", err)))
-}
-
-// fieldChanges leaves out krop's own mark.
-func fieldChanges(live, next *unstructured.Unstructured) []v1alpha1.FieldChange {
-	v1alpha1.Annotate(next, v1alpha1.AnnotationPackageContent, live.GetAnnotations()[v1alpha1.AnnotationPackageContent])
-	fields := engine.Diff(live, next)
-	return fields[:min(len(fields), maxFields)]
-}
-
-// versionChanges compares two revisions. before is nil for the first.
-func versionChanges(before, after *v1alpha1.PackageRevision) (changes []v1alpha1.VersionChange) {
-	var earlier []v1alpha1.PinnedPackage
-	if before != nil {
-		earlier = before.Packages
-	}
-	for _, pin := range after.Packages {
-		change := v1alpha1.VersionChange{Name: pin.Name, To: pin.Version}
-		if i := slices.IndexFunc(earlier, func(other v1alpha1.PinnedPackage) bool { return other.Name == pin.Name }); i >= 0 {
-			change.From = earlier[i].Version
-		}
-		if !hasDigest(earlier, pin.Digest) {
-			changes = append(changes, change)
-		}
-	}
-	for _, pin := range earlier {
-		if !hasPackage(after.Packages, pin.Name) {
-			changes = append(changes, v1alpha1.VersionChange{Name: pin.Name, From: pin.Version})
-		}
-	}
-	return changes
 }

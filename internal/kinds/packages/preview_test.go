@@ -67,7 +67,7 @@ func TestADryRunSaysWhenItCannotLookAtInstances(t *testing.T) {
 		return err
 	}
 	unknown := apierrors.NewServiceUnavailable("krop can't tell whether the change deletes data")
-	if s.must(try("^2", nil)); s.warnings != "" {
+	if s.must(try("^2", nil)); s.warnings != "db would move from 1.0.0 to 2.0.0\n" {
 		t.Errorf("with a Function that answers: %s", s.warnings)
 	}
 	s.rejects(try("^2", unknown), apierrors.IsServiceUnavailable, "can't tell")

@@ -16,40 +16,46 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-// remedy is what somebody has to do because krop's user may not: grant a right, apply a CRD, or bind an API.
-type remedy struct{ message, command string }
-
-// remedyOf returns nil if the rejection of an item has another cause.
-func (in *installation) remedyOf(ctx context.Context, it *item, rejection error) *remedy {
+// remedyOf says what somebody has to do because krop's user may not: grant a right, apply a CRD, or bind an API. It returns nil if the
+// rejection of an item has another cause.
+func (in *installation) remedyOf(ctx context.Context, it *item, rejection error) *problem {
 	if forbidden, is := errors.AsType[*registry.MissingRightsError](rejection); is {
 		return in.grant(ctx, forbidden.Missing[0]) // a command is for one plane
 	}
 	for _, used := range kindsUsedBy(it.object) {
 		at := slices.DeleteFunc(causesOf(rejection), func(cause metav1.StatusCause) bool { return !strings.HasPrefix(cause.Field, used.path) })
-		if pin, isBrought := in.crds[used.GroupKind]; isBrought && len(at) > 0 {
+		if brought, isBrought := in.crds[used.GroupKind]; isBrought && len(at) > 0 {
 			where := "in this workspace"
 			if used.isHost {
 				where = "on the host"
 			}
-			return &remedy{
-				message: fmt.Sprintf("it needs the CRD of %s from the package %s %s (%s)", used.GroupKind, pin.Name, where, at[0].Message),
-				command: fmt.Sprintf("krop package pull %s@%s --crds | kubectl apply --server-side -f -", pin.Source, pin.Digest),
+			return &problem{
+				reason:  v1alpha1.ReasonNeedsCRD,
+				message: fmt.Sprintf("it needs the CRD of %s from the package %s %s (%s)", used.GroupKind, brought.from.Name, where, at[0].Message),
+				command: brought.command(),
 			}
 		}
-		if used.isHost || !slices.ContainsFunc(at, func(cause metav1.StatusCause) bool { return strings.HasSuffix(cause.Field, ".kind") }) {
+		if used.isHost || !used.isUnknownIn(rejection) {
 			continue
 		}
 		for key, live := range in.live {
 			if export := textAt(live.Object, "status", "exportedAPI"); key.kind == kindBlueprint && export != "" && kindDefinedBy(live) == used.GroupKind {
-				return &remedy{message: fmt.Sprintf("it needs a binding to the API of %s in this workspace", key), command: "krop bind " + export}
+				return &problem{reason: v1alpha1.ReasonNeedsBinding, message: fmt.Sprintf("it needs a binding to the API of %s in this workspace", key), command: "krop bind " + export}
 			}
 		}
 	}
 	return nil
 }
 
+// isUnknownIn says whether a rejection is about the field that names the kind.
+func (u usedKind) isUnknownIn(rejection error) bool {
+	return slices.ContainsFunc(causesOf(rejection), func(cause metav1.StatusCause) bool {
+		return strings.HasPrefix(cause.Field, u.path) && strings.HasSuffix(cause.Field, ".kind")
+	})
+}
+
 // grant has a role for each resource, so that none gets the verbs of another.
-func (in *installation) grant(ctx context.Context, missing registry.MissingRights) *remedy {
+func (in *installation) grant(ctx context.Context, missing registry.MissingRights) *problem {
 	who, where := fmt.Sprintf("user %q", missing.User), "in this workspace"
 	if missing.User == "" {
 		var err error
@@ -75,7 +81,7 @@ func (in *installation) grant(ctx context.Context, missing registry.MissingRight
 			fmt.Sprintf("kubectl create %s %s --verb=%s --resource=%s%s", role, shellWord(name), verbs, shellWord(resource), namespace),
 			fmt.Sprintf("kubectl create %[1]sbinding %[2]s --%[1]s=%[2]s --user=%[3]s%[4]s", role, shellWord(name), shellWord(missing.User), namespace))
 	}
-	return &remedy{message: fmt.Sprintf("%s may not %s %s", who, strings.Join(texts, ", nor "), where), command: strings.Join(commands, " && ")}
+	return &problem{reason: v1alpha1.ReasonNeedsRight, message: fmt.Sprintf("%s may not %s %s", who, strings.Join(texts, ", nor "), where), command: strings.Join(commands, " && ")}
 }
 
 // shellWord keeps a name from being read as a command.

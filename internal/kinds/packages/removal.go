@@ -24,7 +24,7 @@ import (
 var removalOrder = []string{kindBlueprint, kindOperation, kindFunction}
 
 func kept(row v1alpha1.PackageObject, why string) v1alpha1.PackageObject {
-	row.State, row.Message, row.Command = v1alpha1.ObjectKept, engine.Truncated(why), ""
+	row.State, row.Reason, row.Message, row.Command = v1alpha1.ObjectKept, "", engine.Truncated(why), ""
 	return row
 }
 
@@ -51,7 +51,7 @@ func (in *installation) sortLeftovers(ctx context.Context) (going, staying []v1a
 			rights = append(rights, right)
 		}
 	}
-	denied, err := in.deniedTo(ctx, in.p, rights...)
+	denied, err := in.deniedTo(ctx, in.cluster, in.p.Status.Author, rights...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -64,7 +64,10 @@ func (in *installation) sortLeftovers(ctx context.Context) (going, staying []v1a
 	in.keepNeeded(reasons)
 	for _, row := range going {
 		if why := reasons[keyOfRow(row)]; why != "" {
-			staying = append(staying, kept(row, why))
+			if row = kept(row, why); hasRight(denied, in.rightTo("delete", row.Kind)) {
+				row.Reason = v1alpha1.ReasonNeedsRight
+			}
+			staying = append(staying, row)
 		}
 	}
 	going = slices.DeleteFunc(going, func(row v1alpha1.PackageObject) bool { return reasons[keyOfRow(row)] != "" })
@@ -78,6 +81,9 @@ func (in *installation) sortLeftovers(ctx context.Context) (going, staying []v1a
 // whyKept is empty if the object itself has no reason to stay.
 func (in *installation) whyKept(ctx context.Context, key objectKey, denied []plane.Right) (string, error) {
 	live := in.live[key]
+	if markOf(live).Adopted {
+		return "it was there before the package", nil
+	}
 	if export := textAt(live.Object, "status", "exportedAPI"); export != "" {
 		count, err := in.Instances(ctx, v1alpha1.ExportKey{Cluster: in.cluster, Name: export})
 		if err != nil || count > 0 {
@@ -109,10 +115,7 @@ func (in *installation) keepNeeded(reasons map[objectKey]string) {
 	staying := slices.SortedFunc(maps.Keys(in.live), func(a, b objectKey) int { return cmp.Compare(a.String(), b.String()) })
 	staying = slices.DeleteFunc(staying, func(key objectKey) bool { why, isLeftover := reasons[key]; return isLeftover && why == "" })
 	for i := 0; i < len(staying); i++ {
-		user, object := staying[i], in.live[staying[i]]
-		if it := in.item(user); it != nil {
-			object = it.object
-		}
+		user, object := staying[i], cmp.Or(in.wanted[staying[i]], in.live[staying[i]])
 		for key, why := range reasons {
 			switch {
 			case why != "":

@@ -7,59 +7,103 @@ import (
 	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/internal/clients/artifact"
+	"go.opendefense.cloud/krop/internal/clients/artifact/resolve"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-// resolve asks the registry for the highest versions that suit all Packages of the workspace.
-func (c *Controller) resolve(ctx context.Context, p *v1alpha1.Package, all []*v1alpha1.Package) (next v1alpha1.PackageRevision, _ []*artifact.Package, _ error) {
-	request, err := requestOf(p, all)
+// query asks the registry of a Package for versions.
+type query struct {
+	p      *v1alpha1.Package
+	within string
+	// keep has the versions that stay unless a range forces them.
+	keep versions
+	// others have to be met too. versions meets them now.
+	others   []demand
+	versions versions
+}
+
+type resolution struct {
+	pins []v1alpha1.PinnedPackage
+	// passedOver says why the package doesn't have the highest version of its range.
+	passedOver []string
+	// conflict comes with the error if the registry has no versions that meet all ranges.
+	conflict error
+}
+
+// resolve adds what it finds to the downloads. Its error is a Status.
+func (c *chooser) resolve(ctx context.Context, q query) (found resolution, _ error) {
+	request, err := requestOf(q)
 	if err != nil {
-		return next, nil, err
+		return found, err
 	}
-	keychain, err := c.credentialsOf(ctx, p)
+	client, err := c.clientFor(ctx, q.p)
 	if err != nil {
-		return next, nil, err
-	}
-	client, err := artifact.NewClient(artifact.Options{Dial: c.Allowed.For(logicalcluster.From(p)).DialContext, CA: []byte(p.Spec.CA), Keychain: keychain})
-	if err != nil {
-		return next, nil, invalid(p, field.Invalid(specPath("ca"), field.OmitValueType{}, err.Error()))
+		return found, err
 	}
 	defer client.Close()
-	limited, cancel := withShare(ctx, registryShare)
-	defer cancel()
-	graph, err := client.Resolve(limited, request)
-	if countResolution(err); err != nil {
-		return next, nil, rejectionOf(p, err)
+	keys := keysOf(append(without(c.workspace.packages, c.p), c.p))
+	request.Signatures = len(keys) > 0 // what Packages share must suit the keys of all
+	request.Stored = func(name, digest string) (*artifact.Package, error) {
+		// An installed version stays although the registry has dropped it. That says nothing about another source.
+		if pin := (v1alpha1.PinnedPackage{Name: name, Digest: digest, Source: c.sourceOf(q.p, name, digest)}); hasPin(c.workspace.pins(), pin) {
+			return c.read(ctx, logicalcluster.From(c.p), pin, nil)
+		}
+		return nil, resolve.ErrNotFound
 	}
-	for _, text := range graph.Warnings {
-		warning.AddWarning(ctx, "", text)
+	graph, err := client.Resolve(ctx, request)
+	if _, is := errors.AsType[*resolve.Error](err); is {
+		found.conflict = err
 	}
-	keys := keysOf(append(without(all, p), p))
-	for _, content := range graph.Packages {
-		pin := pinOf(content, p.Spec.Source)
-		pin.SignedBy = signersOf(pin.Digest, all)
+	if err != nil {
+		return found, rejectionOf(q.p, err)
+	}
+	for _, each := range graph.Packages {
+		pin := pinOf(each, c.sourceOf(q.p, each.Name, each.Digest))
+		pin.SignedBy = signersOf(pin.Digest, c.workspace.packages)
 		for name, key := range keys {
-			if (&artifact.Graph{Packages: []*artifact.Package{content}}).Verify(key) == nil {
+			if (&artifact.Graph{Packages: []*artifact.Package{each}}).Verify(key) == nil {
 				pin.SignedBy = union(pin.SignedBy, []string{name})
 			}
 		}
-		next.Packages = append(next.Packages, pin)
+		found.pins, c.downloads[pin.Digest] = append(found.pins, pin), content{Manifest: each.Manifest, Layer: each.Layer}
 	}
-	return next, graph.Packages, nil
+	found.passedOver = graph.Warnings
+	return found, nil
+}
+
+// sourceOf is the repository beside the Package's own. What the Package has keeps its source until spec.source is edited: in storage
+// format 5, that can be the source of another Package.
+func (c *chooser) sourceOf(p *v1alpha1.Package, name, digest string) string {
+	before := named(c.workspace.packages, p.Name)
+	if pin := pinNamed(currentPins(before), name); pin.Digest == digest && installedDemandOf(before).source == p.Spec.Source {
+		return pin.Source
+	}
+	return artifact.Beside(p.Spec.Source, name)
+}
+
+func (c *chooser) clientFor(ctx context.Context, p *v1alpha1.Package) (*artifact.Client, error) {
+	keychain, err := c.credentialsOf(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	client, err := artifact.NewClient(artifact.Options{Dial: c.Allowed.For(logicalcluster.From(p)).Through(c.Proxy).DialContext, CA: []byte(p.Spec.CA), Keychain: keychain})
+	if err != nil {
+		return nil, invalid(p, field.Invalid(specPath("ca"), field.OmitValueType{}, err.Error()))
+	}
+	return client, nil
 }
 
 // requestOf validates the spec.
-func requestOf(p *v1alpha1.Package, all []*v1alpha1.Package) (request artifact.Request, err error) {
+func requestOf(q query) (request artifact.Request, err error) {
+	p := q.p
 	var errs field.ErrorList
 	if _, err := artifact.NameOf(p.Spec.Source); err != nil {
 		errs = append(errs, field.Invalid(specPath("source"), field.OmitValueType{}, err.Error()))
@@ -75,19 +119,17 @@ func requestOf(p *v1alpha1.Package, all []*v1alpha1.Package) (request artifact.R
 	if len(errs) > 0 {
 		return request, invalid(p, errs...)
 	}
-	request.Source, request.Version = p.Spec.Source, p.Spec.Version
-	chosen, conflicts := settle(all)
-	for _, other := range without(all, p) {
-		if other.DeletionTimestamp != nil || other.Status.Current() == nil || conflicts[other.Name] != nil {
-			continue
-		}
-		pins, _ := chosen.pinsOf(other) // settle has checked them
-		installed := artifact.Installed{Title: titleOf(other), Root: artifact.Requirement{Name: other.Status.Current().Root().Name, Version: other.Spec.Version}}
+	request.Source, request.Version = p.Spec.Source, q.within
+	for _, kept := range q.keep {
+		request.Keep = append(request.Keep, releaseOf(kept.PinnedPackage))
+	}
+	for _, other := range q.others {
+		pins, _ := q.versions.meet(other) // see query
+		installed := artifact.Installed{Title: other.title, Root: artifact.Requirement{Name: rootOf(pins).Name, Version: other.within}}
 		for _, pin := range pins {
 			installed.Releases = append(installed.Releases, releaseOf(pin))
 		}
 		request.Others = append(request.Others, installed)
-		request.Signatures = request.Signatures || other.Spec.PublicKey != "" // what they share must suit its key too
 	}
 	return request, nil
 }
@@ -124,20 +166,20 @@ func rejectionOf(p *v1alpha1.Package, err error) error {
 	}
 }
 
-// credentialsOf reads the Secret, if its author may. It returns nil if the Package names none.
-func (c *Controller) credentialsOf(ctx context.Context, p *v1alpha1.Package) (artifact.Keychain, error) {
+// credentialsOf reads the Secret, if the author of the write may. It returns nil if the Package names none.
+func (c *chooser) credentialsOf(ctx context.Context, p *v1alpha1.Package) (artifact.Keychain, error) {
 	from := p.Spec.PullSecretRef
 	if from == nil {
 		return nil, nil
 	}
 	name := from.Namespace + "/" + from.Name
 	unusable := func(why string) error { return invalid(p, field.Invalid(specPath("pullSecretRef"), name, why)) }
-	denied, err := c.deniedTo(ctx, p, ownkind.RightToRead(*from))
+	denied, err := c.deniedTo(ctx, logicalcluster.From(p), c.asked.Author, ownkind.RightToRead(*from))
 	if err != nil {
 		return nil, err
 	}
 	if len(denied) > 0 {
-		return nil, forbidden(p, fmt.Sprintf("user %q may not get the Secret %s, as the author of a Package has to", p.Status.Author.Username, name))
+		return nil, forbidden(p, fmt.Sprintf("user %q may not get the Secret %s, as the author of a Package has to", c.asked.Author.Username, name))
 	}
 	secret, err := ownkind.ReadSecret(ctx, c.Planes, logicalcluster.From(p), *from)
 	switch {
@@ -148,9 +190,9 @@ func (c *Controller) credentialsOf(ctx context.Context, p *v1alpha1.Package) (ar
 	case err != nil:
 		return nil, registry.Unavailable("the Secret "+name+" can't be read now", err)
 	}
-	keychain, err := artifact.DockerConfig(secret.Data[corev1.DockerConfigJsonKey])
+	keychain, err := artifact.PullSecret(secret.Data)
 	if err != nil {
-		return nil, unusable(fmt.Sprintf("its key %s: %v, as kubectl create secret docker-registry writes it", corev1.DockerConfigJsonKey, err))
+		return nil, unusable(err.Error())
 	}
 	return keychain, nil
 }

@@ -28,12 +28,16 @@ func userOf(author *v1alpha1.PackageAuthor) user.Info {
 	return &user.DefaultInfo{Name: author.Username, UID: author.UID, Groups: author.Groups, Extra: author.Extra}
 }
 
+func isSameUser(a, b *v1alpha1.PackageAuthor) bool {
+	return a == b || a != nil && b != nil && a.Username == b.Username
+}
+
 // deniedTo returns those of the rights that the author lacks. Nothing is denied if kcp has not named the author.
-func (c *Controller) deniedTo(ctx context.Context, p *v1alpha1.Package, rights ...plane.Right) ([]plane.Right, error) {
-	if p.Status.Author == nil || len(rights) == 0 {
+func (c *Controller) deniedTo(ctx context.Context, cluster logicalcluster.Name, author *v1alpha1.PackageAuthor, rights ...plane.Right) ([]plane.Right, error) {
+	if author == nil || len(rights) == 0 {
 		return nil, nil
 	}
-	denied, err := c.Planes.DeniedTo(ctx, userOf(p.Status.Author), v1alpha1.ExportKey{Cluster: logicalcluster.From(p)}, rights)
+	denied, err := c.Planes.DeniedTo(ctx, userOf(author), v1alpha1.ExportKey{Cluster: cluster}, rights)
 	if err != nil {
 		return nil, registry.Unavailable("the rights of the Package's author can't be read now", err)
 	}
@@ -60,7 +64,7 @@ func (in *installation) deniedWrites(ctx context.Context) ([]plane.Right, error)
 			rights = append(rights, in.rightToWrite(it))
 		}
 	}
-	return in.deniedTo(ctx, in.p, rights...)
+	return in.deniedTo(ctx, in.cluster, in.p.Status.Author, rights...)
 }
 
 func hasRight(rights []plane.Right, right plane.Right) bool {

@@ -4,10 +4,11 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// objectEvents wake a workspace's follower when an object of one kind changes in a way that a Package's status shows. Most events are
+// objectEvents wake a workspace's loop when an object of one kind changes in a way that a Package's status shows. Most events are
 // about counters.
 type objectEvents struct {
 	*Controller
@@ -15,9 +16,12 @@ type objectEvents struct {
 }
 
 type observed struct {
-	key                                          v1alpha1.InstanceKey
-	generation                                   int64
-	isReady, isStopped, isDeleting, hasInstances bool
+	key        v1alpha1.InstanceKey
+	generation int64
+	// notReady is empty if the object is ready. published identifies the spec of a blueprint's newest revision.
+	notReady                         problem
+	published                        string
+	isDeleting, isHeld, hasInstances bool
 }
 
 func newObjectEvents(c *Controller) *objectEvents {
@@ -27,10 +31,14 @@ func newObjectEvents(c *Controller) *objectEvents {
 // Decode implements informer.Handler.
 func (*objectEvents) Decode(object *unstructured.Unstructured) observed {
 	instances, _, _ := unstructured.NestedInt64(object.Object, "status", "instances")
-	why := whyNotReady(object)
+	notReady := whyNotReady(object)
+	if notReady.reason == v1alpha1.ReasonRolloutProgressing {
+		notReady.message = "" // it counts instances
+	}
 	return observed{
 		key: v1alpha1.InstanceKey{Cluster: logicalcluster.From(object), Name: object.GetName()}, generation: object.GetGeneration(),
-		isReady: why == "", isStopped: hasStopped(why), isDeleting: object.GetDeletionTimestamp() != nil, hasInstances: instances > 0,
+		notReady: notReady, published: textAt(object.Object, "status", "observedSpecHash"),
+		isHeld: whyNotDeletable(object) != "", isDeleting: object.GetDeletionTimestamp() != nil, hasInstances: instances > 0,
 	}
 }
 
@@ -51,8 +59,20 @@ func (e *objectEvents) Gone(last observed) {
 // Synced implements informer.Handler.
 func (*objectEvents) Synced() {}
 
-func (e *objectEvents) wake(cluster logicalcluster.Name) {
-	if f, hasPackages := e.followers.Get(cluster); hasPackages {
-		f.loop.Wake()
+// revisionEvents wake a workspace's loop when a revision of a blueprint is deleted. It may have been the last to name a Function.
+type revisionEvents struct{ *Controller }
+
+func (revisionEvents) Decode(object *unstructured.Unstructured) logicalcluster.Name {
+	return logicalcluster.From(object)
+}
+
+func (revisionEvents) Put(logicalcluster.Name)            {}
+func (e revisionEvents) Gone(cluster logicalcluster.Name) { e.wake(cluster) }
+func (revisionEvents) Synced()                            {}
+
+func (c *Controller) wake(cluster logicalcluster.Name) {
+	if r, hasPackages := c.loops.Get(kinds.Key{Cluster: cluster}); hasPackages {
+		r.hasEvents.Store(true)
+		r.loop.Wake()
 	}
 }
