@@ -7,8 +7,14 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// packages shows what a write of a Package does to versions, objects and instances.
+// packages shows what a write of a Package does to the versions, objects and instances of its workspace.
 func (t *planText) packages(changes *v1alpha1.PackageChanges) {
+	if len(changes.WaitsFor) > 0 {
+		fmt.Fprintf(t, "\nThe following waits until you also change package/%s.\n", strings.Join(changes.WaitsFor, ", package/"))
+	}
+	if len(changes.Others) > 0 {
+		fmt.Fprintf(t, "\nThis also changes package/%s.\n", strings.Join(changes.Others, ", package/"))
+	}
 	if len(changes.Packages) > 0 {
 		t.WriteString("\nPackages:\n")
 	}
@@ -19,7 +25,7 @@ func (t *planText) packages(changes *v1alpha1.PackageChanges) {
 		case of.To == "":
 			t.line(v1alpha1.ActionRelease, of.Name+" "+of.From)
 		default:
-			t.line(v1alpha1.ActionUpdate, of.Name+" "+of.From+" → "+of.To)
+			t.line(v1alpha1.ActionUpdate, strings.TrimSuffix(of.Name+" "+of.From+" → "+of.To+": "+of.Message, ": "))
 		}
 	}
 	if len(changes.Objects) == 0 {

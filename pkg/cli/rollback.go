@@ -15,7 +15,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/printers"
@@ -115,6 +114,7 @@ func revisionIn(revisions []v1alpha1.GraphRevision, number int64) (*v1alpha1.Gra
 
 func newRollbackCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	var to int64
+	var consents consentFlags
 	command := &cobra.Command{
 		Use:   "rollback (rgd/NAME | package/NAME)",
 		Short: "Return to an earlier revision of a blueprint or a Package",
@@ -127,23 +127,28 @@ A Package returns to the versions that a revision has pinned, without a registry
 
   krop rollback rgd/databases --to=5
 
-  krop rollback package/database`,
+  krop rollback package/database
+
+  # The upgrade has added a field, which goes again
+  krop rollback package/database --allow-breaking-changes`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(command *cobra.Command, args []string) error {
 			if namesPackage(args) {
-				return rollBackPackage(command.Context(), command.OutOrStdout(), kubectl, args, to)
+				return consents.explain(rollBackPackage(command, kubectl, args, to, consents))
 			}
-			return rollBack(command.Context(), command.OutOrStdout(), kubectl, args, to)
+			return consents.explain(rollBack(command, kubectl, args, to, consents))
 		},
 		ValidArgsFunction: completeBlueprints(kubectl),
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	own.Int64Var(&to, "to", 0, "The revision to return to. The default is the one that all instances had before, or a Package's previous version.")
+	consents.addTo(own)
 	describe(command, own, kubectl)
 	return command
 }
 
-func rollBack(ctx context.Context, out io.Writer, kubectl *genericclioptions.ConfigFlags, args []string, to int64) error {
+func rollBack(command *cobra.Command, kubectl *genericclioptions.ConfigFlags, args []string, to int64, consents consentFlags) error {
+	ctx, out := command.Context(), command.OutOrStdout()
 	blueprint, err := blueprintOf(kubectl, args)
 	if err != nil {
 		return err
@@ -173,15 +178,11 @@ func rollBack(ctx context.Context, out io.Writer, kubectl *genericclioptions.Con
 			"op": "replace", "path": "/metadata/annotations/" + strings.ReplaceAll(corev1.LastAppliedConfigAnnotation, "/", "~1"), "value": applied,
 		})
 	}
-	patch, err := json.Marshal(operations)
-	if err != nil {
-		return err
-	}
 	client, err := blueprintClient(kubectl)
 	if err != nil {
 		return err
 	}
-	if _, err := client.Resource(blueprints).Patch(ctx, blueprint.Name, types.JSONPatchType, patch, metav1.PatchOptions{}); err != nil {
+	if err := consents.patchBlueprint(ctx, client, blueprint, operations); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(out, "rgd/%s rolled back to the content of revision %d\n", blueprint.Name, target.Spec.Revision)

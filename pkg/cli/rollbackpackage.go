@@ -2,20 +2,21 @@ package cli
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/printers"
+	"k8s.io/cli-runtime/pkg/resource"
+	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -33,23 +34,36 @@ func namesPackage(args []string) bool {
 }
 
 func installedPackage(kubectl *genericclioptions.ConfigFlags, args []string) (*v1alpha1.Package, error) {
+	installed, _, err := findPackage(kubectl, args)
+	return installed, err
+}
+
+func findPackage(kubectl *genericclioptions.ConfigFlags, args []string) (*v1alpha1.Package, resource.RESTClient, error) {
 	found, _, err := find(kubectl, args)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if len(found) != 1 {
-		return nil, fmt.Errorf("name one Package: there are %d", len(found))
+		return nil, nil, fmt.Errorf("name one Package: there are %d", len(found))
 	}
 	object, _ := found[0].Object.(*unstructured.Unstructured)
 	if object == nil || object.GroupVersionKind() != packageKind {
-		return nil, fmt.Errorf("%s is not a Package of krop", found[0].ObjectName())
+		return nil, nil, fmt.Errorf("%s is not a Package of krop", found[0].ObjectName())
 	}
 	installed := &v1alpha1.Package{}
-	return installed, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, installed)
+	return installed, found[0].Client, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, installed)
 }
 
-func rollBackPackage(ctx context.Context, out io.Writer, kubectl *genericclioptions.ConfigFlags, args []string, to int64) error {
-	installed, err := installedPackage(kubectl, args)
+func writePackage(ctx context.Context, request *rest.Request) (*v1alpha1.Package, error) {
+	answer, written := &unstructured.Unstructured{}, &v1alpha1.Package{}
+	if err := request.Do(ctx).Into(answer); err != nil {
+		return nil, err
+	}
+	return written, runtime.DefaultUnstructuredConverter.FromUnstructured(answer.Object, written)
+}
+
+func rollBackPackage(command *cobra.Command, kubectl *genericclioptions.ConfigFlags, args []string, to int64, consents consentFlags) error {
+	installed, client, err := findPackage(kubectl, args)
 	if err != nil {
 		return err
 	}
@@ -57,26 +71,29 @@ func rollBackPackage(ctx context.Context, out io.Writer, kubectl *genericcliopti
 	if err != nil {
 		return err
 	}
-	patch, err := json.Marshal(map[string]metav1.ObjectMeta{"metadata": {
-		UID: installed.UID, Annotations: map[string]string{v1alpha1.AnnotationRollbackTo: strconv.FormatInt(target.Number, 10)},
-	}})
+	request, err := consents.packageRequest(client, installed, v1alpha1.AnnotationRollbackTo, strconv.FormatInt(target.Number, 10))
 	if err != nil {
 		return err
 	}
-	client, err := blueprintClient(kubectl)
+	after, err := writePackage(command.Context(), request)
 	if err != nil {
 		return err
 	}
-	if _, err := client.Resource(packageResources).Patch(ctx, installed.Name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
-		return err
+	result := "rolled back"
+	if after.Status.Pending != nil {
+		result = "waits for other Packages to roll back"
 	}
-	_, err = fmt.Fprintf(out, "package/%s rolled back to the content of revision %d: %s\n", installed.Name, target.Number, versionsIn(target))
+	_, err = fmt.Fprintf(command.OutOrStdout(), "package/%s %s to the content of revision %d: %s\n", installed.Name, result, target.Number, versionsIn(target))
 	return err
 }
 
 // packageRollbackTarget is by default the latest revision with another version of the package itself, or else the one before the current.
+// A Package whose spec waits for others returns to what is installed.
 func packageRollbackTarget(installed *v1alpha1.Package, to int64) (*v1alpha1.PackageRevision, error) {
 	revisions := installed.Status.Revisions
+	if pending := installed.Status.Pending; to == 0 && pending != nil && pending.Cause == "" {
+		to = installed.Status.Revision
+	}
 	for i, revision := range slices.Backward(revisions) {
 		if revision.Number == to || to == 0 && revision.Root().Digest != installed.Status.Current().Root().Digest {
 			return &revisions[i], nil

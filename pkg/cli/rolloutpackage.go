@@ -24,7 +24,7 @@ func printPackageRollout(out io.Writer, installed *v1alpha1.Package, before stri
 	case ready.Reason == v1alpha1.ReasonRolloutStopped:
 		return "", fmt.Errorf("the rollout of revision %d has stopped: %s\nInstall another version, or return to the one before: krop rollback package/%s",
 			status.Revision, ready.Message, installed.Name)
-	case meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled):
+	case ready.Reason == v1alpha1.ReasonBlocked, meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled):
 		return "", fmt.Errorf("revision %d of package/%s is blocked: %s", status.Revision, installed.Name, ready.Message)
 	default:
 		said = fmt.Sprintf("Rolling out revision %d: %s", status.Revision, ready.Message)

@@ -21,6 +21,8 @@ func TestTheRolloutOfAPackageEndsWhenItIsReadyOrStalled(t *testing.T) {
 		{reason: v1alpha1.ReasonInstalled, ready: "True", observed: 1, want: "Waiting", waits: true},
 		{reason: v1alpha1.ReasonInstalling, observed: 2, want: "Rolling out revision 3: why", waits: true},
 		{reason: v1alpha1.ReasonBlocked, stalled: "True", observed: 2, want: "is blocked: why", fails: true},
+		{reason: v1alpha1.ReasonBlocked, observed: 2, want: "is blocked: why", fails: true},
+		{reason: v1alpha1.ReasonWaitingForPackages, observed: 2, want: "why", waits: true},
 		{reason: v1alpha1.ReasonRolloutStopped, stalled: "True", observed: 2, want: "krop rollback package/db", fails: true},
 	} {
 		p := &v1alpha1.Package{ObjectMeta: metav1.ObjectMeta{Name: "db", Generation: 2}}

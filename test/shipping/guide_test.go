@@ -78,6 +78,8 @@ func TestASecondProviderInstallsUpgradesAndRollsBackByTheGuide(t *testing.T) {
 	r.run(r.block("krop plan"), "1.0.0", "1.1.0", "affects 1 of 1 instances", "successfully rolled out: database 1.1.0")
 	consumer.run(login, `"user":"shop"`)
 
+	r.run(r.block("krop upgrade"), "no changes", "unchanged: database 1.1.0")
+
 	r.run(r.block("krop rollback"), "1.1.0", "successfully rolled out: database 1.0.0")
 	consumer.run(login, `"login":"shop"`)
 	r.has("database", "go-templating 0.13.3, database 1.0.0")
@@ -144,8 +146,9 @@ func TestLongEveryPartIsSignedAndStaysSoAtASiteWithoutNetwork(t *testing.T) {
 
 	const sign = "cosign sign --use-signing-config=false --tlog-upload=false --key "
 	unchanged := r.unchanged()
-	r.run(r.block("--version 1.1.0"))
 	r.run("krop package push $REGISTRY/go-templating -f go-templating.yaml --version 0.13.4")
+	r.run(`sed -i -E 's/[~^]0\.13[.0-9]*/^0.13.4/' database/database.yaml; cat database/database.yaml`, "^0.13.4") // or the installed version would stay
+	r.run(r.block("--version 1.1.0"))
 	signed(r.provider, "database 1.1.0").is(t, http.StatusUnprocessableEntity, "signature", "database 1.1.0", "go-templating 0.13.4")
 	r.run(sign + "cosign.key $REGISTRY/database:1.1.0")
 	r.run("cosign generate-key-pair --output-key-prefix other; " + sign + "other.key $REGISTRY/go-templating:0.13.4")

@@ -24,6 +24,8 @@ func TestLongASharedDependencyGoesWithItsLastUser(t *testing.T) {
 
 	p.publish("disk 1.1.0")
 	p.install("queue ^1")
+	p.has("queue", "disk 1.0.0, queue 1.0.0")
+	p.run("krop upgrade package/queue", "disk moves from 1.0.0 to 1.1.0", "also changes package/shop")
 	p.await("kubectl get package shop -o jsonpath='{.status.revisions[-1].packages[0].version}'", "1.1.0")
 
 	p.run("kubectl delete package shop", `stays: Package "queue" needs it`)

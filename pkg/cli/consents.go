@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/cli-runtime/pkg/resource"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// consentFlags allow a harmful change for one write. The annotations of the same names would allow later ones too.
+type consentFlags struct {
+	breaking bool
+	dataLoss []string
+}
+
+func (c *consentFlags) addTo(flags *pflag.FlagSet) {
+	flags.BoolVar(&c.breaking, "allow-breaking-changes", false, "Let this one change remove or narrow fields of an API that is in use.")
+	flags.StringSliceVar(&c.dataLoss, "allow-data-loss", nil, "Let this one change delete the data of these resources.")
+}
+
+func (c *consentFlags) annotations(breakingKey, dataLossKey string) map[string]string {
+	given := map[string]string{}
+	if c.breaking {
+		given[breakingKey] = "true"
+	}
+	if len(c.dataLoss) > 0 {
+		given[dataLossKey] = strings.Join(c.dataLoss, ",")
+	}
+	return given
+}
+
+// explain names the flag for each annotation that a rejection asks for.
+func (*consentFlags) explain(err error) error {
+	rejection, is := errors.AsType[*apierrors.StatusError](err)
+	if !is || rejection.ErrStatus.Details == nil {
+		return err
+	}
+	flags, annotations := sets.New[string](), field.NewPath("metadata", "annotations")
+	for _, cause := range rejection.ErrStatus.Details.Causes {
+		switch cause.Field {
+		case annotations.Key(v1alpha1.AnnotationAllowBreaking).String():
+			flags.Insert("--allow-breaking-changes")
+		case annotations.Key(v1alpha1.AnnotationAllowDataLoss).String():
+			flags.Insert("--allow-data-loss=RESOURCES")
+		}
+	}
+	if flags.Len() == 0 {
+		return err
+	}
+	return fmt.Errorf("%w\nTo allow it for this change only, run the command again with %s", err, strings.Join(sets.List(flags), " "))
+}
+
+// packageRequest asks for a revision of a Package by an annotation. krop stores neither that nor the consents.
+func (c *consentFlags) packageRequest(client resource.RESTClient, of *v1alpha1.Package, key, value string) (*rest.Request, error) {
+	annotations := c.annotations(v1alpha1.AnnotationAllowBreakingOnce, v1alpha1.AnnotationAllowDataLossOnce)
+	annotations[key] = value
+	patch, err := json.Marshal(map[string]metav1.ObjectMeta{"metadata": {UID: of.UID, Annotations: annotations}})
+	return client.Patch(types.MergePatchType).Resource(packageResources.Resource).Name(of.Name).Body(patch), err
+}
+
+// patchBlueprint applies the operations of a JSON patch with the consents, and then restores the annotations.
+func (c *consentFlags) patchBlueprint(ctx context.Context, client dynamic.Interface, blueprint metav1.Object, operations []map[string]any) error {
+	send := func(ctx context.Context, operations []map[string]any) error {
+		patch, err := json.Marshal(operations)
+		if err == nil && len(operations) > 0 {
+			_, err = client.Resource(blueprints).Patch(ctx, blueprint.GetName(), types.JSONPatchType, patch, metav1.PatchOptions{})
+		}
+		return err
+	}
+	var restore []map[string]any
+	given := c.annotations(v1alpha1.AnnotationAllowBreaking, v1alpha1.AnnotationAllowDataLoss)
+	for key, value := range given {
+		path := "/metadata/annotations/" + strings.ReplaceAll(key, "/", "~1") // each blueprint has the annotation of its cluster
+		operations = append(operations, map[string]any{"op": "add", "path": path, "value": value})
+		if before, had := blueprint.GetAnnotations()[key]; had {
+			restore = append(restore, map[string]any{"op": "add", "path": path, "value": before})
+		} else {
+			restore = append(restore, map[string]any{"op": "remove", "path": path})
+		}
+	}
+	if err := send(ctx, operations); err != nil {
+		return err
+	}
+	if err := send(ctx, restore); err != nil {
+		return fmt.Errorf("rgd/%s is changed, but you have to remove the annotations %v: %w", blueprint.GetName(), slices.Sorted(maps.Keys(given)), err)
+	}
+	return nil
+}
