@@ -121,7 +121,7 @@ func TestLongTheGuideToOperationsWorks(t *testing.T) {
 
 func TestAStuckJobIsNoticedAndDelaysNoOtherInstance(t *testing.T) {
 	amongOthers(t)
-	c := newChore(t, "weeding")
+	c := newChore(t, "mulching")
 	c.plant(c.east, "bramble")
 	c.plant(c.west, "clover")
 	c.define(`{{ if eq $object.metadata.name "bramble" }}`+heldJob("stuck")+"{{ else }}"+choreNote("done")+"{{ end }}",
