@@ -18,6 +18,7 @@ var logKeys = map[string]bool{
 
 	"connection": true, // of the agent
 
+	"address":   true, // that a tenant has chosen
 	"function":  true, // of a provider
 	"host":      true, // of a provider
 	"instances": true, // how many
