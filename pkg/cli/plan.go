@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -137,7 +136,7 @@ func (p *planned) isDifferent() bool {
 
 func (o planOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.Writer) (different bool, err error) {
 	found, err := o.objects(stdin, stderr)
-	if err != nil && strings.Contains(err.Error(), `"ResourceGraphDefinition"`) && strings.Contains(err.Error(), kroVersion) {
+	if isKroBlueprint(err) {
 		return false, errors.New("this is a blueprint of kro: convert it with krop import")
 	}
 	if err != nil {
