@@ -33,9 +33,9 @@ func connect(user, host *rest.Config, options *apiserver.Options) (*connections,
 		return nil, err
 	}
 	bindings := kcp.NewBindings(publisher)
-	planes, err := plane.New(plane.Config{
+	planes, err := plane.New(checkedPlanes(plane.Config{
 		Kcp: user, Host: host, HostIdentity: options.HostIdentity, HostNamespaces: options.HostNamespaces, Consumers: bindings, Limits: options.Limits,
-	})
+	}))
 	if err != nil {
 		return nil, err
 	}

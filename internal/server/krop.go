@@ -108,7 +108,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Since: since, NamesUsers: to.publisher.NamesUsers, Changed: blueprints.ExportChanged,
 	})
 
-	instances := gc.NewInstanceController(gc.InstanceConfig{
+	instances := gc.NewInstanceController(checkedInstances(gc.InstanceConfig{
 		Composer: composer, Planes: planes, Sources: planes, Bindings: bindings, Leases: leases, Owners: collector,
 		StorageSince: storage.Since, Installation: storage.Installation, Resync: options.Resync,
 		UsageChanged: blueprints.ExportChanged, InstancesChanged: blueprints.InstancesChanged, Uses: registry.UsesOf(users.Awaited), Index: index,
@@ -116,18 +116,18 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Unbindings: storage.Values(unbindingsFolder), Kcp: to.publisher, CheckNamespaces: true, Stored: catalog.StoredChild,
 		Orphans: orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
 		Tracing: config.Generic.TracerProvider, Safeguards: composer, Usages: marker,
-	})
+	}))
 	composer.Neighbours = instances.Neighbours()
 	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle, marker.Handle))
 	providerHosts.Subscribe(instances.HostChanged)
 	providerHosts.Subscribe(blueprints.HostChanged)
 
-	builder := &instance.Builder{
+	builder := checkedBuilder(&instance.Builder{
 		NewStore: instanceStores(storage, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
 		Timeout: options.ComposeTimeout, Limits: options.Limits, Namespaces: namespaces, NamespaceUID: namespaces.UID,
 		Quotas: instance.NewPlaneQuotas(planes, bindings),
 		Uses:   registry.UsesOf(users.Users), Orphans: orphans.Unlisted, Owners: collector, Reads: instances.WillCompose, Composed: instances.Composed,
-	}
+	})
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
 		orphans: orphans, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
@@ -143,7 +143,7 @@ func runtimeOf(options *apiserver.Options, to *connections, replicas *gc.Leases,
 
 // dependencies is what the HTTP server asks of the other parts.
 func (k *krop) dependencies() apiserver.Dependencies {
-	return apiserver.Dependencies{
+	return checkedDependencies(apiserver.Dependencies{
 		Catalog:          k.catalog,
 		Bindings:         k.kcp.bindings,
 		Reviewer:         apiserver.NewReviewer(k.reviewConfig),
@@ -159,7 +159,7 @@ func (k *krop) dependencies() apiserver.Dependencies {
 			apiserver.Probe("storage", k.storage.Check),
 			apiserver.Probe("kcp", k.kcp.publisher.ProveRouting),
 		},
-	}
+	})
 }
 
 // instanceStores opens the stores of the kinds that blueprints define.
