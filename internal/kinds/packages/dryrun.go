@@ -40,6 +40,8 @@ type dryRun struct {
 	live *unstructured.Unstructured
 	// earlier are those of the items that would be written before it, and that it needs.
 	earlier []*dryRun
+	// isUnderway says that an earlier write has admitted this blueprint. A dry run would wait for its lock while it is being published.
+	isUnderway bool
 
 	change v1alpha1.ObjectChange
 	// answer is nil unless the item has passed.
@@ -150,6 +152,9 @@ func (in *installation) dryRunItem(ctx context.Context, run *dryRun) error {
 	}
 	if known := in.live[run.objectKey]; known != nil && !run.hasContent(known) && !in.owns(run.objectKey) {
 		run.change.Action = v1alpha1.ActionAdopt
+	}
+	if run.isUnderway {
+		return nil
 	}
 	if timeLeft(ctx) < checkTime {
 		run.postpone("there was no time to check it; the Package's status will have the result")

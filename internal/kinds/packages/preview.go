@@ -47,6 +47,9 @@ func (c *chooser) newPreview(ctx context.Context, all, changed []*v1alpha1.Packa
 		maps.Copy(wanted, in.wanted)
 		in.wanted = wanted
 	}
+	for _, run := range v.runs {
+		run.isUnderway = run.kind == kindBlueprint && slices.ContainsFunc(c.workspace.active(), run.isInstalledBy)
+	}
 	for _, in := range slices.Backward(v.installations) {
 		v.inventory = in.inventory()
 		named(all, in.p.Name).Status.Objects = v.inventory
@@ -73,6 +76,12 @@ func (v *preview) add(in *installation, before []v1alpha1.PinnedPackage) {
 		in.wanted[it.objectKey] = it.object
 	}
 	v.installations = append(v.installations, in)
+}
+
+// isInstalledBy says whether a Package has the item in its current revision, and nothing blocks it there.
+func (it *item) isInstalledBy(p *v1alpha1.Package) bool {
+	return hasDigest(currentPins(p), it.from.Digest) &&
+		!slices.ContainsFunc(rowsIn(p, v1alpha1.ObjectBlocked), func(row v1alpha1.PackageObject) bool { return keyOfRow(row) == it.objectKey })
 }
 
 func (v *preview) own() *installation { return v.installations[0] }

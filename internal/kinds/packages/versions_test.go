@@ -251,9 +251,18 @@ func TestAPlanShowsWhatOtherPackagesLose(t *testing.T) {
 	s.contains(s.plan("b", set("version", "^1")), "others [a]", "lib 1.0.0>1.1.0", "Update lib", "Update a", "Delete old", "Delete render")
 }
 
-func TestADryRunReadsAgainWhatTheControllerHasJustWritten(t *testing.T) {
+func TestAWriteDoesNotWaitForABlueprintThatIsBeingInstalled(t *testing.T) {
 	s := start(t)
 	s.push("lib 1.0.0", blueprint("lib", "1"))
+	s.push("b 1.0.0 lib ^1")
+	s.must(s.apply("lib", "^1"))
+	s.reject = func(*unstructured.Unstructured) error { return apierrors.NewTimeoutError("it is locked", 1) }
+	s.must(s.apply("b", "^1"))
+}
+
+func TestADryRunReadsAgainWhatTheControllerHasJustWritten(t *testing.T) {
+	s := start(t)
+	s.push("lib 1.0.0", function("render", "1"))
 	s.push("b 1.0.0 lib ^1")
 	s.must(s.apply("lib", "^1"))
 	var hasPassed atomic.Bool
