@@ -41,6 +41,7 @@ var textReaders = map[string]string{
 	"pkg/graph:earlierAwaitedByStatus": "their compositions have no statusWaitingFor",
 
 	// These only change how a text is shown.
+	"internal/kinds/operations:withoutAddresses": "leaves out krop's addresses",
 	"pkg/cli:details":               "prints a fatal result once",
 	"pkg/compose:concise":           "shortens an API server's answer",
 	"pkg/compose:withoutLongValue":  "shortens an API server's answer",

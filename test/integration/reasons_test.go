@@ -14,6 +14,10 @@ import (
 func TestAnInstanceWaitsForANameThatIsTakenTwoLevelsBelow(t *testing.T) {
 	amongOthers(t)
 	consumer := newGrower(t, "crowded")
+	eventually(t, "kcp has applied the claims of all three bindings", func() error {
+		_, err := consumer.in(trees.resource).Create(t.Context(), nestedInstance(trees, "ash", "hello"), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		return err
+	})
 	consumer.kubectl("create", "configmap", mapOf("elm"))
 	tree := nestedInstance(trees, "elm", "hello")
 	_, err := consumer.in(trees.resource).Create(t.Context(), tree, metav1.CreateOptions{})
