@@ -4,6 +4,7 @@ package quote
 import (
 	"cmp"
 	"encoding/base64"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -12,19 +13,30 @@ import (
 // MaxLength is the most characters of a quote. It holds a few sentences with a link.
 const MaxLength = 256
 
+// shortWord is a secret that other words contain by chance.
+var shortWord = regexp.MustCompile(`^\w{1,7}$`)
+
 // Text returns one bounded line of printable characters. The secrets are those that the server was sent, and may repeat.
 func Text(said string, secrets ...string) string {
 	// One secret may be a part of another.
 	for _, secret := range slices.SortedFunc(slices.Values(secrets), func(a, b string) int { return cmp.Compare(len(b), len(a)) }) {
-		if secret != "" {
-			said = strings.ReplaceAll(said, secret, "*")
-		}
+		said = without(said, secret)
 	}
 	line := []rune(strings.Join(strings.FieldsFunc(said, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " "))
 	if len(line) > MaxLength {
 		line = append(line[:MaxLength-1], '…')
 	}
 	return string(line)
+}
+
+func without(said, secret string) string {
+	if shortWord.MatchString(secret) {
+		return regexp.MustCompile(`\b`+secret+`\b`).ReplaceAllLiteralString(said, "*")
+	}
+	if secret == "" {
+		return said
+	}
+	return strings.ReplaceAll(said, secret, "*")
 }
 
 // SecretsOf returns the secrets in the value of an Authorization header.

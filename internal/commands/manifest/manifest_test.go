@@ -65,6 +65,7 @@ func TestWhatWouldBeDroppedIsAnError(t *testing.T) {
 		first + "---\nkind: B\n":                  "stdin:6: expected an object",
 		first + "---\n- kind: B\n":                "stdin:6: expected an object",
 		strings.ReplaceAll(both, "\n", "\r"):      "stdin:1: its lines end in CR",
+		"---\rkind: A\r":                          "stdin:1: its lines end in CR",
 		both + "a: b: c\n":                        "stdin:10: yaml: mapping values",
 		both + "  labels: {a: 1}\n":               "stdin:6: unable to decode",
 	} {

@@ -50,14 +50,14 @@ func Read(names []string, stdin io.Reader) (all []*Document, warnings []string, 
 func (f File) Documents() ([]*Document, error) {
 	sections, err := sectionsOf(f.Name, f.Text)
 	if err != nil {
-		return nil, err
+		return nil, f.blameLineEnds(err)
 	}
 	var all []*Document
 	var between strings.Builder
 	for _, s := range sections {
 		found, err := s.documents()
 		if err != nil {
-			return nil, s.blameSpace(err)
+			return nil, f.blameLineEnds(s.blameSpace(err))
 		}
 		if len(found) == 0 {
 			between.WriteString(s.text)

@@ -86,9 +86,6 @@ func (s *section) tree() (*yamlv3.Node, error) {
 	}
 	var next yamlv3.Node
 	if err := decoder.Decode(&next); !errors.Is(err, io.EOF) {
-		if strings.Contains(s.text, "\r---") {
-			return nil, s.errorAt(1, errors.New("its lines end in CR alone, so that kubectl reads only the first document: save it with LF or CRLF"))
-		}
 		if err != nil {
 			next.Line, _ = located(err)
 		}

@@ -48,16 +48,15 @@ func withPlainSpaces(line string) string {
 	})
 }
 
-// SpaceError is an error that a character causes which looks like a space.
-type SpaceError struct {
-	cause     error
-	line      int
-	character string
-}
+// SpaceError names an invisible character that keeps a file from being read.
+type SpaceError struct{ error }
 
-// Error names the character and its line.
-func (e *SpaceError) Error() string {
-	return fmt.Sprintf("%v: line %d has %s, where YAML needs plain spaces", e.cause, e.line, e.character)
+// blameLineEnds replaces the error of a file whose separators kubectl doesn't find.
+func (f File) blameLineEnds(cause error) error {
+	if strings.Contains(f.Text, "\r---") || strings.Contains(f.Text, "---\r") {
+		return &SpaceError{fmt.Errorf("%s:1: its lines end in CR alone: save it with LF or CRLF", f.Name)}
+	}
+	return cause
 }
 
 // blameSpace names a character only if the parser gets further without it: within a text, it may be meant.
@@ -81,7 +80,7 @@ func (s *section) blameSpace(cause error) error {
 	if first == len(suspects) {
 		return cause
 	}
-	return &SpaceError{cause: cause, line: s.offset + suspects[first] + 1, character: oddSpaceIn(lines[suspects[first]])}
+	return &SpaceError{fmt.Errorf("%w: line %d has %s, where YAML needs plain spaces", cause, s.offset+suspects[first]+1, oddSpaceIn(lines[suspects[first]]))}
 }
 
 // spaceWarnings has the first odd space that is valid YAML, since it has become a part of a key.

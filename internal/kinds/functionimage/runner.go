@@ -25,7 +25,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// Runner implements functionkind.Images. Safe for concurrent use.
+// Runner implements functions.Images. Safe for concurrent use.
 type Runner struct {
 	Planes plane.Planes
 	// Namespace is that of all functions on the administrator's host. If it is empty, none runs there.
