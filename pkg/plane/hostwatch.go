@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/cache"
 
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -23,6 +24,7 @@ import (
 func (s *Set) watchHost(ctx context.Context, gvr schema.GroupVersionResource, onlyChildren bool, to subscriber) error {
 	to = to.serialized()
 	return s.eachConnection(ctx, func(ctx context.Context, connection *HostConnection) error {
+		defer informer.ReportOutage(ctx)
 		client, err := metadata.NewForConfig(connection.config)
 		if err != nil {
 			return err

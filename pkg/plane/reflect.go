@@ -46,7 +46,11 @@ func NewReflector[T metav1.Object](name string, source *cache.ListWatch, observe
 		if options.ResourceVersion != "0" {
 			options.ResourceVersion = "" // another shard, or a restored one, may never reach the last version
 		}
-		return CompleteList(source.ListWithContext(ctx, options))
+		list, err := CompleteList(source.ListWithContext(ctx, options))
+		if err != nil {
+			informer.ReportOutage(ctx)
+		}
+		return list, err
 	}
 	return informer.NewReflector(name, &complete, WatchBackoff(), observed[T]{observer})
 }

@@ -235,7 +235,7 @@ func (f *feed) fail(err error) {
 	f.wake()
 }
 
-// watch signals the events of objects that may be selected.
+// watch signals the events of objects that may be selected, and outages: the read that follows reports their cause.
 func (f *feed) watch(ctx context.Context, changed *concurrent.Signal) error {
 	watched := f.op.Spec.Watch
 	selector, _ := operationspec.SelectorOf(watched.Selector) // it has compiled
@@ -246,7 +246,7 @@ func (f *feed) watch(ctx context.Context, changed *concurrent.Signal) error {
 	}
 	at, err := f.scope(f.op.provider, nil).Locate(ctx, watched.OperationKind)
 	if err == nil {
-		err = f.planesOf(at).WatchAll(ctx, at.Target, v1alpha1.ExportKey{Cluster: f.op.provider}, at.Resource, signal)
+		err = f.planesOf(at).WatchAll(informer.OnOutage(ctx, changed.Broadcast), at.Target, v1alpha1.ExportKey{Cluster: f.op.provider}, at.Resource, signal)
 	}
 	if err != nil {
 		return fmt.Errorf("spec.watch: %w", err)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -52,6 +53,24 @@ func TestAnOperationIsNotReadyWithoutItsRights(t *testing.T) {
 	s.proxy.Fail(nil)
 	s.replica()
 	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonSuspended)
+}
+
+func TestAnOperationIsNotReadyWhileItCannotWatch(t *testing.T) {
+	s := prepare(t)
+	s.create(`watch: {namespace: NS, selector: {matchLabels: {watched: "true"}}, ` + ofConfigMaps + `}`)
+	var isRevoked atomic.Bool
+	s.proxy.Fail(func(_ http.ResponseWriter, r *http.Request) bool {
+		if strings.HasSuffix(r.URL.Path, "/configmaps") && (isRevoked.Load() || r.URL.Query().Has("watch")) { // a running watch would outlast the right
+			r.Header.Set("Impersonate-User", "without-rights")
+		}
+		return false
+	})
+	s.replica()
+	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonActive)
+	isRevoked.Store(true)
+	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonCannotRun)
+	isRevoked.Store(false)
+	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonActive)
 }
 
 // messages are those of all runs, oldest first.
