@@ -12,7 +12,7 @@ var (
 	FunctionSeconds = define(Bound{Name: "function-seconds", Of: "time for one call of a function", Unit: "seconds", Default: 5, Most: 20, Answer: unavailable,
 		Why: "a write has 25 seconds and calls each step several times; rendering 300 children takes a fraction of a second"})
 	FunctionCalls = define(Bound{Name: "max-function-calls", Of: "calls of a provider's functions that run at one time", Default: 8, Answer: unavailable,
-		Why: "a quarter of the controller's workers. More calls wait for as long as others keep ending"})
+		Why: "a quarter of the controller's workers. As many again wait for a slot, and more only while others keep ending"})
 	FunctionBytes = define(Bound{Name: "maxFunctionBytes", Fixed: true, Of: "size of a function's request or answer", Unit: "bytes", Default: 4 << 20, Answer: Invalid,
 		Why: "gRPC's default, which functions have too"})
 	FunctionValues = define(Bound{Name: "maxFunctionValues", Fixed: true, Of: "keys and values in a function's answer", Default: 500_000, Answer: Invalid,

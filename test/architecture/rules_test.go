@@ -171,7 +171,7 @@ var rules = []rule{
 		reason:    "it writes other kinds as a user does, through their REST storages",
 	},
 	{
-		packages:  []string{module + "/internal/api/operationspec"},
+		packages:  []string{module + "/internal/api/operationspec", module + "/internal/api/operationplan"},
 		forbidden: []string{module + "/pkg/registry", module + "/pkg/plane"},
 		reason:    "commands check an Operation offline, as the server does",
 	},
