@@ -60,7 +60,7 @@ func TestARunningBlueprintBecomesAPackageAndRollsBackWithOneConsent(t *testing.T
 		p.run("! krop rollback "+object, "again with --allow-breaking-changes")
 		p.run("krop rollback --allow-breaking-changes " + object + "; krop rollout status " + object)
 		p.awaitChild("1.0.0")
-		if stored := p.run("kubectl get package/shop rgd/shops -o yaml"); strings.Contains(stored, "allow-breaking") {
+		if stored := p.run("kubectl get packages,rgd -o yaml", "name: shops"); strings.Contains(stored, "allow-breaking") {
 			t.Fatal("the consent has outlasted its write")
 		}
 	}
