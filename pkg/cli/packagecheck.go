@@ -37,7 +37,7 @@ func (in *inputs) useKindsOf(packages []*artifact.Package) error {
 
 // checkPackage returns the problems of the documents as the root of the graph.
 func (in *inputs) checkPackage(graph *artifact.Graph) []problem {
-	problems := in.ignored()
+	problems := append(in.ignored(), in.siteSettings()...)
 	for _, d := range in.documents {
 		switch {
 		case isPackageHeader(d):
@@ -77,6 +77,18 @@ func (d *document) missingFunctions(graph *artifact.Graph, path ...string) (warn
 		}) {
 			warnings = append(warnings, d.warning(fmt.Sprintf("%s[%d].function", strings.Join(path, "."), i),
 				fmt.Sprintf("the package doesn't have the Function %q: who installs it has to create that", name)))
+		}
+	}
+	return warnings
+}
+
+// siteSettings warns of what an installation drops from a package's Functions.
+func (in *inputs) siteSettings() (warnings []problem) {
+	for _, d := range in.documents {
+		for _, name := range []string{"pullSecretRef", "mirror", "egress"} {
+			if value, _, _ := unstructured.NestedFieldNoCopy(d.Object.Object, "spec", "runtime", name); isFunction(d.Object) && value != nil && value != false {
+				warnings = append(warnings, d.warning("spec.runtime."+name, "an installation ignores it: providers set it in their Package's spec.overrides"))
+			}
 		}
 	}
 	return warnings

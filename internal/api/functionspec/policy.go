@@ -7,6 +7,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -48,7 +49,7 @@ func parseBounds(given map[string]string, bounds corev1.ResourceList) (_ corev1.
 		if _, isKnown := bounds[name]; !isKnown {
 			return nil, fmt.Errorf("%q is neither cpu nor memory", key)
 		}
-		if bounds[name], err = parseQuantity(given[key]); err != nil {
+		if bounds[name], err = parseQuantity(name, given[key]); err != nil {
 			return nil, fmt.Errorf("%s: %w", key, err)
 		}
 	}
@@ -59,7 +60,10 @@ func parseBounds(given map[string]string, bounds corev1.ResourceList) (_ corev1.
 var plainQuantity = regexp.MustCompile(`^[0-9]{1,15}(m|(\.[0-9]{1,3})?([kMGT]|[KMGT]i)?)$`)
 
 // parseQuantity rejects 0, which as a limit means none.
-func parseQuantity(text string) (resource.Quantity, error) {
+func parseQuantity(of corev1.ResourceName, text string) (resource.Quantity, error) {
+	if of == corev1.ResourceMemory && strings.HasSuffix(text, "m") {
+		return resource.Quantity{}, errors.New("m means thousandths of a byte: write Mi or M")
+	}
 	if plainQuantity.MatchString(text) {
 		if quantity, err := resource.ParseQuantity(text); err == nil && quantity.Sign() > 0 {
 			return quantity, nil

@@ -31,7 +31,7 @@ func grant(granted corev1.ResourceList, asked *v1alpha1.FunctionQuantities, at *
 	asked = cmp.Or(asked, &v1alpha1.FunctionQuantities{})
 	one := func(name corev1.ResourceName, value *intstr.IntOrString) {
 		if value != nil {
-			if quantity, err := parseQuantity(value.String()); err != nil {
+			if quantity, err := parseQuantity(name, value.String()); err != nil {
 				errs = append(errs, field.Invalid(at.Child(string(name)), field.OmitValueType{}, err.Error()))
 			} else {
 				granted[name] = quantity

@@ -23,7 +23,7 @@ func Load(names []string, stdin io.Reader, recursive bool) (files []File, warnin
 	if err != nil {
 		return nil, nil, err
 	}
-	warnings = found.warnings()
+	warnings = append(found.warnings(), found.repeated()...)
 	for _, path := range found.paths {
 		file, err := load(path, stdin)
 		switch {

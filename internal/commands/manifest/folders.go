@@ -127,6 +127,19 @@ func (s *search) warnings() (warnings []string) {
 	return warnings
 }
 
+// repeated names the files that are read twice, as kubectl would read them.
+func (s *search) repeated() (warnings []string) {
+	first := map[string]string{}
+	for _, path := range s.paths {
+		if resolved := realPath(path); first[resolved] == "" {
+			first[resolved] = path
+		} else {
+			warnings = append(warnings, path+" is the same file as "+first[resolved]+", so its objects are there twice")
+		}
+	}
+	return warnings
+}
+
 // realPath is absolute and has no links, as far as the path can be followed.
 func realPath(path string) string {
 	if absolute, err := filepath.Abs(path); err == nil {

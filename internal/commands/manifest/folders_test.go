@@ -99,3 +99,10 @@ func TestACharacterThatLooksLikeASpaceIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestBothPathsOfOneFileAreNamed(t *testing.T) {
+	tree{"sub/a.yaml": first, "a.yaml": "->sub/a.yaml"}.write(t)
+	if _, warnings, err := manifest.Load([]string{"."}, nil, true); len(warnings) != 1 || !strings.HasPrefix(warnings[0], "sub/a.yaml is the same file as a.yaml") {
+		t.Errorf("%q, %v", warnings, err)
+	}
+}
