@@ -42,7 +42,7 @@ func (t *planText) add(p *planned) {
 		return
 	case p.Action == v1alpha1.ActionCreate:
 		fmt.Fprintf(t, "%s would be created\n", name)
-	case len(p.Fields) > 0:
+	case len(p.Fields) > 0 || p.Package != nil:
 		fmt.Fprintf(t, "%s would be changed\n", name)
 	default:
 		fmt.Fprintf(t, "%s stays as it is\n", name)

@@ -87,12 +87,16 @@ func rollBackPackage(command *cobra.Command, kubectl *genericclioptions.ConfigFl
 	return err
 }
 
-// packageRollbackTarget is by default the latest revision with another version of the package itself, or else the one before the current.
-// A Package whose spec waits for others returns to what is installed.
+// packageRollbackTarget by default undoes the Package's own last change. If another Package has caused the current revision, that is the
+// latest one with another version of the package itself. A Package that waits for others returns to what is installed.
 func packageRollbackTarget(installed *v1alpha1.Package, to int64) (*v1alpha1.PackageRevision, error) {
 	revisions := installed.Status.Revisions
-	if pending := installed.Status.Pending; to == 0 && pending != nil && pending.Cause == "" {
+	switch {
+	case to != 0:
+	case installed.Status.Pending != nil:
 		to = installed.Status.Revision
+	case len(revisions) > 1 && endsWithOwnChange(revisions):
+		to = revisions[len(revisions)-2].Number
 	}
 	for i, revision := range slices.Backward(revisions) {
 		if revision.Number == to || to == 0 && revision.Root().Digest != installed.Status.Current().Root().Digest {
@@ -107,6 +111,14 @@ func packageRollbackTarget(installed *v1alpha1.Package, to int64) (*v1alpha1.Pac
 	default:
 		return &revisions[len(revisions)-2], nil
 	}
+}
+
+// endsWithOwnChange is true for an edit or an upgrade, which have no cause, and for a return to earlier versions.
+func endsWithOwnChange(revisions []v1alpha1.PackageRevision) bool {
+	last := revisions[len(revisions)-1]
+	return last.Cause == "" || slices.ContainsFunc(revisions[:len(revisions)-1], func(earlier v1alpha1.PackageRevision) bool {
+		return slices.EqualFunc(earlier.Packages, last.Packages, func(a, b v1alpha1.PinnedPackage) bool { return a.Digest == b.Digest })
+	})
 }
 
 func printPackageHistory(out io.Writer, kubectl *genericclioptions.ConfigFlags, args []string, number int64) error {

@@ -7,7 +7,7 @@ spec:
   version: 0.13.3
   description: A function-go-templating that runs already.
 ---
-# Set the address of your function before you push this. With an image instead, krop runs the function on each provider's host.
+# Set the address of your function before you push this. With an image instead, krop runs the function on the administrator's host.
 apiVersion: krop.opendefense.cloud/v1alpha1
 kind: Function
 metadata:

@@ -1,6 +1,7 @@
 package packages
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -63,6 +64,8 @@ func (a *admission) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Package])
 		return nil
 	case p.DeletionTimestamp != nil:
 		return invalid(p, field.Forbidden(field.NewPath("spec"), "the Package is being deleted"))
+	case cmp.Or(p.Annotations[v1alpha1.AnnotationAllowBreakingOnce], "true") != "true":
+		return invalid(p, field.NotSupported(annotationPath(v1alpha1.AnnotationAllowBreakingOnce), p.Annotations[v1alpha1.AnnotationAllowBreakingOnce], []string{"true"}))
 	case w.Old != nil:
 		p.Generation = w.Old.GetGeneration() + 1 // also if the spec stays as it is
 	}

@@ -51,12 +51,14 @@ func versionChanges(before, after []v1alpha1.PinnedPackage) (changes []v1alpha1.
 
 // warnOf tells kubectl what needs attention. A dry run also names what it would delete.
 func warnOf(ctx context.Context, changes v1alpha1.PackageChanges, isDryRun bool) {
-	moves := "moves"
+	moves, goes := "moves", "is removed"
 	if isDryRun || len(changes.WaitsFor) > 0 {
-		moves = "would move"
+		moves, goes = "would move", "would be removed"
 	}
 	for _, change := range changes.Packages {
-		if change.From != "" && change.To != "" {
+		if change.To == "" {
+			warn(ctx, fmt.Sprintf("%s %s %s, with those of its objects that nothing needs", change.Name, change.From, goes))
+		} else if change.From != "" {
 			warn(ctx, strings.TrimSuffix(fmt.Sprintf("%s %s from %s to %s: %s", change.Name, moves, change.From, change.To, change.Message), ": "))
 		}
 	}

@@ -3,6 +3,7 @@ package packages
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 
@@ -25,7 +26,8 @@ func (a *admission) warnOfDeletion(ctx context.Context, d *kinds.Deletion[v1alph
 		return err
 	}
 	// Other Packages may have waited for this one.
-	warnOf(ctx, v1alpha1.PackageChanges{Packages: versionChanges(workspaceOf(all).pins(), workspaceOf(without(all, p)).pins())}, d.DryRun)
+	before := workspaceOf(all).pins()
+	warnOf(ctx, v1alpha1.PackageChanges{Packages: versionChanges(before, slices.Concat(workspaceOf(without(all, p)).pins(), before))}, d.DryRun)
 	if kinds.KeepsDependents(d.Raw) {
 		return nil
 	}

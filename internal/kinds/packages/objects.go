@@ -79,6 +79,9 @@ type mark struct {
 	Annotations []string `json:"annotations,omitempty"`
 	// Source is the repository of the package. Marks of storage format 5 have none.
 	Source string `json:"source,omitempty"`
+	// Version is that of the package at the last write. Spec is the hash of what krop has written, without the settings.
+	Version string `json:"version,omitempty"`
+	Spec    string `json:"spec,omitempty"`
 	// Adopted says that no package has created the object, so none deletes it.
 	Adopted bool `json:"adopted,omitempty"`
 	// Consents are the annotations that krop has copied from the Package, and has yet to remove.
@@ -143,18 +146,24 @@ func (it *item) isWritten(live *unstructured.Unstructured) bool {
 
 // isModified says whether an object's spec differs from the item's in more than the settings.
 func (it *item) isModified(live *unstructured.Unstructured) bool {
-	wanted, is := it.object.DeepCopy(), live.DeepCopy()
-	for _, s := range settings[it.kind] {
-		s.removeFrom(wanted)
-		s.removeFrom(is)
-	}
-	return !equality.Semantic.DeepEqual(specOf(wanted), specOf(is))
+	return !equality.Semantic.DeepEqual(specOf(withoutSettings(it.object)), specOf(withoutSettings(live)))
+}
+
+// isEdited says whether more than the settings have changed since krop has written an object. It is false if the mark can't tell.
+func isEdited(live *unstructured.Unstructured) bool {
+	written := markOf(live).Spec
+	return written != "" && written != specHash(live)
+}
+
+func specHash(object *unstructured.Unstructured) string {
+	return engine.HashOf(specOf(withoutSettings(object)))
 }
 
 // over returns the object to write in place of live, which is nil if there is none. What others have added to its metadata stays.
 func (it *item) over(live *unstructured.Unstructured, p *v1alpha1.Package) *unstructured.Unstructured {
 	next := cmp.Or(live, it.object).DeepCopy()
 	last, now := markOf(next), it.mark
+	now.Version, now.Spec = it.from.Version, specHash(it.object)
 	now.Adopted = last.Adopted || live != nil && packageOf(live) == ""
 	if it.owner != it.from.Name {
 		now.Source = last.Source

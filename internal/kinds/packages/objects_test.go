@@ -43,6 +43,42 @@ func TestAnAdoptedBlueprintKeepsItsSettingsAndOutlastsThePackage(t *testing.T) {
 	s.has("db=3 web=3")
 }
 
+func TestNothingIsOverwrittenOrRemovedSilently(t *testing.T) {
+	s := start(t)
+	s.push("db 1.0.0", blueprint("db", "1"))
+	s.push("db 2.0.0", blueprint("db", "2"))
+	s.push("other 2.0.0")
+	byHand, orphan := set("schema", specOf(blueprint("db", "7"))["schema"]), metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationOrphan)}
+	s.install("db", "^1")
+	s.editBlueprint("db", byHand)
+	s.install("db", "^2")
+	s.contains(s.warnings, "overwrites the edit")
+	s.remove("db", orphan)
+	s.install("db", "^1")
+	s.contains(s.warnings, "left from db 2.0.0, and moves to db 1.0.0")
+	s.remove("db", orphan)
+	s.editBlueprint("db", byHand)
+	s.rejects(s.apply("db", "^2", annotate(v1alpha1.AnnotationAdopt, "db")), apierrors.IsInvalid, "add rgd/db")
+	s.contains(s.warnings, `"db" is no object`)
+	s.install("db", "^2", annotate(v1alpha1.AnnotationAdopt, "rgd/db"))
+	s.rejects(s.edit("db", annotate(v1alpha1.AnnotationAllowBreakingOnce, "yes")), apierrors.IsInvalid, `"true"`)
+	s.rejects(s.edit("db", set("source", s.host+"/team/typo")), apierrors.IsInvalid, "spec.source")
+	s.install("db", "^2", set("source", s.host+"/team/other"))
+	s.contains(s.warnings, "db 2.0.0 is removed")
+}
+
+func TestAnAdoptionHoldsFromItsWriteUntilThePackageIsDeleted(t *testing.T) {
+	s := start(t)
+	s.editBlueprint("db")
+	s.push("db 1.0.0", blueprint("db", "0"))
+	s.push("db 2.0.0", blueprint("db", "2"))
+	s.must(s.apply("db", "^1"))
+	s.rejects(s.apply("db", "^2"), apierrors.IsServiceUnavailable, "still being adopted")
+	s.pass()
+	s.remove("db", metav1.DeleteOptions{})
+	s.rejects(s.apply("db", "^2"), apierrors.IsInvalid, "add rgd/db")
+}
+
 func (s *setup) hasConsent(name, key string, want bool) {
 	s.Helper()
 	if _, has := s.live(kindBlueprint, name).GetAnnotations()[key]; has != want {
@@ -159,6 +195,10 @@ func TestOverridesReachEveryVersionOfASharedFunction(t *testing.T) {
 	s.runs("lib", mine)
 	s.install("web", "^1", setTo("overrides", ""))
 	s.runs("lib", "args: [v2]")
+	s.install("web", "^1", setTo("overrides", "functions: [{name: render, runtime: {args: [], egress: true}}]"))
+	s.runs("lib", "egress: true")
+	s.reject = func(*unstructured.Unstructured) error { return invalidAt(specPath("runtime").Child("args"), "wrong") }
+	s.rejects(s.edit("web", overrides), apierrors.IsInvalid, "spec.overrides")
 }
 
 func TestAPackageNamesACRDThatIsNotApplied(t *testing.T) {

@@ -39,9 +39,15 @@ func (in *installation) override(it *item, name string) error {
 		return nil
 	}
 	in.overridden[name] = slices.MinFunc(sharers, func(a, b *v1alpha1.Package) int { return cmp.Compare(a.Name, b.Name) })
-	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.Function{Spec: v1alpha1.FunctionSpec{Runtime: overrideIn(in.overridden[name], name)}})
+	wanted := overrideIn(in.overridden[name], name)
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.Function{Spec: v1alpha1.FunctionSpec{Runtime: wanted}})
 	from := &unstructured.Unstructured{Object: fields}
 	it.mark.Overrides = hashesIn(from, runtimeSettings)
+	for s, isGiven := range map[setting]bool{"runtime.args": wanted.Args != nil, "runtime.env": wanted.Env != nil} {
+		if isGiven { // an empty list is not encoded, and removes the package's
+			it.mark.Overrides[s] = cmp.Or(it.mark.Overrides[s], "empty")
+		}
+	}
 	for s := range it.mark.Overrides {
 		s.copy(it.object, from)
 	}

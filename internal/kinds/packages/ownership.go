@@ -24,12 +24,12 @@ func (in *installation) lists(key objectKey) bool {
 }
 
 // owns says whether a live object is of a package that is or was part of the Package, or is a Function that the Package shares.
-// What a deleted Package has left may be of another publisher's package with the same name.
+// What a deleted Package has left may be of another publisher's package with the same name, or the provider's own work.
 func (in *installation) owns(key objectKey) bool {
-	source := markOf(in.live[key]).Source
+	last := markOf(in.live[key])
 	return in.lists(key) || slices.ContainsFunc(in.p.Status.Revisions, func(r v1alpha1.PackageRevision) bool {
 		pin := pinNamed(r.Packages, packageOf(in.live[key]))
-		return pin.Name != "" && (source == "" || source == pin.Source || in.shared.Has(key))
+		return pin.Name != "" && (in.shared.Has(key) || cmp.Or(last.Source, pin.Source) == pin.Source && !last.Adopted && !isEdited(in.live[key]))
 	})
 }
 
@@ -94,6 +94,30 @@ func (in *installation) checkWritable(it *item) error {
 	}
 	return fmt.Errorf("it exists and is %s, and %w: to overwrite it with that of %s, add %s to the Package's annotation %s",
 		whose, errNotAdopted, it.from.Source, it.reference(), v1alpha1.AnnotationAdopt)
+}
+
+// overwrites says what the write of an item replaces that the versions of the workspace don't show.
+func (in *installation) overwrites(it *item) (texts []string) {
+	live := in.live[it.objectKey]
+	if live == nil || !it.isModified(live) {
+		return nil
+	}
+	if isEdited(live) || in.storedRow(it).State == v1alpha1.ObjectModified {
+		texts = append(texts, "it was edited, and the package overwrites the edit")
+	}
+	if packageOf(live) != "" && !in.lists(it.objectKey) && !in.shared.Has(it.objectKey) {
+		texts = append(texts, fmt.Sprintf("it is left from %s, and moves to %s %s", strings.TrimSpace(packageOf(live)+" "+markOf(live).Version), it.from.Name, it.from.Version))
+	}
+	return texts
+}
+
+// warnOfAdoptions names entries of the annotation that have no effect. They are no error, since another version may have the object.
+func (in *installation) warnOfAdoptions(ctx context.Context) {
+	for _, entry := range listIn(in.p, v1alpha1.AnnotationAdopt) {
+		if !slices.ContainsFunc(in.items, func(it *item) bool { return it.reference() == entry }) {
+			warn(ctx, fmt.Sprintf("%s: %q is no object of the packages; expected rgd/NAME, function/NAME or operation/NAME", v1alpha1.AnnotationAdopt, entry))
+		}
+	}
 }
 
 // reference names an object as kubectl does.

@@ -2,6 +2,7 @@ package packages
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -88,13 +89,14 @@ func (v *preview) own() *installation { return v.installations[0] }
 
 // check dry-runs each object that changes. It fails if any is rejected, unless that is for something that is still to come.
 func (v *preview) check(ctx context.Context, isDryRun bool) (changes []v1alpha1.ObjectChange, _ error) {
+	v.own().warnOfAdoptions(ctx)
 	if err := v.checkWritable(ctx); err != nil {
 		return nil, err
 	}
 	v.dryRunAll(ctx, isDryRun)
 	var errs field.ErrorList
 	for _, run := range v.runs {
-		run.warn(ctx, slices.Concat(run.ignored, run.warnings)...)
+		run.warn(ctx, slices.Concat(run.ignored, run.in.overwrites(run.item), run.warnings)...)
 		if isRejection(run.err) {
 			errs = append(errs, v.rejected(run, run.err)...)
 		} else if run.err != nil {
@@ -127,7 +129,9 @@ func (v *preview) checkWritable(ctx context.Context) error {
 	}
 	var errs field.ErrorList
 	for _, run := range v.runs {
-		if err := run.in.checkWritable(run.item); err != nil {
+		if err := run.in.checkWritable(run.item); errors.Is(err, errNotAdopted) && run.in.storedRow(run.item).State == v1alpha1.ObjectPending {
+			return registry.TryAgain(fmt.Sprintf("%s is still being adopted", run))
+		} else if err != nil {
 			errs = append(errs, v.rejected(run, err)...)
 		}
 	}
@@ -175,10 +179,16 @@ func (v *preview) rejected(run *dryRun, rejection error) (errs field.ErrorList) 
 	}
 	for _, cause := range causesOf(rejection) {
 		why := strings.TrimPrefix(cause.Message, "Forbidden: ")
-		if isConsent(cause) && run.in == v.own() {
+		detail := about + strings.TrimPrefix(cause.Field+": "+why, ": ")
+		switch {
+		case isConsent(cause) && run.in == v.own():
 			errs = append(errs, &field.Error{Type: field.ErrorTypeForbidden, Field: cause.Field, Detail: about + why})
-		} else {
-			errs = append(errs, field.Invalid(specPath("version"), v.own().p.Spec.Version, about+strings.TrimPrefix(cause.Field+": "+why, ": ")))
+		case slices.ContainsFunc(runtimeSettings, func(s setting) bool {
+			return run.mark.Overrides[s] != "" && strings.HasPrefix(cause.Field, "spec."+string(s))
+		}):
+			errs = append(errs, field.Invalid(specPath("overrides"), field.OmitValueType{}, detail))
+		default:
+			errs = append(errs, field.Invalid(specPath("version"), v.own().p.Spec.Version, detail))
 		}
 	}
 	return errs

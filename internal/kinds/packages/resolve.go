@@ -150,7 +150,10 @@ func rejectionOf(p *v1alpha1.Package, err error) error {
 	isAny := func(causes ...error) bool {
 		return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 	}
-	switch {
+	own, _ := artifact.NameOf(p.Spec.Source) // requestOf has checked it
+	switch unmet, isUnmet := errors.AsType[*resolve.Error](err); {
+	case isUnmet && unmet.Reason == resolve.Missing && unmet.Name == own && len(unmet.Versions) == 0 && !resolve.IsDigest(p.Spec.Version):
+		return invalid(p, field.Invalid(specPath("source"), p.Spec.Source, err.Error()))
 	case isAny(dialer.ErrNotAllowed):
 		return invalid(p, field.Forbidden(specPath("source"), err.Error()))
 	case isAny(artifact.ErrUnavailable, context.Canceled):

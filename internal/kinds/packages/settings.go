@@ -48,6 +48,14 @@ func (s setting) copy(to, from *unstructured.Unstructured) {
 	}
 }
 
+func withoutSettings(object *unstructured.Unstructured) *unstructured.Unstructured {
+	object = object.DeepCopy()
+	for _, s := range settings[object.GetKind()] {
+		s.removeFrom(object)
+	}
+	return object
+}
+
 func hashesIn(object *unstructured.Unstructured, of []setting) map[setting]string {
 	hashes := map[setting]string{}
 	for _, s := range of {
