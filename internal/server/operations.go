@@ -10,12 +10,13 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
-// operationChangesFolder is where etcd has the last changes that have started runs.
+// operationChangesFolder is where etcd has the last changes that have started runs, and the instances that still need one.
 const operationChangesFolder = "operation-changes"
 
 func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error) {
 	h.operations = operations.New(operations.Config{
-		Export: h.export, Operations: store, Runs: h.stores["OperationRun"], StoredFunctions: h.records(h.stores["Function"]),
+		Export: h.export, Operations: store, Runs: h.stores["OperationRun"],
+		StoredFunctions: h.records(h.stores["Function"]), StoredHosts: h.records(h.stores["Host"]),
 		Storage: h.storage.Backend, Changes: h.storage.Values(operationChangesFolder),
 		Catalog: h.catalog, Planes: h.kcp.planes, Claims: h.kcp.bindings, Functions: h.functions,
 		Runtime: h.runtime, Clock: clock.RealClock{},

@@ -128,7 +128,7 @@ spec:
                     - type: string
                     description: |-
                       maxFailures is for how many instances a run may fail, as a number or a percentage that is rounded up. After more, it starts no
-                      further ones. The default is 10%.
+                      further ones. The default is no limit with a schedule, and 10% without.
                     x-kubernetes-int-or-string: true
                   selector:
                     description: selector selects instances by their labels. The default
@@ -557,8 +557,8 @@ spec:
               conditions:
                 description: |-
                   conditions: Ready says whether runs can start and work. Succeeded speaks of the last finished run. Throttled is true while changes
-                  wait because the operation keeps triggering itself. Failing is true while the last run for any object has failed. Overdue is true
-                  while a run has not started or finished in time.
+                  wait because the operation keeps triggering itself. Failing is true from a failed run for an object until a successful one. Overdue
+                  is true while a run has not started or finished in time, or has skipped an instance that still needs one.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -69,6 +69,17 @@ func TestTextsOfFunctionsForgeNoLineOfARun(t *testing.T) {
 	}
 }
 
+func TestASuccessfulRunSaysWhyItHasSkippedInstances(t *testing.T) {
+	for skipped := range int32(2) {
+		headline := runHeadline(&v1alpha1.OperationRun{Status: v1alpha1.OperationRunStatus{
+			State: v1alpha1.RunSucceeded, Message: "why", Instances: &v1alpha1.RunProgress{Total: 1, Succeeded: 1 - skipped, Skipped: skipped},
+		}})
+		if strings.HasSuffix(headline, ": why") != (skipped > 0) {
+			t.Error(headline)
+		}
+	}
+}
+
 // listedRuns has some runs, which never change.
 type listedRuns struct {
 	dynamic.ResourceInterface

@@ -63,7 +63,7 @@ func runHeadline(run *v1alpha1.OperationRun) string {
 	if of := status.Instances; of != nil {
 		text += fmt.Sprintf(" (%d succeeded, %d failed, %d skipped of %s)", of.Succeeded, of.Failed, of.Skipped, v1alpha1.Count(int(of.Total), "instance"))
 	}
-	if status.Message != "" && (status.Instances == nil || status.State != v1alpha1.RunSucceeded) { // the counts say it all
+	if status.Message != "" && (status.Instances == nil || status.State != v1alpha1.RunSucceeded || status.Instances.Skipped > 0) { // otherwise the counts say it all
 		text += ": " + status.Message
 	}
 	return text

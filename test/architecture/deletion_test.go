@@ -22,6 +22,7 @@ var deletesOtherThings = map[string]string{
 	"pkg/registry/rest.go DeleteEach":                         "passes on a user's request",
 	"internal/kinds/rest.go Delete":                           "a user's request for one of krop's own objects; a finalizer holds those that have made others",
 	"internal/kinds/rest.go DeleteCollection":                 "passes on a user's request",
+	"internal/kinds/operations/backlog.go drop":               "a record of krop's own",
 	"internal/kinds/operations/changes.go forgetChanges":      "a record of krop's own",
 	"internal/kinds/operations/rootsecret.go rootSecret":      "a value of krop's own, once it has an encrypted copy",
 	"internal/kinds/packages/contents.go deleteUnused":        "content that no revision names",

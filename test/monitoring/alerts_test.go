@@ -24,6 +24,7 @@ func TestAlertsOfStorageShardsOrphansAndOperationsFire(t *testing.T) {
 		atOtherReplica   = `krop_gc_orphans{cause="BindingAbsent", expires="true", instance="b"}`
 		kept             = `krop_gc_orphans{cause="BindingAbsent", expires="false", instance="a"}`
 		failing, overdue = `krop_operation_conditions{condition="Failing"}`, `krop_operation_conditions{condition="Overdue"}`
+		notReady         = `krop_operation_conditions{condition="NotReady"}`
 	)
 	alerts, err := monitoring.Alerts(checkout)
 	if err != nil {
@@ -49,6 +50,8 @@ func TestAlertsOfStorageShardsOrphansAndOperationsFire(t *testing.T) {
 		{"KropOperationsFail", samples{failing: 0, overdue: 1}, nil},
 		{"KropOperationsOverdue", samples{failing: 2, overdue: 1}, []float64{1}},
 		{"KropOperationsOverdue", samples{failing: 2, overdue: 0}, nil},
+		{"KropOperationsNotReady", samples{failing: 2, notReady: 1}, []float64{1}},
+		{"KropOperationsNotReady", samples{failing: 2, notReady: 0}, nil},
 	} {
 		i := slices.IndexFunc(alerts, func(rule rulefmt.Rule) bool { return rule.Alert == c.alert })
 		if i < 0 {

@@ -148,5 +148,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} Operations have a run that has not started or finished in time"
-          description: A backup or another chore of a provider is late. Usually a Job is stuck, or a blueprint is paused.
-          action: Find "operation needs attention" in the log, and tell that provider. The condition Overdue names the run.
+          description: A backup or another chore of a provider is late. Usually a Job is stuck, or a blueprint or an instance is paused.
+          action: Find "operation needs attention" in the log, and tell that provider. The condition Overdue names the run or the instance.
+      - alert: KropOperationsNotReady
+        expr: sum(krop_operation_conditions{condition="NotReady"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} Operations are not ready"
+          description: Their runs wait or fail. Usually a blueprint is paused, a Function or a Host is down, or krop has lost a right.
+          action: Find "operation needs attention" in the log, and tell that provider. The condition Ready says why.

@@ -36,6 +36,7 @@ type executor struct {
 type shared struct {
 	keys     *keys
 	queue    queue
+	backlog  *backlog
 	slots    concurrent.Slots[slotKey]
 	jobReads flowcontrol.RateLimiter
 }

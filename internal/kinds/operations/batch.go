@@ -19,6 +19,8 @@ import (
 // progressPeriod is how often a run over all instances stores its counts at most.
 const progressPeriod = time.Second
 
+const notStarted = "not started after too many failures (spec.for.maxFailures)"
+
 // batch is a run over all instances. Its parts are its memory: it stores nothing but counts itself. Each part that has begun has a
 // goroutine, which uses only the first group of fields.
 type batch struct {
@@ -35,8 +37,9 @@ type batch struct {
 	// active counts the parts in each phase.
 	active   [ended]int
 	progress v1alpha1.RunProgress
-	// failure is that of the first part that has failed.
-	failure string
+	// failure is the first part that has failed, and unstarted are those that were left out after too many.
+	failure   *storedRun
+	unstarted []*storedRun
 	// skipped counts the parts for each reason. Most of them are not stored.
 	skipped map[string]int
 }
@@ -106,6 +109,7 @@ func (b *batch) startParts(ctx context.Context) {
 		part := b.ready[0]
 		switch isNew, instance := part.object == nil, part.Spec.Instance.UID; {
 		case isNew && spare < 0:
+			b.unstarted = append(b.unstarted, part)
 			b.queue.leave(b.run.Name, instance)
 		case b.active[starting] >= b.op.parallelism(), isNew && !b.hasRoom(spare):
 			return
@@ -163,7 +167,7 @@ func (b *batch) count(part *storedRun) {
 		b.progress.Succeeded++
 	case v1alpha1.RunFailed:
 		b.progress.Failed++
-		b.failure = cmp.Or(b.failure, describe(*part.Spec.Instance)+": "+part.Status.Message)
+		b.failure = cmp.Or(b.failure, part)
 	default:
 		b.progress.Skipped++
 		b.skipped[part.Status.Message]++
@@ -185,26 +189,31 @@ func (b *batch) whyWaiting() string {
 	return fmt.Sprintf("%s for an earlier run of %s, such as %s", waiting, v1alpha1.Count(len(b.blocked), "instance"), describe(*b.blocked[0].Spec.Instance))
 }
 
-func (b *batch) whySkipped() string {
-	var reasons []string
+// exceptions explains the instances for which the run has not succeeded. A function's error comes last, since it may be cut off.
+func (b *batch) exceptions() string {
+	var all []string
 	for _, why := range slices.Sorted(maps.Keys(b.skipped)) {
-		reasons = append(reasons, fmt.Sprintf("%d: %s", b.skipped[why], why))
+		all = append(all, fmt.Sprintf("skipped %s: %s", v1alpha1.Count(b.skipped[why], "instance"), why))
 	}
-	return strings.Join(reasons, "; ")
+	if len(b.unstarted) > 0 {
+		all = append(all, v1alpha1.Count(len(b.unstarted), "instance")+" "+notStarted)
+	}
+	if b.failure != nil {
+		all = append(all, fmt.Sprintf("failed for %s: %s", describeFirst(*b.failure.Spec.Instance, int(b.progress.Failed)), b.failure.Status.Message))
+	}
+	return strings.Join(all, "; ")
 }
 
 func (b *batch) conclude(ctx context.Context) error {
-	done := b.progress
-	b.run.Status.Instances = &done
-	message := fmt.Sprintf("%d of %d instances have succeeded", done.Succeeded, done.Total)
-	if done.Skipped > 0 {
-		message += fmt.Sprintf(", %d were skipped (%s)", done.Skipped, b.whySkipped())
+	for _, part := range b.unstarted {
+		if err := b.backlog.record(ctx, part.OperationRun, *skipForNow(notStarted)); err != nil {
+			return err
+		}
 	}
-	if done.Failed == 0 {
-		return b.finish(ctx, b.run, ending{state: v1alpha1.RunSucceeded, message: message})
+	b.run.Status.Instances = new(b.progress)
+	end := ending{state: v1alpha1.RunSucceeded, message: cmp.Or(b.exceptions(), "succeeded for "+v1alpha1.Count(int(b.progress.Total), "instance"))}
+	if b.failure != nil {
+		end.state = v1alpha1.RunFailed
 	}
-	if left := done.Total - done.Succeeded - done.Failed - done.Skipped; left > 0 {
-		message += fmt.Sprintf(", %d were not started after too many failures (spec.for.maxFailures)", left)
-	}
-	return b.finish(ctx, b.run, ending{state: v1alpha1.RunFailed, message: fmt.Sprintf("%s, and %d have failed, such as %s", message, done.Failed, b.failure)})
+	return b.finish(ctx, b.run, end)
 }

@@ -77,6 +77,24 @@ func TestAnInstanceThatIsRetriedHoldsNoSlot(t *testing.T) {
 	s.await("Running Running broken:Running healthy:Succeeded healthy:Succeeded", s.states)
 }
 
+func TestFailingInstancesCostNoOtherItsScheduledRun(t *testing.T) {
+	for _, spec := range []string{"backoffLimit: 0", "backoffLimit: 100", "backoffLimit: 100, concurrencyPolicy: Forbid"} {
+		t.Run(spec, func(t *testing.T) {
+			s := start(t)
+			for i := range 4 {
+				s.instance(fmt.Sprintf("alpha%d/broken", i), "", "")
+				s.instance(fmt.Sprintf("beta%d/healthy", i), "", "")
+			}
+			s.answersFor("broken", fatal)
+			hour := s.schedule(forAll + "parallelism: 1, failedRunsHistoryLimit: 30, " + spec)
+			for night := 1; night <= 3; night++ {
+				s.setClock(hour(float64(night)))
+				s.awaitStates("healthy:Succeeded", 4*night)
+			}
+		})
+	}
+}
+
 func TestABrokenPipelineReachesFewInstancesWhileTheyAreRetried(t *testing.T) {
 	s := start(t)
 	for i := range 6 {
@@ -95,7 +113,7 @@ func TestAnInstanceThatHasFailedComesLastTheNextTime(t *testing.T) {
 	}
 	s.answersFor("broken", fatal)
 	s.create(onRequest + "parallelism: 1, for: {blueprint: databases, maxFailures: 0}")
-	s.contains(s.run(anyRun).Status.Message, "were not started")
+	s.contains(s.run(anyRun).Status.Message, "not started")
 	s.equal(*s.run(anyRun).Status.Instances, v1alpha1.RunProgress{Total: 9, Succeeded: 8, Failed: 1})
 }
 

@@ -41,11 +41,11 @@ type Config struct {
 	// Export is krop's own. Operations and Runs are the stores of the two kinds.
 	Export           v1alpha1.ExportKey
 	Operations, Runs *kind.Store
-	// StoredFunctions say whether a Function is ready.
-	StoredFunctions *registry.Records
+	// StoredFunctions and StoredHosts say whether those are ready.
+	StoredFunctions, StoredHosts *registry.Records
 	// Storage is the backend of all stores.
 	Storage *etcd.Backend
-	// Changes has the last change of each instance and watched object that has started a run.
+	// Changes has the last change of each instance and watched object that has started a run, and the backlogs.
 	Changes *etcd.Values
 
 	Catalog   *registry.Catalog

@@ -24,11 +24,17 @@ import (
 type ending struct {
 	state           v1alpha1.RunState
 	reason, message string
+	// isStillDue says that a skipped instance should have had the run.
+	isStillDue bool
 }
 
 func (e *ending) Error() string { return e.message }
 
 func skip(message string) error { return &ending{state: v1alpha1.RunSkipped, message: message} }
+
+func skipForNow(message string) *ending {
+	return &ending{state: v1alpha1.RunSkipped, message: message, isStillDue: true}
+}
 
 func outOfTime(what string) *ending {
 	return &ending{state: v1alpha1.RunFailed, reason: v1alpha1.ReasonRunDeadlineExceeded, message: "the run is out of time (spec.activeDeadlineSeconds): " + what}
@@ -49,18 +55,21 @@ func (a *attempt) conclude(ctx context.Context, failure error) error {
 	case failure == nil:
 		end.state = v1alpha1.RunSucceeded
 	case isUnaccepted:
-		end.state = v1alpha1.RunSkipped
+		end = *skipForNow(end.message)
 	case isFinal && a.run.object == nil:
 		status.State, status.Message = final.state, final.message
-		return nil
+		return a.backlog.record(ctx, a.run.OperationRun, *final)
 	case isFinal:
 		end = *final
-	case status.Attempts > a.op.backoffLimit(), a.run.Spec.DryRun: // somebody waits for a dry run
+	case status.Attempts > a.op.backoffLimit(), errors.Is(failure, plane.ErrHostGone), a.run.Spec.DryRun: // somebody waits for a dry run
 	case pause >= a.timeLeft():
 		end = *outOfTime(end.message)
 	default:
 		status.Reason, status.Message, status.NextAttemptTime = "", end.message, new(metav1.NewTime(time.Now().Add(pause)))
 		return a.runs.save(ctx, a.run)
+	}
+	if err := a.backlog.record(ctx, a.run.OperationRun, end); err != nil {
+		return err
 	}
 	if err := a.finish(ctx, a.run, end); err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// maxPause is how soon a follower notices what has no event: a blueprint or a Function that is back, or a jump of the clock. Such a
+	// maxPause is how soon a follower notices what has no event: a blueprint, Function or Host that is back, or a jump of the clock. Such a
 	// pass reads only from memory.
 	maxPause = 5 * time.Second
 	// syncPause follows a pass before the blueprints are loaded.
@@ -102,10 +102,14 @@ func (f *follower) newSession(ctx context.Context, op *v1alpha1.Operation) (*ses
 	if err != nil {
 		return nil, err
 	}
+	due, err := loadBacklog(ctx, f.Changes, op.UID)
+	if err != nil {
+		return nil, err
+	}
 	reads := f.Limits.Of(budget.JobReads)
 	s := &session{loop: f.loop, executor: &executor{
 		Controller: f.Controller, op: &compiled{Operation: op, provider: f.loop.Key.Cluster},
-		shared: &shared{keys: keys, queue: queue{wake: f.loop.Wake}, jobReads: flowcontrol.NewTokenBucketRateLimiter(float32(reads), reads)},
+		shared: &shared{keys: keys, backlog: due, queue: queue{wake: f.loop.Wake}, jobReads: flowcontrol.NewTokenBucketRateLimiter(float32(reads), reads)},
 	}}
 	s.known, s.working, s.lost = map[string]*v1alpha1.OperationRun{}, map[string]*worker{}, storedLoss(op)
 	s.running, s.stop = context.WithCancel(f.loop.Context())
@@ -117,7 +121,7 @@ func (f *follower) Close() {
 	if f.session != nil {
 		f.session.stop()
 		f.session.goroutines.Wait()
-		f.session.count(nil)
+		f.session.count(v1alpha1.OperationStatus{})
 		f.session = nil
 	}
 }
@@ -133,8 +137,8 @@ type pass struct {
 	next time.Time
 	// blocked says why triggers and runs wait, and problem why changes of some objects are not seen.
 	blocked, problem error
-	// unready is about a Function that is not ready.
-	unready string
+	// unready is about a Function that is not ready, and unusable about a Host.
+	unready, unusable string
 	// throttled is an object whose changes are slowed down.
 	throttled *v1alpha1.RunObject
 	// missed says which scheduled time this pass has given up.
@@ -160,6 +164,12 @@ func (p *pass) run(ctx context.Context) (err error) {
 		p.blocked = err
 	}
 	if p.unready, err = p.unreadyFunction(ctx); err != nil {
+		return err
+	}
+	if p.unusable, err = p.unusableHost(ctx); err != nil {
+		return err
+	}
+	if err := p.pruneBacklog(ctx); err != nil {
 		return err
 	}
 	p.queue.update(p.op, p.unfinished())

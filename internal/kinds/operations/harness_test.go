@@ -202,6 +202,7 @@ func (s *setup) openStores() {
 	s.config.StoredFunctions = registry.NewRecords(s.config.Export, open(manifests.Definition(manifests.FunctionCRD)), &registry.Locks{})
 	s.must(s.config.StoredFunctions.Create(s.ctx, s.parse(fmt.Sprintf(
 		"{apiVersion: %s, kind: Function, metadata: {name: f, annotations: {kcp.io/cluster: %s}}, spec: {address: 'localhost:1'}}", v1alpha1.GroupVersion, provider))))
+	s.config.StoredHosts = registry.NewRecords(s.config.Export, open(manifests.Definition(manifests.HostCRD)), &registry.Locks{})
 	s.config.Storage, s.config.Changes = backend, backend.Values("changes")
 	s.program = &engine.Program{
 		Blueprint: "databases", Export: databases, CRD: &apiextensionsv1.CustomResourceDefinition{}, Isolates: true,

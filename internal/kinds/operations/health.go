@@ -2,6 +2,7 @@ package operations
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -29,9 +31,12 @@ func (p *pass) setTrouble(condition string, is trouble) {
 // tellOfTrouble records an event when trouble begins. Each failed run and each missed time has an event of its own.
 func (p *pass) tellOfTrouble() {
 	for _, now := range p.status.Conditions {
-		before := meta.FindStatusCondition(p.current.Status.Conditions, now.Type)
-		if (now.Reason == v1alpha1.ReasonTriggersItself || now.Reason == v1alpha1.ReasonRunOverdue) && (before == nil || before.Reason != now.Reason) {
+		switch before := meta.FindStatusCondition(p.current.Status.Conditions, now.Type); {
+		case before != nil && before.Reason == now.Reason:
+		case now.Reason == v1alpha1.ReasonTriggersItself, now.Reason == v1alpha1.ReasonRunOverdue, now.Reason == v1alpha1.ReasonInstanceSkipped:
 			p.warn(now.Reason, now.Message)
+		case now.Type == v1alpha1.ConditionReady && now.Status != metav1.ConditionTrue && now.Reason != v1alpha1.ReasonPending:
+			p.logTrouble(now.Reason)
 		}
 	}
 }
@@ -42,6 +47,38 @@ func (p *pass) throttling() trouble {
 	}
 	return trouble{v1alpha1.ReasonTriggersItself, fmt.Sprintf(
 		"runs for %s keep changing the value that starts them, and wait longer each time: narrow spec.onChange", describe(*p.throttled))}
+}
+
+func (p *pass) failedInstance(ctx context.Context) trouble {
+	failed := p.backlog.where(backlogEntry.hasFailed)
+	if len(failed) == 0 {
+		return trouble{}
+	}
+	first := slices.MinFunc(failed, byInstance)
+	message := fmt.Sprintf("failed for %s: run %s", describeFirst(first.Instance, len(failed)), first.Failure.Name)
+	if run, err := p.runs.records.GetCached(ctx, v1alpha1.InstanceKey{Cluster: p.op.provider, Name: first.Failure.Name}); err == nil {
+		why, _, _ := unstructured.NestedString(run.Object, "status", "message")
+		message += ": " + why
+	}
+	return trouble{v1alpha1.ReasonOperationFailed, message}
+}
+
+func (p *pass) skippedInstance() trouble {
+	skipped := p.backlog.where(backlogEntry.wasSkipped)
+	if len(skipped) == 0 || p.isEnding() {
+		return trouble{}
+	}
+	first := slices.MinFunc(skipped, byInstance)
+	return trouble{v1alpha1.ReasonInstanceSkipped, fmt.Sprintf("skipped %s: %s", describeFirst(first.Instance, len(skipped)), first.Skipped)}
+}
+
+func byInstance(a, b backlogEntry) int { return cmp.Compare(a.Instance.UID, b.Instance.UID) }
+
+func describeFirst(instance v1alpha1.RunObject, of int) string {
+	if of == 1 {
+		return describe(instance)
+	}
+	return describe(instance) + " and " + v1alpha1.Count(of-1, "other instance")
 }
 
 // failing is about the last failure that no later run has made up for. A success for one object hides no failure for another.
@@ -56,6 +93,7 @@ func (p *pass) failing() trouble {
 		case state == v1alpha1.RunSucceeded:
 			succeeded.Insert(subject)
 		case succeeded.HasAny(subject, ""), p.hasLostSubject(run):
+		case state == v1alpha1.RunFailed && (run.Spec.Instance != nil || run.Status.Instances != nil): // the backlog has it
 		case isFailure(run):
 			return trouble{v1alpha1.ReasonOperationFailed, describeRun(run) + ": " + run.Status.Message}
 		}
@@ -74,9 +112,13 @@ func (p *pass) hasLostSubject(run *v1alpha1.OperationRun) bool {
 	return run.Spec.Change > 0 && !run.Spec.WatchedDeleted && p.isSwept && p.tracked[subjectOf(run)] == nil
 }
 
+func (p *pass) isEnding() bool {
+	return p.current.DeletionTimestamp != nil || p.status.ProviderLostAt != nil
+}
+
 // overdue is about the oldest run that should have finished, or else about one that should have started.
 func (p *pass) overdue() trouble {
-	if p.current.DeletionTimestamp != nil || p.status.ProviderLostAt != nil {
+	if p.isEnding() {
 		return trouble{}
 	}
 	for _, run := range p.unfinished() {

@@ -93,8 +93,11 @@ func TestAnIdleOperationCausesNoRequest(t *testing.T) {
 	}
 	s.replica()
 	s.put(configMaps, configMap("watched", ""))
-	s.create(writesConfigMaps + "watchAlso: [Existing], watch: {namespace: NS, " + ofConfigMaps + "}")
+	s.instance("alpha/paused", "", "")
+	s.pause("alpha/paused", true)
+	s.create(forAll + writesConfigMaps + "watchAlso: [Existing], watch: {namespace: NS, " + ofConfigMaps + "}")
 	s.awaitCondition(v1alpha1.ConditionSucceeded, "Succeeded")
+	s.awaitCondition(v1alpha1.ConditionOverdue, v1alpha1.ReasonInstanceSkipped)
 	// Each period has a pass, for which a day has gone by. The first may have the rest of the start.
 	s.await("0", func() string {
 		before := requests()
@@ -102,4 +105,17 @@ func TestAnIdleOperationCausesNoRequest(t *testing.T) {
 		time.Sleep(maxPause + time.Second)
 		return fmt.Sprint(requests() - before)
 	})
+}
+
+func TestAnOperationThatCannotRunIsCounted(t *testing.T) {
+	s := prepareAlone(t)
+	s.replica()
+	s.create(onRequest + forAll)
+	for _, want := range []string{"1", "0"} {
+		s.config.Catalog.Configure(databases, registry.Settings{Paused: want == "1"})
+		s.awaitPass()
+		value, err := testutil.GetGaugeMetricValue(unhealthy.WithLabelValues(notReady))
+		s.must(err)
+		s.equal(fmt.Sprint(value), want)
+	}
 }

@@ -3,7 +3,6 @@ package operations
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -17,7 +16,6 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
-	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // expired are the runs that the history has no room for. runs are sorted by age.
@@ -80,6 +78,11 @@ func (e *executor) remove(ctx context.Context, run *storedRun, how farewell) err
 			return err
 		}
 	}
+	if run.DeletionTimestamp != nil {
+		if err := e.backlog.dismiss(ctx, run.Name); err != nil {
+			return err
+		}
+	}
 	return e.partsFirst(ctx, run, func(ctx context.Context, run *storedRun) error { return e.removeOne(ctx, run, farewellOf(run, how)) })
 }
 
@@ -133,8 +136,7 @@ func (c *Controller) removeObjects(ctx context.Context, run *v1alpha1.OperationR
 			continue
 		}
 		err := c.removeObject(ctx, run, write)
-		isLasting := !plane.IsTransient(err) && !apierrors.IsConflict(err) && !apierrors.IsInternalError(err) ||
-			errors.Is(err, plane.ErrHostGone) || errors.Is(err, plane.ErrNoSuchHost)
+		isLasting := !isOutage(err) && !apierrors.IsConflict(err) && !apierrors.IsInternalError(err)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()

@@ -2,6 +2,7 @@ package operations
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -24,43 +26,62 @@ const (
 	awaitedTTL = 7 * 24 * time.Hour
 )
 
-// awaitJobs returns when the Jobs that the run waits for have completed, when one has failed, or at the deadline.
+// awaitJobs returns when the Jobs that the run waits for have completed, when one has failed, or at the deadline. An outage uses up no
+// attempt, and keeps the run active past its deadline: the Jobs may have completed, or have yet to be deleted.
 func (a *attempt) awaitJobs(ctx context.Context) (err error) {
 	status := &a.run.Status
 	left := slices.DeleteFunc(slices.Clone(status.Writes), func(write v1alpha1.RunWrite) bool { return !write.Wait || !write.Written })
 	for pause := firstJobPause; ; pause = min(2*pause, maxJobPause) {
-		if left, err = a.incomplete(ctx, left); err != nil || len(left) == 0 {
+		if left, err = a.incomplete(ctx, left); len(left) == 0 {
 			return err
 		}
-		if a.timeLeft() <= 0 { // they would run beside the Jobs of the next run
-			if err := a.removeObjects(ctx, a.run.OperationRun, left, tryObjects); err != nil {
-				return err
+		if err == nil && a.timeLeft() <= 0 { // they would run beside the Jobs of the next run
+			if err = a.removeObjects(ctx, a.run.OperationRun, left, deleteObjects); err == nil {
+				return outOfTime(describeWrite(left[0]) + " has not finished")
 			}
-			return outOfTime(describeWrite(left[0]) + " has not finished")
+			err = fmt.Errorf("its Jobs to be deleted: %w", err)
 		}
-		if message := waiting + " for " + describeWrite(left[0]); status.Reason != v1alpha1.ReasonRunWaiting || status.Message != message {
+		what := describeWrite(left[0])
+		if err != nil {
+			what = withoutAddresses(ctx, err)
+		}
+		if message := engine.Truncated(waiting + " for " + what); status.Reason != v1alpha1.ReasonRunWaiting || status.Message != message {
 			if status.Reason, status.Message = v1alpha1.ReasonRunWaiting, message; a.runs.save(ctx, a.run) != nil {
 				return errPostponed
 			}
 		}
-		if err := concurrent.Sleep(ctx, min(pause, a.timeLeft())); err != nil {
+		if rest := a.timeLeft(); rest > 0 {
+			pause = min(pause, max(rest, firstJobPause))
+		}
+		if err := concurrent.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}
 }
 
-func (a *attempt) incomplete(ctx context.Context, jobs []v1alpha1.RunWrite) (left []v1alpha1.RunWrite, _ error) {
+// incomplete returns Jobs together with an error only for an outage.
+func (a *attempt) incomplete(ctx context.Context, jobs []v1alpha1.RunWrite) (left []v1alpha1.RunWrite, outage error) {
 	for _, write := range jobs {
-		if isComplete, err := a.hasCompleted(ctx, write); err != nil {
-			return nil, fmt.Errorf("%s: %w", describeWrite(write), err)
-		} else if !isComplete {
+		isComplete, err := a.hasCompleted(ctx, write)
+		if err != nil {
+			if err = fmt.Errorf("%s: %w", describeWrite(write), err); !isOutage(err) {
+				return nil, err
+			}
+			outage = err
+		}
+		if !isComplete {
 			left = append(left, write)
 		}
 	}
-	return left, nil
+	return left, outage
 }
 
-// hasCompleted fails finally for a Job that has failed: it has had its own retries. An outage uses up no attempt.
+// isOutage says whether a plane is expected to answer again.
+func isOutage(err error) bool {
+	return plane.IsTransient(err) && !errors.Is(err, plane.ErrHostGone) && !errors.Is(err, plane.ErrNoSuchHost)
+}
+
+// hasCompleted fails finally for a Job that has failed: it has had its own retries.
 func (a *attempt) hasCompleted(ctx context.Context, write v1alpha1.RunWrite) (bool, error) {
 	if err := a.jobReads.Wait(ctx); err != nil {
 		return false, err
@@ -68,7 +89,7 @@ func (a *attempt) hasCompleted(ctx context.Context, write v1alpha1.RunWrite) (bo
 	_, live, err := a.lookAt(ctx, a.run.OperationRun, write)
 	switch {
 	case plane.IsTransient(err):
-		return false, nil
+		return false, err
 	case plane.IsGone(err), err == nil && live.GetUID() != write.UID:
 		return false, &ending{state: v1alpha1.RunFailed, message: describeWrite(write) + " was deleted before krop saw it complete"}
 	case err != nil:

@@ -12,6 +12,9 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
+// notReady stands for the opposite of the condition Ready.
+const notReady = "NotReady"
+
 // No label has a value that a tenant can choose.
 var (
 	runsByState = metrics.NewCounterVec(&metrics.CounterOpts{
@@ -29,10 +32,10 @@ var (
 
 	unhealthy = metrics.NewGaugeVec(&metrics.GaugeOpts{
 		Namespace: "krop", Subsystem: "operation", Name: "conditions",
-		Help:           "Operations of this replica for which a condition is true. The condition is Failing or Overdue.",
+		Help:           "Operations of this replica for which a condition is true. The condition is Failing, Overdue or NotReady.",
 		StabilityLevel: metrics.ALPHA,
 	}, []string{"condition"})
-	countedConditions = []string{v1alpha1.ConditionFailing, v1alpha1.ConditionOverdue}
+	countedConditions = []string{v1alpha1.ConditionFailing, v1alpha1.ConditionOverdue, notReady}
 
 	registerMetrics = sync.OnceFunc(func() {
 		legacyregistry.MustRegister(runsByState, runDuration, unhealthy)
@@ -54,8 +57,11 @@ func observe(run *v1alpha1.OperationRun) {
 }
 
 // count replaces what the session's Operation adds to the metrics.
-func (s *session) count(conditions []metav1.Condition) {
-	now := slices.DeleteFunc(slices.Clone(countedConditions), func(each string) bool { return !meta.IsStatusConditionTrue(conditions, each) })
+func (s *session) count(status v1alpha1.OperationStatus) {
+	now := slices.DeleteFunc(slices.Clone(countedConditions), func(each string) bool { return !meta.IsStatusConditionTrue(status.Conditions, each) })
+	if ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); ready != nil && ready.Status != metav1.ConditionTrue && status.ProviderLostAt == nil {
+		now = append(now, notReady)
+	}
 	if slices.Equal(now, s.counted) {
 		return
 	}

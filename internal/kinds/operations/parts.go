@@ -35,11 +35,14 @@ func (b *batch) partsLeft(ctx context.Context) (left []*storedRun, _ error) {
 		}
 	}
 	b.progress.Total = int32(len(stored) + len(selected))
-	failed, err := b.lastFailures(ctx)
+	failed := sets.New[types.UID]()
+	for _, entry := range b.backlog.where(backlogEntry.hasFailed) {
+		failed.Insert(entry.Instance.UID)
+	}
 	for _, instance := range fairOrder(slices.Collect(maps.Values(selected)), failed) {
 		left = append(left, b.newPart(instance))
 	}
-	return left, err
+	return left, nil
 }
 
 func (b *batch) selected(ctx context.Context) (map[types.UID]v1alpha1.RunObject, error) {
@@ -64,25 +67,6 @@ func (b *batch) newPart(instance v1alpha1.RunObject) *storedRun {
 	part.Spec.Parent, part.Spec.Instance, part.Spec.Watched, part.Spec.DryRun = b.parent.Name, &instance, of.Watched, of.DryRun
 	part.Spec.WatchedDeleted = of.WatchedDeleted
 	return part
-}
-
-// lastFailures are the instances for which the newest failed run over all of them has failed.
-func (b *batch) lastFailures(ctx context.Context) (sets.Set[types.UID], error) {
-	runs, err := b.runs.of(ctx, b.op.Operation)
-	runs = slices.DeleteFunc(runs, func(run *storedRun) bool {
-		return run.Status.State != v1alpha1.RunFailed || run.Status.Instances == nil || run.Spec.DryRun
-	})
-	if err != nil || len(runs) == 0 {
-		return nil, err
-	}
-	parts, err := b.runs.partsOf(ctx, slices.MaxFunc(runs, func(a, b *storedRun) int { return byAge(a.OperationRun, b.OperationRun) }).OperationRun)
-	failed := sets.New[types.UID]()
-	for _, part := range parts {
-		if part.Status.State == v1alpha1.RunFailed {
-			failed.Insert(part.Spec.Instance.UID)
-		}
-	}
-	return failed, err
 }
 
 // fairOrder matters to a run that stops after too many failures. The instances that have failed before come last, consumers take turns,

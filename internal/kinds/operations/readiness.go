@@ -94,19 +94,46 @@ func storedLoss(op *v1alpha1.Operation) string {
 // unreadyFunction describes the first Function of the steps that is missing or has failed its probe.
 func (p *pass) unreadyFunction(ctx context.Context) (string, error) {
 	for _, step := range p.op.Spec.Steps {
-		stored, err := p.StoredFunctions.GetCached(ctx, v1alpha1.InstanceKey{Cluster: p.op.provider, Name: step.Function})
-		if apierrors.IsNotFound(err) {
-			return fmt.Sprintf("this workspace has no Function %q", step.Function), nil
-		} else if err != nil {
-			return "", err
+		if why, err := p.whyUnready(ctx, p.StoredFunctions, "Function", step.Function); why != "" || err != nil {
+			return why, err
 		}
-		f, err := ownkind.Decode[v1alpha1.Function](stored)
-		if err != nil {
-			return "", err
+	}
+	return "", nil
+}
+
+// unusableHost is the same for the Hosts that the spec names.
+func (p *pass) unusableHost(ctx context.Context) (string, error) {
+	for _, each := range p.op.uses() {
+		if each.Host == "" {
+			continue
 		}
-		if ready := kinds.ReadyOf(f.Status.Conditions); ready.Status == metav1.ConditionFalse {
-			return fmt.Sprintf("the Function %q is not ready: %s", step.Function, ready.Message), nil
+		if why, err := p.whyUnready(ctx, p.StoredHosts, "Host", each.Host); why != "" || err != nil {
+			return why, err
 		}
+	}
+	return "", nil
+}
+
+// withConditions is what Functions and Hosts have in common.
+type withConditions struct {
+	Status struct {
+		Conditions []metav1.Condition `json:"conditions"`
+	} `json:"status"`
+}
+
+func (p *pass) whyUnready(ctx context.Context, records *registry.Records, kind, name string) (string, error) {
+	stored, err := records.GetCached(ctx, v1alpha1.InstanceKey{Cluster: p.op.provider, Name: name})
+	if apierrors.IsNotFound(err) {
+		return fmt.Sprintf("this workspace has no %s %q", kind, name), nil
+	} else if err != nil {
+		return "", err
+	}
+	object, err := ownkind.Decode[withConditions](stored)
+	if err != nil {
+		return "", err
+	}
+	if ready := kinds.ReadyOf(object.Status.Conditions); ready.Status == metav1.ConditionFalse {
+		return fmt.Sprintf("the %s %q is not ready: %s", kind, name, ready.Message), nil
 	}
 	return "", nil
 }

@@ -14,26 +14,26 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-func (s *setup) probed(status metav1.ConditionStatus, message string) {
-	stored, err := s.config.StoredFunctions.Get(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: "f"})
+func (s *setup) probed(records *registry.Records, name string, status metav1.ConditionStatus, message string) {
+	stored, err := records.Get(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: name})
 	s.must(err)
 	next, err := withStatus(stored, &v1alpha1.FunctionStatus{Conditions: []metav1.Condition{
 		{Type: v1alpha1.ConditionReady, Status: status, Reason: "Probed", Message: message, LastTransitionTime: metav1.Now()},
 	}})
 	s.must(err)
-	_, err = s.config.StoredFunctions.Record(s.ctx, stored, next)
+	_, err = records.Record(s.ctx, stored, next)
 	s.must(err)
 }
 
 func TestAnOperationIsNotReadyWithoutItsFunction(t *testing.T) {
 	s := start(t)
-	s.probed(metav1.ConditionFalse, "connection refused")
+	s.probed(s.config.StoredFunctions, "f", metav1.ConditionFalse, "connection refused")
 	s.create(onRequest)
 	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonFunctionUnavailable)
 	s.contains(asJSON(s.operation().Status), "is not ready: connection refused")
 	s.equal(s.run(anyRun).Status.State, v1alpha1.RunSucceeded)
 
-	s.probed(metav1.ConditionTrue, "")
+	s.probed(s.config.StoredFunctions, "f", metav1.ConditionTrue, "")
 	s.awaitPass()
 	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonSuspended)
 }

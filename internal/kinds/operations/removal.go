@@ -39,5 +39,8 @@ func (p *pass) finalize(ctx context.Context, provider kinds.Provider) error {
 	if err := p.forgetChanges(ctx, func(types.UID) (bool, error) { return false, nil }); err != nil {
 		return err
 	}
+	if err := p.backlog.editWhere(ctx, anyEntry, clearEntry); err != nil {
+		return err
+	}
 	return p.operations.Release(ctx, p.current, provider)
 }

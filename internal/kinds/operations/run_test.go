@@ -139,7 +139,7 @@ func TestARunForAllInstancesWritesToTheirOwnPlaces(t *testing.T) {
 	for _, run := range s.runs() {
 		if run.Spec.Parent == "" {
 			s.equal(*run.Status.Instances, v1alpha1.RunProgress{Total: 4, Succeeded: 1, Skipped: 3})
-			s.contains(run.Status.Message, "3 were skipped", "1: spec.when is false", "1: the instance is paused", "1: the consumer has not accepted")
+			s.contains(run.Status.Message, "skipped 1 instance: spec.when is false, or reads a field", "1 instance: the instance is paused", "1 instance: the consumer has not accepted")
 		}
 	}
 	s.equal([]any{len(s.calls()), required(s.calls()[0], operationplan.WatchedResource).GetName()}, []any{1, "one"})
@@ -165,7 +165,7 @@ func TestARunForAllInstancesWorksOnAFewAndStopsAfterTooManyFailures(t *testing.T
 	})
 	s.create(onRequest + "parallelism: 2, for: {blueprint: databases, maxFailures: 3}")
 	run := s.run(anyRun)
-	s.contains(run.Status.Message, "were not started", "broken")
+	s.contains(run.Status.Message, "instances not started", "broken")
 	if failed := run.Status.Instances.Failed; run.Status.State != v1alpha1.RunFailed || failed < 4 || failed > 5 || excess.Load() > 0 {
 		t.Errorf("%d calls too many, and %s", excess.Load(), asJSON(run))
 	}

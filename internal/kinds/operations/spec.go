@@ -81,6 +81,9 @@ func (c *compiled) backoffLimit() int32 {
 }
 
 func (c *compiled) maxFailures(instances int32) int32 {
+	if c.Schedule != nil && c.Spec.For.MaxFailures == nil { // no instance loses its backup because others fail
+		return instances
+	}
 	most, _ := intstr.GetScaledValueFromIntOrPercent(cmp.Or(c.Spec.For.MaxFailures, new(intstr.FromString(defaultMaxFailures))), int(instances), true) // it has compiled
 	return int32(min(most, int(instances)))
 }

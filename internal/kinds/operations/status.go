@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"cmp"
 	"context"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -21,9 +22,9 @@ func (p *pass) report(ctx context.Context) error {
 	state, reason, message := p.state()
 	kinds.SetState(&p.status.Conditions, p.current.Generation, state, reason, engine.Truncated(message))
 	p.setTrouble(v1alpha1.ConditionThrottled, p.throttling())
-	p.setTrouble(v1alpha1.ConditionFailing, p.failing())
-	p.setTrouble(v1alpha1.ConditionOverdue, p.overdue())
-	if p.count(p.status.Conditions); equality.Semantic.DeepEqual(p.status, p.current.Status) {
+	p.setTrouble(v1alpha1.ConditionFailing, cmp.Or(p.failedInstance(ctx), p.failing()))
+	p.setTrouble(v1alpha1.ConditionOverdue, cmp.Or(p.overdue(), p.skippedInstance()))
+	if p.count(p.status); equality.Semantic.DeepEqual(p.status, p.current.Status) {
 		return nil
 	}
 	next := *p.current
@@ -78,6 +79,8 @@ func (p *pass) state() (_ kinds.State, reason, message string) {
 		return kinds.Reconciling, v1alpha1.ReasonCannotRun, p.problem.Error()
 	case p.unready != "":
 		return kinds.Reconciling, v1alpha1.ReasonFunctionUnavailable, p.unready
+	case p.unusable != "":
+		return kinds.Reconciling, v1alpha1.ReasonHostNotReady, p.unusable
 	case p.lost != "":
 		return kinds.Reconciling, v1alpha1.ReasonNoAccess, p.lost
 	case p.status.Trigger != p.op.trigger():
@@ -91,8 +94,13 @@ func (p *pass) state() (_ kinds.State, reason, message string) {
 	}
 }
 
-// warn records an event on the Operation. The log names it for an administrator, whom the metrics tell no name.
-func (p *pass) warn(reason, message string) {
+// logTrouble names the Operation for an administrator, whom the metrics tell no name.
+func (p *pass) logTrouble(reason string) {
 	klog.FromContext(p.running).Info("operation needs attention", "reason", reason)
+}
+
+// warn also records an event on the Operation.
+func (p *pass) warn(reason, message string) {
+	p.logTrouble(reason)
 	p.operations.Event(p.current, events.Event{Warning: true, Reason: reason, Message: message})
 }

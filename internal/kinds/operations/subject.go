@@ -3,6 +3,7 @@ package operations
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -78,7 +79,7 @@ func (a *attempt) currentInstance(ctx context.Context, wanted v1alpha1.RunObject
 	if a.run.object == nil { // a new part, whose instance the cache has just listed
 		get = a.served.Records.GetCached
 	}
-	instance, err := get(ctx, v1alpha1.InstanceKey{Cluster: logicalcluster.Name(wanted.Cluster), Namespace: wanted.Namespace, Name: wanted.Name})
+	instance, err := get(ctx, instanceKeyOf(wanted))
 	switch {
 	case apierrors.IsNotFound(err), err == nil && instance.GetUID() != wanted.UID:
 		return nil, skip("the instance is gone")
@@ -88,11 +89,19 @@ func (a *attempt) currentInstance(ctx context.Context, wanted v1alpha1.RunObject
 	switch why := whyLeftAlone(instance); {
 	case why == "":
 		return instance, nil
-	case instance.GetDeletionTimestamp() == nil && a.run.Spec.Change > 0: // no later run would make up for it
-		return nil, &waitError{"the instance is " + why}
-	default:
+	case instance.GetDeletionTimestamp() != nil:
 		return nil, skip("the instance is " + why)
+	case a.run.Spec.Change > 0: // no later run would make up for it
+		return nil, &waitError{"the instance is " + why}
+	case !engine.HasFailed(instance) && errors.Is(a.checkWhen(instance), errWhenIsFalse): // a hold itself sets the state ERROR
+		return nil, errWhenIsFalse
+	default:
+		return nil, skipForNow("the instance is " + why)
 	}
+}
+
+func instanceKeyOf(instance v1alpha1.RunObject) v1alpha1.InstanceKey {
+	return v1alpha1.InstanceKey{Cluster: logicalcluster.Name(instance.Cluster), Namespace: instance.Namespace, Name: instance.Name}
 }
 
 // recheckInstance comes right before the writes: the functions may have taken long.
@@ -119,14 +128,23 @@ func (a *attempt) findInstance(ctx context.Context, wanted v1alpha1.RunObject) e
 	if a.plan.Instance, a.plan.Composition = instance, composition; err != nil {
 		return err
 	}
+	if err := a.checkWhen(instance); err != nil {
+		return err
+	}
+	return a.checkClaims(ctx)
+}
+
+var errWhenIsFalse = skip("spec.when is false, or reads a field that the instance does not have")
+
+func (a *attempt) checkWhen(instance *unstructured.Unstructured) error {
 	if a.op.When != nil && a.op.Spec.Watch == nil && a.run.Spec.Parent != "" && a.run.Status.Answer == nil {
 		if holds, err := a.op.When.Holds(a.op.provider, instance); err != nil {
 			return fmt.Errorf("spec.when: %w", err)
 		} else if !holds {
-			return skip("spec.when is false")
+			return errWhenIsFalse
 		}
 	}
-	return a.checkClaims(ctx)
+	return nil
 }
 
 // whyLeftAlone is empty for an instance that runs may work on.

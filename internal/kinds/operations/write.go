@@ -22,10 +22,8 @@ import (
 
 const managerPrefix = "krop-operation-"
 
-var errTaken = errors.New("it exists, and is neither the instance, nor its child, nor an earlier run's. Use another name, or add it to spec.reads to change it")
-
 func describeWrite(write v1alpha1.RunWrite) string {
-	return fmt.Sprintf("%s %q (%s)", write.Kind, path.Join(write.Namespace, write.Name), write.Target)
+	return fmt.Sprintf("%s %q (%s)", write.Kind, path.Join(write.Namespace, write.Name), strings.TrimSpace(string(write.Target)+" "+write.Host))
 }
 
 // writeAll makes the writes that are left, or their dry runs.
@@ -92,10 +90,12 @@ func (a *attempt) write(ctx context.Context, write *v1alpha1.RunWrite, object *u
 		case err != nil:
 			return "", err
 		case !a.plan.Owns(live):
-			return "", errTaken
+			return "", a.whyTaken(live)
 		case live.GetLabels()[v1alpha1.LabelRun] == a.run.Name && live.GetAnnotations()[v1alpha1.AnnotationRunWrite] == object.GetAnnotations()[v1alpha1.AnnotationRunWrite]:
 			return live.GetUID(), nil
-		case at.Kind == operationspec.JobKind || at.Kind == operationspec.PodKind || live.GetDeletionTimestamp() != nil:
+		case live.GetDeletionTimestamp() != nil:
+			return "", errors.New("it is being deleted, and can be created again when it is gone. Check its finalizers")
+		case at.Kind == operationspec.JobKind || at.Kind == operationspec.PodKind:
 			return "", errors.New("an earlier run has used this name. Use another one, or none")
 		}
 		write.Action, uid = v1alpha1.WriteUpdate, live.GetUID()
@@ -105,6 +105,17 @@ func (a *attempt) write(ctx context.Context, write *v1alpha1.RunWrite, object *u
 	same.SetUID(uid)
 	_, err = on.Apply(ctx, at.Resource, object, same, options)
 	return uid, err
+}
+
+func (a *attempt) whyTaken(live *unstructured.Unstructured) error {
+	switch {
+	case operationplan.IsChild(live):
+		return errors.New("it exists, and belongs to an instance. Use another name")
+	case a.plan.Instance != nil && live.GetAnnotations()[v1alpha1.AnnotationRunOwner] != "":
+		return errors.New("a run of another Operation or instance has created it. Use a name that is unique to this Operation and instance, such as one with the instance's UID")
+	default:
+		return errors.New("it exists, and is neither the instance, nor its child, nor an earlier run's. Use another name, or add it to spec.reads to change it")
+	}
 }
 
 // managerOf is the same for objects with the same fields. An apply removes what its manager has set before, and a run must not remove

@@ -60,3 +60,16 @@ func TestAnOutputThatIsTooLargeIsDropped(t *testing.T) {
 	s.equal(len(run.Status.Outputs), 0)
 	s.contains(asJSON(run.Status.Results), budget.RunOutputBytes.Name)
 }
+
+func TestARunSaysWhyItsNameIsTaken(t *testing.T) {
+	s := start(t)
+	s.instance("alpha/one", "", "")
+	s.instance("beta/two", "", "")
+	s.answers(returning(configMap("report", "")))
+	s.create(onRequest + forAll + "writes: [{exactNames: true, " + ofConfigMaps + "}]")
+	s.equal(s.runFor("one").Status.State, v1alpha1.RunSucceeded)
+	s.contains(s.runFor("two").Status.Message, "another Operation or instance")
+	s.put(configMaps, "{apiVersion: v1, kind: ConfigMap, metadata: {name: report, namespace: NS, finalizers: [example.org/keep]}}")
+	s.must(s.client.Resource(configMaps).Namespace(s.namespace).Delete(s.ctx, "report", metav1.DeleteOptions{}))
+	s.contains(s.runFor("one").Status.Message, "it is being deleted")
+}

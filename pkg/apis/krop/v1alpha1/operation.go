@@ -212,7 +212,7 @@ type OperationInstances struct {
 	Selector *metav1.LabelSelector `json:"selector,omitempty"`
 
 	// maxFailures is for how many instances a run may fail, as a number or a percentage that is rounded up. After more, it starts no
-	// further ones. The default is 10%.
+	// further ones. The default is no limit with a schedule, and 10% without.
 	//
 	// +optional
 	MaxFailures *intstr.IntOrString `json:"maxFailures,omitempty"`
@@ -400,8 +400,8 @@ type OperationStatus struct {
 	ProviderLostAt *metav1.Time `json:"providerLostAt,omitempty"`
 
 	// conditions: Ready says whether runs can start and work. Succeeded speaks of the last finished run. Throttled is true while changes
-	// wait because the operation keeps triggering itself. Failing is true while the last run for any object has failed. Overdue is true
-	// while a run has not started or finished in time.
+	// wait because the operation keeps triggering itself. Failing is true from a failed run for an object until a successful one. Overdue
+	// is true while a run has not started or finished in time, or has skipped an instance that still needs one.
 	//
 	// +optional
 	// +listType=map
@@ -449,4 +449,6 @@ const (
 	ReasonMissedSchedule = "MissedSchedule"
 	// ReasonRunOverdue says that a run is due and can't start, or is still active at the next scheduled time or after its deadline.
 	ReasonRunOverdue = "RunOverdue"
+	// ReasonInstanceSkipped says that a run has skipped a selected instance, and that none has succeeded for it since.
+	ReasonInstanceSkipped = "InstanceSkipped"
 )
