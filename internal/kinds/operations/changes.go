@@ -60,6 +60,9 @@ type tracked struct {
 	// handled is the changedAt of the last change that has started a run. A value that has come back differs only in that.
 	handled time.Time
 	heat    int
+	// started is the last change whose run was there at first, or was created by this session. A later run of another replica does not
+	// count: the feed brings its change too, which then leads to the same name.
+	started record
 }
 
 func (s *session) stopFeed() {
@@ -147,7 +150,8 @@ func (p *pass) triggerByChange(ctx context.Context, seen observation, earlier su
 		return err
 	}
 	known.handled, known.heat = seen.changedAt, heat
-	return p.store(ctx, seen, known, record{Change: change, Value: p.known[run.Name].Spec.ValueHash})
+	known.started = record{Change: change, Value: p.known[run.Name].Spec.ValueHash}
+	return p.store(ctx, seen, known, known.started)
 }
 
 // heatAfter returns an object's heat with a change, and how long that has to wait.
@@ -182,11 +186,14 @@ func (p *pass) track(ctx context.Context, seen observation, lastRun *v1alpha1.Op
 			return nil, err
 		}
 		known = &tracked{record: stored}
+		if lastRun != nil {
+			known.started = record{Change: lastRun.Spec.Change, Value: lastRun.Spec.ValueHash}
+		}
 		p.tracked[seen.object.UID] = known
 	}
 	next := known.record
-	if lastRun != nil && lastRun.Spec.Change > next.Change { // krop has stopped between creating the run and recording it
-		next = record{Change: lastRun.Spec.Change, Value: lastRun.Spec.ValueHash}
+	if known.started.Change > next.Change { // krop has stopped between creating the run and recording it
+		next = known.started
 	}
 	if !strings.HasPrefix(next.Value, p.op.trigger()+":") {
 		var err error

@@ -189,6 +189,21 @@ func TestAChangeRunsOnceWithTwoReplicasAndWithoutItsRecord(t *testing.T) {
 	s.equal(s.states(), "db:Succeeded")
 }
 
+func TestTheRunOfAFasterReplicaIsNoChange(t *testing.T) {
+	s := start(t)
+	s.instance("alpha/db", "", "version: 1")
+	s.create(onVersion)
+	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonActive)
+	instance, err := s.instances.Get(s.ctx, s.instanceKey("alpha/db"))
+	s.must(err)
+	run := newRun(s.operation(), "faster", v1alpha1.TriggerChange, s.clock.Now())
+	run.Spec.Instance, run.Spec.Change, run.Spec.ValueHash = new(instanceOf(instance)), 1, s.operation().Status.Trigger+":not seen yet"
+	s.must(s.controller.runs.save(s.ctx, run))
+	s.awaitCondition(v1alpha1.ConditionSucceeded, "Succeeded")
+	s.awaitPass()
+	s.equal(s.states(), "db:Succeeded")
+}
+
 func TestAChangeWaitsForWhenAndForAPausedBlueprint(t *testing.T) {
 	s := start(t)
 	s.instance("alpha/db", "", "")
