@@ -147,8 +147,10 @@ func start(t *testing.T) *setup {
 }
 
 // replica runs one more controller, which believes that it owns everything.
-func (s *setup) replica() (stop func()) {
-	ctx, cancel := context.WithCancel(s.Context())
+func (s *setup) replica() (stop func()) { return s.replicaUnder(s.Context()) }
+
+func (s *setup) replicaUnder(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	config := s.config
 	config.Runtime = s.runtime(config.Limits)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
+	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/component-base/metrics/testutil"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -80,18 +80,11 @@ func TestAnIdleOperationCausesNoRequest(t *testing.T) {
 	s := prepareAlone(t)
 	var toPlanes atomic.Int64
 	s.proxy.Fail(func(http.ResponseWriter, *http.Request) bool { toPlanes.Add(1); return false })
-	requests := func() (count int64) {
-		families, err := prometheus.DefaultGatherer.Gather()
-		s.must(err)
-		for _, family := range families {
-			if name := family.GetName(); name == "etcd_mvcc_range_total" || name == "etcd_mvcc_put_total" {
-				count += int64(family.GetMetric()[0].GetCounter().GetValue())
-			}
-		}
-		s.equal(count > 0, true)
-		return count + toPlanes.Load()
-	}
-	s.replica()
+	// The client of etcd adds the time of each request to its context. etcd's own metrics would include the planes' kube-apiserver.
+	ctx := genericapirequest.WithLatencyTrackers(s.Context())
+	trackers, _ := genericapirequest.LatencyTrackersFrom(ctx)
+	requests := func() int64 { return int64(trackers.StorageTracker.GetLatency()) + toPlanes.Load() }
+	s.replicaUnder(ctx)
 	s.put(configMaps, configMap("watched", ""))
 	s.instance("alpha/paused", "", "")
 	s.pause("alpha/paused", true)
@@ -105,6 +98,9 @@ func TestAnIdleOperationCausesNoRequest(t *testing.T) {
 		time.Sleep(maxPause + time.Second)
 		return fmt.Sprint(requests() - before)
 	})
+	idle := trackers.StorageTracker.GetLatency()
+	s.awaitPass()
+	s.equal(trackers.StorageTracker.GetLatency() > idle, true) // the requests of a pass are seen
 }
 
 func TestAnOperationThatCannotRunIsCounted(t *testing.T) {
