@@ -91,12 +91,14 @@ func rollBackPackage(command *cobra.Command, kubectl *genericclioptions.ConfigFl
 // latest one with another version of the package itself. A Package that waits for others returns to what is installed.
 func packageRollbackTarget(installed *v1alpha1.Package, to int64) (*v1alpha1.PackageRevision, error) {
 	revisions := installed.Status.Revisions
+	changes := slices.CompactFunc(slices.Clone(revisions), haveSameContent) // a new Secret or key is nothing to roll back
 	switch {
 	case to != 0:
 	case installed.Status.Pending != nil:
 		to = installed.Status.Revision
-	case len(revisions) > 1 && endsWithOwnChange(revisions):
-		to = revisions[len(revisions)-2].Number
+	case len(changes) > 1 && endsWithOwnChange(changes):
+		change := slices.IndexFunc(revisions, func(r v1alpha1.PackageRevision) bool { return r.Number == changes[len(changes)-1].Number })
+		return &revisions[change-1], nil
 	}
 	for i, revision := range slices.Backward(revisions) {
 		if revision.Number == to || to == 0 && revision.Root().Digest != installed.Status.Current().Root().Digest {
@@ -117,8 +119,12 @@ func packageRollbackTarget(installed *v1alpha1.Package, to int64) (*v1alpha1.Pac
 func endsWithOwnChange(revisions []v1alpha1.PackageRevision) bool {
 	last := revisions[len(revisions)-1]
 	return last.Cause == "" || slices.ContainsFunc(revisions[:len(revisions)-1], func(earlier v1alpha1.PackageRevision) bool {
-		return slices.EqualFunc(earlier.Packages, last.Packages, func(a, b v1alpha1.PinnedPackage) bool { return a.Digest == b.Digest })
+		return haveSameContent(earlier, last)
 	})
+}
+
+func haveSameContent(a, b v1alpha1.PackageRevision) bool {
+	return slices.EqualFunc(a.Packages, b.Packages, func(a, b v1alpha1.PinnedPackage) bool { return a.Digest == b.Digest })
 }
 
 func printPackageHistory(out io.Writer, kubectl *genericclioptions.ConfigFlags, args []string, number int64) error {

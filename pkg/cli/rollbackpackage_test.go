@@ -12,7 +12,7 @@ func TestAPackageRollsBackItsOwnLastChange(t *testing.T) {
 		roots    string // for each revision, the versions of the package and its dependency, and ! if it has a cause
 		to, want int64  // 0 is an error
 	}{
-		{"a b", 0, 1}, {"a b b2!", 0, 1}, {"a b a! a2", 0, 3}, {"a b a! a2 a!", 0, 4},
+		{"a b", 0, 1}, {"a b b", 0, 1}, {"a a b b2 b2", 0, 3}, {"a a b", 0, 2}, {"a b b2!", 0, 1}, {"a b a! a2", 0, 3}, {"a b a! a2 a!", 0, 4},
 		{"a a a", 0, 2}, {"a b a", 0, 2}, {"a b c", 1, 1}, {"a", 0, 0}, {"a b", 3, 0},
 	} {
 		installed := &v1alpha1.Package{}
