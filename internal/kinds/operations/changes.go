@@ -189,6 +189,9 @@ func (p *pass) track(ctx context.Context, seen observation, lastRun *v1alpha1.Op
 		if lastRun != nil {
 			known.started = record{Change: lastRun.Spec.Change, Value: lastRun.Spec.ValueHash}
 		}
+		if seen.value == stored.Value || known.started.Change > stored.Change && seen.value == known.started.Value {
+			known.handled = seen.changedAt // another replica has seen this change too, and was faster
+		}
 		p.tracked[seen.object.UID] = known
 	}
 	next := known.record

@@ -10,6 +10,7 @@ import (
 	fnv1 "github.com/crossplane/function-sdk-go/proto/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -202,6 +203,19 @@ func TestTheRunOfAFasterReplicaIsNoChange(t *testing.T) {
 	s.awaitCondition(v1alpha1.ConditionSucceeded, "Succeeded")
 	s.awaitPass()
 	s.equal(s.states(), "db:Succeeded")
+}
+
+func TestAChangeThatWasRecordedBeforeTheFirstPassStartsNoRun(t *testing.T) {
+	s := prepare(t)
+	s.create(onVersion)
+	op, errs := compile(s.operation(), s.config.Limits)
+	s.must(errs.ToAggregate())
+	p := &pass{session: &session{executor: &executor{Controller: s.controller, shared: &shared{}, op: op}}}
+	p.tracked, p.known = map[types.UID]*tracked{}, map[string]*v1alpha1.OperationRun{}
+	seen := observation{object: v1alpha1.RunObject{Name: "db", UID: "db"}, value: op.trigger() + ":new", changedAt: time.Now(), mayRun: true}
+	s.must(p.store(s.ctx, seen, &tracked{}, record{Change: 1, Value: seen.value}))
+	s.must(p.triggerByChange(s.ctx, seen, summary{}))
+	s.equal(len(s.runs()), 0)
 }
 
 func TestAChangeWaitsForWhenAndForAPausedBlueprint(t *testing.T) {
