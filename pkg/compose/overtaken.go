@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // errOvertaken says that a child has changed between each read and krop's write. Nothing is wrong with it: a Deployment's controller
@@ -16,4 +18,14 @@ func (a attempt) isOvertaken() bool {
 		return false
 	}
 	return a.found.object.GetResourceVersion() != a.child.Observed.GetResourceVersion()
+}
+
+// isBlockedBelow says whether a nested instance was rejected because of other objects, and is still as krop had read it. Another attempt
+// would get the same answer, and each level of nesting would multiply the attempts.
+func (a attempt) isBlockedBelow() bool {
+	var answer apierrors.APIStatus
+	if a.found == nil || !errors.As(a.err, &answer) || reasonOfAnswer(answer.Status()) != v1alpha1.ReasonNestedBlocked {
+		return false
+	}
+	return (a.child.Observed == nil) == (a.found.object == nil) && !a.isOvertaken()
 }

@@ -331,7 +331,7 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 			row.UID, row.Creation = a.answer.GetUID(), a.answer.GetAnnotations()[v1alpha1.AnnotationCreation]
 			w.reread(key)
 		}
-	case a.found != nil && again:
+	case a.found != nil && again && !a.isBlockedBelow():
 		w.recordRead(*a.found)
 	case a.isOvertaken():
 		state.err = errOvertaken
