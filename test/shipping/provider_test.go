@@ -24,12 +24,23 @@ const packagesPath = "/apis/krop.opendefense.cloud/v1alpha1/packages/"
 type provider struct {
 	shell
 	registry *testbed.Registry
+	consumer testbed.User
 }
 
 func newProvider(t *testing.T, name testbed.User) provider {
 	t.Helper()
 	must(t, bed.AddProvider(t.Context(), name))
-	return provider{shell: shell{t: t, user: name, folder: t.TempDir()}}.withRegistry(string(name))
+	return provider{shell: shell{t: t, user: name, folder: t.TempDir()}, consumer: testbed.Consumer}.withRegistry(string(name))
+}
+
+// withOwnConsumer is for tests that compare resourceVersions. kcp labels all ConfigMaps of a workspace
+// whenever another test binds an API there that claims them.
+func (p provider) withOwnConsumer() provider {
+	p.t.Helper()
+	p.consumer = p.user + "consumer"
+	must(p.t, bed.AddUser(p.t.Context(), p.consumer))
+	must(p.t, bed.AllowBinding(p.t.Context(), p.user, p.consumer))
+	return p
 }
 
 // withRegistry is the same provider with another registry.
@@ -204,12 +215,12 @@ func (p provider) unchanged() func() {
 // order has the consumer create an instance of a package's blueprint, which is named after the provider.
 func (p provider) order(name string) {
 	p.t.Helper()
-	p.as(testbed.Consumer).run(fmt.Sprintf(`krop bind --timeout=2m --name=%[5]s %[1]s:%[2]ss.%[3]s
+	p.as(p.consumer).run(fmt.Sprintf(`krop bind --timeout=2m --name=%[5]s %[1]s:%[2]ss.%[3]s
 kubectl apply -f - <<<'{"apiVersion": "%[3]s/v1", "kind": %[4]q, "metadata": {"name": %[5]q}, "spec": {}}'`, p.user.Workspace(), name, p.group(), kindOf(name), p.user))
 }
 
 // awaitChild waits until a version of the package has written that instance's child.
 func (p provider) awaitChild(version string) {
 	p.t.Helper()
-	p.as(testbed.Consumer).await("kubectl get configmap "+string(p.user)+" -o jsonpath='<{.data.version}>'", "<"+version+">")
+	p.as(p.consumer).await("kubectl get configmap "+string(p.user)+" -o jsonpath='<{.data.version}>'", "<"+version+">")
 }

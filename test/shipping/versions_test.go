@@ -3,8 +3,6 @@ package shipping
 import (
 	"strings"
 	"testing"
-
-	"go.opendefense.cloud/krop/test/testbed"
 )
 
 // applyTogether applies Packages from one file, and returns what kubectl prints.
@@ -39,18 +37,18 @@ func TestLongPackagesThatShareADependencyMoveTogether(t *testing.T) {
 
 func TestARunningBlueprintBecomesAPackageAndRollsBackWithOneConsent(t *testing.T) {
 	t.Parallel()
-	p := newInstaller(t, "adoption")
+	p := newInstaller(t, "adoption").withOwnConsumer()
 	p.write("shop.yaml", p.blueprint("shop", "1.0.0"))
 	p.run("kubectl apply -f shop.yaml; kubectl wait --for=condition=Ready rgd/shops")
 	p.order("shop")
 	p.awaitChild("1.0.0")
 	const child = "kubectl get configmap adoption -o jsonpath='<{.metadata.uid} {.metadata.resourceVersion}>'"
-	before := p.as(testbed.Consumer).run(child)
+	before := p.as(p.consumer).run(child)
 	p.publish("shop 1.0.0")
 	p.plan("shop ^1", "adopt")
 	p.install("shop ^1")
 	p.run("kubectl get graphrevisions -o jsonpath='<{.items[*].spec.revision}>'", "<1>")
-	p.as(testbed.Consumer).run(child, before)
+	p.as(p.consumer).run(child, before)
 
 	wider := strings.Replace(p.blueprint("shop", "1.1.0"), "text: string", "text: string, colour: string", 1)
 	p.push("shop 1.1.0", wider)
