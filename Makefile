@@ -56,19 +56,18 @@ MINUTES ?= 5
 build kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries verify-vet: export GOGC = off
 build kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries verify-vet: export GOMEMLIMIT = 2GiB
 
-SOURCES := cmd examples hack internal manifests pkg test
+SOURCES := cmd examples hack internal manifests pkg schemas test
 
 # The tests of test/upgrade that make verify runs, and that make test therefore leaves out.
 PROMISES := ^TestPromised
 
 ##@ Try it
 
-demo: build kcp-binaries ## Start a real kcp and krop, play the story of a provider and its consumers, stop everything
+demo: build kcp-binaries playground-binary ## Start a real kcp and krop, play the story of a provider and its consumers, stop everything
 	@hack/progress.sh "Compiling the demo" go build -o bin/krop-demo ./test/demo
 	@exec bin/krop-demo
 
-playground: build kcp-binaries host-binaries $(if $(filter 1,$(FUNCTIONS)),function-binaries registry-binary) $(if $(filter 1,$(OPERATORS)),operator-binaries) ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster, FUNCTIONS=1 two composition functions and a registry, OPERATORS=1 cert-manager and a stand-in for CloudNativePG
-	@hack/progress.sh "Compiling the playground" go build -o bin/krop-playground ./cmd/krop-playground
+playground: build kcp-binaries playground-binary host-binaries $(if $(filter 1,$(FUNCTIONS)),function-binaries registry-binary) $(if $(filter 1,$(OPERATORS)),operator-binaries) ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster, FUNCTIONS=1 two composition functions and a registry, OPERATORS=1 cert-manager and a stand-in for CloudNativePG
 	@exec bin/krop-playground run --end-with-parent --dir "$(PLAYGROUND_DIR)" --port "$(PLAYGROUND_PORT)" $(topology) $(if $(filter 1,$(CLUSTER)),--cluster) $(if $(filter 1,$(FUNCTIONS)),--functions) $(if $(filter 1,$(OPERATORS)),--operators)
 
 playground-clean: ## Forget the data of the playground
@@ -81,6 +80,9 @@ build: ## Build bin/krop, and link it as a plugin of kubectl
 	@ln -sf krop bin/kubectl-krop
 	@ln -sf krop bin/kubectl_complete-krop
 
+playground-binary:
+	@hack/progress.sh "Compiling the playground" go build -o bin/krop-playground ./cmd/krop-playground
+
 ui: ui/node_modules ## Build the page of krop ui from ui/ with npm (Node 20); the result is committed, so that go build needs no Node
 	@cd ui && npm run build
 
@@ -92,7 +94,7 @@ image: ## Build krop's container image for amd64 and arm64 into bin/image, an OC
 	@rm -rf bin/image
 	@go run ./hack/image
 
-release: ## Build archives, checksums, the image, the charts and a krew manifest into bin/release; PLATFORMS=linux/amd64 narrows it
+release: ## Build archives, a playground archive for this platform, checksums, the image, the charts and a krew manifest into bin/release; PLATFORMS=linux/amd64 narrows it
 	@rm -rf bin/release
 	@hack/progress.sh "Compiling the release tool" go build -o bin/krop-release ./hack/image
 	@bin/krop-release --release --output=bin/release --platforms="$(PLATFORMS)" --url="$(RELEASE_URL)"
@@ -203,6 +205,6 @@ help: ## List these commands
 		/^##@ / {printf "\n%s\n", substr($$0, 5)} \
 		/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-.PHONY: kro-binary demo playground playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update \
+.PHONY: kro-binary demo playground playground-binary playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update \
 	verify-lint verify-scripts verify-ui verify-modules update-modules \
 	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated help

@@ -33,7 +33,7 @@ func AddTo(root *cobra.Command) {
 		newOrphansCommand(flags), newBindCommand(flags), newValidateCommand(flags), newRenderCommand(), newImportCommand(), newUICommand(flags))
 	root.AddCommand(newRunCommand(flags))
 	root.AddCommand(newConnectCommand(flags))
-	root.AddCommand(newPackageCommand(), newUpgradeCommand(flags))
+	root.AddCommand(newInitCommand(), newPackageCommand(), newUpgradeCommand(flags))
 	switch strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") {
 	case completionName:
 		root.SetArgs(append([]string{cobra.ShellCompRequestCmd}, os.Args[1:]...))

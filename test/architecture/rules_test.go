@@ -31,7 +31,7 @@ type rule struct {
 }
 
 // product is what is built into the binary.
-var product = []string{module + "/cmd/krop", module + "/pkg", module + "/internal", module + "/manifests"}
+var product = []string{module + "/cmd/krop", module + "/pkg", module + "/internal", module + "/manifests", module + "/schemas"}
 
 // kcpPublishing are kcp's types for exports, bindings, caches and workspaces.
 var kcpPublishing = []string{
