@@ -40,8 +40,8 @@ If it is interrupted, run it again with the same file.`,
 	flags := command.Flags()
 	options.addFlags(flags)
 	flags.StringVar(&host, "host-kubeconfig", "", "kubeconfig that may list and update the children on the host")
-	flags.StringVar(&config.File, "file", "krop-migration.json", "where to save what is changed, and the progress")
+	flags.StringVar(&config.File, "file", "krop-migration.json", "file that saves the original objects and the progress")
 	flags.BoolVar(&config.Apply, "apply", false, "carry out the plan")
-	flags.BoolVar(&config.AcceptChanges, "accept-changes", false, "go on although the plan lists things that will not stay as they are")
+	flags.BoolVar(&config.AcceptChanges, "accept-changes", false, "migrate even if the plan lists changes")
 	return command
 }

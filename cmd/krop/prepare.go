@@ -11,10 +11,13 @@ func newPrepareCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "prepare",
 		Short: "Prepare a provider's workspace for blueprints",
-		Long: `Prepare the workspace of a kubeconfig for blueprints, as an admin of the workspace: the blueprint kind, the
-rights of krop's user, and what tells kcp where krop serves the APIs. krop manifests provider prints these
-objects. Running it again changes nothing that is as it should be. The role krop-child-kinds, which says
-what blueprints may compose in the workspace, is only created: it is yours to change.`,
+		Long: `Prepare the workspace of your kubeconfig for blueprints. You must be an admin of the workspace.
+
+The command binds krop's kinds, grants krop's user its rights, and tells kcp where krop serves your APIs.
+It is safe to run again. To see what it applies, run krop manifests provider.
+
+The ClusterRole krop-child-kinds lists the kinds that blueprints may create in the workspace. You can edit it:
+the command never overwrites it.`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			return options.run(command, kcp.Prepare)

@@ -17,10 +17,10 @@ func newServeCommand() *cobra.Command {
 	options := apiserver.NewOptions()
 	command := &cobra.Command{
 		Use:   "serve",
-		Short: "Serve blueprints and the APIs made of them",
-		Long: `Serve blueprints, and the APIs made of them, to the shards of a kcp.
+		Short: "Run the server for blueprints and their APIs",
+		Long: `Run the server for blueprints and their APIs.
 
-krop is reached by shards over TLS, at --external-url. Objects are kept in an embedded etcd below
+The shards of kcp reach krop over TLS, at --external-url. krop stores objects in an embedded etcd below
 --data-dir, or in the etcd cluster of --etcd-servers.`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {

@@ -49,11 +49,11 @@ func newBindCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "bind WORKSPACE:EXPORT",
 		Short: "Bring an API into your workspace",
-		Long: `Bring an API into your workspace. The command lists the permission claims of the APIExport, which are what the provider may do in
-your workspace, and accepts them in an APIBinding. If there is a binding already, it accepts the claims that are new.
+		Long: `Bring an API into your workspace. The command lists the API's permission claims, which say what the provider
+may do in your workspace, and accepts them in an APIBinding. Run it again to accept claims that were added later.
 
-If the API creates Secrets and reads none of yours, a new binding grants access only to those that it creates.
-If the API needs more later, the command widens the claim.`,
+If the API creates Secrets and reads none of yours, a new binding grants access only to the Secrets that the API
+creates. If a later version of the API needs more, running the command again widens the claim.`,
 		Example: `  krop bind root:provider:databases.db.example.org
 
   # Only show the APIBinding
@@ -73,7 +73,7 @@ If the API needs more later, the command widens the claim.`,
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
-	own.StringVar(&options.name, "name", "", "Name of the APIBinding. The default is that of the binding that there is, or the first part of the export's name.")
+	own.StringVar(&options.name, "name", "", "Name of the APIBinding. The default is the name of the existing binding, or else the first part of the export's name.")
 	own.StringSliceVar(&options.reject, "reject", nil, "Claims to reject, by resource, such as secrets or deployments.apps, or * for all.")
 	own.StringVar(&options.claims, "claims", "", `"all" or "own": grant access to all objects of the claimed kinds, or only to the API's own where that is enough. By default, new claims get "own" for Secrets and "all" for other kinds.`)
 	own.BoolVar(&options.roles, "roles", false, "Also create ClusterRoles, so that whoever has the role view, edit or admin in your workspace can use the API accordingly.")

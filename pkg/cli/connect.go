@@ -24,11 +24,14 @@ func newConnectCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "connect NAME [API...]",
 		Short: "Let an ordinary cluster use the APIs of your workspace",
-		Long: `Let an ordinary cluster use the APIs of krop that your workspace has bound, or some of them. The command creates the ServiceAccount
-krop-agent-NAME in the workspace, and prints what to apply in the cluster: the agent's rights, a Secret with a token, a Connection and a
-binding. The cluster needs the chart krop-agent.
+		Long: `Let an ordinary Kubernetes cluster use the APIs that your workspace has bound. Without a list of APIs, the cluster
+gets all that krop serves. The cluster needs the chart krop-agent.
 
-Run it again with the same flags when you have bound another API. Each cluster and each workspace needs a NAME of its own.`,
+The command creates the ServiceAccount krop-agent-NAME in the workspace. It prints the objects to apply in the
+cluster: the agent's rights, a Secret with a token, a Connection and a binding.
+
+Use a different NAME for each cluster and each workspace. After you bind another API, run the command again with
+the same flags.`,
 		Example: `  krop connect shop | kubectl --kubeconfig=cluster.kubeconfig apply -f -
 
   # One API, in two namespaces

@@ -30,8 +30,8 @@ func newConsumersCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command 
 	command := &cobra.Command{
 		Use:   "consumers rgd/NAME",
 		Short: "List the workspaces that have instances of a blueprint",
-		Long: `List the workspaces that have instances of a blueprint, with the revisions that these have, their states, and the API versions in which
-they were written. You need the right to read the content of the blueprint's APIExport.`,
+		Long: `List the workspaces that have instances of a blueprint. Each row shows the revisions, states and API versions
+of a workspace's instances. You need get and list on apiexports/content.`,
 		Example: `  krop consumers rgd/databases`,
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(command *cobra.Command, args []string) error {

@@ -31,14 +31,14 @@ func newImportCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "import -f FILE",
 		Short: "Convert a blueprint of kro or a Composition of Crossplane",
-		Long: `Print a blueprint of kro as one of krop, with its comments. Or print a blueprint and its Functions for a
-CompositeResourceDefinition of Crossplane and its Compositions. No server is needed, and no file is changed.
+		Long: `Convert a blueprint of kro, or a CompositeResourceDefinition of Crossplane with its Compositions, and print the
+result. A blueprint of kro keeps its comments. The command needs no kcp, and changes no file.
 
-These can also be in a Configuration package: a file .xpkg, an OCI layout, or --package. The registries of the functions that it
-depends on are asked for their digests.
+Crossplane's objects can also come from a Configuration package: an .xpkg file, an OCI layout, or --package.
+The command then asks registries for the digests of the functions that the package depends on.
 
-What needs a decision or is not carried over goes to standard error, such as kinds that a workspace does not serve. The exit code is
-1 if a blueprint has errors. It is printed all the same.`,
+Standard error lists what was not converted or needs your decision, such as kinds that a workspace does not serve.
+If a blueprint has errors, it is still printed, and the exit code is 1.`,
 		Example: `  krop import -f rgd.yaml > blueprint.yaml
 
   # With the kinds that it uses, so that all of it is checked

@@ -40,10 +40,12 @@ func newOrphansCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "orphans",
 		Short: "List what krop keeps because nobody has asked to delete it",
-		Long: `List the instances, children and blueprints that krop keeps because nobody has asked to delete them, with the reason and
-how long they stay. If what is missing comes back, they are used again. The subcommand delete deletes them.
+		Long: `List orphans: instances, children and blueprints that are no longer in use, but that nobody has asked to delete.
+Each row says why the object is an orphan, and how long it stays. If the cause goes away, for example because a
+missing APIBinding is restored, krop uses the object again.
 
-A provider's workspace has the orphans of its own blueprints. Administrators see all with --all-providers.`,
+Providers see the orphans of their own blueprints. Administrators see all with --all-providers.
+To delete orphans, run krop orphans delete.`,
 		Example: `  krop orphans --blueprint databases
   krop orphans --all-providers
   krop orphans delete NAME --dry-run`,

@@ -17,8 +17,11 @@ func newPackageCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "package",
 		Short: "Build, push, pull and inspect packages",
-		Long: `A package has blueprints, Functions, Operations and CustomResourceDefinitions under one version, in an OCI registry. Its repository
-ends in its name, and its dependencies are in the repositories beside it. The commands use the credentials of docker login.`,
+		Long: `Build, push, pull and inspect packages. A package bundles blueprints, Functions, Operations and
+CustomResourceDefinitions under one version, in an OCI registry.
+
+A package's repository ends in its name, as in registry.example.com/team/database. Its dependencies are in sibling
+repositories, such as registry.example.com/team/network. The commands use the credentials of docker login.`,
 		Example: `  krop package push registry.example.com/team/database -f database/`,
 	}
 	command.AddCommand(newPackageBuildCommand(), newPackagePushCommand(), newPackagePullCommand(), newPackageInspectCommand())

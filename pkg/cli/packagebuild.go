@@ -68,7 +68,7 @@ A dependency's version is a range or a digest.`,
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	options.addTo(own)
 	own.StringVarP(&layout, "output", "o", "", "Folder for the OCI layout.")
-	own.StringVar(&source, "source", "", "The package's repository. Its dependencies are downloaded from beside it, checked against and included.")
+	own.StringVar(&source, "source", "", "The package's repository. Dependencies are downloaded from its sibling repositories, used for the check, and included.")
 	describe(command, own, nil)
 	_ = command.MarkFlagRequired("filename")
 	_ = command.MarkFlagRequired("output")
@@ -106,7 +106,7 @@ layout, its dependencies and all signatures are uploaded too, and keep their dig
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	options.addTo(own)
 	own.StringVar(&layout, "layout", "", "Folder of an OCI layout, instead of files.")
-	own.BoolVar(&push.Force, "force", false, "Replace a version that exists with other content. Who has installed it keeps the old content.")
+	own.BoolVar(&push.Force, "force", false, "Replace a version that exists with other content. Existing installations keep the old content.")
 	describe(command, own, nil)
 	command.MarkFlagsOneRequired("filename", "layout")
 	for _, forFiles := range []string{"filename", "schemas", "version"} {

@@ -62,13 +62,15 @@ func newPlanCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "plan -f FILE",
 		Short: "Show what applying an instance, a blueprint or a Package would do",
-		Long: `Show what applying an instance would do: which children would be created, changed and deleted, and which have to wait. Nothing is
-written. Values of Secrets are not shown. What krop would do without your change too, such as reverting somebody else's, is
-listed apart, and doesn't count.
+		Long: `Show what applying a file would do. The command writes nothing, and hides the values of Secrets.
 
-Of a blueprint, it shows what would happen to the children of all instances, and a few instances in full: those first that would lose
-most. In consumers' workspaces and on the host, it only shows values that are in the blueprint. Of a Package, it shows the versions that
-krop would choose, and the same for each blueprint that changes.
+For an instance, it lists the children that would be created, changed or deleted, and those that would have to wait.
+Changes that krop would make anyway, such as reverting drift, are listed separately and do not affect the exit code.
+
+For a blueprint, it summarizes the effect on all instances. It shows a few in full, starting with those that would
+lose the most. For children in consumers' workspaces and on the host, it shows only values from the blueprint.
+
+For a Package, it shows the versions that krop would install, and the effect of each changed blueprint.
 
 The exit code is 0 if nothing would change, 1 if something would, and more than 1 after an error.`,
 		Example: `  krop plan -f database.yaml
@@ -92,12 +94,12 @@ The exit code is 0 if nothing would change, 1 if something would, and more than 
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
-	own.StringSliceVarP(&options.files.Filenames, "filename", "f", nil, "Files, folders and addresses with instances, blueprints and Packages; - for standard input.")
-	own.BoolVarP(&options.files.Recursive, "recursive", "R", false, "Read the folders in folders too.")
+	own.StringSliceVarP(&options.files.Filenames, "filename", "f", nil, "Files, folders and URLs with instances, blueprints and Packages; - for standard input.")
+	own.BoolVarP(&options.files.Recursive, "recursive", "R", false, "Read subfolders too.")
 	own.StringVarP(&options.output, "output", "o", "", "Output format: json or yaml; text if empty.")
 	own.BoolVar(&options.serverSide, "server-side", false, "Show what kubectl apply --server-side would do.")
 	own.BoolVar(&options.force, "force-conflicts", false, "With --server-side, take over fields that others have set.")
-	own.BoolVar(&options.all, "all", false, "Show every child, also if a resource has many.")
+	own.BoolVar(&options.all, "all", false, "Show every child, even if a resource has many.")
 	describe(command, own, kubectl)
 	_ = command.MarkFlagRequired("filename")
 	return command

@@ -33,16 +33,16 @@ func newRenderCommand() *cobra.Command {
 	options := renderOptions{}
 	command := &cobra.Command{
 		Use:   "render -f BLUEPRINT -f INSTANCE [-f OBSERVED]",
-		Short: "Show the children that a blueprint makes of an instance",
-		Long: `Show the children that a blueprint makes of an instance. No server is needed, and nothing is written.
+		Short: "Print the children that a blueprint would create for an instance",
+		Long: `Print the children that a blueprint would create for an instance. The command needs no server, and writes nothing.
 
-Some children need values of others that a controller sets, and objects that are only read. Give these in another file: take an
-object as it was printed, and add its status.
+A child may wait for the status of another child, or for an object that the blueprint reads. Supply such objects in
+another file. For a child, copy it from the output and add its status.
 
-A blueprint with a pipeline needs its functions. Start each with --insecure, and give its address.
+A blueprint with a pipeline needs its functions. Start each with --insecure, and pass its address with --function.
 
-With --operation, or if the files have an Operation and no instance, it shows what a run of the Operation would write. The other
-objects of the files stand for those that the run reads and watches.`,
+With --operation, or if the files have an Operation and no instance, the command prints what a run would write.
+The run then reads and watches the other objects in the files.`,
 		Example: `  krop render -f blueprint.yaml -f instance.yaml
 
   # As it will be once the server has an endpoint

@@ -118,10 +118,13 @@ func newRollbackCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "rollback (rgd/NAME | package/NAME)",
 		Short: "Return to an earlier revision of a blueprint or a Package",
-		Long: `Return to an earlier revision of a blueprint. Its content becomes the blueprint's again, as a new revision, which is rolled out like any
-other. spec.rollout stays as it is.
+		Long: `Return to an earlier revision of a blueprint or a Package.
 
-A Package returns to the versions that a revision has pinned, without a registry. spec.version then names exactly that version.`,
+For a blueprint, the command copies the earlier spec back, except for spec.rollout. That creates a new revision,
+which is rolled out like any other.
+
+A Package returns to the versions of the earlier revision, and needs no registry for that. The command sets
+spec.version to the exact version.`,
 		Example: `  # To what the instances had before
   krop rollback rgd/databases
 

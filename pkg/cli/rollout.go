@@ -32,8 +32,8 @@ func newRolloutCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "rollout",
 		Short: "Manage how instances get a new revision of a blueprint",
-		Long: `Manage how instances get a new revision of a blueprint. The commands do for the instances of a blueprint what those of kubectl rollout do
-for the Pods of a Deployment.`,
+		Long: `Manage how instances get a new revision of a blueprint. These commands work like kubectl rollout, with a
+blueprint in place of the Deployment, and its instances in place of the Pods.`,
 		Example: `  krop rollout status rgd/databases`,
 	}
 	command.AddCommand(
@@ -48,8 +48,8 @@ for the Pods of a Deployment.`,
 		}),
 		changing(kubectl, restartRollout, "restarted", &cobra.Command{
 			Use: "restart rgd/NAME", Short: "Roll a blueprint out again",
-			Long: `Roll a blueprint out again, from the first step. This makes a new revision with the same content. Use it if a rollout has stopped for a
-reason that is gone.`,
+			Long: `Roll a blueprint out again, from the first step. This creates a new revision with the same content.
+Use it after you have repaired what stopped a rollout.`,
 			Example: `  krop rollout restart rgd/databases`,
 		}),
 	)
@@ -70,8 +70,10 @@ func newRolloutStatusCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Comm
 	command := &cobra.Command{
 		Use:   "status rgd/NAME|package/NAME",
 		Short: "Show the state of a rollout, and wait until it ends",
-		Long: `Show the state of a rollout, and wait until it ends. The exit code is 0 if all instances that can have the newest revision have it, and 1 if
-the rollout has stopped or the time is up. For a Package, it waits for all of its objects, and fails if one is blocked.`,
+		Long: `Show the state of a rollout, and wait until it ends. The exit code is 0 once the rollout is complete, and 1 if it
+stops or --timeout passes. A complete rollout can leave instances on an earlier revision, such as pinned ones.
+
+For a Package, the command waits for all of its objects, and fails if one is blocked.`,
 		Example: `  krop rollout status rgd/databases --timeout=5m
 
   krop rollout status package/database`,

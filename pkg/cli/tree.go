@@ -34,10 +34,10 @@ func newTreeCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "tree TYPE/NAME",
 		Short: "Show what an instance or a blueprint consists of",
-		Long: `Show what an instance consists of: its children in your workspace, in the provider's and on the host, nested instances
-included. For each it says how it is and what it waits for.
+		Long: `Show the children of an instance, including nested instances. Each row says where the child is, its state,
+and what it waits for.
 
-For a child it shows the instance that the child belongs to, and for a blueprint its resources.`,
+If you name a child, the command shows the instance that owns it. If you name a blueprint, it shows its resources.`,
 		Example: `  # The database orders, with all that belongs to it
   krop tree database/orders
 
@@ -54,8 +54,8 @@ For a child it shows the instance that the child belongs to, and for a blueprint
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	own.StringVarP(&options.output, "output", "o", "", "Output format: "+strings.Join(formats, ", ")+"; a table if empty.")
-	own.BoolVarP(&options.watch, "watch", "w", false, "Show it again whenever something has changed.")
-	own.BoolVar(&options.all, "all", false, "Show every child, also if a resource has many.")
+	own.BoolVarP(&options.watch, "watch", "w", false, "Print the tree again after each change.")
+	own.BoolVar(&options.all, "all", false, "Show every child, even if a resource has many.")
 	describe(command, own, kubectl)
 	_ = command.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formats, cobra.ShellCompDirectiveNoFileComp))
 	return command

@@ -15,11 +15,11 @@ func newUICommand(flags *genericclioptions.ConfigFlags) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "ui",
 		Short: "Show instances, blueprints and operations on a page in your browser",
-		Long: `Show the instances and blueprints of your workspace on a page in your browser: their health, what they consist of,
-and what they wait for. Providers also see operations and their runs. The page follows all changes, and can make none.
+		Long: `Show the instances and blueprints of your workspace in your browser: their health, their children, and what they
+wait for. Providers also see Operations and their runs. The page updates itself, and is read-only.
 
-It is served on this machine only, until you press Ctrl-C, and reads what your kubeconfig may read. Do not pass on its
-address: whoever has it sees the same.`,
+The command serves the page on this machine only, until you press Ctrl-C. Do not share the address: it gives
+access to the page with the rights of your kubeconfig.`,
 		Example: `  # Show the workspace of your kubeconfig
   krop ui
 

@@ -36,11 +36,13 @@ func newValidateCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "validate -f FILE",
 		Short: "Check blueprints without applying them",
-		Long: `Check blueprints without applying them: their schema, and every expression and template against the kinds that they create. No
-server is needed: the kinds of Kubernetes are built in, and files can define others. The exit code is 1 if anything is wrong.
+		Long: `Check blueprints without applying them: the schema, every expression and every template. The exit code is 1 if
+anything is wrong. Blueprints of kro are accepted too.
 
-Instances are checked against their blueprints. If several files define a kind, its instances in folders only get warnings.
-Blueprints of kro are taken as they are.`,
+The command needs no server. It knows the kinds of Kubernetes. Pass the definitions of other kinds with --schemas.
+
+Instances in the files are checked against their blueprints. If several blueprints define the same kind, errors
+of its instances are only warnings, unless you name the instance's file instead of its folder.`,
 		Example: `  krop validate -f blueprint.yaml
 
   # With the CustomResourceDefinitions and APIResourceSchemas of a folder
@@ -59,7 +61,7 @@ Blueprints of kro are taken as they are.`,
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints and instances; - for standard input.")
 	own.StringSliceVar(&options.schemas, "schemas", nil, "Files and folders that define more kinds: CustomResourceDefinitions, APIResourceSchemas and other blueprints.")
-	own.BoolVar(&options.server, "server", false, "Ask the workspace of your kubeconfig by a dry run.")
+	own.BoolVar(&options.server, "server", false, "Check with a dry run in the workspace of your kubeconfig.")
 	own.StringVarP(&options.output, "output", "o", "", "Output format: json or github; one line for each error if empty.")
 	describe(command, own, kubectl)
 	_ = command.MarkFlagRequired("filename")

@@ -20,10 +20,10 @@ func newWhyCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "why TYPE/NAME",
 		Short: "Explain why an instance or a blueprint is not ready",
-		Long: `Explain why an instance is not ready, or not gone after it was deleted: the shortest way from the instance to the cause, and
-what you can do about it.
+		Long: `Explain why an instance is not ready, or why its deletion does not finish. The command follows the children's
+dependencies to the cause, and says what you can do.
 
-For a child it names and explains the instance that the child belongs to. For a blueprint it also reports on the rollout.`,
+If you name a child, it explains the instance that owns it. If you name a blueprint, it also reports on the rollout.`,
 		Example: `  krop why database/orders
   krop why configmap/orders-settings
   krop why rgd/databases`,
