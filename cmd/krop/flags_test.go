@@ -103,7 +103,7 @@ var essentialSentence = regexp.MustCompile(`(?i)by default|never|delete`)
 
 // flagSummary is the first sentence of a help text and the essential ones, as Markdown.
 func flagSummary(usage string) string {
-	usage, _, _ = strings.Cut(strings.Join(strings.Fields(usage), " "), " The default: ") // the reason for a limit
+	usage, _, _ = strings.Cut(strings.Join(strings.Fields(usage), " "), " Reason for the default: ") // the reason for a limit
 	var kept []string
 	for sentence := range strings.SplitSeq(strings.TrimSuffix(usage, "."), ". ") {
 		if len(kept) == 0 || kept[len(kept)-1] == "Required" || essentialSentence.MatchString(sentence) {

@@ -14,14 +14,14 @@ import (
 
 var (
 	passes = metrics.NewCounterVec(&metrics.CounterOpts{
-		Name: "krop_agent_passes_total", Help: "Passes over an instance, by how they ended.", StabilityLevel: metrics.ALPHA,
+		Name: "krop_agent_passes_total", Help: "Syncs of instances. The result is Synced, Gone, Outdated or the reason of a problem.", StabilityLevel: metrics.ALPHA,
 	}, []string{"result"})
 	passDuration = metrics.NewHistogram(&metrics.HistogramOpts{
-		Name: "krop_agent_pass_duration_seconds", Help: "Duration of passes over an instance.", StabilityLevel: metrics.ALPHA,
+		Name: "krop_agent_pass_duration_seconds", Help: "Duration of syncs of instances.", StabilityLevel: metrics.ALPHA,
 		Buckets: metrics.ExponentialBuckets(0.001, 2, 16),
 	})
 	instances = metrics.NewGaugeVec(&metrics.GaugeOpts{
-		Name: "krop_agent_instances", Help: "Instances in the cluster, by how their last pass ended.", StabilityLevel: metrics.ALPHA,
+		Name: "krop_agent_instances", Help: "Instances in the cluster, by the result of their last sync.", StabilityLevel: metrics.ALPHA,
 	}, []string{"api", "result"})
 	admissions = metrics.NewCounterVec(&metrics.CounterOpts{
 		Name: "krop_agent_admissions_total", Help: "Answers of the webhook: allowed, rejected or unchecked.", StabilityLevel: metrics.ALPHA,
@@ -30,10 +30,10 @@ var (
 		Name: "krop_agent_writes_total", Help: "Requests other than reads, to the cluster or a workspace, without those for the Lease.", StabilityLevel: metrics.ALPHA,
 	}, []string{"side"})
 	connectionReady = metrics.NewGaugeVec(&metrics.GaugeOpts{
-		Name: "krop_agent_connection_ready", Help: "Whether a Connection's workspace answers.", StabilityLevel: metrics.ALPHA,
+		Name: "krop_agent_connection_ready", Help: "1 if a Connection's workspace answers, else 0.", StabilityLevel: metrics.ALPHA,
 	}, []string{"connection"})
 	isLeader = metrics.NewGauge(&metrics.GaugeOpts{
-		Name: "krop_agent_leader", Help: "Whether this replica syncs.", StabilityLevel: metrics.ALPHA,
+		Name: "krop_agent_leader", Help: "1 if this replica is the one that syncs, else 0.", StabilityLevel: metrics.ALPHA,
 	})
 )
 

@@ -24,7 +24,7 @@ type Greeting struct {
 	} `json:"status"`
 }
 
-var maxGreetings = &budget.Bound{Name: "maxGreetings", Default: 2}
+var maxGreetings = &budget.Bound{Name: "max-greetings", Of: "the number of Greetings in the workspace", Default: 2}
 
 type admission struct{}
 

@@ -28,7 +28,7 @@ var (
 
 	panics = metrics.NewCounterVec(&metrics.CounterOpts{
 		Namespace: "krop", Subsystem: "kind", Name: "panics_total",
-		Help:           "Panics over Hosts, Functions, Operations and Packages that krop has recovered from. Each is a bug.",
+		Help:           "Recovered panics in the controllers of Hosts, Functions, Operations and Packages. Each is a bug.",
 		StabilityLevel: metrics.ALPHA,
 	}, []string{"kind"})
 

@@ -152,8 +152,8 @@ spec:
                     - namespace
                     type: object
                   resources:
-                    description: resources are those of each pod. krop's administrator
-                      bounds them on the administrator's host.
+                    description: resources are the CPU and memory of each pod. krop's
+                      administrator bounds them on the administrator's host.
                     properties:
                       limits:
                         description: limits are 2 CPUs and 1Gi of memory by default,
@@ -215,7 +215,8 @@ spec:
             description: status says whether krop reaches it.
             properties:
               conditions:
-                description: 'conditions: Ready.'
+                description: conditions include Ready, whose message says what to
+                  repair.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -276,7 +277,7 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 description: observedGeneration is the generation that the conditions
-                  speak of.
+                  describe.
                 format: int64
                 type: integer
               providerLostAt:

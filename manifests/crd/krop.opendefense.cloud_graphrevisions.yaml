@@ -54,7 +54,8 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec is what was accepted.
+            description: spec is the accepted blueprint, with the kinds and claims
+              that it needs.
             properties:
               allowDataLoss:
                 additionalProperties:
@@ -112,7 +113,7 @@ spec:
                         kind. It is empty if the plane did not serve the kind.
                       type: string
                     kind:
-                      description: kind is its name.
+                      description: kind is the name of the kind, such as Deployment.
                       type: string
                     managed:
                       description: 'managed says that the kind is in the category
@@ -122,7 +123,7 @@ spec:
                       description: namespaced says whether its objects live in namespaces.
                       type: boolean
                     resource:
-                      description: resource is its plural resource name.
+                      description: resource is the plural resource name of the kind.
                       type: string
                     schemaHash:
                       description: schemaHash names the kind's schema in krop's storage.

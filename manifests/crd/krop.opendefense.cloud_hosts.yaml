@@ -66,7 +66,7 @@ spec:
             properties:
               functionEgress:
                 description: |-
-                  functionEgress has what Functions with spec.runtime.egress may connect to from this cluster: an IP address, a network, or * for all
+                  functionEgress lists what Functions with spec.runtime.egress may connect to from this cluster: an IP address, a network, or * for all
                   public addresses, each with an optional :PORT. None by default.
                 items:
                   maxLength: 64
@@ -118,10 +118,11 @@ spec:
             - kubeconfigSecretRef
             type: object
           status:
-            description: status says whether it does.
+            description: status says whether krop reaches the cluster.
             properties:
               conditions:
-                description: 'conditions: Ready.'
+                description: conditions include Ready, whose message says what to
+                  repair.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -182,7 +183,7 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 description: observedGeneration is the generation that the conditions
-                  speak of.
+                  describe.
                 format: int64
                 type: integer
               providerLostAt:

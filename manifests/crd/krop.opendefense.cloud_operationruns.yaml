@@ -69,7 +69,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec says why it runs, and for what.
+            description: spec says what started the run, and which object it is for.
             properties:
               change:
                 description: change counts the changes of the instance or the watched
@@ -81,7 +81,7 @@ spec:
                   makes none.
                 type: boolean
               instance:
-                description: instance is the one that the run is for.
+                description: instance identifies the instance that the run is for.
                 properties:
                   cluster:
                     description: cluster is the logical cluster of an instance.
@@ -102,7 +102,7 @@ spec:
                 description: operation is the name of the Operation.
                 type: string
               operationUID:
-                description: operationUID is its UID.
+                description: operationUID is the UID of the Operation.
                 type: string
               parent:
                 description: parent is the run over all instances that this one is
@@ -149,15 +149,15 @@ spec:
             - trigger
             type: object
           status:
-            description: status says how far it is.
+            description: status has the progress and the results of the run.
             properties:
               answer:
-                description: answer has the content of these objects until the run
-                  has finished, encrypted with a key that no API serves.
+                description: answer has the content of the objects in writes until
+                  the run has finished, encrypted with a key that no API serves.
                 format: byte
                 type: string
               attempts:
-                description: attempts is how many have begun.
+                description: attempts is the number of attempts so far.
                 format: int32
                 type: integer
               completionTime:
@@ -165,7 +165,7 @@ spec:
                 format: date-time
                 type: string
               conditions:
-                description: 'conditions: Succeeded, once the run has finished.'
+                description: conditions include Succeeded once the run has finished.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -226,27 +226,30 @@ spec:
                 x-kubernetes-list-type: map
               deadline:
                 description: deadline is when the run fails unless it has finished.
-                  A run over all instances has none, but each of its parts.
+                  A run over all instances has no deadline, but each of its parts
+                  has one.
                 format: date-time
                 type: string
               instances:
                 description: instances counts the runs that are part of this one.
                 properties:
                   failed:
-                    description: failed is for how many it has failed.
+                    description: failed is the number of instances for which the run
+                      has failed.
                     format: int32
                     type: integer
                   skipped:
-                    description: skipped is to how many it doesn't apply. They may
-                      have no run of their own.
+                    description: skipped is the number of instances that the run has
+                      left out. They may have no run of their own.
                     format: int32
                     type: integer
                   succeeded:
-                    description: succeeded is for how many the run has succeeded.
+                    description: succeeded is the number of instances for which the
+                      run has succeeded.
                     format: int32
                     type: integer
                   total:
-                    description: total is how many are selected.
+                    description: total is the number of selected instances.
                     format: int32
                     type: integer
                 required:
@@ -265,7 +268,8 @@ spec:
                 format: date-time
                 type: string
               outputs:
-                description: outputs are those of the steps that have returned one.
+                description: outputs has an entry for each step that has returned
+                  an output.
                 items:
                   description: RunOutput is the output of a step.
                   properties:
@@ -274,7 +278,7 @@ spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     step:
-                      description: step is its name.
+                      description: step is the name of the step.
                       type: string
                   required:
                   - output
@@ -296,7 +300,7 @@ spec:
                         the message too.
                       type: boolean
                     message:
-                      description: message is the function's.
+                      description: message is the text that the function has returned.
                       type: string
                     step:
                       description: step is the name of the step.
@@ -354,7 +358,7 @@ spec:
                       description: namespace of the object, if it has one.
                       type: string
                     resource:
-                      description: resource is its plural resource name.
+                      description: resource is the plural resource name of the kind.
                       type: string
                     target:
                       description: target is the plane of the object.

@@ -98,8 +98,8 @@ spec:
                 - Replace
                 type: string
               failedRunsHistoryLimit:
-                description: failedRunsHistoryLimit is the same for failed and cancelled
-                  runs. The default is 1.
+                description: failedRunsHistoryLimit is how many failed or cancelled
+                  runs are kept for each object. The default is 1.
                 format: int32
                 maximum: 30
                 minimum: 1
@@ -556,7 +556,8 @@ spec:
                 type: integer
               conditions:
                 description: |-
-                  conditions: Ready says whether runs can start and work. Succeeded speaks of the last finished run. Throttled is true while changes
+                  conditions describe the Operation. Ready says whether runs can start and work. Succeeded is about the last finished run. Throttled
+                  is true while changes
                   wait because the operation keeps triggering itself. Failing is true from a failed run for an object until a successful one. Overdue
                   is true while a run has not started or finished in time, or has skipped an instance that still needs one.
                 items:
@@ -624,11 +625,11 @@ spec:
                   description: Period includes both of its ends.
                   properties:
                     from:
-                      description: from is its first second.
+                      description: from is the first second of the period.
                       format: date-time
                       type: string
                     to:
-                      description: to is its last second.
+                      description: to is the last second of the period.
                       format: date-time
                       type: string
                   required:
@@ -667,7 +668,7 @@ spec:
                 type: string
               observedGeneration:
                 description: observedGeneration is the generation that the conditions
-                  speak of.
+                  describe.
                 format: int64
                 type: integer
               providerLostAt:

@@ -65,16 +65,17 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec says what waits, why, and until when.
+            description: spec says which object is orphaned, why, and when krop deletes
+              it.
             properties:
               blueprint:
                 description: blueprint is the name of the ResourceGraphDefinition.
                 type: string
               cause:
-                description: cause says why nothing wants it.
+                description: cause says why the object became an orphan.
                 type: string
               child:
-                description: child is the orphan.
+                description: child identifies the orphaned object, if that is a child.
                 properties:
                   apiVersion:
                     description: apiVersion of the child.
@@ -96,8 +97,8 @@ spec:
                     description: resource is the child's plural resource name.
                     type: string
                   statefulSet:
-                    description: statefulSet names the StatefulSet that has left the
-                      child, a volume claim.
+                    description: statefulSet is set for a volume claim, and names
+                      the StatefulSet that left it behind.
                     type: string
                   target:
                     description: target is the plane that the child lives on.
@@ -118,8 +119,9 @@ spec:
                 - uid
                 type: object
               deleteAfter:
-                description: deleteAfter is when krop deletes it. If kept is set too,
-                  krop then only deletes the instance's children without data.
+                description: deleteAfter is when krop deletes the object. If kept
+                  is set too, krop then only deletes the instance's children without
+                  data.
                 format: date-time
                 type: string
               export:
@@ -163,7 +165,7 @@ spec:
                 - uid
                 type: object
               kept:
-                description: kept says why it stays beyond the grace period.
+                description: kept says why the object stays beyond the grace period.
                 type: string
               since:
                 description: since is when krop has first seen the cause.

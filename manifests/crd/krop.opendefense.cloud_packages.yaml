@@ -156,8 +156,9 @@ spec:
                               - namespace
                               type: object
                             resources:
-                              description: resources are those of each pod. krop's
-                                administrator bounds them on the administrator's host.
+                              description: resources are the CPU and memory of each
+                                pod. krop's administrator bounds them on the administrator's
+                                host.
                               properties:
                                 limits:
                                   description: limits are 2 CPUs and 1Gi of memory
@@ -263,7 +264,8 @@ spec:
                       items:
                         type: string
                       type: array
-                    description: extra is what else the authenticator has said.
+                    description: extra has further attributes of the user, from the
+                      authenticator.
                     type: object
                   groups:
                     description: groups of the user.
@@ -281,8 +283,8 @@ spec:
                 - username
                 type: object
               conditions:
-                description: 'conditions: Ready. While that is false, also Reconciling
-                  or Stalled.'
+                description: conditions include Ready and, while that is false, Reconciling
+                  or Stalled.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -342,14 +344,15 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               missingCRDs:
-                description: missingCRDs are those of the current revision that this
-                  workspace doesn't serve, and that none of its objects needs.
+                description: missingCRDs are the CRDs of the current revision that
+                  this workspace doesn't serve, and that none of its objects needs.
                 items:
                   description: PackageObject is a blueprint, a Function or an Operation
                     of a package.
                   properties:
                     command:
-                      description: command gives the object what it needs.
+                      description: command is a command line that you can run to unblock
+                        the object.
                       type: string
                     kind:
                       description: kind of the object.
@@ -361,7 +364,8 @@ spec:
                       description: name of the object.
                       type: string
                     package:
-                      description: package that has it.
+                      description: package is the name of the package that contains
+                        the object.
                       type: string
                     reason:
                       description: reason says in one word why the object is Blocked
@@ -387,7 +391,8 @@ spec:
                     of a package.
                   properties:
                     command:
-                      description: command gives the object what it needs.
+                      description: command is a command line that you can run to unblock
+                        the object.
                       type: string
                     kind:
                       description: kind of the object.
@@ -399,7 +404,8 @@ spec:
                       description: name of the object.
                       type: string
                     package:
-                      description: package that has it.
+                      description: package is the name of the package that contains
+                        the object.
                       type: string
                     reason:
                       description: reason says in one word why the object is Blocked
@@ -419,7 +425,7 @@ spec:
                 x-kubernetes-list-type: atomic
               observedGeneration:
                 description: observedGeneration is the generation that the conditions
-                  speak of.
+                  describe.
                 format: int64
                 type: integer
               pending:
@@ -428,14 +434,16 @@ spec:
                   then.
                 properties:
                   author:
-                    description: author is the user who has asked for it.
+                    description: author is the user who has asked for the pending
+                      change.
                     properties:
                       extra:
                         additionalProperties:
                           items:
                             type: string
                           type: array
-                        description: extra is what else the authenticator has said.
+                        description: extra has further attributes of the user, from
+                          the authenticator.
                         type: object
                       groups:
                         description: groups of the user.
@@ -453,17 +461,18 @@ spec:
                     - username
                     type: object
                   cause:
-                    description: cause says how it came about, if not by a change
-                      of the spec.
+                    description: cause says what led to the pending change, unless
+                      that was an edit of the spec.
                     type: string
                   consents:
                     additionalProperties:
                       type: string
-                    description: consents are those that the revision will have.
+                    description: consents are annotations that allow harmful edits
+                      of blueprints, for the pending revision only.
                     type: object
                   packages:
-                    description: packages, each after those that it depends on. The
-                      last one is the Package's own.
+                    description: packages lists the chosen versions, each after its
+                      dependencies. The last one is the Package's own.
                     items:
                       description: PinnedPackage is one version of a package.
                       properties:
@@ -474,7 +483,7 @@ spec:
                             that it needs of other packages, by their names.
                           type: object
                         digest:
-                          description: digest of its manifest.
+                          description: digest of the package's OCI manifest.
                           type: string
                         name:
                           description: name identifies the package in the workspace.
@@ -487,11 +496,13 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         size:
-                          description: size is how many bytes krop stores of it.
+                          description: size is the stored size of the package, in
+                            bytes.
                           format: int64
                           type: integer
                         source:
-                          description: source is the repository that it came from.
+                          description: source is the repository that the package came
+                            from.
                           type: string
                         version:
                           description: version of the package.
@@ -551,7 +562,7 @@ spec:
                               that it needs of other packages, by their names.
                             type: object
                           digest:
-                            description: digest of its manifest.
+                            description: digest of the package's OCI manifest.
                             type: string
                           name:
                             description: name identifies the package in the workspace.
@@ -564,11 +575,13 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           size:
-                            description: size is how many bytes krop stores of it.
+                            description: size is the stored size of the package, in
+                              bytes.
                             format: int64
                             type: integer
                           source:
-                            description: source is the repository that it came from.
+                            description: source is the repository that the package
+                              came from.
                             type: string
                           version:
                             description: version of the package.
@@ -587,8 +600,8 @@ spec:
                       format: int64
                       type: integer
                     packages:
-                      description: packages, each after those that it depends on.
-                        The last one is the Package's own.
+                      description: packages lists the chosen versions, each after
+                        its dependencies. The last one is the Package's own.
                       items:
                         description: PinnedPackage is one version of a package.
                         properties:
@@ -599,7 +612,7 @@ spec:
                               that it needs of other packages, by their names.
                             type: object
                           digest:
-                            description: digest of its manifest.
+                            description: digest of the package's OCI manifest.
                             type: string
                           name:
                             description: name identifies the package in the workspace.
@@ -612,11 +625,13 @@ spec:
                             type: array
                             x-kubernetes-list-type: atomic
                           size:
-                            description: size is how many bytes krop stores of it.
+                            description: size is the stored size of the package, in
+                              bytes.
                             format: int64
                             type: integer
                           source:
-                            description: source is the repository that it came from.
+                            description: source is the repository that the package
+                              came from.
                             type: string
                           version:
                             description: version of the package.

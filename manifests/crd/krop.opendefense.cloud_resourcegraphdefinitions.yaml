@@ -122,7 +122,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   namespaces:
-                    description: namespaces is AsWritten (the default) or Isolated.
+                    description: |-
+                      namespaces says where children go on the host. AsWritten (the default) uses the template's namespace. With Isolated, krop creates
+                      namespaces that no other consumer shares.
                     enum:
                     - AsWritten
                     - Isolated
@@ -142,23 +144,27 @@ spec:
                       may have together, by plane.
                     properties:
                       consumer:
-                        description: consumer is for children in the consumer's workspace.
+                        description: consumer is the maximum number of children in
+                          the consumer's workspace.
                         format: int32
                         minimum: 0
                         type: integer
                       host:
-                        description: host is for children on the host cluster.
+                        description: host is the maximum number of children on the
+                          host cluster.
                         format: int32
                         minimum: 0
                         type: integer
                       provider:
-                        description: provider is for children in the provider's workspace.
+                        description: provider is the maximum number of children in
+                          the provider's workspace.
                         format: int32
                         minimum: 0
                         type: integer
                     type: object
                   instances:
-                    description: instances that a consumer's workspace may have.
+                    description: instances is the maximum number of instances in a
+                      consumer's workspace.
                     format: int32
                     minimum: 0
                     type: integer
@@ -773,10 +779,13 @@ spec:
             - schema
             type: object
           status:
-            description: status is what krop made of it.
+            description: status says whether the API is published, and how far its
+              rollout is.
             properties:
               conditions:
-                description: 'conditions: Compiled, Published, Serving, Ready.'
+                description: |-
+                  conditions include Compiled, Published, Serving, Ready, RolledOut and InstancesHealthy. Others report on hosts, shards, roles,
+                  identity and admission.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -844,7 +853,7 @@ spec:
                   bind.
                 type: string
               identityHash:
-                description: identityHash is the identity of that export.
+                description: identityHash is the identity of the APIExport.
                 type: string
               instances:
                 description: instances is the number of instances that exist.
@@ -852,7 +861,7 @@ spec:
                 type: integer
               observedGeneration:
                 description: observedGeneration is the generation that the conditions
-                  speak of.
+                  describe.
                 format: int64
                 type: integer
               observedSpecHash:
@@ -895,11 +904,12 @@ spec:
                 format: int64
                 type: integer
               rollout:
-                description: rollout says how far instances have got the newest revision.
+                description: rollout is the progress of moving instances to the newest
+                  revision.
                 properties:
                   completedRevision:
                     description: |-
-                      completedRevision is the last one that all instances got. Instances that are not moved yet have it, and so do new
+                      completedRevision is the last revision that all instances got. Instances that are not moved yet have it, and so do new
                       instances while the rollout is stopped.
                     format: int64
                     type: integer
@@ -926,21 +936,23 @@ spec:
                     - workspace
                     x-kubernetes-list-type: map
                   instances:
-                    description: instances by revision.
+                    description: instances counts the instances of each revision.
                     items:
                       description: RevisionInstances counts the instances that have
                         a revision. Each one counts once.
                       properties:
                         failed:
-                          description: failed instances.
+                          description: failed is the number of instances that have
+                            failed.
                           format: int32
                           type: integer
                         notReady:
-                          description: notReady instances wait for something.
+                          description: notReady is the number of instances that wait
+                            for something.
                           format: int32
                           type: integer
                         ready:
-                          description: ready instances.
+                          description: ready is the number of instances that are ready.
                           format: int32
                           type: integer
                         revision:
@@ -970,12 +982,13 @@ spec:
                     format: int64
                     type: integer
                   previousRevision:
-                    description: previousRevision is the one that all instances had
-                      before completedRevision. krop rollback returns to it.
+                    description: previousRevision is the revision that all instances
+                      had before completedRevision. krop rollback returns to it.
                     format: int64
                     type: integer
                   revision:
-                    description: revision is the one that instances are moved to.
+                    description: revision is the revision that instances are moved
+                      to.
                     format: int64
                     type: integer
                   state:

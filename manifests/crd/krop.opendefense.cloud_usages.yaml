@@ -39,7 +39,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          Usage says that something needs an instance, which can't be deleted then: another object of the workspace, or what the reason says. krop
+          Usage protects an instance from deletion, because another object of the workspace needs it or for a stated reason. krop
           knows by itself which instances use each other.
         properties:
           apiVersion:
@@ -63,8 +63,9 @@ spec:
             description: spec says what is used, and by whom or why.
             properties:
               by:
-                description: by is the object that uses it. If that is an instance,
-                  the protection ends with it. Otherwise it ends with this Usage.
+                description: by is the object that uses the instance. If that is an
+                  instance, the protection ends with it. Otherwise it ends with this
+                  Usage.
                 properties:
                   apiVersion:
                     description: apiVersion of the object. Its version doesn't matter.

@@ -287,7 +287,7 @@ func TestAConnectionWithABodyThatDoesNotArriveEnds(t *testing.T) {
 				fmt.Fprintf(connection, "%s %s HTTP/1.1\r\nHost: localhost\r\n%s\r\n\r\n1\r\n{\r\n",
 					method, base+consumer.String()+apis+"/namespaces/default/widgets", length)
 				said, err := io.ReadAll(connection)
-				if err != nil || !strings.HasPrefix(string(said), "HTTP/1.1 408 ") || !strings.Contains(string(said), budget.BodySeconds.Name) {
+				if err != nil || !strings.HasPrefix(string(said), "HTTP/1.1 408 ") || !strings.Contains(string(said), budget.BodySeconds.Of) {
 					t.Errorf("got %q (%v)", said, err)
 				}
 			})

@@ -49,7 +49,7 @@ func ask(t *testing.T, client *http.Client, request *http.Request) metav1.Status
 
 func expectBound(t *testing.T, said metav1.Status, code int32, bound *budget.Bound) {
 	t.Helper()
-	if said.Code != code || !strings.Contains(said.Message, budget.Prefix+bound.Of) || !strings.Contains(said.Message, bound.Name) {
+	if said.Code != code || !strings.Contains(said.Message, budget.Prefix+bound.Of) || !bound.Fixed && !strings.Contains(said.Message, bound.Name) {
 		t.Errorf("answered %d: %s\nwant %d, naming %s", said.Code, said.Message, code, bound.Name)
 	}
 }

@@ -98,7 +98,7 @@ var sumsByRule = []string{
 
 var waitingRequests = compbasemetrics.NewGaugeVec(&compbasemetrics.GaugeOpts{
 	Namespace: "krop", Subsystem: "apiserver", Name: "waiting_requests",
-	Help:           "Requests that wait for a slot.",
+	Help:           "Requests that wait because too many reads or writes are running.",
 	StabilityLevel: compbasemetrics.ALPHA,
 }, []string{"slots"})
 

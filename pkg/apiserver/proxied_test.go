@@ -48,7 +48,7 @@ func (p proxied) create(ctx context.Context, size int, code int, bound *budget.B
 	}
 	said, err := io.ReadAll(response.Body) // kubectl does so
 	err = errors.Join(err, response.Body.Close())
-	if err != nil || response.StatusCode != code || !strings.Contains(string(said), bound.Name) {
+	if err != nil || response.StatusCode != code || !strings.Contains(string(said), bound.Of) {
 		return fmt.Errorf("answered %d %s (%w), want %d and the bound %s", response.StatusCode, said, err, code, bound.Name)
 	}
 	return nil

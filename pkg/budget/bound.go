@@ -1,18 +1,24 @@
 package budget
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/language"
+	"golang.org/x/text/message"
 )
 
 // Bound is one limit on what a tenant may ask of the server.
 type Bound struct {
-	// Name of the flag, without dashes; or, of a fixed bound, its name in messages.
+	// Name of the flag, without dashes; or, of a fixed bound, an identifier.
 	Name string
 	// Fixed bounds have no flag: other bounds, or other software, depend on them.
 	Fixed bool
-	// Of is what is bounded, such as "resources of the blueprint".
+	// Of is what is bounded, such as "the number of resources in the blueprint".
 	Of string
 	// Unit of the limit; empty for numbers.
 	Unit string
@@ -24,7 +30,12 @@ type Bound struct {
 	Why string
 	// Answer is the HTTP code for whoever exceeds the limit, or what happens instead.
 	Answer string
+
+	// advice tells whoever exceeds the limit what to do.
+	advice string
 }
+
+const tryLater = "Try again later"
 
 var declared []*Bound
 
@@ -85,16 +96,24 @@ type Over struct {
 // Prefix of all messages of Over.
 const Prefix = "over budget: "
 
-// Error implements error.
+// Error says which limit is exceeded, and what to do.
 func (o *Over) Error() string {
-	unit := ""
-	if o.Unit != "" {
-		unit = " " + o.Unit
+	problem := "exceeds the limit of " + o.amount(o.Limit)
+	if asked, err := strconv.Atoi(o.Asked); err == nil {
+		problem = fmt.Sprintf("is %s, but the limit is %s", o.amount(asked), o.amount(o.Limit))
+	} else if o.Asked != unknownAmount {
+		problem += " (" + o.Asked + ")"
 	}
-	if o.Asked == unknownAmount {
-		return fmt.Sprintf("%s%s: the limit of %d%s is exceeded (%s)", Prefix, o.Of, o.Limit, unit, o.named())
+	advice := cmp.Or(o.advice, "Ask for less")
+	if canBeRaised := !o.Fixed && (o.Most == 0 || o.Limit < o.Most); canBeRaised {
+		advice += ", or ask krop's administrator to raise " + o.named()
 	}
-	return fmt.Sprintf("%s%s: %s, at most %d%s are allowed (%s)", Prefix, o.Of, o.Asked, o.Limit, unit, o.named())
+	return fmt.Sprintf("%s%s %s. %s", Prefix, o.Of, problem, advice)
+}
+
+// amount returns a number with the bound's unit, such as "1,000 bytes".
+func (b *Bound) amount(number int) string {
+	return strings.TrimSpace(message.NewPrinter(language.English).Sprintf("%d %s", number, b.Unit))
 }
 
 // IsBusy says whether the request may succeed if it is repeated later.

@@ -10,36 +10,50 @@ const (
 
 // The size of a blueprint. Together these bounds limit compiling it to some seconds.
 var (
-	Resources = define(Bound{Name: "max-resources", Of: "resources of the blueprint", Default: 300, Answer: Invalid,
-		Why: "kro's largest examples have about 30; ten times that still compile in well under a second"})
-	Expressions = define(Bound{Name: "max-expressions", Of: "expressions of the blueprint", Default: 5000, Answer: Invalid,
-		Why: "compiling takes about 50 µs each, and kro's largest examples have 200"})
-	ExpressionBytes = define(Bound{Name: "max-expression-bytes", Of: "length of an expression", Unit: "bytes", Default: 8 << 10, Answer: Invalid,
-		Why: "a long expression is parsed, checked and printed several times over; people write a few hundred bytes"})
-	BlueprintBytes = define(Bound{Name: "max-blueprint-bytes", Of: "size of the blueprint", Unit: "bytes", Default: 512 << 10, Most: 1 << 20, Answer: TooLarge,
-		Why: "it is stored with its status in one object of etcd, and compiled as a whole; 300 resources of 1.7 KiB each"})
-	Dimensions = define(Bound{Name: "max-foreach-axes", Of: "axes of a forEach", Default: 10, Answer: Invalid,
-		Why: "kro's own limit"})
-	SchemaFields = define(Bound{Name: "max-schema-fields", Of: "fields of the published kind, with custom types expanded", Default: 5000, Answer: Invalid,
-		Why: "at some 200 bytes each, this is the megabyte that an APIResourceSchema can be in kcp's storage"})
-	SchemaBytes = define(Bound{Name: "maxSchemaBytes", Fixed: true, Of: "size of the published kind's schema, with custom types expanded", Unit: "bytes", Default: 1 << 20, Answer: Invalid,
-		Why: "the same for long enums, defaults and descriptions of a type that many fields have"})
-	SchemaRules = define(Bound{Name: "maxSchemaRules", Fixed: true, Of: "validation rules of the published kind, with custom types expanded; a long rule counts once per 256 bytes", Default: 500, Answer: Invalid,
-		Why: "compiling one takes some milliseconds"})
-	KindFields = define(Bound{Name: "max-kind-fields", Of: "fields of the schema of a child's kind", Default: 50_000, Answer: Invalid,
-		Why: "a Pod has some 3,000, the largest custom resources in use some 20,000; each is about a kilobyte of memory while it is used"})
-	DocumentBytes = define(Bound{Name: "max-openapi-bytes", Of: "size of the OpenAPI document of a child's group and version", Unit: "bytes", Default: 16 << 20, Answer: Invalid,
-		Why: "read and parsed as a whole, which takes some ten times as much memory; that of Kubernetes' apps/v1 is 1 MiB"})
-	Blueprints = define(Bound{Name: "max-blueprints", Of: "blueprints of the workspace", Default: 100, Answer: Invalid,
-		Why: "each takes memory for the compiled program with the types of its children's kinds, a watch cache, and watches"})
-	Hosts = define(Bound{Name: "max-hosts", Of: "Hosts of the workspace", Default: 32, Answer: Invalid,
-		Why: "each takes a connection, watches, and a probe every few seconds"})
+	Resources = define(Bound{Name: "max-resources", Of: "the number of resources in the blueprint", Default: 300, Answer: Invalid,
+		advice: "Split the blueprint",
+		Why:    "kro's largest examples have about 30, and ten times as many still compile in under a second"})
+	Expressions = define(Bound{Name: "max-expressions", Of: "the number of expressions in the blueprint", Default: 5000, Answer: Invalid,
+		advice: "Split the blueprint",
+		Why:    "each takes about 50 µs to compile, and kro's largest examples have 200"})
+	ExpressionBytes = define(Bound{Name: "max-expression-bytes", Of: "the length of the expression", Unit: "bytes", Default: 8 << 10, Answer: Invalid,
+		advice: "Shorten it",
+		Why:    "an expression is parsed, checked and printed several times, and most have a few hundred bytes"})
+	BlueprintBytes = define(Bound{Name: "max-blueprint-bytes", Of: "the size of the blueprint", Unit: "bytes", Default: 512 << 10, Most: 1 << 20, Answer: TooLarge,
+		advice: "Split the blueprint",
+		Why:    "a blueprint is compiled as a whole, and stored with its status as one object in etcd"})
+	Dimensions = define(Bound{Name: "max-foreach-axes", Of: "the number of variables in the forEach", Default: 10, Answer: Invalid,
+		advice: "Use fewer variables",
+		Why:    "kro has the same limit"})
+	SchemaFields = define(Bound{Name: "max-schema-fields", Of: "the number of fields in the published schema", Default: 5000, Answer: Invalid,
+		advice: "Use fewer fields and custom types",
+		Why:    "kcp stores about 1 MiB for a schema, and a field takes about 200 bytes. A custom type counts each time that it is used"})
+	SchemaBytes = define(Bound{Name: "maxSchemaBytes", Fixed: true, Of: "the size of the published schema", Unit: "bytes", Default: 1 << 20, Answer: Invalid,
+		advice: "Shorten enums, defaults and descriptions, above all in custom types",
+		Why:    "kcp stores about 1 MiB for a schema. A custom type counts each time that it is used"})
+	SchemaRules = define(Bound{Name: "maxSchemaRules", Fixed: true, Of: "the number of validation rules in the published schema", Default: 500, Answer: Invalid,
+		advice: "Use fewer or shorter rules, above all in custom types",
+		Why:    "each takes milliseconds to compile. A rule counts once for every 256 bytes, and for each use of its custom type"})
+	KindFields = define(Bound{Name: "max-kind-fields", Of: "the number of fields in the schema of the child's kind", Default: 50_000, Answer: Invalid,
+		advice: "Use a kind with a smaller schema",
+		Why:    "each takes about 1 KiB of memory. A Pod has about 3,000, and the largest custom resources about 20,000"})
+	DocumentBytes = define(Bound{Name: "max-openapi-bytes", Of: "the size of the OpenAPI document for the child's API group", Unit: "bytes", Default: 16 << 20, Answer: Invalid,
+		advice: "Remove unused kinds from that group",
+		Why:    "parsing takes about ten times as much memory. The document of apps/v1 has 1 MiB"})
+	Blueprints = define(Bound{Name: "max-blueprints", Of: "the number of blueprints in the workspace", Default: 100, Answer: Invalid,
+		advice: "Use another workspace",
+		Why:    "each needs memory for its compiled program, a cache and watches"})
+	Hosts = define(Bound{Name: "max-hosts", Of: "the number of Hosts in the workspace", Default: 32, Answer: Invalid,
+		advice: "Delete an unused Host",
+		Why:    "each takes a connection, watches, and a probe every few seconds"})
 )
 
 // Compiling.
 var (
-	CompileSeconds = define(Bound{Name: "compile-seconds", Of: "time to compile the blueprint", Unit: "seconds", Default: 15, Most: 28, Answer: Invalid,
-		Why: "it is done within the request, which the server gives 34 seconds; reading the workspace's kinds is part of it"})
-	CompilesWaiting = define(Bound{Name: "max-compiles-waiting", Of: "blueprints of the workspace that wait for being compiled", Default: 20, Answer: Busy,
-		Why: "kubectl apply sends the blueprints of a folder one after the other; workspaces take turns"})
+	CompileSeconds = define(Bound{Name: "compile-seconds", Of: "the time to compile the blueprint", Unit: "seconds", Default: 15, Most: 28, Answer: Invalid,
+		advice: "Split the blueprint",
+		Why:    "reading the workspace's kinds and compiling are part of a request, which has 34 seconds"})
+	CompilesWaiting = define(Bound{Name: "max-compiles-waiting", Of: "the number of the workspace's blueprints that wait to be compiled", Default: 20, Answer: Busy,
+		advice: tryLater,
+		Why:    "kubectl applies the blueprints of a folder one after the other, so few have to wait"})
 )

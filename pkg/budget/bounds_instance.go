@@ -2,48 +2,68 @@ package budget
 
 // The cost of expressions. A unit is a call, or ten bytes or one element that a call reads: a few tenths of a microsecond.
 var (
-	ExpressionCost = define(Bound{Name: "max-expression-cost", Of: "cost of evaluating the expression", Unit: "units", Default: 1_000_000, Answer: Invalid,
-		Why: "a few tenths of a second of one core; a unit is a call, or ten bytes that a call reads"})
-	PlanCost = define(Bound{Name: "max-plan-cost", Of: "cost of evaluating all expressions of the instance", Unit: "units", Default: 10_000_000, Answer: Invalid,
-		Why: "a few seconds of one core, for as much as ten expressions at their limit"})
-	ValueBytes = define(Bound{Name: "maxValue", Fixed: true, Of: "size of what a call or an expression works on", Unit: "bytes", Default: 4 << 20, Answer: Invalid,
-		Why: "more than etcd lets any object have"})
-	PatternStates = define(Bound{Name: "maxPatternStates", Fixed: true, Of: "states of a regular expression, or of those of a schema together", Default: 10_000, Answer: Invalid,
-		Why: "each is some 200 bytes of memory, and may be a step for every character that is matched"})
-	PatternSteps = define(Bound{Name: "maxPatternSteps", Fixed: true, Of: "steps of the regular expressions in the schema, one for each state and character", Default: 50_000_000, Answer: Invalid,
-		Why: "about a second of one core; nothing ends a match that has begun, and 10,000 states take minutes for the largest text"})
-	ValidationSeconds = define(Bound{Name: "validationTime", Fixed: true, Of: "time to validate the instance", Unit: "seconds", Default: 5, Answer: Invalid,
-		Why: "Kubernetes' libraries count what a schema's rules cost, and allow for some seconds; this is for what they underestimate"})
-	PlanSeconds = define(Bound{Name: "planTime", Fixed: true, Of: "time to evaluate all expressions of the instance", Unit: "seconds", Default: 5, Answer: Invalid,
-		Why: "costs stop them long before, and this is for work that they underestimate; a plan is made several times in a write, which has 25 seconds"})
+	ExpressionCost = define(Bound{Name: "max-expression-cost", Of: "the cost of the expression", Unit: "units", Default: 1_000_000, Answer: Invalid,
+		advice: "Give it shorter lists and strings",
+		Why:    "it takes a few tenths of a second of one core. A unit is one call, or ten bytes that a call reads"})
+	PlanCost = define(Bound{Name: "max-plan-cost", Of: "the cost of all expressions of the instance", Unit: "units", Default: 10_000_000, Answer: Invalid,
+		advice: "Give them shorter lists and strings",
+		Why:    "it takes a few seconds of one core, and allows for ten expressions at their own limit"})
+	ValueBytes = define(Bound{Name: "maxValue", Fixed: true, Of: "the size of a value in the expression", Unit: "bytes", Default: 4 << 20, Answer: Invalid,
+		advice: "Give it shorter lists and strings",
+		Why:    "no object in etcd is that large"})
+	PatternStates = define(Bound{Name: "maxPatternStates", Fixed: true, Of: "the number of states in the regular expressions", Default: 10_000, Answer: Invalid,
+		advice: "Use simpler patterns with lower repeat counts",
+		Why:    "each takes about 200 bytes, and can cost a step for every character. All patterns of a schema count together"})
+	PatternSteps = define(Bound{Name: "maxPatternSteps", Fixed: true, Of: "the number of steps to match the schema's regular expressions", Default: 50_000_000, Answer: Invalid,
+		advice: "Use shorter values, or ask the provider for simpler patterns",
+		Why:    "it takes about a second of one core, and a match cannot be interrupted. There is a step for each state and character"})
+	ValidationSeconds = define(Bound{Name: "validationTime", Fixed: true, Of: "the time to validate the instance", Unit: "seconds", Default: 5, Answer: Invalid,
+		advice: "Use shorter lists and strings, or ask the provider for simpler rules",
+		Why:    "it stops rules whose cost Kubernetes underestimates"})
+	PlanSeconds = define(Bound{Name: "planTime", Fixed: true, Of: "the time to evaluate all expressions of the instance", Unit: "seconds", Default: 5, Answer: Invalid,
+		advice: "Give them shorter lists and strings",
+		Why:    "it stops expressions whose cost is underestimated. A write evaluates them several times"})
 )
 
 // The size of an instance and its children.
 var (
-	ForEachItems = define(Bound{Name: "max-foreach-items", Of: "objects of a forEach", Default: 1000, Answer: Invalid,
-		Why: "kro's own limit"})
-	SelectedObjects = define(Bound{Name: "max-selected-objects", Of: "objects that a selector of an externalRef reads", Default: 1000, Answer: Invalid,
-		Why: "as many as a forEach over them may make"})
-	SelectedBytes = define(Bound{Name: "maxSelectedBytes", Fixed: true, Of: "size of the objects that a selector of an externalRef reads", Unit: "bytes", Default: 8 << 20, Answer: Invalid,
-		Why: "room for a thousand of 8 kB, at some ten times that in memory; whoever may write objects on a plane decides how large they are"})
-	Children = define(Bound{Name: "max-children", Of: "children of the instance", Default: 1500, Answer: Invalid,
-		Why: "the largest forEach and half as much again; all are listed in the instance's status, at some 350 bytes each"})
-	InventoryBytes = define(Bound{Name: "maxInventoryBytes", Fixed: true, Of: "size of the inventory of the instance's children", Unit: "bytes", Default: 512 << 10, Answer: Invalid,
-		Why: "the inventory is stored before children are written, and has to fit into etcd beside the largest instance"})
-	ChildBytes = define(Bound{Name: "max-child-bytes", Of: "size of a child", Unit: "bytes", Default: 1 << 20, Answer: Invalid,
-		Why: "API servers store objects in etcd, which takes 1.5 MiB; managed fields and the controller's status come on top"})
-	RenderedBytes = define(Bound{Name: "max-rendered-bytes", Of: "size of all children of the instance together", Unit: "bytes", Default: 8 << 20, Answer: Invalid,
-		Why: "all of them are in memory while an instance is composed, at some five times their size"})
-	RequestBytes = define(Bound{Name: "maxRequestBytes", Fixed: true, Of: "size of the request", Unit: "bytes", Default: 3 << 20, Answer: TooLarge,
-		Why: "that of kube-apiserver: etcd takes 1.5 MiB, and JSON patches may be larger than what they make"})
-	Depth = define(Bound{Name: "maxDepth", Fixed: true, Of: "depth of the object", Unit: "levels", Default: 100, Answer: Invalid,
-		Why: "managedFields have the path of each field; and an object that is nested some thousand times could be stored, but not read again"})
-	Nesting = define(Bound{Name: "maxNesting", Fixed: true, Of: "depth of the instance in other instances", Unit: "levels", Default: 8, Answer: Invalid,
-		Why: "products are built of a few layers; blueprints that contain each other are rejected, and this stops a loop that exists all the same"})
-	Values = define(Bound{Name: "max-object-values", Of: "values in the object", Default: 20_000, Answer: TooLarge,
-		Why: "a dozen steps visit each of them, which takes some 5 µs of a core in all; 300 resources with 60 values each"})
-	InstanceBytes = define(Bound{Name: "max-instance-bytes", Of: "size of the instance without its status", Unit: "bytes", Default: 768 << 10, Most: 896 << 10, Answer: TooLarge,
-		Why: "half of what etcd takes, so that the other half is there for inventory and status"})
-	StoredBytes = define(Bound{Name: "maxStoredBytes", Fixed: true, Of: "size of the object with its status", Unit: "bytes", Default: 1536<<10 - 64<<10, Answer: TooLarge,
-		Why: "etcd takes 1.5 MiB a request, of which this leaves some for the key and the conditions of the write"})
+	ForEachItems = define(Bound{Name: "max-foreach-items", Of: "the number of objects of the forEach", Default: 1000, Answer: Invalid,
+		advice: "Ask for fewer objects",
+		Why:    "kro has the same limit"})
+	SelectedObjects = define(Bound{Name: "max-selected-objects", Of: "the number of objects that the externalRef selects", Default: 1000, Answer: Invalid,
+		advice: "Let the selector match fewer objects",
+		Why:    "a forEach can create as many"})
+	SelectedBytes = define(Bound{Name: "maxSelectedBytes", Fixed: true, Of: "the size of the objects that the externalRef selects", Unit: "bytes", Default: 8 << 20, Answer: Invalid,
+		advice: "Let the selector match fewer objects",
+		Why:    "it holds 1,000 objects of 8 KiB, which take about ten times as much memory"})
+	Children = define(Bound{Name: "max-children", Of: "the number of children of the instance", Default: 1500, Answer: Invalid,
+		advice: "Split it into several instances",
+		Why:    "the instance's status lists them all, at about 350 bytes each"})
+	InventoryBytes = define(Bound{Name: "maxInventoryBytes", Fixed: true, Of: "the size of the instance's list of children", Unit: "bytes", Default: 512 << 10, Answer: Invalid,
+		advice: "Split it into several instances",
+		Why:    "the list has to fit into etcd together with the largest instance"})
+	ChildBytes = define(Bound{Name: "max-child-bytes", Of: "the size of the child", Unit: "bytes", Default: 1 << 20, Answer: Invalid,
+		advice: "Put less data into it",
+		Why:    "etcd stores up to 1.5 MiB for an object, including its managed fields and status"})
+	RenderedBytes = define(Bound{Name: "max-rendered-bytes", Of: "the size of all children of the instance", Unit: "bytes", Default: 8 << 20, Answer: Invalid,
+		advice: "Split it into several instances",
+		Why:    "all are in memory at once, at about five times their size"})
+	RequestBytes = define(Bound{Name: "maxRequestBytes", Fixed: true, Of: "the size of the request", Unit: "bytes", Default: 3 << 20, Answer: TooLarge,
+		advice: "Send a smaller object",
+		Why:    "kube-apiserver has the same limit"})
+	Depth = define(Bound{Name: "maxDepth", Fixed: true, Of: "the depth of the object's fields", Unit: "levels", Default: 100, Answer: Invalid,
+		advice: "Use a flatter structure",
+		Why:    "a much deeper object could be stored, but not read again"})
+	Nesting = define(Bound{Name: "maxNesting", Fixed: true, Of: "the depth of nested instances", Unit: "levels", Default: 8, Answer: Invalid,
+		advice: "Ask the provider to use fewer layers of blueprints",
+		Why:    "it ends a loop of blueprints that contain each other. Real APIs have a few layers"})
+	Values = define(Bound{Name: "max-object-values", Of: "the number of values in the object", Default: 20_000, Answer: TooLarge,
+		advice: "Use shorter lists and maps",
+		Why:    "each takes about 5 µs of a core. It allows for 300 resources with 60 values each"})
+	InstanceBytes = define(Bound{Name: "max-instance-bytes", Of: "the size of the instance without its status", Unit: "bytes", Default: 768 << 10, Most: 896 << 10, Answer: TooLarge,
+		advice: "Put less data into it",
+		Why:    "it leaves half of an object in etcd for the status"})
+	StoredBytes = define(Bound{Name: "maxStoredBytes", Fixed: true, Of: "the size of the object with its status", Unit: "bytes", Default: 1536<<10 - 64<<10, Answer: TooLarge,
+		advice: "Put less data into its spec or status",
+		Why:    "etcd accepts 1.5 MiB in a request, which also holds the key"})
 )

@@ -2,34 +2,45 @@ package budget
 
 // Requests, watches and calls at one time.
 var (
-	Reads = define(Bound{Name: "max-requests-inflight", Of: "reads that run at one time", Default: 400, Answer: Busy,
-		Why: "that of kube-apiserver; more wait in fair queues of the consumers' workspaces"})
-	Writes = define(Bound{Name: "max-mutating-requests-inflight", Of: "writes that run at one time", Default: 200, Answer: Busy,
-		Why: "that of kube-apiserver; more wait for 6 seconds, in fair queues of the consumers' workspaces"})
-	ReadsPerConsumer = define(Bound{Name: "max-requests-inflight-per-consumer", Of: "reads of the workspace that run at one time", Default: 100, Answer: Busy,
-		Why: "a quarter of all, so that others need not wait for one consumer's reads to end"})
-	WritesPerConsumer = define(Bound{Name: "max-mutating-requests-inflight-per-consumer", Of: "writes of the workspace that run at one time", Default: 50, Answer: Busy,
-		Why: "a quarter of all: writes wait for other API servers, and a slow one must not take every slot"})
-	BodySeconds = define(Bound{Name: "bodyTime", Fixed: true, Of: "time for the body of the request to arrive", Unit: "seconds", Default: 10, Answer: Slow,
-		Why: "the largest instance at 80 kB/s; of the 50 seconds that a request has, it leaves a write 25 to be composed and some to wait"})
-	BodyBytes = define(Bound{Name: "maxBodyBytes", Fixed: true, Of: "size of the bodies of all requests, of which a workspace has a quarter", Unit: "bytes", Default: 128 << 20, Answer: Busy,
-		Why: "some 170 of the largest instances at one time; a request without a body counts for nothing, any other for 64 KiB more than its body"})
-	WatchesPerConsumer = define(Bound{Name: "max-watches-per-consumer", Of: "watches of the workspace", Default: 100, Answer: Busy,
-		Why: "each is some 50 KiB, but up to 1.6 MiB while its client doesn't read the event of one of the largest instances: 160 MiB"})
-	WatchesPerShard = define(Bound{Name: "max-watches-per-shard", Of: "watches that reach this replica through the workspace's shard", Default: 400, Answer: Busy,
-		Why: "a shard of kcp v0.32 runs 600 requests at one time and rejects all others, and counts a watch that it passes on for as long as that lasts. A workspace gets another one while it has fewer than are left"})
-	CPUSeconds = define(Bound{Name: "maxCPUWait", Fixed: true, Of: "time to wait for a CPU slot", Unit: "seconds", Default: 5, Answer: Busy,
-		Why: "work that takes more than a few milliseconds of a core waits in fair queues of the workspaces: time for some hundred others, while the request has time left"})
-	CallsPerPlane = define(Bound{Name: "max-calls-per-plane", Of: "calls in flight to the plane", Default: 64, Answer: Busy,
-		Why: "below the 100 streams that an API server allows on one HTTP/2 connection"})
-	CallsPerConsumer = define(Bound{Name: "max-calls-per-plane-and-consumer", Of: "calls in flight to the plane for one workspace", Default: 32, Answer: Busy,
-		Why: "half of a plane's, so that one large instance doesn't delay the others"})
+	Reads = define(Bound{Name: "max-requests-inflight", Of: "the number of concurrent reads", Default: 400, Answer: Busy,
+		advice: tryLater,
+		Why:    "kube-apiserver has the same limit. Further reads first wait in a queue for each workspace"})
+	Writes = define(Bound{Name: "max-mutating-requests-inflight", Of: "the number of concurrent writes", Default: 200, Answer: Busy,
+		advice: tryLater,
+		Why:    "kube-apiserver has the same limit. Further writes first wait for up to 6 seconds, in a queue for each workspace"})
+	ReadsPerConsumer = define(Bound{Name: "max-requests-inflight-per-consumer", Of: "the number of the workspace's concurrent reads", Default: 100, Answer: Busy,
+		advice: tryLater,
+		Why:    "it is a quarter of all reads, so that one consumer cannot delay the others"})
+	WritesPerConsumer = define(Bound{Name: "max-mutating-requests-inflight-per-consumer", Of: "the number of the workspace's concurrent writes", Default: 50, Answer: Busy,
+		advice: tryLater,
+		Why:    "it is a quarter of all writes, so that one slow workspace cannot delay the others"})
+	BodySeconds = define(Bound{Name: "bodyTime", Fixed: true, Of: "the time to receive the request's body", Unit: "seconds", Default: 10, Answer: Slow,
+		advice: "Check your connection, and try again",
+		Why:    "the largest instance arrives in that time at 80 kB/s"})
+	BodyBytes = define(Bound{Name: "maxBodyBytes", Fixed: true, Of: "the memory for the bodies of concurrent requests", Unit: "bytes", Default: 128 << 20, Answer: Busy,
+		advice: tryLater,
+		Why:    "it holds about 170 of the largest instances. One workspace can use a quarter, and each body counts 64 KiB extra"})
+	WatchesPerConsumer = define(Bound{Name: "max-watches-per-consumer", Of: "the number of the workspace's watches", Default: 100, Answer: Busy,
+		advice: "Close some watches",
+		Why:    "each takes about 50 KiB, and up to 1.6 MiB while its client does not read"})
+	WatchesPerShard = define(Bound{Name: "max-watches-per-shard", Of: "the number of watches from the workspace's shard to one replica", Default: 400, Answer: Busy,
+		advice: "Close some watches",
+		Why:    "a shard of kcp v0.32 serves 600 requests at once, including these watches. A workspace gets another watch only while it has fewer than are left"})
+	CPUSeconds = define(Bound{Name: "maxCPUWait", Fixed: true, Of: "the time to wait for a free CPU", Unit: "seconds", Default: 5, Answer: Busy,
+		advice: tryLater,
+		Why:    "workspaces take turns at expensive work, and a few hundred turns fit into that time"})
+	CallsPerPlane = define(Bound{Name: "max-calls-per-plane", Of: "the number of concurrent calls to the plane", Default: 64, Answer: Busy,
+		advice: tryLater,
+		Why:    "an API server allows 100 streams on one HTTP/2 connection"})
+	CallsPerConsumer = define(Bound{Name: "max-calls-per-plane-and-consumer", Of: "the number of the workspace's concurrent calls to the plane", Default: 32, Answer: Busy,
+		advice: tryLater,
+		Why:    "it is half of a plane's calls, so that one large instance cannot delay the others"})
 )
 
 // Messages.
 var (
-	MessageBytes = define(Bound{Name: "maxMessageBytes", Fixed: true, Of: "size of a message", Unit: "bytes", Default: 4 << 10, Answer: "cut",
-		Why: "enough to act on; messages quote invalid values, which may be a megabyte"})
-	Causes = define(Bound{Name: "maxCauses", Fixed: true, Of: "causes of a rejection", Default: 100, Answer: "cut",
-		Why: "people read them; all elements of a long list may be invalid"})
+	MessageBytes = define(Bound{Name: "maxMessageBytes", Fixed: true, Of: "the size of a message", Unit: "bytes", Default: 4 << 10, Answer: "the rest is left out",
+		Why: "messages quote invalid values, which can have a megabyte"})
+	Causes = define(Bound{Name: "maxCauses", Fixed: true, Of: "the number of causes in a rejection", Default: 100, Answer: "the rest is left out",
+		Why: "all elements of a long list can be invalid"})
 )

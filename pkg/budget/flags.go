@@ -32,7 +32,7 @@ func (b *Bound) usage() string {
 	if b.Unit != "" {
 		unit = ", in " + b.Unit
 	}
-	return fmt.Sprintf("%s%s%s. More is answered with %s. The default: %s.", strings.ToUpper(b.Of[:1]), b.Of[1:], unit, b.Answer, b.Why)
+	return fmt.Sprintf("%s%s%s. Exceeding it gets HTTP %s. Reason for the default: %s.", strings.ToUpper(b.Of[:1]), b.Of[1:], unit, b.Answer, b.Why)
 }
 
 // Validate returns an error for each invalid limit.

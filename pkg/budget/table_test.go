@@ -1,72 +1,11 @@
 package budget
 
 import (
-	"flag"
 	"fmt"
-	"os"
+	"strconv"
 	"strings"
 	"testing"
 )
-
-var update = flag.Bool("update", false, "rewrite the table in docs/admin.md")
-
-const (
-	page  = "../../docs/admin.md"
-	begin = "<!-- bounds: written by go test ./pkg/budget -update -->\n"
-	end   = "<!-- end of bounds -->\n"
-)
-
-// TestAdministratorsAreToldOfEveryFixedBound compares docs/admin.md with the declarations.
-func TestAdministratorsAreToldOfEveryFixedBound(t *testing.T) {
-	content, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, found := strings.Cut(string(content), begin)
-	_, after, ended := strings.Cut(rest, end)
-	if !found || !ended {
-		t.Fatalf("%s has no place for the table: want %q and %q", page, begin, end)
-	}
-	want := before + begin + table() + end + after
-	if want == string(content) {
-		return
-	}
-	if !*update {
-		t.Fatalf("%s doesn't tell of the bounds as they are: go test ./pkg/budget -update", page)
-	}
-	if err := os.WriteFile(page, []byte(want), 0o644); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func table() string {
-	var b strings.Builder
-	b.WriteString("| name | limits | to |\n|---|---|---|\n")
-	for _, bound := range All() {
-		value := readableDefault(bound)
-		if bound.Answer != Invalid {
-			value += " (" + bound.Answer + ")"
-		}
-		if bound.Fixed { // the reference of flags has the others
-			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", bound.Name, bound.Of, value)
-		}
-	}
-	return b.String()
-}
-
-func readableDefault(bound *Bound) string {
-	const kib, mib = 1 << 10, 1 << 20
-	switch value := bound.Default; {
-	case bound.Unit == "bytes" && value%mib == 0:
-		return fmt.Sprintf("%d MiB", value/mib)
-	case bound.Unit == "bytes" && value%kib == 0:
-		return fmt.Sprintf("%d KiB", value/kib)
-	case bound.Unit == "seconds":
-		return fmt.Sprintf("%d s", value)
-	default:
-		return strings.TrimSpace(fmt.Sprintf("%d %s", value, bound.Unit))
-	}
-}
 
 func TestBoundsAreComplete(t *testing.T) {
 	names := map[string]bool{}
@@ -74,10 +13,16 @@ func TestBoundsAreComplete(t *testing.T) {
 		if bound.Name == "" || bound.Of == "" || bound.Why == "" || bound.Answer == "" || bound.Default <= 0 {
 			t.Errorf("%+v lacks something", bound)
 		}
-		if names[bound.Name] {
+		if _, err := strconv.Atoi(bound.Answer); err == nil && bound.advice == "" {
+			t.Errorf("%s rejects requests, and does not say what to do", bound.Name)
+		}
+		if !strings.HasPrefix(bound.Of, "the ") {
+			t.Errorf("%q cannot begin the sentence of a message", bound.Of)
+		}
+		if names[bound.Name] || names[bound.Of] {
 			t.Errorf("there are two of %s", bound.Name)
 		}
-		names[bound.Name] = true
+		names[bound.Name], names[bound.Of] = true, true
 		if bound.Most > 0 && bound.Default > bound.Most {
 			t.Errorf("the default of %s is more than it may be", bound.Name)
 		}
@@ -89,12 +34,15 @@ func TestEveryRefusalNamesItsBound(t *testing.T) {
 	if err := limits.Check(Resources, 2); err != nil {
 		t.Errorf("as much as is allowed: %v", err)
 	}
-	want := "over budget: resources of the blueprint: 3, at most 2 are allowed (--max-resources)"
-	if err := limits.Check(Resources, 3); err == nil || err.Error() != want {
-		t.Errorf("got %v, want %s", err, want)
-	}
-	if err := (Limits{}).More(ChildBytes); !strings.HasSuffix(err.Error(), "the limit of 1048576 bytes is exceeded (--max-child-bytes)") {
-		t.Errorf("got %v", err)
+	for err, want := range map[error]string{
+		limits.Check(Resources, 3):                                       "the number of resources in the blueprint is 3, but the limit is 2. Split the blueprint, or ask krop's administrator to raise --max-resources",
+		limits.More(ChildBytes):                                          "the size of the child exceeds the limit of 1,048,576 bytes. Put less data into it, or ask krop's administrator to raise --max-child-bytes",
+		limits.Exceeded(CPUSeconds, "all are busy"):                      "the time to wait for a free CPU exceeds the limit of 5 seconds (all are busy). Try again later",
+		Limits{BlueprintBytes: BlueprintBytes.Most}.More(BlueprintBytes): "the size of the blueprint exceeds the limit of 1,048,576 bytes. Split the blueprint",
+	} {
+		if err == nil || err.Error() != Prefix+want {
+			t.Errorf("got %v, want %s", err, want)
+		}
 	}
 	if !IsBusy(fmt.Errorf("wrapped: %w", limits.More(Writes))) || IsBusy(limits.More(Resources)) {
 		t.Error("what may be had a moment later is told from what may not")

@@ -46,7 +46,7 @@ func TestAStatusThatDoesNotFitSaysSo(t *testing.T) {
 		t.Fatalf("conditions: %v, %v", conditions, err)
 	}
 	for _, condition := range conditions {
-		if condition.Type == v1alpha1.ConditionSynced && (condition.Status != "False" || !strings.Contains(condition.Message, budget.StoredBytes.Name)) {
+		if condition.Type == v1alpha1.ConditionSynced && (condition.Status != "False" || !strings.Contains(condition.Message, budget.StoredBytes.Of)) {
 			t.Errorf("Synced is %s: %s", condition.Status, condition.Message)
 		}
 	}
@@ -88,7 +88,7 @@ func TestWhatDoesNotFitAtAllIsRefused(t *testing.T) {
 		"spec": map[string]any{"text": strings.Repeat("s", budget.StoredBytes.Default)},
 	}}
 	err := setStatus(instance, status{health: engine.Summarize(nil, nil, nil)})
-	if err == nil || !strings.Contains(err.Error(), budget.StoredBytes.Name) {
+	if err == nil || !strings.Contains(err.Error(), budget.StoredBytes.Of) {
 		t.Errorf("got %v, want the bound to be named", err)
 	}
 }

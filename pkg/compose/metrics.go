@@ -17,7 +17,7 @@ var (
 
 	phaseDuration = metrics.NewHistogramVec(&metrics.HistogramOpts{
 		Namespace: "krop", Subsystem: "compose", Name: "phase_duration_seconds",
-		Help:           "Duration of each phase of creates and updates of instances, and of the controller's work on them.",
+		Help:           "Duration of each phase of creates and updates of instances, and of the controller's work on them (verb reconcile).",
 		Buckets:        metrics.ExponentialBuckets(0.002, 2.5, 12),
 		StabilityLevel: metrics.ALPHA,
 	}, []string{"verb", "phase"})

@@ -256,7 +256,7 @@ func (p *planner) producedKeyOf(key v1alpha1.ObjectKey) string {
 func (p *planner) checkSize(node *NodePlan, object *unstructured.Unstructured) error {
 	size := JSONSize(object.Object)
 	if size > p.limits.Of(budget.ChildBytes) {
-		return p.limits.Exceeded(budget.ChildBytes, fmt.Sprintf("%d for %s", size, object.GetName()))
+		return p.limits.Exceeded(budget.ChildBytes, fmt.Sprintf("%s has %d bytes", object.GetName(), size))
 	}
 	if p.inventory += rowSize(node, object); node.UpdatePolicy == v1alpha1.UpdateRunOnce {
 		p.inventory += maxRunResult

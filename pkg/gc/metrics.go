@@ -29,13 +29,13 @@ const (
 var (
 	passes = metrics.NewCounterVec(&metrics.CounterOpts{
 		Namespace: "krop", Subsystem: "gc", Name: "passes_total",
-		Help:           "Passes of the controller over an instance, by how they ended.",
+		Help:           "Reconciliations of instances. The result is synced, failed, paused, orphaned, waiting or finished for a deletion, gone, locked by a request, or echo if nothing was new.",
 		StabilityLevel: metrics.ALPHA,
 	}, []string{"result"})
 
 	passDuration = metrics.NewHistogram(&metrics.HistogramOpts{
 		Namespace: "krop", Subsystem: "gc", Name: "pass_duration_seconds",
-		Help:           "Duration of passes that read an instance.",
+		Help:           "Duration of reconciliations of instances.",
 		Buckets:        metrics.ExponentialBuckets(0.001, 2, 16),
 		StabilityLevel: metrics.ALPHA,
 	})
@@ -51,7 +51,7 @@ var (
 
 	oldestWait = metrics.NewGaugeFunc(&metrics.GaugeOpts{
 		Namespace: "krop", Subsystem: "gc", Name: "queue_oldest_seconds",
-		Help:           "How long the instance has waited that has waited for a pass the longest. 0 if none waits.",
+		Help:           "Waiting time of the oldest instance in the queue. 0 if the queue is empty.",
 		StabilityLevel: metrics.ALPHA,
 	}, func() float64 {
 		if queue := measured.Load(); queue != nil {
@@ -68,7 +68,7 @@ var (
 
 	instancesByState = metrics.NewGaugeVec(&metrics.GaugeOpts{
 		Namespace: "krop", Subsystem: "gc", Name: "instances",
-		Help:           "Stored instances by status.state. Every replica counts all of them.",
+		Help:           "Stored instances by state: ACTIVE, IN_PROGRESS, ERROR or DELETING. Every replica counts all of them.",
 		StabilityLevel: metrics.ALPHA,
 	}, []string{"state"})
 

@@ -88,7 +88,7 @@ func (e *expansion) add(c *component) error {
 	// Any object or null may be decoded to a whole schema, also where it is no field, as in allOf.
 	e.objects += bytes.Count(c.text, []byte("{")) + bytes.Count(c.text, []byte("null"))
 	if e.objects/objectsPerField > max(e.limits.Of(budget.KindFields), budget.KindFields.Default) {
-		return e.limits.Exceeded(budget.KindFields, "more with their subschemas")
+		return e.limits.Exceeded(budget.KindFields, "including subschemas")
 	}
 	if c.decoded == nil {
 		var fields outline
@@ -101,7 +101,7 @@ func (e *expansion) add(c *component) error {
 	case e.fields > e.limits.Of(budget.KindFields):
 		return e.limits.More(budget.KindFields)
 	case e.bytes > max(e.limits.Of(budget.DocumentBytes), budget.DocumentBytes.Default): // a lower limit only concerns the download
-		return e.limits.Exceeded(budget.DocumentBytes, "more with its references expanded")
+		return e.limits.Exceeded(budget.DocumentBytes, "with references expanded")
 	case c.decoded != nil:
 		return nil
 	}

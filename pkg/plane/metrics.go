@@ -17,13 +17,13 @@ import (
 var (
 	calls = metrics.NewCounterVec(&metrics.CounterOpts{
 		Namespace: "krop", Subsystem: "plane", Name: "calls_total",
-		Help:           "Calls of krop to the API servers of children, by plane and answer: ok, the code of an error, unreachable, busy if krop's own limit was reached, or canceled.",
+		Help:           "Calls of krop to the API servers of children, by plane and answer: ok, the code of an error, unreachable, busy if krop's own limit was reached, canceled or error.",
 		StabilityLevel: metrics.ALPHA,
 	}, []string{"target", "code"})
 
 	callDuration = metrics.NewHistogramVec(&metrics.HistogramOpts{
 		Namespace: "krop", Subsystem: "plane", Name: "call_duration_seconds",
-		Help:           "Duration of these calls, with the time that they wait for krop's own limits.",
+		Help:           "Duration of calls to the API servers of children, including the time that they wait for krop's own limits.",
 		Buckets:        metrics.ExponentialBuckets(0.002, 2.5, 12),
 		StabilityLevel: metrics.ALPHA,
 	}, []string{"target"})

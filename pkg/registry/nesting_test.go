@@ -116,7 +116,7 @@ func TestInstancesThatAreTooDeepOrWithoutEndAreRefused(t *testing.T) {
 	if err := registry.CheckNesting(nil, nested("8")); err != nil {
 		t.Errorf("the deepest that is allowed: %v", err)
 	}
-	if err := registry.CheckNesting(nil, nested("9")); !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), budget.Nesting.Name) {
+	if err := registry.CheckNesting(nil, nested("9")); !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), budget.Nesting.Of) {
 		t.Errorf("one deeper: %v", err)
 	}
 	if err := catalog.CheckCycle(sound, nested("1")); err != nil {

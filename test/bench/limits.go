@@ -155,7 +155,7 @@ func (b *bench) refusal(ctx context.Context, e excess) (time.Duration, error) {
 	}
 	var last answer
 	for range cap(answers) {
-		if last = <-answers; strings.Contains(last.text, budget.Prefix) && strings.Contains(last.text, e.bound.Name+")") {
+		if last = <-answers; strings.Contains(last.text, budget.Prefix+e.bound.Of+" is ") || strings.Contains(last.text, budget.Prefix+e.bound.Of+" exceeds ") {
 			return last.took, nil
 		}
 	}

@@ -143,7 +143,7 @@ var mistakes = []struct {
 	{
 		name:     "forEach of eleven axes",
 		resource: "  - {id: a, forEach: [" + elevenAxes() + `], template: {apiVersion: v1, kind: ConfigMap, metadata: {name: a}}}`,
-		field:    "spec.resources[0].forEach", words: []string{"11", "at most 10"},
+		field:    "spec.resources[0].forEach", words: []string{"11", "the limit is 10"},
 	},
 	{
 		name:     "forEach with one name for all",

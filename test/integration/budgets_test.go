@@ -51,7 +51,7 @@ func overBudget(err error, code int32, bound *budget.Bound) error {
 		return fmt.Errorf("got %.500v, want a Status that names %s", err, bound.Name)
 	}
 	said := status.Status()
-	if said.Code != code || !strings.Contains(said.Message, budget.Prefix+bound.Of) || !strings.Contains(said.Message, bound.Name) {
+	if said.Code != code || !strings.Contains(said.Message, budget.Prefix+bound.Of) || !bound.Fixed && !strings.Contains(said.Message, bound.Name) {
 		return fmt.Errorf("answered %d %.500s, want %d that names %s", said.Code, said.Message, code, bound.Name)
 	}
 	if most := 8 * budget.MessageBytes.Default; len(said.Message) > most {
@@ -118,7 +118,7 @@ func TestGreedyInstancesAreRefused(t *testing.T) {
 func TestKubectlShowsTheBound(t *testing.T) {
 	amongOthers(t)
 	_, consumer := theGreedy(t)
-	for name, size := range map[string]int{budget.ChildBytes.Name: 400 << 10, budget.InstanceBytes.Name: 2 << 20, budget.RequestBytes.Name: 4 << 20} {
+	for name, size := range map[string]int{budget.ChildBytes.Name: 400 << 10, budget.InstanceBytes.Name: 2 << 20, budget.RequestBytes.Of: 4 << 20} {
 		raw, err := json.Marshal(instance("Greedy", "shown", map[string]any{"what": "large", "text": strings.Repeat("a", size)}).Object)
 		must(t, err)
 		output, err := bed.Kubectl(consumer.user).RunWithInput(t.Context(), string(raw), "create", "-f", "-")
@@ -139,7 +139,7 @@ func TestAStatusThatDoesNotFitIsToldAndComesBack(t *testing.T) {
 	must(t, conditionIs(created, "Synced", "False"))
 	raw, err := json.Marshal(created.Object["status"])
 	must(t, err)
-	if !strings.Contains(string(raw), budget.StoredBytes.Name) {
+	if !strings.Contains(string(raw), budget.StoredBytes.Of) {
 		t.Errorf("the status is %.500s, want the bound to be named", raw)
 	}
 	must(t, consumer.has(configMaps, "copies-modest", strings.Repeat("a", 450<<10), "data", "text"))

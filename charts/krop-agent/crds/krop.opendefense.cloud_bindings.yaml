@@ -53,10 +53,11 @@ spec:
           metadata:
             type: object
           spec:
-            description: BindingSpec says what is synced, and with which workspace.
+            description: spec says which APIs are synced, and with which workspace.
             properties:
               apis:
-                description: apis are served by krop, and bound in the workspace.
+                description: apis lists the APIs to sync. krop must serve them, and
+                  the workspace must have bound them.
                 items:
                   description: API names a resource.
                   properties:
@@ -126,10 +127,11 @@ spec:
             - connectionRef
             type: object
           status:
-            description: Status is that of a Connection or a binding.
+            description: status says whether the object is ready.
             properties:
               conditions:
-                description: conditions has Ready.
+                description: conditions include Ready, whose message says what to
+                  repair.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -50,8 +50,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: ConnectionSpec says which workspace it is, and how to reach
-              it.
+            description: spec says how the agent reaches the workspace.
             properties:
               identity:
                 description: |-
@@ -77,10 +76,11 @@ spec:
             - kubeconfigSecretRef
             type: object
           status:
-            description: Status is that of a Connection or a binding.
+            description: status says whether the object is ready.
             properties:
               conditions:
-                description: conditions has Ready.
+                description: conditions include Ready, whose message says what to
+                  repair.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

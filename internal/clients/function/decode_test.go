@@ -43,9 +43,9 @@ func TestAnAnswerThatCannotBeUsedIsNamed(t *testing.T) {
 		many[i] = &structpb.Value{}
 	}
 	for says, value := range map[string]*structpb.Value{
-		"answer is too large":                       structpb.NewStringValue(strings.Repeat("x", budget.FunctionBytes.Default)),
-		budget.FunctionValues.Name:                  structpb.NewListValue(&structpb.ListValue{Values: many}),
-		"too deep":                                  nested(budget.Depth.Default + 1),
+		"answer is too large":    structpb.NewStringValue(strings.Repeat("x", budget.FunctionBytes.Default)),
+		budget.FunctionValues.Of: structpb.NewListValue(&structpb.ListValue{Values: many}),
+		"too deep":               nested(budget.Depth.Default + 1),
 		`object "web": it has a number that is NaN`: structpb.NewNumberValue(math.NaN()),
 	} {
 		runner, call := pipeline(t, producing(t, value))
@@ -62,12 +62,12 @@ func TestARequestThatIsTooLargeIsNotSent(t *testing.T) {
 	s := serve(t, answering(t, `{}`))
 	runner, call := pipeline(t, s)
 	call.Instance.Object["spec"] = strings.Repeat("x", budget.FunctionBytes.Default)
-	fails[*engine.BadAnswerError](t, runner, call, "the request is too large", budget.FunctionBytes.Name)
+	fails[*engine.BadAnswerError](t, runner, call, "the request is too large", budget.FunctionBytes.Of)
 	equal(t, len(s.requests()), 0)
 }
 
 func TestRequirementsAreBounded(t *testing.T) {
-	for count, says := range map[int]string{5: "the request is too large", budget.FunctionRequirements.Default + 1: budget.FunctionRequirements.Name} {
+	for count, says := range map[int]string{5: "the request is too large", budget.FunctionRequirements.Default + 1: budget.FunctionRequirements.Of} {
 		var asked string
 		for i := range count {
 			asked += fmt.Sprintf("r%d: {apiVersion: v1, kind: Node}, ", i)

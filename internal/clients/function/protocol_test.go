@@ -186,7 +186,7 @@ func TestRequirementsThatNeverSettleEndAfterSixCalls(t *testing.T) {
 	s := serve(t, answering(t, answers...))
 	runner, call := pipeline(t, s)
 	call.Reads = reads(t)
-	fails[*engine.BadAnswerError](t, runner, call, budget.FunctionRounds.Name)
+	fails[*engine.BadAnswerError](t, runner, call, budget.FunctionRounds.Of)
 	equal(t, len(s.requests()), 6)
 }
 

@@ -10,13 +10,13 @@ import (
 var (
 	queueDepth = metrics.NewGauge(&metrics.GaugeOpts{
 		Namespace: "krop", Subsystem: "gc", Name: "queue_depth",
-		Help:           "Instances that wait for a pass.",
+		Help:           "Instances that wait to be reconciled.",
 		StabilityLevel: metrics.ALPHA,
 	})
 
 	queueDuration = metrics.NewHistogram(&metrics.HistogramOpts{
 		Namespace: "krop", Subsystem: "gc", Name: "queue_duration_seconds",
-		Help:           "How long instances wait for a pass.",
+		Help:           "How long instances wait to be reconciled.",
 		Buckets:        metrics.ExponentialBuckets(0.001, 2, 16),
 		StabilityLevel: metrics.ALPHA,
 	})

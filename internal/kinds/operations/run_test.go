@@ -64,7 +64,7 @@ func TestNothingIsWrittenUnlessAllDryRunsPass(t *testing.T) {
 		returning(configMap("good", ""), configMap("theirs", "a: c")):                           "it exists, and is neither",
 		returning(configMap("good", ""), configMap("good", "")):                                 "twice",
 		returning(configMap("good", ""), job):                                                   "spec.writes has no entry",
-		returning(configMap("large", "a: "+strings.Repeat("x", budget.RunObjectBytes.Default))): budget.RunObjectBytes.Name,
+		returning(configMap("large", "a: "+strings.Repeat("x", budget.RunObjectBytes.Default))): budget.RunObjectBytes.Of,
 		returning("{apiVersion: v1, kind: Secret, immutable: hunter2, data: {a: YQ==}}"):        "the server has answered",
 		"results: [{severity: SEVERITY_FATAL, message: no quorum}]":                             "no quorum",
 		"requirements: {resources: {a: {apiVersion: v1, kind: Pod, matchName: a}}}":             "add that kind to spec.reads",

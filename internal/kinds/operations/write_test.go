@@ -58,7 +58,7 @@ func TestAnOutputThatIsTooLargeIsDropped(t *testing.T) {
 	run := s.run(anyRun)
 	s.equal(run.Status.State, v1alpha1.RunSucceeded)
 	s.equal(len(run.Status.Outputs), 0)
-	s.contains(asJSON(run.Status.Results), budget.RunOutputBytes.Name)
+	s.contains(asJSON(run.Status.Results), budget.RunOutputBytes.Of)
 }
 
 func TestARunSaysWhyItsNameIsTaken(t *testing.T) {

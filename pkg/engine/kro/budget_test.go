@@ -164,8 +164,8 @@ func TestAPlanTakesNoLongerThanItMay(t *testing.T) {
 	}
 	plan := program.Plan(oneInstance(nil), "c", nil, nil)
 	last := plan.Nodes[len(plan.Nodes)-1]
-	if last.Outcome != engine.Failed || !strings.Contains(last.Err.Message, budget.PlanSeconds.Name) {
-		t.Errorf("got %s, %v, want Failed, naming %s", last.Outcome, last.Err, budget.PlanSeconds.Name)
+	if last.Outcome != engine.Failed || !strings.Contains(last.Err.Message, budget.PlanSeconds.Of) {
+		t.Errorf("got %s, %v, want Failed, naming %s", last.Outcome, last.Err, budget.PlanSeconds.Of)
 	}
 }
 
@@ -204,8 +204,8 @@ func TestAStatusIsBounded(t *testing.T) {
 	}
 	var plan *engine.Plan
 	allocated := allocations(func() { plan = program.Plan(oneInstance(map[string]any{"list": list}), "c", nil, nil) })
-	if plan.StatusError == nil || !strings.Contains(plan.StatusError.Error(), budget.ValueBytes.Name) {
-		t.Errorf("got %.300v, want %s", plan.StatusError, budget.ValueBytes.Name)
+	if plan.StatusError == nil || !strings.Contains(plan.StatusError.Error(), budget.ValueBytes.Of) {
+		t.Errorf("got %.300v, want %s", plan.StatusError, budget.ValueBytes.Of)
 	}
 	if most := uint64(256 << 20); allocated > most {
 		t.Errorf("%d MiB were allocated, expected at most %d", allocated>>20, most>>20)
@@ -243,7 +243,7 @@ spec:
 func TestThePlanAsAWholeIsBounded(t *testing.T) {
 	program := oneExpression(t, "string(lists.range(1000).all(i, i >= 0))", Limits{budget.PlanCost: 1000})
 	plan := program.Plan(oneInstance(nil), "c", nil, nil)
-	if node := plan.Nodes[0]; node.Outcome != engine.Failed || !strings.Contains(node.Err.Message, "the limit of 1000 units is exceeded (--max-plan-cost)") {
+	if node := plan.Nodes[0]; node.Outcome != engine.Failed || !strings.Contains(node.Err.Message, budget.PlanCost.Of+" exceeds the limit of 1,000 units") {
 		t.Errorf("got %s, %v", node.Outcome, node.Err)
 	}
 }

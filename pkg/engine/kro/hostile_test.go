@@ -96,23 +96,23 @@ func TestHostileBlueprintsAreRefused(t *testing.T) {
 		"nested conditions":                     {withData("${" + strings.Repeat("true?", longest/10) + "'a'" + strings.Repeat(":'b'", longest/10) + "}"), "limit exceeded"},
 		"5000 resources":                        {chain(5000), "--max-resources"},
 		"eleven axes":                           {axes(budget.Dimensions.Default + 1), "--max-foreach-axes"},
-		"a giant regular expression in a field": {withField(`string | pattern="` + strings.Repeat("a{1000}", 1000) + `"`), "maxPatternStates"},
-		"one after a backslash":                 {withField(`string | pattern="\d` + strings.Repeat("a{1000}", 3000) + `"`), "maxPatternStates"},
-		"one after spaces":                      {withField(`string | pat tern ="` + strings.Repeat("a{1000}", 3000) + `"`), "maxPatternStates"},
-		"one without quotes":                    {withField(`string | pattern=` + strings.Repeat("a{1000}", 1000)), "maxPatternStates"},
-		"one in an expression":                  {withData("${schema.spec.value.find('" + strings.Repeat("a{1000}", 1000) + "')}"), "maxPatternStates"},
-		"one in a rule":                         {withField(`string | validation="self.matches('` + strings.Repeat("a{1000}", 20) + `')"`), "maxPatternStates"},
+		"a giant regular expression in a field": {withField(`string | pattern="` + strings.Repeat("a{1000}", 1000) + `"`), budget.PatternStates.Of},
+		"one after a backslash":                 {withField(`string | pattern="\d` + strings.Repeat("a{1000}", 3000) + `"`), budget.PatternStates.Of},
+		"one after spaces":                      {withField(`string | pat tern ="` + strings.Repeat("a{1000}", 3000) + `"`), budget.PatternStates.Of},
+		"one without quotes":                    {withField(`string | pattern=` + strings.Repeat("a{1000}", 1000)), budget.PatternStates.Of},
+		"one in an expression":                  {withData("${schema.spec.value.find('" + strings.Repeat("a{1000}", 1000) + "')}"), budget.PatternStates.Of},
+		"one in a rule":                         {withField(`string | validation="self.matches('` + strings.Repeat("a{1000}", 20) + `')"`), budget.PatternStates.Of},
 		"one in a rule's value":                 {withField(`string | validation="self.matches(self)"`), "must be a fixed text"},
 		"one that a rule makes":                 {withField(`string | validation="self.find('a{1000}' + 'a{1000}') == ''"`), "must be a fixed text"},
 		"a large quantity in a rule":            {withField(`string | validation="isQuantity('1e-2147483647')"`), "large exponents"},
 		"one that is put together":              {withField(`string | validation="isQuantity('1e-' + self)"`), "large exponents"},
 		"a long rule":                           {withField(`string | validation="` + strings.Repeat("self != 'a' && ", 1000) + `true"`), "--max-expression-bytes"},
-		"long rules":                            {withFields(50, `string | validation="`+strings.Repeat("self != 'a' && ", 500)+`true"`), "maxSchemaRules"},
-		"many rules":                            {withFields(2000, `string | validation="self != 'a'"`), "maxSchemaRules"},
-		"many rules after a space":              {withFields(2000, `string | validation ="self != 'a'"`), "maxSchemaRules"},
-		"a long enum in many fields":            {withFields(2000, `string | enum="a`+strings.Repeat(",a", 10_000)+`"`), "maxSchemaBytes"},
-		"a long default in many fields":         {withFields(2000, `string | default="`+strings.Repeat("d", 10_000)+`"`), "maxSchemaBytes"},
-		"types in types":                        {withTypes(2000, 1), "maxDepth"},
+		"long rules":                            {withFields(50, `string | validation="`+strings.Repeat("self != 'a' && ", 500)+`true"`), budget.SchemaRules.Of},
+		"many rules":                            {withFields(2000, `string | validation="self != 'a'"`), budget.SchemaRules.Of},
+		"many rules after a space":              {withFields(2000, `string | validation ="self != 'a'"`), budget.SchemaRules.Of},
+		"a long enum in many fields":            {withFields(2000, `string | enum="a`+strings.Repeat(",a", 10_000)+`"`), budget.SchemaBytes.Of},
+		"a long default in many fields":         {withFields(2000, `string | default="`+strings.Repeat("d", 10_000)+`"`), budget.SchemaBytes.Of},
+		"types in types":                        {withTypes(2000, 1), budget.Depth.Of},
 		"types that no field has":               {withTypes(12, 8), "--max-schema-fields"},
 		"quantifiers in a rule":                 {withField(`[]string | validation="self.all(a, self.all(b, self.all(c, self.all(d, a + b + c != d))))"`), "cost"},
 	} {
@@ -170,7 +170,7 @@ func TestHostileInstancesAreRefused(t *testing.T) {
 			var plan *engine.Plan
 			allocated := allocations(func() { plan = program.Plan(oneInstance(c.spec), "c", nil, nil) })
 			node := plan.Nodes[len(plan.Nodes)-1]
-			if node.Outcome != engine.Failed || !strings.Contains(node.Err.Message, c.bound.Of) || !strings.Contains(node.Err.Message, c.bound.Name) {
+			if node.Outcome != engine.Failed || !strings.Contains(node.Err.Message, c.bound.Of) || !c.bound.Fixed && !strings.Contains(node.Err.Message, c.bound.Name) {
 				t.Errorf("got %s, %v, want Failed, naming %s", node.Outcome, node.Err, c.bound.Name)
 			}
 			if allocated > most {

@@ -28,7 +28,7 @@ var (
 
 	quotaGauge = metrics.NewGaugeVec(&metrics.GaugeOpts{
 		Namespace: "krop", Subsystem: "storage", Name: "quota_bytes",
-		Help:           "Size at which that member rejects writes. Absent with etcd older than v3.6.",
+		Help:           "Size at which the largest member of etcd rejects writes. Absent with etcd older than v3.6.",
 		StabilityLevel: metrics.ALPHA,
 	}, nil)
 

@@ -46,9 +46,9 @@ func TestTextIsTestedWithinBounds(t *testing.T) {
 		color         string
 		says          string
 	}{
-		"a pattern":           {everything, "", strings.Repeat("a", long), budget.PatternSteps.Name},
-		"a pattern in a rule": {"", "self.matches('" + everything + "')", strings.Repeat("a", long), budget.PatternSteps.Name},
-		"a search in a rule":  {"", "self.find('" + everything + "') == ''", strings.Repeat("a", long), budget.PatternSteps.Name},
+		"a pattern":           {everything, "", strings.Repeat("a", long), budget.PatternSteps.Of},
+		"a pattern in a rule": {"", "self.matches('" + everything + "')", strings.Repeat("a", long), budget.PatternSteps.Of},
+		"a search in a rule":  {"", "self.find('" + everything + "') == ''", strings.Repeat("a", long), budget.PatternSteps.Of},
 		"a quantity":          {"", "isQuantity(self)", "1e-2147483647", "three digits"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -20,7 +20,9 @@ type Connection struct {
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
 	// +required
+	// spec says how the agent reaches the workspace.
 	Spec ConnectionSpec `json:"spec"`
+	// status says whether the object is ready.
 	// +optional
 	Status Status `json:"status,omitzero"`
 }
@@ -53,7 +55,7 @@ type SecretKeyReference struct {
 
 // Status is that of a Connection or a binding.
 type Status struct {
-	// conditions has Ready.
+	// conditions include Ready, whose message says what to repair.
 	//
 	// +optional
 	// +listType=map
@@ -75,7 +77,9 @@ type ClusterBinding struct {
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
 	// +required
+	// spec says which APIs are synced, and with which workspace.
 	Spec BindingSpec `json:"spec"`
+	// status says whether the object is ready.
 	// +optional
 	Status Status `json:"status,omitzero"`
 }
@@ -94,7 +98,9 @@ type Binding struct {
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
 	// +required
+	// spec says which APIs are synced, and with which workspace.
 	Spec BindingSpec `json:"spec"`
+	// status says whether the object is ready.
 	// +optional
 	Status Status `json:"status,omitzero"`
 }
@@ -104,7 +110,7 @@ type BindingSpec struct {
 	// connectionRef names the Connection.
 	ConnectionRef ConnectionReference `json:"connectionRef"`
 
-	// apis are served by krop, and bound in the workspace.
+	// apis lists the APIs to sync. krop must serve them, and the workspace must have bound them.
 	//
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=256

@@ -101,12 +101,12 @@ type FunctionStatus struct {
 	// +optional
 	ProviderLostAt *metav1.Time `json:"providerLostAt,omitempty"`
 
-	// observedGeneration is the generation that the conditions speak of.
+	// observedGeneration is the generation that the conditions describe.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// conditions: Ready.
+	// conditions include Ready, whose message says what to repair.
 	//
 	// +optional
 	// +listType=map

@@ -32,7 +32,7 @@ type FunctionRuntime struct {
 	// +listMapKey=name
 	Env []FunctionVariable `json:"env,omitempty"`
 
-	// resources are those of each pod. krop's administrator bounds them on the administrator's host.
+	// resources are the CPU and memory of each pod. krop's administrator bounds them on the administrator's host.
 	//
 	// +optional
 	Resources *FunctionResources `json:"resources,omitempty"`

@@ -18,7 +18,7 @@ type GraphRevision struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// spec is what was accepted.
+	// spec is the accepted blueprint, with the kinds and claims that it needs.
 	//
 	// +kubebuilder:validation:Required
 	Spec GraphRevisionSpec `json:"spec"`
@@ -87,10 +87,10 @@ type RevisionKind struct {
 	// apiVersion of the kind.
 	APIVersion string `json:"apiVersion"`
 
-	// kind is its name.
+	// kind is the name of the kind, such as Deployment.
 	Kind string `json:"kind"`
 
-	// resource is its plural resource name.
+	// resource is the plural resource name of the kind.
 	//
 	// +optional
 	Resource string `json:"resource,omitempty"`

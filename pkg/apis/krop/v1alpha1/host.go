@@ -26,7 +26,7 @@ type Host struct {
 	// +kubebuilder:validation:Required
 	Spec HostSpec `json:"spec"`
 
-	// status says whether it does.
+	// status says whether krop reaches the cluster.
 	//
 	// +optional
 	Status HostStatus `json:"status,omitempty"`
@@ -64,7 +64,7 @@ type HostSpec struct {
 	// +listType=set
 	Namespaces []string `json:"namespaces,omitempty"`
 
-	// functionEgress has what Functions with spec.runtime.egress may connect to from this cluster: an IP address, a network, or * for all
+	// functionEgress lists what Functions with spec.runtime.egress may connect to from this cluster: an IP address, a network, or * for all
 	// public addresses, each with an optional :PORT. None by default.
 	//
 	// +optional
@@ -109,12 +109,12 @@ type HostStatus struct {
 	// +optional
 	ProviderLostAt *metav1.Time `json:"providerLostAt,omitempty"`
 
-	// observedGeneration is the generation that the conditions speak of.
+	// observedGeneration is the generation that the conditions describe.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// conditions: Ready.
+	// conditions include Ready, whose message says what to repair.
 	//
 	// +optional
 	// +listType=map
@@ -180,7 +180,8 @@ type Hosts struct {
 	// +optional
 	Select string `json:"select,omitempty"`
 
-	// namespaces is AsWritten (the default) or Isolated.
+	// namespaces says where children go on the host. AsWritten (the default) uses the template's namespace. With Isolated, krop creates
+	// namespaces that no other consumer shares.
 	//
 	// +optional
 	Namespaces HostNamespaces `json:"namespaces,omitempty"`

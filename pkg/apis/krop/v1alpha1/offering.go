@@ -32,7 +32,7 @@ func (b *ResourceGraphDefinition) AllowedDataLoss() (ids []string) {
 
 // Limits bound what one consumer may have of an API. They are checked when an instance is written; what exists already stays.
 type Limits struct {
-	// instances that a consumer's workspace may have.
+	// instances is the maximum number of instances in a consumer's workspace.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=0
@@ -46,19 +46,19 @@ type Limits struct {
 
 // ChildLimits is a number of children for each plane.
 type ChildLimits struct {
-	// consumer is for children in the consumer's workspace.
+	// consumer is the maximum number of children in the consumer's workspace.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Consumer *int32 `json:"consumer,omitempty"`
 
-	// provider is for children in the provider's workspace.
+	// provider is the maximum number of children in the provider's workspace.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Provider *int32 `json:"provider,omitempty"`
 
-	// host is for children on the host cluster.
+	// host is the maximum number of children on the host cluster.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=0

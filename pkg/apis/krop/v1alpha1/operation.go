@@ -142,7 +142,7 @@ type OperationSpec struct {
 	// +kubebuilder:validation:Maximum=30
 	SuccessfulRunsHistoryLimit int32 `json:"successfulRunsHistoryLimit,omitempty"`
 
-	// failedRunsHistoryLimit is the same for failed and cancelled runs. The default is 1.
+	// failedRunsHistoryLimit is how many failed or cancelled runs are kept for each object. The default is 1.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=1
@@ -348,7 +348,7 @@ type OperationStep struct {
 
 // OperationStatus says what has run. Its size doesn't depend on the number of instances.
 type OperationStatus struct {
-	// observedGeneration is the generation that the conditions speak of.
+	// observedGeneration is the generation that the conditions describe.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
@@ -399,7 +399,8 @@ type OperationStatus struct {
 	// +optional
 	ProviderLostAt *metav1.Time `json:"providerLostAt,omitempty"`
 
-	// conditions: Ready says whether runs can start and work. Succeeded speaks of the last finished run. Throttled is true while changes
+	// conditions describe the Operation. Ready says whether runs can start and work. Succeeded is about the last finished run. Throttled
+	// is true while changes
 	// wait because the operation keeps triggering itself. Failing is true from a failed run for an object until a successful one. Overdue
 	// is true while a run has not started or finished in time, or has skipped an instance that still needs one.
 	//
@@ -419,9 +420,9 @@ type LastRun struct {
 
 // Period includes both of its ends.
 type Period struct {
-	// from is its first second.
+	// from is the first second of the period.
 	From metav1.Time `json:"from"`
-	// to is its last second.
+	// to is the last second of the period.
 	To metav1.Time `json:"to"`
 }
 

@@ -46,12 +46,12 @@ type OperationRun struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// spec says why it runs, and for what.
+	// spec says what started the run, and which object it is for.
 	//
 	// +kubebuilder:validation:Required
 	Spec OperationRunSpec `json:"spec"`
 
-	// status says how far it is.
+	// status has the progress and the results of the run.
 	//
 	// +optional
 	Status OperationRunStatus `json:"status,omitempty"`
@@ -71,7 +71,7 @@ type OperationRunSpec struct {
 	// operation is the name of the Operation.
 	Operation string `json:"operation"`
 
-	// operationUID is its UID.
+	// operationUID is the UID of the Operation.
 	OperationUID types.UID `json:"operationUID"`
 
 	// trigger says what has started the run: Once, Schedule, Change or Request.
@@ -95,7 +95,7 @@ type OperationRunSpec struct {
 	// +optional
 	Parent string `json:"parent,omitempty"`
 
-	// instance is the one that the run is for.
+	// instance identifies the instance that the run is for.
 	//
 	// +optional
 	Instance *RunObject `json:"instance,omitempty"`
@@ -186,7 +186,7 @@ type OperationRunStatus struct {
 	// +optional
 	Message string `json:"message,omitempty"`
 
-	// attempts is how many have begun.
+	// attempts is the number of attempts so far.
 	//
 	// +optional
 	Attempts int32 `json:"attempts,omitempty"`
@@ -196,7 +196,7 @@ type OperationRunStatus struct {
 	// +optional
 	StartTime *metav1.Time `json:"startTime,omitempty"`
 
-	// deadline is when the run fails unless it has finished. A run over all instances has none, but each of its parts.
+	// deadline is when the run fails unless it has finished. A run over all instances has no deadline, but each of its parts has one.
 	//
 	// +optional
 	Deadline *metav1.Time `json:"deadline,omitempty"`
@@ -216,7 +216,7 @@ type OperationRunStatus struct {
 	// +optional
 	Instances *RunProgress `json:"instances,omitempty"`
 
-	// outputs are those of the steps that have returned one.
+	// outputs has an entry for each step that has returned an output.
 	//
 	// +optional
 	// +listType=atomic
@@ -234,12 +234,12 @@ type OperationRunStatus struct {
 	// +listType=atomic
 	Writes []RunWrite `json:"writes,omitempty"`
 
-	// answer has the content of these objects until the run has finished, encrypted with a key that no API serves.
+	// answer has the content of the objects in writes until the run has finished, encrypted with a key that no API serves.
 	//
 	// +optional
 	Answer []byte `json:"answer,omitempty"`
 
-	// conditions: Succeeded, once the run has finished.
+	// conditions include Succeeded once the run has finished.
 	//
 	// +optional
 	// +listType=map
@@ -249,19 +249,19 @@ type OperationRunStatus struct {
 
 // RunProgress counts instances. Those that are in no other count are running or still to come.
 type RunProgress struct {
-	// total is how many are selected.
+	// total is the number of selected instances.
 	Total int32 `json:"total"`
-	// succeeded is for how many the run has succeeded.
+	// succeeded is the number of instances for which the run has succeeded.
 	Succeeded int32 `json:"succeeded"`
-	// failed is for how many it has failed.
+	// failed is the number of instances for which the run has failed.
 	Failed int32 `json:"failed"`
-	// skipped is to how many it doesn't apply. They may have no run of their own.
+	// skipped is the number of instances that the run has left out. They may have no run of their own.
 	Skipped int32 `json:"skipped"`
 }
 
 // RunOutput is the output of a step.
 type RunOutput struct {
-	// step is its name.
+	// step is the name of the step.
 	Step string `json:"step"`
 
 	// output is what the function has returned.
@@ -276,7 +276,7 @@ type RunOutput struct {
 type RunResult struct {
 	// step is the name of the step.
 	Step string `json:"step"`
-	// message is the function's.
+	// message is the text that the function has returned.
 	Message string `json:"message"`
 	// warning is set for all severities but normal.
 	//
@@ -318,7 +318,7 @@ type RunWrite struct {
 	APIVersion string `json:"apiVersion"`
 	// kind of the object.
 	Kind string `json:"kind"`
-	// resource is its plural resource name.
+	// resource is the plural resource name of the kind.
 	Resource string `json:"resource"`
 	// namespace of the object, if it has one.
 	//

@@ -24,7 +24,7 @@ type Orphan struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// spec says what waits, why, and until when.
+	// spec says which object is orphaned, why, and when krop deletes it.
 	//
 	// +kubebuilder:validation:Required
 	Spec OrphanSpec `json:"spec"`
@@ -52,23 +52,23 @@ type OrphanSpec struct {
 	// +optional
 	Instance *OrphanInstance `json:"instance,omitempty"`
 
-	// child is the orphan.
+	// child identifies the orphaned object, if that is a child.
 	//
 	// +optional
 	Child *OrphanChild `json:"child,omitempty"`
 
-	// cause says why nothing wants it.
+	// cause says why the object became an orphan.
 	Cause Cause `json:"cause"`
 
 	// since is when krop has first seen the cause.
 	Since metav1.Time `json:"since"`
 
-	// deleteAfter is when krop deletes it. If kept is set too, krop then only deletes the instance's children without data.
+	// deleteAfter is when krop deletes the object. If kept is set too, krop then only deletes the instance's children without data.
 	//
 	// +optional
 	DeleteAfter *metav1.Time `json:"deleteAfter,omitempty"`
 
-	// kept says why it stays beyond the grace period.
+	// kept says why the object stays beyond the grace period.
 	//
 	// +optional
 	Kept Kept `json:"kept,omitempty"`
@@ -124,7 +124,7 @@ type OrphanChild struct {
 	// name of the child.
 	Name string `json:"name"`
 
-	// statefulSet names the StatefulSet that has left the child, a volume claim.
+	// statefulSet is set for a volume claim, and names the StatefulSet that left it behind.
 	//
 	// +optional
 	StatefulSet string `json:"statefulSet,omitempty"`

@@ -134,7 +134,7 @@ type PackageStatus struct {
 	// +listType=atomic
 	Objects []PackageObject `json:"objects,omitempty"`
 
-	// missingCRDs are those of the current revision that this workspace doesn't serve, and that none of its objects needs.
+	// missingCRDs are the CRDs of the current revision that this workspace doesn't serve, and that none of its objects needs.
 	//
 	// +optional
 	// +listType=atomic
@@ -145,12 +145,12 @@ type PackageStatus struct {
 	// +optional
 	ProviderLostAt *metav1.Time `json:"providerLostAt,omitempty"`
 
-	// observedGeneration is the generation that the conditions speak of.
+	// observedGeneration is the generation that the conditions describe.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// conditions: Ready. While that is false, also Reconciling or Stalled.
+	// conditions include Ready and, while that is false, Reconciling or Stalled.
 	//
 	// +optional
 	// +listType=map
@@ -174,7 +174,7 @@ type PackageRevision struct {
 	// +optional
 	Cause string `json:"cause,omitempty"`
 
-	// packages, each after those that it depends on. The last one is the Package's own.
+	// packages lists the chosen versions, each after its dependencies. The last one is the Package's own.
 	//
 	// +listType=atomic
 	Packages []PinnedPackage `json:"packages"`
@@ -193,22 +193,22 @@ type PackageRevision struct {
 
 // PendingRevision is a revision that waits for other Packages. It has no number yet.
 type PendingRevision struct {
-	// cause says how it came about, if not by a change of the spec.
+	// cause says what led to the pending change, unless that was an edit of the spec.
 	//
 	// +optional
 	Cause string `json:"cause,omitempty"`
 
-	// packages, each after those that it depends on. The last one is the Package's own.
+	// packages lists the chosen versions, each after its dependencies. The last one is the Package's own.
 	//
 	// +listType=atomic
 	Packages []PinnedPackage `json:"packages"`
 
-	// consents are those that the revision will have.
+	// consents are annotations that allow harmful edits of blueprints, for the pending revision only.
 	//
 	// +optional
 	Consents map[string]string `json:"consents,omitempty"`
 
-	// author is the user who has asked for it.
+	// author is the user who has asked for the pending change.
 	//
 	// +optional
 	Author *PackageAuthor `json:"author,omitempty"`
@@ -219,16 +219,16 @@ type PinnedPackage struct {
 	// name identifies the package in the workspace.
 	Name string `json:"name"`
 
-	// source is the repository that it came from.
+	// source is the repository that the package came from.
 	Source string `json:"source"`
 
 	// version of the package.
 	Version string `json:"version"`
 
-	// digest of its manifest.
+	// digest of the package's OCI manifest.
 	Digest string `json:"digest"`
 
-	// size is how many bytes krop stores of it.
+	// size is the stored size of the package, in bytes.
 	Size int64 `json:"size"`
 
 	// dependsOn has the version, range or digest that it needs of other packages, by their names.
@@ -259,7 +259,7 @@ type PackageAuthor struct {
 	// +listType=atomic
 	Groups []string `json:"groups,omitempty"`
 
-	// extra is what else the authenticator has said.
+	// extra has further attributes of the user, from the authenticator.
 	//
 	// +optional
 	Extra map[string][]string `json:"extra,omitempty"`
@@ -273,7 +273,7 @@ type PackageObject struct {
 	// name of the object.
 	Name string `json:"name"`
 
-	// package that has it.
+	// package is the name of the package that contains the object.
 	Package string `json:"package"`
 
 	// state is Installed, Modified, NotReady, Pending, Blocked or Kept.
@@ -289,7 +289,7 @@ type PackageObject struct {
 	// +optional
 	Message string `json:"message,omitempty"`
 
-	// command gives the object what it needs.
+	// command is a command line that you can run to unblock the object.
 	//
 	// +optional
 	Command string `json:"command,omitempty"`

@@ -97,7 +97,7 @@ type DataPolicy struct {
 	Allowed []DeletionPolicy `json:"allowed,omitempty"`
 }
 
-// Usage says that something needs an instance, which can't be deleted then: another object of the workspace, or what the reason says. krop
+// Usage protects an instance from deletion, because another object of the workspace needs it or for a stated reason. krop
 // knows by itself which instances use each other.
 //
 // +kubebuilder:object:root=true
@@ -136,7 +136,7 @@ type UsageSpec struct {
 	// +kubebuilder:validation:Required
 	Of UsedObject `json:"of"`
 
-	// by is the object that uses it. If that is an instance, the protection ends with it. Otherwise it ends with this Usage.
+	// by is the object that uses the instance. If that is an instance, the protection ends with it. Otherwise it ends with this Usage.
 	//
 	// +optional
 	By *UsedObject `json:"by,omitempty"`

@@ -98,16 +98,16 @@ type RolloutStatus struct {
 	// +optional
 	Strategy RolloutStrategy `json:"strategy,omitempty"`
 
-	// revision is the one that instances are moved to.
+	// revision is the revision that instances are moved to.
 	Revision int64 `json:"revision"`
 
-	// completedRevision is the last one that all instances got. Instances that are not moved yet have it, and so do new
+	// completedRevision is the last revision that all instances got. Instances that are not moved yet have it, and so do new
 	// instances while the rollout is stopped.
 	//
 	// +optional
 	CompletedRevision int64 `json:"completedRevision,omitempty"`
 
-	// previousRevision is the one that all instances had before completedRevision. krop rollback returns to it.
+	// previousRevision is the revision that all instances had before completedRevision. krop rollback returns to it.
 	//
 	// +optional
 	PreviousRevision int64 `json:"previousRevision,omitempty"`
@@ -135,7 +135,7 @@ type RolloutStatus struct {
 	// +listMapKey=workspace
 	FailedConsumers []FailedConsumer `json:"failedConsumers,omitempty"`
 
-	// instances by revision.
+	// instances counts the instances of each revision.
 	//
 	// +optional
 	// +listType=map
@@ -157,17 +157,17 @@ type RevisionInstances struct {
 	// revision that the instances have.
 	Revision int64 `json:"revision"`
 
-	// ready instances.
+	// ready is the number of instances that are ready.
 	//
 	// +optional
 	Ready int32 `json:"ready,omitempty"`
 
-	// notReady instances wait for something.
+	// notReady is the number of instances that wait for something.
 	//
 	// +optional
 	NotReady int32 `json:"notReady,omitempty"`
 
-	// failed instances.
+	// failed is the number of instances that have failed.
 	//
 	// +optional
 	Failed int32 `json:"failed,omitempty"`

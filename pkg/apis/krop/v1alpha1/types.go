@@ -77,7 +77,7 @@ type ResourceGraphDefinition struct {
 	// +kubebuilder:validation:Required
 	Spec ResourceGraphDefinitionSpec `json:"spec"`
 
-	// status is what krop made of it.
+	// status says whether the API is published, and how far its rollout is.
 	//
 	// +optional
 	Status ResourceGraphDefinitionStatus `json:"status,omitempty"`
@@ -468,7 +468,7 @@ type ResourceGraphDefinitionStatus struct {
 	// +optional
 	ExportedAPI string `json:"exportedAPI,omitempty"`
 
-	// identityHash is the identity of that export.
+	// identityHash is the identity of the APIExport.
 	//
 	// +optional
 	IdentityHash string `json:"identityHash,omitempty"`
@@ -483,7 +483,7 @@ type ResourceGraphDefinitionStatus struct {
 	// +optional
 	ObservedSpecHash string `json:"observedSpecHash,omitempty"`
 
-	// observedGeneration is the generation that the conditions speak of.
+	// observedGeneration is the generation that the conditions describe.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
@@ -494,7 +494,7 @@ type ResourceGraphDefinitionStatus struct {
 	// +listType=atomic
 	PermissionClaims []PermissionClaim `json:"permissionClaims,omitempty"`
 
-	// rollout says how far instances have got the newest revision.
+	// rollout is the progress of moving instances to the newest revision.
 	//
 	// +optional
 	Rollout *RolloutStatus `json:"rollout,omitempty"`
@@ -509,7 +509,8 @@ type ResourceGraphDefinitionStatus struct {
 	// +optional
 	Consumers int64 `json:"consumers"`
 
-	// conditions: Compiled, Published, Serving, Ready.
+	// conditions include Compiled, Published, Serving, Ready, RolledOut and InstancesHealthy. Others report on hosts, shards, roles,
+	// identity and admission.
 	//
 	// +optional
 	// +listType=map
