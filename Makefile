@@ -56,7 +56,8 @@ MINUTES ?= 5
 build kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries verify-vet: export GOGC = off
 build kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries verify-vet: export GOMEMLIMIT = 2GiB
 
-SOURCES := cmd examples hack internal manifests pkg schemas test
+# hack/site has no Go of ours, but its node_modules have some.
+SOURCES := cmd examples $(filter-out hack/site %.sh %.mod %.sum,$(wildcard hack/*)) internal manifests pkg schemas test
 
 # The tests of test/upgrade that make verify runs, and that make test therefore leaves out.
 PROMISES := ^TestPromised
@@ -86,8 +87,14 @@ playground-binary:
 ui: ui/node_modules ## Build the page of krop ui from ui/ with npm (Node 20); the result is committed, so that go build needs no Node
 	@cd ui && npm run build
 
-ui/node_modules: ui/package.json ui/package-lock.json
-	@cd ui && npm ci
+docs: hack/site/node_modules ## Check the links of all Markdown, and build the manual as a site into bin/docs, with npm (Node 20)
+	@cd hack/site && npm run --silent build
+
+docs-preview: docs ## Serve that site on this machine until Ctrl-C
+	@cd hack/site && npm run --silent preview
+
+%/node_modules: %/package.json %/package-lock.json
+	@cd $* && npm ci
 	@touch $@
 
 image: ## Build krop's container image for amd64 and arm64 into bin/image, an OCI layout; no Docker is needed
@@ -149,7 +156,7 @@ bench: build testbed-binaries kro-binary ## Measure krop beside comparable clien
 	@hack/progress.sh "Compiling the benchmarks" go build -o bin/krop-bench ./test/bench
 	@exec bin/krop-bench
 
-verify: verify-format verify-modules verify-scripts verify-ui verify-vet verify-staticcheck verify-lint verify-rules verify-messages verify-generated verify-promises ## Check everything that tests don't; make update repairs what can be
+verify: verify-format verify-modules verify-scripts verify-ui verify-docs verify-vet verify-staticcheck verify-lint verify-rules verify-messages verify-generated verify-promises ## Check everything that tests don't; make update repairs what can be
 
 update: update-format update-modules update-generated ## Repair what verify complains of, as far as a machine can
 
@@ -176,6 +183,12 @@ verify-ui: ui/node_modules ## Run eslint on the page's new files and tsc on all,
 	@hack/lint.sh typescript
 	@cd ui && npm run --silent build -- --logLevel=warn --outDir=../bin/ui
 	@diff -rq pkg/ui/dist bin/ui || { echo "the bundle is not what its sources build: make ui"; exit 1; }
+
+verify-links: hack/site/node_modules ## Check only the links, anchors and code blocks of all Markdown, in seconds
+	@cd hack/site && npm run --silent check
+
+verify-docs: docs ## Build the site, and run tsc, eslint and tests on its generator
+	@cd hack/site && npm run --silent verify
 
 verify-modules: ## Check that the modules of go.work are tidy
 	@hack/tidy.sh --verify
@@ -206,5 +219,5 @@ help: ## List these commands
 		/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: kro-binary demo playground playground-binary playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update \
-	verify-lint verify-scripts verify-ui verify-modules update-modules \
+	docs docs-preview verify-links verify-docs verify-lint verify-scripts verify-ui verify-modules update-modules \
 	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated help

@@ -2,6 +2,8 @@ module go.opendefense.cloud/krop/hack
 
 go 1.26.0
 
+ignore ./site/node_modules
+
 require (
 	github.com/CycloneDX/cyclonedx-go v0.12.0
 	github.com/google/go-containerregistry v0.22.1
