@@ -16,6 +16,6 @@ func cleanCommand() *cobra.Command {
 			return explained(testbed.RemoveData(dir))
 		},
 	}
-	command.Flags().StringVar(&dir, "dir", ".playground", "folder of the playground")
+	command.Flags().StringVar(&dir, "dir", defaultDir, "folder of the playground")
 	return command
 }

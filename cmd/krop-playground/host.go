@@ -6,13 +6,25 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-// withHost chooses a cluster that runs workloads, unless the folder has another host: krop's children are there.
-func withHost(options testbed.Options) testbed.Options {
-	options.HostInKCP = testbed.UsedWithoutCluster(options.Dir)
-	options.Workloads = !options.HostInKCP
-	if options.HostInKCP {
-		_, _ = fmt.Fprintln(options.Progress, "this folder keeps its host, the workspace root:host, which runs no workloads: "+
-			"for a cluster, use another PLAYGROUND_DIR, or delete the data with make playground-clean")
+// withHost keeps the host that the folder has, since krop's children are there. A new folder gets a cluster that runs workloads, or
+// a workspace if Kubernetes is not built.
+func withHost(options testbed.Options) (testbed.Options, error) {
+	isWorkspace := testbed.UsedWithoutCluster(options.Dir)
+	if isWorkspace && options.Operators {
+		return options, fmt.Errorf("operators need a cluster, but the host in %s is the workspace root:host.\n%s", options.Dir, wayToACluster(options))
 	}
-	return options
+	options.Workloads = !isWorkspace && (options.Operators || testbed.UsedWithCluster(options.Dir) || isBuilt(options, kubernetes))
+	options.HostInKCP = !options.Workloads
+	return options, nil
+}
+
+// wayToACluster is for a folder whose host is a workspace.
+func wayToACluster(options testbed.Options) string {
+	start := "Then start it again."
+	if !isBuilt(options, kubernetes) {
+		start = "Then run make playground, which compiles Kubernetes."
+	}
+	return fmt.Sprintf("A folder keeps its host. To get a cluster, delete the playground's data while it is stopped:\n    %s clean --dir %s\n"+
+		"%s To keep the data, use another folder instead (--dir, or PLAYGROUND_DIR with make).",
+		forShell(inBin(options, "krop-playground")), forShell(options.Dir), start)
 }

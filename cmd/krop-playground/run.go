@@ -16,6 +16,9 @@ import (
 // readyLine is what scripts wait for on stdout.
 const readyLine = "playground ready"
 
+// defaultDir is where the manual expects the kubeconfigs.
+const defaultDir = ".playground"
+
 func runCommand() *cobra.Command {
 	var options testbed.Options
 	var endWithParent bool
@@ -30,17 +33,15 @@ func runCommand() *cobra.Command {
 					return err
 				}
 			}
-			executable, err := os.Executable()
+			options, err := completed(options, with)
 			if err != nil {
-				return fmt.Errorf("find the checkout: %w", err)
+				return err
 			}
-			options.Checkout = filepath.Dir(filepath.Dir(executable)) // it lies in bin/
-			options.Progress = os.Stderr
-			return run(command.Context(), withHost(options), with)
+			return run(command.Context(), options, with)
 		},
 	}
 	flags := command.Flags()
-	flags.StringVar(&options.Dir, "dir", ".playground", "folder for kubeconfigs, logs and data; a second start uses its data")
+	flags.StringVar(&options.Dir, "dir", defaultDir, "folder for kubeconfigs, logs and data; a second start uses its data")
 	options.BasePort = 6443
 	flags.Var((*port)(&options.BasePort), "port", fmt.Sprintf("first of %d ports; kcp's", testbed.PortCount))
 	flags.StringVar((*string)(&options.Topology), "topology", string(testbed.TwoProcesses),
@@ -56,6 +57,20 @@ func runCommand() *cobra.Command {
 	return command
 }
 
+// completed adds the folders and the host to what the flags have set.
+func completed(options testbed.Options, with extras) (testbed.Options, error) {
+	executable, err := os.Executable()
+	if err != nil {
+		return options, fmt.Errorf("find the playground's programs: %w", err)
+	}
+	options.Checkout = filepath.Dir(filepath.Dir(executable)) // it lies in bin/, of a clone or of the archive
+	options.Progress = os.Stderr
+	if options, err = withHost(options); err != nil {
+		return options, err
+	}
+	return options, checkPrograms(options, with)
+}
+
 // run returns nil when it was interrupted, and an error when a server could not be started or ended by itself.
 func run(ctx context.Context, options testbed.Options, with extras) error {
 	bed, err := testbed.Start(ctx, options)
@@ -69,7 +84,8 @@ func run(ctx context.Context, options testbed.Options, with extras) error {
 	if err != nil {
 		return errors.Join(err, bed.Stop())
 	}
-	fmt.Printf("kubeconfigs are in %s\n%s\n", bed.Dir(), readyLine)
+	options.Dir = bed.Dir()
+	fmt.Printf("%s\nkubeconfigs are in %s\n%s\n", banner(options, with), bed.Dir(), readyLine)
 	err = stay(ctx, bed, restarted)
 	fmt.Fprintln(os.Stderr, "stopping")
 	return errors.Join(err, bed.Stop())

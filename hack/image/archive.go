@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"time"
 )
@@ -18,6 +19,16 @@ type entry struct {
 	name    string
 	mode    fs.FileMode
 	content []byte
+	// A tar can have one of these instead of content: a large file that is read when its turn comes, or the target of a symbolic link.
+	file, link string
+}
+
+func inFolder(folder string, entries []entry) []entry {
+	moved := slices.Clone(entries)
+	for i := range moved {
+		moved[i].name = path.Join(folder, moved[i].name)
+	}
+	return moved
 }
 
 // format is a kind of archive.
@@ -35,14 +46,28 @@ var (
 func writeTar(out io.Writer, entries []entry, modified time.Time) error {
 	archive := tar.NewWriter(out)
 	for _, file := range entries {
-		if err := archive.WriteHeader(&tar.Header{Name: file.name, Mode: int64(file.mode), Size: int64(len(file.content)), ModTime: modified}); err != nil {
-			return err
-		}
-		if _, err := archive.Write(file.content); err != nil {
+		if err := file.addTo(archive, modified); err != nil {
 			return err
 		}
 	}
 	return archive.Close()
+}
+
+func (e entry) addTo(archive *tar.Writer, modified time.Time) (err error) {
+	if e.file != "" {
+		if e.content, err = os.ReadFile(e.file); err != nil {
+			return err
+		}
+	}
+	header := &tar.Header{Name: e.name, Mode: int64(e.mode), Size: int64(len(e.content)), ModTime: modified}
+	if e.link != "" {
+		header.Typeflag, header.Linkname = tar.TypeSymlink, e.link
+	}
+	if err := archive.WriteHeader(header); err != nil {
+		return err
+	}
+	_, err = archive.Write(e.content)
+	return err
 }
 
 func writeGzippedTar(out io.Writer, entries []entry, modified time.Time) error {

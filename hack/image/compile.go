@@ -37,7 +37,7 @@ func (o options) chosenPlatforms() (platforms []v1.Platform, err error) {
 	return platforms, nil
 }
 
-// binary is krop for one platform.
+// binary is krop, or the playground, for one platform.
 type binary struct {
 	platform v1.Platform
 	file     string
@@ -64,10 +64,14 @@ func compileAll(ctx context.Context, dir string, platforms []v1.Platform) ([]bin
 	return binaries, nil
 }
 
-// compile leaves out all paths of this machine.
+// build leaves out all paths of this machine.
+func (b binary) build(ctx context.Context, command, linkerFlags string) error {
+	_, err := b.runGo(ctx, "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w "+linkerFlags, "-o", b.file, command)
+	return err
+}
+
 func (b *binary) compile(ctx context.Context, stamp string) (err error) {
-	flags := "-s -w -X go.opendefense.cloud/krop/pkg/version.stamp=" + stamp
-	if _, err := b.runGo(ctx, "build", "-trimpath", "-buildvcs=false", "-ldflags="+flags, "-o", b.file, "./cmd/krop"); err != nil {
+	if err := b.build(ctx, "./cmd/krop", "-X go.opendefense.cloud/krop/pkg/version.stamp="+stamp); err != nil {
 		return err
 	}
 	if b.info, err = buildinfo.ReadFile(b.file); err != nil {

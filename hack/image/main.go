@@ -1,6 +1,7 @@
 // Command image builds krop's container image as an OCI layout, without Docker: a static binary for each platform, its bill
 // of materials and its licences, and nothing below them. With --release it builds all files of a release from the same binaries.
-// Two builds of a commit with one version of Go are the same, byte for byte. It runs in the root of the checkout.
+// Two builds of a commit with one version of Go are the same, byte for byte. The playground's archive is an exception: its servers
+// are those that this machine has compiled for the tests. It runs in the root of the checkout.
 package main
 
 import (

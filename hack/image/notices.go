@@ -20,9 +20,13 @@ const (
 
 var noticeFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)\b`)
 
+func isNotice(file os.DirEntry) bool {
+	return !file.IsDir() && noticeFile.MatchString(file.Name()) && filepath.Ext(file.Name()) != ".go"
+}
+
 // collectNotices fails for a package without a licence, which must not be passed on.
 func (b binary) collectNotices(ctx context.Context) ([]byte, error) {
-	goLicence, err := b.goLicence(ctx)
+	files, err := b.noticesBesideModules(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +34,6 @@ func (b binary) collectNotices(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := map[string]string{"Go's standard library": goLicence, "The page of krop ui": "pkg/ui/dist/LICENSES.md"}
 	for line := range strings.SplitSeq(packages, "\n") {
 		module, folders, _ := strings.Cut(line, "\t")
 		root, dir, _ := strings.Cut(folders, "\t")
@@ -42,7 +45,12 @@ func (b binary) collectNotices(ctx context.Context) ([]byte, error) {
 			files[module+filepath.ToSlash(strings.TrimPrefix(file, root))] = file
 		}
 	}
-	text := []byte(noticesIntro)
+	return joinNotices(noticesIntro, files)
+}
+
+// joinNotices takes files by their titles.
+func joinNotices(intro string, files map[string]string) ([]byte, error) {
+	text := []byte(intro)
 	for _, title := range slices.Sorted(maps.Keys(files)) {
 		content, err := os.ReadFile(files[title])
 		if err != nil {
@@ -53,10 +61,10 @@ func (b binary) collectNotices(ctx context.Context) ([]byte, error) {
 	return text, nil
 }
 
-// goLicence is read from golang.org/x/sys, which has the same one. Linux distributions remove it from GOROOT.
-func (b binary) goLicence(ctx context.Context) (string, error) {
+// noticesBesideModules reads Go's licence from golang.org/x/sys, which has the same one. Linux distributions remove it from GOROOT.
+func (b binary) noticesBesideModules(ctx context.Context) (map[string]string, error) {
 	dir, err := b.runGo(ctx, "list", "-m", "-f", "{{.Dir}}", "golang.org/x/sys")
-	return filepath.Join(dir, "LICENSE"), err
+	return map[string]string{"Go's standard library": filepath.Join(dir, "LICENSE"), "The page of krop ui": "pkg/ui/dist/LICENSES.md"}, err
 }
 
 // noticesOf looks from a package's folder up to the root of its module, since copied code has licences of its own.
@@ -67,8 +75,8 @@ func noticesOf(root, dir string) (files []string, err error) {
 			return nil, err
 		}
 		for _, entry := range entries {
-			if name := entry.Name(); !entry.IsDir() && noticeFile.MatchString(name) && filepath.Ext(name) != ".go" {
-				files = append(files, filepath.Join(at, name))
+			if isNotice(entry) {
+				files = append(files, filepath.Join(at, entry.Name()))
 			}
 		}
 	}

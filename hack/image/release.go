@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 
@@ -53,6 +52,9 @@ func (r *release) write(ctx context.Context, binaries []binary) error {
 	if err := errors.Join(r.addImage(binaries), r.addChart("charts/krop"), r.addChart("charts/krop-agent"), r.addKrewManifest(plugin)); err != nil {
 		return err
 	}
+	if err := errors.Join(r.addPlayground(ctx, binaries), ctx.Err()); err != nil {
+		return fmt.Errorf("the playground: %w", err)
+	}
 	_, err := r.add("checksums.txt", r.checksums)
 	return err
 }
@@ -68,12 +70,12 @@ func (r *release) add(name string, content []byte) (artifact, error) {
 	return artifact{name, sum}, nil
 }
 
-func (r *release) pack(suffix string, as format, entries []entry) (artifact, error) {
+func (r *release) pack(product, suffix string, as format, entries []entry) (artifact, error) {
 	var content bytes.Buffer
 	if err := as.write(&content, entries, created(r.Info).Time); err != nil {
 		return artifact{}, err
 	}
-	return r.add("krop_"+tagOf(r.Info)+"_"+suffix+as.extension, content.Bytes())
+	return r.add(product+"_"+tagOf(r.Info)+"_"+suffix+as.extension, content.Bytes())
 }
 
 // packaging is the name of the program, and the kind of archive, that are usual on the platform.
@@ -98,11 +100,9 @@ func (r *release) addArchive(b binary) (artifact, error) {
 		return artifact{}, err
 	}
 	name, as := b.packaging()
-	entries = append(entries, entry{name, 0o755, program}, entry{noticesName, 0o644, b.notices}, entry{"krop.cdx.json", 0o644, materials})
-	for i := range entries {
-		entries[i].name = path.Join(archiveFolder, entries[i].name)
-	}
-	return r.pack(b.platform.OS+"_"+b.platform.Architecture, as, entries)
+	entries = append(entries, entry{name: name, mode: 0o755, content: program},
+		entry{name: noticesName, mode: 0o644, content: b.notices}, entry{name: "krop.cdx.json", mode: 0o644, content: materials})
+	return r.pack("krop", b.platform.OS+"_"+b.platform.Architecture, as, inFolder(archiveFolder, entries))
 }
 
 // addImage packs the OCI layout into one file. A release without Linux has no image.
@@ -119,6 +119,6 @@ func (r *release) addImage(binaries []binary) error {
 	if err != nil {
 		return err
 	}
-	_, err = r.pack("image", plainTar, entries)
+	_, err = r.pack("krop", "image", plainTar, entries)
 	return err
 }

@@ -78,6 +78,9 @@ func UsedWithoutCluster(dir string) bool {
 	return kcp == nil && errors.Is(host, fs.ErrNotExist)
 }
 
+// UsedWithCluster says whether a folder has the data of a host with a kube-apiserver.
+func UsedWithCluster(dir string) bool { return exists(layout(dir).data("host")) }
+
 // InUseError says that a test bed runs in a folder.
 type InUseError struct{ Dir string }
 
