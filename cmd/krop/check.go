@@ -13,7 +13,6 @@ import (
 	"go.opendefense.cloud/krop/internal/server"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
-	"go.opendefense.cloud/krop/pkg/check"
 )
 
 // checkPatience is longer than krop takes, on a machine that isn't overloaded, for what an event asks for.
@@ -23,38 +22,60 @@ type checkOptions struct {
 	*apiserver.Options
 	output string
 	wait   time.Duration
+
+	setup     bool
+	kropUser  string
+	providers []string
 }
 
 func newCheckCommand() *cobra.Command {
 	options := checkOptions{Options: apiserver.NewOptions()}
 	command := &cobra.Command{
 		Use:   "check",
-		Short: "Compare what krop has stored with what is there",
+		Short: "Compare what krop has stored with what is there, or test an installation",
 		Long: `Compare what krop has stored with what is there: instances and their children on all planes, blueprints and
 their exports, exports and their claims and bindings. Each difference is a line that says what to do about it. The
 exit code is 1 if there is any.
 
 The command only reads. It takes all flags of krop serve, so that the same ones can be given, and uses those below.
 With an embedded etcd, run it on krop's machine and as krop's user. If krop is stopped, the command reads a copy of
-the data directory, which it makes in $TMPDIR.`,
+the data directory, which it makes in $TMPDIR.
+
+With --setup, the command tests an installation from outside instead: kcp's feature gate, krop's workspace, rights,
+certificates and routes. It prints a line for each step, and says what to repair first. The exit code is 1 if a step
+fails. It changes nothing, and does not test hosts or what krop forwards to kcp's own virtual workspaces.
+
+Of the flags of krop serve, --setup uses only --workspace and --kubeconfig. The kubeconfig is that of an administrator
+of kcp, by default the one that kubectl uses:
+
+  krop check --setup --provider=root:provider`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
+			if flags := command.Flags(); !options.setup && (flags.Changed("provider") || flags.Changed("krop-user")) {
+				return errors.New("--provider and --krop-user need --setup")
+			}
 			return options.run(command.Context(), command.OutOrStdout())
 		},
 	}
 	flags := command.Flags()
 	flags.StringVarP(&options.output, "output", "o", "", `Output format: "json", or empty for a table.`)
-	flags.DurationVar(&options.wait, "wait", checkPatience, "How long krop may take to settle what it is working on. What differs for less is not reported.")
+	flags.DurationVar(&options.wait, "wait", checkPatience, "How long krop may take to settle what it is working on. What differs for less is not reported. With --setup, how long a failed check is tried again.")
+	flags.BoolVar(&options.setup, "setup", false, "Test the installation from outside, with the kubeconfig of an administrator of kcp.")
+	flags.StringSliceVar(&options.providers, "provider", nil, "With --setup, paths of providers' workspaces to test too. Name one on each shard.")
+	flags.StringVar(&options.kropUser, "krop-user", "krop", "With --setup, the name of krop's user in kcp.")
 	acceptServeFlags(command, options.Options, "kcp and host", "storage")
 	return command
 }
 
 func (o checkOptions) run(ctx context.Context, out io.Writer) error {
-	if o.Kubeconfig == "" {
+	if o.Kubeconfig == "" && !o.setup {
 		return errors.New("--kubeconfig is required")
 	}
 	if o.output != "" && o.output != "json" {
 		return fmt.Errorf("--output: %q is not a format; use json, or leave it out", o.output)
+	}
+	if o.setup {
+		return o.runSetup(ctx, out)
 	}
 	report, err := server.Check(ctx, server.OwnKinds(), o.Options, o.wait)
 	if err != nil {
@@ -69,7 +90,7 @@ func (o checkOptions) run(ctx context.Context, out io.Writer) error {
 	return nil
 }
 
-func (o checkOptions) print(out io.Writer, report *check.Report) error {
+func (o checkOptions) print(out io.Writer, report fmt.Stringer) error {
 	if o.output == "" {
 		_, err := fmt.Fprint(out, report)
 		return err

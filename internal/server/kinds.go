@@ -90,6 +90,9 @@ func published(kinds []Kind) []kcp.OwnKind {
 	return own
 }
 
+// PublishedKinds is what kcp knows of OwnKinds.
+func PublishedKinds() []kcp.OwnKind { return published(OwnKinds()) }
+
 // Bootstrap is kcp.Bootstrap for these kinds.
 func Bootstrap(ctx context.Context, kinds []Kind, config kcp.BootstrapConfig) (v1alpha1.ExportKey, error) {
 	config.Kinds = published(kinds)

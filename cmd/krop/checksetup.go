@@ -1,0 +1,30 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"go.opendefense.cloud/krop/internal/commands/setupcheck"
+	"go.opendefense.cloud/krop/internal/server"
+)
+
+func (o checkOptions) runSetup(ctx context.Context, out io.Writer) error {
+	admin, err := loadKubeconfig(o.Kubeconfig)
+	if err != nil {
+		return err
+	}
+	report, err := setupcheck.Run(ctx, setupcheck.Config{
+		REST: admin, Home: o.Workspace, KropUser: o.kropUser, Providers: o.providers, Kinds: server.PublishedKinds(), Wait: o.wait,
+	})
+	if err != nil {
+		return err
+	}
+	if err := o.print(out, report); err != nil {
+		return err
+	}
+	if failure := report.Failure(); failure != nil {
+		return fmt.Errorf("the step %q has failed", failure.Title())
+	}
+	return nil
+}

@@ -1,0 +1,59 @@
+package setupcheck
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"slices"
+
+	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/version"
+
+	"go.opendefense.cloud/krop/internal/clients/quote"
+)
+
+const (
+	bindingsPath = "/apis/apis.kcp.io/v1alpha2/apibindings"
+
+	useAdministrator = "Use the kubeconfig of an administrator of kcp."
+	enableGate       = "Start each shard of kcp with --feature-gates=CacheAPIs=true."
+)
+
+func (a *attempt) checkKcp(ctx context.Context) Outcome {
+	info, err := get[version.Info](ctx, a, rootWorkspace, "/version")
+	var untrusted *tls.CertificateVerificationError
+	switch {
+	case err == nil:
+		return passed(fmt.Sprintf("%s runs %s", a.REST.Host, quote.Text(info.GitVersion)))
+	case errors.As(err, &untrusted):
+		return failed(a.REST.Host+": "+quoted(err), "Put kcp's CA into the kubeconfig, and use a host name that kcp's certificate has.")
+	case apierrors.IsUnauthorized(err), apierrors.IsForbidden(err):
+		return failed(a.REST.Host+" rejects you: "+quoted(err),
+			useAdministrator+" If all users are rejected, check that kcp's --requestheader-* flags still accept its front-proxy.")
+	default:
+		return failed(a.REST.Host+" does not answer as kcp: "+quoted(err), "Check that kcp runs, and that the server in the kubeconfig is kcp.")
+	}
+}
+
+// checkFeatureGate goes by the gate's effects, since kcp does not publish its gates.
+func (a *attempt) checkFeatureGate(ctx context.Context) Outcome {
+	switch got := a.probe(ctx, a.Home); {
+	case got.servedByKrop:
+		return passed("CacheAPIs is on")
+	case got.servedByKcp():
+		return failed("CacheAPIs is off: kcp serves krop's kinds from its own storage", enableGate)
+	}
+	// With the gate, the root shard creates this binding when it starts. It never removes it.
+	bindings, err := get[apisv1alpha2.APIBindingList](ctx, a, rootWorkspace, bindingsPath)
+	if err != nil {
+		return unable("list the APIBindings in root", err)
+	}
+	if !slices.ContainsFunc(bindings.Items, func(binding apisv1alpha2.APIBinding) bool {
+		return binding.Spec.Reference.Export != nil && binding.Spec.Reference.Export.Name == "cache.kcp.io"
+	}) {
+		return failed("CacheAPIs is off: the workspace root has no binding to cache.kcp.io", enableGate)
+	}
+	return passed("the root shard has started with CacheAPIs at least once")
+}

@@ -1,0 +1,64 @@
+package setupcheck
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"go.opendefense.cloud/krop/manifests"
+)
+
+// trialBlueprint is only sent as a dry run, for which krop calls kcp with its own credentials.
+const trialBlueprint = `{
+  "apiVersion": "krop.opendefense.cloud/v1alpha1", "kind": "ResourceGraphDefinition", "metadata": {"name": "krop-setup-check"},
+  "spec": {
+    "schema": {"group": "setup-check.example.org", "apiVersion": "v1", "kind": "SetupCheck", "spec": {"text": "string"}},
+    "resources": [{"id": "child", "template": {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "${schema.metadata.name}"}}}]
+  }
+}`
+
+func (a *attempt) checkProvider(ctx context.Context, workspace string) Outcome {
+	prepare := "Run krop prepare with a kubeconfig for " + workspace + "."
+	switch err := a.checkBound(ctx, workspace); {
+	case errors.Is(err, errNotBound):
+		return failed(err.Error(), prepare)
+	case apierrors.IsForbidden(err), apierrors.IsNotFound(err):
+		return failed("the workspace does not exist, or you may not read it", "Correct --provider, or use a kubeconfig that may read "+workspace+".")
+	case err != nil:
+		return unable("list its APIBindings", err)
+	}
+	missing, err := a.missingRights(ctx, workspace, manifests.KropRights)
+	if err != nil {
+		return unable("create SubjectAccessReviews there", err)
+	}
+	if needed := slices.DeleteFunc(slices.Clone(missing), isOptional); len(needed) > 0 {
+		return failed(a.describe(needed), prepare+otherUser)
+	}
+	outcome := a.tryBlueprint(ctx, workspace)
+	if len(missing) > 0 {
+		outcome.Message += "; optional: " + a.describe(missing)
+	}
+	return outcome
+}
+
+// isOptional says that a provider may take the right away. The comments in manifests.KropRights say what is lost.
+func isOptional(r right) bool {
+	return r.Verb == "bind" || slices.Contains([]string{"clusterroles", "events", "customresourcedefinitions", "blueprintendpointslices"}, r.Resource)
+}
+
+func (a *attempt) tryBlueprint(ctx context.Context, workspace string) Outcome {
+	switch got := a.send(ctx, http.MethodPost, workspace, blueprintsPath+"?dryRun=All", []byte(trialBlueprint)); {
+	case got.servedByKcp():
+		return failed("kcp serves krop's kinds from its own storage there", enableGate)
+	case got.err == nil:
+		return passed("krop has its rights, and accepts a blueprint in a dry run")
+	case got.code == http.StatusForbidden && a.isDenied(ctx, workspace, "create"):
+		return notChecked("krop has its rights, but you may not create a blueprint for a dry run")
+	default:
+		return failed("the dry run of a blueprint fails: "+quoted(got.err),
+			"Follow that message, and read krop's log. Check that kcp accepts krop's --kubeconfig as the user "+a.KropUser+".")
+	}
+}
