@@ -156,9 +156,9 @@ bench: build testbed-binaries kro-binary ## Measure krop beside comparable clien
 	@hack/progress.sh "Compiling the benchmarks" go build -o bin/krop-bench ./test/bench
 	@exec bin/krop-bench
 
-verify: verify-format verify-modules verify-scripts verify-ui verify-docs verify-vet verify-staticcheck verify-lint verify-rules verify-messages verify-generated verify-promises ## Check everything that tests don't; make update repairs what can be
+verify: verify-format verify-modules verify-scripts verify-ui verify-docs verify-vet verify-staticcheck verify-lint verify-rules verify-messages verify-generated verify-reference verify-promises ## Check everything that tests don't; make update repairs what can be
 
-update: update-format update-modules update-generated ## Repair what verify complains of, as far as a machine can
+update: update-format update-modules update-generated update-reference ## Repair what verify complains of, as far as a machine can
 
 verify-format: ## Check that sources are formatted
 	@unformatted=$$(gofmt -l $(SOURCES)); \
@@ -202,16 +202,24 @@ verify-rules: ## Check which package may import which, and that every package sa
 verify-promises: build kcp-binaries registry-binary ## Check that the Go API, documented commands, flags, routes, metrics, chart values and API fields of the releases still work
 	@go test -count=1 -vet=off -timeout 30m -run '$(PROMISES)' ./test/upgrade
 
-verify-messages: ## Check that docs/errors.md has every reason and state, and quotes only messages that exist
+verify-messages: ## Check that docs/reference/errors.md has every reason and state, and quotes only messages that exist
 	@go test -count=1 ./test/messages
 
-update-messages: verify-messages ## The same check: it names the rows to add or correct, since docs/errors.md is not generated
+update-messages: verify-messages ## The same check: it names the rows to add or correct, since docs/reference/errors.md is not generated
 
 verify-generated: ## Check that generated files are what the types generate
 	@hack/generate.sh --verify
 
 update-generated: ## Generate deep copies, the manifest of the blueprint kind and its schema for editors from pkg/apis
 	@hack/generate.sh
+
+reference = go test -count=1 -vet=off -run '^TestReferenceOf' ./test/reference ./cmd/krop
+
+verify-reference: ## Check that the references of fields, commands, flags, metrics and limits in docs/reference are current
+	@$(reference)
+
+update-reference: ## Generate them; after a change of pkg/apis, run update-generated first
+	@$(reference) -update
 
 help: ## List these commands
 	@awk 'BEGIN {FS = ":.*## "} \
@@ -220,4 +228,4 @@ help: ## List these commands
 
 .PHONY: kro-binary demo playground playground-binary playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update \
 	docs docs-preview verify-links verify-docs verify-lint verify-scripts verify-ui verify-modules update-modules \
-	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated help
+	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated verify-reference update-reference help

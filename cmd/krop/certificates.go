@@ -19,7 +19,7 @@ is changed. They are valid for a year. In production, use cert-manager or an aut
 
   serving-ca.crt        kcp's --shard-virtual-workspace-ca-file
   client-ca.crt         --client-ca-file of kcp and krop
-  requestheader-ca.crt  kcp's --requestheader-client-ca-file, with --requestheader-allowed-names=krop-proxy
+  requestheader-ca.crt  kcp's --requestheader-client-ca-file
   kcp.crt, krop.crt     --tls-cert-file of each
   kcp-shard.crt         kcp's --shard-client-cert-file, with krop's --shard-names=kcp-shard
   krop-proxy.crt        krop's --proxy-client-cert-file

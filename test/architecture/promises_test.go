@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// promiseTests show what docs/reliability.md, docs/access.md and the guides promise. Every change has to pass them: make one faster,
+// promiseTests show what docs/reliability.md, docs/reference/access.md and the guides promise. Every change has to pass them: make one faster,
 // or name another that shows the same, but don't move it to make test-long.
 var promiseTests = []struct{ about, folder, name string }{
 	{"a kill", "integration", "TestKillLosesNothingAndLeavesNothing"},

@@ -35,7 +35,7 @@ func TestThePageHasEveryReasonAndState(t *testing.T) {
 		}
 		found++
 		if value := stringOf(spec.Values[0]); !slices.Contains(quoted, value) {
-			t.Errorf("docs/errors.md has no row for %s (%q)", spec.Names[0].Name, value)
+			t.Errorf("docs/reference/errors.md has no row for %s (%q)", spec.Names[0].Name, value)
 		}
 	})
 	if found == 0 {
@@ -51,7 +51,7 @@ func TestWhatThePageQuotesIsInTheSources(t *testing.T) {
 	for _, quote := range quotes(t) {
 		for _, part := range joint.Split(quote, -1) {
 			if part = strings.Trim(part, ` ".()`); !strings.Contains(sources.String(), part) {
-				t.Errorf("docs/errors.md quotes %q, but no source has %q", quote, part)
+				t.Errorf("docs/reference/errors.md quotes %q, but no source has %q", quote, part)
 			}
 		}
 	}
@@ -60,7 +60,7 @@ func TestWhatThePageQuotesIsInTheSources(t *testing.T) {
 // quotes returns the code spans in the first column of the page's tables, except for foreign rows.
 func quotes(t *testing.T) []string {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(root, "docs/errors.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs/reference/errors.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,15 +9,15 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "rewrite the tables in docs/access.md")
+var update = flag.Bool("update", false, "rewrite the tables in docs/reference/access.md")
 
 const (
-	page  = "../../docs/access.md"
+	page  = "../../docs/reference/access.md"
 	begin = "<!-- tables: written by go test ./test/production -run Page -update -->\n"
 	end   = "<!-- end of tables -->\n"
 )
 
-// TestPageHasTheTable compares docs/access.md with the table that the requests are held to.
+// TestPageHasTheTable compares docs/reference/access.md with the table that the requests are held to.
 func TestPageHasTheTable(t *testing.T) {
 	content, err := os.ReadFile(page)
 	must(t, err)

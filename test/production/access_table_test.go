@@ -79,28 +79,28 @@ var (
 
 func always(code int) codes { return codes{code, code, code, code, code} }
 
-// table is docs/access.md.
+// table is docs/reference/access.md.
 var table = map[way][]row{
 	throughKCP: {
-		{nil, []object{wildcard}, always(403), "workspace access not permitted", "kcp lets no user ask all workspaces at once"},
-		{[]caller{anonymous, hostUser, proxied}, nil, always(401), "", "kcp doesn't know the certificate, if there is one"},
+		{nil, []object{wildcard}, always(403), "workspace access not permitted", "kcp lets no user read across workspaces"},
+		{[]caller{anonymous, hostUser, proxied}, nil, always(401), "", "the caller has no certificate that kcp trusts"},
 		{[]caller{consumer}, []object{instance}, everything, "", "the workspace is the consumer's"},
 		{[]caller{consumer}, []object{status}, onlyReads, "", "only krop writes status"},
 		{[]caller{consumer}, []object{unknownSubresource, unbound}, always(404), "", "there is no such API"},
 		{[]caller{provider}, []object{blueprint}, everything, "", "the workspace is the provider's"},
 		{[]caller{provider}, []object{revision}, onlyReads, "", "a revision never changes"},
 		{[]caller{provider}, []object{exportInstance}, everything, "", "the export is the provider's"},
-		{[]caller{provider}, []object{exportWildcard}, codes{404, 200, 404, 404, 404}, "", "the export is the provider's; a single object is asked for in its workspace"},
+		{[]caller{provider}, []object{exportWildcard}, codes{404, 200, 404, 404, 404}, "", "the export is the provider's; only lists and watches can span workspaces"},
 		{nil, nil, always(403), "access denied", "they have no role in the workspace"},
 	},
 	direct: {
-		{[]caller{anonymous, hostUser}, nil, always(401), "", "krop doesn't know the certificate, if there is one"},
+		{[]caller{anonymous, hostUser}, nil, always(401), "", "the caller has no certificate that krop trusts"},
 		{[]caller{shard}, []object{instance, blueprint}, everything, "", "the shard has authorized its user"},
 		{[]caller{shard}, []object{status, revision}, onlyReads, "", "only krop writes status and revisions"},
 		{[]caller{shard}, []object{unknownSubresource}, always(404), "", "there is no such API"},
-		{[]caller{shard}, []object{unbound}, always(403), "has no binding", "not 404, since kcp's garbage collector deletes the children of owners that are not found"},
-		{[]caller{shard}, []object{wildcard}, codes{405, 200, 405, 405, 405}, "", "a single object is asked for in its workspace"},
-		{nil, []object{wildcard}, always(403), "only shards may read across logical clusters", "only shards may ask all workspaces at once"},
+		{[]caller{shard}, []object{unbound}, always(403), "has no binding", "after a 404, kcp's garbage collector would delete the instances' children"},
+		{[]caller{shard}, []object{wildcard}, codes{405, 200, 405, 405, 405}, "", "only lists and watches can span workspaces"},
+		{nil, []object{wildcard}, always(403), "only shards may read across logical clusters", "only shards may read across workspaces"},
 		{[]caller{consumer, proxied}, []object{instance}, everything, "", "the workspace is the consumer's, and its binding accepts the claim on access reviews"},
 		{[]caller{consumer, proxied}, []object{status}, onlyReads, "", "only krop writes status"},
 		{[]caller{consumer, proxied}, []object{unknownSubresource}, always(404), "", "there is no such API"},

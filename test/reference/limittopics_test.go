@@ -1,0 +1,67 @@
+package reference
+
+import "go.opendefense.cloud/krop/pkg/budget"
+
+const (
+	leftOut    = "the rest is left out"
+	callFails  = "the call fails"
+	isRejected = "it is rejected"
+)
+
+var topics = []topic{
+	{"Instances", "bounds_instance.go", []constant{
+		{"pkg/engine/kro", "maxConditions", "number of conditions that one expression returns", "", "the expression fails"},
+		{"pkg/engine/kro", "maxReads", "number of entries in a child's `dependsOn`", "", leftOut},
+		{"pkg/engine", "maxMessage", "size of a child's message in the status", "bytes", leftOut},
+		{"pkg/engine", "maxRunResult", "size of the status that is kept of a finished `RunOnce` child", "bytes", leftOut},
+		{"pkg/registry/instance", "maxQuotas", "number of ResourceQuotas in the instance's namespace", "", "the write is rejected"},
+		{"pkg/gc", "maxReports", "number of Orphans for objects without an instance in a consumer's workspace, for each API", "", leftOut},
+	}},
+	{"Blueprints and Hosts", "bounds_blueprint.go", []constant{
+		{"pkg/engine/kro", "maxGeneratedKeys", "number of generated keys in a Secret", "", budget.Invalid},
+		{"pkg/engine/kro", "maxGeneratedLength", "length of a generated value", "", budget.Invalid},
+		{"pkg/engine/kro", "maxPatterns", "number of patterns in `produced.keys`", "", budget.Invalid},
+		{"pkg/registry/blueprint", "historyLimit", "number of unused revisions that an instance can still choose", "", "older ones cannot be chosen"},
+		{"pkg/registry/blueprint", "historyReserve", "number of older unused revisions that are still stored", "", "the oldest is deleted"},
+	}},
+	{"Connections to Hosts", "", []constant{
+		{"internal/clients/remote", "maxKubeconfigBytes", "size of the kubeconfig of a Host or a Connection", "bytes", "it is not ready"},
+		{"internal/clients/hostaccess", "probeTimeout", "time for a Host to answer a probe", "seconds", "it is not ready"},
+		{"internal/clients/hostaccess", "maxObjectBytes", "size of a Host's answer for one object", "bytes", callFails},
+		{"internal/clients/hostaccess", "maxListBytes", "size of a Host's answer for the list of one kind", "bytes", callFails},
+	}},
+	{"Functions", "bounds_function.go", []constant{
+		{"pkg/engine", "maxKey", "length of the key under which a function returns an object", "bytes", budget.Invalid},
+		{"pkg/compose", "maxCalls", "number of pipeline runs until the answer stops changing, plus one for each resource", "", "the pipeline fails"},
+		{"pkg/compose", "MinTTL", "minimum time until a pipeline runs again because its `ttl` has ended", "seconds", "the next one waits"},
+		{"internal/clients/function", "maxTTL", "time for which an answer is cached", "seconds", "the function is called again"},
+	}},
+	{"Operations", "bounds_operation.go", nil},
+	{"Packages in a workspace", "bounds_package.go", nil},
+	{"Packages in a registry", "bounds_artifact.go", []constant{
+		{"internal/clients/artifact", "maxDescription", "length of a package's description", "", isRejected},
+		{"internal/clients/artifact", "maxVersionLength", "length of a version or a range", "", isRejected},
+		{"internal/clients/artifact", "maxKeys", "number of public keys", "", "they are rejected"},
+		{"internal/clients/artifact", "answerTimeout", "time until a registry begins to answer", "seconds", callFails},
+		{"internal/clients/artifact", "maxRetries", "number of retries after a registry answers 429", "", callFails},
+		{"internal/clients/artifact", "maxRetryTime", "time that a command waits for these retries", "seconds", callFails},
+		{"internal/clients/quote", "MaxLength", "length of a registry's or a proxy's reason in an error", "", leftOut},
+	}},
+	{"Admission", "", []constant{
+		{"internal/admission/policy", "maxRules", "number of policies and webhooks in the workspace", "", "`AdmissionEnforced` is False"},
+		{"internal/admission/policy", "maxListBytes", "size of all policies, bindings or webhook configurations of one kind", "bytes", "`AdmissionEnforced` is False"},
+		{"internal/admission/policy", "maxAnswerBytes", "size of a webhook's answer", "bytes", callFails},
+		{"internal/admission/policy", "policyTimeout", "time for all policies of one phase, including the wait for a CPU", "seconds", "504"},
+	}},
+	{"Requests and watches", "bounds_server.go", []constant{
+		{"pkg/compose", "maxCauses", "number of children's errors in a rejection", "", leftOut},
+		{"pkg/apiserver", "maxWaiting", "number of the workspace's waiting reads, and of its waiting writes", "", budget.Busy},
+		{"pkg/apiserver", "requestTimeout", "time for a request other than a watch", "seconds", "504"},
+		{"pkg/plane", "callTimeout", "time for one call to the API server of a child", "seconds", callFails},
+	}},
+	{"Reconciliation", "bounds_loop.go", nil},
+	{"Commands and the agent", "", []constant{
+		{"internal/commands/manifest", "MaxFileBytes", "size of a file, or of standard input, that a command reads", "bytes", "the command fails"},
+		{"internal/agent", "admissionTimeout", "time for the agent to check a write with the workspace", "seconds", "the write is not checked"},
+	}},
+}
