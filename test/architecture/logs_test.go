@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// logKeys are those that log lines may have, so that one search finds all lines about an instance. docs/admin.md explains the first.
+// logKeys are those that log lines may have, so that one search finds all lines about an instance. docs/admin/monitor.md explains the first.
 var logKeys = map[string]bool{
 	"blueprint": true, "export": true, "cluster": true, "instance": true, "uid": true, "node": true, "target": true, "child": true, "reason": true, "err": true,
 
