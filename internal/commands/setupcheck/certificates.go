@@ -25,8 +25,8 @@ func (r *route) checkCertificates(ctx context.Context) Outcome {
 			"Check that the shard's --shard-client-cert-file has not expired, and that krop's --client-ca-file has its CA. "+
 				"A router needs that CA too, and krop needs the router in --shard-router-names and its CA in --requestheader-client-ca-file.")
 	case apierrors.HasStatusCause(got.err, v1alpha1.CauseTypeNotFromShard):
-		return failed("krop takes the shard for a user: "+quoted(got.err),
-			"Add the name of that user to krop's --shard-names. If the shard has a router, add the router to --shard-router-names.")
+		return failed("krop accepts the certificate, but takes the shard for a user",
+			"Add the common name of the shard's --shard-client-cert-file to krop's --shard-names. If the shard has a router, add the router to --shard-router-names.")
 	case got.code == http.StatusBadGateway && r.ping(ctx).reachesKrop:
 		return r.explainServingCertificate(r.ping(ctx))
 	default:
