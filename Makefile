@@ -121,7 +121,7 @@ registry-binary: ## Put an OCI registry there, for packages
 operator-binaries: ## Put cert-manager's controllers there, and a stand-in for CloudNativePG
 	@hack/testbed-binaries.sh bin operators
 
-testbed-binaries: kcp-binaries host-binaries function-binaries registry-binary operator-binaries ## Put all of these there, and etcd, which only tests need
+testbed-binaries: kcp-binaries host-binaries function-binaries registry-binary operator-binaries playground-binary ## Put all of these there, and etcd, which only tests need
 	@hack/progress.sh "Compiling etcd" go build -o bin/etcd ./test/testbed/etcd
 
 kro-binary: ## Put kro's controller there, which only benchmarks need
