@@ -1,4 +1,4 @@
--- Argo CD's health check for krop's blueprints, and for the instances of any blueprint. docs/gitops.md says how to install it.
+-- Argo CD's health check for krop's blueprints, and for the instances of any blueprint. docs/consumers/gitops.md says how to install it.
 -- It needs none of the libraries that useOpenLibs opens.
 
 local conditions = {}

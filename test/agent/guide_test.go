@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"go.opendefense.cloud/krop/test/manual"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -36,15 +37,11 @@ func startPlayground(t *testing.T) reader {
 // block returns the first block of commands in a page that has the text.
 func (r reader) block(page, text string) string {
 	r.t.Helper()
-	content, err := os.ReadFile("../../docs/" + page)
+	content, err := manual.Read(page)
 	must(r.t, err)
-	for paragraph := range strings.SplitSeq(string(content), "\n\n") {
-		if strings.HasPrefix(paragraph, "    ") && strings.Contains(paragraph, text) {
-			return paragraph + "\n"
-		}
-	}
-	r.t.Fatalf("docs/%s has no commands with %q", page, text)
-	return ""
+	commands, err := content.Find("sh", text)
+	must(r.t, err)
+	return commands
 }
 
 // types runs commands in one shell, and returns their standard output.
@@ -67,7 +64,7 @@ func (r reader) types(user string, commands ...string) string {
 // TestLongTheGuidesLeadFromAClusterToAHost runs alone, since it has servers of its own.
 func TestLongTheGuidesLeadFromAClusterToAHost(t *testing.T) {
 	r := startPlayground(t)
-	const hosts, clusters = "hosts.md", "clusters.md"
+	const hosts, clusters = "docs/kinds/host.md", "docs/consumers/connect-a-cluster.md"
 	r.types("host", r.block(hosts, "set-credentials"))
 	r.types("provider", r.block(hosts, "regions/hosts.yaml"), r.block(hosts, "regions/blueprint.yaml"))
 	contains(t, r.types("provider", r.block(clusters, "regions/orders.yaml")), "orders-connection")
@@ -80,6 +77,6 @@ func TestLongTheGuidesLeadFromAClusterToAHost(t *testing.T) {
 		t.Errorf("the cluster has the password %q, and the host %q", inCluster, onHost)
 	}
 
-	printed := r.types("provider", r.block(clusters, "project/blueprint.yaml"), r.block(clusters, "krop bind"), r.block(clusters, "project/shop.yaml"))
+	printed := r.types("provider", r.block(clusters, "project/blueprint.yaml"), r.block(clusters, "krop connect"), r.block(clusters, "project/shop.yaml"))
 	contains(t, printed, "project/shop is ready")
 }

@@ -303,7 +303,7 @@ func TestAnApplyThatCreatesNeedsTheVerbCreate(t *testing.T) {
 	must(t, apply(string(provider.user), target, blueprint, dry, "code 201"))
 }
 
-// docs/differences.md says so. Once this fails, krop can pass on the warnings about children.
+// docs/reference/differences.md says so. Once this fails, krop can pass on the warnings about children.
 func TestKcpDropsTheWarningsAboutClaimedObjects(t *testing.T) {
 	amongOthers(t)
 	consumer := newConsumer(t, "child-warnings")

@@ -17,7 +17,7 @@ type poolRequest struct {
 	method, path, contentType, accept, body string
 	// code is krop's answer, so that a request can't fail on both sides unnoticed.
 	code int
-	// difference is a phrase of docs/differences.md, if the answers are known to differ. Then the CRD answers crdCode.
+	// difference is a phrase of docs/reference/differences.md, if the answers are known to differ. Then the CRD answers crdCode.
 	difference string
 	crdCode    int
 }

@@ -37,7 +37,7 @@ func TestLongAKindOfKropAnswersLikeACustomResource(t *testing.T) {
 		_, err := custom.in(authored("pools")).List(t.Context(), metav1.ListOptions{})
 		return err
 	})
-	page, err := os.ReadFile(filepath.Join(checkout, "docs", "differences.md"))
+	page, err := os.ReadFile(filepath.Join(checkout, "docs", "reference", "differences.md"))
 	must(t, err)
 	krop, crd := newPoolClient(composed), newPoolClient(custom)
 	for _, request := range poolRequests() {
@@ -50,7 +50,7 @@ func TestLongAKindOfKropAnswersLikeACustomResource(t *testing.T) {
 		case request.difference != "" && (diff == "" || want.Code != request.crdCode):
 			t.Errorf("%+v: the difference has changed: the CRD answers %v", request, want)
 		case !bytes.Contains(page, []byte(request.difference)):
-			t.Errorf("docs/differences.md lacks %q", request.difference)
+			t.Errorf("docs/reference/differences.md lacks %q", request.difference)
 		}
 	}
 }

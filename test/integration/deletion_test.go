@@ -219,7 +219,7 @@ func TestASuccessorOfABindingTakesOverInstancesAndChildren(t *testing.T) {
 	}
 }
 
-// TestABindingIsReplacedAtOnce deletes the old binding as docs/consumer.md says, before krop can have made the new one an owner of the
+// TestABindingIsReplacedAtOnce deletes the old binding as docs/consumers/bind-an-api.md says, before krop can have made the new one an owner of the
 // children. Without orphaning, kcp would delete most of them.
 func TestABindingIsReplacedAtOnce(t *testing.T) {
 	amongOthers(t)
