@@ -16,6 +16,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/cli"
 	"go.opendefense.cloud/krop/pkg/cli/kinds"
+	"go.opendefense.cloud/krop/test/manual"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -121,9 +122,9 @@ func TestTheExamplesOfThePublicFunctions(t *testing.T) {
 			})
 		}
 	}
-	page, err := os.ReadFile("../../docs/crossplane.md")
-	if figure := fmt.Sprintf("%d of the %d examples", working, all); err != nil || !strings.Contains(string(page), figure) {
-		t.Errorf("docs/crossplane.md does not say %q: %v", figure, err)
+	page, err := manual.Read("docs/tested.md")
+	if figure := fmt.Sprintf("%d of the %d examples", working, all); err != nil || !strings.Contains(page.Text, figure) {
+		t.Errorf("docs/tested.md does not say %q: %v", figure, err)
 	}
 }
 

@@ -2,21 +2,20 @@ package crossplane
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
+
+	"go.opendefense.cloud/krop/test/manual"
 )
 
 func TestTheGuidesBlueprintWithAManagedResourceRenders(t *testing.T) {
-	page, err := os.ReadFile("../../docs/crossplane.md")
+	page, err := manual.Read("docs/migrate/from-crossplane.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var blueprint string
-	for paragraph := range strings.SplitSeq(string(page), "\n\n") {
-		if strings.Contains(paragraph, "kind: ObjectStore") {
-			blueprint = paragraph
-		}
+	blueprint, err := page.Find("yaml", "kind: ObjectStore")
+	if err != nil {
+		t.Fatal(err)
 	}
 	files := []string{
 		"-f", write(t, "blueprint.yaml", blueprint),
@@ -27,7 +26,7 @@ func TestTheGuidesBlueprintWithAManagedResourceRenders(t *testing.T) {
 		t.Fatal(err, out, said)
 	}
 	out, said, err := krop(append([]string{"render"}, files...)...)
-	for _, want := range []string{"kind: Bucket", "namespace: buckets", "name: photos-", "region: eu-central-1"} {
+	for _, want := range []string{"kind: Bucket", "namespace: buckets", "name: photos-", "region: eu-central-1", "writeConnectionSecretToRef:\n    name: photos-"} {
 		if err != nil || !strings.Contains(out, want) {
 			t.Fatalf("want %q, got %v:\n%s%s", want, err, out, said)
 		}

@@ -17,6 +17,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"go.opendefense.cloud/krop/pkg/plane/planetest"
+	"go.opendefense.cloud/krop/test/manual"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -26,7 +27,7 @@ var (
 	second *planetest.Server
 	// These are the administrators of workspaces and clusters.
 	provider, consumer, consumer2, eu, us actor
-	// folder is the working directory of commands. It has the examples.
+	// folder is the working directory of commands. It has the examples and the playground's kubeconfigs.
 	folder string
 	// bin has krop and kubectl.
 	bin string
@@ -78,16 +79,16 @@ func prepare() error {
 	us = actor(filepath.Join(folder, "us-admin.kubeconfig"))
 	admin, err := kubeconfigOfSecond(second.Admin.Host, second.Admin.BearerToken)
 	return errors.Join(err, os.Mkdir(folder, 0o700), os.Symlink(filepath.Join(checkout, "examples"), filepath.Join(folder, "examples")),
-		os.WriteFile(string(us), []byte(admin), 0o600))
+		os.Symlink(filepath.Dir(string(provider)), filepath.Join(folder, ".playground")), os.WriteFile(string(us), []byte(admin), 0o600))
 }
 
-// addHosts follows docs/hosts.md, and then leads the Host us to the second cluster.
+// addHosts follows docs/kinds/host.md, and then leads the Host us to the second cluster.
 func addHosts(ctx context.Context) error {
-	blocks, err := commandsOfTheGuide()
+	script, err := commandsOfTheGuide("set-credentials")
 	if err != nil {
 		return err
 	}
-	if _, err := eu.try(ctx, "", blocks[0]); err != nil {
+	if _, err := eu.try(ctx, "", script); err != nil {
 		return err
 	}
 	if _, err := us.try(ctx, "", "krop manifests host | kubectl apply -f -; krop manifests workloads | kubectl apply -f -"); err != nil {
@@ -97,20 +98,21 @@ func addHosts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	script := strings.Replace(blocks[1], "generic us --from-file=kubeconfig=eu.kubeconfig", "generic us --from-file=kubeconfig=/dev/stdin", 1)
+	if script, err = commandsOfTheGuide("regions/hosts.yaml"); err != nil {
+		return err
+	}
+	script = strings.Replace(script, "generic us --from-file=kubeconfig=eu.kubeconfig", "generic us --from-file=kubeconfig=/dev/stdin", 1)
 	_, err = provider.try(ctx, kubeconfig, script+"kubectl wait --for=condition=Ready host/eu host/us")
 	return err
 }
 
-// commandsOfTheGuide are the blocks of commands in docs/hosts.md.
-func commandsOfTheGuide() (blocks []string, _ error) {
-	page, err := os.ReadFile("../../docs/hosts.md")
-	for paragraph := range strings.SplitSeq(string(page), "\n\n") {
-		if strings.HasPrefix(paragraph, "    k") {
-			blocks = append(blocks, paragraph+"\n")
-		}
+// commandsOfTheGuide returns the first block of commands that has the text.
+func commandsOfTheGuide(text string) (string, error) {
+	page, err := manual.Read("docs/kinds/host.md")
+	if err != nil {
+		return "", err
 	}
-	return blocks, err
+	return page.Find("sh", text)
 }
 
 // kubeconfigOfSecond leads to the second cluster, which may be behind a proxy at the given address.

@@ -11,10 +11,10 @@ const byRegion = `{names: [eu, us], select: "${schema.spec.region}"}`
 
 func TestTheGuideGivesADatabaseInItsRegion(t *testing.T) {
 	t.Parallel()
-	blocks, err := commandsOfTheGuide()
-	must(t, err)
-	for i, who := range []actor{provider, consumer} {
-		_, err := who.try(t.Context(), "", strings.ReplaceAll(blocks[2+i], "kubectl wait", "kubectl wait --timeout=2m"))
+	for _, text := range []string{"regions/blueprint.yaml", "regions/orders.yaml"} {
+		script, err := commandsOfTheGuide(text)
+		must(t, err)
+		_, err = provider.try(t.Context(), "", strings.ReplaceAll(script, "kubectl wait", "kubectl wait --timeout=2m"))
 		must(t, err)
 	}
 	password := eu.run(t, "kubectl get secrets -A --field-selector metadata.name=orders-credentials -o jsonpath='{.items[0].data.POSTGRES_PASSWORD}'")

@@ -2,10 +2,13 @@ package integration
 
 import (
 	"fmt"
+	"os/exec"
 	"strings"
 	"testing"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/test/manual"
+	"go.opendefense.cloud/krop/test/testbed"
 )
 
 func TestAnOperationRunsForTheInstancesOfAllConsumers(t *testing.T) {
@@ -100,13 +103,39 @@ func TestLongConcurrentRunsFollowThePolicy(t *testing.T) {
 	}
 }
 
+// followPage runs all commands of a page in one shell, with these users in place of the playground's, and returns the output.
+func followPage(t *testing.T, path string, provider, consumer testbed.User) string {
+	t.Helper()
+	page, err := manual.Read(path)
+	must(t, err)
+	names := strings.NewReplacer(".playground/provider.kubeconfig", bed.Kubeconfig(provider), ".playground/consumer.kubeconfig", bed.Kubeconfig(consumer),
+		"root:provider", provider.Workspace(), "kubectl wait ", "kubectl wait --timeout=2m ")
+	var script strings.Builder
+	for _, block := range page.Blocks() {
+		if block.Language == "sh" {
+			script.WriteString(names.Replace(block.Text))
+		}
+	}
+	shell := exec.CommandContext(t.Context(), "bash", "-euxo", "pipefail", "-c", script.String())
+	shell.Dir, shell.Env = checkout, bed.Kubectl(provider).Command(t.Context()).Env
+	output, err := shell.CombinedOutput()
+	t.Logf("%s", output)
+	must(t, err)
+	return string(output)
+}
+
 func TestLongTheGuideToOperationsWorks(t *testing.T) {
 	amongOthers(t)
 	const provider, consumer = "choresprovider", "choresconsumer"
 	must(t, addGardeners(t.Context(), provider, consumer))
-	names := strings.NewReplacer(".playground/", ".playground/chores", "root:provider", "root:"+provider)
-	followPage(t, "examples/database/README.md", names)
-	followPage(t, "docs/chores.md", names)
+	followPage(t, "examples/database/README.md", provider, consumer)
+	wantTexts(t, followPage(t, "docs/providers/schedule-backups.md", provider, consumer), "create DatabaseBackup", "(provider, dry run)", "(provider)")
+	eventually(t, "the consumer's event", func() error {
+		if events := as(t, consumer).kubectl("events", "--for", "database/orders"); !strings.Contains(events, v1alpha1.ReasonOperationSucceeded) {
+			return fmt.Errorf("the events are %s", events)
+		}
+		return nil
+	})
 
 	owner := as(t, provider)
 	server := owner.kubectl("get", "databaseservers", "-o", "jsonpath={.items[*].metadata.name}")

@@ -9,15 +9,16 @@ import (
 	"strings"
 	"testing"
 
+	"go.opendefense.cloud/krop/test/manual"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
 const checkout = "../.."
 
-// reader types the commands of docs/packages.md, in a folder that looks like a checkout in which make playground FUNCTIONS=1 runs.
+// reader types the commands of the guide to packages, in a folder that looks like a checkout in which make playground FUNCTIONS=1 runs.
 type reader struct {
 	provider
-	blocks []string
+	page manual.Page
 }
 
 // newReader has a provider of its own as provider2.
@@ -38,25 +39,18 @@ func newReader(t *testing.T, name testbed.User) reader {
 	const example = "examples/database"
 	must(t, os.CopyFS(filepath.Join(r.folder, example), os.DirFS(filepath.Join(checkout, example))))
 
-	page := strings.ReplaceAll(read(t, filepath.Join(checkout, "docs/packages.md")), "root:provider2", name.Workspace())
-	for paragraph := range strings.SplitSeq(page, "\n\n") {
-		if strings.HasPrefix(paragraph, "    ") {
-			r.blocks = append(r.blocks, strings.ReplaceAll("\n"+paragraph, "\n    ", "\n")[1:])
-		}
-	}
+	r.page, err = manual.Read("docs/providers/ship-a-package.md")
+	must(t, err)
+	r.page.Text = strings.ReplaceAll(r.page.Text, "root:provider2", name.Workspace())
 	return r
 }
 
 // block returns the first block of commands that has the text.
 func (r reader) block(text string) string {
 	r.t.Helper()
-	for _, block := range r.blocks {
-		if strings.Contains(block, text) {
-			return block
-		}
-	}
-	r.t.Fatalf("the guide has no commands with %q", text)
-	return ""
+	commands, err := r.page.Find("sh", text)
+	must(r.t, err)
+	return commands
 }
 
 func TestASecondProviderInstallsUpgradesAndRollsBackByTheGuide(t *testing.T) {
@@ -65,7 +59,7 @@ func TestASecondProviderInstallsUpgradesAndRollsBackByTheGuide(t *testing.T) {
 	consumer := r.as(testbed.Consumer)
 	const login = "kubectl get configmap orders-login-shop -o jsonpath={.data}"
 
-	r.run(r.block("source .playground"), "/database@sha256:", "is left out")
+	r.run(r.block("mkdir")+r.block("source .playground"), "/database@sha256:", "is left out")
 	r.run(r.block("kind: Package"), "--crds")
 	r.run(r.block("--crds"))
 	r.has("database", "go-templating 0.13.3, database 1.0.0")
@@ -75,7 +69,7 @@ func TestASecondProviderInstallsUpgradesAndRollsBackByTheGuide(t *testing.T) {
 	consumer.run("kubectl wait --for=condition=Ready database/orders")
 
 	r.run(r.block("--version 1.1.0"))
-	r.run(r.block("krop plan"), "1.0.0", "1.1.0", "affects 1 of 1 instances", "successfully rolled out: database 1.1.0")
+	r.run(r.block("krop plan")+r.block("krop rollout status"), "1.0.0", "1.1.0", "affects 1 of 1 instances", "successfully rolled out: database 1.1.0")
 	consumer.run(login, `"user":"shop"`)
 
 	r.run(r.block("krop upgrade"), "no changes", "unchanged: database 1.1.0")
@@ -94,7 +88,7 @@ func TestASecondProviderInstallsUpgradesAndRollsBackByTheGuide(t *testing.T) {
 func TestLongTheCommandsInTheStatusGiveAPackageAllThatItNeeds(t *testing.T) {
 	t.Parallel()
 	r := newReader(t, "obedient")
-	r.run(r.block("source .playground"))
+	r.run(r.block("mkdir") + r.block("source .playground"))
 	r.run(r.block("kind: Package"))
 	r.obey("database", "--crds", "databaseservers", "databasebackups")
 	r.run("kubectl get operation/nightly-backup function/go-templating rgd/databases")
@@ -132,7 +126,7 @@ func (r reader) withCosign() reader {
 func TestLongEveryPartIsSignedAndStaysSoAtASiteWithoutNetwork(t *testing.T) {
 	t.Parallel()
 	r := newReader(t, "signer").withCosign()
-	r.run(r.block("source .playground"))
+	r.run(r.block("mkdir") + r.block("source .playground"))
 	r.run(r.block("kind: Package"))
 	r.run(r.block("--crds"))
 	r.run(r.block("cosign sign"))

@@ -1,2 +1,2 @@
-// Package guides types the commands of docs/crossplane.md and docs/functions.md, with the playground's own binary.
+// Package guides types the commands of the manual's pages that need functions, with the playground's own binary.
 package guides

@@ -15,6 +15,8 @@ func TestLongFunctionsOnThePlayground(t *testing.T) {
 	r := startPlayground(t)
 	for name, play := range map[string]func(reader){
 		"the guide for Crossplane's users": followCrossplane,
+		"the guide to pipelines":           followPipelines,
+		"the page of Operation":            followOperation,
 		"the guide to functions":           followFunctions,
 		"the guide to packages":            followPackages,
 		"a public Composition":             servePublicComposition,
@@ -24,8 +26,8 @@ func TestLongFunctionsOnThePlayground(t *testing.T) {
 }
 
 func followCrossplane(r reader) {
-	const page = "crossplane.md"
-	contains(r.t, r.types("provider", r.block(page, "krop import")), "kind: Deployment", "replicas: 2")
+	const page = "migrate/from-crossplane.md"
+	contains(r.t, r.types("provider", r.block(page, "krop import"), r.block(page, "krop render")), "kind: Deployment", "replicas: 2")
 	contains(r.t, r.types("provider", r.block(page, "provider.kubeconfig"), r.block(page, "consumer.kubeconfig")), "website/blog", "deployment/blog-")
 	r.types("consumer", "kubectl wait --for=jsonpath={.status.available}=2 website/blog", "kubectl wait --for=condition=Ready website/blog")
 	contains(r.t, r.types("provider", "krop tree rgd/websites.example.org"), "function/go-templating", "function/patch-and-transform")
@@ -34,16 +36,29 @@ func followCrossplane(r reader) {
 // followPackages uses the playground's own registry and second provider. test/shipping follows the rest of the page.
 func followPackages(r reader) {
 	var commands []string
-	for _, text := range []string{"source .playground", "kind: Package", "--crds"} {
-		commands = append(commands, strings.ReplaceAll("\n"+r.block("packages.md", text), "\n    ", "\n"))
+	for _, text := range []string{"mkdir", "source .playground", "kind: Package", "--crds"} {
+		commands = append(commands, r.block("providers/ship-a-package.md", text))
 	}
 	contains(r.t, r.types("provider2", append(commands, "krop rollout status package/database")...), "database 1.0.0 is installed")
 }
 
+func followPipelines(r reader) {
+	const page = "providers/use-functions.md"
+	r.saves(page, "name: proxies", "proxies.yaml")
+	r.saves(page, "name: shop", "shop.yaml")
+	contains(r.t, r.types("provider", r.block(page, "proxies.yaml"), r.block(page, "shop.yaml"), r.block(page, "shop-proxy")), r.find(page, "text", "web-1"))
+}
+
+func followOperation(r reader) {
+	const page = "kinds/operation.md"
+	r.saves(page, "kind: Operation", "operation.yaml")
+	contains(r.t, r.types("provider", r.block(page, "krop run")), "Succeeded", "create Job default/report-")
+	contains(r.t, r.types("provider", r.block(page, "krop render")), "kind: Job", "name: report-")
+}
+
 func followFunctions(r reader) {
-	const page = "functions.md"
-	background, render, _ := strings.Cut(r.block(page, "go run"), " &\n")
-	words := strings.Fields(background) // go run PACKAGE ... ADDRESS
+	const page = "providers/write-a-function.md"
+	words := strings.Fields(r.block(page, "go run")) // go run PACKAGE ... ADDRESS
 	r.start(r.goRun(words[2], filepath.Join(r.t.TempDir(), "function"), words[3:]...))
 	for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
 		connection, err := net.Dial("tcp", words[len(words)-1])
@@ -54,8 +69,9 @@ func followFunctions(r reader) {
 			r.t.Fatal(err)
 		}
 	}
-	contains(r.t, r.types("provider", render), "10.0.0.128/25")
+	contains(r.t, r.types("provider", r.block(page, "krop render")), "10.0.0.128/25")
 	contains(r.t, r.types("provider", r.block(page, "provider.kubeconfig"), r.block(page, "consumer.kubeconfig")), "network/office", "ACTIVE", "printers", "staff")
+	contains(r.t, r.types("consumer", "! "+r.block(page, "guests")), r.find(page, "text", "guests"))
 }
 
 // servePublicComposition imports the example of function-patch-and-transform that chains both functions, and upgrades one to a broken version.

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"go.opendefense.cloud/krop/test/manual"
 	"go.opendefense.cloud/krop/test/testbed/process"
 )
 
@@ -94,13 +95,22 @@ func freePorts(t *testing.T) (first int) {
 // block returns the first block of commands in a page that has the text.
 func (r reader) block(page, text string) string {
 	r.t.Helper()
-	for paragraph := range strings.SplitSeq(read(r.t, filepath.Join(r.checkout, "docs", page)), "\n\n") {
-		if strings.HasPrefix(paragraph, "    ") && strings.Contains(paragraph, text) {
-			return r.ports.Replace(paragraph) + "\n"
-		}
-	}
-	r.t.Fatalf("docs/%s has no commands with %q", page, text)
-	return ""
+	return r.ports.Replace(r.find(page, "sh", text))
+}
+
+// saves writes the first block of YAML that has the text into a file.
+func (r reader) saves(page, text, file string) {
+	r.t.Helper()
+	must(r.t, os.WriteFile(filepath.Join(r.folder, file), []byte(r.find(page, "yaml", text)), 0o600))
+}
+
+func (r reader) find(path, language, text string) string {
+	r.t.Helper()
+	page, err := manual.Read("docs/" + path)
+	must(r.t, err)
+	block, err := page.Find(language, text)
+	must(r.t, err)
+	return block
 }
 
 // types runs commands in one shell, and returns what they print.
