@@ -80,11 +80,26 @@ func commandFlags(command *cobra.Command) string {
 	genericclioptions.NewConfigFlags(true).AddFlags(kubectl)
 	switch {
 	case flags.Lookup("etcd-servers") != nil:
-		return flagTable(flags, newServeCommand().Flags()) + "\nSee also [the flags of krop serve](flags.md#krop-serve).\n"
+		return flagTable(flags, newServeCommand().Flags()) + usedGroups(command)
 	case flags.Lookup("cache-dir") != nil:
 		return flagTable(flags, kubectl) + "\nThe command takes [kubectl's flags](#common-flags).\n"
 	}
 	return flagTable(flags, &pflag.FlagSet{})
+}
+
+// usedGroups links to the flags of krop serve that a command's help shows.
+func usedGroups(command *cobra.Command) (text string) {
+	for _, name := range serveGroups().Order {
+		if strings.Contains(strings.ToLower(command.UsageString()), "\n"+name+" flags:") {
+			text += fmt.Sprintf("\nSee the server's flags for [%s](flags.md#%s).\n", name, strings.ReplaceAll(name, " ", "-"))
+		}
+	}
+	return text
+}
+
+func serveGroups() (groups cliflag.NamedFlagSets) {
+	apiserver.NewOptions().AddFlags(&groups)
+	return groups
 }
 
 const flagsHead = `# Flags of the servers
@@ -97,9 +112,7 @@ The flags that set a limit are in [Limits](limits.md).
 `
 
 func flagReference() string {
-	var groups cliflag.NamedFlagSets
-	apiserver.NewOptions().AddFlags(&groups)
-	page, limits := flagsHead, &pflag.FlagSet{}
+	page, groups, limits := flagsHead, serveGroups(), &pflag.FlagSet{}
 	budget.Limits{}.AddFlags(limits)
 	for _, name := range groups.Order {
 		if table := flagTable(groups.FlagSets[name], limits); table != "" {

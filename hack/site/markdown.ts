@@ -1,6 +1,5 @@
 import { slug } from 'github-slugger'
-import type MarkdownIt from 'markdown-it'
-import type { MarkdownOptions } from 'vitepress'
+import type { MarkdownOptions, MarkdownRenderer } from 'vitepress'
 import { hideComments } from './page.ts'
 import { resolve } from './repository.ts'
 import { imageOf, pageOf } from './stage.ts'
@@ -14,14 +13,14 @@ export const markdown: MarkdownOptions = {
 }
 
 // Vue would evaluate {{ }}.
-function keepBraces({ renderer: { rules } }: MarkdownIt): void {
-  for (const type of ['text', 'code_inline']) {
+function keepBraces({ renderer: { rules } }: MarkdownRenderer): void {
+  for (const type of ['text', 'code_inline', 'code_block']) {
     const render = rules[type]
     if (render) rules[type] = (...args) => render(...args).replaceAll('{{', '&#123;&#123;')
   }
 }
 
-function linkWithinSite(parser: MarkdownIt): void {
+function linkWithinSite(parser: MarkdownRenderer): void {
   parser.core.ruler.after('inline', 'site-links', (state) => {
     const source = (state.env as { frontmatter?: { source?: string } }).frontmatter?.source
     for (const token of state.tokens.flatMap((block) => block.children ?? [])) {

@@ -1,5 +1,6 @@
 import Slugger from 'github-slugger'
-import MarkdownIt, { type Token } from 'markdown-it'
+import MarkdownIt, { type StateBlock, type Token } from 'markdown-it'
+import type { MarkdownRenderer } from 'vitepress'
 
 /** The page whose lists of links are the site's navigation. */
 export const startPage = 'docs/README.md'
@@ -21,12 +22,14 @@ export interface Page {
 }
 
 /** Hides lines that are an HTML comment. Other HTML stays text. */
-export function hideComments(markdown: MarkdownIt): void {
-  markdown.block.ruler.before('paragraph', 'comment', (state, line, _end, silent) => {
-    const isComment = /^<!--.*-->$/.test(state.src.slice(state.bMarks[line], state.eMarks[line]))
-    if (isComment && !silent) state.line = line + 1
-    return isComment
-  }, { alt: ['paragraph', 'blockquote'] })
+export function hideComments(parser: MarkdownIt | MarkdownRenderer): void {
+  parser.block.ruler.before('paragraph', 'comment', skipComment, { alt: ['paragraph', 'blockquote'] })
+}
+
+function skipComment(state: Pick<StateBlock, 'src' | 'bMarks' | 'eMarks' | 'line'>, line: number, _end: number, silent: boolean): boolean {
+  const isComment = /^<!--.*-->$/.test(state.src.slice(state.bMarks[line], state.eMarks[line]))
+  if (isComment && !silent) state.line = line + 1
+  return isComment
 }
 
 const markdown = new MarkdownIt().use(hideComments)

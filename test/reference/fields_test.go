@@ -86,7 +86,7 @@ func sections(t *testing.T, path string, object schema) string {
 		if slices.Contains(object.Required, name) {
 			kind += ", **required**"
 		}
-		text += Row(Code(name), kind, description(name, field)+constraints(field))
+		text += Row(Code(name), kind, description(name, field)+constraints(field, ""))
 	}
 	return text + below
 }
@@ -118,7 +118,7 @@ func description(name string, field schema) string {
 	switch verb, after, _ := strings.Cut(rest, " "); {
 	case !isNamed:
 		return Sentence(field.Description)
-	case verb == "is" || verb == "are":
+	case (verb == "is" || verb == "are") && len(field.Enum) == 0: // a value must not get a capital letter
 		return Sentence(after)
 	case slices.Contains([]string{"says", "names", "has", "identifies", "maps", "lists", "counts", "keeps"}, verb):
 		return Sentence(rest)
@@ -126,26 +126,25 @@ func description(name string, field schema) string {
 	return Code(name) + " " + Prose(rest)
 }
 
-func constraints(field schema) (text string) {
+// constraints appends of to the name of each constraint.
+func constraints(field schema, of string) (text string) {
 	var values []string
 	for _, value := range field.Enum {
 		values = append(values, strings.Trim(string(value.Raw), `"`))
 	}
 	if len(values) > 0 {
-		text += " One of " + Code(values...) + "."
+		text += " Allowed values: " + Code(values...) + "."
 	}
 	if field.Default != nil {
 		text += " Default: " + Code(strings.Trim(string(field.Default.Raw), `"`)) + "."
 	}
 	if field.Pattern != "" && !field.XIntOrString { // that of a quantity fills three lines
-		text += " Pattern: " + Code(field.Pattern) + "."
+		text += " Pattern" + of + ": " + Code(field.Pattern) + "."
 	}
-	text += span("Value", field.Minimum, field.Maximum) + span("Length", field.MinLength, field.MaxLength)
-	text += span("Items", field.MinItems, field.MaxItems) + span("Keys", field.MinProperties, field.MaxProperties)
+	text += span("Value"+of, field.Minimum, field.Maximum) + span("Length"+of, field.MinLength, field.MaxLength)
+	text += span("Items"+of, field.MinItems, field.MaxItems) + span("Keys"+of, field.MinProperties, field.MaxProperties)
 	if field.Items != nil {
-		if each := constraints(*field.Items.Schema); each != "" {
-			text += " Each item:" + strings.ToLower(each[:2]) + each[2:]
-		}
+		text += constraints(*field.Items.Schema, " of each item")
 	}
 	return text
 }

@@ -37,7 +37,7 @@ func Check(t *testing.T, name, content string) {
 
 // markup matches what is shown as code (examples in JSON, expressions, flags and made-up URLs), or else a character that Markdown
 // would interpret.
-var markup = regexp.MustCompile("`[^`]+`" + `|\{".*\}|\$\{[^}]*\}|\B--\w[\w-]*|\w+://\w+:port|[*<\\]`)
+var markup = regexp.MustCompile("`[^`]+`" + `|\{".*\}|\$\{[^}]*\}|\B--\w[\w-]*|\w+://\w+:(?i:port)|[*<\\]`)
 
 // Prose turns plain text into one line of Markdown.
 func Prose(text string) string {
