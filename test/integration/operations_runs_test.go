@@ -140,8 +140,8 @@ func TestLongTheGuideToOperationsWorks(t *testing.T) {
 	owner := as(t, provider)
 	server := owner.kubectl("get", "databaseservers", "-o", "jsonpath={.items[*].metadata.name}")
 	owner.kubectl("delete", "operation", "nightly-backup", "--timeout=1m")
-	eventually(t, "the backup outlasts its run", func() error {
-		if left := owner.kubectl("get", "operationruns,databasebackups", "-o", "jsonpath={range .items[*]}{.kind} {.spec.server},{end}"); left != "DatabaseBackup "+server+"," {
+	eventually(t, "both backups outlast their runs", func() error {
+		if left := owner.kubectl("get", "operationruns,databasebackups", "-o", "jsonpath={range .items[*]}{.kind} {.spec.server},{end}"); left != strings.Repeat("DatabaseBackup "+server+",", 2) {
 			return fmt.Errorf("the workspace has %s", left)
 		}
 		return nil
