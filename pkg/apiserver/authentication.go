@@ -29,6 +29,8 @@ type identities struct {
 	// proxies verifies proxies' certificates and names the headers they send. Nil if there are none.
 	// Its AllowedClientNames are the proxies that speak for users.
 	proxies *authenticatorfactory.RequestHeaderConfig
+	// nameless says that a proxy without a common name speaks for users too.
+	nameless bool
 	// routers are the proxies that may speak for shards.
 	routers []string
 	// shards are the names of shards. Without any, shards are recognized by their group.
@@ -42,6 +44,9 @@ func (i identities) authenticator() authenticator.Request {
 		known = append(known,
 			i.shardOrUser(i.headers(headerrequest.StaticStringSlice(i.routers))),
 			onlyUser(i.headers(i.proxies.AllowedClientNames)))
+		if i.nameless {
+			known = append(known, onlyUser(i.namelessProxy()))
+		}
 	}
 	known = append(known, forUser(i.shardOrUser(x509.NewDynamic(i.clientCA.VerifyOptions, x509.CommonNameUserConversion))))
 

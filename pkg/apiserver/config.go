@@ -106,7 +106,7 @@ func (o *Options) applyTrust(generic *genericapiserver.Config) error {
 	if err := acceptCertificates(generic, clientCA, proxies); err != nil {
 		return err
 	}
-	believed := identities{clientCA: clientCA, proxies: proxies, routers: o.ShardRouterNames, shards: sets.New(o.ShardNames...)}
+	believed := identities{clientCA: clientCA, proxies: proxies, nameless: o.AllowNamelessProxy, routers: o.ShardRouterNames, shards: sets.New(o.ShardNames...)}
 	generic.Authentication.Authenticator = believed.authenticator()
 	generic.Authentication.RequestHeaderConfig = proxies
 	generic.Authorization.Authorizer = pathAuthorizer{monitors: sets.New(o.MonitoringNames...)}

@@ -57,7 +57,7 @@ func (o *Options) addTrust(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&o.ShardRouterNames, "shard-router-names", o.ShardRouterNames,
 		"Common names of proxies, verified by --requestheader-client-ca-file, that may name a shard in the request headers. They need not be in --requestheader-allowed-names. Never list a proxy that users reach.")
 	flags.StringVar(&o.ClientCAFile, "client-ca-file", o.ClientCAFile,
-		"Required. Authorities that client certificates of shards and users are verified with. Reloaded when it changes.")
+		"Required. Authorities that client certificates of shards and users are verified with. All authorities below them count too, so do not name a root that kcp itself does not trust. Reloaded when it changes.")
 	flags.StringSliceVar(&o.AllowedAddresses, "allowed-addresses", o.AllowedAddresses,
 		"Addresses that providers may make krop call, as those of admission webhooks, Hosts, Functions and the registries of Packages: [WORKSPACE=]HOST[:PORT], where HOST is a name, *.suffix, * for all public addresses, an IP address or a network. None by default.")
 	flags.StringSliceVar(&o.AllowedPlaintextAddresses, "allowed-plaintext-addresses", o.AllowedPlaintextAddresses,
@@ -68,6 +68,8 @@ func (o *Options) addTrust(flags *pflag.FlagSet) {
 		"File with USER:PASSWORD for --registry-proxy. It is read for each connection.")
 	flags.StringSliceVar(&o.RegistryNoProxy, "registry-no-proxy", o.RegistryNoProxy,
 		"Addresses that krop calls without --registry-proxy, in the form of --allowed-addresses.")
+	flags.BoolVar(&o.AllowNamelessProxy, "requestheader-allow-nameless", o.AllowNamelessProxy,
+		"Accept a proxy whose certificate has no common name, such as the front-proxy of kcp's chart. An authority in --requestheader-client-ca-file must have signed it directly, and --client-ca-file must not verify it. Its users are never shards.")
 	o.RequestHeader.AddFlags(flags)
 	flags.Lookup("requestheader-client-ca-file").Usage =
 		"Authorities that certificates of proxies are verified with. Only then are the users believed that they name in request headers."

@@ -57,6 +57,8 @@ type Options struct {
 	ClientCAFile                   string
 	RequestHeader                  options.RequestHeaderAuthenticationOptions
 
+	// AllowNamelessProxy lets a proxy whose certificate has no common name speak for users.
+	AllowNamelessProxy bool
 	// ShardNames are the common names of shards' client certificates. Without any, shards are recognized by their group.
 	ShardNames []string
 	// ShardRouterNames are those of proxies that may speak for shards.

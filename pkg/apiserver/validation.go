@@ -58,11 +58,14 @@ func (o *Options) validateTrust() []error {
 	}
 	proxied := o.RequestHeader.ClientCAFile != ""
 	names := len(o.RequestHeader.AllowedNames) + len(o.ShardRouterNames)
-	if proxied && names == 0 {
-		problems = append(problems, errors.New("--requestheader-allowed-names or --shard-router-names is required with --requestheader-client-ca-file: they name the proxies that krop believes"))
+	if proxied && names == 0 && !o.AllowNamelessProxy {
+		problems = append(problems, errors.New("--requestheader-allowed-names or --shard-router-names is required with --requestheader-client-ca-file: they name the proxies that krop believes. For a proxy without a common name, set --requestheader-allow-nameless"))
 	}
 	if !proxied && names > 0 {
 		problems = append(problems, errors.New("--requestheader-client-ca-file is required with --requestheader-allowed-names or --shard-router-names: proxies are verified with it"))
+	}
+	if !proxied && o.AllowNamelessProxy {
+		problems = append(problems, errors.New("--requestheader-client-ca-file is required with --requestheader-allow-nameless: the proxy is verified with it"))
 	}
 	if proxied && len(o.RequestHeader.UsernameHeaders) == 0 {
 		problems = append(problems, errors.New("--requestheader-username-headers must not be empty with --requestheader-client-ca-file"))
