@@ -53,9 +53,10 @@ func newBootstrapCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "bootstrap",
 		Short: "Set up krop's own workspace in kcp",
-		Long: `Set up krop's own workspace in kcp, as an admin of its parent: the workspace, the rights of krop's
-user in it, and the export of the blueprint kind that providers bind. Running it again changes nothing that
-is as it should be; after an upgrade of krop it brings the blueprint kind up to date.
+		Long: `Set up krop's own workspace in kcp, as an administrator of its parent. The command creates the workspace,
+grants krop's user its rights there, and publishes krop's own kinds, such as ResourceGraphDefinition and Host.
+
+It is safe to run again. Run it with each upgrade of krop or kcp, to update these kinds.
 
 It also lets krop's user list kcp's shards in the workspace root, and warns if you may not grant that.`,
 		Args: cobra.NoArgs,
@@ -69,7 +70,7 @@ It also lets krop's user list kcp's shards in the workspace root, and warns if y
 	flags := command.Flags()
 	options.addFlags(flags)
 	flags.StringVar(&config.ExternalURL, "external-url", "", "https://host:port at which kcp's shards reach krop (required). On kcp v0.32 it begins with their --shard-virtual-workspace-url")
-	flags.StringSliceVar(&config.BindGroups, "bind-group", []string{"system:authenticated"}, "groups whose members may bind the blueprint kind")
+	flags.StringSliceVar(&config.BindGroups, "bind-group", []string{"system:authenticated"}, "groups whose members may bind krop's kinds, and so become providers")
 	_ = command.MarkFlagRequired("external-url") // fails only for a flag that isn't defined
 	return command
 }

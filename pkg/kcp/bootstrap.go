@@ -88,6 +88,7 @@ func poll(ctx context.Context, what string, done func(context.Context) (bool, er
 	err := wait.PollUntilContextCancel(ctx, bootstrapPoll, true, func(ctx context.Context) (is bool, err error) {
 		is, err = done(ctx)
 		if busy = nil; plane.IsTransient(err) {
+			progress.Step(ctx, fmt.Sprintf("Waiting for %s: %v", what, err))
 			busy, err = err, nil
 		}
 		return is, err
