@@ -28,10 +28,11 @@ func newBackupCommand() *cobra.Command {
 		Long: `Save a snapshot of krop's etcd to FILE, or to standard output if FILE is -. krop may be running.
 
 The file has the objects of all tenants, and only you can read it. Encrypted objects stay encrypted.
-If FILE exists, it is replaced once the new backup is complete and verified.
+If FILE exists, it is replaced once the new backup is complete and verified. With -, redirect to a new
+file: the shell empties an existing one before the backup begins.
 
 The command takes all flags of krop serve, and uses those below. With an embedded etcd, run it on krop's machine
-and as krop's user.`,
+and as krop's user. If krop is stopped, the command copies the data directory to $TMPDIR.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, args []string) error {
 			return saveBackup(command.Context(), options.Etcd, args[0], command.OutOrStdout(), command.ErrOrStderr())

@@ -18,7 +18,7 @@ func newRootCommand() *cobra.Command {
 	}
 	command.AddCommand(newBootstrapCommand(), newCheckCommand(), newPrepareCommand(), newMigrateCommand(), newServeCommand(), newVersionCommand())
 	command.AddCommand(newBackupCommand(), newRestoreCommand(), newCertificatesCommand(), newManifestsCommand())
-	command.AddCommand(newAgentCommand())
+	command.AddCommand(newAgentCommand(), newIdleCommand())
 	cli.AddTo(command)
 	groupByRole(command)
 	explainArguments(command)

@@ -104,6 +104,8 @@ func (b binary) files() ([]byte, error) {
 		{tar.Header{Name: "usr/share/krop/" + noticesName, Mode: 0o644}, b.notices},
 		{tar.Header{Name: "usr/share/krop/krop.cdx.json", Mode: 0o644}, materials},
 		{tar.Header{Name: dataDir + "/", Typeflag: tar.TypeDir, Mode: 0o700, Uid: user, Gid: user}, nil},
+		// krop backup and krop check copy stopped data there.
+		{tar.Header{Name: "tmp/", Typeflag: tar.TypeDir, Mode: 0o1777, Uid: user, Gid: user}, nil},
 	} {
 		file.Size, file.ModTime = int64(len(file.content)), created(b.release).Time
 		if err := archive.WriteHeader(&file.Header); err != nil {
