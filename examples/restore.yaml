@@ -1,4 +1,5 @@
-# A pod that restores krop's embedded etcd from its standard input. Set the image and the claim; docs/backup.md has the steps.
+# A pod that restores krop's embedded etcd from its standard input. Set the image and the claim.
+# docs/admin/back-up-and-restore.md has the steps.
 apiVersion: v1
 kind: Pod
 metadata: {name: krop-restore}

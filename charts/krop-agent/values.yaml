@@ -1,4 +1,4 @@
-# A cluster has one agent, so all objects are called krop-agent, whatever the release's name is. docs/clusters.md has the steps.
+# A cluster has one agent, so all objects are called krop-agent, whatever the release's name is. docs/consumers/connect-a-cluster.md has the steps.
 
 image:
   # Required. Where you have pushed krop's image, such as registry.example.org/krop.

@@ -1,5 +1,5 @@
-# What an installation has to set is marked "required". The folder examples has complete values, and docs/admin.md explains
-# topologies, certificates and the flags of krop serve.
+# Beside kcp's own chart, set image.repository and kcp.release: see docs/admin/install.md. Otherwise set all that is marked "required":
+# see docs/admin/install-with-own-certificates.md. The folder examples has complete values.
 
 image:
   # Required. Where you have pushed the image, such as registry.example.org/krop.
@@ -15,11 +15,21 @@ image:
 # More than one needs storage.etcd.
 replicas: 1
 
+# Stops krop, but keeps a pod with its volumes for krop backup, krop restore and krop check.
+maintenance: false
+
 # Required. https://host:port at which kcp's shards reach krop. For kcp v0.32, it is the root shard's --shard-virtual-workspace-url.
 # krop finds other shards by itself: see examples/shards.yaml.
 externalURL: ""
 
 kcp:
+  # The release of kcp's own chart in this namespace, which needs kcp-values.yaml. krop then gets its certificates from kcp's Issuers,
+  # derives the addresses, and bootstraps in an init container.
+  release: ""
+  # The name of that release's Service for the shard, if nameOverride or fullnameOverride has changed it.
+  fullname: ""
+  # With release: krop gets no proxy certificate, and serves none of kcp's own virtual workspaces at its address.
+  withoutForwarding: false
   # krop's user in kcp: the common name of its client certificate.
   user: krop
   # Path of krop's own workspace. root:krop if empty.
@@ -31,6 +41,8 @@ kcp:
   shardRouterNames: []
   # Common names of proxies that name users in request headers.
   proxyNames: []
+  # Also accept a proxy whose certificate has no common name, as the front-proxy of kcp's chart. It speaks only for users.
+  namelessProxy: false
   # For kcp v0.32: https://host:port at which kcp itself serves its virtual workspaces, or that of the root shard's router.
   virtualWorkspacesURL: ""
   # How krop reaches kcp as its own user. Required: either a Secret with the key "kubeconfig" ...
@@ -38,8 +50,11 @@ kcp:
   # ... or https://host:port of kcp, with certificates.kcpCA and certificates.kcpClient. With several shards, either leads to the front-proxy.
   url: ""
 
-# Names of Secrets. Those of certificates have the keys tls.crt and tls.key, those of authorities have ca.crt.
+# Names of Secrets. Those of certificates have the keys tls.crt and tls.key.
 certificates:
+  # The only key that is mounted of clientCA, kcpCA and requestHeaderCA; ca.crt if empty. For the Secrets of cert-manager's CA Issuers
+  # set tls.crt: their ca.crt is the root, which also verifies the certificates of all other authorities below it.
+  authorityKey: ""
   # krop's own, for externalURL. A ServiceMonitor needs its authority too, as ca.crt.
   serving: krop-serving
   # The authority of shards' and users' client certificates.
@@ -47,10 +62,10 @@ certificates:
   # With kcp.url: the authority of kcp's serving certificate, and the certificate of krop's user in kcp.
   kcpCA: kcp-serving-ca
   kcpClient: krop-kcp-client
-  # The authority of proxies' certificates. Needed with kcp.proxyNames and kcp.shardRouterNames.
+  # The authority of proxies' certificates. Needed with kcp.proxyNames, kcp.namelessProxy and kcp.shardRouterNames.
   requestHeaderCA: ""
-  # The certificate with which krop names users to kcp when it forwards requests to kcp.virtualWorkspacesURL. kcp has its common name in
-  # --requestheader-allowed-names.
+  # The certificate with which krop names users to kcp when it forwards requests to kcp.virtualWorkspacesURL. If kcp has
+  # --requestheader-allowed-names, add its common name there.
   proxyClient: ""
 
 # cert-manager issues the certificates that have an issuer here, into the Secrets above. An issuer is
@@ -118,7 +133,7 @@ registryProxy:
   # Addresses that krop calls without the proxy, in the form of allowedAddresses.
   noProxy: []
 
-# Runs krop bootstrap before each installation and upgrade.
+# Runs krop bootstrap before each installation and upgrade. With kcp.release, set only bindGroups.
 bootstrap:
   enabled: false
   # A Secret with the key "kubeconfig" of an administrator of kcp. Required with enabled.

@@ -49,7 +49,7 @@ func (r *run) restoreKrop(ctx context.Context) error {
 	return errors.Join(err, os.RemoveAll(replaced), os.Remove(file))
 }
 
-// restoreMembers does what docs/backup.md does with etcdutl.
+// restoreMembers does what docs/admin/back-up-and-restore.md does with etcdutl.
 func (r *run) restoreMembers(ctx context.Context, file string) error {
 	snapshots := snapshot.NewV3(zap.NewNop())
 	status, err := snapshots.Status(file)

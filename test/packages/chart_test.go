@@ -35,11 +35,15 @@ type rendered struct {
 func render(chosen values) (rendered, error) { return renderChart(chartFolder, chosen) }
 
 func renderChart(folder string, chosen values) (rendered, error) {
+	return renderRelease(folder, "krop", namespace, chosen)
+}
+
+func renderRelease(folder, name, namespace string, chosen values) (rendered, error) {
 	chart, err := loader.Load(folder)
 	if err != nil {
 		return rendered{}, err
 	}
-	release := common.ReleaseOptions{Name: "krop", Namespace: "krop-system", Revision: 1, IsInstall: true}
+	release := common.ReleaseOptions{Name: name, Namespace: namespace, Revision: 1, IsInstall: true}
 	all, err := util.ToRenderValues(chart, chosen, release, nil)
 	if err != nil {
 		return rendered{}, err
@@ -167,8 +171,16 @@ func TestWrongValuesFailWithASentence(t *testing.T) {
 		{"one-replica", values{"host.identity": "4f1c"}, "host.identity needs host.inCluster or host.kubeconfigSecret"},
 		{"one-replica", values{"host.functionEgress": []any{"*"}}, "need host.functionNamespace"},
 		{"one-replica", values{"registryProxy.loginSecret": "login"}, "need registryProxy.url"},
+		{"one-replica", values{"kcp.namelessProxy": true}, "kcp.namelessProxy needs certificates.requestHeaderCA"},
+		{"one-replica", values{"kcp.fullname": "kcp"}, "need kcp.release"},
+		{"one-replica", values{"kcp.release": "kcp"}, "kcp.release and kcp.kubeconfigSecret exclude each other"},
+		{"with-kcp-chart", values{"bootstrap.enabled": true}, "kcp.release and bootstrap.enabled exclude each other"},
+		{"with-kcp-chart", values{"certificates.clientCA": "users"}, "kcp.release and certificates.clientCA exclude each other"},
+		{"with-kcp-chart", values{"certificates.authorityKey": "ca.crt"}, "kcp.release and certificates.authorityKey exclude each other"},
+		{"with-kcp-chart", values{"kcp.user": "kcp-shard"}, "kcp-shard is the name of a shard"},
 		// What values.schema.json finds.
 		{"one-replica", values{"registryProxy.url": "http://user:password@proxy"}, "at '/registryProxy/url'"},
+		{"one-replica", values{"certificates.authorityKey": "tls.key"}, "at '/certificates/authorityKey'"},
 		{"one-replica", values{"orphanGracePeriod": "3d"}, "at '/orphanGracePeriod'"},
 		{"one-replica", values{"kcp.workspace": "root/krop"}, "at '/kcp/workspace'"},
 		{"one-replica", values{"replicaCount": int64(2)}, "additional properties 'replicaCount' not allowed"},
@@ -186,6 +198,7 @@ func TestNotesSayWhatToDoNext(t *testing.T) {
 	for name, chosen := range examples(t) {
 		notes := mustRender(t, chosen).notes
 		_, bootstraps := chosen["bootstrap"]
+		bootstraps = bootstraps || name == "with-kcp-chart"
 		if told := strings.Contains(notes, "krop bootstrap --kubeconfig=admin.kubeconfig"); told == bootstraps {
 			t.Errorf("%s: notes tell to run krop bootstrap: %t, and the chart does it: %t", name, told, bootstraps)
 		}

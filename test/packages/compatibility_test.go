@@ -9,12 +9,12 @@ import (
 
 // TestCompatibilityTableIsThatOfTheTests compares the first row of the table with what krop is built from and tested with.
 func TestCompatibilityTableIsThatOfTheTests(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operations.md")
+	page, err := os.ReadFile("../../docs/admin/install.md")
 	must(t, err)
 	_, row, found := strings.Cut(string(page), "\n| main |")
 	row, _, _ = strings.Cut(row, "\n")
 	if !found {
-		t.Fatal("docs/operations.md has no row for main")
+		t.Fatal("docs/admin/install.md has no row for main")
 	}
 	for _, part := range []struct{ file, module, name string }{
 		{"../../hack/kcp/go.mod", "github.com/kcp-dev/kcp", "v"},

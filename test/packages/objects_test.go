@@ -26,6 +26,8 @@ func TestContainersStartWithFlagsThatKropKnows(t *testing.T) {
 	installations["behind a router"] = with(t, "one-replica", values{
 		"kcp.shardRouterNames": []any{"router"}, "certificates": values{"requestHeaderCA": "kcp-requestheader-ca"},
 	})
+	installations["behind a front-proxy"] = with(t, "in-front-of-kcp", valuesIn(t,
+		"{kcp.proxyNames: [proxy], kcp.namelessProxy: true, certificates.requestHeaderCA: proxies}"))
 	for name, chosen := range installations {
 		for _, pod := range podsOf(t, mustRender(t, chosen)) {
 			args := pod.Spec.Containers[0].Args

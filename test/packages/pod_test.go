@@ -35,6 +35,7 @@ func (c container) testPod(t *testing.T) {
 	pod := podsOf(t, mustRender(t, chosen))[0].Spec
 	c.mountSecrets(t, pod)
 	run := pod.Containers[0]
+	defer c.testStoppedData(t)
 	command := c.command(run.Args...)
 	var log bytes.Buffer
 	command.Stdout, command.Stderr = &log, &log
@@ -59,7 +60,13 @@ func (c container) testPod(t *testing.T) {
 	}
 }
 
-// mountSecrets puts files where the pod has its Secrets: those of the example, as docs/operations.md makes Secrets of them.
+// testStoppedData backs up and restores what the pod has left. The backup needs the image's /tmp.
+func (c container) testStoppedData(t *testing.T) {
+	outputOf(t, c.command("backup", "krop.db"))
+	outputOf(t, c.command("restore", "krop.db"))
+}
+
+// mountSecrets puts files where the pod has its Secrets: those of the example, as the manual makes Secrets of them.
 func (c container) mountSecrets(t *testing.T, pod corev1.PodSpec) {
 	t.Helper()
 	folder := t.TempDir()

@@ -115,7 +115,7 @@ func (r release) checksums(t *testing.T) string {
 
 func (r release) testChecksums(t *testing.T) {
 	want := ""
-	for _, pattern := range []string{"*.tar.gz", "*_image.tar", "krop-[0-9]*.tgz", "krop-agent-*.tgz", "krop.yaml"} {
+	for _, pattern := range []string{"krop_v*.tar.gz", "*_image.tar", "krop-[0-9]*.tgz", "krop-agent-*.tgz", "krop.yaml", "krop-playground_v*.tar.gz"} {
 		file := r.file(t, pattern)
 		want += fmt.Sprintf("%x  %s\n", sha256.Sum256(contentOf(t, file)), filepath.Base(file))
 	}

@@ -107,7 +107,7 @@ func TestReadmeShowsTheExample(t *testing.T) {
 	var quoted strings.Builder
 	for line := range strings.Lines(string(file)) {
 		if !strings.HasPrefix(line, "#") {
-			quoted.WriteString("    " + line)
+			quoted.WriteString(line)
 		}
 	}
 	if !strings.Contains(string(page), quoted.String()) {

@@ -5,11 +5,9 @@ image:
 externalURL: https://krop.example.org:7443
 kcp:
   shardNames: [kcp-shard]
-  proxyNames: [kcp-front-proxy] # if a front-proxy sends requests for virtual workspaces to krop; leave out requestHeaderCA if there is none
   kubeconfigSecret: krop-kubeconfig
   virtualWorkspacesURL: https://kcp.example.org:6443
 certificates:
-  requestHeaderCA: kcp-requestheader-ca
   proxyClient: krop-proxy-client
 host:
   inCluster: true

@@ -1,4 +1,4 @@
-# For kcp v0.32 with several shards, each with a router that sends /services/krop/ to the Service: see docs/shards.md.
+# For kcp v0.32 with several shards, each with a router that sends /services/krop/ to the Service: see docs/admin/run-with-shards.md.
 image:
   repository: registry.example.org/krop
 replicas: 2

@@ -27,7 +27,7 @@ groups:
         annotations:
           summary: kcp does not send the requests for {{ $value }} published APIs to krop
           description: Instances of these APIs are not composed. Usually kcp's feature gate CacheAPIs is off.
-          action: Check CacheAPIs and the topology, as docs/admin.md describes it.
+          action: Run krop check --setup. See docs/admin/check-an-installation.md.
       - alert: KropShardUnavailable
         expr: min by (shard) (krop_kcp_shard_up) == 0 or min by (shard) (krop_kcp_shard_routed) == 0
         for: 5m
@@ -35,7 +35,7 @@ groups:
         annotations:
           summary: kcp's shard {{ $labels.shard }} does not answer, or does not route to krop
           description: Its workspaces cannot use krop's APIs. krop keeps their instances.
-          action: Run krop check, and see docs/shards.md.
+          action: Run krop check, and see docs/admin/run-with-shards.md.
       - alert: KropPlaneFails
         expr: |
           sum by (target) (rate(krop_plane_calls_total{code=~"unreachable|5.."}[10m]))
@@ -110,7 +110,7 @@ groups:
         annotations:
           summary: krop's etcd has used {{ $value | humanizePercentage }} of its quota
           description: A full etcd rejects writes. If etcd does not report its quota, this alert assumes 2 GiB.
-          action: Free space as docs/operations.md describes, and look for large instances that change often.
+          action: Free space as docs/admin/manage-storage.md describes, and look for large instances that change often.
       - alert: KropOrphansExpire
         expr: max by (cause) (krop_gc_orphans{expires="true"}) > 0
         for: 5m

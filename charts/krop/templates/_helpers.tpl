@@ -46,12 +46,13 @@ capabilities:
 
 {{- /* Host name of the external URL, without its port. */}}
 {{- define "krop.externalHost" -}}
-{{- regexReplaceAll "^https://\\[?([^\\]/]+?)\\]?(:[0-9]+)?/?$" .Values.externalURL "${1}" -}}
+{{- regexReplaceAll "^https://\\[?([^\\]/]+?)\\]?(:[0-9]+)?/?$" (include "krop.values" . | fromYaml).externalURL "${1}" -}}
 {{- end }}
 
-{{- /* The Secrets that krop serve reads, as name=Secret. Each is mounted at /etc/krop/<name>, as a whole: a kubelet does not update a subPath. */}}
+{{- /* The Secrets that krop serve reads, as name=Secret. Each is mounted at /etc/krop/<name>, as a folder: a kubelet does not update a subPath.
+The names of authorities end in -ca. */}}
 {{- define "krop.secrets" -}}
-{{- $v := .Values -}}
+{{- $v := include "krop.values" . | fromYaml -}}
 serving: {{ $v.certificates.serving }}
 client-ca: {{ $v.certificates.clientCA }}
 {{- if $v.kcp.kubeconfigSecret }}
@@ -78,4 +79,33 @@ encryption: {{ . }}
 {{- with $v.host.kubeconfigSecret }}
 host: {{ . }}
 {{- end }}
+{{- end }}
+
+{{- /* The container of krop bootstrap, without its name and mounts. */}}
+{{- define "krop.bootstrap" -}}
+{{- $v := include "krop.values" . | fromYaml }}
+image: {{ include "krop.image" . }}
+imagePullPolicy: {{ $v.image.pullPolicy }}
+args:
+  - bootstrap
+  {{- if $v.kcp.release }}
+  - --kubeconfig=/etc/krop/config/kubeconfig
+  # It waits for kcp to restart with krop's values. A kubelet would delay a container that has failed often by minutes.
+  - --timeout=15m
+  {{- else }}
+  - --kubeconfig=/etc/krop/admin/kubeconfig
+  {{- end }}
+  - --external-url={{ $v.externalURL }}
+  - --krop-user={{ $v.kcp.user }}
+  {{- with $v.kcp.workspace }}
+  - --workspace={{ . }}
+  {{- end }}
+  {{- range $v.bootstrap.bindGroups }}
+  - --bind-group={{ . }}
+  {{- end }}
+resources:
+  requests: {cpu: 50m, memory: 64Mi}
+  limits: {memory: 256Mi}
+securityContext:
+  {{- include "krop.containerSecurity" . | nindent 2 }}
 {{- end }}

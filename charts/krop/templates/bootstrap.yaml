@@ -1,4 +1,4 @@
-{{- if .Values.bootstrap.enabled }}
+{{- if and .Values.bootstrap.enabled (not .Values.maintenance) }}
 # A hook, so that an installation or upgrade fails here if kcp can't be set up. It uses nothing that the chart creates.
 apiVersion: batch/v1
 kind: Job
@@ -30,24 +30,7 @@ spec:
         {{- include "krop.podSecurity" . | nindent 8 }}
       containers:
         - name: bootstrap
-          image: {{ include "krop.image" . }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args:
-            - bootstrap
-            - --kubeconfig=/etc/krop/admin/kubeconfig
-            - --external-url={{ .Values.externalURL }}
-            - --krop-user={{ .Values.kcp.user }}
-            {{- with .Values.kcp.workspace }}
-            - --workspace={{ . }}
-            {{- end }}
-            {{- range .Values.bootstrap.bindGroups }}
-            - --bind-group={{ . }}
-            {{- end }}
-          resources:
-            requests: {cpu: 50m, memory: 64Mi}
-            limits: {memory: 256Mi}
-          securityContext:
-            {{- include "krop.containerSecurity" . | nindent 12 }}
+          {{- include "krop.bootstrap" . | trim | nindent 10 }}
           volumeMounts:
             - name: admin
               mountPath: /etc/krop/admin

@@ -1,5 +1,6 @@
+{{- $v := include "krop.values" . | fromYaml }}
 {{- $name := include "krop.name" . }}
-{{- $issuers := .Values.certManager }}
+{{- $issuers := $v.certManager }}
 {{- $labels := include "krop.labels" . }}
 {{- with $issuers.serving }}
 apiVersion: cert-manager.io/v1
@@ -9,7 +10,7 @@ metadata:
   labels:
     {{- $labels | nindent 4 }}
 spec:
-  secretName: {{ $.Values.certificates.serving }}
+  secretName: {{ $v.certificates.serving }}
   issuerRef:
     {{- toYaml . | nindent 4 }}
   usages: [digital signature, server auth]
@@ -21,17 +22,23 @@ spec:
     - {{ $external | quote }}
   {{- end }}
   dnsNames:
-    {{- if not $isAddress }}
+    {{- if not (or $isAddress (eq $external (printf "%s.%s.svc" $name $.Release.Namespace))) }}
     - {{ $external }}
     {{- end }}
     - {{ $name }}.{{ $.Release.Namespace }}.svc
     - {{ $name }}.{{ $.Release.Namespace }}.svc.cluster.local
 {{- end }}
-{{- /* Certificates of clients: what for, its Secret, its common name. */}}
-{{- range $client := list
-  (list "kcp-client" $issuers.kcpClient .Values.certificates.kcpClient .Values.kcp.user)
-  (list "proxy-client" $issuers.proxyClient .Values.certificates.proxyClient "krop-proxy")
-  (list "metrics-client" $issuers.metricsClient .Values.monitoring.serviceMonitor.clientCertificate (first .Values.monitoring.names)) }}
+{{- /* Certificates of clients: what for, its issuer, its Secret, its common name, and its groups. */}}
+{{- $clients := list
+  (list "kcp-client" $issuers.kcpClient $v.certificates.kcpClient $v.kcp.user)
+  (list "proxy-client" $issuers.proxyClient $v.certificates.proxyClient "krop-proxy")
+  (list "metrics-client" $issuers.metricsClient $v.monitoring.serviceMonitor.clientCertificate (first $v.monitoring.names)) }}
+{{- if $v.kcp.release }}
+{{- $clients = concat $clients (list
+  (list "shard-client" $issuers.kcpClient (printf "%s-shard-client" $name) (first $v.kcp.shardNames))
+  (list "bootstrap-client" $issuers.kcpClient (printf "%s-bootstrap-client" $name) "krop-bootstrap" "system:kcp:admin")) }}
+{{- end }}
+{{- range $client := $clients }}
 {{- with index $client 1 }}
 ---
 apiVersion: cert-manager.io/v1
@@ -47,5 +54,9 @@ spec:
   usages: [digital signature, client auth]
   privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
   commonName: {{ index $client 3 }}
+  {{- with slice $client 4 }}
+  subject:
+    organizations: {{ toJson . }}
+  {{- end }}
 {{- end }}
 {{- end }}

@@ -1,4 +1,5 @@
-{{- if .Values.kcp.url }}
+{{- $v := include "krop.values" . | fromYaml }}
+{{- if $v.kcp.url }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -12,7 +13,7 @@ data:
     clusters:
     - name: kcp
       cluster:
-        server: {{ .Values.kcp.url }}
+        server: {{ $v.kcp.url }}
         certificate-authority: /etc/krop/kcp-ca/ca.crt
     users:
     - name: krop

@@ -1,4 +1,5 @@
-{{- $v := .Values }}
+{{- $v := include "krop.values" . | fromYaml }}
+{{- $bootstraps := and $v.kcp.release (not $v.maintenance) }}
 {{- $name := include "krop.name" . }}
 {{- $embedded := not $v.storage.etcd.servers }}
 apiVersion: apps/v1
@@ -49,12 +50,22 @@ spec:
       securityContext:
         {{- include "krop.podSecurity" . | nindent 8 }}
       terminationGracePeriodSeconds: 75 # requests take up to 50 seconds, and an embedded etcd is closed after them
+      {{- if $bootstraps }}
+      # Not a hook, which would run before the Certificates exist. Only this container has the administrator's certificate.
+      initContainers:
+        - name: bootstrap
+          {{- include "krop.bootstrap" . | trim | nindent 10 }}
+          volumeMounts:
+            - {name: config, mountPath: /etc/krop/config, readOnly: true}
+            - {name: kcp-ca, mountPath: /etc/krop/kcp-ca, readOnly: true}
+            - {name: bootstrap-client, mountPath: /etc/krop/kcp-client, readOnly: true}
+      {{- end }}
       containers:
         - name: krop
           image: {{ include "krop.image" . }}
           imagePullPolicy: {{ $v.image.pullPolicy }}
           args:
-            - serve
+            - {{ if $v.maintenance }}idle{{ else }}serve{{ end }}
             - --secure-port=7443
             - --external-url={{ $v.externalURL }}
             - --tls-cert-file=/etc/krop/serving/tls.crt
@@ -80,6 +91,9 @@ spec:
             {{- end }}
             {{- if $v.certificates.requestHeaderCA }}
             - --requestheader-client-ca-file=/etc/krop/requestheader-ca/ca.crt
+            {{- end }}
+            {{- if $v.kcp.namelessProxy }}
+            - --requestheader-allow-nameless
             {{- end }}
             {{- with $v.kcp.proxyNames }}
             - --requestheader-allowed-names={{ join "," . }}
@@ -155,6 +169,11 @@ spec:
             {{- with $v.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- if $v.maintenance }}
+          # krop backup and krop check copy stopped data there.
+          env:
+            - {name: TMPDIR, value: /var/lib/krop-copy}
+          {{- else }}
           ports:
             - name: https
               containerPort: 7443
@@ -178,6 +197,7 @@ spec:
           lifecycle:
             preStop:
               sleep: {seconds: 5} # until no more requests are sent here
+          {{- end }}
           resources:
             {{- toYaml $v.resources | nindent 12 }}
           securityContext:
@@ -197,6 +217,10 @@ spec:
             - name: data
               mountPath: /var/lib/krop
             {{- end }}
+            {{- if $v.maintenance }}
+            - name: data-copy
+              mountPath: /var/lib/krop-copy
+            {{- end }}
             {{- with $v.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -205,6 +229,19 @@ spec:
         - name: {{ $mount }}
           secret:
             secretName: {{ $secret }}
+            {{- if hasSuffix "-ca" $mount }}
+            items: # the Secret may also have the authority's private key
+              - {key: {{ $v.certificates.authorityKey | default "ca.crt" }}, path: ca.crt}
+            {{- end }}
+        {{- end }}
+        {{- if $bootstraps }}
+        - name: bootstrap-client
+          secret:
+            secretName: {{ $name }}-bootstrap-client
+        {{- end }}
+        {{- if $v.maintenance }}
+        - name: data-copy
+          emptyDir: {}
         {{- end }}
         {{- if $v.kcp.url }}
         - name: config

@@ -1,5 +1,6 @@
+{{- $v := include "krop.values" . | fromYaml }}
 {{- $name := include "krop.name" . }}
-{{- $monitoring := .Values.monitoring }}
+{{- $monitoring := $v.monitoring }}
 {{- if $monitoring.serviceMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -21,7 +22,11 @@ spec:
       tlsConfig:
         serverName: {{ include "krop.externalHost" . }}
         ca:
-          secret: {name: {{ .Values.certificates.serving }}, key: ca.crt}
+          {{- if and $v.kcp.release (not .Values.certManager.serving) }}
+          secret: {name: {{ $v.certificates.kcpCA }}, key: tls.crt}
+          {{- else }}
+          secret: {name: {{ $v.certificates.serving }}, key: ca.crt}
+          {{- end }}
         cert:
           secret: {name: {{ $monitoring.serviceMonitor.clientCertificate }}, key: tls.crt}
         keySecret: {name: {{ $monitoring.serviceMonitor.clientCertificate }}, key: tls.key}

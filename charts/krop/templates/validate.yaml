@@ -1,10 +1,34 @@
 {{- /* What values.schema.json can't say: which values need or exclude each other. */}}
-{{- $v := .Values }}
+{{- $v := include "krop.values" . | fromYaml }}
+{{- if $v.kcp.release }}
+  {{- $given := .Values.certificates }}
+  {{- range $name, $isSet := dict
+    "kcp.kubeconfigSecret" $v.kcp.kubeconfigSecret
+    "bootstrap.enabled" $v.bootstrap.enabled
+    "certificates.clientCA" (ne $given.clientCA "kcp-client-ca")
+    "certificates.kcpCA" (ne $given.kcpCA "kcp-serving-ca")
+    "certificates.requestHeaderCA" $given.requestHeaderCA
+    "certificates.authorityKey" $given.authorityKey }}
+    {{- if $isSet }}
+      {{- fail (printf "kcp.release and %s exclude each other: the chart uses that release's authorities, and bootstraps by itself" $name) }}
+    {{- end }}
+  {{- end }}
+  {{- range $name := append $v.monitoring.names $v.kcp.user }}
+    {{- if has $name $v.kcp.shardNames }}
+      {{- fail (printf "%s is the name of a shard: kcp.user and monitoring.names need other names" $name) }}
+    {{- end }}
+  {{- end }}
+{{- else if or $v.kcp.fullname $v.kcp.withoutForwarding }}
+  {{- fail "kcp.fullname and kcp.withoutForwarding need kcp.release" }}
+{{- end }}
+{{- if and $v.kcp.namelessProxy (not $v.certificates.requestHeaderCA) }}
+  {{- fail "kcp.namelessProxy needs certificates.requestHeaderCA: the proxy is verified with it" }}
+{{- end }}
 {{- if not $v.image.repository }}
   {{- fail "image.repository is required: push the image that make image builds, and say where it is" }}
 {{- end }}
 {{- if not $v.externalURL }}
-  {{- fail "externalURL is required: it is https://host:port at which kcp's shards reach krop" }}
+  {{- fail "externalURL is required: it is https://host:port at which kcp's shards reach krop. Beside kcp's own chart, set kcp.release instead" }}
 {{- end }}
 {{- range $name, $url := dict "externalURL" $v.externalURL "kcp.url" $v.kcp.url "kcp.virtualWorkspacesURL" $v.kcp.virtualWorkspacesURL }}
   {{- if and $url (not (regexMatch "^https://[^/]+/?$" $url)) }}
@@ -26,8 +50,8 @@
 {{- if and (or $v.kcp.proxyNames $v.kcp.shardRouterNames) (not $v.certificates.requestHeaderCA) }}
   {{- fail "kcp.proxyNames and kcp.shardRouterNames need certificates.requestHeaderCA: proxies are verified with it" }}
 {{- end }}
-{{- if and $v.certificates.requestHeaderCA (not (or $v.kcp.proxyNames $v.kcp.shardRouterNames)) }}
-  {{- fail "certificates.requestHeaderCA needs kcp.proxyNames or kcp.shardRouterNames: they name the proxies that krop believes" }}
+{{- if and $v.certificates.requestHeaderCA (not (or $v.kcp.namelessProxy $v.kcp.proxyNames $v.kcp.shardRouterNames)) }}
+  {{- fail "certificates.requestHeaderCA needs kcp.proxyNames or kcp.shardRouterNames: they name the proxies that krop believes. For a proxy without a common name, set kcp.namelessProxy" }}
 {{- end }}
 {{- if and $v.certificates.proxyClient (not $v.kcp.virtualWorkspacesURL) }}
   {{- fail "certificates.proxyClient needs kcp.virtualWorkspacesURL: it says where krop forwards requests to" }}

@@ -1,0 +1,3 @@
+externalHostname: kcp.test
+kcp: {extraFlags: [], extraVolumes: [], extraVolumeMounts: []}
+kcpFrontProxy: {additionalPathMappings: []}
