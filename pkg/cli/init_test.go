@@ -68,7 +68,7 @@ func TestInitRejectsBadNamesAndWritesNothing(t *testing.T) {
 		"not a valid name":          {"", ".", "a/b", "my app", "my_app", "app-", "123", "café"},
 		"not a valid API group":     {"app|--group=", "app|--group=apps", "app|--group=Example.org", "app|--group=example.org/v1"},
 		"does not read as a string": {"yes", "n", "off", "null", "true", "app|--group=1.5"},
-		"cannot be used":            {strings.Repeat("a", 64), "resource-graph-definition"},
+		"cannot be used":            {strings.Repeat("a", 64), "resource-graph-definition", "list"},
 	} {
 		for _, args := range cases {
 			if said := run(strings.Split("init|"+args, "|")...); !strings.HasPrefix(said, "Error") || !strings.Contains(said, want) {

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"embed"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -40,6 +41,9 @@ func (s *starter) complete() error {
 	}
 	for word := range strings.SplitSeq(s.Folder, "-") {
 		s.Kind += strings.ToUpper(word[:1]) + word[1:]
+	}
+	if s.Kind == "List" { // client-go maps this kind of every group as cluster-scoped
+		return errors.New("the kind List cannot be used, since kubectl reserves it: choose another name")
 	}
 	s.Singular, s.Plural = strings.ToLower(s.Kind), "unknown" // the compiler forms the plural
 	if err := cmp.Or(checkIsText("kind", s.Kind), checkIsText("group", s.Group)); err != nil {
