@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
+	"slices"
+	"strings"
 
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
@@ -91,15 +92,23 @@ func (b *Bed) kropArgs() ([]string, error) {
 	}, kubeconfigs...)
 	args = append(args, b.requestHeaderArgs(frontProxyName)...)
 	args = append(args, b.storageArg())
-	has := func(folder string) bool { return exists(filepath.Join(b.options.Checkout, "internal", folder)) }
-	if has("clients") || has("dialer") { // an older krop doesn't know the flag
-		args = append(args, "--allowed-addresses=127.0.0.1,::1")
-	}
-	if has("kinds") || has("functionkind") {
-		args = append(args, "--allowed-plaintext-addresses=127.0.0.1,::1")
-	}
 	if b.options.proxied() {
 		args = append(args, "--shard-router-names="+routerName)
+	}
+	allowed, err := b.loopbackArgs()
+	return append(args, allowed...), err
+}
+
+// loopbackArgs let krop call the test bed's servers. The binary is asked for its flags, since an older krop lacks them.
+func (b *Bed) loopbackArgs() (args []string, _ error) {
+	help, err := exec.Command(b.options.binary(kropBinary), "serve", "--help").Output()
+	if err != nil {
+		return nil, fmt.Errorf("krop serve --help: %w", err)
+	}
+	for _, flag := range []string{"--allowed-addresses", "--allowed-plaintext-addresses"} {
+		if slices.Contains(strings.Fields(string(help)), flag) {
+			args = append(args, flag+"=127.0.0.1,::1")
+		}
 	}
 	return args, nil
 }
