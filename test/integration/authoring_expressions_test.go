@@ -197,7 +197,7 @@ func verbatim(t *testing.T, provider, consumer actor) {
 	}
 }
 
-// TestAuthoringOfEveryFunction evaluates the expressions in docs/authoring.md, where each function of each library is.
+// TestAuthoringOfEveryFunction evaluates the expressions in docs/reference/expressions.md, where each function of each library is.
 // That none is missing there is checked beside kro's environment.
 func TestAuthoringOfEveryFunction(t *testing.T) {
 	amongOthers(t)
@@ -205,7 +205,7 @@ func TestAuthoringOfEveryFunction(t *testing.T) {
 	shown, err := excerptsShown()
 	must(t, err)
 	if len(shown) < 50 {
-		t.Fatalf("docs/authoring.md shows %d expressions, want those of all libraries", len(shown))
+		t.Fatalf("docs/reference/expressions.md shows %d expressions, want those of all libraries", len(shown))
 	}
 	consumer.makes(excerpts, instance("Excerpt", "functions", map[string]any{}))
 	values := consumer.get(configMaps, "functions")
@@ -214,7 +214,7 @@ func TestAuthoringOfEveryFunction(t *testing.T) {
 			got, _, err := unstructured.NestedString(values.Object, "data", excerptKey(i))
 			must(t, err)
 			if !sameJSON(t, got, excerpt.value) {
-				t.Errorf("%s gives %s, docs/authoring.md says %s", excerpt.expression, got, excerpt.value)
+				t.Errorf("%s gives %s, docs/reference/expressions.md says %s", excerpt.expression, got, excerpt.value)
 			}
 		})
 	}

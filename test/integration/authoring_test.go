@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/test/manual"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -202,7 +201,7 @@ func (a actor) names(resource resourceName, of *unstructured.Unstructured, node 
 // excerptKeys are where the child of excerptBlueprint has the value of each expression.
 func excerptKey(i int) string { return fmt.Sprintf("e%03d", i) }
 
-// excerptBlueprint is an offering whose child has the values of all expressions in docs/authoring.md.
+// excerptBlueprint is an offering whose child has the values of all expressions in docs/reference/expressions.md.
 func excerptBlueprint() (string, error) {
 	shown, err := excerptsShown()
 	if err != nil {
@@ -224,20 +223,20 @@ func excerptBlueprint() (string, error) {
 	return string(blueprint), err
 }
 
-// excerpt is a line of docs/authoring.md: an expression and, after an arrow, its value in JSON.
+// excerpt is a line of docs/reference/expressions.md: an expression and, after an arrow, its value in JSON.
 type excerpt struct{ expression, value string }
 
 func excerptsShown() ([]excerpt, error) {
-	text, err := os.ReadFile(filepath.Join(checkout, "docs", "authoring.md"))
+	page, err := manual.Read("docs/reference/expressions.md")
 	if err != nil {
 		return nil, err
 	}
 	var out []excerpt
-	for line := range strings.Lines(string(text)) {
-		code, indented := strings.CutPrefix(line, "    ")
-		expression, value, found := strings.Cut(strings.TrimSpace(code), " → ")
-		if indented && found {
-			out = append(out, excerpt{expression, value})
+	for _, block := range page.Blocks() {
+		for line := range strings.Lines(block.Text) {
+			if expression, value, found := strings.Cut(strings.TrimSpace(line), " → "); found {
+				out = append(out, excerpt{expression, value})
+			}
 		}
 	}
 	return out, nil

@@ -13,10 +13,10 @@ import (
 // unspoken are functions that nobody writes by these names: operators, and what macros are made of.
 var unspoken = regexp.MustCompile(`[@_!-]|^in$`)
 
-// TestEveryFunctionIsShown compares docs/authoring.md, whose expressions an integration test evaluates, with kro's
+// TestEveryFunctionIsShown compares docs/reference/expressions.md, whose expressions an integration test evaluates, with kro's
 // environment: a function that comes with a new version of kro is to be shown too.
 func TestEveryFunctionIsShown(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/authoring.md")
+	text, err := os.ReadFile("../../../docs/reference/expressions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestEveryFunctionIsShown(t *testing.T) {
 	}
 	for _, name := range slices.Compact(names) {
 		if !shows(string(text), name) {
-			t.Errorf("docs/authoring.md shows no call of %s", name)
+			t.Errorf("docs/reference/expressions.md shows no call of %s", name)
 		}
 	}
 }

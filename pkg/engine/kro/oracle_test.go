@@ -31,7 +31,7 @@ import (
 )
 
 // kro's own builder is the oracle of the compiler: what one accepts, the other accepts, with the same kind, types and
-// dependencies. docs/authoring.md lists the differences.
+// dependencies. docs/kinds/resourcegraphdefinition.md lists the differences.
 
 func init() {
 	// In krop, omit() is always there.
