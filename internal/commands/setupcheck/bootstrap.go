@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -20,24 +19,9 @@ import (
 
 const runBootstrap = "Run krop bootstrap as an administrator of kcp, with the --external-url at which the shards reach krop."
 
-// endpointSlice is what all kinds of endpoint slices have in common.
-type endpointSlice struct {
-	Status struct {
-		Conditions []metav1.Condition `json:"conditions"`
-		Endpoints  []endpoint         `json:"endpoints"`
-	} `json:"status"`
-}
-
-type endpoint struct {
-	URL    string `json:"url"`
-	Shards struct {
-		MatchAll bool `json:"matchAll"`
-	} `json:"shards"`
-}
-
 func (a *attempt) checkBootstrap(ctx context.Context) Outcome {
 	const elsewhere = " If krop has another workspace, name it with --workspace."
-	export, err := get[apisv1alpha2.APIExport](ctx, a, a.Home, "/apis/apis.kcp.io/v1alpha2/apiexports/"+kcp.HomeExport)
+	export, err := get[apiExport](ctx, a, a.Home, "/apis/apis.kcp.io/v1alpha2/apiexports/"+kcp.HomeExport)
 	switch {
 	case err != nil && a.isAbsent(ctx, a.Home):
 		return failed("the workspace "+a.Home+" does not exist", runBootstrap+elsewhere)
@@ -66,7 +50,7 @@ func (a *attempt) isAbsent(ctx context.Context, workspace string) bool {
 	return apierrors.IsNotFound(err)
 }
 
-func (a *attempt) checkExport(ctx context.Context, export *apisv1alpha2.APIExport) (err error) {
+func (a *attempt) checkExport(ctx context.Context, export *apiExport) (err error) {
 	a.export = v1alpha1.ExportKey{Cluster: logicalcluster.From(export), Name: export.Name}
 	for _, kind := range a.Kinds {
 		if err := a.client.CheckPublished(ctx, kind); err != nil {
@@ -82,7 +66,7 @@ func (a *attempt) checkExport(ctx context.Context, export *apisv1alpha2.APIExpor
 	return a.checkBound(ctx, a.Home)
 }
 
-func (a *attempt) endpointsOf(ctx context.Context, export *apisv1alpha2.APIExport) ([]endpoint, error) {
+func (a *attempt) endpointsOf(ctx context.Context, export *apiExport) ([]endpoint, error) {
 	if len(export.Spec.Resources) == 0 || export.Spec.Resources[0].Storage.Virtual == nil {
 		return nil, errors.New("krop's APIExport has no virtual storage")
 	}
@@ -107,10 +91,10 @@ var errNotBound = errors.New("no APIBinding is bound to krop's APIExport")
 
 // checkBound fails with errNotBound also if the workspace uses another installation of krop.
 func (a *attempt) checkBound(ctx context.Context, workspace string) error {
-	bindings, err := get[apisv1alpha2.APIBindingList](ctx, a, workspace, bindingsPath)
-	if err == nil && !slices.ContainsFunc(bindings.Items, func(b apisv1alpha2.APIBinding) bool {
-		return b.Spec.Reference.Export != nil && b.Spec.Reference.Export.Name == a.export.Name &&
-			b.Status.APIExportClusterName == a.export.Cluster.String() && b.Status.Phase == apisv1alpha2.APIBindingPhaseBound
+	bindings, err := get[apiBindingList](ctx, a, workspace, bindingsPath)
+	if err == nil && !slices.ContainsFunc(bindings.Items, func(b apiBinding) bool {
+		return b.Spec.Reference.Export.Name == a.export.Name &&
+			b.Status.APIExportClusterName == a.export.Cluster.String() && b.Status.Phase == "Bound"
 	}) {
 		return errNotBound
 	}

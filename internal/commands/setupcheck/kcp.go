@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/version"
 
@@ -46,12 +45,12 @@ func (a *attempt) checkFeatureGate(ctx context.Context) Outcome {
 		return failed("CacheAPIs is off: kcp serves krop's kinds from its own storage", enableGate)
 	}
 	// With the gate, the root shard creates this binding when it starts. It never removes it.
-	bindings, err := get[apisv1alpha2.APIBindingList](ctx, a, rootWorkspace, bindingsPath)
+	bindings, err := get[apiBindingList](ctx, a, rootWorkspace, bindingsPath)
 	if err != nil {
 		return unable("list the APIBindings in root", err)
 	}
-	if !slices.ContainsFunc(bindings.Items, func(binding apisv1alpha2.APIBinding) bool {
-		return binding.Spec.Reference.Export != nil && binding.Spec.Reference.Export.Name == "cache.kcp.io"
+	if !slices.ContainsFunc(bindings.Items, func(binding apiBinding) bool {
+		return binding.Spec.Reference.Export.Name == "cache.kcp.io"
 	}) {
 		return failed("CacheAPIs is off: the workspace root has no binding to cache.kcp.io", enableGate)
 	}
