@@ -136,7 +136,8 @@ func (c *Collector) Reach(key v1alpha1.InstanceKey, policy metav1.DeletionPropag
 	}
 	fate := "kcp deletes it later"
 	if policy == metav1.DeletePropagationOrphan {
-		fate = "remove that reference, or kcp deletes it with the next instance of this name"
+		fate = "remove that reference, or kcp deletes it with the next instance of this name. " +
+			"The policy keeps no children in the provider's workspace or on a host"
 	}
 	return fmt.Sprintf("the policy %s applies to children, %s. If another object has only this instance in its ownerReferences, %s",
 		policy, strings.Join(reached, ", "), fate)
