@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -155,12 +156,27 @@ func (b *binder) listScopes(object *unstructured.Unstructured, asked exportClaim
 	if len(answers) == 0 {
 		return
 	}
-	_, _ = fmt.Fprintln(b.notes, "The accepted claims cover these objects:")
-	for _, answer := range answers {
-		_, _ = fmt.Fprintf(b.notes, "  %s: %s\n", schema.GroupResource{Group: answer.Group, Resource: answer.Resource}, answer.Selector.describe())
-	}
+	_, _ = fmt.Fprint(b.notes, answers.describeScopes())
 	if secrets := answers.selectorOf(claimedAPI{Resource: "secrets"}); secrets != nil && secrets.MatchAll && asked.lacksOffer(b.claims) {
 		_, _ = fmt.Fprintln(b.notes, "Warning: the claim covers all Secrets, since", errNoOffer)
 	}
 	_, _ = fmt.Fprintln(b.notes)
+}
+
+// describeScopes names Secrets and the kinds with a narrow claim. The table already lists the others.
+func (a claimAnswers) describeScopes() string {
+	var lines []string
+	for _, answer := range a {
+		resource := schema.GroupResource{Group: answer.Group, Resource: answer.Resource}.String()
+		if !answer.Selector.MatchAll || resource == "secrets" {
+			lines = append(lines, resource+": "+answer.Selector.describe())
+		}
+	}
+	if len(lines) == 0 {
+		return "The accepted claims cover all objects of these kinds in your workspace.\n"
+	}
+	if len(lines) < len(a) {
+		lines = append(lines, "other kinds: "+claimSelector{MatchAll: true}.describe())
+	}
+	return "The accepted claims cover these objects:\n  " + strings.Join(lines, "\n  ") + "\n"
 }

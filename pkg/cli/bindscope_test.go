@@ -37,3 +37,19 @@ func TestBindChoosesTheObjectsOfAClaim(t *testing.T) {
 		}
 	}
 }
+
+func TestBindNamesOnlySecretsAndNarrowClaims(t *testing.T) {
+	wide := func(resource string) claimAnswer {
+		return claimAnswer{claimedAPI: claimedAPI{Resource: resource}, Selector: claimSelector{MatchAll: true}}
+	}
+	narrow := claimAnswer{claimedAPI: claimedAPI{Resource: "configmaps"}, Selector: claimSelector{LabelSelector: claimscope.Own("provider", "caches")}}
+	for want, answers := range map[string]claimAnswers{
+		"all objects of these kinds in your workspace.\n":                                          {wide("configmaps"), wide("events")},
+		"these objects:\n  secrets: all in your workspace\n  other kinds: all in your workspace\n": {wide("events"), wide("secrets")},
+		"these objects:\n  configmaps: only those that this API creates\n":                         {narrow},
+	} {
+		if got := answers.describeScopes(); got != "The accepted claims cover "+want {
+			t.Errorf("got %q, want it to end with %q", got, want)
+		}
+	}
+}

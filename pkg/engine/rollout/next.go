@@ -261,8 +261,7 @@ func waitingFor(next *v1alpha1.RolloutStatus, reached []Instance) string {
 	} else if isRejected(next, unfinished[0]) {
 		example += ": " + unfinished[0].Composition.Rejected.Message
 	}
-	return fmt.Sprintf("waiting for %d of %d instances that may have revision %d, for example %s",
-		len(unfinished), len(reached), next.Revision, example)
+	return fmt.Sprintf("waiting for %d of %d instances in this step, for example %s", len(unfinished), len(reached), example)
 }
 
 // isBroken says whether an instance was ready before it got the rollout's revision, and is not any more.

@@ -112,7 +112,7 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 		w.warnOfChanges(ctx)
 	}
 	return invalid(after.Name, append(losses, field.Forbidden(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowDataLoss),
-		fmt.Sprintf("the change deletes objects that hold data: keep these resources with their names and targets, or set this annotation to %q",
+		fmt.Sprintf("the change deletes objects that hold data: keep these resources with their names and targets, or accept the loss by setting this annotation to %q",
 			strings.Join(append(allowed, missing...), ",")))))
 }
 
