@@ -154,8 +154,8 @@ var differences = []struct {
 	words   []string
 	message string
 }{
-	{[]string{"matchControllerRef"}, "matchControllerRef finds no sibling, since children have no controller reference: select by labels"},
-	{[]string{"onnectionDetails"}, "children have no connection details: add their Secrets to the blueprint's reads"},
+	{[]string{"matchControllerRef"}, "matchControllerRef finds no sibling, since children have no controller reference: select by a label that is unique across consumers, which crossplane.io/composite is not"},
+	{[]string{"onnectionDetails"}, "children have no connection details: copy their Secrets to the consumer with an externalRef and a template"},
 	{[]string{"claimRef", "crossplane.io/claim-name"}, "there are no claims: read the name and the namespace of the instance"},
 	{[]string{`"source":"FileSystem"`}, "the templates are in the function's file system: give it these files, or put them into the input"},
 }

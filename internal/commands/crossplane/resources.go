@@ -86,7 +86,7 @@ func (b *builder) addProducedIn(gvk schema.GroupVersionKind, namespace string, k
 	id := b.add(plural(gvk.Kind), resource)
 	b.idOfKind[gvk] = id
 	if b.spec.DefaultTarget != "" && resource.Target == "" && (namespace != "" || !b.isNamespaced(gvk)) && gvk.Kind != "Namespace" {
-		b.notePipeline("all consumers share the names of %q, so these get a hash: refer to such an object by its observed name or by labels", id)
+		b.notePipeline("all consumers share the names of %q, so these get a hash: refer to such an object by its observed name, or by a label that is unique across consumers", id)
 	}
 }
 
