@@ -138,8 +138,8 @@ bootstrap:
   enabled: false
   # A Secret with the key "kubeconfig" of an administrator of kcp. Required with enabled.
   kubeconfigSecret: ""
-  # Groups whose members may become providers.
-  bindGroups: ["system:authenticated"]
+  # Groups whose members may become providers. If empty, they stay as they are: system:authenticated in a new installation.
+  bindGroups: []
 
 service:
   type: ClusterIP

@@ -62,7 +62,7 @@ It also lets krop's user list kcp's shards in the workspace root, and warns if y
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			return options.run(command, func(ctx context.Context, setup kcp.SetupConfig) error {
-				config.SetupConfig = setup
+				config.SetupConfig, config.KeepBinders = setup, !command.Flags().Changed("bind-group")
 				return bootstrap(ctx, command.OutOrStdout(), config)
 			})
 		},
@@ -70,7 +70,7 @@ It also lets krop's user list kcp's shards in the workspace root, and warns if y
 	flags := command.Flags()
 	options.addFlags(flags)
 	flags.StringVar(&config.ExternalURL, "external-url", "", "https://host:port at which kcp's shards reach krop (required). On kcp v0.32 it begins with their --shard-virtual-workspace-url")
-	flags.StringSliceVar(&config.BindGroups, "bind-group", []string{"system:authenticated"}, "groups whose members may bind krop's kinds, and so become providers")
+	flags.StringSliceVar(&config.BindGroups, "bind-group", []string{"system:authenticated"}, "groups whose members may bind krop's kinds, and so become providers. Without the flag, a later run keeps the groups")
 	_ = command.MarkFlagRequired("external-url") // fails only for a flag that isn't defined
 	return command
 }

@@ -13,6 +13,7 @@ import (
 	tenancyv1alpha1 "github.com/kcp-dev/sdk/apis/tenancy/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"go.opendefense.cloud/krop/internal/progress"
@@ -28,6 +29,8 @@ type BootstrapConfig struct {
 	ExternalURL string
 	// BindGroups are the groups whose members may bind the blueprint kind.
 	BindGroups []string
+	// KeepBinders uses BindGroups only in the first bootstrap. Later ones do not change who may bind.
+	KeepBinders bool
 	// Kinds are krop's own kinds, the blueprint kind first. Empty means ResourceGraphDefinition, GraphRevision, Orphan and Usage.
 	Kinds []OwnKind
 }
@@ -51,7 +54,7 @@ func Bootstrap(ctx context.Context, config BootstrapConfig) (v1alpha1.ExportKey,
 	if err != nil {
 		return v1alpha1.ExportKey{}, err
 	}
-	b := &bootstrap{Client: client, own: setup{SetupConfig: config.SetupConfig, bindGroups: config.BindGroups}}
+	b := &bootstrap{Client: client, keepBinders: config.KeepBinders, own: setup{SetupConfig: config.SetupConfig, bindGroups: config.BindGroups}}
 	b.own.Home = client.home.String()
 	if b.own.kinds, err = config.kinds(); err != nil {
 		return v1alpha1.ExportKey{}, err
@@ -74,7 +77,8 @@ func Bootstrap(ctx context.Context, config BootstrapConfig) (v1alpha1.ExportKey,
 
 type bootstrap struct {
 	*Client
-	own setup // of krop's workspace
+	own         setup // of krop's workspace
+	keepBinders bool
 }
 
 // bootstrapPoll is how often something that kcp has to do first is looked at.
@@ -152,7 +156,14 @@ func (b *bootstrap) prepare(ctx context.Context, _ v1alpha1.ExportKey) error {
 	if err := b.own.applySlices(ctx); err != nil {
 		return err
 	}
-	return b.own.apply(ctx, manifests.ServerRights, manifests.Binders)
+	return b.own.each(ctx, []string{manifests.ServerRights, manifests.Binders}, func(ctx context.Context, object *unstructured.Unstructured) (string, error) {
+		if b.keepBinders && object.GetKind() == "ClusterRoleBinding" && object.GetName() == bindersRole {
+			if _, err := b.own.dynamic.Resource(resourceOf(object)).Get(ctx, bindersRole, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+				return outcomeUnchanged, err
+			}
+		}
+		return applyObject(ctx, b.own.workspace, object)
+	})
 }
 
 // served says whether a list shows that its kind is served. Other errors are none that waiting would mend.

@@ -56,9 +56,14 @@ func TestLongInstallOnAFreshCluster(t *testing.T) {
 	path := fmt.Sprintf("/services/krop/%s/projects.example.org/clusters/%s/apis/example.org/v1alpha1/projects", s.sh(asProvider+id), s.sh(asConsumer+id))
 	s.awaitCode("consumer", kcpHost+":443", path, http.StatusUnauthorized)
 
+	s.sh("krop bootstrap --kubeconfig admin.kubeconfig --bind-group=team --external-url=https://" + s.kropAddress())
 	s.helmKrop(installPage, "namelessProxy")
 	s.startBootstrap()
 	s.serveKrop()
+	const binders = "/clusters/root:krop get clusterrolebinding krop-binder -o jsonpath='{.subjects[*].name}'"
+	if groups := s.sh("kubectl --kubeconfig admin.kubeconfig --server https://" + kcpHost + binders); groups != "team" {
+		t.Errorf("after the upgrade, %q may become providers, want only the team", groups)
+	}
 	s.awaitCode("consumer", kcpHost+":443", path, http.StatusOK)
 	s.awaitCode("krop-shard-client", s.kropAddress(), path, http.StatusOK)
 	s.addUser("namesake", usersIssuer, `commonName: kcp-shard, subject: {organizations: ["system:masters"]}`, "root")

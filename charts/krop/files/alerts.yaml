@@ -126,7 +126,7 @@ groups:
         annotations:
           summary: krop keeps {{ $value }} orphans with the cause {{ $labels.cause }}
           description: They stay until they are taken back or somebody deletes them. krop orphans lists them.
-          action: Let instances take the orphans back, or delete them. See docs/deletion.md.
+          action: Let instances take the orphans back, or delete them. See docs/kinds/orphan.md.
       - alert: KropDeletesOrphans
         expr: sum(increase(krop_gc_orphans_deleted_total[1h])) > 20
         labels: {severity: warning}
