@@ -51,6 +51,7 @@ func newBindCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 		Short: "Bring an API into your workspace",
 		Long: `Bring an API into your workspace. The command lists the API's permission claims, which say what the provider
 may do in your workspace, and accepts them in an APIBinding. Run it again to accept claims that were added later.
+That also accepts claims that you have rejected, unless --reject names them again.
 
 If the API creates Secrets and reads none of yours, a new binding grants access only to the Secrets that the API
 creates. If a later version of the API needs more, running the command again widens the claim.`,
