@@ -33,7 +33,7 @@ func TestReferenceOfCommandsAndFlags(t *testing.T) {
 }
 
 func commandReference() string {
-	index, sections := reference.Table("Command", "For", "Purpose"), ""
+	index, sections := reference.Table("command", "for", "purpose"), ""
 	for _, command := range newRootCommand().Commands() {
 		index += reference.Row(fmt.Sprintf("[krop %s](#krop-%[1]s)", command.Name()), command.GroupID, command.Short)
 		sections += commandSection(command, "##")
@@ -142,5 +142,5 @@ func flagTable(flags, elsewhere *pflag.FlagSet) string {
 	if rows == "" {
 		return ""
 	}
-	return reference.Table("Flag", "Type", "Description") + rows
+	return reference.Table("flag", "type", "description") + rows
 }

@@ -289,8 +289,9 @@ spec:
                                 Excludes selector.
                               type: string
                             namespace:
-                              description: namespace of the object; by default the
-                                instance's. With a selector, empty means all namespaces.
+                              description: |-
+                                namespace of the object. The default is the instance's, in the consumer's workspace and with isolated namespaces.
+                                Elsewhere, a namespaced kind needs it. With a selector, empty means all namespaces.
                               type: string
                             selector:
                               description: 'selector picks objects by label: a label
@@ -409,8 +410,9 @@ spec:
                           description: kind of the objects.
                           type: string
                         namespace:
-                          description: namespace of the objects, whatever the function
-                            says; by default the instance's. May hold ${} expressions.
+                          description: |-
+                            namespace of the objects, whatever the function says. The default is the instance's, in the consumer's workspace and with
+                            isolated namespaces. Elsewhere, a namespaced kind needs it. May hold ${} expressions.
                           type: string
                       required:
                       - apiVersion

@@ -33,7 +33,7 @@ func TestReferenceOfKinds(t *testing.T) {
 			root := version.Schema.OpenAPIV3Schema
 			guide := strings.TrimPrefix(names.Singular, "cluster") // both kinds of binding share one
 			page := fmt.Sprintf("# %s fields\n\n%s\n\nFor examples, see [%[1]s](../../kinds/%[3]s.md).\n", names.Kind, Prose(root.Description), guide)
-			page += Table("API version", "Names for kubectl", "Scope", "Served in")
+			page += Table("aPI version", "names for kubectl", "scope", "served in")
 			page += Row(Code(crd.Spec.Group+"/"+version.Name), Code(append([]string{names.Plural}, names.ShortNames...)...), string(crd.Spec.Scope), place)
 			Check(t, "fields/"+names.Singular+".md", page+topSections(t, root, "spec", "status"))
 		}
@@ -72,7 +72,7 @@ func sections(t *testing.T, path string, object schema) string {
 	for _, rule := range object.XValidations {
 		text += "\nRule: " + Prose(rule.Message) + ".\n"
 	}
-	text += Table("Field", "Type", "Description")
+	text += Table("field", "type", "description")
 	for _, name := range slices.Sorted(maps.Keys(object.Properties)) {
 		field := object.Properties[name]
 		if field.Description == "" {

@@ -48,7 +48,7 @@ func TestReferenceOfLimits(t *testing.T) {
 		left[strconv.Quote(bound.Name)] = bound
 	}
 	for _, topic := range topics {
-		page += "\n## " + topic.title + "\n" + Table("What is limited, and why", "Limit", "Flag", "If exceeded")
+		page += "\n## " + topic.title + "\n" + Table("what is limited, and why", "limit", "flag", "if exceeded")
 		if topic.file != "" {
 			inspect(t, "pkg/budget/"+topic.file, func(name *ast.BasicLit) {
 				if bound := left[name.Value]; bound != nil {

@@ -38,7 +38,7 @@ func TestReferenceOfMetrics(t *testing.T) {
 			}
 		})
 	}
-	server := Table("Metric", "Type", "Labels", "Meaning")
+	server := Table("metric", "type", "labels", "meaning")
 	agent := server
 	for _, name := range slices.Sorted(maps.Keys(rows)) {
 		if strings.HasPrefix(name, "krop_agent_") {

@@ -109,7 +109,8 @@ type Produced struct {
 	// +kubebuilder:validation:Required
 	Kind string `json:"kind"`
 
-	// namespace of the objects, whatever the function says; by default the instance's. May hold ${} expressions.
+	// namespace of the objects, whatever the function says. The default is the instance's, in the consumer's workspace and with
+	// isolated namespaces. Elsewhere, a namespaced kind needs it. May hold ${} expressions.
 	//
 	// +optional
 	Namespace string `json:"namespace,omitempty"`

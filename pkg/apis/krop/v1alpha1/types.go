@@ -427,7 +427,8 @@ type ExternalRefMetadata struct {
 	// +optional
 	Name string `json:"name,omitempty"`
 
-	// namespace of the object; by default the instance's. With a selector, empty means all namespaces.
+	// namespace of the object. The default is the instance's, in the consumer's workspace and with isolated namespaces.
+	// Elsewhere, a namespaced kind needs it. With a selector, empty means all namespaces.
 	//
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
