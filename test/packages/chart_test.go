@@ -153,6 +153,10 @@ func TestWrongValuesFailWithASentence(t *testing.T) {
 	}{
 		{"one-replica", values{"replicas": int64(2)}, "replicas is 2, which needs storage.etcd.servers"},
 		{"one-replica", values{"image.repository": ""}, "image.repository is required: push the image"},
+		{"one-replica", values{"image.repository": "registry.example.org:5000/krop:v1"}, "put that into image.tag"},
+		{"with-kcp-chart", values{"kcp.withoutForwarding": true, "certificates.proxyClient": "proxy"}, "only for forwarding"},
+		{"with-kcp-chart", values{"certificates.serving": "kcp-ca"}, "certificates.serving names an authority of kcp"},
+		{"with-kcp-chart", values{"certificates.kcpClient": "kcp-client-ca"}, "certificates.kcpClient names an authority of kcp"},
 		{"one-replica", values{"externalURL": ""}, "externalURL is required"},
 		{"one-replica", values{"externalURL": "http://krop:7443"}, `externalURL is "http://krop:7443", which is not an address like https://host:port`},
 		{"one-replica", values{"kcp.kubeconfigSecret": ""}, "kcp.kubeconfigSecret or kcp.url is required"},

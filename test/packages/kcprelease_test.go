@@ -73,6 +73,20 @@ func TestOnlyTheInitContainerIsAnAdministrator(t *testing.T) {
 	}
 }
 
+func TestTheSecretsOfAReleaseHaveItsNameAndItsLabel(t *testing.T) {
+	chart, err := renderRelease(chartFolder, "eu", namespace, with(t, "with-kcp-chart", valuesIn(t, "monitoring: {names: [prometheus]}")))
+	must(t, err)
+	certificates := all[certmanager.Certificate](t, chart, "Certificate")
+	if len(certificates) != 6 {
+		t.Errorf("%d certificates, want 6", len(certificates))
+	}
+	for _, c := range certificates {
+		if !strings.HasPrefix(c.Spec.SecretName, "eu-krop-") || c.Spec.SecretTemplate.Labels["krop.opendefense.cloud/release"] != "eu" {
+			t.Errorf("%s fills the Secret %s with %v", c.Name, c.Spec.SecretName, c.Spec.SecretTemplate)
+		}
+	}
+}
+
 func TestOwnValuesReplaceDerivedOnes(t *testing.T) {
 	chart := mustRender(t, with(t, "with-kcp-chart", values{"externalURL": "https://krop.example.org"}))
 	pod := podsOf(t, chart)[0].Spec

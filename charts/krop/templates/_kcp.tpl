@@ -10,6 +10,14 @@
 {{- if $v.kcp.release }}
   {{- $_ := unset $v.certificates "clientCA" }}
   {{- $_ = unset $v.certificates "kcpCA" }}
+  {{- /* Two releases must not fill the same Secret. */}}
+  {{- $name := include "krop.name" . }}
+  {{- range list (list $v.certificates "serving" "serving") (list $v.certificates "kcpClient" "kcp-client") (list $v.monitoring.serviceMonitor "clientCertificate" "metrics-client") }}
+    {{- $section := index . 0 }}{{ $key := index . 1 }}{{ $suffix := index . 2 }}
+    {{- if eq (get $section $key) (printf "krop-%s" $suffix) }}
+      {{- $_ = set $section $key (printf "%s-%s" $name $suffix) }}
+    {{- end }}
+  {{- end }}
   {{- $v = merge $v (include "krop.derived" . | fromYaml) }}
 {{- end }}
 {{- toYaml $v }}

@@ -2,6 +2,8 @@
 {{- $name := include "krop.name" . }}
 {{- $issuers := $v.certManager }}
 {{- $labels := include "krop.labels" . }}
+{{- /* The Secrets outlive the release. With the usual labels, Argo CD would take them for its own, and prune them. */}}
+{{- $secret := dict "labels" (dict "krop.opendefense.cloud/release" .Release.Name) | toJson }}
 {{- with $issuers.serving }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
@@ -11,6 +13,7 @@ metadata:
     {{- $labels | nindent 4 }}
 spec:
   secretName: {{ $v.certificates.serving }}
+  secretTemplate: {{ $secret }}
   issuerRef:
     {{- toYaml . | nindent 4 }}
   usages: [digital signature, server auth]
@@ -49,6 +52,7 @@ metadata:
     {{- $labels | nindent 4 }}
 spec:
   secretName: {{ index $client 2 }}
+  secretTemplate: {{ $secret }}
   issuerRef:
     {{- toYaml . | nindent 4 }}
   usages: [digital signature, client auth]

@@ -18,6 +18,14 @@
       {{- fail (printf "%s is the name of a shard: kcp.user and monitoring.names need other names" $name) }}
     {{- end }}
   {{- end }}
+  {{- if and $v.kcp.withoutForwarding $given.proxyClient }}
+    {{- fail "kcp.withoutForwarding and certificates.proxyClient exclude each other: that certificate is only for forwarding" }}
+  {{- end }}
+  {{- range $key := list "serving" "kcpClient" "proxyClient" }}
+    {{- if regexMatch (printf "^%s-(.+-)?ca$" (include "krop.kcpName" $)) (get $given $key) }}
+      {{- fail (printf "certificates.%s names an authority of kcp: choose a new Secret, which cert-manager then fills" $key) }}
+    {{- end }}
+  {{- end }}
 {{- else if or $v.kcp.fullname $v.kcp.withoutForwarding }}
   {{- fail "kcp.fullname and kcp.withoutForwarding need kcp.release" }}
 {{- end }}
@@ -26,6 +34,9 @@
 {{- end }}
 {{- if not $v.image.repository }}
   {{- fail "image.repository is required: push the image that make image builds, and say where it is" }}
+{{- end }}
+{{- if and (contains ":" (base $v.image.repository)) (not $v.image.digest) }}
+  {{- fail "image.repository has a tag: put that into image.tag" }}
 {{- end }}
 {{- if not $v.externalURL }}
   {{- fail "externalURL is required: it is https://host:port at which kcp's shards reach krop. Beside kcp's own chart, set kcp.release instead" }}
