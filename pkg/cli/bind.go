@@ -140,7 +140,7 @@ func claimsOf(ctx context.Context, config *rest.Config, export exportName) (expo
 	}
 	object, err := client.Resource(apiExports).Get(ctx, export.Name, metav1.GetOptions{})
 	if err != nil {
-		return exportClaims{}, err
+		return exportClaims{}, export.withHint(err)
 	}
 	var content struct {
 		Spec struct {

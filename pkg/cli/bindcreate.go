@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -24,5 +25,15 @@ func (b *binder) create(ctx context.Context, binding *unstructured.Unstructured)
 	if apierrors.IsAlreadyExists(err) { // find has seen none for this export
 		return nil, fmt.Errorf("%w, for another export: choose a name for this one with --name", err)
 	}
-	return created, err
+	return created, bindingOf(binding).export.withHint(err)
+}
+
+// withHint says how to name an export, if the error may come from its name. To those who may not read it, an absent export is forbidden.
+func (e exportName) withHint(err error) error {
+	isIncomplete := e.Path == "" || !strings.Contains(e.Name, ".")
+	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) && isIncomplete {
+		return fmt.Errorf("%w\nName the API as WORKSPACE:EXPORT, such as root:provider:databases.db.example.org. "+
+			"WORKSPACE is the path of the provider's workspace, and EXPORT is the API's PLURAL.GROUP", err)
+	}
+	return err
 }

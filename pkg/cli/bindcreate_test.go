@@ -37,3 +37,22 @@ func TestBindSaysWhatToDoIfTheNameIsTaken(t *testing.T) {
 		t.Errorf("got %v, and then %v", first, second)
 	}
 }
+
+func TestBindSaysHowToNameAnExport(t *testing.T) {
+	absent := apierrors.NewNotFound(apiExports.GroupResource(), "forges")
+	forbidden := apierrors.NewForbidden(apiBindings.GroupResource(), "forges", errors.New("no permission to bind"))
+	for _, c := range []struct {
+		export  exportName
+		err     error
+		hasHint bool
+	}{
+		{exportName{Path: "root:provider", Name: "forges"}, absent, true},
+		{exportName{Name: "forges.example.org"}, absent, true},
+		{exportName{Path: "root:provider", Name: "forges"}, forbidden, true},
+		{exportName{Path: "root:provider", Name: "forges.example.org"}, forbidden, false},
+	} {
+		if err := c.export.withHint(c.err); !errors.Is(err, c.err) || strings.Contains(err.Error(), "PLURAL.GROUP") != c.hasHint {
+			t.Errorf("%s: %v", c.export, err)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -17,7 +18,10 @@ func (t *planText) blueprint(changes *v1alpha1.BlueprintChanges) {
 	for _, example := range changes.Examples {
 		t.example(example)
 	}
-	t.WriteString("\nTotal:\n")
+	t.WriteString("\n")
+	if slices.ContainsFunc(changes.Resources, func(of v1alpha1.ResourceChanges) bool { return of.Action != v1alpha1.ActionWait }) {
+		t.WriteString("Total:\n")
+	}
 	width := 0
 	for _, of := range changes.Resources {
 		width = max(width, len(of.ID))

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -68,5 +69,15 @@ Objects on the provider plane: 2 to create, 1 to change
 `
 	if diff := cmp.Diff(want, text.String()); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
+func TestAPlanThatChangesNoChildHasNoTotal(t *testing.T) {
+	for _, resources := range [][]v1alpha1.ResourceChanges{nil, {{ID: "a", Action: v1alpha1.ActionWait, Count: 1}}} {
+		var text planText
+		text.blueprint(&v1alpha1.BlueprintChanges{Instances: 1, Workspaces: 1, Examined: 1, Resources: resources})
+		if got := text.String(); strings.Contains(got, "Total:") || !strings.Contains(got, "instance") {
+			t.Errorf("%q", got)
+		}
 	}
 }

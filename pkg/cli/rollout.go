@@ -171,7 +171,7 @@ func printRollout(out io.Writer, blueprint *v1alpha1.ResourceGraphDefinition, be
 		_, err = fmt.Fprintf(out, "rgd/%s is published: %s\n", blueprint.Name, state.Message)
 		return "", err
 	case state.State == v1alpha1.RolloutComplete:
-		_, err = fmt.Fprintf(out, "rgd/%s successfully rolled out: %s\n", blueprint.Name, state.Message)
+		_, err = fmt.Fprintf(out, "rgd/%s successfully rolled out: %s\n%s", blueprint.Name, state.Message, describeSkipped(blueprint.Name, state))
 		return "", err
 	case state.State == v1alpha1.RolloutStopped:
 		return "", fmt.Errorf("the rollout of revision %d has stopped: %s\nCorrect the blueprint, or return to the last revision that worked: krop rollback rgd/%s",
@@ -185,6 +185,29 @@ func printRollout(out io.Writer, blueprint *v1alpha1.ResourceGraphDefinition, be
 		_, err = fmt.Fprintln(out, said)
 	}
 	return said, err
+}
+
+// describeSkipped says why instances lack the revision of a complete rollout. It is empty if all have it.
+func describeSkipped(name string, state *v1alpha1.RolloutStatus) (text string) {
+	var waiting, others int
+	for _, of := range state.Instances {
+		if of.Revision != state.Revision {
+			waiting += int(of.WaitingForClaim)
+			others += int(of.Ready + of.NotReady + of.Failed)
+		}
+	}
+	if waiting > 0 {
+		text += fmt.Sprintf("%s can't get revision %d until consumers accept a new permission claim. Ask them to run krop bind again.\n",
+			v1alpha1.Count(waiting, "instance"), state.Revision)
+	}
+	if others > 0 {
+		text += fmt.Sprintf("The rollout has skipped %s. It skips those that are pinned, paused, held or orphaned, or that can't get the revision.\n",
+			v1alpha1.Count(others, "instance"))
+	}
+	if text != "" {
+		text += "See in which workspaces: krop consumers rgd/" + name + "\n"
+	}
+	return text
 }
 
 // rolloutChange is what a command changes in spec.rollout. It fails if that makes no sense now.

@@ -46,3 +46,21 @@ func TestABareNameOfABlueprintGetsAHint(t *testing.T) {
 		}
 	}
 }
+
+func TestACompleteRolloutSaysWhyInstancesLackItsRevision(t *testing.T) {
+	for want, counted := range map[string]v1alpha1.RevisionInstances{
+		"": {Revision: 7, Ready: 2, NotReady: 1},
+		"3 instances can't get revision 7 until consumers accept": {Revision: 6, WaitingForClaim: 3},
+		"The rollout has skipped 1 instance.":                     {Revision: 6, Ready: 1},
+	} {
+		blueprint := &v1alpha1.ResourceGraphDefinition{}
+		blueprint.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionPublished, Status: metav1.ConditionTrue}}
+		blueprint.Status.Rollout = &v1alpha1.RolloutStatus{State: v1alpha1.RolloutComplete, Revision: 7, Instances: []v1alpha1.RevisionInstances{counted}}
+		var out strings.Builder
+		_, err := printRollout(&out, blueprint, "")
+		_, added, _ := strings.Cut(out.String(), "\n")
+		if err != nil || !strings.HasPrefix(added, want) || (added == "") != (want == "") {
+			t.Errorf("%q, %v; want %q", out.String(), err, want)
+		}
+	}
+}

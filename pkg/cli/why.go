@@ -60,7 +60,7 @@ func explain(ctx context.Context, out io.Writer, kubectl *genericclioptions.Conf
 			_, _ = fmt.Fprintln(out)
 		}
 		explanation := g.Explain(graph.Commands{Krop: typed.krop, ExportOf: func(of graph.Instance) string { return reader.exportOf(ctx, of) }})
-		reader.explainAgent(ctx, explanation)
+		reader.explainAgent(ctx, explanation, g, typed.krop)
 		if err := printExplanation(out, explanation, typed.output); err != nil {
 			return err
 		}

@@ -19,7 +19,7 @@ import (
 )
 
 // explainAgent corrects the explanation of an instance in an ordinary cluster, whose status is the agent's or a copy of krop's.
-func (r *instanceReader) explainAgent(ctx context.Context, explanation *graph.Explanation) {
+func (r *instanceReader) explainAgent(ctx context.Context, explanation *graph.Explanation, g *graph.Graph, krop string) {
 	of := explanation.Instance
 	resource := schema.FromAPIVersionAndKind(of.APIVersion, of.Kind).GroupVersion().WithResource(of.Resource)
 	instance, err := r.Objects.Resource(resource).Namespace(of.Namespace).Get(ctx, of.Name, metav1.GetOptions{})
@@ -32,13 +32,21 @@ func (r *instanceReader) explainAgent(ctx context.Context, explanation *graph.Ex
 	}
 	if ready.Status == metav1.ConditionFalse {
 		of.Ready, of.Message, of.Paused, of.Orphaned = ready.Status, ready.Message, false, false
-		*explanation = graph.Explanation{Instance: of, Path: []graph.Step{{Message: ready.Message}}, Advice: adviseAgent(agent.Reason(ready.Reason))}
+		*explanation = graph.Explanation{Instance: of, Path: []graph.Step{{Message: ready.Message}}, Advice: adviseAgent(agent.Reason(ready.Reason), instance)}
 		return
 	}
-	advice := explanation.Advice
+	explanation.Advice = adviseInCluster(g, instance, krop)
+}
+
+// adviseInCluster is krop's advice for a reader in a cluster, which has no APIBinding that would name the provider's workspace.
+func adviseInCluster(g *graph.Graph, instance *unstructured.Unstructured, krop string) *graph.Advice {
+	advice := g.Explain(graph.Commands{Krop: krop, ExportOf: func(of graph.Instance) string {
+		return "PROVIDER_WORKSPACE:" + of.Resource + "." + schema.FromAPIVersionAndKind(of.APIVersion, of.Kind).Group
+	}}).Advice
 	if advice != nil && advice.Command != "" && !strings.Contains(advice.Command, kindAndName(instance)) {
 		advice.Text = "This is about the workspace that the cluster is connected to. " + advice.Text
 	}
+	return advice
 }
 
 // isKropsReason says whether the condition Ready is absent or a copy of krop's. The agent's own has other reasons.
@@ -112,7 +120,7 @@ func readyOf(object *unstructured.Unstructured) metav1.Condition {
 	return metav1.Condition{}
 }
 
-func adviseAgent(reason agent.Reason) *graph.Advice {
+func adviseAgent(reason agent.Reason, instance metav1.Object) *graph.Advice {
 	switch reason {
 	case agent.ReasonRejected:
 		return &graph.Advice{Text: "The provider has rejected the instance as it is now. Correct it, and apply it again."}
@@ -128,7 +136,12 @@ func adviseAgent(reason agent.Reason) *graph.Advice {
 	case agent.ReasonForbidden:
 		return &graph.Advice{Text: "Tell the administrator of the workspace. The agent tries again by itself."}
 	default:
-		return &graph.Advice{Text: "The agent continues by itself when this ends. The cluster's administrator sees more here:", Command: "kubectl get connections,clusterbindings,bindings -A"}
+		text := "The agent continues by itself when this ends. "
+		if instance.GetDeletionTimestamp() != nil {
+			text = "The deletion continues when this ends. Only if the API is withdrawn for good, set the annotation " + agent.AnnotationDeletionPolicy +
+				"=Orphan on the instance. The agent then deletes nothing in the workspace.\n"
+		}
+		return &graph.Advice{Text: text + "The cluster's administrator sees more here:", Command: "kubectl get connections,clusterbindings,bindings -A"}
 	}
 }
 

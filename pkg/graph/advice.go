@@ -27,6 +27,9 @@ type Commands struct {
 // removeFinalizers is for objects that finalizers hold.
 const removeFinalizers = "A controller removes its finalizer when it has cleaned up. If that controller no longer exists, remove the finalizer yourself:"
 
+// ownValue follows advice to ask the provider. It has its own line, since scripts may read the line before.
+const ownValue = "\nIf a value in your instance is the cause, you can correct that yourself."
+
 const expressionFails = "Tell the provider: an expression of the blueprint fails."
 
 // advise is about a cause. If that is a child of a nested instance, owner is that one.
@@ -54,6 +57,8 @@ func (c Commands) advise(g *Graph, owner *Graph, node Node) *Advice {
 		return &Advice{Text: "This host will not come back. Delete the instance, and create another on a host that the provider offers."}
 	case why.reason == v1alpha1.ReasonPlaneUnavailable, why.reason == v1alpha1.ReasonKindNotServed:
 		return &Advice{Text: "krop tries again by itself. If it stays so, tell " + node.keeper() + "."}
+	case why.reason == v1alpha1.ReasonWaitsForFinalizers && node.Plane != v1alpha1.TargetConsumer:
+		return &Advice{Text: "A controller removes its finalizer when it has cleaned up. If it takes too long, tell the provider the name of the object."}
 	case why.reason == v1alpha1.ReasonWaitsForFinalizers:
 		return node.inspect(removeFinalizers, "edit", "")
 	case why.Conflict == v1alpha1.NameOfReleasableObject:
@@ -132,9 +137,9 @@ func (c Commands) adviseInstance(g *Graph) *Advice {
 func (n Node) await() *Advice {
 	switch {
 	case n.Plane != v1alpha1.TargetConsumer && n.Health == Unhealthy:
-		return &Advice{Text: "Only the provider can repair this. Tell them the name of the object."}
+		return &Advice{Text: "Only the provider can repair this. Tell them the name of the object." + ownValue}
 	case n.Plane != v1alpha1.TargetConsumer:
-		return &Advice{Text: "Only the provider can change this. If it takes too long, tell them the name of the object."}
+		return &Advice{Text: "Only the provider can change this. If it takes too long, tell them the name of the object." + ownValue}
 	case n.diagnosis().reason == v1alpha1.ReasonReadyWhenFalse:
 		return n.inspect("Compare the object with this condition. If it can't become true, tell the provider:", "get", " -o yaml")
 	case n.Health == Unhealthy:

@@ -160,3 +160,18 @@ func TestTheTreeOfABlueprintShowsItsPipeline(t *testing.T) {
 		t.Errorf("%v:\n%s", err, &tree)
 	}
 }
+
+func TestAReadyBlueprintPointsToInstancesThatWait(t *testing.T) {
+	blueprint := &v1alpha1.ResourceGraphDefinition{}
+	err := yaml.Unmarshal([]byte(`{metadata: {name: apps}, status: {conditions: [{type: Ready, status: "True"}],
+  rollout: {instances: [{revision: 2, ready: 5, notReady: 2}, {revision: 1, waitingForClaim: 1}]}}}`), blueprint)
+	if err != nil {
+		t.Fatal(err)
+	}
+	g, err := graph.OfBlueprint(blueprint, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantExplained(t, g, "rgd/apps is ready. krop last counted 3 instances")
+	wantExplained(t, g, "krop consumers rgd/apps")
+}

@@ -40,6 +40,11 @@ func OfBlueprint(blueprint *v1alpha1.ResourceGraphDefinition, reads map[string][
 	if ready := meta.FindStatusCondition(blueprint.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
 		root.Ready, root.Message, root.Paused = ready.Status, ready.Message, ready.Reason == v1alpha1.ReasonPaused
 	}
+	if rollout := blueprint.Status.Rollout; rollout != nil {
+		for _, of := range rollout.Instances {
+			root.unready += int(of.NotReady + of.Failed + of.WaitingForClaim)
+		}
+	}
 	if blueprint.DeletionTimestamp != nil {
 		root.State = v1alpha1.SummaryDeleting
 	}
@@ -87,10 +92,16 @@ func (g *Graph) explainBlueprint(commands Commands) *Explanation {
 			out.Path = append(out.Path, step)
 		}
 	}
-	if len(conditions) > 0 {
+	switch {
+	case len(conditions) > 0:
 		out.Advice = commands.adviseBlueprint(g.Instance, adviceIsOn(conditions))
-	} else if g.Instance.Ready != metav1.ConditionTrue {
+	case g.Instance.Ready != metav1.ConditionTrue:
 		out.Path = append(out.Path, Step{Message: notSeenYet})
+	case g.Instance.unready > 0:
+		out.Advice = &Advice{
+			Text:    "krop last counted " + v1alpha1.Count(g.Instance.unready, "instance") + " as not ready or waiting for a permission claim. See in which workspaces:",
+			Command: commands.Krop + " consumers " + word(g.Instance.reference()),
+		}
 	}
 	return out
 }

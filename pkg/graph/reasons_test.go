@@ -52,6 +52,10 @@ func TestTheWordsOfARowDoNotChangeTheAdvice(t *testing.T) {
 		`consumer, state: Pending, reason: NotWritten`:                                "Wait a moment",
 		`consumer, state: Applied, reason: ReadyWhenFalse`:                            "Compare the object with this condition",
 		`consumer, state: Unhealthy, reason: NotReady`:                                "Correct what the object reports",
+		`host, state: Deleting, reason: WaitsForFinalizers`:                           "tell the provider",
+		`provider, state: Deleting, reason: WaitsForFinalizers`:                       "tell the provider",
+		`host, state: Applied, reason: NotReady`:                                      "If a value in your instance is the cause",
+		`host, state: Unhealthy, reason: NotReady`:                                    "If a value in your instance is the cause",
 		// Earlier releases quote the child without a reason.
 		`consumer, state: Unhealthy`: "Correct what the object reports",
 		`consumer, state: Applied`:   "See what the object itself reports",

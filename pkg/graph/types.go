@@ -57,6 +57,8 @@ type Instance struct {
 	Message   string       `json:"message,omitempty"`
 	CreatedAt *metav1.Time `json:"createdAt,omitempty"`
 
+	// unready counts the instances of a blueprint that wait or have failed.
+	unready int
 	// reason is that of the condition whose message is Message.
 	reason string
 	// pausedBy is the annotation that pauses it, if it has one.

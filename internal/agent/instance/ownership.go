@@ -21,7 +21,7 @@ func (p *pass) checkOwner(policy api.ConflictPolicy) error {
 	}
 	cluster, hasCluster := p.remote.GetAnnotations()[api.AnnotationClusterUID]
 	_, hasObject := p.remote.GetAnnotations()[api.AnnotationObjectUID]
-	const handOver = "to take it over, remove its annotations " + api.AnnotationClusterUID + " and " + api.AnnotationObjectUID +
+	const handOver = "use another name. Or, to take it over, remove its annotations " + api.AnnotationClusterUID + " and " + api.AnnotationObjectUID +
 		" in the workspace, and set the binding's conflictPolicy to Adopt"
 	switch {
 	case cluster == string(p.UID):
@@ -29,7 +29,7 @@ func (p *pass) checkOwner(policy api.ConflictPolicy) error {
 	case hasCluster || hasObject:
 		return api.Problemf(api.ReasonOwnedByAnother, "%s in the workspace belongs to another cluster: %s", p.remoteKey, handOver)
 	case policy != api.ConflictAdopt:
-		return api.Problemf(api.ReasonForeignObjectExists, "the workspace already has %s: to take it over, set the binding's conflictPolicy to Adopt (krop connect --adopt)", p.remoteKey)
+		return api.Problemf(api.ReasonForeignObjectExists, "the workspace already has %s: use another name. Or, to take it over, set the binding's conflictPolicy to Adopt (krop connect --adopt)", p.remoteKey)
 	default:
 		return p.checkSafeguards()
 	}

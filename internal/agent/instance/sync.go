@@ -169,7 +169,7 @@ func (p *pass) push(ctx context.Context, memory *Memory) error {
 		}
 		if wasLost {
 			p.Events.Event(p.local, corev1.EventTypeWarning, string(api.ReasonRecreated),
-				"the workspace had lost this instance, and has it anew: children that were deleted with it are new, and empty")
+				"the instance was missing in the workspace, so the agent has created it again. Its data may be gone")
 		}
 	}
 	p.isCurrent, memory.applied = true, p.remote.GetResourceVersion()
