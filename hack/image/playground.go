@@ -47,7 +47,7 @@ func (r *release) addPlayground(ctx context.Context, binaries []binary) error {
 		return err
 	}
 	progress.Step(ctx, "Packing the playground")
-	entries, err := p.entries(ctx)
+	entries, err := p.entries(ctx, tagOf(r.Info))
 	if err != nil {
 		return err
 	}
@@ -67,8 +67,8 @@ func buildPlayground(ctx context.Context, krop binary, scratch string) (playgrou
 }
 
 // entries have the layout of a clone after make playground, so that the manual fits both.
-func (p playground) entries(ctx context.Context) ([]entry, error) {
-	sources, err := readEntries(".", append([]string{"manifests"}, manual...)...)
+func (p playground) entries(ctx context.Context, tag string) ([]entry, error) {
+	sources, err := readStamped(tag, append([]string{"manifests"}, manual...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 func TestThePlaygroundHasItsFilesAndTheLicencesOfEachProgram(t *testing.T) {
 	t.Chdir("../..")
 	krop := binary{file: "bin/krop"}
-	entries, err := playground{krop, krop, "bin"}.entries(t.Context())
+	entries, err := playground{krop, krop, "bin"}.entries(t.Context(), "v1.2.3")
 	must(t, err)
 	files := map[string]entry{}
 	for _, file := range entries {
@@ -33,6 +33,7 @@ func TestThePlaygroundHasItsFilesAndTheLicencesOfEachProgram(t *testing.T) {
 	if !slices.ContainsFunc(entries, func(e entry) bool { return path.Dir(e.name) == "manifests/provider" }) || files["bin/kubectl-krop"].link != "krop" {
 		t.Error("the archive lacks manifests/provider, or the plugin of kubectl")
 	}
+	checkChartVersions(t, func(name string) ([]byte, error) { return files[name].content, nil })
 	wanted := []string{
 		"Go's standard library", "The page of krop ui", "github.com/cloudnative-pg/cloudnative-pg@", "github.com/kcp-dev/kcp@", "sigs.k8s.io/kwok@",
 		"github.com/crossplane-contrib/function-go-templating@", "github.com/crossplane-contrib/function-patch-and-transform@",

@@ -87,7 +87,7 @@ func (b binary) packaging() (program string, as format) {
 }
 
 func (r *release) addArchive(b binary) (artifact, error) {
-	entries, err := readEntries(".", manual...)
+	entries, err := readStamped(tagOf(r.Info), manual...)
 	if err != nil {
 		return artifact{}, err
 	}

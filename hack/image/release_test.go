@@ -65,6 +65,7 @@ func TestTheKrewManifestFitsTheArchiveForWindows(t *testing.T) {
 		_, err := fs.ReadFile(archive, file.From)
 		must(t, err)
 	}
+	checkChartVersions(t, func(name string) ([]byte, error) { return fs.ReadFile(archive, archiveFolder+"/"+name) })
 	must(t, archive.Close())
 }
 
