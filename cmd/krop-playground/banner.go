@@ -31,7 +31,24 @@ func banner(options testbed.Options, with extras) string {
 	if options.Dir != filepath.Join(options.Checkout, defaultDir) {
 		text += fmt.Sprintf("Where the manual says %s, use %s.\n", defaultDir, forShell(options.Dir))
 	}
+	if flags := leftOut(options, with); len(flags) > 0 {
+		text += fmt.Sprintf("Parts of an earlier start are not running. To get them back, start again and add %s.\n", strings.Join(flags, " "))
+	}
 	return text
+}
+
+// leftOut are the flags that an earlier start in the folder had, and this one lacks.
+func leftOut(options testbed.Options, with extras) (flags []string) {
+	if !with.cluster && testbed.UsedBy(options.Dir, clusterName) {
+		flags = append(flags, "--cluster")
+	}
+	if !with.functions && testbed.UsedBy(options.Dir, secondProvider) {
+		flags = append(flags, "--functions")
+	}
+	if !options.Operators && testbed.UsedWithOperators(options.Dir) {
+		flags = append(flags, "--operators")
+	}
+	return flags
 }
 
 func (e extras) otherUsers() string {

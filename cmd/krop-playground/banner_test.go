@@ -36,3 +36,22 @@ func TestThePagesThatThePlaygroundNamesExist(t *testing.T) {
 		}
 	}
 }
+
+func TestTheBannerNamesThePartsThatARestartLeavesOut(t *testing.T) {
+	used := folderWith(t, ".", "cluster.kubeconfig", "provider2.kubeconfig", "data/config/operators.kubeconfig")
+	for _, test := range []struct {
+		options testbed.Options
+		with    extras
+		want    string
+	}{
+		{options: testbed.Options{Dir: t.TempDir()}},
+		{options: testbed.Options{Dir: used, Operators: true}, with: extras{cluster: true, functions: true}},
+		{options: testbed.Options{Dir: used, Operators: true}, with: extras{cluster: true}, want: "--functions.\n"},
+		{options: testbed.Options{Dir: used}, want: "--cluster --functions --operators.\n"},
+	} {
+		said := banner(test.options, test.with)
+		if _, got, _ := strings.Cut(said, "start again and add "); got != test.want {
+			t.Errorf("want the flags %q in\n%s", test.want, said)
+		}
+	}
+}

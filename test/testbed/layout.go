@@ -81,6 +81,14 @@ func UsedWithoutCluster(dir string) bool {
 // UsedWithCluster says whether a folder has the data of a host with a kube-apiserver.
 func UsedWithCluster(dir string) bool { return exists(layout(dir).data("host")) }
 
+// UsedWithOperators says whether a test bed with Options.Operators has run in a folder.
+func UsedWithOperators(dir string) bool {
+	return exists(layout(dir).config(operatorsBinary + ".kubeconfig"))
+}
+
+// UsedBy says whether a folder has the kubeconfig of a user.
+func UsedBy(dir string, user User) bool { return exists(layout(dir).kubeconfig(user)) }
+
 // InUseError says that a test bed runs in a folder.
 type InUseError struct{ Dir string }
 
