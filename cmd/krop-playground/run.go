@@ -84,10 +84,17 @@ func run(ctx context.Context, options testbed.Options, with extras) error {
 	if err != nil {
 		return errors.Join(err, bed.Stop())
 	}
+	stopVolumes := func() {}
+	if options.Workloads {
+		if stopVolumes, err = simulateVolumes(ctx, bed); err != nil {
+			return errors.Join(err, bed.Stop())
+		}
+	}
 	options.Dir = bed.Dir()
 	fmt.Printf("%s\nkubeconfigs are in %s\n%s\n", banner(options, with), bed.Dir(), readyLine)
 	err = stay(ctx, bed, restarted)
 	fmt.Fprintln(os.Stderr, "stopping")
+	stopVolumes()
 	return errors.Join(err, bed.Stop())
 }
 

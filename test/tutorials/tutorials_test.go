@@ -29,6 +29,7 @@ func TestTheTutorialsWorkAsShown(t *testing.T) {
 		firstAPI, firstBlueprint, offerPostgres, changeAnAPI, orderFromACluster, withdrawPostgres,
 		lesson{page: "examples/database/README.md"},
 	)
+	checkVolumes(t, dir)
 }
 
 func TestLongTheFirstStepsNeedOnlyKCPAndWorkASecondTime(t *testing.T) {
