@@ -166,6 +166,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	}
 	c.noteStatusReads(nodes)
 	ofSecrets := append(checker.guardReferences(graph, spec, nodes), checker.seededSecrets(graph)...)
+	ofSharing := append(checker.sharedSelectors(graph, spec), c.repeatedNames(graph)...)
 	return &engine.Program{
 		Blueprint: c.name,
 		Export:    export,
@@ -177,7 +178,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Isolates:  graph.isolates,
 		Graph:     graph,
 		Limits:    c.limits,
-		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes)),
+		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes), ofSharing),
 
 		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,

@@ -81,6 +81,7 @@
                       name: {type: string}
                       image: {type: string}
                       args: {type: array, items: {type: string}}
+                      envFrom: {type: array, items: {type: object, x-kubernetes-preserve-unknown-fields: true}}
                       env:
                         type: array
                         items: {type: object, properties: {name: {type: string}, value: {type: string}}}
