@@ -295,7 +295,7 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 	if a.replaces = a.needsReplacement(live); a.replaces {
 		a.answer, a.err = w.replace(ctx, at, a, live)
 	}
-	a.err = concise(w.hideGenerated(a), a.node.UpdatePolicy)
+	a.err = explainQuantities(a.child.Object, concise(w.hideGenerated(a), a.node.UpdatePolicy))
 	if errors.Is(a.err, errReplaced) || apierrors.IsAlreadyExists(a.err) || apierrors.IsConflict(a.err) || live != nil && plane.IsGone(a.err) {
 		now := w.read(ctx, reading{key: a.child.Key, gvr: a.node.GVR})
 		a.found = &now
