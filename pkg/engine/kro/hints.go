@@ -162,3 +162,14 @@ func literalHint(value any, schema *spec.Schema) string {
 	}
 	return ""
 }
+
+// stringHint is for an expression whose value a string field takes only after a conversion.
+func (e *checked) stringHint(expected *cel.Type) string {
+	switch e.output.Kind() {
+	case cel.IntKind, cel.UintKind, cel.DoubleKind, cel.BoolKind, cel.BytesKind:
+		if expected.Kind() == cel.StringKind {
+			return ": convert it with string(...)"
+		}
+	}
+	return ""
+}
