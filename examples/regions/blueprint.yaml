@@ -54,7 +54,7 @@ spec:
             labels: {database: "${schema.metadata.name}"}
           spec:
             containers:
-            # The playground has no volumes. A real offering adds volumeClaimTemplates.
+            # A real offering adds volumeClaimTemplates.
             - name: postgres
               image: postgres:${schema.spec.version}
               envFrom:
