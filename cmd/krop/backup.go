@@ -28,8 +28,8 @@ func newBackupCommand() *cobra.Command {
 		Long: `Save a snapshot of krop's etcd to FILE, or to standard output if FILE is -. krop may be running.
 
 The file has the objects of all tenants, and only you can read it. Encrypted objects stay encrypted.
-If FILE exists, it is replaced once the new backup is complete and verified. With -, redirect to a new
-file: the shell empties an existing one before the backup begins.
+If FILE exists, it is replaced once the new backup is complete and verified. The command refuses to replace a backup
+of another storage. With -, redirect to a new file: the shell empties an existing one before the backup begins.
 
 The command takes all flags of krop serve, and uses those below. With an embedded etcd, run it on krop's machine
 and as krop's user. If krop is stopped, the command copies the data directory to $TMPDIR.`,
@@ -61,6 +61,9 @@ func saveBackup(ctx context.Context, options apiserver.Etcd, file string, out, w
 	}
 	if file == standardStream {
 		return backup.Write(ctx, storage.Client(), out)
+	}
+	if err := backup.CheckReplaceable(ctx, storage.Client().KV, storage.Prefix(), file); err != nil {
+		return err
 	}
 	former, absent := os.Lstat(file)
 	if err := backup.Save(ctx, storage.Client(), file); err != nil {

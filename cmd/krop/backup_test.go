@@ -142,6 +142,23 @@ func TestBackupSaysThatItHasReplacedAFile(t *testing.T) {
 	}
 }
 
+func TestBackupKeepsTheBackupOfAnotherStorage(t *testing.T) {
+	lost, empty, restored, dir := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
+	file := filepath.Join(dir, "backup")
+	openedStorage(t, apiserver.Etcd{DataDir: lost}).Close()
+	openedStorage(t, apiserver.Etcd{DataDir: empty}).Close()
+	succeeds(t, os.WriteFile(file, nil, 0o600)) // as mktemp does
+	kropSucceeds(t, nil, "backup", file, "--data-dir", lost)
+	before := filesIn(t, dir)
+	_, err := runKrop(t, nil, "backup", file, "--data-dir", empty)
+	failsWith(t, err, "another storage")
+	if !maps.Equal(before, filesIn(t, dir)) {
+		t.Error("the folder has changed")
+	}
+	kropSucceeds(t, nil, "restore", file, "--data-dir", restored)
+	kropSucceeds(t, nil, "backup", file, "--data-dir", restored)
+}
+
 func TestFailedBackupKeepsTheFormerFile(t *testing.T) {
 	closed, dir := openedStorage(t, apiserver.Etcd{DataDir: t.TempDir()}), t.TempDir()
 	closed.Close()

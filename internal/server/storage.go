@@ -38,7 +38,7 @@ type Storage struct {
 }
 
 // installationKey is where etcd has the identity of this krop, below the prefix.
-const installationKey = "/installation"
+const installationKey = storageid.Key
 
 // clientOf says how to reach an etcd cluster.
 func clientOf(options apiserver.Etcd) etcd.ClientConfig {

@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
 	"go.opendefense.cloud/krop/internal/storage/storageformat"
+	"go.opendefense.cloud/krop/internal/storage/storageid"
 )
 
 // ErrDamaged is returned for a file that is no complete snapshot of etcd.
@@ -48,10 +49,11 @@ func (c *checksum) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// contents is what a restore has to know about a snapshot.
+// contents is what krop has to know about a snapshot.
 type contents struct {
 	revision      int64
 	marker        string // the value of storageformat.Key
+	installation  string // the value of storageid.Key
 	authenticates bool
 }
 
@@ -59,7 +61,7 @@ func readContents(file, prefix string) (found contents, err error) {
 	db, err := bolt.Open(file, 0, &bolt.Options{ReadOnly: true})
 	if err == nil {
 		defer func() { _ = db.Close() }()
-		err = db.View(func(tx *bolt.Tx) error { return found.read(tx, prefix+storageformat.Key) })
+		err = db.View(func(tx *bolt.Tx) error { return found.read(tx, prefix) })
 	}
 	if err != nil {
 		return contents{}, fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -67,7 +69,7 @@ func readContents(file, prefix string) (found contents, err error) {
 	return found, nil
 }
 
-func (c *contents) read(tx *bolt.Tx, markerKey string) error {
+func (c *contents) read(tx *bolt.Tx, prefix string) error {
 	history, auth := tx.Bucket(schema.Key.Name()), tx.Bucket(schema.Auth.Name())
 	if history == nil || auth == nil {
 		return errors.New("it is not a database of etcd")
@@ -79,8 +81,11 @@ func (c *contents) read(tx *bolt.Tx, markerKey string) error {
 			return err
 		}
 		c.revision = mvcc.BytesToRev(revision).Main
-		if string(entry.Key) == markerKey {
+		switch string(entry.Key) {
+		case prefix + storageformat.Key:
 			c.marker = string(entry.Value)
+		case prefix + storageid.Key:
+			c.installation = string(entry.Value)
 		}
 		return nil
 	})

@@ -12,6 +12,9 @@ import (
 	"go.opendefense.cloud/krop/internal/storage/storageformat"
 )
 
+// Key is where etcd has the identity of the storage, below the prefix.
+const Key = "/installation"
+
 // Since is when the storage of instances was used for the first time, by this replica or another. It is stored in
 // etcd under key, and is lost with the instances.
 func Since(ctx context.Context, client *clientv3.Client, key string) (time.Time, error) {
