@@ -44,6 +44,7 @@ func (k *krop) serveOwnKinds(ctx context.Context, kinds []Kind) error {
 	}
 	k.catalog.Set(h.served(kinds, opened))
 	running, ctx := errgroup.WithContext(ctx)
+	running.Go(func() error { h.warnOfEarlierHome(ctx); return nil })
 	running.Go(func() error { h.warnOfLostStorage(ctx); return nil })
 	for _, each := range opened {
 		if each.run != nil {

@@ -5,10 +5,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
 // lostStoragePause is how long krop waits before it asks again, if kcp has not told it the providers.
@@ -45,4 +49,31 @@ func (h *home) isStorageLost(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	return h.storage.isEmpty(ctx) // the first blueprint may have come since the start
+}
+
+// warnOfEarlierHome logs an error if all blueprints were stored for another workspace of krop. It returns once that is known.
+func (h *home) warnOfEarlierHome(ctx context.Context) {
+	_ = wait.PollUntilContextCancel(ctx, lostStoragePause, true, func(ctx context.Context) (bool, error) {
+		earlier, err := h.earlierHome(ctx)
+		if earlier != "" && err == nil {
+			klog.FromContext(ctx).Error(nil, "the stored blueprints belong to an earlier workspace of krop, and are not served: "+
+				"check --workspace, restore kcp with that workspace, or have the blueprints applied again", "earlier", earlier, "current", h.export.Cluster)
+		}
+		return err == nil, nil
+	})
+}
+
+// earlierHome is empty if the current workspace has blueprints, or if no other has any.
+func (h *home) earlierHome(ctx context.Context) (earlier logicalcluster.Name, _ error) {
+	own := etcd.Keys{ExportCluster: h.export.Cluster, GroupResource: v1alpha1.GroupVersion.WithResource("resourcegraphdefinitions").GroupResource()}
+	stored, err := h.storage.Client().KV.Get(ctx, h.storage.Prefix()+own.Prefix(), clientv3.WithPrefix(), clientv3.WithCountOnly())
+	if err != nil || stored.Count > 0 {
+		return "", err
+	}
+	err = h.storage.Each(ctx, func(key string, _ []byte) {
+		if object, is := etcd.ParseKey(key); is && object.Resource == own.GroupResource && object.ExportCluster != own.ExportCluster {
+			earlier = object.ExportCluster
+		}
+	})
+	return earlier, err
 }

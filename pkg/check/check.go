@@ -94,6 +94,8 @@ type look struct {
 	config Config
 	home   v1alpha1.ExportKey
 	began  time.Time
+	// earlierHome is another workspace of krop for which blueprints are stored, if there is one.
+	earlierHome logicalcluster.Name
 
 	own        ownObjects
 	hosts      hostLinks
@@ -144,6 +146,7 @@ func once(ctx context.Context, config Config, kinds []kcp.OwnKind) (*Report, err
 	}
 	l.checkOrphans()
 	l.report.sort()
+	l.explainMissingBlueprints()
 	return &l.report, nil
 }
 

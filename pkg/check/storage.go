@@ -59,6 +59,7 @@ func (l *look) readStorage(ctx context.Context) error {
 			l.add(Unreadable, at, nil, "it can't be decoded: "+err.Error())
 		}
 	})
+	l.skipEarlierHomes()
 	slices.SortFunc(l.revisions, func(a, b *revision) int { return cmp.Compare(a.Spec.Revision, b.Spec.Revision) })
 	for _, b := range l.blueprints {
 		for _, r := range l.revisions {

@@ -30,6 +30,8 @@ func TestLongCheckFindsWrongFlagsWithKropInFront(t *testing.T) {
 		i.fails(t, "route root", "hangs")
 	})
 	t.Run("another server gets no credentials", i.testCredentials)
+	notKcp := httptest.NewServer(http.NotFoundHandler())
+	defer notKcp.Close()
 	tomorrow, yesterday := time.Now().AddDate(0, 0, 1), time.Now().AddDate(0, 0, -1)
 	for _, fault := range []struct {
 		name, step, named string
@@ -40,6 +42,7 @@ func TestLongCheckFindsWrongFlagsWithKropInFront(t *testing.T) {
 		{"untrusted certificate", "certificates root", "--shard-virtual-workspace-ca-file", selfSigned(t, "localhost", tomorrow)},
 		{"certificate for another name", "certificates root", "for the name localhost", selfSigned(t, "krop.example.org", tomorrow)},
 		{"expired certificate", "certificates root", "Renew", selfSigned(t, "localhost", yesterday)},
+		{"address of the virtual workspaces", "route root", "--virtual-workspaces-url", []string{"--virtual-workspaces-url=https://" + notKcp.Listener.Addr().String()}},
 		{"krop's credentials", "route root", "--kubeconfig", []string{i.kubeconfig(t, wrongToken)}},
 	} {
 		t.Run(fault.name, func(t *testing.T) {
@@ -60,10 +63,11 @@ func (i installation) testFlagsOfKcp(t *testing.T) {
 	i.KCP.Kill()
 	i.fails(t, "kcp", "kcp runs")
 	restart(t, i.KCP, "--shard-virtual-workspace-url=https://"+i.KCP.Address())
-	i.fails(t, "route root", "Put krop at that address")
+	i.fails(t, "route root", "Set the shard's --shard-virtual-workspace-url")
 	i.Krop.Kill()
 	restart(t, i.KCP, "--feature-gates=CacheAPIs=false")
 	i.fails(t, "feature-gate", "its own storage")
+	i.fails(t, "feature-gate", "apply again")
 
 	i.KCP.Kill()
 	must(t, i.KCP.Start(t.Context(), testbed.WithFlags("--feature-gates=CacheAPIs=false", "--embedded-etcd-directory="+i.DataDir("empty"))))

@@ -73,7 +73,7 @@ func (i installation) await(t *testing.T, fits func(*setupcheck.Report) bool, fl
 	return report
 }
 
-// passes waits until all steps are OK, except for those with these titles, which are not checked.
+// passes waits until all steps are OK, except for forwarding and those with these titles, which are not checked.
 func (i installation) passes(t *testing.T, unchecked []string, flags ...string) *setupcheck.Report {
 	t.Helper()
 	return i.await(t, func(report *setupcheck.Report) bool {
@@ -83,7 +83,7 @@ func (i installation) passes(t *testing.T, unchecked []string, flags ...string) 
 				others = append(others, step.Title())
 			}
 		}
-		return len(report.Steps) > 0 && report.Failure() == nil && slices.Equal(others, unchecked)
+		return len(report.Steps) > 0 && report.Failure() == nil && slices.Equal(others, slices.Concat(unchecked, []string{"forwarding"}))
 	}, flags)
 }
 

@@ -119,6 +119,9 @@ func (a *attempt) run(ctx context.Context) {
 	if len(a.Providers) == 0 {
 		a.step(ctx, "provider", "", func(context.Context) Outcome { return notChecked("name a provider's workspace with --provider") })
 	}
+	a.step(ctx, "forwarding", "", func(context.Context) Outcome {
+		return notChecked("if krop is in front of kcp's virtual workspaces, test a controller that uses them")
+	})
 }
 
 func (a *attempt) step(ctx context.Context, name, subject string, check func(context.Context) Outcome) {

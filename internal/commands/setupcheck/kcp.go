@@ -17,7 +17,7 @@ const (
 	bindingsPath = "/apis/apis.kcp.io/v1alpha2/apibindings"
 
 	useAdministrator = "Use the kubeconfig of an administrator of kcp."
-	enableGate       = "Start each shard of kcp with --feature-gates=CacheAPIs=true."
+	enableGate       = "Start each shard of kcp with --feature-gates=CacheAPIs=true. Then apply again what was created meanwhile: krop has not stored it."
 )
 
 func (a *attempt) checkKcp(ctx context.Context) Outcome {

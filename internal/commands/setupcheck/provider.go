@@ -1,6 +1,7 @@
 package setupcheck
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -38,6 +39,9 @@ func (a *attempt) checkProvider(ctx context.Context, workspace string) Outcome {
 		return failed(a.describe(needed), prepare+otherUser)
 	}
 	outcome := a.tryBlueprint(ctx, workspace)
+	if outcome.Result == OK {
+		outcome = cmp.Or(a.findLostBlueprint(ctx, workspace), outcome)
+	}
 	if len(missing) > 0 {
 		outcome.Message += "; optional: " + a.describe(missing)
 	}

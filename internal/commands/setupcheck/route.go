@@ -60,7 +60,8 @@ func (r *route) checkRoute(ctx context.Context) Outcome {
 		return failed("the shard serves krop's kinds from its own storage", enableGate)
 	case got.code == 0, got.code == http.StatusGatewayTimeout:
 		return failed("the shard gets no answer from "+r.target()+": "+quoted(got.err),
-			"Restart krop if it hangs. Check that no firewall or NetworkPolicy drops the shard's connections.")
+			"Check that krop's --virtual-workspaces-url has the address and port of kcp's virtual workspaces. "+
+				"Restart krop if it hangs. Check that no firewall or NetworkPolicy drops the shard's connections.")
 	case got.code == http.StatusBadGateway:
 		return r.explainBadGateway(ctx)
 	case got.code == http.StatusServiceUnavailable:
@@ -74,8 +75,8 @@ func (r *route) checkRoute(ctx context.Context) Outcome {
 		return notChecked("you may not list blueprints in " + r.workspace)
 	default:
 		return failed(fmt.Sprintf("the shard sends requests to %s, where another server than this krop answers %d", r.target(), got.code),
-			"Put krop at that address, or a router that sends "+kcp.ServicePrefix+"/ to krop. "+
-				"The address is the shard's --shard-virtual-workspace-url on kcp v0.32, and krop's --external-url on later versions.")
+			"Set the shard's --shard-virtual-workspace-url to krop's address, or to a router that sends "+kcp.ServicePrefix+"/ to krop. "+
+				"Without that flag, the shard calls itself. On versions after kcp v0.32, set krop's --external-url instead.")
 	}
 }
 
