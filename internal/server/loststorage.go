@@ -57,7 +57,7 @@ func (h *home) warnOfEarlierHome(ctx context.Context) {
 		earlier, err := h.earlierHome(ctx)
 		if earlier != "" && err == nil {
 			klog.FromContext(ctx).Error(nil, "the stored blueprints belong to an earlier workspace of krop, and are not served: "+
-				"check --workspace, restore kcp with that workspace, or have the blueprints applied again", "earlier", earlier, "current", h.export.Cluster)
+				"check --workspace, restore kcp with that workspace, or have the blueprints applied again", "cluster", earlier)
 		}
 		return err == nil, nil
 	})
