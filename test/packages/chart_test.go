@@ -153,7 +153,6 @@ func TestWrongValuesFailWithASentence(t *testing.T) {
 	}{
 		{"one-replica", values{"replicas": int64(2)}, "replicas is 2, which needs storage.etcd.servers"},
 		{"one-replica", values{"image.repository": ""}, "image.repository is required: push the image"},
-		{"one-replica", values{"image.repository": "registry.example.org:5000/krop:v1"}, "put that into image.tag"},
 		{"with-kcp-chart", values{"kcp.withoutForwarding": true, "certificates.proxyClient": "proxy"}, "only for forwarding"},
 		{"with-kcp-chart", values{"certificates.serving": "kcp-ca"}, "certificates.serving names an authority of kcp"},
 		{"with-kcp-chart", values{"certificates.kcpClient": "kcp-client-ca"}, "certificates.kcpClient names an authority of kcp"},

@@ -35,9 +35,6 @@
 {{- if not $v.image.repository }}
   {{- fail "image.repository is required: push the image that make image builds, and say where it is" }}
 {{- end }}
-{{- if and (contains ":" (base $v.image.repository)) (not $v.image.digest) }}
-  {{- fail "image.repository has a tag: put that into image.tag" }}
-{{- end }}
 {{- if not $v.externalURL }}
   {{- fail "externalURL is required: it is https://host:port at which kcp's shards reach krop. Beside kcp's own chart, set kcp.release instead" }}
 {{- end }}
