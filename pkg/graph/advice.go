@@ -28,7 +28,7 @@ type Commands struct {
 const removeFinalizers = "A controller removes its finalizer when it has cleaned up. If that controller no longer exists, remove the finalizer yourself:"
 
 // ownValue follows advice to ask the provider. It has its own line, since scripts may read the line before.
-const ownValue = "\nIf a value in your instance is the cause, you can correct that yourself."
+const ownValue = "\nBut first check your instance: one of its values may be the cause."
 
 const expressionFails = "Tell the provider: an expression of the blueprint fails."
 

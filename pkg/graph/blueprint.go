@@ -144,7 +144,7 @@ func (c Commands) adviseBlueprint(blueprint Instance, cause metav1.Condition) *A
 	case v1alpha1.ReasonRolloutPaused:
 		return &Advice{Text: "Continue the rollout:", Command: krop("rollout resume")}
 	case v1alpha1.ReasonRolloutProgressing:
-		return &Advice{Text: "Wait for the rollout:", Command: krop("rollout status")}
+		return &Advice{Text: "If your change has broken an instance, undo it with krop rollback. Otherwise wait for the rollout:", Command: krop("rollout status")}
 	case v1alpha1.ReasonHostNotReady:
 		return &Advice{Text: "Repair the Host, its Secret or its cluster. krop tries again by itself:", Command: "kubectl get hosts -o wide"}
 	case v1alpha1.ReasonRolesMissing:

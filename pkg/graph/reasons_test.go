@@ -54,8 +54,8 @@ func TestTheWordsOfARowDoNotChangeTheAdvice(t *testing.T) {
 		`consumer, state: Unhealthy, reason: NotReady`:                                "Correct what the object reports",
 		`host, state: Deleting, reason: WaitsForFinalizers`:                           "tell the provider",
 		`provider, state: Deleting, reason: WaitsForFinalizers`:                       "tell the provider",
-		`host, state: Applied, reason: NotReady`:                                      "If a value in your instance is the cause",
-		`host, state: Unhealthy, reason: NotReady`:                                    "If a value in your instance is the cause",
+		`host, state: Applied, reason: NotReady`:                                      "But first check your instance",
+		`host, state: Unhealthy, reason: NotReady`:                                    "But first check your instance",
 		// Earlier releases quote the child without a reason.
 		`consumer, state: Unhealthy`: "Correct what the object reports",
 		`consumer, state: Applied`:   "See what the object itself reports",
