@@ -173,6 +173,36 @@ spec:
                 description: pipeline computes objects with composition functions.
                   Resources with produced say where these objects go.
                 properties:
+                  composite:
+                    description: |-
+                      composite runs the pipeline by Crossplane's rules. Functions get a composite resource whose name is unique across consumers, and
+                      the connection details of its children. A child is only ready if a function says so.
+                    properties:
+                      connectionSecretKeys:
+                        description: connectionSecretKeys are the connection details
+                          that reach the consumer. The default is all of them.
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      connectionSecretsNamespace:
+                        description: |-
+                          connectionSecretsNamespace is the namespace that functions see in the composite's writeConnectionSecretToRef. The default is the
+                          instance's isolated namespace.
+                        type: string
+                      kind:
+                        description: kind of the composite. The default is the instance's.
+                        type: string
+                      scope:
+                        description: |-
+                          scope of the composite. The default is the instance's. LegacyCluster is a composite of Crossplane v1: a namespaced instance is
+                          its claim.
+                        enum:
+                        - Namespaced
+                        - Cluster
+                        - LegacyCluster
+                        type: string
+                    type: object
                   reads:
                     description: reads are the ids of the resources whose objects
                       functions may ask for. Functions can't read anything else.
@@ -195,7 +225,7 @@ spec:
                           type: object
                         function:
                           description: function is the name of a Function in the blueprint's
-                            workspace.
+                            workspace. With composite, auto-ready is built in.
                           type: string
                         includeWhen:
                           description: includeWhen are ${} expressions that must all
@@ -412,7 +442,8 @@ spec:
                         namespace:
                           description: |-
                             namespace of the objects, whatever the function says. The default is the instance's, in the consumer's workspace and with
-                            isolated namespaces. Elsewhere, a namespaced kind needs it. May hold ${} expressions.
+                            isolated namespaces. Elsewhere, a namespaced kind needs it. May hold ${} expressions. With a cluster-scoped composite, the default
+                            is the namespace that the function sets.
                           type: string
                       required:
                       - apiVersion
@@ -427,9 +458,9 @@ spec:
                         type: string
                       type: array
                     shared:
-                      description: shared says that all consumers may read whatever
-                        the externalRef finds in the provider's workspace or on the
-                        host.
+                      description: |-
+                        shared says that all consumers may read whatever the externalRef finds in the provider's workspace or on the host. For
+                        managed resources, it says that consumers may have the same external name.
                       type: boolean
                     target:
                       description: |-
@@ -768,6 +799,151 @@ spec:
                       name.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
+                  validations:
+                    description: validations are rules for the whole spec, as in a
+                      CRD's x-kubernetes-validations. self is the spec.
+                    items:
+                      description: ValidationRule describes a validation rule written
+                        in the CEL expression language.
+                      properties:
+                        fieldPath:
+                          description: |-
+                            fieldPath represents the field path returned when the validation fails.
+                            It must be a relative JSON path (i.e. with array notation) scoped to the location of this x-kubernetes-validations extension in the schema and refer to an existing field.
+                            e.g. when validation checks if a specific attribute `foo` under a map `testMap`, the fieldPath could be set to `.testMap.foo`
+                            If the validation checks two lists must have unique attributes, the fieldPath could be set to either of the list: e.g. `.testList`
+                            It does not support list numeric index.
+                            It supports child operation to refer to an existing field currently. Refer to [JSONPath support in Kubernetes](https://kubernetes.io/docs/reference/kubectl/jsonpath/) for more info.
+                            Numeric index of array is not supported.
+                            For field name which contains special characters, use `['specialName']` to refer the field name.
+                            e.g. for attribute `foo.34$` appears in a list `testList`, the fieldPath could be set to `.testList['foo.34$']`
+                          type: string
+                        message:
+                          description: |-
+                            Message represents the message displayed when validation fails. The message is required if the Rule contains
+                            line breaks. The message must not contain line breaks.
+                            If unset, the message is "failed rule: {Rule}".
+                            e.g. "must be a URL with the host matching spec.host"
+                          type: string
+                        messageExpression:
+                          description: |-
+                            MessageExpression declares a CEL expression that evaluates to the validation failure message that is returned when this rule fails.
+                            Since messageExpression is used as a failure message, it must evaluate to a string.
+                            If both message and messageExpression are present on a rule, then messageExpression will be used if validation
+                            fails. If messageExpression results in a runtime error, the runtime error is logged, and the validation failure message is produced
+                            as if the messageExpression field were unset. If messageExpression evaluates to an empty string, a string with only spaces, or a string
+                            that contains line breaks, then the validation failure message will also be produced as if the messageExpression field were unset, and
+                            the fact that messageExpression produced an empty string/string with only spaces/string with line breaks will be logged.
+                            messageExpression has access to all the same variables as the rule; the only difference is the return type.
+                            Example:
+                            "x must be less than max ("+string(self.max)+")"
+                          type: string
+                        optionalOldSelf:
+                          description: |-
+                            optionalOldSelf is used to opt a transition rule into evaluation
+                            even when the object is first created, or if the old object is
+                            missing the value.
+
+                            When enabled `oldSelf` will be a CEL optional whose value will be
+                            `None` if there is no old value, or when the object is initially created.
+
+                            You may check for presence of oldSelf using `oldSelf.hasValue()` and
+                            unwrap it after checking using `oldSelf.value()`. Check the CEL
+                            documentation for Optional types for more information:
+                            https://pkg.go.dev/github.com/google/cel-go/cel#OptionalTypes
+
+                            May not be set unless `oldSelf` is used in `rule`.
+                          type: boolean
+                        reason:
+                          description: |-
+                            reason provides a machine-readable validation failure reason that is returned to the caller when a request fails this validation rule.
+                            The HTTP status code returned to the caller will match the reason of the reason of the first failed validation rule.
+                            The currently supported reasons are: "FieldValueInvalid", "FieldValueForbidden", "FieldValueRequired", "FieldValueDuplicate".
+                            If not set, default to use "FieldValueInvalid".
+                            All future added reasons must be accepted by clients when reading this value and unknown reasons should be treated as FieldValueInvalid.
+                          type: string
+                        rule:
+                          description: "Rule represents the expression which will
+                            be evaluated by CEL.\nref: https://github.com/google/cel-spec\nThe
+                            Rule is scoped to the location of the x-kubernetes-validations
+                            extension in the schema.\nThe `self` variable in the CEL
+                            expression is bound to the scoped value.\nExample:\n-
+                            Rule scoped to the root of a resource with a status subresource:
+                            {\"rule\": \"self.status.actual <= self.spec.maxDesired\"}\n\nIf
+                            the Rule is scoped to an object with properties, the accessible
+                            properties of the object are field selectable\nvia `self.field`
+                            and field presence can be checked via `has(self.field)`.
+                            Null valued fields are treated as\nabsent fields in CEL
+                            expressions.\nIf the Rule is scoped to an object with
+                            additionalProperties (i.e. a map) the value of the map\nare
+                            accessible via `self[mapKey]`, map containment can be
+                            checked via `mapKey in self` and all entries of the map\nare
+                            accessible via CEL macros and functions such as `self.all(...)`.\nIf
+                            the Rule is scoped to an array, the elements of the array
+                            are accessible via `self[i]` and also by macros and\nfunctions.\nIf
+                            the Rule is scoped to a scalar, `self` is bound to the
+                            scalar value.\nExamples:\n- Rule scoped to a map of objects:
+                            {\"rule\": \"self.components['Widget'].priority < 10\"}\n-
+                            Rule scoped to a list of integers: {\"rule\": \"self.values.all(value,
+                            value >= 0 && value < 100)\"}\n- Rule scoped to a string
+                            value: {\"rule\": \"self.startsWith('kube')\"}\n\nThe
+                            `apiVersion`, `kind`, `metadata.name` and `metadata.generateName`
+                            are always accessible from the root of the\nobject and
+                            from any x-kubernetes-embedded-resource annotated objects.
+                            No other metadata properties are accessible.\n\nUnknown
+                            data preserved in custom resources via x-kubernetes-preserve-unknown-fields
+                            is not accessible in CEL\nexpressions. This includes:\n-
+                            Unknown field values that are preserved by object schemas
+                            with x-kubernetes-preserve-unknown-fields.\n- Object properties
+                            where the property schema is of an \"unknown type\". An
+                            \"unknown type\" is recursively defined as:\n  - A schema
+                            with no type and x-kubernetes-preserve-unknown-fields
+                            set to true\n  - An array where the items schema is of
+                            an \"unknown type\"\n  - An object where the additionalProperties
+                            schema is of an \"unknown type\"\n\nOnly property names
+                            of the form `[a-zA-Z_.-/][a-zA-Z0-9_.-/]*` are accessible.\nAccessible
+                            property names are escaped according to the following
+                            rules when accessed in the expression:\n- '__' escapes
+                            to '__underscores__'\n- '.' escapes to '__dot__'\n- '-'
+                            escapes to '__dash__'\n- '/' escapes to '__slash__'\n-
+                            Property names that exactly match a CEL RESERVED keyword
+                            escape to '__{keyword}__'. The keywords are:\n\t  \"true\",
+                            \"false\", \"null\", \"in\", \"as\", \"break\", \"const\",
+                            \"continue\", \"else\", \"for\", \"function\", \"if\",\n\t
+                            \ \"import\", \"let\", \"loop\", \"package\", \"namespace\",
+                            \"return\".\nExamples:\n  - Rule accessing a property
+                            named \"namespace\": {\"rule\": \"self.__namespace__ >
+                            0\"}\n  - Rule accessing a property named \"x-prop\":
+                            {\"rule\": \"self.x__dash__prop > 0\"}\n  - Rule accessing
+                            a property named \"redact__d\": {\"rule\": \"self.redact__underscores__d
+                            > 0\"}\n\nEquality on arrays with x-kubernetes-list-type
+                            of 'set' or 'map' ignores element order, i.e. [1, 2] ==
+                            [2, 1].\nConcatenation on arrays with x-kubernetes-list-type
+                            use the semantics of the list type:\n  - 'set': `X + Y`
+                            performs a union where the array positions of all elements
+                            in `X` are preserved and\n    non-intersecting elements
+                            in `Y` are appended, retaining their partial order.\n
+                            \ - 'map': `X + Y` performs a merge where the array positions
+                            of all keys in `X` are preserved but the values\n    are
+                            overwritten by values in `Y` when the key sets of `X`
+                            and `Y` intersect. Elements in `Y` with\n    non-intersecting
+                            keys are appended, retaining their partial order.\n\nIf
+                            `rule` makes use of the `oldSelf` variable it is implicitly
+                            a\n`transition rule`.\n\nBy default, the `oldSelf` variable
+                            is the same type as `self`.\nWhen `optionalOldSelf` is
+                            true, the `oldSelf` variable is a CEL optional\n variable
+                            whose value() is the same type as `self`.\nSee the documentation
+                            for the `optionalOldSelf` field for details.\n\nTransition
+                            rules by default are applied only on UPDATE requests and
+                            are\nskipped if an old value could not be found. You can
+                            opt a transition\nrule into unconditional evaluation by
+                            setting `optionalOldSelf` to true."
+                          type: string
+                      required:
+                      - rule
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
                 required:
                 - apiVersion
                 - kind

@@ -20,6 +20,8 @@ import (
 
 // Pipeline is a blueprint's compiled pipeline. Immutable.
 type Pipeline struct {
+	// Composite is nil unless the pipeline runs by Crossplane's rules. It has a kind and a scope.
+	Composite *v1alpha1.Composite
 	// Steps are all steps, also those that an includeWhen may leave out.
 	Steps []PipelineStep
 	// Reads are the nodes whose objects functions may ask for.

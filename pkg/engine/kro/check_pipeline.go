@@ -130,7 +130,7 @@ func (x *checker) compilePipeline(g *compiledGraph, crd *apiextensionsv1.CustomR
 	}
 	p := &pipelineCompiler{checker: x}
 	p.collectSchemas(crd)
-	out := &engine.Pipeline{Schemas: p.schemas, Reserved: ownedPrefixes}
+	out := &engine.Pipeline{Composite: x.composite(), Schemas: p.schemas, Reserved: ownedPrefixes}
 	for i, id := range x.spec.Pipeline.Reads {
 		out.Reads = append(out.Reads, p.input(pipelinePath().Child("reads").Index(i), id))
 	}

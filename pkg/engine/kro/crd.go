@@ -172,6 +172,17 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"hold":               describedString("Set while krop changes no child, since some are newer than the instance. The value for the annotation confirm-restore."),
 			"namespaceUID":       describedString("The uid of the namespace that the instance belongs to."),
 			"statusWaitingFor":   describedString("The resource and field that the status of a ready instance waits for."),
+			"composite": {
+				Type: "object", Description: "The composite of Crossplane whose resources the instance has taken over.", Required: []string{"name"},
+				Properties: map[string]apiextensionsv1.JSONSchemaProps{
+					"name":           describedString("Its name."),
+					"namespace":      describedString("Its namespace, if it is namespaced."),
+					"uid":            describedString("Its uid."),
+					"root":           describedString("The name of the outermost composite."),
+					"claimName":      describedString("The name of that composite's claim."),
+					"claimNamespace": describedString("The namespace of that claim."),
+				},
+			},
 			"previous": {
 				Type: "object", Description: "What the instance was before it got this revision.", Required: []string{"revision"},
 				Properties: map[string]apiextensionsv1.JSONSchemaProps{

@@ -77,6 +77,11 @@ type Composition struct {
 	Hold string `json:"hold,omitempty"`
 	// namespaceUID identifies the namespace that the instance belongs to.
 	NamespaceUID types.UID `json:"namespaceUID,omitempty"`
+
+	// composite is the composite of Crossplane whose resources the instance has taken over. Functions go on seeing its names.
+	//
+	// +optional
+	Composite *CompositeIdentity `json:"composite,omitempty"`
 	// statusWaitingFor names node and path of the first value that the status of a ready instance lacks.
 	StatusWaitingFor string `json:"statusWaitingFor,omitempty"`
 

@@ -27,6 +27,12 @@ const (
 
 // Pipeline is a sequence of composition functions. Its objects become children of the resources that have produced.
 type Pipeline struct {
+	// composite runs the pipeline by Crossplane's rules. Functions get a composite resource whose name is unique across consumers, and
+	// the connection details of its children. A child is only ready if a function says so.
+	//
+	// +optional
+	Composite *Composite `json:"composite,omitempty"`
+
 	// reads are the ids of the resources whose objects functions may ask for. Functions can't read anything else.
 	//
 	// +optional
@@ -48,7 +54,9 @@ func (p *Pipeline) Functions() []string {
 	}
 	names := make([]string, 0, len(p.Steps))
 	for i := range p.Steps {
-		names = append(names, p.Steps[i].Function)
+		if name := p.Steps[i].Function; p.Composite == nil || name != FunctionAutoReady {
+			names = append(names, name)
+		}
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -61,7 +69,7 @@ type PipelineStep struct {
 	// +kubebuilder:validation:Required
 	Name string `json:"name"`
 
-	// function is the name of a Function in the blueprint's workspace.
+	// function is the name of a Function in the blueprint's workspace. With composite, auto-ready is built in.
 	//
 	// +kubebuilder:validation:Required
 	Function string `json:"function"`
@@ -110,7 +118,8 @@ type Produced struct {
 	Kind string `json:"kind"`
 
 	// namespace of the objects, whatever the function says. The default is the instance's, in the consumer's workspace and with
-	// isolated namespaces. Elsewhere, a namespaced kind needs it. May hold ${} expressions.
+	// isolated namespaces. Elsewhere, a namespaced kind needs it. May hold ${} expressions. With a cluster-scoped composite, the default
+	// is the namespace that the function sets.
 	//
 	// +optional
 	Namespace string `json:"namespace,omitempty"`

@@ -213,6 +213,12 @@ type Schema struct {
 	// +kubebuilder:validation:Type=object
 	Types runtime.RawExtension `json:"types,omitempty"`
 
+	// validations are rules for the whole spec, as in a CRD's x-kubernetes-validations. self is the spec.
+	//
+	// +optional
+	// +listType=atomic
+	Validations []apiextensionsv1.ValidationRule `json:"validations,omitempty"`
+
 	// status describes the fields that krop fills in, each a ${} expression over the resources:
 	// {"endpoint": "${server.status.endpoint}"}.
 	//
@@ -362,7 +368,8 @@ type Resource struct {
 	// +kubebuilder:validation:MaxProperties=64
 	Generate map[string]GeneratedValue `json:"generate,omitempty"`
 
-	// shared says that all consumers may read whatever the externalRef finds in the provider's workspace or on the host.
+	// shared says that all consumers may read whatever the externalRef finds in the provider's workspace or on the host. For
+	// managed resources, it says that consumers may have the same external name.
 	//
 	// +optional
 	Shared bool `json:"shared,omitempty"`
