@@ -12,6 +12,8 @@ import (
 type API struct {
 	definition   *definition
 	versionIndex int
+	// claim says that the instances are the claims of the composite kind.
+	claim        bool
 	compositions []*composition
 	// selector is the field of the spec that chooses a Composition; empty if there is only one.
 	selector string

@@ -19,13 +19,15 @@ import (
 // definition has those fields of a CompositeResourceDefinition that a blueprint has too.
 type definition struct {
 	Spec struct {
-		Group                  string                                        `json:"group"`
-		Names                  apiextensionsv1.CustomResourceDefinitionNames `json:"names"`
-		Scope                  string                                        `json:"scope"`
-		DefaultCompositionRef  nameRef                                       `json:"defaultCompositionRef"`
-		EnforcedCompositionRef nameRef                                       `json:"enforcedCompositionRef"`
-		Metadata               *v1alpha1.SchemaMetadata                      `json:"metadata"`
-		Versions               []version                                     `json:"versions"`
+		Group                  string                                         `json:"group"`
+		Names                  apiextensionsv1.CustomResourceDefinitionNames  `json:"names"`
+		ClaimNames             *apiextensionsv1.CustomResourceDefinitionNames `json:"claimNames"`
+		ConnectionSecretKeys   []string                                       `json:"connectionSecretKeys"`
+		Scope                  string                                         `json:"scope"`
+		DefaultCompositionRef  nameRef                                        `json:"defaultCompositionRef"`
+		EnforcedCompositionRef nameRef                                        `json:"enforcedCompositionRef"`
+		Metadata               *v1alpha1.SchemaMetadata                       `json:"metadata"`
+		Versions               []version                                      `json:"versions"`
 	} `json:"spec"`
 
 	object *unstructured.Unstructured
