@@ -130,7 +130,7 @@ func (r *production) clean(object *unstructured.Unstructured) error {
 	}
 	// A garbage collector would delete the child if the owner is on another plane, or is deleted.
 	for _, owner := range object.GetOwnerReferences() {
-		if owner.UID != r.naming.instance.GetUID() && !IsBinding(owner) {
+		if owner.UID != r.naming.instance.GetUID() && !IsBinding(owner) && (r.Composite == nil || owner.UID != r.identity().UID) {
 			return errors.New("metadata.ownerReferences: functions can't set owners")
 		}
 	}

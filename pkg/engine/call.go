@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -22,6 +23,8 @@ import (
 type Pipeline struct {
 	// Composite is nil unless the pipeline runs by Crossplane's rules. It has a kind and a scope.
 	Composite *v1alpha1.Composite
+	// View says which namespace the functions of a composite see.
+	View composite.View
 	// Steps are all steps, also those that an includeWhen may leave out.
 	Steps []PipelineStep
 	// Reads are the nodes whose objects functions may ask for.
@@ -95,8 +98,14 @@ func (r *production) call() (*Call, error) {
 		} else if adoption := r.input.Adoptions[key]; adoption.Child == child {
 			call.Children[key] = r.sent(adoption.Object)
 		}
+		if sent := call.Children[key]; sent != nil {
+			r.showAtHome(child.Target, sent)
+		}
 	}
 	call.Instance = r.sentInstance()
+	if r.Composite != nil {
+		r.source().Convert(call.Instance, call.Children)
+	}
 	call.Hash = call.hash(program)
 	return call, nil
 }
@@ -167,6 +176,7 @@ func (r *production) objectsOf(node *NodePlan) ([]*unstructured.Unstructured, er
 	for i := range node.Children {
 		objects = append(objects, withoutBookkeeping(node.Children[i].Observed))
 	}
+	r.showReadsAtHome(node.Node, objects)
 	return objects, nil
 }
 

@@ -48,6 +48,11 @@ func (i Isolation) Namespace(ofConsumer string) string {
 	return isolatedPrefix + "-" + ofConsumer + i.suffix()
 }
 
+// ofConsumer is the reverse of Namespace, unless that has shortened the name.
+func (i Isolation) ofConsumer(onHost string) string {
+	return strings.TrimPrefix(strings.TrimPrefix(strings.TrimSuffix(onHost, i.suffix()), isolatedPrefix), "-")
+}
+
 // Has says whether a namespace on the host is one of the consumer's.
 func (i Isolation) Has(onHost string) bool {
 	return IsIsolatedNamespace(onHost) && strings.HasSuffix(onHost, i.suffix())

@@ -71,7 +71,7 @@ var fixedNames = map[schema.GroupResource]bool{
 
 // hashesNames says whether krop makes the names of the node's children unique.
 func (n *Node) hashesNames() bool {
-	return n.Target != v1alpha1.TargetConsumer && !n.Isolated && !n.Naming.Exact && !fixedNames[n.GVR.GroupResource()]
+	return n.Target != v1alpha1.TargetConsumer && !n.Isolated && !n.Composed && !n.Naming.Exact && !fixedNames[n.GVR.GroupResource()]
 }
 
 // HasExactNames says whether the node's children have the names of the template on a plane that consumers share.

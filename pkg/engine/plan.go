@@ -38,6 +38,10 @@ type Plan struct {
 	Host string
 	// HostError is set if the instance selects no Host of the blueprint, or another one than it has. All nodes on the host have failed then.
 	HostError *ExpressionError
+	// Composite is the identity that functions see; nil unless the pipeline has a composite.
+	Composite *v1alpha1.CompositeIdentity
+	// HostNamespaces are the isolated namespaces that functions are told. They have to exist, even if no child is in them.
+	HostNamespaces []string
 	// Call is set if the plan lacks the reply to it. The produced nodes are Pending until it is in PlanInput.Replies.
 	Call *Call
 	// Answer is the pipeline's answer that the plan follows; nil if there is none.
@@ -89,6 +93,8 @@ type Child struct {
 	Key v1alpha1.ObjectKey
 	// ProducedKey is the key under which the pipeline has returned the child; empty for children of templates.
 	ProducedKey string
+	// GeneratedName says that krop has just made up the name for a Composed node, so that no other instance arrives at it by accident.
+	GeneratedName bool
 	// Object is what to apply: named, marked, and carrying AnnotationDesiredHash.
 	Object *unstructured.Unstructured
 	// Observed is the object as it exists, nil if it isn't known to.

@@ -196,6 +196,12 @@ func (p *planner) addChild(node *NodePlan, child Child, isFinal bool) error {
 	if err := p.naming.placeChild(node.Node, object); err != nil {
 		return err
 	}
+	return p.addPlaced(node, child, isFinal)
+}
+
+// addPlaced is addChild for an object that has its final namespace.
+func (p *planner) addPlaced(node *NodePlan, child Child, isFinal bool) error {
+	object := child.Object
 	if node.Namespaced && object.GetNamespace() == "" {
 		return errors.New("metadata.namespace is empty")
 	}
@@ -328,6 +334,7 @@ func (p *planner) planReference(node *NodePlan) {
 	if reference.Target, reference.GVR = node.Target, node.GVR; node.Target == v1alpha1.TargetHost {
 		reference.Host = p.host
 	}
+	p.production.readAtHome(node.Node, reference)
 	node.Reference = reference
 	reading, tried := p.read[reference.Key()]
 	read := tried && reading.Failure == ""

@@ -174,8 +174,14 @@ func (r *production) addChildren(node *NodePlan) (err error) {
 	}
 	for i := range produced {
 		each := &produced[i]
-		each.object.SetNamespace(place[0].GetNamespace())
 		v1alpha1.Annotate(each.object, v1alpha1.AnnotationProducedKey, each.key)
+		if node.Composed {
+			if err := r.addComposed(node, each, place[0].GetNamespace()); err != nil {
+				return err
+			}
+			continue
+		}
+		each.object.SetNamespace(place[0].GetNamespace())
 		_ = unstructured.SetNestedField(each.object.Object, r.composite(), "metadata", "labels", v1alpha1.LabelComposite) // clean has checked the maps
 		isFinal := r.name(node.Node, each)
 		if err := r.addChild(node, Child{Object: each.object, ProducedKey: each.key, verdict: each.ready}, isFinal); err != nil {
@@ -188,25 +194,36 @@ func (r *production) addChildren(node *NodePlan) (err error) {
 // name names an object whose name isn't the function's to choose, and says whether it has done so. Many functions return the observed
 // name: if krop added a hash to that again, each call would create another child.
 func (r *production) name(node *Node, produced *producedObject) bool {
-	if known, is := r.known[produced.key]; is && known.Target == node.Target && known.GroupResource == node.GVR.GroupResource() {
+	if known, is := r.existing(node, produced.key); is {
 		produced.object.SetName(known.Name)
 		return true
 	}
 	if produced.object.GetName() != "" {
 		return false
 	}
-	// Without the instance's UID, so that the next instance of the name finds a child that was kept.
-	n := r.naming
-	prefix := cmp.Or(produced.generateName, strings.ReplaceAll(n.instance.GetName(), ".", "-"))
-	produced.object.SetName(shorten(node.Naming.Prefix+prefix, digest(
-		n.program.Export.Cluster.String(), n.program.Blueprint, n.consumer.String(), n.instance.GetNamespace(), n.instance.GetName(), produced.key,
-	), cmp.Or(int(node.Naming.MaxLength), maxNameLength)))
+	prefix := cmp.Or(produced.generateName, strings.ReplaceAll(r.naming.instance.GetName(), ".", "-"))
+	produced.object.SetName(r.generatedName(node, prefix, produced.key))
 	return true
+}
+
+// existing returns the known child of a key, if it has the node's plane and kind.
+func (r *production) existing(node *Node, key string) (v1alpha1.ObjectKey, bool) {
+	known, is := r.known[key]
+	return known, is && known.Target == node.Target && known.GroupResource == node.GVR.GroupResource()
+}
+
+// generatedName leaves out the instance's UID, so that the next instance of the name finds a child that was kept.
+func (r *production) generatedName(node *Node, prefix, key string) string {
+	n := r.naming
+	return shorten(node.Naming.Prefix+prefix, digest(
+		n.program.Export.Cluster.String(), n.program.Blueprint, n.consumer.String(), n.instance.GetNamespace(), n.instance.GetName(), key,
+	), cmp.Or(int(node.Naming.MaxLength), maxNameLength))
 }
 
 // finish runs the pipeline if no node has, and finds the nodes that have to keep their earlier children.
 func (r *production) finish() {
 	_ = r.run() // the plan has the error
+	r.noteComposite()
 	plan := r.plan
 	isIncomplete := func(node NodePlan) bool { return node.Produced && (node.undecided() || !node.isWritten()) }
 	if plan.Answer != nil && plan.Answer.Ready != VerdictNotReady && !slices.ContainsFunc(plan.Nodes, isIncomplete) {

@@ -96,6 +96,10 @@ type Node struct {
 	Stateful bool
 	// Isolated says that the node's objects are in isolated namespaces of the consumer, or are such namespaces.
 	Isolated bool
+	// Composed says that the node is produced by a pipeline with a composite. Its children have the names that functions choose.
+	Composed bool
+	// SetsNamespace says that the node has produced.namespace.
+	SetsNamespace bool
 	// Namespace is that of the template, if it has no expression.
 	Namespace      string
 	ExternalFields []FieldPath // set when a child is created, and then left to others

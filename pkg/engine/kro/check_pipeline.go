@@ -55,6 +55,7 @@ func (c *compilation) checkPipeline() {
 	if c.spec.Pipeline == nil {
 		return
 	}
+	c.checkComposite()
 	const reserved = "in a blueprint with a pipeline, this word is reserved"
 	for _, r := range c.resources {
 		if r.ID == pipelineName {
@@ -130,7 +131,7 @@ func (x *checker) compilePipeline(g *compiledGraph, crd *apiextensionsv1.CustomR
 	}
 	p := &pipelineCompiler{checker: x}
 	p.collectSchemas(crd)
-	out := &engine.Pipeline{Composite: x.composite(), Schemas: p.schemas, Reserved: ownedPrefixes}
+	out := &engine.Pipeline{Composite: x.composite(), View: x.view(), Schemas: p.schemas, Reserved: ownedPrefixes}
 	for i, id := range x.spec.Pipeline.Reads {
 		out.Reads = append(out.Reads, p.input(pipelinePath().Child("reads").Index(i), id))
 	}
@@ -170,6 +171,11 @@ func (p *pipelineCompiler) collectSchemas(crd *apiextensionsv1.CustomResourceDef
 		}
 	}
 	p.schemas[schema.GroupVersionKind{Group: p.spec.Schema.Group, Version: p.spec.Schema.APIVersion, Kind: p.spec.Schema.Kind}] = p.own
+	if composite := p.composite(); composite != nil {
+		if kind := (schema.GroupVersionKind{Group: p.spec.Schema.Group, Version: p.spec.Schema.APIVersion, Kind: composite.Kind}); p.schemas[kind] == nil {
+			p.schemas[kind] = p.own
+		}
+	}
 }
 
 // named returns the resource that a field names. If there is none, it reports an error and returns nil.
@@ -240,6 +246,7 @@ func (p *pipelineCompiler) connect(r *resource, n *node) {
 			n.after = append(n.after, v1alpha1.NodeID(id))
 		}
 	}
+	n.Composed, n.SetsNamespace = p.isComposed(r), r.Produced.Namespace != ""
 	n.reads = n.DependsOn
 	n.DependsOn = slices.Compact(slices.Sorted(slices.Values(slices.Concat(n.reads, n.after, p.inputs))))
 	for _, id := range slices.Concat(n.after, p.inputs) {

@@ -92,7 +92,7 @@ func (c *compilation) checkNamespace(r *resource) {
 		c.reject(field.Forbidden(path, c.about(r, "", fmt.Sprintf("%s is cluster-scoped", r.gvk().Kind))))
 	case r.isolated && r.Naming != nil:
 		c.reject(field.Forbidden(r.path.Child("naming"), c.about(r, "", "in isolated namespaces, children always have the names in the template")))
-	case !r.kind.Namespaced || r.selects() || r.isolated || namespace != nil && namespace != "":
+	case !r.kind.Namespaced || r.selects() || r.isolated || namespace != nil && namespace != "" || c.takesFunctionsNamespace(r):
 	case r.Target == v1alpha1.TargetHost:
 		c.reject(field.Required(path, c.about(r, "", "the host plane doesn't have the instance's namespace: "+
 			"set spec.hosts.namespaces: Isolated to give each consumer its own, or name a namespace that all consumers share")))

@@ -38,6 +38,11 @@ func (c *compilation) openToAdoption() []engine.Warning {
 	var warnings []engine.Warning
 	for _, r := range c.resources {
 		name, _, _ := unstructured.NestedString(r.object, "metadata", "name")
+		if c.isComposed(r) && r.Target != v1alpha1.TargetConsumer && !r.isolated && r.ConflictPolicy == v1alpha1.ConflictAdopt {
+			warnings = append(warnings, engine.Warning{Field: r.path.Child("conflictPolicy").String(), Message: c.about(r, "", fmt.Sprintf(
+				"if a function takes names from the instance's spec, consumers can adopt any %s there that no instance owns", r.gvk().Kind))})
+			continue
+		}
 		if r.Naming == nil || !r.Naming.Exact || r.ConflictPolicy != v1alpha1.ConflictAdopt {
 			continue
 		}
