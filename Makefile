@@ -68,7 +68,7 @@ demo: build kcp-binaries playground-binary ## Start a real kcp and krop, play th
 	@hack/progress.sh "Compiling the demo" go build -o bin/krop-demo ./test/demo
 	@exec bin/krop-demo
 
-playground: build kcp-binaries playground-binary host-binaries $(if $(filter 1,$(FUNCTIONS)),function-binaries registry-binary) $(if $(filter 1,$(OPERATORS)),operator-binaries) ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster, FUNCTIONS=1 two composition functions and a registry, OPERATORS=1 cert-manager and a stand-in for CloudNativePG
+playground: build kcp-binaries playground-binary host-binaries $(if $(filter 1,$(FUNCTIONS)),function-binaries registry-binary) $(if $(filter 1,$(OPERATORS)),operator-binaries) ## Start kcp, krop and a host cluster, and stay until Ctrl-C; kubeconfigs are in $PLAYGROUND_DIR (.playground); CLUSTER=1 adds a connected cluster, FUNCTIONS=1 two composition functions and a registry, OPERATORS=1 cert-manager, a stand-in for CloudNativePG and a Crossplane provider
 	@exec bin/krop-playground run --end-with-parent --dir "$(PLAYGROUND_DIR)" --port "$(PLAYGROUND_PORT)" $(topology) $(if $(filter 1,$(CLUSTER)),--cluster) $(if $(filter 1,$(FUNCTIONS)),--functions) $(if $(filter 1,$(OPERATORS)),--operators)
 
 playground-clean: ## Forget the data of the playground
@@ -118,7 +118,7 @@ function-binaries: ## Put two public composition functions there: function-go-te
 registry-binary: ## Put an OCI registry there, for packages
 	@hack/testbed-binaries.sh bin registry
 
-operator-binaries: ## Put cert-manager's controllers there, and a stand-in for CloudNativePG
+operator-binaries: ## Put cert-manager's controllers there, a stand-in for CloudNativePG, and a Crossplane provider for tests
 	@hack/testbed-binaries.sh bin operators
 
 testbed-binaries: kcp-binaries host-binaries function-binaries registry-binary operator-binaries playground-binary ## Put all of these there, and etcd, which only tests need

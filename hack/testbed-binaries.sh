@@ -7,7 +7,7 @@
 #   kube       kube-apiserver, kube-controller-manager, kube-scheduler, and kwok with its stages
 #   functions  function-go-templating and function-patch-and-transform, with their modules
 #   registry   an OCI registry
-#   operators  cert-manager's controllers and a stand-in for CloudNativePG, with the CRDs of both
+#   operators  cert-manager's controllers, a stand-in for CloudNativePG and a Crossplane provider, with their CRDs
 #   kro        kro's controller and its CRDs, for the benchmarks
 set -euo pipefail
 export GOWORK=off # the components have their own versions of libraries
@@ -82,7 +82,7 @@ for component; do
     kube) provide kube 'Kubernetes v1.36.3 (kube-apiserver, kube-controller-manager, kube-scheduler) and kwok v0.8.0: about 6 minutes.' ;;
     functions) provide functions 'function-go-templating v0.13.3 and function-patch-and-transform v0.11.3, with Go 1.27: about 3 minutes.' ;;
     registry) provide registry 'the OCI registry of CNCF distribution v3.1.1: under a minute after krop.' ;;
-    operators) provide operators "cert-manager's controllers v1.20.0, with the CRDs of CloudNativePG v1.30.2: about a minute after krop." ;;
+    operators) provide operators "cert-manager's controllers v1.20.0 and a provider on crossplane-runtime v2.4.3, with the CRDs of CloudNativePG v1.30.2: about a minute after krop." ;;
     kro) provide kro "kro's controller v0.9.4: about a minute after krop." ;;
     *) echo "there is no component $component" >&2; exit 1 ;;
   esac

@@ -52,7 +52,7 @@ func runCommand() *cobra.Command {
 	flags.BoolVar(&with.functions, "functions", false, fmt.Sprintf(
 		"add the provider's Functions go-templating and patch-and-transform, at --port plus %d and %d (Linux), a registry at plus %d, and %s",
 		functionPortOffset, functionPortOffset+1, registryPortOffset, secondProvider))
-	flags.BoolVar(&options.Operators, "operators", false, "add cert-manager's controllers to the host, and CloudNativePG's CRDs with a stand-in for its operator")
+	flags.BoolVar(&options.Operators, "operators", false, "add cert-manager's controllers and a small Crossplane provider to the host, and CloudNativePG's CRDs with a stand-in for its operator")
 	flags.BoolVar(&endWithParent, "end-with-parent", false, "end when the process that started this one ends (Linux)")
 	return command
 }

@@ -25,6 +25,7 @@ func TestThePlaygroundHasItsFilesAndTheLicencesOfEachProgram(t *testing.T) {
 	for _, name := range []string{
 		"LICENSE", "README.md", "docs/tutorials/playground.md", "schemas/blueprint.json", "examples/postgres/host.yaml", "charts/krop-agent/Chart.yaml",
 		"bin/kwok-stages.yaml", "bin/operators.crds/postgresql.cnpg.io_clusters.yaml", "bin/operators.crds/cert-manager.io_certificates.yaml",
+		"bin/operators.crds/sql.example.com.yaml",
 	} {
 		if len(files[name].content) == 0 {
 			t.Errorf("the archive lacks %s", name)

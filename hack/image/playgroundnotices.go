@@ -18,7 +18,7 @@ import (
 const playgroundIntro = `The programs in bin/ contain the following software. "go version -m PROGRAM" lists the Go modules of a program, and
 "go mod download MODULE@VERSION" gets the source code of each.
 
-bin/operators.crds is from github.com/cert-manager/cert-manager and github.com/cloudnative-pg/cloudnative-pg.
+bin/operators.crds, apart from sql.example.com.yaml, is from github.com/cert-manager/cert-manager and github.com/cloudnative-pg/cloudnative-pg.
 bin/kwok-stages.yaml is from sigs.k8s.io/kwok.
 For bin/kcp, one function was added to github.com/kcp-dev/virtual-workspace-framework: hack/kcp/shim in krop's repository.
 `

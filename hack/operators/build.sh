@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the operators of the test bed from Go modules alone. Beside them go the CRDs of cert-manager and CloudNativePG, as
+# Builds the operators of the test bed from Go modules alone. Beside them go their CRDs, as
 # operators.crds. go.mod has the versions of krop's own libraries, so that most comes from the build cache. CloudNativePG would
 # raise them, so it has a module file of its own.
 # usage: build.sh SOURCE OUT
@@ -14,4 +14,5 @@ postgres=$(go list -modfile=cloudnative-pg.mod -mod=readonly -m -f '{{.Dir}}' gi
 certificates=$(go list -mod=readonly -m -f '{{.Dir}}' github.com/cert-manager/cert-manager)
 mkdir "$2/operators.crds"
 cp "$postgres"/config/crd/bases/*.yaml "$certificates"/deploy/crds/cert-manager.io_*.yaml "$2/operators.crds"
+"$2/operators" --print-crds >"$2/operators.crds/sql.example.com.yaml"
 chmod -R u+w "$2"

@@ -24,7 +24,7 @@
 // The host is a kube-apiserver with an etcd inside this process. It has no controllers: objects stay as they
 // are written, and a namespace that is deleted stays terminating. Options.Workloads adds kube-controller-manager,
 // kube-scheduler and nodes that kwok simulates. With Options.HostInKCP a workspace stands for it.
-// Options.Operators adds cert-manager's controllers, and a stand-in for CloudNativePG.
+// Options.Operators adds cert-manager's controllers, a stand-in for CloudNativePG, and a Crossplane provider.
 //
 // [Bed.StartCluster] adds an ordinary cluster of a consumer, with krop agent. [Bed.StartFunction] adds a composition function,
 // and [StartFunction] starts one without anything else.

@@ -8,8 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
-
-	"go.opendefense.cloud/krop/test/testbed/process"
 )
 
 // exampleIssuer is that of examples/certificate/host.yaml. It is only ready once cert-manager has issued its certificate.
@@ -20,9 +18,9 @@ var clusterIssuers = schema.GroupVersionResource{Group: "cert-manager.io", Versi
 // startOperators installs and starts those of hack/operators, and returns when certificates can be issued.
 func (b *Bed) startOperators(ctx context.Context) error {
 	if !b.options.Operators {
-		return nil
+		return b.startManagedResources(ctx)
 	}
-	b.say("installing cert-manager, and CloudNativePG's CRDs: the test bed plays that operator, and no PostgreSQL runs")
+	b.say("installing cert-manager, a Crossplane provider, and CloudNativePG's CRDs: the test bed plays that operator, and no PostgreSQL runs")
 	if err := b.installOperators(ctx); err != nil {
 		return err
 	}
@@ -34,7 +32,7 @@ func (b *Bed) startOperators(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("client of the host: %w", err)
 	}
-	return b.startHostClient(ctx, process.Spec{Name: operatorsBinary}, func(ctx context.Context) error {
+	return b.startHostClient(ctx, b.operatorsProcess(), func(ctx context.Context) error {
 		issuer, err := host.Resource(clusterIssuers).Get(ctx, exampleIssuer, metav1.GetOptions{})
 		if err != nil {
 			return err
@@ -48,14 +46,9 @@ func (b *Bed) installOperators(ctx context.Context) error {
 	forHost := func(example string) string {
 		return filepath.Join(b.options.Checkout, "examples", example, "host.yaml")
 	}
-	for _, args := range [][]string{
-		{"apply", "--server-side", "-f", crds},
-		{"wait", "--for=condition=Established", "--timeout=" + readyTimeout.String(), "-f", crds},
-		{"apply", "-f", forHost("certificate"), "-f", forHost("postgres")},
-	} {
-		if _, err := b.Kubectl(Host).Run(ctx, args...); err != nil {
-			return err
-		}
+	if err := b.installKinds(ctx, crds); err != nil {
+		return err
 	}
-	return nil
+	_, err := b.Kubectl(Host).Run(ctx, "apply", "-f", forHost("certificate"), "-f", forHost("postgres"))
+	return err
 }

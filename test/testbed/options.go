@@ -49,6 +49,8 @@ type Options struct {
 	// Operators adds to Workloads what examples/certificate and examples/postgres need. cert-manager's controllers are real. Of
 	// CloudNativePG only the CRDs are: the test bed plays a Cluster's status, Secret and claims.
 	Operators bool
+	// ManagedResources runs the Crossplane provider of hack/operators/sql on the host. Operators includes it.
+	ManagedResources bool
 	// AuditHost has the host record krop's requests for Bed.HostRequests.
 	AuditHost bool
 	// PlainWorkspaces gives the users that tests add a type of workspace without kcp's APIs for tenancy and topology. kcp needs less than
@@ -97,7 +99,7 @@ func (o Options) complete() (Options, error) {
 	if (o.Workloads || o.AuditHost) && !o.separateHost() {
 		return o, errors.New("workloads and the host's audit log need a separate host")
 	}
-	if o.Operators && !o.Workloads {
+	if (o.Operators || o.ManagedResources) && !o.Workloads {
 		return o, errors.New("operators need a host that runs workloads")
 	}
 	return o, o.checkBinaries()
@@ -131,8 +133,8 @@ func (o Options) checkBinaries() error {
 	if o.Workloads {
 		needed = append(needed, controllerManagerBinary, schedulerBinary, kwokBinary, kwokStages)
 	}
-	if o.Operators {
-		needed = append(needed, operatorsBinary, operatorCRDs)
+	if o.Operators || o.ManagedResources {
+		needed = append(needed, operatorsBinary, ManagedCRDs)
 	}
 	if !o.WithoutKrop {
 		needed = append(needed, kropBinary)
