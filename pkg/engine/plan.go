@@ -73,6 +73,8 @@ type NodePlan struct {
 	GuardedSecrets []v1alpha1.ObjectKey
 	// SharesSecret is set by whoever acts on the plan, if another consumer has one of these too.
 	SharesSecret bool
+	// SharesExternal is set likewise, if another consumer has the external object of a child too.
+	SharesExternal bool
 	// Found is what was read for Reference, in the order that expressions see it in.
 	Found []*unstructured.Unstructured
 	// Unreadable says why Reference could not be read, in words for the instance's user.

@@ -87,6 +87,10 @@ type Node struct {
 	Generated []GeneratedKey
 	// Guarded says that the node reads a Secret on a shared plane by a name that two consumers may both arrive at.
 	Guarded bool
+	// Managed says that the children are managed resources on a shared plane: each stands for an external object.
+	Managed bool
+	// Shared says that the author lets consumers have the same object.
+	Shared bool
 	// StatusReads are the fields of a status that expressions may read, for a node with the update policy RunOnce.
 	StatusReads []string
 	// Data is what the author says about HoldsData; nil if nothing.

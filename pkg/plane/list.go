@@ -38,6 +38,11 @@ func (s *server) List(ctx context.Context, gvr schema.GroupVersionResource, name
 	return reading.found, nil
 }
 
+// visitingSelector gets the objects of a List in place of its caller. None is kept, so the bounds apply to each page.
+type visitingSelector interface {
+	Visit(*unstructured.Unstructured)
+}
+
 // listing is one List under way. A server may answer in pages even if all would fit into one, and the last page may be empty.
 type listing struct {
 	*server
@@ -92,8 +97,16 @@ func (l *listing) take(raw []byte) error {
 	if _, err := CompleteList(list, nil); err != nil {
 		return err
 	}
+	visitor, visits := l.selector.(visitingSelector)
 	for i := range list.Items {
-		l.found = append(l.found, &list.Items[i])
+		if visits {
+			visitor.Visit(&list.Items[i])
+		} else {
+			l.found = append(l.found, &list.Items[i])
+		}
+	}
+	if visits {
+		l.room += len(raw)
 	}
 	l.next = list.GetContinue()
 	return nil

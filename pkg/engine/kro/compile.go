@@ -259,6 +259,7 @@ func (r *resource) node() engine.Node {
 		out.GVR, out.Namespaced = r.kind.GVR, r.kind.Namespaced
 		out.Stateful = r.isStateful()
 	}
+	out.Managed, out.Shared = r.isManaged(), r.Shared
 	out.Isolated, out.Namespace = r.isolated, r.literalMetadata("namespace")
 	if r.isolated && r.isNamespace() && !out.External {
 		shareNamespace(&out)

@@ -47,9 +47,23 @@ type choosers struct {
 }
 
 func (c *compilation) checkShared(r *resource) {
-	if r.Shared && (r.ExternalRef == nil || r.Target == v1alpha1.TargetConsumer) {
-		c.reject(field.Forbidden(r.path.Child("shared"), c.about(r, "", "only an externalRef with the target provider or host can be shared")))
+	if r.Shared && (r.ExternalRef == nil && !engine.IsCustom(r.gvk().Group) || r.Target == v1alpha1.TargetConsumer) {
+		c.reject(field.Forbidden(r.path.Child("shared"), c.about(r, "", "only an externalRef or a managed resource with the target provider or host can be shared")))
 	}
+}
+
+// isManaged is engine.Node.Managed. Revisions of early releases have no categories, so the schema counts too.
+func (r *resource) isManaged() bool {
+	if r.kind == nil || r.ExternalRef != nil || r.Target == v1alpha1.TargetConsumer {
+		return false
+	}
+	if r.kind.Managed || r.kind.Schema == nil {
+		return r.kind.Managed
+	}
+	fields := r.kind.Schema.Properties["spec"].Properties
+	_, hasParameters := fields["forProvider"]
+	_, hasConfig := fields["providerConfigRef"]
+	return hasParameters && hasConfig
 }
 
 // guardReferences finds the references that may lead two consumers to one object. It sets Guarded, and returns the warnings.
