@@ -162,7 +162,7 @@ func (l *look) usedNamespaces(host v1alpha1.HostKey) sets.Set[string] {
 			children = append(children, i.child(row))
 		}
 	}
-	used := sets.New[string]()
+	used := l.namespacesOfComposites()
 	for _, at := range children {
 		if at.cluster == "" && at.host == host {
 			used.Insert(cmp.Or(at.namespace, at.name))

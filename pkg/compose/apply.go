@@ -41,6 +41,7 @@ func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, 
 		return &Result{Instance: stored.DeepCopy(), Plan: plan}, nil
 	}
 	plan = w.rehearse(ctx, plan)
+	missing := w.ensureHostNamespaces(ctx, plan)
 	for {
 		if w.suspectsRestore(stored) { // a write may find another child
 			var held *Result
@@ -54,7 +55,11 @@ func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, 
 			next = w.next(plan)
 		}
 		if len(next) == 0 {
-			return w.conclude(ctx, plan, stored, statuses)
+			result, err := w.conclude(ctx, plan, stored, statuses)
+			if missing != nil && result.Err == nil {
+				result.Warnings, result.Err = append(result.Warnings, missing.Error()), missing
+			}
+			return result, err
 		}
 		for _, a := range next {
 			if a.foreign != nil && w.adoptable(a) {

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -27,6 +28,9 @@ type normalized struct {
 
 func (w *work) driftOf(a attempt, object *unstructured.Unstructured) engine.Drift {
 	desired := a.node.WithGenerated(a.child.Object, object, engine.GeneratedKey.Placeholder)
+	if a.node.Composed {
+		desired = composite.WithResolved(desired, object)
+	}
 	return engine.DriftOf(a.node.WithExternal(desired, nil), object, w.writeOptions().FieldManager)
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"strconv"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
@@ -49,16 +48,10 @@ func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstruct
 	if errors.Is(err, claimscope.ErrHidden) {
 		return nil, hiddenObject()
 	}
-	if w.dryRun || !a.node.Isolated || !lacksNamespace(err) {
+	if w.dryRun || !a.node.Isolated || !lacksNamespace(err) || !engine.IsIsolatedNamespace(a.child.Key.Namespace) { // a takeover leaves children outside
 		return created, err
 	}
-	namespace := &unstructured.Unstructured{}
-	namespace.SetAPIVersion("v1")
-	namespace.SetKind("Namespace")
-	namespace.SetName(a.child.Key.Namespace)
-	namespace.SetLabels(engine.Isolation{Provider: w.request.Program.Export.Cluster, Consumer: w.request.Consumer}.Labels())
-	_, err = at.Create(ctx, namespaces.WithVersion("v1"), namespace, plane.WriteOptions{FieldManager: namespaceManager})
-	if err != nil && !apierrors.IsAlreadyExists(err) {
+	if err := w.createIsolated(ctx, at, a.child.Key.Namespace); err != nil {
 		return nil, err
 	}
 	return at.Create(ctx, a.node.GVR, a.child.Object, w.createOptions(a.node.Node))

@@ -115,6 +115,7 @@ func (r *production) addComposed(node *NodePlan, produced *producedObject, writt
 	object.SetNamespace(r.namespaceOf(node.Node, produced, written))
 	child := Child{Object: object, ProducedKey: produced.key, verdict: produced.ready}
 	known, exists := r.existing(node.Node, produced.key)
+	generated := r.composedName(node.Node, produced)
 	switch {
 	case exists && (produced.key != v1alpha1.KeyConnectionSecret || object.GetName() == ""): // the consumer may rename that Secret
 		object.SetName(known.Name)
@@ -122,9 +123,9 @@ func (r *production) addComposed(node *NodePlan, produced *producedObject, writt
 			object.SetNamespace(known.Namespace)
 		}
 	case object.GetName() == "":
-		object.SetName(r.composedName(node.Node, produced))
-		child.GeneratedName = true
+		object.SetName(generated)
 	}
+	child.GeneratedName = object.GetName() == generated
 	if !r.staysOutside(node.Node, object) {
 		if err := r.naming.placeChild(node.Node, object); err != nil {
 			return err

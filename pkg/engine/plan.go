@@ -95,7 +95,7 @@ type Child struct {
 	Key v1alpha1.ObjectKey
 	// ProducedKey is the key under which the pipeline has returned the child; empty for children of templates.
 	ProducedKey string
-	// GeneratedName says that krop has just made up the name for a Composed node, so that no other instance arrives at it by accident.
+	// GeneratedName says that krop has made up the name for a Composed node, so that no other instance arrives at it by accident.
 	GeneratedName bool
 	// Object is what to apply: named, marked, and carrying AnnotationDesiredHash.
 	Object *unstructured.Unstructured

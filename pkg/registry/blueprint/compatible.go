@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/compat"
@@ -45,6 +46,10 @@ func (w *write) checkCompatible(ctx context.Context, old, object *unstructured.U
 		return err
 	}
 	breaks = append(breaksOf(after, w.publishedFields(before), edited), breaks...)
+	renaming := composite.Renaming(&before.Spec, &after.Spec)
+	if renaming != nil {
+		breaks = append(breaks, renaming)
+	}
 	if len(breaks) == 0 {
 		return nil
 	}
@@ -52,6 +57,9 @@ func (w *write) checkCompatible(ctx context.Context, old, object *unstructured.U
 	switch {
 	case err != nil, !use.isCertain() && use.doubt == nil:
 		return err
+	case renaming != nil && use.instances > 0: // the annotation may be left from an edit of the schema, and is no consent to lose data
+		renaming.Detail += fmt.Sprintf(" (%s): undo this change, or publish it as a new blueprint with another group or kind", use)
+		return invalid(before.Name, field.ErrorList{renaming})
 	case object.GetAnnotations()[v1alpha1.AnnotationAllowBreaking] == "true":
 		warning.AddWarning(ctx, "", allowed(breaks, use.String()))
 		return nil

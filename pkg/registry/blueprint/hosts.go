@@ -110,7 +110,7 @@ func (h hostCheck) run(ctx context.Context, withKinds bool) (errs field.ErrorLis
 
 func (h hostCheck) checkNamespaces(nodes []engine.Node, confined []string) (errs field.ErrorList) {
 	only := fmt.Sprintf("on %s, krop is confined to the namespaces %s", engine.DescribeHost(h.name), strings.Join(confined, ", "))
-	if slices.ContainsFunc(nodes, func(node engine.Node) bool { return node.Isolated }) {
+	if slices.ContainsFunc(nodes, func(node engine.Node) bool { return node.Isolated || node.Composed && h.program.Isolates }) {
 		return field.ErrorList{field.Invalid(hostsPath().Child("namespaces"), v1alpha1.NamespacesIsolated, only)}
 	}
 	for _, node := range nodes {

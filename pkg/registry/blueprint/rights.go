@@ -194,7 +194,7 @@ func list(rights []plane.Right) string {
 // firstNeeding is the first resource, in the order of the program, that needs a right.
 func firstNeeding(program *engine.Program, target v1alpha1.Target, right plane.Right) v1alpha1.NodeID {
 	i := slices.IndexFunc(program.Nodes, func(node engine.Node) bool {
-		return node.Target == target && (node.GVR.GroupResource() == right.GroupResource || node.Isolated && right.GroupResource == namespaces)
+		return node.Target == target && (node.GVR.GroupResource() == right.GroupResource || (node.Isolated || node.Composed) && right.GroupResource == namespaces)
 	})
 	return program.Nodes[i].ID
 }
@@ -217,6 +217,13 @@ func neededRights(program *engine.Program, target v1alpha1.Target) []plane.Right
 	createsNamespaces := func(node engine.Node) bool { return node.Target == target && node.Isolated && !node.External }
 	if slices.ContainsFunc(program.Nodes, createsNamespaces) && !slices.Contains(wanted[namespaces], "create") {
 		wanted[namespaces] = append(slices.Clone(wanted[namespaces]), "create")
+	}
+	// The namespace that the functions of a composite are told has to exist without any child in it.
+	isComposed := func(node engine.Node) bool { return node.Target == target && node.Composed }
+	for _, verb := range []string{"get", "create"} {
+		if program.Isolates && target == v1alpha1.TargetHost && slices.ContainsFunc(program.Nodes, isComposed) && !slices.Contains(wanted[namespaces], verb) {
+			wanted[namespaces] = append(slices.Clone(wanted[namespaces]), verb)
+		}
 	}
 	rights := make([]plane.Right, 0, len(wanted))
 	for resource, verbs := range wanted {

@@ -54,7 +54,9 @@ func newExactNames(plan *engine.Plan, old *unstructured.Unstructured) map[v1alph
 	for i := range plan.Nodes {
 		if node := &plan.Nodes[i]; node.HasExactNames() {
 			for _, child := range node.Children {
-				nodes[child.Key] = node.ID
+				if !child.GeneratedName {
+					nodes[child.Key] = node.ID
+				}
 			}
 		}
 	}
