@@ -30,10 +30,14 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 	if engine.IsNested(live) && (!w.dryRun || w.request.Before == nil) { // the cause of an update is known after its dry runs
 		a.child.Object = w.withCause(a)
 	}
+	live, err := w.withInherited(a, live)
+	if err != nil {
+		return nil, err
+	}
 	if w.dryRun {
 		return w.dryRunApply(ctx, at, a, live)
 	}
-	options.Disown, options.TakeOver = a.ownedExternal(live), a.foreign != nil && !engine.Marked(a.foreign)
+	options.Disown, options.TakeOver = w.disowned(a, live), a.foreign != nil && !engine.Marked(a.foreign)
 	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, nil), live, options)
 }
 

@@ -62,7 +62,7 @@ func (w *work) planInput() engine.PlanInput {
 		return input
 	}
 	maps.DeleteFunc(w.calls.adoptions, func(_ string, a engine.Adoption) bool { return w.child(a.Child).foreign != a.Object })
-	input.Adoptions = w.calls.adoptions
+	input.Adoptions = w.withHanded(w.calls.adoptions)
 	for i := range w.rows {
 		row := &w.rows[i]
 		if state := w.children[row.Key()]; row.UID != "" && state != nil && state.err != nil && state.live == nil {
@@ -84,7 +84,7 @@ func (w *work) followPipeline(ctx context.Context, plan *engine.Plan) bool {
 		}
 		w.calls.replies[plan.Call.Hash] = w.call(ctx, plan.Call)
 		return true
-	case w.noteAdoptions(plan):
+	case w.noteAdoptions(plan), w.refreshStatus(plan), w.stopsForHanded(plan):
 		return true
 	case isEmptyAnswer(plan) && w.request.Before != nil && !w.calls.triedEmpty:
 		w.calls.triedEmpty = true

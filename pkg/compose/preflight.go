@@ -172,7 +172,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 		return w.admitHeld(result, rows, held)
 	}
 	w.counter = max(w.counter, w.newestCounter()) + 1
-	result.Warnings = append(result.Warnings, w.sideEffects(rows)...)
+	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.takeover.warnings(plan))
 	var next status
 	if w.request.DryRun {
 		next, result.Warnings = w.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)

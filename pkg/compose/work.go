@@ -48,9 +48,10 @@ type work struct {
 	// dependents wait, since the next plan may change them.
 	unsettled map[v1alpha1.NodeID]bool
 	// owners are references to the consumer's bindings. unbound is the error if they can't be determined.
-	owners  []metav1.OwnerReference
-	unbound error
-	calls   calls
+	owners   []metav1.OwnerReference
+	unbound  error
+	calls    calls
+	takeover takeover
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
 	instances optional.InstanceReader
 }
@@ -95,6 +96,9 @@ func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*wo
 	isChild := func(node engine.Node) bool { return node.Target == v1alpha1.TargetConsumer && !node.External }
 	if c.consumers != nil && slices.ContainsFunc(request.Program.Nodes, isChild) {
 		w.owners, w.unbound = c.consumers.Owners(ctx, request.Program.Export, request.Consumer)
+	}
+	if err := w.beginTakeover(ctx, composition); err != nil {
+		return nil, err
 	}
 	return w, nil
 }
@@ -222,7 +226,7 @@ func (w *work) next(plan *engine.Plan) []attempt {
 			}
 		}
 	}
-	return next
+	return w.nestedFirst(next)
 }
 
 // isBlocked says whether the node depends on an unsettled one.

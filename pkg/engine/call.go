@@ -93,10 +93,8 @@ func (r *production) call() (*Call, error) {
 	}
 	call.Children = make(map[string]*unstructured.Unstructured, len(r.known))
 	for key, child := range r.known {
-		if observed := r.input.Observed[child]; observed != nil {
+		if observed := r.input.existing(key, child); observed != nil {
 			call.Children[key] = r.sent(observed)
-		} else if adoption := r.input.Adoptions[key]; adoption.Child == child {
-			call.Children[key] = r.sent(adoption.Object)
 		}
 		if sent := call.Children[key]; sent != nil {
 			r.showAtHome(child.Target, sent)

@@ -40,8 +40,18 @@ type PlanInput struct {
 
 // Adoption is an object that exists under the name of a child, and that the instance may take.
 type Adoption struct {
-	Child  v1alpha1.ObjectKey
+	Child v1alpha1.ObjectKey
+	// Object is nil if only the child's name is given.
 	Object *unstructured.Unstructured
+}
+
+// existing is the object that functions get for a key; nil if there is none. The dry run of an adoption has neither UID nor status.
+func (in PlanInput) existing(key string, child v1alpha1.ObjectKey) *unstructured.Unstructured {
+	observed, adoption := in.Observed[child], in.Adoptions[key]
+	if adoption.Child == child && adoption.Object != nil && (observed == nil || observed.GetUID() == "") {
+		return adoption.Object
+	}
+	return observed
 }
 
 // Reply is what came of a call: an answer or an error.

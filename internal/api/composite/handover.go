@@ -37,6 +37,8 @@ type Handover struct {
 	// Spec and Status are the composite's. Compositions pass values through the status, and parents read both.
 	Spec   map[string]any `json:"spec,omitempty"`
 	Status map[string]any `json:"status,omitempty"`
+	// Details is the data of a legacy composite's own connection Secret. Functions may keep a password there.
+	Details map[string][]byte `json:"details,omitempty"`
 	// Objects are the composed resources, by their keys in the pipeline.
 	Objects map[string]HandedObject `json:"objects"`
 }

@@ -1,0 +1,93 @@
+package compose
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// stopsForHanded stops the pipeline if its answer would leave a running resource for a new one, and says whether it has.
+func (w *work) stopsForHanded(plan *engine.Plan) bool {
+	if w.takeover.record == nil || plan.Answer == nil || w.calls.stopped != nil {
+		return false
+	}
+	left := w.takeover.unreturned(plan)
+	if len(w.takeover.waiting) < len(w.takeover.record.Objects) {
+		left = nil // a leftover doesn't keep a running instance from growing
+	}
+	for i := range plan.Nodes {
+		for _, child := range plan.Nodes[i].Children {
+			if why := w.whyDuplicate(plan, child, left); why != "" {
+				w.stop(&engine.BadAnswerError{Message: fmt.Sprintf("object %q: %s", child.ProducedKey, why)})
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// whyDuplicate is empty if the child may be written. left are the keys of waiting objects that the answer lacks.
+func (w *work) whyDuplicate(plan *engine.Plan, child engine.Child, left []string) string {
+	record := w.takeover.record
+	handed, isHanded := record.Objects[child.ProducedKey]
+	waiting, waits := w.takeover.waiting[child.ProducedKey]
+	has, wants := externalNameOf(w.takeover.shown(child)), externalNameOf(child.Object)
+	similar := slices.IndexFunc(left, func(key string) bool {
+		other := w.takeover.waiting[key].Child
+		return other.Target == child.Key.Target && other.GroupResource == child.Key.GroupResource
+	})
+	switch {
+	case child.ProducedKey == "":
+		return ""
+	case waits && waiting.Child != child.Key:
+		return fmt.Sprintf("it would be created as %s on the %s plane, but Crossplane's resource of this key is %s on the %s plane",
+			childName(child.Key), child.Key.Target, childName(waiting.Child), waiting.Child.Target)
+	case waits && child.Key.Target == v1alpha1.TargetHost && plan.Host != record.Host:
+		return fmt.Sprintf("it would be created on %s, but Crossplane's resource is on %s", engine.DescribeHost(plan.Host), engine.DescribeHost(record.Host))
+	case handed.Name == child.Key.Name && has != "" && wants != "" && has != wants:
+		return fmt.Sprintf("its external name would change from %q to %q, which abandons what Crossplane has created", has, wants)
+	case !isHanded && similar >= 0:
+		return fmt.Sprintf("it would be created, while the pipeline does not return Crossplane's resource %q of the same kind: "+
+			"the spec and the keys must be as they were in Crossplane", left[similar])
+	default:
+		return ""
+	}
+}
+
+// shown is the existing object of a child; nil if there is none, or if the instance may not have it.
+func (t takeover) shown(child engine.Child) *unstructured.Unstructured {
+	if child.Observed != nil && child.Observed.GetUID() != "" {
+		return child.Observed
+	}
+	return t.waiting[child.ProducedKey].Object
+}
+
+// externalNameOf accepts nil.
+func externalNameOf(object *unstructured.Unstructured) string {
+	if object == nil {
+		return ""
+	}
+	return object.GetAnnotations()[v1alpha1.AnnotationExternalName]
+}
+
+// unreturned are the sorted keys of the waiting objects that the plan's answer lacks.
+func (t takeover) unreturned(plan *engine.Plan) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.waiting)), func(key string) bool { return plan.Answer.Objects[key].Object != nil })
+}
+
+func (t takeover) warnings(plan *engine.Plan) []string {
+	if plan.Answer == nil {
+		return nil
+	}
+	keys := t.unreturned(plan)
+	if len(keys) == 0 {
+		return nil
+	}
+	return []string{"krop leaves these resources from Crossplane as they are until the pipeline returns them: " + engine.Truncated(strings.Join(keys, ", "))}
+}

@@ -1,0 +1,157 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// errHalfReleased keeps an instance from creating what it is about to get.
+var errHalfReleased = &engine.UnavailableError{
+	Message: "the provider is moving resources from Crossplane to an instance of this name, and has not released all of them yet",
+}
+
+// handedObject is what has become of an object of a handover.
+type handedObject struct {
+	key   string
+	child v1alpha1.ObjectKey
+	// live is nil unless the object is released to the instance's key, or is a child of that key. Of a nested composite, it is what its
+	// handover says.
+	live *unstructured.Unstructured
+	// gone says that nothing is left to take.
+	gone bool
+	err  error
+}
+
+func isSpent(objects []handedObject) bool {
+	return !slices.ContainsFunc(objects, func(o handedObject) bool { return !o.gone })
+}
+
+func handedChild(to v1alpha1.InstanceKey, o composite.HandedObject) v1alpha1.ObjectKey {
+	child := v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: o.GVR().GroupResource(), Namespace: o.Namespace, Name: o.Name}
+	if o.Export != "" {
+		child.Target, child.Namespace = v1alpha1.TargetConsumer, o.NestedKey(to).Namespace
+	}
+	return child
+}
+
+// readHandover returns nil if the provider has handed nothing to the key.
+func (w *work) readHandover(ctx context.Context, to v1alpha1.InstanceKey) (*composite.Handover, error) {
+	secret := w.read(ctx, reading{
+		key: v1alpha1.ObjectKey{Target: v1alpha1.TargetProvider, Namespace: composite.HandoverNamespace, Name: composite.HandoverName(to.String())},
+		gvr: corev1.SchemeGroupVersion.WithResource("secrets"),
+	})
+	switch {
+	case plane.IsGone(secret.err):
+		return nil, nil
+	case secret.err != nil:
+		return nil, secret.err
+	default:
+		return composite.HandoverIn(secret.object)
+	}
+}
+
+// handedReader reads the objects of one handover.
+type handedReader struct {
+	work   *work
+	record *composite.Handover
+	to     v1alpha1.InstanceKey
+	// above are the instances that this one is nested in.
+	above []v1alpha1.InstanceKey
+}
+
+func (r handedReader) read(ctx context.Context, key string) handedObject {
+	o := r.record.Objects[key]
+	found := handedObject{key: key, child: handedChild(r.to, o)}
+	if o.Export != "" {
+		found.live, found.gone, found.err = r.readNested(ctx, o)
+	} else {
+		found.live, found.gone, found.err = r.readOnHost(ctx, o)
+	}
+	return found
+}
+
+func (r handedReader) readOnHost(ctx context.Context, o composite.HandedObject) (_ *unstructured.Unstructured, gone bool, _ error) {
+	at, err := plane.On(r.work.composer.planes, r.to.Export.Host(r.record.Host)).For(ctx, v1alpha1.TargetHost, r.to.Export, r.to.Cluster)
+	if err != nil {
+		return nil, false, err
+	}
+	object, node := plane.Object{GVR: o.GVR(), Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}, r.work.producerOf(handedChild(r.to, o))
+	if node != nil {
+		object.GVR = node.GVR
+	}
+	live, _, err := at.Find(ctx, object)
+	switch _, denied := plane.DeniedBy(err); {
+	case plane.IsGone(err):
+		return nil, true, nil
+	case denied && node == nil: // the blueprint has no use for it
+		return nil, false, nil
+	case err != nil:
+		return nil, false, err
+	}
+	old, marks := r.record.Composite, live.GetAnnotations()
+	// A restore of the host changes UIDs.
+	isSame := live.GetUID() == o.UID || live.GetLabels()[v1alpha1.LabelComposite] == cmp.Or(old.Root, old.Name)
+	switch {
+	case !isSame, isTerminating(live):
+		return nil, true, nil
+	case cmp.Or(marks[v1alpha1.AnnotationInstance], marks[v1alpha1.AnnotationReleasedBy]) != r.to.String(),
+		slices.ContainsFunc(live.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.UID == old.UID }):
+		return nil, false, errHalfReleased
+	default:
+		return live, false, nil
+	}
+}
+
+// readNested returns a nested composite as its parent has last seen it, unless all of its resources are gone.
+func (r handedReader) readNested(ctx context.Context, o composite.HandedObject) (_ *unstructured.Unstructured, gone bool, err error) {
+	inner := handedReader{work: r.work, to: o.NestedKey(r.to), above: append(slices.Clip(r.above), r.to)}
+	if len(inner.above) > budget.Nesting.Default || slices.Contains(inner.above, inner.to) {
+		return nil, false, fmt.Errorf("composite %s is nested too deeply, or in itself", o.Name)
+	}
+	if inner.record, err = r.work.readHandover(ctx, inner.to); inner.record == nil || err != nil {
+		return nil, false, cmp.Or[error](err, errHalfReleased)
+	}
+	// The first one is enough: the nested instance checks them all.
+	for _, key := range slices.Sorted(maps.Keys(inner.record.Objects)) {
+		if found := inner.read(ctx, key); found.err != nil {
+			return nil, false, found.err
+		} else if !found.gone {
+			return inner.lastSeen(o), false, nil
+		}
+	}
+	if len(inner.record.Objects) == 0 { // it only computes a status
+		return inner.lastSeen(o), true, nil
+	}
+	return nil, true, nil
+}
+
+func (r handedReader) lastSeen(o composite.HandedObject) *unstructured.Unstructured {
+	object := &unstructured.Unstructured{Object: map[string]any{"apiVersion": o.APIVersion, "kind": o.Kind, "spec": r.record.Spec, "status": r.record.Status}}
+	object.SetNamespace(r.to.Namespace)
+	object.SetName(o.Name)
+	object.SetUID(o.UID)
+	return object
+}
+
+// producerOf is the first produced node of a child's plane and kind; nil if there is none.
+func (w *work) producerOf(child v1alpha1.ObjectKey) *engine.Node {
+	for i := range w.request.Program.Nodes {
+		if node := &w.request.Program.Nodes[i]; node.Produced && node.Target == child.Target && node.GVR.GroupResource() == child.GroupResource {
+			return node
+		}
+	}
+	return nil
+}
