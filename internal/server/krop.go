@@ -200,7 +200,7 @@ const replicaSuffixLength = 5
 // givenUpHostsFolder is where etcd has the Hosts that were deleted by force.
 const givenUpHostsFolder = "given-up-hosts"
 
-// reservationsFolder is where etcd has the names of Secrets that consumers have reserved.
+// reservationsFolder is where etcd has the names of Secrets and external objects that consumers have reserved.
 const reservationsFolder = "reserved-secrets"
 
 // unbindingsFolder is where etcd has the deletions of bindings that krop has seen.

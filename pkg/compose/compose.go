@@ -196,7 +196,7 @@ type Composer struct {
 	Nested NestedInstances
 	// Functions runs pipelines. If it is nil, they are unavailable. It must not be changed once the composer is used.
 	Functions Functions
-	// Reservations has the names of Secrets that consumers have reserved, such as an *etcd.Values. If it is nil, all references count as
+	// Reservations has the names that consumers have reserved, such as an *etcd.Values. If it is nil, all references count as
 	// shared. It must not be changed once the composer is used.
 	Reservations reservation.Store
 	// Neighbours knows the children of other instances. It must not be changed once the composer is used.

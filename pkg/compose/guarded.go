@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -15,56 +16,72 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// secretError keeps an instance from a Secret: it is another consumer's, or that can't be found out now.
-type secretError struct {
-	name  string
-	cause error
+// nameError keeps an instance from a Secret or an external object: it is another consumer's, or that can't be found out now.
+type nameError struct {
+	what, name string
+	cause      error
 }
 
 // Error is for the instance's user if the name is taken.
-func (e *secretError) Error() string {
+func (e *nameError) Error() string {
 	if errors.Is(e.cause, reservation.ErrTaken) {
-		return fmt.Sprintf("the name of the Secret %q is in use by another consumer: choose another name", e.name)
+		return fmt.Sprintf("the name of the %s %q is in use by another consumer: choose another name", e.what, e.name)
 	}
-	return fmt.Sprintf("reserving the name of the Secret %q: %v", e.name, e.cause)
+	return fmt.Sprintf("reserving the name of the %s %q: %v", e.what, e.name, e.cause)
 }
 
 // Unwrap makes a taken name a conflict like that of a child.
-func (e *secretError) Unwrap() []error {
+func (e *nameError) Unwrap() []error {
 	if errors.Is(e.cause, reservation.ErrTaken) {
 		return []error{e.cause, errNameReserved}
 	}
 	return []error{e.cause}
 }
 
-// secretUse is all that the result of a check depends on, so that each is made once per call. A Secret is checked again after it was
+// nameUse is all that the result of a check depends on, so that each is made once per call. A Secret is checked again after it was
 // read, since another consumer may have reserved the name in between.
-type secretUse struct {
+type nameUse struct {
 	key               v1alpha1.ObjectKey
 	children, written int
 	isRead, dryRun    bool
+	// of is what a child leads to, if key is that of the child.
+	of   string
+	live *unstructured.Unstructured
 }
 
-type secretCheck struct {
+type nameCheck struct {
 	isShared bool
 	err      error
 }
 
-// guardSecrets keeps the instance from Secrets of other consumers, and reserves its own unless dryRun is set. Children that name a
+// guards is what a work knows of reserved names.
+type guards struct {
+	checks  map[nameUse]nameCheck
+	holders holders
+}
+
+// refuse keeps a child from being written, whatever an API server has said of an earlier version.
+func (s *childState) refuse(err error) { s.err, s.rejected = err, "" }
+
+func (w *work) site(plan *engine.Plan, target v1alpha1.Target) reservation.Site {
+	return reservation.Site{Target: target, Provider: w.request.Program.Export.Cluster, Host: plan.Host}
+}
+
+// guardNames keeps the instance from names of other consumers, and reserves its own unless dryRun is set. Children that name a
 // taken one fail. It returns true if the plan has, or would read, such a Secret: then it must be dropped, and the next one lacks it.
-func (w *work) guardSecrets(ctx context.Context, plan *engine.Plan, dryRun bool) (isOutdated bool) {
+func (w *work) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool) (isOutdated bool) {
 	if w.composer.Reservations == nil {
 		return false
 	}
 	for _, state := range w.children {
-		if _, is := errors.AsType[*secretError](state.err); is {
+		if _, is := errors.AsType[*nameError](state.err); is {
 			state.err = nil // this plan may have another name
 		}
 	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		for _, key := range node.GuardedSecrets {
-			err := w.guardSecret(ctx, plan, node, secretUse{key: key, isRead: len(node.Found) > 0, dryRun: dryRun})
+			err := w.guardSecret(ctx, plan, node, nameUse{key: key, isRead: len(node.Found) > 0, dryRun: dryRun})
 			if err != nil && node.Reference != nil && node.Reference.Object() == key && node.Unreadable == "" {
 				reason := w.composer.report(ctx, w.request, finding{node: node, key: key, err: err}).message
 				w.references[node.Reference.Key()], w.unreadable[node.Reference.Key()] = engine.ReadResult{Failure: reason}, err
@@ -72,13 +89,11 @@ func (w *work) guardSecrets(ctx context.Context, plan *engine.Plan, dryRun bool)
 			}
 		}
 	}
-	return isOutdated
+	return isOutdated || w.guardChildren(ctx, plan, dryRun)
 }
 
-func (w *work) guardSecret(ctx context.Context, plan *engine.Plan, node *engine.NodePlan, use secretUse) error {
-	secret := reservation.Secret{
-		Target: use.key.Target, Provider: w.request.Program.Export.Cluster, Host: plan.Host, Namespace: use.key.Namespace, Name: use.key.Name,
-	}
+func (w *work) guardSecret(ctx context.Context, plan *engine.Plan, node *engine.NodePlan, use nameUse) error {
+	secret := reservation.Secret{Site: w.site(plan, use.key.Target), Namespace: use.key.Namespace, Name: use.key.Name}
 	request := reservation.Request{Secret: secret, Consumer: w.request.Consumer, Children: w.childrenNaming(plan, secret), DryRun: use.dryRun}
 	if hasOwnHash(plan, secret.Name) && !slices.ContainsFunc(request.Children, func(child reservation.Child) bool { return child.Planned }) {
 		return nil
@@ -88,28 +103,36 @@ func (w *work) guardSecret(ctx context.Context, plan *engine.Plan, node *engine.
 			use.written++
 		}
 	}
-	check, isKnown := w.secrets[use]
-	if !isKnown {
-		check = w.checkSecret(ctx, request)
-		w.secrets[use] = check
-	}
+	check := w.checkSecret(ctx, use, request)
 	node.SharesSecret = node.SharesSecret || check.isShared
 	for _, child := range request.Children {
 		if check.err != nil && child.Planned {
-			w.child(v1alpha1.ObjectKey{Target: secret.Target, GroupResource: child.GVR.GroupResource(), Namespace: child.Namespace, Name: child.Name}).err = check.err
+			w.child(v1alpha1.ObjectKey{Target: secret.Target, GroupResource: child.GVR.GroupResource(), Namespace: child.Namespace, Name: child.Name}).refuse(check.err)
 		}
 	}
 	return check.err
 }
 
-func (w *work) checkSecret(ctx context.Context, request reservation.Request) (check secretCheck) {
-	at, err := w.plane(ctx, request.Secret.Target)
+func (w *work) checkSecret(ctx context.Context, use nameUse, request reservation.Request) nameCheck {
+	return w.checkName(ctx, use, nameError{what: "Secret", name: request.Secret.Name}, func(at plane.Plane) (bool, error) {
+		return reservation.Check(ctx, w.composer.Reservations, at, request)
+	})
+}
+
+// checkName asks once for each use. An error becomes the cause of failure.
+func (w *work) checkName(ctx context.Context, use nameUse, failure nameError, ask func(plane.Plane) (isShared bool, err error)) nameCheck {
+	check, isKnown := w.guards.checks[use]
+	if isKnown {
+		return check
+	}
+	at, err := w.plane(ctx, use.key.Target)
 	if err == nil {
-		check.isShared, err = reservation.Check(ctx, w.composer.Reservations, at, request)
+		check.isShared, err = ask(at)
 	}
-	if err != nil {
-		check.err = &secretError{name: request.Secret.Name, cause: err}
+	if failure.cause = err; err != nil {
+		check.err = &failure
 	}
+	w.guards.checks[use] = check
 	return check
 }
 
@@ -142,13 +165,13 @@ func (w *work) childrenNaming(plan *engine.Plan, secret reservation.Secret) (chi
 	return children
 }
 
-// reserveSecrets is the last step of a preflight, so that a rejected write reserves nothing. It returns the findings as they are then.
-func (w *work) reserveSecrets(ctx context.Context, plan *engine.Plan, findings []finding) []finding {
+// reserveNames is the last step of a preflight, so that a rejected write reserves nothing. It returns the findings as they are then.
+func (w *work) reserveNames(ctx context.Context, plan *engine.Plan, findings []finding) []finding {
 	isGuarded := slices.ContainsFunc(w.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
-	if !isGuarded || !w.request.Admission || w.request.DryRun || len(findings) > 0 {
+	if !isGuarded && len(w.guards.checks) == 0 || !w.request.Admission || w.request.DryRun || len(findings) > 0 {
 		return findings
 	}
-	w.guardSecrets(ctx, plan, false)
+	w.guardNames(ctx, plan, false)
 	return w.findings(plan)
 }
 
@@ -158,14 +181,19 @@ func (w *work) onlyReadsTaken(f finding) bool {
 	return w.request.Stored && f.node.External && errors.Is(f.err, reservation.ErrTaken)
 }
 
-// secretShared returns the condition SecretShared if it is true, and the blueprint has none of this type.
-func secretShared(plan *engine.Plan, author []engine.Condition) []engine.Condition {
-	at := slices.IndexFunc(plan.Nodes, func(node engine.NodePlan) bool { return node.SharesSecret })
-	if at < 0 || slices.ContainsFunc(author, func(c engine.Condition) bool { return c.Type == v1alpha1.ConditionSecretShared }) {
-		return nil
+// sharingConditions returns those of SecretShared and ExternalObjectShared that are true, unless the blueprint has one of the type.
+func sharingConditions(plan *engine.Plan, author []engine.Condition) (conditions []engine.Condition) {
+	add := func(condition, reason, what string, shares func(engine.NodePlan) bool) {
+		at := slices.IndexFunc(plan.Nodes, shares)
+		if at < 0 || slices.ContainsFunc(author, func(c engine.Condition) bool { return c.Type == condition }) {
+			return
+		}
+		conditions = append(conditions, engine.Condition{
+			Type: condition, Status: string(metav1.ConditionTrue), Reason: reason,
+			Message: fmt.Sprintf("another consumer has the %s of resource %q too: use another name, or ask the provider to give each instance its own", what, plan.Nodes[at].ID),
+		})
 	}
-	return []engine.Condition{{
-		Type: v1alpha1.ConditionSecretShared, Status: string(metav1.ConditionTrue), Reason: v1alpha1.ReasonSameSecretName,
-		Message: fmt.Sprintf("another consumer has the Secret of resource %q too: use another name, or ask the provider to give each instance its own", plan.Nodes[at].ID),
-	}}
+	add(v1alpha1.ConditionSecretShared, v1alpha1.ReasonSameSecretName, "Secret", func(node engine.NodePlan) bool { return node.SharesSecret })
+	add(v1alpha1.ConditionExternalShared, v1alpha1.ReasonSameExternalName, "external object", func(node engine.NodePlan) bool { return node.SharesExternal })
+	return conditions
 }

@@ -46,7 +46,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 		more, warnings = w.checkReplacements(ctx, plan)
 		findings = append(findings, more...)
 	}
-	findings = w.reserveSecrets(ctx, plan, findings)
+	findings = w.reserveNames(ctx, plan, findings)
 	for _, f := range findings {
 		c.report(ctx, request, f)
 	}

@@ -51,7 +51,7 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 		}
 		plan := w.request.Program.PlanWith(w.request.Instance, w.request.Consumer, input)
 		w.request.host = plan.Host
-		if w.guardSecrets(ctx, plan, w.dryRun) {
+		if w.guardNames(ctx, plan, w.dryRun) {
 			continue
 		}
 		unread, references := w.unread(plan)

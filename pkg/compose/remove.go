@@ -24,6 +24,8 @@ type remover struct {
 	facts func(v1alpha1.ComposedResource) deletion.Facts
 	// spared are the children that inOrder has taken out of the inventory, and has left as they are.
 	spared []v1alpha1.ComposedResource
+	// holders serves the children that are deleted together; may be nil.
+	holders *holders
 }
 
 // removerOfAll is for a cause that makes no difference between children with and without data.
@@ -55,6 +57,7 @@ func (r *remover) inOrder(ctx context.Context, rows, going []v1alpha1.ComposedRe
 		if len(batch) == 0 {
 			return rows, errors.Join(failures...)
 		}
+		r.holders = &holders{}
 		removals := inParallel(ctx, batch, r.remove)
 		rows, going = without(rows, removals), without(going, removals)
 		for _, removal := range removals {
@@ -166,7 +169,9 @@ func (r remover) remove(ctx context.Context, row v1alpha1.ComposedResource) remo
 
 func (r remover) delete(ctx context.Context, row v1alpha1.ComposedResource, found located, only metav1.Preconditions) (gone bool, err error) {
 	err = deletion.Run(r.facts(row), func() (err error) {
-		gone, err = found.at.Delete(ctx, found.child, only)
+		if err = r.spareExternal(ctx, row, found, &only); err == nil {
+			gone, err = found.at.Delete(ctx, found.child, only)
+		}
 		return err
 	})
 	if err == nil {
@@ -183,7 +188,7 @@ func (r remover) deleteUnread(ctx context.Context, row v1alpha1.ComposedResource
 	}
 	version := r.request.Version(row.UID)
 	found, err := r.locate(ctx, row)
-	if version == "" || err != nil {
+	if version == "" || err != nil || r.mayBeManaged(row) {
 		return false
 	}
 	gone, _ := r.delete(ctx, row, found, metav1.Preconditions{UID: &row.UID, ResourceVersion: &version})

@@ -51,7 +51,7 @@ func (w *work) replace(ctx context.Context, at plane.Plane, a attempt, live *uns
 	if live, err = EndRun(ctx, at, a.node.GVR, live); err != nil {
 		return nil, err
 	}
-	child := located{at: at, child: plane.Object{GVR: a.node.GVR, Namespace: live.GetNamespace(), Name: live.GetName()}}
+	child := located{at: at, live: live, child: plane.Object{GVR: a.node.GVR, Namespace: live.GetNamespace(), Name: live.GetName()}}
 	_, err = r.delete(ctx, a.row, child, metav1.Preconditions{UID: new(live.GetUID()), ResourceVersion: new(live.GetResourceVersion())})
 	return nil, cmp.Or(err, errReplaced)
 }

@@ -79,7 +79,7 @@ func (c *Composer) evaluated(request Request, plan *engine.Plan, composition v1a
 	if s.composition.StatusWaitingFor = ""; s.health.Summary == v1alpha1.SummaryActive && len(plan.StatusWaiting) > 0 {
 		s.composition.StatusWaitingFor = engine.Truncated(plan.StatusWaiting[0].String())
 	}
-	s.health.Conditions = slices.Concat(s.health.Conditions, request.responsive(s), secretShared(plan, s.author), dataRecreated(s))
+	s.health.Conditions = slices.Concat(s.health.Conditions, request.responsive(s), sharingConditions(plan, s.author), dataRecreated(s))
 	return s
 }
 

@@ -43,7 +43,7 @@ type work struct {
 	// references is what the instance refers to, and unreadable why it could not be read.
 	references engine.ReadResults
 	unreadable map[engine.ReferenceKey]error
-	secrets    map[secretUse]secretCheck
+	guards     *guards
 	// unsettled are the nodes with children that must still be written or have failed, and all nodes that depend on them. Their
 	// dependents wait, since the next plan may change them.
 	unsettled map[v1alpha1.NodeID]bool
@@ -86,7 +86,7 @@ func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*wo
 	w := &work{
 		composer: c, request: request, dryRun: dryRun, stored: composition.Resources, revision: composition.GraphRevision, counter: composition.Counter,
 		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{},
-		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, secrets: map[secretUse]secretCheck{},
+		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, guards: &guards{checks: map[nameUse]nameCheck{}},
 	}
 	if !w.movesRevision() {
 		request.Program.CompleteRows(composition.Resources)

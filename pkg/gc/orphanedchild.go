@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -91,6 +92,11 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 	case deletion.Delete:
 		if err := s.neighbours.RecordClaims(ctx, o.child(), o.live); err != nil {
 			return 0, err
+		}
+		if o.target != v1alpha1.TargetConsumer && !engine.IsNested(o.live) {
+			if o.live, err = new(reservation.Holders).Spare(ctx, o.at, o.found, o.live); err != nil {
+				return 0, err
+			}
 		}
 		err = deletion.Run(facts, func() error {
 			_, err := o.at.Delete(ctx, o.found, metav1.Preconditions{UID: &o.uid, ResourceVersion: new(o.live.GetResourceVersion())})

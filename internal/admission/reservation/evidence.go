@@ -1,6 +1,7 @@
 package reservation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -62,17 +63,22 @@ func look(ctx context.Context, at plane.Plane, secret Secret) (evidence, error) 
 	return evidence{at: at, secret: secret, live: live}, err
 }
 
-// isNamedBy says whether an operator may still write the Secret for a user.
-func (e evidence) isNamedBy(ctx context.Context, u user) (bool, error) {
+// reserved is a Secret or an external object.
+type reserved interface {
+	IsNamedIn(child *unstructured.Unstructured) bool
+}
+
+// names says whether an operator may still write something for the user.
+func (u *user) names(ctx context.Context, at plane.Plane, what reserved) (bool, error) {
 	if time.Now().Before(u.Until) {
 		return true, nil
 	}
 	for _, name := range u.Children {
-		switch child, err := e.at.Get(ctx, name.object()); {
+		switch child, _, err := at.Find(ctx, name.object()); {
 		case plane.IsGone(err), plane.IsNotServed(err):
 		case err != nil:
 			return false, err
-		case e.secret.IsNamedIn(child):
+		case what.IsNamedIn(child) && cmp.Or(ownerOf(child), u.Consumer) == u.Consumer:
 			return true, nil
 		}
 	}

@@ -28,36 +28,46 @@ type Store interface {
 	Versions(ctx context.Context, prefix string) (map[string]int64, error)
 }
 
-// Secret is the name of a Secret in a provider's workspace or on a host.
-type Secret struct {
+// Site is a plane that consumers share: a provider's workspace or a host.
+type Site struct {
 	Target   v1alpha1.Target     `json:"target"`
 	Provider logicalcluster.Name `json:"provider"`
 	// Host is empty for the administrator's host.
-	Host      string `json:"host,omitempty"`
+	Host string `json:"host,omitempty"`
+}
+
+// Secret is the name of a Secret on a shared plane.
+type Secret struct {
+	Site
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 }
 
-// key is one segment, so that it is not taken for that of an API object.
-func (s Secret) key() string {
+func (s Secret) key() string { return s.keyOf(s.Namespace, s.Name) }
+
+// keyOf is one segment, so that it is not taken for that of an API object.
+func (s Site) keyOf(name ...string) string {
 	if s.Target != v1alpha1.TargetHost {
 		s.Host = ""
 	} else if s.Host == "" {
 		s.Provider = "" // all providers share this host
 	}
-	return strings.Join([]string{string(s.Target), s.Provider.String(), s.Host, s.Namespace, s.Name}, ",")
+	return strings.Join(append([]string{string(s.Target), s.Provider.String(), s.Host}, name...), ",")
 }
 
-// record is stored as JSON.
+// record is stored as JSON. It is about either a Secret or an external object.
 type record struct {
-	Secret Secret    `json:"secret"`
-	Since  time.Time `json:"since"`
+	Secret   Secret      `json:"secret,omitzero"`
+	External *externalOn `json:"external,omitempty"`
+	Since    time.Time   `json:"since"`
 	// Open says that the Secret existed before any child named it, so that all consumers may use it.
 	Open  bool   `json:"open,omitempty"`
 	Users []user `json:"users"`
+	// Denied says that krop may not read the Secret, so that only children keep the name reserved.
+	Denied bool `json:"denied,omitempty"`
 }
 
-// user is a consumer whose children name the Secret, or have done so.
+// user is a consumer whose children have the name, or have done so.
 type user struct {
 	// Consumer is empty if only the Secret shows that there was one.
 	Consumer logicalcluster.Name `json:"consumer"`
@@ -66,6 +76,8 @@ type user struct {
 	Seen types.UID `json:"seen,omitempty"`
 	// Until is set while none of the children is written.
 	Until time.Time `json:"until,omitzero"`
+	// Outlives says that the external object stays when the child is deleted. krop never learns when it goes.
+	Outlives bool `json:"outlives,omitempty"`
 }
 
 type childName struct {
@@ -87,6 +99,19 @@ func (u *user) add(child plane.Object) {
 	}
 }
 
+// renew notes the children that keep the name reserved.
+func (u *user) renew(children []Child) {
+	for _, child := range children[:min(len(children), maxChildren)] {
+		u.add(child.Object)
+	}
+	switch {
+	case slices.ContainsFunc(children, func(child Child) bool { return child.Live != nil }):
+		u.Until = time.Time{}
+	case time.Until(u.Until) < grace/2:
+		u.Until = time.Now().Add(grace)
+	}
+}
+
 // entry is a record as it was read. Its version is 0 if there is none.
 type entry struct {
 	record
@@ -104,11 +129,23 @@ func load(ctx context.Context, store Store, key string) (e entry, err error) {
 	return e, nil
 }
 
-// replace returns false if somebody else has changed the record.
-func (e entry) replace(ctx context.Context, store Store, next record) (bool, error) {
-	raw, err := json.Marshal(next)
-	if err != nil || bytes.Equal(raw, e.raw) {
-		return err == nil, err
+// update lets decide change a record, which is empty if there is none. It starts over if somebody else has changed the record meanwhile.
+func update(ctx context.Context, store Store, key string, decide func(*record) (save bool, err error)) error {
+	for range maxAttempts {
+		stored, err := load(ctx, store, key)
+		if err != nil {
+			return err
+		}
+		if save, err := decide(&stored.record); !save || err != nil {
+			return err
+		}
+		raw, err := json.Marshal(stored.record)
+		if err != nil || bytes.Equal(raw, stored.raw) {
+			return err
+		}
+		if saved, err := store.PutIf(ctx, key, raw, stored.version); saved || err != nil {
+			return err
+		}
 	}
-	return store.PutIf(ctx, next.Secret.key(), raw, e.version)
+	return errContended
 }

@@ -1,5 +1,6 @@
-// Package reservation keeps two consumers from using one Secret on a plane that they share. An operator writes such a Secret under a
-// name that it finds in a child, so krop can neither hash the name nor mark the Secret. A record in etcd says whose it is.
+// Package reservation keeps two consumers from using one Secret on a plane that they share, or one external object such as a database. An
+// operator makes these under a name that it finds in a child, so krop can neither hash the name nor mark them. A record in etcd says whose
+// they are.
 package reservation
 
 import (
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -22,10 +24,10 @@ const (
 	maxAttempts = 8
 )
 
-// ErrTaken says that the Secret is another consumer's.
-var ErrTaken = errors.New("the name of the Secret is reserved for another consumer")
+// ErrTaken says that the name is another consumer's.
+var ErrTaken = errors.New("the name is reserved for another consumer")
 
-var errContended = errors.New("the reservation of the Secret keeps changing")
+var errContended = errors.New("the reservation keeps changing")
 
 // Request is an instance that is about to use a Secret, or has just read it.
 type Request struct {
@@ -33,39 +35,39 @@ type Request struct {
 	Consumer logicalcluster.Name
 	// Children are those of the instance that name the Secret, or are about to. Without any, nothing is reserved.
 	Children []Child
+	// Unread says that the instance doesn't read the Secret, so that krop may lack the right to.
+	Unread bool
 	// DryRun says that no record is written.
 	DryRun bool
 }
 
-// Child is a child on the Secret's plane.
+// Child is a child on the plane of the reserved name.
 type Child struct {
 	plane.Object
-	// Planned says that its template names the Secret.
+	// Planned says that its template has the name.
 	Planned bool
-	// Live is nil unless the child exists and names the Secret.
+	// Live is nil unless the child exists and has the name.
 	Live *unstructured.Unstructured
 }
 
 // Check fails with ErrTaken if the consumer must neither read the Secret nor write a child that names it. Otherwise it reserves the
 // name. isShared says that several consumers have used the Secret before it was reserved; all of them may continue.
 func Check(ctx context.Context, store Store, at plane.Plane, request Request) (isShared bool, err error) {
-	for range maxAttempts {
-		stored, err := load(ctx, store, request.Secret.key())
-		if err != nil || stored.version == 0 && len(request.Children) == 0 {
-			return false, err
+	err = update(ctx, store, request.Secret.key(), func(next *record) (save bool, err error) {
+		if len(next.Users)+len(request.Children) == 0 {
+			return false, nil
 		}
-		d := decision{Request: request, record: stored.record}
-		if d.evidence, err = look(ctx, at, request.Secret); err != nil {
-			return false, err
+		d := decision{Request: request, record: *next}
+		d.evidence, err = look(ctx, at, request.Secret)
+		isDenied := request.Unread && apierrors.IsForbidden(err)
+		if err == nil || isDenied {
+			err = d.decide(ctx)
 		}
-		if err := d.decide(ctx); err != nil || request.DryRun || len(request.Children) == 0 {
-			return err == nil && len(d.record.Users) > 1, err
-		}
-		if saved, err := stored.replace(ctx, store, d.record); saved || err != nil {
-			return len(d.record.Users) > 1, err
-		}
-	}
-	return false, errContended
+		d.record.Denied = isDenied
+		*next, isShared = d.record, len(d.record.Users) > 1
+		return !request.DryRun && len(request.Children) > 0, err
+	})
+	return isShared && err == nil, err
 }
 
 // decision turns the stored record into the next one.
@@ -110,7 +112,7 @@ func (d *decision) dropFormerUsers(ctx context.Context) error {
 		stays := d.isOwn(u) && !d.record.Open || d.live != nil && (d.record.Open || d.live.GetUID() == u.Seen)
 		if !stays {
 			var err error
-			if stays, err = d.isNamedBy(ctx, u); err != nil {
+			if stays, err = u.names(ctx, d.at, d.secret); err != nil {
 				return err
 			}
 		}
@@ -150,13 +152,5 @@ func (d *decision) renew(u *user) {
 	if d.live != nil {
 		u.Seen = d.live.GetUID()
 	}
-	for _, child := range d.Children[:min(len(d.Children), maxChildren)] {
-		u.add(child.Object)
-	}
-	switch {
-	case slices.ContainsFunc(d.Children, func(child Child) bool { return child.Live != nil }):
-		u.Until = time.Time{}
-	case time.Until(u.Until) < grace/2:
-		u.Until = time.Now().Add(grace)
-	}
+	u.renew(d.Children)
 }

@@ -19,13 +19,13 @@ const sweepPeriod = time.Hour
 func Run(ctx context.Context, store Store, planes plane.Planes) {
 	_ = wait.PollUntilContextCancel(ctx, sweepPeriod, false, func(ctx context.Context) (bool, error) {
 		if err := Sweep(ctx, store, planes); err != nil {
-			klog.FromContext(ctx).Info("some reserved names of Secrets could not be checked, and stay reserved", "err", err)
+			klog.FromContext(ctx).Info("some reserved names could not be checked, and stay reserved", "err", err)
 		}
 		return false, nil
 	})
 }
 
-// Sweep deletes the records of Secrets that are gone, and that no child names. It continues after an error, and returns the first.
+// Sweep deletes the records of objects that are gone, and that no child names. It continues after an error, and returns the first.
 func Sweep(ctx context.Context, store Store, planes plane.Planes) error {
 	keys, err := store.Versions(ctx, "")
 	for key := range keys {
@@ -39,17 +39,25 @@ func sweepOne(ctx context.Context, store Store, planes plane.Planes, key string)
 	if err != nil || stored.version == 0 {
 		return err
 	}
-	export := v1alpha1.ExportKey{Cluster: stored.Secret.Provider}
-	at, err := plane.On(planes, export.Host(stored.Secret.Host)).For(ctx, stored.Secret.Target, export, "")
+	site, what := stored.Secret.Site, reserved(stored.Secret)
+	if stored.External != nil {
+		site, what = stored.External.Site, stored.External
+	}
+	export := v1alpha1.ExportKey{Cluster: site.Provider}
+	at, err := plane.On(planes, export.Host(site.Host)).For(ctx, site.Target, export, "")
 	if err != nil {
 		return err
 	}
-	found, err := look(ctx, at, stored.Secret)
-	if err != nil || found.live != nil {
-		return err
+	if stored.External == nil && !stored.Denied {
+		if found, err := look(ctx, at, stored.Secret); err != nil || found.live != nil {
+			return err
+		}
 	}
 	for _, u := range stored.Users {
-		if isNamed, err := found.isNamedBy(ctx, u); isNamed || err != nil {
+		if u.Outlives {
+			return nil
+		}
+		if isNamed, err := u.names(ctx, at, what); isNamed || err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,222 @@
+package compose
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// childGuard checks what a child on a shared plane leads to: an external object, and Secrets.
+type childGuard struct {
+	*work
+	node  *engine.NodePlan
+	child engine.Child
+	site  reservation.Site
+	// live is the existing child, or the object that it adopts; may be nil.
+	live     *unstructured.Unstructured
+	reserves bool
+}
+
+// guardChildren fails the children that lead to something of another consumer. It returns true if it has found that one exists already.
+func (w *work) guardChildren(ctx context.Context, plan *engine.Plan, dryRun bool) (isOutdated bool) {
+	for i := range plan.Nodes {
+		node := &plan.Nodes[i]
+		if !node.Managed && !w.guardsReferences(node) {
+			continue
+		}
+		for _, child := range node.Children {
+			guard := childGuard{work: w, node: node, child: child, site: w.site(plan, node.Target), live: w.child(child.Key).live, reserves: !dryRun}
+			isOutdated = guard.run(ctx) || isOutdated
+		}
+	}
+	return isOutdated
+}
+
+func (w *work) guardsReferences(node *engine.NodePlan) bool {
+	return node.Produced && node.Target != v1alpha1.TargetConsumer && w.request.Program.Pipeline.Composite != nil
+}
+
+func (g childGuard) run(ctx context.Context) (isOutdated bool) {
+	state := g.work.child(g.child.Key)
+	if state.err != nil && state.rejected == "" || state.foreign != nil && !g.adoptable(g.attemptOf(g.node, g.child)) {
+		return false // it is not written anyway
+	}
+	err := g.checkReferences(ctx)
+	if err == nil {
+		err = g.checkExternal(ctx)
+	}
+	if err == nil {
+		err = g.checkConnectionSecret(ctx)
+	}
+	if err == nil {
+		return false
+	}
+	state.refuse(err)
+	if g.live == nil && errors.Is(err, reservation.ErrTaken) { // otherwise only a write finds an object to adopt or to take back
+		if found := g.read(ctx, reading{key: g.child.Key, gvr: g.node.GVR}); found.err == nil {
+			g.recordRead(found)
+			return true
+		}
+	}
+	return false
+}
+
+// checkExternal checks the object that the child stands for now, and the one that it is going to.
+func (g childGuard) checkExternal(ctx context.Context) error {
+	if !g.node.Managed || g.node.Shared {
+		return nil
+	}
+	var now nameCheck
+	present, manages := reservation.ExternalOf(g.live)
+	if manages {
+		now = g.reserveExternal(ctx, present, g.live)
+		g.node.SharesExternal = g.node.SharesExternal || now.isShared
+	}
+	planned, manages := reservation.ExternalOf(g.written())
+	if !manages || now.err != nil || planned.Digest() == present.Digest() {
+		return now.err
+	}
+	// A part of the location that only the live object has is the provider's, unless this write removes it.
+	if planned.IsNamedIn(g.live) && (now.isShared || g.child.Observed == nil || hashOf(g.live) == hashOf(g.child.Object)) {
+		return g.reserveExternal(ctx, planned, g.live).err
+	}
+	return g.reserveExternal(ctx, planned, nil).err
+}
+
+// defaultedFields decide about the external object, and are set by the API server or the provider if a child lacks them.
+var defaultedFields = [][]string{
+	{"metadata", "annotations", v1alpha1.AnnotationExternalName}, {"spec", "providerConfigRef"}, {"spec", "managementPolicies"},
+}
+
+// written is the planned object with the defaulted fields that it has after the write.
+func (g childGuard) written() *unstructured.Unstructured {
+	object, known := g.child.Object, cmp.Or(g.live, g.child.Observed)
+	if known == nil {
+		return object
+	}
+	if g.live != nil {
+		object = g.node.WithExternal(object, g.live)
+	}
+	object = object.DeepCopy()
+	for _, path := range defaultedFields {
+		_, isPlanned, _ := unstructured.NestedFieldNoCopy(object.Object, path...)
+		if value, has, _ := unstructured.NestedFieldNoCopy(known.Object, path...); has && !isPlanned && !g.removes(path[len(path)-1]) {
+			_ = unstructured.SetNestedField(object.Object, value, path...) // the API server rejects a spec that is no object
+		}
+	}
+	return object
+}
+
+// removes says whether the next write may remove a field that the plan lacks, since krop has written it before.
+func (g childGuard) removes(field string) bool {
+	return g.live != nil && hashOf(g.live) != hashOf(g.child.Object) && slices.ContainsFunc(g.live.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+		if v1alpha1.InstanceOfManager(entry.Manager) == "" || entry.FieldsV1 == nil {
+			return false
+		}
+		fields, err := entry.FieldsV1.MarshalJSON()
+		return err != nil || bytes.Contains(fields, []byte(`"f:`+field+`"`))
+	})
+}
+
+func (g childGuard) reserveExternal(ctx context.Context, external reservation.External, live *unstructured.Unstructured) nameCheck {
+	request := reservation.ExternalRequest{Site: g.site, External: external, Consumer: g.request.Consumer, Child: g.naming(live), DryRun: !g.reserves}
+	if g.node.HasExactNames() && !g.child.GeneratedName || external.Name != g.child.Key.Name {
+		request.Holders = g.guards.holders.on(g.site.Target)
+	}
+	return g.checkName(ctx, g.use(external.Digest(), live), nameError{what: "external object", name: external.Name}, func(at plane.Plane) (bool, error) {
+		return reservation.CheckExternal(ctx, g.composer.Reservations, at, request)
+	})
+}
+
+func (g childGuard) naming(live *unstructured.Unstructured) reservation.Child {
+	return reservation.Child{Object: plane.Object{GVR: g.node.GVR, Namespace: g.child.Key.Namespace, Name: g.child.Key.Name}, Planned: true, Live: live}
+}
+
+func (g childGuard) use(of string, live *unstructured.Unstructured) nameUse {
+	return nameUse{key: g.child.Key, of: of, live: live, dryRun: !g.reserves}
+}
+
+// isPrivate says whether a Secret is in one of the consumer's isolated namespaces.
+func (g childGuard) isPrivate(secret reservation.Secret) bool {
+	return secret.Target == v1alpha1.TargetHost && engine.Isolation{Provider: secret.Provider, Consumer: g.request.Consumer}.Has(secret.Namespace)
+}
+
+func (g childGuard) checkConnectionSecret(ctx context.Context) error {
+	secret, has := g.site.ConnectionSecret(g.child.Object)
+	if !has || g.isPrivate(secret) {
+		return nil
+	}
+	child := g.naming(nil)
+	if present, _ := g.site.ConnectionSecret(g.live); present == secret {
+		child.Live = g.live
+	}
+	request := reservation.Request{Secret: secret, Consumer: g.request.Consumer, Children: []reservation.Child{child}, Unread: true, DryRun: !g.reserves}
+	check := g.checkSecret(ctx, g.use(secret.Namespace+"/"+secret.Name, child.Live), request)
+	g.node.SharesSecret = g.node.SharesSecret || check.isShared
+	return check.err
+}
+
+func (g childGuard) checkReferences(ctx context.Context) error {
+	if !g.guardsReferences(g.node) {
+		return nil
+	}
+	connection, _ := g.site.ConnectionSecret(g.child.Object)
+	for _, secret := range g.site.ReferencedSecrets(g.child.Object) {
+		switch {
+		case g.isPrivate(secret):
+		case secret.Target == v1alpha1.TargetHost && engine.IsIsolatedNamespace(secret.Namespace):
+			return &nameError{what: "namespace", name: secret.Namespace, cause: reservation.ErrTaken}
+		case secret != connection:
+			use := nameUse{key: v1alpha1.ObjectKey{Target: secret.Target, Namespace: secret.Namespace, Name: secret.Name}}
+			check := g.checkName(ctx, use, nameError{what: "Secret", name: secret.Name}, func(at plane.Plane) (bool, error) {
+				return false, reservation.CheckReference(ctx, g.composer.Reservations, at, secret, g.request.Consumer)
+			})
+			if check.err != nil {
+				return check.err
+			}
+		}
+	}
+	return nil
+}
+
+// holders are those of the two shared planes.
+type holders struct{ provider, host reservation.Holders }
+
+func (h *holders) on(target v1alpha1.Target) *reservation.Holders {
+	if target == v1alpha1.TargetHost {
+		return &h.host
+	}
+	return &h.provider
+}
+
+// mayBeManaged says whether deleting the row's child may delete an external object of another consumer. The program may lack its node.
+func (r remover) mayBeManaged(row v1alpha1.ComposedResource) bool {
+	resource := row.Key().GroupResource
+	if row.Target == v1alpha1.TargetConsumer || row.Nested || !engine.IsCustom(resource.Group) {
+		return false
+	}
+	node := r.request.Program.NodeOf(row.ID, resource)
+	return node == nil || node.Managed
+}
+
+// spareExternal keeps an external object for the other consumers that have it. It updates the preconditions if it changes the child.
+func (r remover) spareExternal(ctx context.Context, row v1alpha1.ComposedResource, found located, only *metav1.Preconditions) error {
+	if !r.mayBeManaged(row) {
+		return nil
+	}
+	spared, err := cmp.Or(r.holders, &holders{}).on(row.Target).Spare(ctx, found.at, found.child, found.live)
+	if err == nil && only.ResourceVersion != nil {
+		only.ResourceVersion = new(spared.GetResourceVersion())
+	}
+	return err
+}

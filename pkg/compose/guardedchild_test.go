@@ -1,0 +1,254 @@
+package compose_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/dynamic"
+	"sigs.k8s.io/yaml"
+
+	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose"
+)
+
+// vaulting has a managed resource. The tests play its provider.
+const vaulting = `
+spec:
+  schema: {apiVersion: v1alpha1, kind: Database, group: example.org, spec: {name: string}}
+  defaultTarget: provider
+  resources:
+  - id: vault
+    template:
+      apiVersion: GROUP/v1
+      kind: Vault
+      metadata: {name: vault, namespace: PROVIDER, annotations: {crossplane.io/external-name: "${schema.spec.name}"}}
+      spec: {forProvider: {region: north}}
+`
+
+// vaults has a managed kind of its own.
+type vaults struct {
+	*fixture
+	group   string
+	objects dynamic.ResourceInterface
+}
+
+func newVaults(t *testing.T, replacements ...string) (v vaults, first, second namesake) {
+	t.Helper()
+	v.fixture, _, _ = newIssuer(t, issuing)
+	v.group = v.providerNamespace + ".m.example.org"
+	v.objects = v.install(v.group, "Namespaced", "v1").Namespace(v.providerNamespace)
+	v.use(replacements...)
+	return v, v.namesake("first"), v.namesake("second")
+}
+
+// use sets the blueprint of later namesakes.
+func (v vaults) use(replacements ...string) {
+	v.program = v.compile(strings.NewReplacer(append(replacements, "GROUP", v.group)...).Replace(vaulting))
+}
+
+func (v vaults) install(group, scope, version string) dynamic.NamespaceableResourceInterface {
+	v.Helper()
+	client, definition := dynamic.NewForConfigOrDie(server.Admin), &unstructured.Unstructured{}
+	v.succeeds(yaml.Unmarshal(fmt.Appendf(nil, `
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: vaults.%[1]s}
+spec:
+  group: %[1]s
+  scope: %s
+  names: {kind: Vault, plural: vaults, categories: [managed]}
+  versions:
+  - {name: %s, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {
+      spec: {type: object, x-kubernetes-preserve-unknown-fields: true}}}}}`, group, scope, version), definition))
+	definitions := definition.GroupVersionKind().GroupVersion().WithResource("customresourcedefinitions")
+	_, err := client.Resource(definitions).Create(v.Context(), definition, metav1.CreateOptions{})
+	v.succeeds(err)
+	kind := schema.GroupVersionKind{Group: group, Version: version, Kind: "Vault"}
+	objects := client.Resource(kind.GroupVersion().WithResource("vaults"))
+	v.succeeds(wait.PollUntilContextTimeout(v.Context(), 50*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+		known, err := v.planes.provider.Schemas(ctx, v1alpha1.TargetProvider, exportKey)
+		if err == nil {
+			_, err = known.Resolve(ctx, kind)
+		}
+		if err == nil {
+			_, err = objects.List(ctx, metav1.ListOptions{})
+		}
+		return err == nil, nil
+	}))
+	return objects
+}
+
+func (c namesake) vault() string { return rows(c.T, c.store.get())["vault"][0].Name }
+
+func (v vaults) patch(name, patch string) {
+	v.Helper()
+	_, err := v.objects.Patch(v.Context(), name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+	v.succeeds(err)
+}
+
+// unreserved writes instances as a release without reservations does.
+func (v vaults) unreserved(instances ...namesake) {
+	v.Helper()
+	reservations := v.composer.Reservations
+	v.composer.Reservations = nil
+	for _, c := range instances {
+		c.manages("")
+	}
+	v.composer.Reservations = reservations
+}
+
+// manages writes the instance, and expects this status of ExternalObjectShared.
+func (c namesake) manages(shared string) {
+	c.Helper()
+	if err := c.submit(); err != nil || condition(c.T, c.store.get(), v1alpha1.ConditionExternalShared) != shared {
+		c.Fatalf("%s: want ExternalObjectShared %q, got %v, %v", c.cluster, shared, err, c.store.get())
+	}
+}
+
+func TestExternalNameIsReservedWhileItsObjectExists(t *testing.T) {
+	v, first, second := newVaults(t)
+	first.manages("")
+	second.conflicts()
+	v.sweepLeaves(1)
+	first.leave()
+	second.manages("")
+	v.namesake("first").conflicts()
+	second.leave()
+	v.sweepLeaves(0)
+
+	v.use("id: vault", "id: vault\n    deletionPolicy: Orphan")
+	first = v.namesake("first")
+	first.manages("")
+	first.leave()
+	v.sweepLeaves(1)
+	v.namesake("second").conflicts()
+	v.succeeds(v.objects.Delete(t.Context(), first.vault(), metav1.DeleteOptions{}))
+	v.sweepLeaves(0)
+}
+
+func TestExternalNameStaysReservedIfTheProviderKeepsTheObject(t *testing.T) {
+	v, first, second := newVaults(t, "{forProvider", "{deletionPolicy: Orphan, forProvider")
+	first.manages("")
+	first.leave()
+	v.sweepLeaves(1)
+	second.conflicts()
+
+	v.use()
+	first = v.namesake("first")
+	first.manages("")
+	first.leave()
+	second.manages("")
+}
+
+func TestExternalNameIsReservedByOneReplicaAndByNoDryRun(t *testing.T) {
+	v, first, _ := newVaults(t)
+	request := first.request()
+	request.DryRun = true
+	_, err := v.composer.Preflight(t.Context(), request)
+	v.succeeds(err)
+	v.sweepLeaves(0)
+	var accepted atomic.Int32
+	var writes sync.WaitGroup
+	for i := range 6 {
+		replica := compose.New(v.planes, nil)
+		replica.Reservations = v.composer.Reservations
+		writes.Go(func() {
+			if _, err := replica.Preflight(t.Context(), v.namesake(fmt.Sprint("c", i)).request()); err == nil {
+				accepted.Add(1)
+			} else if !apierrors.IsConflict(err) {
+				t.Error(err)
+			}
+		})
+	}
+	if writes.Wait(); accepted.Load() != 1 {
+		t.Errorf("%d writes are accepted", accepted.Load())
+	}
+}
+
+func TestExternalNameIsCheckedInTheLoop(t *testing.T) {
+	v, first, second := newVaults(t, "north", `"${site.data.region}"`,
+		"resources:", "resources:\n  - {id: site, externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {name: site, namespace: PROVIDER}}}")
+	first.manages("")
+	second.manages("")
+	v.put(v.providerNamespace, "site", nil, map[string]string{"region": "north"})
+	v.succeeds(first.loop())
+	if err := second.loop(); !errors.Is(err, reservation.ErrTaken) {
+		t.Errorf("got %v, want a taken name", err)
+	}
+	if _, err := v.objects.Get(t.Context(), second.vault(), metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+		t.Errorf("got %v, want no second child", err)
+	}
+}
+
+func TestExternalNameThatAProviderAssignsIsTakenAndCausesNoIdleWrite(t *testing.T) {
+	v, first, _ := newVaults(t, "crossplane.io/external-name", "note")
+	first.manages("")
+	v.patch(first.vault(), `{"metadata": {"annotations": {"crossplane.io/external-name": "tls"}}, "spec": {"forProvider": {"project": "late"}}}`)
+	v.use()
+	v.namesake("second").conflicts() // before krop has seen it
+	v.succeeds(first.loop())
+	v.namesake("second").conflicts()
+
+	before, err := v.composer.Reservations.Versions(t.Context(), "")
+	v.succeeds(errors.Join(err, first.loop()))
+	if after, err := v.composer.Reservations.Versions(t.Context(), ""); err != nil || !maps.Equal(before, after) {
+		t.Errorf("an idle pass has changed %v to %v: %v", before, after, err)
+	}
+}
+
+func TestExternalNameWithoutARecordIsFoundOnAnyPageAndInTheTwin(t *testing.T) {
+	v, first, second := newVaults(t, "id: vault", "id: vault\n    deletionPolicy: Orphan")
+	v.unreserved(first)
+	first.leave()
+	for i := range 110 {
+		v.create(fmt.Sprint("a", i), "other")
+	}
+	second.conflicts()
+
+	twin := strings.Replace(v.group, ".m.", ".", 1)
+	v.install(twin, "Cluster", "v2")
+	v.use("GROUP/v1", twin+"/v2", "namespace: PROVIDER, ", "")
+	v.namesake("second").conflicts()
+}
+
+func (v vaults) create(name, externalName string) {
+	v.Helper()
+	object := &unstructured.Unstructured{}
+	v.succeeds(yaml.Unmarshal(fmt.Appendf(nil, `{apiVersion: %s/v1, kind: Vault, spec: {forProvider: {region: north}},
+  metadata: {name: %s, annotations: {crossplane.io/external-name: %s}}}`, v.group, name, externalName), object))
+	_, err := v.objects.Create(v.Context(), object, metav1.CreateOptions{})
+	v.succeeds(err)
+}
+
+func TestExternalObjectIsSharedWithAConditionByThoseWhoHadItBefore(t *testing.T) {
+	v, first, second := newVaults(t)
+	v.unreserved(first, second)
+	v.namesake("third").conflicts()
+	first.manages("")
+	second.manages("True")
+	first.manages("True")
+
+	second.change(map[string]any{"name": "other"})
+	second.manages("")
+	first.manages("")
+	second.change(map[string]any{"name": "tls"})
+	second.conflicts()
+
+	v.create("running", "tls")
+	v.use("name: vault", "name: running", "id: vault", "id: vault\n    conflictPolicy: Adopt\n    naming: {exact: true}")
+	v.namesake("adopter").manages("True")
+}
