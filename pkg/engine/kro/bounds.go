@@ -101,6 +101,11 @@ func (c *compilation) checkExpandedSchema() bool {
 	}
 	sizer := schemaSizer{types: types, sizes: map[string]schemaSize{}, longestRule: c.limits.Of(budget.ExpressionBytes)}
 	whole := sizer.whole(fields)
+	for _, rule := range c.spec.Schema.Validations {
+		size := schemaSize{bytes: len(rule.Rule) + len(rule.MessageExpression) + len(rule.Message)}
+		size.rules, size.states = sizer.ofMarkers(markersOfRule(rule), size.bytes)
+		whole = whole.with(size, 0)
+	}
 	for _, bounded := range []struct {
 		bound *budget.Bound
 		asked int
@@ -179,11 +184,15 @@ func (s *schemaSizer) markers(text string) (rules, states int) {
 	if err != nil {
 		return 0, 0
 	}
+	return s.ofMarkers(markers, len(text))
+}
+
+func (s *schemaSizer) ofMarkers(markers []*simpleschema.Marker, length int) (rules, states int) {
 	for _, marker := range markers {
 		switch marker.MarkerType {
 		case simpleschema.MarkerTypePattern:
 			states = added(states, engine.PatternStates(marker.Value))
-		case simpleschema.MarkerTypeValidation:
+		case simpleschema.MarkerTypeValidation, markerMessageExpression:
 			rules++
 			if len(marker.Value) > s.longestRule {
 				continue
@@ -191,10 +200,12 @@ func (s *schemaSizer) markers(text string) (rules, states int) {
 			if rule, err := engine.ReadRule(marker.Value); err == nil {
 				states = added(states, rule.States)
 			}
+		default:
+			states = added(states, ownMarkerStates(marker))
 		}
 	}
 	if rules > 0 {
-		rules = max(rules, len(text)/ruleBytes)
+		rules = max(rules, length/ruleBytes)
 	}
 	return rules, states
 }

@@ -78,6 +78,8 @@ func untyped(schema *spec.Schema) {
 		schema.Description = notUnderstoodMark
 		return
 	}
+	// These only validate. For expressions, a string with the format date stays a string.
+	schema.Format, schema.OneOf, schema.AnyOf, schema.AllOf = "", nil, nil, nil
 	for name, below := range schema.Properties {
 		untyped(&below)
 		schema.Properties[name] = below

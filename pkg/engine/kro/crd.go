@@ -33,6 +33,9 @@ func (c *compilation) definition(spec, status *apiextensionsv1.JSONSchemaProps) 
 		from.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties[unusedTypes] = *types
 	}
 	crd := repaired(from)
+	if len(s.Validations) > 0 {
+		ensureSpec(&crd.Spec.Versions[0])
+	}
 	root := crd.Spec.Versions[0].Schema.OpenAPIV3Schema
 	root.Description = crd.Spec.Names.Kind + " is composed by krop from the blueprint " + c.name + "."
 	apiextensionsv1.SetDefaults_CustomResourceDefinition(crd)
@@ -50,12 +53,25 @@ func (c *compilation) definition(spec, status *apiextensionsv1.JSONSchemaProps) 
 	if _, declared := c.status[v1alpha1.FieldObservedGeneration]; !declared {
 		properties[v1alpha1.FieldObservedGeneration] = engine.ObservedGenerationSchema()
 	}
+	c.acceptSavedStatus(properties)
 	delete(root.Properties, unusedTypes)
 	if c.stage != Revision {
 		c.checkColumns(crd)
 	}
 	crd.Spec.Versions[0].AdditionalPrinterColumns = withBlockedBy(crd.Spec.Versions[0].AdditionalPrinterColumns)
 	return crd
+}
+
+// acceptSavedStatus declares the status fields of Crossplane v1. kubectl rejects a saved claim with unknown fields, even in its status.
+func (c *compilation) acceptSavedStatus(properties map[string]apiextensionsv1.JSONSchemaProps) {
+	if composite := c.composite(); composite == nil || composite.Scope != v1alpha1.CompositeLegacyCluster {
+		return
+	}
+	for _, name := range []string{"connectionDetails", "claimConditionTypes"} {
+		if _, declared := properties[name]; !declared {
+			properties[name] = apiextensionsv1.JSONSchemaProps{XPreserveUnknownFields: new(true), Description: "Never set. Files that were saved from Crossplane may have it."}
+		}
+	}
 }
 
 // withBlockedBy adds the column that says why an instance isn't ready. It comes last, since it is wide and mostly empty. An

@@ -20,6 +20,8 @@ type simpleSchema struct {
 	validFields, validTypes map[string]any
 	// noFields and noTypes are set if spec or types isn't an object.
 	noFields, noTypes bool
+	// rules are those on the whole spec.
+	rules []fieldRule
 }
 
 const (
@@ -38,6 +40,7 @@ func (c *compilation) checkFields() {
 	}
 	path := field.NewPath("spec", "schema", "spec")
 	s.validFields, _ = c.validTree(path, s.fields).(map[string]any)
+	s.rules = c.checkValidations()
 }
 
 // checkType checks a type after the types that it uses. trail are the types that are being checked.
@@ -155,7 +158,7 @@ func (s *simpleSchema) schemaOf(text string) (*apiextensionsv1.JSONSchemaProps, 
 	const only = "v"
 	types := make(map[string]any)
 	s.outline(text, types)
-	parent, err := simpleschema.ToOpenAPISpec(map[string]any{only: text}, types)
+	parent, err := toOpenAPI(map[string]any{only: text}, types)
 	if err != nil {
 		return nil, errors.Unwrap(err) // without the name of the field
 	}
@@ -193,7 +196,11 @@ func (s *simpleSchema) schema() (*apiextensionsv1.JSONSchemaProps, error) {
 		whole, err := s.schemaOf(notUnderstood)
 		return whole, err
 	}
-	return simpleschema.ToOpenAPISpec(s.validFields, s.validTypes)
+	spec, err := toOpenAPI(s.validFields, s.validTypes)
+	if err == nil {
+		spec.XValidations = slices.Clone(s.rules)
+	}
+	return spec, err
 }
 
 // unusedTypes returns an object with a field for each type that the spec doesn't use, so that these are validated too. It is
@@ -210,7 +217,7 @@ func (s *simpleSchema) unusedTypes() *apiextensionsv1.JSONSchemaProps {
 	if len(unused) == 0 {
 		return nil
 	}
-	out, err := simpleschema.ToOpenAPISpec(unused, s.validTypes)
+	out, err := toOpenAPI(unused, s.validTypes)
 	if err != nil {
 		return nil
 	}

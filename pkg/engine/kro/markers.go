@@ -14,14 +14,14 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// markerNames lists all markers, for messages about unknown ones.
+// markerNames lists kro's markers, for messages about unknown ones.
 const markerNames = "required, default, description, minimum, maximum, minLength, maxLength, pattern, enum, minItems, maxItems, " +
 	"uniqueItems, listType, listMapKey, validation, immutable"
 
 // syntaxProblem describes why markers can't be parsed.
 func syntaxProblem(err error) string {
 	if _, name, unknown := strings.Cut(err.Error(), simpleschema.ErrUnknownMarker.Error()+": "); unknown {
-		return fmt.Sprintf("unknown marker %q, expected one of %s", name, markerNames)
+		return fmt.Sprintf("unknown marker %q, expected one of %s, %s", name, markerNames, ownMarkerNames())
 	}
 	return "expected markers of the form name=value: " + err.Error()
 }
@@ -34,8 +34,8 @@ func (s *simpleSchema) markerProblems(text, typeText string, markers []*simplesc
 	}
 	var out []string
 	for _, marker := range markers {
-		if marker.MarkerType == simpleschema.MarkerTypeListMapKey {
-			continue // means something beside listType only
+		if marker.MarkerType == simpleschema.MarkerTypeListMapKey || ownMarkers[marker.Key] != nil {
+			continue // it may mean something beside others only
 		}
 		if _, err := s.schemaOf(typeText + "|" + marker.Key + "=" + markerQuoted(marker.Value)); err != nil {
 			out = append(out, markerProblem(marker, typeText, err))
@@ -83,6 +83,12 @@ func contradictoryMarkers(schema *apiextensionsv1.JSONSchemaProps) []string {
 	if schema.MinLength != nil && schema.MaxLength != nil && *schema.MinLength > *schema.MaxLength {
 		out = append(out, fmt.Sprintf("no value can satisfy it: minLength %d is above maxLength %d", *schema.MinLength, *schema.MaxLength))
 	}
+	if schema.MinProperties != nil && schema.MaxProperties != nil && *schema.MinProperties > *schema.MaxProperties {
+		out = append(out, fmt.Sprintf("no value can satisfy it: minProperties %d is above maxProperties %d", *schema.MinProperties, *schema.MaxProperties))
+	}
+	if schema.MultipleOf != nil && *schema.MultipleOf <= 0 {
+		out = append(out, fmt.Sprintf("multipleOf: expected a number above 0, found %v", *schema.MultipleOf))
+	}
 	if schema.MinItems != nil && schema.MaxItems != nil && *schema.MinItems > *schema.MaxItems {
 		out = append(out, fmt.Sprintf("no value can satisfy it: minItems %d is above maxItems %d", *schema.MinItems, *schema.MaxItems))
 	}
@@ -93,7 +99,7 @@ func contradictoryMarkers(schema *apiextensionsv1.JSONSchemaProps) []string {
 func (c *compilation) ruleProblems(markers []*simpleschema.Marker) []string {
 	var out []string
 	for _, marker := range markers {
-		if marker.MarkerType != simpleschema.MarkerTypeValidation {
+		if marker.MarkerType != simpleschema.MarkerTypeValidation && marker.MarkerType != markerMessageExpression {
 			continue
 		}
 		var rule engine.Rule

@@ -50,6 +50,9 @@ func (p place) String() string {
 func (s *simpleSchema) origin(crdField string) string {
 	path := field.NewPath("spec", "schema")
 	if at, ok := placeOf(crdField); ok {
+		if rule := s.validationAt(at); rule != nil {
+			return rule.String()
+		}
 		return s.locate(path, map[string]any{"spec": s.fields, "types": s.types}, at)
 	}
 	switch {

@@ -54,7 +54,9 @@ func quoteLiterals(schema *apiextensionsv1.JSONSchemaProps) {
 		}
 	}
 	for i := range schema.Enum {
-		schema.Enum[i].Raw = asJSON(schema.Enum[i].Raw)
+		if len(schema.Enum[i].Raw) > 0 { // or it is null
+			schema.Enum[i].Raw = asJSON(schema.Enum[i].Raw)
+		}
 	}
 }
 

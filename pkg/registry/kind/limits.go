@@ -1,6 +1,8 @@
 package kind
 
 import (
+	"slices"
+
 	structuralschema "k8s.io/apiextensions-apiserver/pkg/apiserver/schema"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
@@ -27,15 +29,47 @@ func newTextTests(schema *structuralschema.Structural) (*textTests, error) {
 	if schema.ValueValidation != nil && schema.ValueValidation.Pattern != "" {
 		tests.pattern = engine.PatternStates(schema.ValueValidation.Pattern)
 	}
+	tests.rules = alternativeSteps(schema.ValueValidation)
 	for _, written := range schema.XValidations {
-		rule, err := engine.ReadRule(written.Rule)
-		if err != nil {
-			return nil, err
+		for _, text := range []string{written.Rule, written.MessageExpression} {
+			if text == "" {
+				continue
+			}
+			rule, err := engine.ReadRule(text)
+			if err != nil {
+				return nil, err
+			}
+			tests.rules += rule.States
+			tests.quantities = tests.quantities || rule.Quantities
 		}
-		tests.rules += rule.States
-		tests.quantities = tests.quantities || rule.Quantities
 	}
 	return tests.withBelow(schema)
+}
+
+// alternativeSteps counts the schemas in oneOf, anyOf, allOf and not, and the states of their patterns. Each may look at the whole value.
+func alternativeSteps(of *structuralschema.ValueValidation) int {
+	if of == nil {
+		return 0
+	}
+	steps := nestedSteps(of.Not)
+	for _, alternative := range slices.Concat(of.OneOf, of.AnyOf, of.AllOf) {
+		steps += nestedSteps(&alternative)
+	}
+	return steps
+}
+
+// schemaSteps is a generous price for checking a value against a schema, in steps of a regular expression.
+const schemaSteps = 20
+
+func nestedSteps(of *structuralschema.NestedValueValidation) int {
+	if of == nil {
+		return 0
+	}
+	steps := schemaSteps + engine.PatternStates(of.Pattern) + alternativeSteps(&of.ValueValidation) + nestedSteps(of.Items) + nestedSteps(of.AdditionalProperties)
+	for _, property := range of.Properties {
+		steps += nestedSteps(&property)
+	}
+	return steps
 }
 
 func (t *textTests) withBelow(schema *structuralschema.Structural) (*textTests, error) {
