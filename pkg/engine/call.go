@@ -251,6 +251,9 @@ func (r *production) sentInstance() *unstructured.Unstructured {
 	maps.Copy(status, stored)
 	maps.Copy(status, r.input.Status)
 	delete(status, "composition")
+	if r.Composite != nil {
+		composite.RestoreStatusNames(status)
+	}
 	if out.Object["spec"], out.Object["status"] = fields, status; len(status) == 0 {
 		delete(out.Object, "status")
 	}

@@ -128,12 +128,6 @@ func (a *API) Reports(fields map[string]any) {
 	}
 }
 
-// machinery are the fields that Crossplane adds to the spec of a composite resource.
-var machinery = []string{
-	"crossplane", "compositionRef", "compositionSelector", "compositionRevisionRef", "compositionRevisionSelector", "compositionUpdatePolicy",
-	"claimRef", "resourceRefs",
-}
-
 // Instance is a copy of a composite resource that the blueprint accepts.
 func (a *API) Instance(composite *unstructured.Unstructured) *unstructured.Unstructured {
 	instance := composite.DeepCopy()
@@ -142,15 +136,6 @@ func (a *API) Instance(composite *unstructured.Unstructured) *unstructured.Unstr
 		spec = map[string]any{}
 		instance.Object["spec"] = spec
 	}
-	for _, path := range [][]string{{"compositionRef", "name"}, {"crossplane", "compositionRef", "name"}} {
-		if name, _, _ := unstructured.NestedString(spec, path...); name != "" && a.selector != "" {
-			spec[a.selector] = name
-		}
-	}
-	for _, name := range append(slices.Clone(machinery), "writeConnectionSecretToRef") {
-		if _, declared := a.version().Schema.Root.Properties["spec"].Properties[name]; !declared {
-			delete(spec, name)
-		}
-	}
+	a.dropForeignMachinery(spec)
 	return instance
 }

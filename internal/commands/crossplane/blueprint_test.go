@@ -31,7 +31,7 @@ func convert(t *testing.T, schema, input string) (*v1alpha1.ResourceGraphDefinit
 	apis, notes := crossplane.Read([]*unstructured.Unstructured{
 		parse[*unstructured.Unstructured](t, `{apiVersion: apiextensions.crossplane.io/v2, kind: CompositeResourceDefinition, spec: {group: example.org,
   names: {kind: App, plural: apps}, versions: [{name: v1, schema: {openAPIV3Schema: {properties: `+schema+`}}}]}}`),
-		parse[*unstructured.Unstructured](t, `{apiVersion: apiextensions.crossplane.io/v1, kind: Composition, spec: {
+		parse[*unstructured.Unstructured](t, `{apiVersion: apiextensions.crossplane.io/v1, kind: Composition, metadata: {name: apps}, spec: {
   compositeTypeRef: {apiVersion: example.org/v1, kind: App}, pipeline: [{step: one, functionRef: {name: one}, input: `+input+`}]}}`),
 	}, nil)
 	known, err := kinds.New()
@@ -86,6 +86,21 @@ func TestAFieldIsServedAsItWasDefined(t *testing.T) {
   properties: {name: {type: string}, "on": {type: boolean, default: true}}}}`,
 		`{type: object, default: {a: b}, additionalProperties: {type: string, enum: [b]}}`,
 		`{type: object, x-kubernetes-preserve-unknown-fields: true}`,
+		`{type: string, enum: ["a,b", "", " c", " not=x"]}`,
+		`{type: string, nullable: true, enum: [a, null], format: email}`,
+		`{type: number, enum: [1, 2.5]}`,
+		`{type: number, minimum: 0, exclusiveMinimum: true, maximum: 9, exclusiveMaximum: true, multipleOf: 0.5}`,
+		`{type: array, items: {type: array, items: {type: string, enum: ["", FAST]}}}`,
+		`{x-kubernetes-int-or-string: true, anyOf: [{type: integer}, {type: string}], pattern: '^\d+$', default: 80}`,
+		`{x-kubernetes-int-or-string: true, default: "80"}`,
+		`{x-kubernetes-preserve-unknown-fields: true, default: "1"}`,
+		`{type: object, x-kubernetes-preserve-unknown-fields: true, x-kubernetes-embedded-resource: true}`,
+		`{type: object, x-kubernetes-preserve-unknown-fields: true, properties: {a: {type: string, default: b}}}`,
+		`{type: object, minProperties: 1, maxProperties: 2, x-kubernetes-map-type: atomic, additionalProperties: {type: string}}`,
+		`{type: object, oneOf: [{required: [a]}, {required: [b]}], not: {required: [a, b]}, properties: {a: {type: string}, b: {type: string}}}`,
+		`{type: object, properties: {a: {type: integer}}, x-kubernetes-validations: [
+  {rule: "self.a <\n 9", message: 'say "less" message=x', reason: FieldValueForbidden, fieldPath: .a},
+  {rule: "oldSelf.hasValue() || self.a > 0", optionalOldSelf: true, messageExpression: '"too " + "small"'}]}`,
 		// None of these objects may appear by itself.
 		`{type: object, properties: {backup: {type: object, properties: {days: {type: integer, default: 7}}}}}`,
 		`{type: object, default: {}, properties: {days: {type: integer, default: 7}}}`,
@@ -99,19 +114,6 @@ func TestAFieldIsServedAsItWasDefined(t *testing.T) {
 		got := asJSON(t, served(t, blueprint)["spec"].Properties["field"])
 		if diff := cmp.Diff(parse[any](t, field), parse[any](t, strings.ReplaceAll(got, "\u0085", `\u0085`))); diff != "" || len(notes) > 0 {
 			t.Errorf("%s: %v\n%s", field, notes, diff)
-		}
-	}
-}
-
-func TestARuleStandsForWhatNoMarkerSays(t *testing.T) {
-	for field, want := range map[string]string{
-		`{type: string, enum: ["a,b", ""]}`:                  `self in ["a,b", ""]`,
-		`{type: number, enum: [1, 2.5]}`:                     `self in [1.0, 2.5]`,
-		`{type: number, minimum: 0, exclusiveMinimum: true}`: `self > 0`,
-	} {
-		blueprint, _ := convert(t, `{spec: {type: object, properties: {field: `+field+`}}}`, noKinds)
-		if rules := served(t, blueprint)["spec"].Properties["field"].XValidations; len(rules) != 1 || rules[0].Rule != want {
-			t.Errorf("%s: want %s, got %v", field, want, rules)
 		}
 	}
 }

@@ -83,7 +83,7 @@ func (b *builder) addSteps(c *composition) error {
 		}
 		if b.selector != "" {
 			to.Name = label(c.object.GetName()) + "-" + to.Name
-			to.IncludeWhen = []string{fmt.Sprintf("${schema.spec.%s == %q}", b.selector, c.object.GetName())}
+			to.IncludeWhen = b.includeWhen(c)
 		}
 		b.addCredentials(&to, from.Credentials)
 		if err := b.addRequiredResources(&to, from.Requirements.Resources); err != nil {

@@ -5,13 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
+	"maps"
+	"reflect"
+	"regexp"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	kubeversion "k8s.io/apimachinery/pkg/version"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -28,6 +30,8 @@ type definition struct {
 		EnforcedCompositionRef nameRef                                        `json:"enforcedCompositionRef"`
 		Metadata               *v1alpha1.SchemaMetadata                       `json:"metadata"`
 		Versions               []version                                      `json:"versions"`
+		UpdatePolicy           string                                         `json:"defaultCompositionUpdatePolicy"`
+		Conversion             apiextensionsv1.CustomResourceConversion       `json:"conversion"`
 	} `json:"spec"`
 
 	object *unstructured.Unstructured
@@ -40,6 +44,7 @@ type definition struct {
 type version struct {
 	Name          string `json:"name"`
 	Served        bool   `json:"served"`
+	Deprecated    bool   `json:"deprecated"`
 	Referenceable bool   `json:"referenceable"`
 	Schema        struct {
 		Root openAPI `json:"openAPIV3Schema"`
@@ -72,6 +77,8 @@ func guessDefinition(c *composition, examples []*unstructured.Unstructured) *def
 		widen(&spec, fields)
 		if example.GetNamespace() != "" {
 			d.Spec.Scope = string(v1alpha1.ScopeNamespaced)
+		} else if fields["crossplane"] != nil {
+			d.Spec.Scope = cmp.Or(d.Spec.Scope, string(v1alpha1.ScopeCluster))
 		}
 	}
 	for _, name := range machinery {
@@ -90,46 +97,56 @@ func (d *definition) namespaced() bool { return d.Spec.Scope == string(v1alpha1.
 
 // whyLost explains fields of definitions and Compositions that a blueprint lacks.
 var whyLost = map[string]string{
-	"spec.claimNames": "there are no claims: consumers create the composite kind in their own workspaces. For instances in namespaces, " +
-		"set spec.schema.scope to Namespaced",
-	"spec.connectionSecretKeys":              noConnectionSecret,
-	"spec.writeConnectionSecretsToNamespace": noConnectionSecret,
-	"spec.defaultCompositionUpdatePolicy":    "instances get new revisions by the blueprint's spec.rollout",
-	"spec.conversion":                        "versions are converted by expressions in spec.schema.previousVersions",
+	"spec.defaultCompositionRevisionSelector": byRollout,
 }
 
-const noConnectionSecret = "krop writes no connection Secret: let a step or a template produce one"
+const byRollout = "all instances get new revisions: control that with the blueprint's spec.rollout"
+
+// needsNothing matches fields whose loss leaves nothing to do. Crossplane ignores unknown keywords in a schema too.
+var needsNothing = regexp.MustCompile(`^spec\.(defaultCompositeDeletePolicy$|versions\[\d+]\.(deprecationWarning$|schema\.openAPIV3Schema\.))`)
 
 func (b *builder) loseFields(object *unstructured.Unstructured, paths []string) {
 	for _, path := range paths {
-		b.note(object, path, cmp.Or(whyLost[path], "this field is not carried over"))
+		if !needsNothing.MatchString(path) {
+			b.note(object, path, cmp.Or(whyLost[path], "this field is not carried over"))
+		}
 	}
 }
 
 // schema converts the version of the definition that the Compositions are for.
 func (b *builder) schema() (*v1alpha1.Schema, error) {
-	d, version := b.definition, b.version()
-	lose := func(at, message string) { b.note(d.object, at, message) }
+	d, version, names := b.definition, b.version(), b.names()
 	at := fmt.Sprintf("spec.versions[%d].schema.openAPIV3Schema", b.versionIndex)
-	b.loseFields(d.object, d.unknown)
-	b.loseVersions()
-	spec, fields := version.Schema.Root.Properties["spec"], simpleSchema{types: map[string]tree{}, lose: lose}
-	b.loseAroundFields(at, &version.Schema.Root)
-	fields.loseKeywords(at+".properties.spec", &spec)
-	converted := fields.fields(at+".properties.spec", &spec)
-	if b.selector != "" {
-		converted[b.selector] = b.selectorField()
-	}
+	b.noteDefinition()
 	out := &v1alpha1.Schema{
-		Group: d.Spec.Group, APIVersion: version.Name, Kind: d.Spec.Names.Kind, Plural: d.Spec.Names.Plural, Scope: v1alpha1.ScopeCluster,
-		ShortNames: d.Spec.Names.ShortNames, Categories: d.Spec.Names.Categories, Metadata: d.Spec.Metadata,
-		AdditionalPrinterColumns: version.Columns, Scale: version.Subresources.Scale,
+		Group: d.Spec.Group, APIVersion: version.Name, Kind: names.Kind, Plural: names.Plural, Scope: v1alpha1.ScopeCluster,
+		ShortNames: names.ShortNames, Categories: names.Categories, Metadata: d.Spec.Metadata,
+		AdditionalPrinterColumns: b.columns(), Scale: version.Subresources.Scale,
+		Validations: append(b.specRules(at, &version.Schema.Root), b.choiceRules()...),
 	}
-	if d.namespaced() {
+	if b.namespaced() {
 		out.Scope = v1alpha1.ScopeNamespaced
 	}
-	status := statusFields(at+".properties.status", version.Schema.Root.Properties["status"], lose)
-	return out, errors.Join(setRaw(&out.Spec, converted), setRaw(&out.Types, fields.types), setRaw(&out.Status, status))
+	fields, types := b.specFields()
+	status := statusFields(at+".properties.status", version.Schema.Root.Properties["status"], func(at, message string) { b.note(d.object, at, message) })
+	err := errors.Join(setRaw(&out.Spec, fields), setRaw(&out.Types, types), setRaw(&out.Status, status))
+	out.PreviousVersions = b.previousVersions(out.Spec)
+	return out, err
+}
+
+// specFields are the author's and Crossplane's. As there, Crossplane's replace those of the same name.
+func (b *builder) specFields() (fields, types map[string]tree) {
+	spec, converter := b.version().Schema.Root.Properties["spec"], simpleSchema{types: map[string]tree{}}
+	fields = b.machineryFields()
+	spec.Properties = maps.Clone(spec.Properties)
+	for name := range fields {
+		delete(spec.Properties, name)
+	}
+	maps.Copy(fields, converter.fields(&spec))
+	if b.selector != "" {
+		fields[b.selector] = b.selectorField()
+	}
+	return fields, converter.types
 }
 
 func setRaw(into *runtime.RawExtension, fields map[string]tree) (err error) {
@@ -139,54 +156,31 @@ func setRaw(into *runtime.RawExtension, fields map[string]tree) (err error) {
 	return err
 }
 
-func (b *builder) loseVersions() {
+func (b *builder) noteDefinition() {
 	d := b.definition
+	b.loseFields(d.object, d.unknown)
 	if d.guessed {
 		b.note(d.object, "spec.compositeTypeRef", "no definition of this kind was read, so its fields and its scope are guessed from the examples")
 	}
+	if d.Spec.UpdatePolicy == "Manual" {
+		b.note(d.object, "spec.defaultCompositionUpdatePolicy", byRollout)
+	}
+}
+
+// previousVersions are the earlier served versions that need no conversion.
+func (b *builder) previousVersions(spec runtime.RawExtension) (previous []v1alpha1.PreviousVersion) {
+	d, current := b.definition, b.version()
 	for i, other := range d.Spec.Versions {
-		if i != b.versionIndex && other.Served {
-			b.note(d.object, fmt.Sprintf("spec.versions[%d]", i), "the version "+other.Name+" is not served: add it to spec.schema.previousVersions")
+		switch at := fmt.Sprintf("spec.versions[%d]", i); {
+		case i == b.versionIndex || !other.Served:
+		case kubeversion.CompareKubeAwareVersionStrings(other.Name, current.Name) > 0:
+			b.note(d.object, at, "the version "+other.Name+" is not served, since it is later than "+current.Name+": write the Compositions for it")
+		case d.Spec.Conversion.Strategy == apiextensionsv1.WebhookConverter,
+			!reflect.DeepEqual(other.Schema.Root.Properties["spec"], current.Schema.Root.Properties["spec"]):
+			b.note(d.object, at, "the version "+other.Name+" is not served, since it differs: add it to spec.schema.previousVersions")
+		default:
+			previous = append(previous, v1alpha1.PreviousVersion{APIVersion: other.Name, Deprecated: other.Deprecated, Spec: spec})
 		}
 	}
-}
-
-// loseAroundFields reports what is said of the instance and of its spec as a whole. SimpleSchema only describes the fields of the spec.
-func (b *builder) loseAroundFields(at string, root *openAPI) {
-	object, spec := b.definition.object, root.Properties["spec"]
-	const rules = "these rules are not checked: move them to a field, or to a ValidatingAdmissionPolicy"
-	if len(root.XValidations) > 0 {
-		b.note(object, at+".x-kubernetes-validations", rules)
-	}
-	if len(spec.XValidations) > 0 {
-		b.note(object, at+".properties.spec.x-kubernetes-validations", rules)
-	}
-	if spec.AdditionalProperties != nil || spec.XPreserveUnknownFields != nil && *spec.XPreserveUnknownFields {
-		b.note(object, at+".properties.spec", "the spec only has the fields that the blueprint lists")
-	}
-	if spec.Default != nil && compact(spec.Default.Raw) != "{}" {
-		b.note(object, at+".properties.spec.default", "this default is not carried over: give it to the fields")
-	}
-	if len(root.Properties["metadata"].Properties) > 0 {
-		b.note(object, at+".properties.metadata", "names are not checked: use a ValidatingAdmissionPolicy")
-	}
-}
-
-// selectorField is the field of the spec that chooses among several Compositions.
-func (b *builder) selectorField() tree {
-	var names []string
-	for _, c := range b.compositions {
-		names = append(names, c.object.GetName())
-	}
-	var m markerList
-	if standard := b.definition.Spec.DefaultCompositionRef.Name; slices.Contains(names, standard) {
-		m.text("default", standard)
-	} else {
-		m.plain("required", "true")
-	}
-	m.text("enum", strings.Join(names, ","))
-	m.text("description", "Selects the implementation.")
-	b.note(b.compositions[1].object, "spec.compositeTypeRef", fmt.Sprintf(
-		"instances choose a Composition by spec.%s, instead of compositionRef or compositionSelector", b.selector))
-	return tree{text: "string | " + strings.Join(m, " ")}
+	return previous
 }

@@ -5,12 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 type (
@@ -36,59 +37,64 @@ func (t tree) MarshalJSON() ([]byte, error) {
 type simpleSchema struct {
 	// types has the objects that have markers, and the elements of lists and maps that are more than a plain type.
 	types map[string]tree
-	// lose reports a keyword that is not carried over.
-	lose func(at, message string)
 }
 
 // fields converts the properties of an object.
-func (s *simpleSchema) fields(at string, object *openAPI) map[string]tree {
+func (s *simpleSchema) fields(object *openAPI) map[string]tree {
 	out := map[string]tree{}
 	for _, name := range slices.Sorted(maps.Keys(object.Properties)) {
 		property := object.Properties[name]
-		out[name] = s.field(at+".properties."+name, name, &property, slices.Contains(object.Required, name))
+		out[name] = s.field(name, &property, slices.Contains(object.Required, name))
 	}
 	return out
 }
 
-func (s *simpleSchema) field(at, name string, schema *openAPI, required bool) tree {
-	converted, markers := s.typeOf(at, name, schema), s.markers(at, schema, required)
+func (s *simpleSchema) field(name string, schema *openAPI, required bool) tree {
+	converted, markers := s.typeOf(name, schema), markersOf(schema, required)
 	if len(markers) == 0 {
 		return converted
 	}
-	return tree{text: s.named(name, converted) + " | " + strings.Join(markers, " ")}
+	return markers.on(s.named(name, converted))
 }
 
-func (s *simpleSchema) typeOf(at, name string, schema *openAPI) tree {
+func (s *simpleSchema) typeOf(name string, schema *openAPI) tree {
 	switch {
 	case schema.XIntOrString:
-		s.lose(at+".x-kubernetes-int-or-string", "this field only takes strings: a blueprint has no type for both")
 		return tree{text: "string"}
 	case schema.Type == "number":
 		return tree{text: "float"}
 	case schema.Type == "string", schema.Type == "integer", schema.Type == "boolean":
 		return tree{text: schema.Type}
-	case schema.Type == "array" && schema.Items != nil && schema.Items.Schema != nil:
-		return tree{text: "[]" + s.element(at+".items", name+"Item", schema.Items.Schema)}
-	case schema.Type != "object":
-		s.lose(at, "this field only takes objects: a blueprint has no type for any value")
-	case schema.AdditionalProperties != nil && schema.AdditionalProperties.Schema != nil:
-		return tree{text: "map[string]" + s.element(at+".additionalProperties", name+"Value", schema.AdditionalProperties.Schema)}
-	case hasFields(schema):
-		return tree{fields: s.fields(at, schema)}
+	case schema.Type == "array":
+		return tree{text: "[]" + s.element(name+"Item", itemsOf(schema))}
 	case len(schema.Properties) > 0:
-		s.lose(at+".properties", "these fields are neither checked nor defaulted: an object has either fields or any content")
+		return tree{fields: s.fields(schema)}
+	case schema.AdditionalProperties != nil && schema.AdditionalProperties.Schema != nil:
+		return tree{text: "map[string]" + s.element(name+"Value", schema.AdditionalProperties.Schema)}
+	default:
+		return tree{text: "object"}
 	}
-	return tree{text: "object"}
+}
+
+func itemsOf(list *openAPI) *openAPI {
+	if list.Items == nil || list.Items.Schema == nil {
+		return &openAPI{}
+	}
+	return list.Items.Schema
+}
+
+func keepsUnknown(schema *openAPI) bool {
+	return schema.XPreserveUnknownFields != nil && *schema.XPreserveUnknownFields
 }
 
 // hasFields says whether an object has properties, and no others.
 func hasFields(schema *openAPI) bool {
-	return len(schema.Properties) > 0 && (schema.XPreserveUnknownFields == nil || !*schema.XPreserveUnknownFields)
+	return len(schema.Properties) > 0 && !keepsUnknown(schema) && (schema.AdditionalProperties == nil || !schema.AdditionalProperties.Allows)
 }
 
 // element is the type of the elements of a list or map.
-func (s *simpleSchema) element(at, name string, schema *openAPI) string {
-	converted := s.field(at, name, schema, false)
+func (s *simpleSchema) element(name string, schema *openAPI) string {
+	converted := s.field(name, schema, false)
 	if strings.Contains(converted.text, "|") {
 		return s.declare(name, converted)
 	}
@@ -104,7 +110,10 @@ func (s *simpleSchema) named(name string, of tree) string {
 }
 
 func (s *simpleSchema) declare(name string, of tree) string {
-	name = unique(upperFirst(identifier(name, "type")), sets.KeySet(s.types).Has)
+	name = unique(upperFirst(identifier(name, "type")), func(name string) bool {
+		known, taken := s.types[name]
+		return taken && !reflect.DeepEqual(known, of)
+	})
 	s.types[name] = of
 	return name
 }
@@ -126,52 +135,96 @@ func (m *markerList) count(name string, value *int64) {
 	}
 }
 
-// bound is a minimum or maximum. An exclusive one needs a rule.
-func (m *markerList) bound(name, operator string, value *float64, exclusive bool) {
-	if value == nil {
-		return
-	}
-	if number := strconv.FormatFloat(*value, 'f', -1, 64); exclusive {
-		m.text("validation", "self "+operator+" "+number)
-	} else {
-		m.plain(name, number)
+func (m *markerList) number(name string, value *float64) {
+	if value != nil {
+		m.plain(name, strconv.FormatFloat(*value, 'f', -1, 64))
 	}
 }
 
-func (s *simpleSchema) markers(at string, schema *openAPI, required bool) markerList {
+func (m *markerList) flag(name string, on bool) {
+	if on {
+		m.plain(name, "true")
+	}
+}
+
+func addJSON[T *openAPI | []openAPI | []apiextensionsv1.JSON](m *markerList, name string, value T) {
+	raw, _ := json.Marshal(value) // it was read from JSON
+	if text := compact(raw); text != "null" && text != "[]" {
+		m.plain(name, text)
+	}
+}
+
+// on is a field of a type with these markers.
+func (m *markerList) on(typeName string) tree {
+	return tree{text: typeName + " | " + strings.Join(*m, " ")}
+}
+
+func markersOf(schema *openAPI, required bool) markerList {
 	var m markerList
-	if required {
-		m.plain("required", "true")
-	}
+	m.flag("required", required)
 	m.addDefault(schema)
-	s.addEnum(&m, at, schema)
-	if !schema.XIntOrString {
-		m.bound("minimum", ">", schema.Minimum, schema.ExclusiveMinimum)
-		m.bound("maximum", "<", schema.Maximum, schema.ExclusiveMaximum)
+	m.addEnum(schema)
+	m.number("minimum", schema.Minimum)
+	m.flag("exclusiveMinimum", schema.ExclusiveMinimum)
+	m.number("maximum", schema.Maximum)
+	m.flag("exclusiveMaximum", schema.ExclusiveMaximum)
+	m.number("multipleOf", schema.MultipleOf)
+	m.addOfType(schema)
+	m.text("format", schema.Format)
+	m.flag("nullable", schema.Nullable)
+	addJSON(&m, "oneOf", schema.OneOf)
+	addJSON(&m, "anyOf", schema.AnyOf)
+	addJSON(&m, "allOf", schema.AllOf)
+	addJSON(&m, "not", schema.Not)
+	for _, rule := range schema.XValidations {
+		m.addRule(rule, required || schema.Default != nil)
 	}
-	m.count("minLength", schema.MinLength)
-	m.count("maxLength", schema.MaxLength)
-	m.text("pattern", schema.Pattern)
-	m.count("minItems", schema.MinItems)
-	m.count("maxItems", schema.MaxItems)
-	if schema.XListType != nil {
-		m.plain("listType", *schema.XListType)
-	}
-	for _, key := range schema.XListMapKeys {
-		m.plain("listMapKey", key)
-	}
-	s.addRules(&m, at, schema, required)
 	m.text("description", strings.TrimSpace(schema.Description))
-	s.loseKeywords(at, schema)
 	return m
 }
+
+// addOfType leaves out the keywords of other types. An API server ignores them, but the compiler rejects them.
+func (m *markerList) addOfType(schema *openAPI) {
+	switch {
+	case schema.Type == "string", schema.XIntOrString:
+		m.flag("intOrString", schema.XIntOrString)
+		m.count("minLength", schema.MinLength)
+		m.count("maxLength", schema.MaxLength)
+		m.text("pattern", schema.Pattern)
+	case schema.Type == "array":
+		m.count("minItems", schema.MinItems)
+		m.count("maxItems", schema.MaxItems)
+		if schema.XListType != nil {
+			m.plain("listType", *schema.XListType)
+		}
+		for _, key := range schema.XListMapKeys {
+			m.plain("listMapKey", key)
+		}
+	case schema.Type == "object", schema.Type == "":
+		m.count("minProperties", schema.MinProperties)
+		m.count("maxProperties", schema.MaxProperties)
+		if schema.XMapType != nil {
+			m.plain("mapType", *schema.XMapType)
+		}
+		m.flag("preserveUnknownFields", len(schema.Properties) > 0 && !hasFields(schema))
+		m.flag("embeddedResource", schema.XEmbeddedResource)
+		m.flag("anyType", schema.Type == "" && len(schema.Properties) == 0 && schema.AdditionalProperties == nil)
+	}
+}
+
+var quotedInteger = regexp.MustCompile(`^"[+-]?\d+"$`)
 
 func (m *markerList) addDefault(schema *openAPI) {
 	switch {
 	case schema.Default == nil:
-		if getsDefault(schema) {
+		if (schema.Type == "object" || schema.Type == "") && getsDefault(schema) {
 			m.plain("default", "null")
 		}
+	case schema.XIntOrString && quotedInteger.Match(schema.Default.Raw): // the escape keeps it a string
+		digits := strings.Trim(string(schema.Default.Raw), `"`)
+		m.text("default", fmt.Sprintf(`\u%04x%s`, digits[0], digits[1:]))
+	case schema.Type == "" && !schema.XIntOrString:
+		m.text("default", compact(schema.Default.Raw))
 	case schema.Type != "string" && !schema.XIntOrString:
 		m.plain("default", compact(schema.Default.Raw))
 	case string(schema.Default.Raw) == `""`:
@@ -184,7 +237,7 @@ func (m *markerList) addDefault(schema *openAPI) {
 // getsDefault says whether SimpleSchema creates the object when it is left out, because of the defaults of its fields. OpenAPI
 // doesn't, and templates ask whether it is there.
 func getsDefault(schema *openAPI) bool {
-	if !hasFields(schema) || len(schema.Required) > 0 {
+	if slices.ContainsFunc(schema.Required, func(name string) bool { _, declared := schema.Properties[name]; return declared }) {
 		return false
 	}
 	return slices.ContainsFunc(slices.Collect(maps.Values(schema.Properties)), func(field openAPI) bool {
@@ -206,85 +259,32 @@ func compact(raw []byte) string {
 	return escapeControls(strings.TrimSpace(out.String()))
 }
 
-// addEnum writes a rule for values that the marker enum can't hold.
-func (s *simpleSchema) addEnum(m *markerList, at string, schema *openAPI) {
-	var values, literals []string
-	fits := schema.Type == "string" || schema.Type == "integer"
+// addEnum uses kro's marker if that can hold the values.
+func (m *markerList) addEnum(schema *openAPI) {
+	var values []string
 	for _, element := range schema.Enum {
-		literal := compact(element.Raw)
-		value := literal
-		if schema.Type == "string" && json.Unmarshal(element.Raw, &value) != nil || len(element.Raw) == 0 {
-			continue // null
+		value := string(element.Raw)
+		fits := schema.Type == "integer" || schema.Type == "string" && json.Unmarshal(element.Raw, &value) == nil
+		if !fits || value == "" || value != strings.TrimSpace(value) || strings.Contains(value, ",") {
+			addJSON(m, "enumValues", schema.Enum)
+			return
 		}
-		if schema.Type == "number" && !strings.ContainsAny(literal, ".eE") {
-			literal += ".0"
-		}
-		fits = fits && value != "" && value == strings.TrimSpace(value) && !strings.Contains(value, ",")
-		values, literals = append(values, value), append(literals, literal)
+		values = append(values, value)
 	}
-	switch {
-	case len(values) == 0:
-	case fits:
-		m.text("enum", strings.Join(values, ","))
-	case slices.Contains([]string{"string", "number", "boolean"}, schema.Type):
-		m.text("validation", "self in ["+strings.Join(literals, ", ")+"]")
-	default:
-		s.lose(at+".enum", notChecked("enum"))
-	}
+	m.text("enum", strings.Join(values, ","))
 }
 
-func (s *simpleSchema) addRules(m *markerList, at string, schema *openAPI, required bool) {
-	for i, rule := range schema.XValidations {
-		at := fmt.Sprintf("%s.x-kubernetes-validations[%d]", at, i)
-		switch {
-		case rule.OptionalOldSelf != nil && *rule.OptionalOldSelf:
-			s.lose(at, "this rule is not checked: a blueprint's rules have no optionalOldSelf")
-		case len(schema.Properties) > 0 && !hasFields(schema):
-			s.lose(at, "this rule is not checked: the object has no fields to read")
-		case rule.Rule == "self == oldSelf":
-			if m.plain("immutable", "true"); !required && schema.Default == nil {
-				s.lose(at, "this field can no longer be set or removed after the instance is created")
-			}
-		default:
-			if m.text("validation", strings.TrimSpace(rule.Rule)); rule.Message+rule.MessageExpression != "" {
-				s.lose(at, "the message is lost: consumers see the rule itself")
-			}
-		}
+func (m *markerList) addRule(rule apiextensionsv1.ValidationRule, alwaysSet bool) {
+	text := strings.TrimSpace(rule.Rule)
+	if text == "self == oldSelf" && !alwaysSet {
+		text = "oldSelf == self" // the compiler takes the other for the marker immutable, which also forbids setting the field later
 	}
-}
-
-// enforcesFormat says whether a format allows fewer values than its type.
-func enforcesFormat(format string) bool {
-	return !slices.Contains([]string{"", "int64", "double", "float", "password"}, format)
-}
-
-func (s *simpleSchema) loseKeywords(at string, schema *openAPI) {
-	for _, keyword := range []struct {
-		name string
-		used bool
-	}{
-		{"allOf", len(schema.AllOf) > 0 && !schema.XIntOrString},
-		{"anyOf", len(schema.AnyOf) > 0 && !schema.XIntOrString},
-		{"oneOf", len(schema.OneOf) > 0},
-		{"not", schema.Not != nil},
-		{"format", enforcesFormat(schema.Format)},
-		{"multipleOf", schema.MultipleOf != nil},
-		{"minProperties", schema.MinProperties != nil},
-		{"maxProperties", schema.MaxProperties != nil},
-		{"x-kubernetes-embedded-resource", schema.XEmbeddedResource},
-	} {
-		if keyword.used {
-			s.lose(at+"."+keyword.name, notChecked(keyword.name))
-		}
+	m.text("validation", text)
+	m.text("message", strings.TrimSpace(rule.Message))
+	m.text("messageExpression", strings.TrimSpace(rule.MessageExpression))
+	if rule.Reason != nil {
+		m.text("reason", string(*rule.Reason))
 	}
-	if schema.Nullable {
-		s.lose(at+".nullable", "null counts as not set")
-	}
-	if schema.XMapType != nil && *schema.XMapType == "atomic" {
-		s.lose(at+".x-kubernetes-map-type", "server-side apply merges this object")
-	}
-}
-
-func notChecked(keyword string) string {
-	return keyword + " is not checked: a blueprint has no marker for it. A validation rule may replace it"
+	m.text("fieldPath", rule.FieldPath)
+	m.flag("optionalOldSelf", rule.OptionalOldSelf != nil && *rule.OptionalOldSelf)
 }

@@ -1,34 +1,72 @@
 package crossplane
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+
+	"go.opendefense.cloud/krop/internal/api/composite"
 )
 
 // casts give a status field its type. Lists and maps have no schema.
 var casts = map[string]string{"string": "string", "integer": "int", "number": "double", "boolean": "bool"}
 
-// ownStatus are the fields of the status that krop sets.
-var ownStatus = []string{v1alpha1.FieldBlockedBy, "composition", "state"}
-
 // statusFields passes on what the functions say about the status. A field that they omit is left out.
 func statusFields(at string, status openAPI, lose func(at, message string)) map[string]tree {
-	status.Properties = maps.Clone(status.Properties)
-	delete(status.Properties, "conditions") // the functions' conditions need no field
-	for _, name := range ownStatus {
-		if _, taken := status.Properties[name]; taken {
-			delete(status.Properties, name)
-			lose(at+".properties."+name, "this status field is krop's own: add one of another name, which reads pipeline.status."+name)
+	fields := readFields("pipeline.status", &status)
+	delete(fields, "conditions") // the functions' conditions need no field
+	for _, name := range slices.Sorted(maps.Keys(composite.StatusNames)) {
+		field, declared := fields[name]
+		if !declared {
+			continue
 		}
+		delete(fields, name)
+		stored := composite.StatusNames[name]
+		if _, taken := fields[stored]; taken {
+			lose(at+".properties."+name, "this status field is krop's own, and status."+stored+" is taken: rename one of them")
+			continue
+		}
+		fields[stored] = field
+		lose(at+".properties."+name, "this status field is krop's own: let clients read status."+stored+". Functions keep the name")
 	}
-	if status.XPreserveUnknownFields != nil && *status.XPreserveUnknownFields {
-		lose(at+".x-kubernetes-preserve-unknown-fields", "the status only has the fields that the blueprint lists")
+	return fields
+}
+
+// leadingFields matches the start of a column's path, up to a list or a filter.
+var leadingFields = regexp.MustCompile(`^(\.[\w-]+)+`)
+
+// columns leaves out those for fields that don't exist. They stay empty in Crossplane, but the compiler rejects them.
+func (a *API) columns() (columns []apiextensionsv1.CustomResourceColumnDefinition) {
+	for _, column := range a.version().Columns {
+		path := strings.Split(leadingFields.FindString(column.JSONPath), ".")[1:]
+		if len(path) > 1 && (path[0] == "spec" || path[0] == "status") {
+			part := a.version().Schema.Root.Properties[path[0]]
+			field, declared := part.Properties[path[1]]
+			_, isOwn := a.machineryFields()[path[1]]
+			if path[0] == "status" {
+				isOwn = path[1] == "conditions"
+				column.JSONPath = strings.Replace(column.JSONPath, ".status."+path[1], ".status."+cmp.Or(composite.StatusNames[path[1]], path[1]), 1)
+			}
+			if !isOwn && (!declared || !mayHave(&field, path[2:])) {
+				continue
+			}
+		}
+		columns = append(columns, column)
 	}
-	return readFields("pipeline.status", &status)
+	return columns
+}
+
+func mayHave(schema *openAPI, path []string) bool {
+	if len(path) == 0 || !hasFields(schema) {
+		return len(path) == 0 || schema.Type == "object" || schema.Type == ""
+	}
+	field, declared := schema.Properties[path[0]]
+	return declared && mayHave(&field, path[1:])
 }
 
 func readFields(path string, object *openAPI) map[string]tree {

@@ -19,6 +19,7 @@ import (
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/internal/admission/bindwait"
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/internal/storage/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -250,6 +251,9 @@ func (w *write) prepare(ctx context.Context, instance, old *unstructured.Unstruc
 	}
 	if err := w.chooseDataPolicy(ctx, instance, old); err != nil {
 		return err
+	}
+	if pipeline := w.request.Program.Pipeline; pipeline != nil && pipeline.Composite != nil {
+		composite.DropSavedFinalizers(instance)
 	}
 	warnOfSwitches(ctx, instance)
 	w.admitOwners(ctx, instance, old)
