@@ -156,7 +156,7 @@ type planner struct {
 
 // plan plans until no more of the objects are found, since what is known of some children decides which others there are.
 func (p planner) plan(ctx context.Context, program *engine.Program, instance *unstructured.Unstructured) *engine.Plan {
-	input := engine.PlanInput{Observed: observeProduced(program, instance, p.objects, p.used), Read: engine.ReadResults{}, Replies: map[string]engine.Reply{}, AcceptEmpty: true}
+	input := engine.PlanInput{Observed: observeProduced(program, instance, p.objects, p.used), Read: engine.ReadResults{}, Replies: map[string]engine.Reply{}, AcceptEmpty: true, FromFiles: true}
 	if p.functions != nil {
 		p.functions.traces = nil
 	}
@@ -165,6 +165,9 @@ func (p planner) plan(ctx context.Context, program *engine.Program, instance *un
 		known := len(input.Observed) + len(input.Read)
 		for i := range plan.Nodes {
 			p.find(&plan.Nodes[i], input)
+		}
+		for i := range plan.Connections {
+			p.find(&plan.Connections[i], input)
 		}
 		switch {
 		case len(input.Observed)+len(input.Read) > known:

@@ -47,7 +47,7 @@ type compared struct {
 func (w *work) compare(plan *engine.Plan, rows []v1alpha1.ComposedResource) (changed []compared, unchanged int) {
 	c := changing{
 		work: w, plan: plan, wanted: map[v1alpha1.ObjectKey]engine.Child{}, replaced: map[string]v1alpha1.ComposedResource{},
-		after: map[v1alpha1.ObjectKey]*unstructured.Unstructured{}, secretive: secretive(w.request.Program.Nodes),
+		after: map[v1alpha1.ObjectKey]*unstructured.Unstructured{}, secretive: secretive(w.request.Program),
 	}
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
@@ -203,13 +203,14 @@ func (c *changing) written(child engine.Child, state *childState, change *v1alph
 
 // secretive returns the nodes whose templates copy values of Secrets, or of nodes that do so. Whoever may create an instance may not
 // be allowed to read these. Metadata and status of a Secret or a copy are no such values. Functions may copy all that they see.
-func secretive(nodes []engine.Node) map[v1alpha1.NodeID]bool {
+func secretive(program *engine.Program) map[v1alpha1.NodeID]bool {
+	nodes := program.Nodes
 	secrets, copies := map[v1alpha1.NodeID]bool{}, map[v1alpha1.NodeID]bool{}
 	secret := corev1.SchemeGroupVersion.WithKind("Secret")
-	producesSecrets := slices.ContainsFunc(nodes, func(node engine.Node) bool { return node.Produced && node.GVK == secret })
+	seesSecrets := getsDetails(program) || slices.ContainsFunc(nodes, func(node engine.Node) bool { return node.Produced && node.GVK == secret })
 	for _, node := range nodes {
 		secrets[node.ID] = node.GVK == secret
-		copies[node.ID] = node.Produced && producesSecrets || slices.ContainsFunc(node.DependsOn, func(on v1alpha1.NodeID) bool {
+		copies[node.ID] = node.Produced && seesSecrets || slices.ContainsFunc(node.DependsOn, func(on v1alpha1.NodeID) bool {
 			return (secrets[on] || copies[on]) && (node.Produced || readsContent(node, on))
 		})
 	}

@@ -64,5 +64,5 @@ func (w *work) hideObserved(message string) string {
 			}
 		}
 	}
-	return message
+	return w.hideDetails(message)
 }

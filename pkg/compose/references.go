@@ -70,7 +70,7 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 		for _, done := range inParallel(ctx, unread, w.readReference) {
 			key, read := done.node.Reference.Key(), engine.ReadResult{Objects: done.objects}
 			if done.err != nil {
-				read.Failure = w.composer.report(ctx, w.request, done.finding()).message
+				read.Failure = w.composer.report(ctx, w.readerOf(done.node), done.finding()).message
 				w.unreadable[key] = done.err
 			}
 			w.references[key] = read
@@ -80,13 +80,21 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 
 func hasDependencies(node *engine.NodePlan) bool { return len(node.DependsOn) > 0 }
 
+// readingNodes are all nodes of a plan that have a reference.
+func readingNodes(plan *engine.Plan) (reading []*engine.NodePlan) {
+	for _, nodes := range [][]engine.NodePlan{plan.Nodes, plan.Connections} {
+		for i := range nodes {
+			if nodes[i].Reference != nil {
+				reading = append(reading, &nodes[i])
+			}
+		}
+	}
+	return reading
+}
+
 func (w *work) unread(plan *engine.Plan) (unread []lookup, references []engine.Reference) {
 	seen := map[engine.ReferenceKey]bool{}
-	for i := range plan.Nodes {
-		node := &plan.Nodes[i]
-		if node.Reference == nil {
-			continue
-		}
+	for _, node := range readingNodes(plan) {
 		key := node.Reference.Key()
 		if _, read := w.references[key]; !read && !seen[key] {
 			seen[key] = true
@@ -110,7 +118,7 @@ func (w *work) readReference(ctx context.Context, l lookup) lookup {
 // readUnfiltered reads what a node refers to, whoever owns it.
 func (w *work) readUnfiltered(ctx context.Context, l lookup) lookup {
 	reference := l.node.Reference
-	at, err := w.plane(ctx, reference.Target)
+	at, err := w.composer.plane(ctx, w.readerOf(l.node), reference.Target)
 	if err != nil {
 		l.err = err
 		return l
@@ -147,11 +155,9 @@ func (w *work) reread(key v1alpha1.ObjectKey) {
 // unreadableReferences are the nodes of the plan whose references could not be read.
 func (w *work) unreadableReferences(plan *engine.Plan) []finding {
 	var findings []finding
-	for i := range plan.Nodes {
-		if node := &plan.Nodes[i]; node.Reference != nil {
-			if err := w.unreadable[node.Reference.Key()]; err != nil {
-				findings = append(findings, lookup{node: node, err: err}.finding())
-			}
+	for _, node := range readingNodes(plan) {
+		if err := w.unreadable[node.Reference.Key()]; err != nil {
+			findings = append(findings, lookup{node: node, err: err}.finding())
 		}
 	}
 	return findings

@@ -28,7 +28,7 @@ type Route struct {
 // NodeFor returns the node that takes an object of an answer; false if none does.
 func (p *Pipeline) NodeFor(kind schema.GroupVersionKind, key string) (v1alpha1.NodeID, bool) {
 	for _, route := range p.Routes {
-		if route.takes(kind, key) {
+		if route.takes(kind, key) && p.mayTake(route, key) {
 			return route.Node, true
 		}
 	}

@@ -104,6 +104,9 @@ func (r *production) call() (*Call, error) {
 	if r.Composite != nil {
 		r.source().Convert(call.Instance, call.Children)
 	}
+	if err := r.addDetails(call); err != nil {
+		return nil, err
+	}
 	call.Hash = call.hash(program)
 	return call, nil
 }
@@ -284,6 +287,9 @@ func (c *Call) hash(program *Program) string {
 		reads[kind.String()] = objects
 	}
 	parts = append(parts, reads)
+	if len(c.ChildDetails) > 0 {
+		parts = append(parts, c.ChildDetails)
+	}
 	for i := range c.Steps {
 		parts = append(parts, c.Steps[i].Name, c.Steps[i].Credentials, c.Steps[i].RequiredResources)
 	}

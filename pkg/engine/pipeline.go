@@ -33,6 +33,8 @@ type PlanInput struct {
 	// AcceptEmpty says that somebody has asked for an answer without objects. Otherwise, such an answer is an error while the
 	// instance has produced children.
 	AcceptEmpty bool
+	// FromFiles says that an author has supplied the objects. A connection Secret then needs no controller.
+	FromFiles bool
 
 	// rekeyed are existing children that an answer has returned under these keys, which their rows don't have.
 	rekeyed map[string]v1alpha1.ObjectKey
@@ -73,6 +75,9 @@ type Call struct {
 	Instance *unstructured.Unstructured
 	// Children are the produced children that exist, by key, ready to be sent.
 	Children map[string]*unstructured.Unstructured
+	// ChildDetails are the connection details of these children, by key. Details are the instance's own.
+	ChildDetails map[string]map[string][]byte
+	Details      map[string][]byte
 	// Reads are the objects that functions may ask for, sorted by namespace and name. Each kind of pipeline.reads has an entry, even
 	// without objects. Asking for another kind is a BadAnswerError.
 	Reads map[schema.GroupVersionKind][]*unstructured.Unstructured
@@ -81,7 +86,7 @@ type Call struct {
 	// Fresh says that no earlier answer may be reused.
 	Fresh bool
 	// Hash is the same for calls that can share an answer. It covers what functions see, except for the conditions and the state in the
-	// instance's status, which follow from the answer.
+	// instance's status and for Details, which follow from the answer.
 	Hash string
 }
 
@@ -106,6 +111,8 @@ type Answer struct {
 	Objects map[string]DesiredObject
 	// Status is that of the last step's desired composite resource; may be nil.
 	Status map[string]any
+	// Details are the connection details of that resource.
+	Details map[string][]byte
 	// Ready is what the last step says of the composite resource.
 	Ready Verdict
 	// Conditions are those of all steps, in order. Of several with one type, the last counts.

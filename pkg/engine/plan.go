@@ -28,6 +28,9 @@ const (
 type Plan struct {
 	// Nodes are in the program's order.
 	Nodes []NodePlan
+	// Connections are external nodes that read the connection Secrets of produced children. Until all are read, the plan has no Call. Each
+	// has the ID of a node of the child's kind. One that has an Origin is read through that export.
+	Connections []NodePlan
 	// Status holds the author's status fields that can be evaluated, without conditions.
 	Status map[string]any
 	// StatusWaiting says what the fields that are left out wait for.
@@ -54,6 +57,8 @@ type Plan struct {
 	// called says that the plan depends on a call of the pipeline. pipelineWaiting is why it has neither an answer nor an error.
 	called          bool
 	pipelineWaiting *Waiting
+	// lacksDetails says which connection details the instance waits for; may be empty.
+	lacksDetails string
 	// incomplete are the produced nodes and their dependents, while the answer may lack objects that a later one has.
 	incomplete map[v1alpha1.NodeID]bool
 }

@@ -35,7 +35,8 @@ type production struct {
 	objects map[v1alpha1.NodeID][]producedObject
 	err     error
 	// override takes the place of any reply; may be nil.
-	override error
+	override   error
+	connection connection
 }
 
 // run finds the pipeline's answer. It is called when the first produced node is visited, or else after the last node.
@@ -46,7 +47,7 @@ func (r *production) run() error {
 	r.done, r.known = true, r.knownChildren()
 	answer, err := r.answer()
 	if err == nil {
-		r.objects, err = r.route(answer)
+		r.objects, err = r.route(r.withConnection(answer))
 	}
 	var status map[string]any
 	switch {
@@ -256,7 +257,7 @@ func (r *production) dropsAll() bool {
 	for child, row := range r.storedRows() {
 		isAsked := isLeaving(row) || row.Cause == v1alpha1.CauseInstanceChanged || row.Cause == v1alpha1.CauseDataLossAllowed ||
 			program.AllowDataLoss[row.ID] > max(RevisionOf(r.naming.instance), 1)
-		if row.ProducedKey == "" || r.input.Observed[child] == nil || isAsked {
+		if row.ProducedKey == "" || r.isConnectionKey(row.ProducedKey) && len(plan.Answer.Details) > 0 || r.input.Observed[child] == nil || isAsked {
 			continue
 		}
 		own := plan.Node(program.CurrentID(v1alpha1.NodeID(row.ID)))
@@ -317,6 +318,8 @@ func (v *rowSummary) addPipeline(plan *Plan) {
 	case len(v.reasons) > 0:
 	case plan.pipelineWaiting != nil:
 		v.pending, v.reasons = true, []string{Truncated(plan.Explain(plan.pipelineWaiting))}
+	case plan.lacksDetails != "":
+		v.reasons = []string{Truncated(plan.lacksDetails)}
 	case plan.Answer != nil && plan.Answer.Ready == VerdictNotReady:
 		v.reasons = []string{"the pipeline reports that the instance is not ready yet"}
 	}

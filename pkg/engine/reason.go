@@ -24,6 +24,8 @@ func (p *Plan) explain(waiting *Waiting) (reason, message string) {
 		return v1alpha1.ReasonPending, waiting.Error()
 	}
 	switch {
+	case waiting.Unread && len(p.Connections) > 0:
+		return v1alpha1.ReasonPending, "the pipeline waits until the connection details of " + node.object("") + " can be read"
 	case waiting.Unread:
 		return v1alpha1.ReasonPending, "the pipeline waits until " + node.object("") + " can be read"
 	case waiting.Path != "":

@@ -21,6 +21,9 @@ type Reference struct {
 	Name string
 	// Selector of the objects, nil with a name.
 	Selector labels.Selector
+
+	// after is the resourceVersion of the child that names the object. A read from before the child was ready may lack values.
+	after string
 }
 
 // Matches says whether the object with this namespace, name and labels is, or may be, what is referred
@@ -46,11 +49,12 @@ type ReferenceKey struct {
 	v1alpha1.ObjectKey
 	version  string
 	selector string
+	after    string
 }
 
 // Key is the same for references that read the same.
 func (r Reference) Key() ReferenceKey {
-	key := ReferenceKey{ObjectKey: r.Object(), version: r.GVR.Version}
+	key := ReferenceKey{ObjectKey: r.Object(), version: r.GVR.Version, after: r.after}
 	if r.Selector != nil {
 		key.selector = r.Selector.String()
 	}
@@ -84,6 +88,11 @@ func referenceRows(plan *Plan) []v1alpha1.ComposedResource {
 			continue
 		}
 		rows = append(rows, plan.referenceRow(node))
+	}
+	for i := range plan.Connections {
+		if node := &plan.Connections[i]; node.Unreadable != "" {
+			rows = append(rows, plan.referenceRow(node))
+		}
 	}
 	return rows
 }
@@ -147,6 +156,9 @@ func (p *Plan) References() []Reference {
 		if reference := p.Nodes[i].Reference; reference != nil {
 			references = append(references, *reference)
 		}
+	}
+	for i := range p.Connections {
+		references = append(references, *p.Connections[i].Reference)
 	}
 	return references
 }

@@ -100,6 +100,11 @@ func (w *watches) needed() map[watched]bool {
 		}
 	}
 	for _, program := range programs.Loaded() {
+		for _, resource := range connectionSources(program) {
+			if of := (watched{planeResource: resource, all: true}); !needed[of] {
+				needed[of] = false
+			}
+		}
 		for _, node := range program.Nodes {
 			for _, resource := range resourcesOf(program, node) {
 				if of := (watched{planeResource: resource, all: true}); node.External {
@@ -139,6 +144,7 @@ func (w *watches) watch(ctx context.Context, of watched, selected bool, stopPrev
 			stopPrevious()
 		}
 		w.kind.childChanged(of.planeResource, event, object)
+		w.kind.nestedSecretChanged(of.planeResource, object)
 	}
 	if of.all {
 		handle = o.referencedChanged

@@ -19,7 +19,7 @@ import (
 // validReason is the form of a condition's reason in Kubernetes, within the length that events allow.
 var validReason = regexp.MustCompile(`^[A-Za-z]([A-Za-z0-9_,:]{0,126}[A-Za-z0-9_])?$`)
 
-// readDesired adds the last step's desired state to the answer. Of the composite resource, only the status counts.
+// readDesired adds the last step's desired state to the answer. Of the composite resource, only the status and the connection details count.
 func readDesired(desired *fnv1.State, to *engine.Answer) (err error) {
 	to.Objects = make(map[string]engine.DesiredObject, len(desired.GetResources()))
 	for key, resource := range desired.GetResources() {
@@ -29,7 +29,7 @@ func readDesired(desired *fnv1.State, to *engine.Answer) (err error) {
 		}
 		to.Objects[key] = engine.DesiredObject{Object: &unstructured.Unstructured{Object: object}, Ready: verdictOf(resource)}
 	}
-	to.Ready = verdictOf(desired.GetComposite())
+	to.Ready, to.Details = verdictOf(desired.GetComposite()), desired.GetComposite().GetConnectionDetails()
 	if to.Status, err = statusOf(desired); err != nil {
 		return fmt.Errorf("status: %w", err)
 	}

@@ -17,10 +17,12 @@ func encodeObserved(call *engine.Call) (_ []byte, err error) {
 	if observed.Composite, err = resourceOf(call.Instance); err != nil {
 		return nil, err
 	}
+	observed.Composite.ConnectionDetails = call.Details
 	for key, child := range call.Children {
 		if observed.Resources[key], err = resourceOf(child); err != nil {
 			return nil, err
 		}
+		observed.Resources[key].ConnectionDetails = call.ChildDetails[key]
 	}
 	return encode(&fnv1.RunFunctionRequest{Observed: observed})
 }

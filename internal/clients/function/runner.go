@@ -110,7 +110,7 @@ func (p *run) converse(ctx context.Context, step engine.Step) (last reply, calls
 		if err := p.provide(request, step, asked); err != nil {
 			return last, calls - 1, err
 		}
-		next, err := p.exchange(ctx, connection, request)
+		next, err := p.hideDetails(p.exchange(ctx, connection, request))
 		if count(next, err); err != nil {
 			connection.report(p.call, step, err)
 			return last, calls, err
