@@ -22,6 +22,7 @@ type importOptions struct {
 	examples, produces []string
 	functions          functionAddresses
 	packages           *xpkgs
+	composites         bool
 }
 
 var errNothingToImport = errors.New("no blueprint found: expected a ResourceGraphDefinition, or a Composition of Crossplane")
@@ -68,6 +69,8 @@ If a blueprint has errors, it is still printed, and the exit code is 1.`,
 		"but host for a Composition of kinds that workspaces don't serve.")
 	own.StringSliceVar(&options.examples, "example", nil, "Files and folders with composite resources, and with objects that their functions observe or read.")
 	own.StringSliceVar(&options.produces, "produces", nil, "More kinds that the functions of a Composition return, such as apps/v1/Deployment.")
+	own.BoolVar(&options.composites, "composites", false, "For a definition with claimNames, also print a blueprint for the composite kind. "+
+		"The default is to do so only if a Composition or an example has that kind.")
 	options.functions.addTo(own, "NAME=HOST:PORT of a function that runs without TLS. The examples are run to find kinds.")
 	options.packages.addTo(own)
 	describe(command, own, nil)
@@ -106,6 +109,9 @@ func (o importOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 func (o importOptions) fromKro(in *inputs, out, stderr io.Writer) (err error) {
 	if len(o.examples)+len(o.produces)+len(o.functions) > 0 {
 		return errors.New("--example, --produces and --function are for Compositions: import those without blueprints of kro")
+	}
+	if o.composites {
+		return errors.New("--composites is for Compositions: import those without blueprints of kro")
 	}
 	var problems []problem
 	if v1alpha1.Target(o.target) == v1alpha1.TargetHost {

@@ -30,6 +30,8 @@ type crossplaneImport struct {
 	apis     []*crossplane.API
 	options  crossplane.Options
 	packages *xpkgs
+	// composites asks for the composite kind of each claim.
+	composites bool
 }
 
 // draft is the blueprints, from all that is known so far.
@@ -49,13 +51,10 @@ func objectsOf(documents []*document) (objects []*unstructured.Unstructured) {
 
 func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples []*document, out, stderr io.Writer) error {
 	apis, notes := crossplane.Read(objectsOf(in.documents), objectsOf(slices.Concat(examples, in.documents)))
-	c := &crossplaneImport{in: in, examples: examples, apis: apis, packages: o.packages}
+	c := &crossplaneImport{in: in, examples: examples, apis: apis, packages: o.packages, composites: o.composites}
 	c.options = crossplane.Options{Target: v1alpha1.Target(o.target), Kinds: in.kinds, Composites: sets.New[schema.GroupKind]()}
 	for _, b := range in.blueprints {
 		c.options.Composites.Insert(b.defines())
-	}
-	for _, api := range apis {
-		c.options.Composites.Insert(api.GVK().GroupKind())
 	}
 	if err := c.learnKinds(o.produces); err != nil {
 		return err
@@ -100,7 +99,21 @@ func (c *crossplaneImport) learnKinds(produces []string) error {
 	return nil
 }
 
+// addComposites is repeated, since an example can show that a function returns a composite.
+func (c *crossplaneImport) addComposites() {
+	c.apis = crossplane.WithComposites(c.apis, func(kind schema.GroupKind) bool {
+		return c.composites || slices.ContainsFunc(slices.Concat(c.examples, c.in.documents), func(d *document) bool {
+			return d.Object.GroupVersionKind().GroupKind() == kind
+		})
+	})
+	c.options.APIs = c.apis
+	for _, api := range c.apis {
+		c.options.Composites.Insert(api.GVK().GroupKind())
+	}
+}
+
 func (c *crossplaneImport) draft() (*draft, error) {
+	c.addComposites()
 	var texts []string
 	result := &draft{compiled: &inputs{}}
 	known, err := kinds.New()
@@ -180,17 +193,20 @@ func (c *crossplaneImport) runExample(ctx context.Context, e example, functions 
 		}
 		for _, trace := range functions.traces {
 			for _, gvk := range trace.RequiredKinds {
-				e.api.Requires(gvk)
+				e.api.Requires(trace.Function, gvk)
 			}
 		}
 		if last := len(functions.traces) - 1; last >= 0 {
 			state := functions.traces[last].After
 			for _, key := range sets.List(sets.KeySet(state.Resources)) {
 				if object := (&unstructured.Unstructured{Object: state.Resources[key]}); object.GetKind() != "" {
-					e.api.Produces(object.GroupVersionKind(), object.GetNamespace(), key)
+					e.api.Returned(instance, key, object)
 				}
 			}
 			e.api.Reports(state.Status)
+			if plan.Answer != nil {
+				e.api.Ran()
+			}
 		}
 	}
 	for i := range problems {
@@ -203,8 +219,8 @@ func (c *crossplaneImport) problemsOf(notes []crossplane.Note) (problems []probl
 	documents := c.in.documents
 	for _, d := range documents {
 		first := len(problems)
-		for _, note := range notes {
-			if note.Object == d.Object {
+		for i, note := range notes {
+			if note.Object == d.Object && !slices.Contains(notes[:i], note) { // a claim and its composite have the same
 				found := d.problem(note.Field, note.Message)
 				found.Warning = !note.Fatal
 				problems = append(problems, found)
@@ -219,7 +235,8 @@ func (c *crossplaneImport) problemsOf(notes []crossplane.Note) (problems []probl
 func (c *crossplaneImport) unused() (warnings []problem) {
 	for _, d := range c.in.documents {
 		if !crossplane.Converts(d.Object) && !d.definesKind() && !c.options.Composites.Has(d.Object.GroupVersionKind().GroupKind()) {
-			warnings = append(warnings, d.warning("", d.title()+" is not converted: it is no definition, Composition or Function of Crossplane"))
+			advice := cmp.Or(crossplane.Advice(d.Object), "if your Compositions need it, apply it where their objects go")
+			warnings = append(warnings, d.warning("", d.title()+" is not converted: "+advice))
 		}
 	}
 	return warnings
@@ -227,14 +244,20 @@ func (c *crossplaneImport) unused() (warnings []problem) {
 
 // decisions are the errors of the blueprints, and the kinds that are left to define or to bind.
 func (c *crossplaneImport) decisions(result *draft) (problems []problem) {
+	guessed := sets.New[schema.GroupVersionKind]()
 	for _, d := range result.compiled.documents {
 		b := result.compiled.blueprintIn(d)
 		problems = append(problems, result.compiled.decisions(b)...)
+		var fields, names []string
 		for _, used := range b.usedKinds() {
-			if _, err := c.in.kinds.Resolve(used.target, used.gvk); err != nil && !c.options.Composites.Has(used.gvk.GroupKind()) {
-				problems = append(problems, b.warning(used.field, fmt.Sprintf(
-					"the scope of %s is guessed, and its objects are not checked: give the file that defines it by --schemas", used.gvk.GroupKind())))
+			if _, err := c.in.kinds.Resolve(used.target, used.gvk); err != nil && !c.options.Composites.Has(used.gvk.GroupKind()) && !guessed.Has(used.gvk) {
+				guessed.Insert(used.gvk)
+				fields, names = append(fields, used.field), append(names, used.gvk.GroupKind().String())
 			}
+		}
+		if len(names) > 0 {
+			problems = append(problems, b.warning(fields[0], fmt.Sprintf(
+				"no file defines %s: give the CRDs by --schemas, and the definitions and Compositions of composite kinds by -f", strings.Join(names, ", "))))
 		}
 	}
 	return problems
@@ -242,7 +265,7 @@ func (c *crossplaneImport) decisions(result *draft) (problems []problem) {
 
 // functionsOf returns the Functions that the blueprints call, and a warning for each that is only a comment.
 func (c *crossplaneImport) functionsOf(ctx context.Context, result *draft) (text string, warnings []problem, err error) {
-	seen := sets.New[string]()
+	seen := sets.New(v1alpha1.FunctionAutoReady)
 	for _, d := range result.compiled.documents {
 		steps, _, _ := unstructured.NestedSlice(d.Object.Object, "spec", "pipeline", "steps")
 		for i, step := range steps {

@@ -17,18 +17,9 @@ type API struct {
 	compositions []*composition
 	// selector is the field of the spec that chooses a Composition; empty if there is only one.
 	selector string
-	// produced and required are in the order in which they became known.
-	produced []*producedKind
-	required []schema.GroupVersionKind
+	learned  *learned
 	// notes don't depend on what is learned later.
 	notes []Note
-}
-
-// producedKind is a kind that the functions return.
-type producedKind struct {
-	gvk schema.GroupVersionKind
-	// keys has the namespaces that functions have set, with the keys of these objects as far as they are known.
-	keys map[string][]string
 }
 
 func newAPI(d *definition, compositions []*composition, examples []*unstructured.Unstructured) (*API, *Note) {
@@ -39,7 +30,7 @@ func newAPI(d *definition, compositions []*composition, examples []*unstructured
 	if d == nil {
 		d = guessDefinition(first, examples)
 	}
-	a := &API{definition: d}
+	a := &API{definition: d, claim: d.Spec.ClaimNames != nil, learned: &learned{}}
 	if problem := a.choose(compositions); problem != nil {
 		return nil, problem
 	}
@@ -48,17 +39,10 @@ func newAPI(d *definition, compositions []*composition, examples []*unstructured
 		a.selector = unique("composition", func(name string) bool { _, taken := spec.Properties[name]; return taken })
 	}
 	for _, c := range a.compositions {
-		for i, s := range c.Spec.Pipeline {
-			if !a.learnFromInput(s) {
-				a.notes = append(a.notes, Note{Object: c.object, Field: fmt.Sprintf("spec.pipeline[%d]", i), Message: unknownKinds})
-			}
-		}
+		a.notes = append(a.notes, c.notes...)
 	}
 	return a, nil
 }
-
-const unknownKinds = "this step may produce or read kinds that the blueprint lacks: name them by --produces, or run it by --example and --function. " +
-	"An example only shows the branches that it takes"
 
 // choose finds the Compositions that instances can use, and the version that they are for.
 func (a *API) choose(compositions []*composition) *Note {
@@ -93,29 +77,8 @@ func (a *API) choose(compositions []*composition) *Note {
 func (a *API) version() *version { return &a.definition.Spec.Versions[a.versionIndex] }
 
 // GVK is the kind of the instances.
-func (a *API) GVK() schema.GroupVersionKind { return a.definition.kind().WithVersion(a.version().Name) }
-
-// Produces records that a function returns an object of a kind. The namespace and the key may be empty.
-func (a *API) Produces(gvk schema.GroupVersionKind, namespace, key string) {
-	i := slices.IndexFunc(a.produced, func(known *producedKind) bool { return known.gvk == gvk })
-	if i < 0 {
-		i, a.produced = len(a.produced), append(a.produced, &producedKind{gvk: gvk, keys: map[string][]string{}})
-	}
-	if namespace == "" || a.definition.namespaced() { // the instance's counts then
-		return
-	}
-	keys := a.produced[i].keys[namespace]
-	if key != "" && !slices.Contains(keys, key) {
-		keys = append(keys, key)
-	}
-	a.produced[i].keys[namespace] = keys
-}
-
-// Requires records that a function asks for objects of a kind.
-func (a *API) Requires(gvk schema.GroupVersionKind) {
-	if !slices.Contains(a.required, gvk) {
-		a.required = append(a.required, gvk)
-	}
+func (a *API) GVK() schema.GroupVersionKind {
+	return schema.GroupVersionKind{Group: a.definition.Spec.Group, Version: a.version().Name, Kind: a.names().Kind}
 }
 
 // Reports records a status that a function has returned. It only counts if no definition has the fields of the status.

@@ -23,6 +23,8 @@ type Options struct {
 	Kinds *kinds.Set
 	// Composites are the kinds that krop serves itself. Their objects stay in the consumer's workspace.
 	Composites sets.Set[schema.GroupKind]
+	// APIs are all that are imported together.
+	APIs []*API
 }
 
 // builder makes one blueprint.
@@ -51,12 +53,13 @@ func (a *API) Blueprint(options Options) (string, []Note, error) {
 	if b.spec.Schema, err = b.schema(); err != nil {
 		return "", nil, err
 	}
-	for _, gvk := range a.required {
-		b.addRequired(gvk)
+	b.spec.Pipeline.Composite = b.composite()
+	if err := b.addReads(a.learned.reads, nil, func(message string) { b.notePipeline("%s", message) }); err != nil {
+		return "", nil, err
 	}
-	for _, kind := range a.produced {
-		b.addProduced(kind)
-	}
+	b.addProduced()
+	b.checkKinds()
+	b.warnOfNested()
 	for _, c := range a.compositions {
 		if err := b.addSteps(c); err != nil {
 			return "", nil, err
@@ -69,23 +72,25 @@ func (a *API) Blueprint(options Options) (string, []Note, error) {
 // name is the definition's, which has the group: two kinds of one name can be imported together.
 func (a *API) name() string {
 	guessed, _ := meta.UnsafeGuessKindToResource(a.GVK())
-	return cmp.Or(a.definition.Spec.Names.Plural, guessed.Resource) + "." + guessed.Group
+	return cmp.Or(a.names().Plural, guessed.Resource) + "." + guessed.Group
 }
 
-// kinds are all that the functions produce or read.
-func (a *API) kinds() []schema.GroupVersionKind {
-	all := slices.Clone(a.required)
-	for _, kind := range a.produced {
-		all = append(all, kind.gvk)
-	}
-	for _, c := range a.compositions {
-		for _, s := range c.Spec.Pipeline {
-			for _, r := range s.Requirements.Resources {
-				all = append(all, r.gvk())
-			}
+// warnOfNested names the APIs that must be bound before the blueprint compiles.
+func (b *builder) warnOfNested() {
+	nested := sets.New[string]()
+	for _, gvk := range b.kinds() {
+		if b.Composites.Has(gvk.GroupKind()) && !b.Owns(gvk.GroupKind()) {
+			nested.Insert(gvk.Kind)
 		}
 	}
-	return all
+	if len(nested) > 0 {
+		b.notePipeline("this Composition uses other blueprints: first publish and bind the APIs of %s in your workspace. Consumers bind them too",
+			strings.Join(sets.List(nested), ", "))
+	}
+}
+
+func (b *builder) onHost(gvk schema.GroupVersionKind) bool {
+	return b.spec.DefaultTarget != "" && b.targetOf(gvk) == ""
 }
 
 func (b *builder) needsCluster(gvk schema.GroupVersionKind) bool {
@@ -106,7 +111,11 @@ func (b *builder) note(object *unstructured.Unstructured, at, message string) {
 
 // notePipeline is for what no single step is the cause of.
 func (b *builder) notePipeline(format string, args ...any) {
-	b.note(b.compositions[0].object, "spec.pipeline", fmt.Sprintf(format, args...))
+	first, at := b.compositions[0], "spec.pipeline"
+	if first.hasResourcesMode() {
+		at = "spec.resources"
+	}
+	b.note(first.object, at, fmt.Sprintf(format, args...))
 }
 
 // add gives the resource an id that is like the name, and returns it.

@@ -1,13 +1,12 @@
 package crossplane
 
 import (
-	"bytes"
-	"encoding/json"
+	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -20,11 +19,21 @@ type composition struct {
 		CompositeTypeRef typeRef `json:"compositeTypeRef"`
 		Mode             string  `json:"mode"`
 		Pipeline         []step  `json:"pipeline"`
+		SecretsNamespace string  `json:"writeConnectionSecretsToNamespace"`
+
+		// Only Crossplane 1.x has these.
+		Environment environment       `json:"environment"`
+		PatchSets   []patchSet        `json:"patchSets"`
+		Resources   []patchedResource `json:"resources"`
+		Store       nameRef           `json:"publishConnectionDetailsWithStoreConfigRef"`
 	} `json:"spec"`
 
 	object *unstructured.Unstructured
 	// unknown are the paths of all other fields.
 	unknown []string
+	// objects are those in the steps' inputs, and usages those that were removed from there.
+	objects, usages []*object
+	notes           []Note
 }
 
 type step struct {
@@ -36,6 +45,11 @@ type step struct {
 		Resources []requirement `json:"requiredResources"`
 		Schemas   []requirement `json:"requiredSchemas"`
 	} `json:"requirements"`
+
+	// at is the step's path. If it is converted from fields of Crossplane 1.x, it is theirs.
+	at        string
+	converted bool
+	found     findings
 }
 
 type credential struct {
@@ -52,35 +66,72 @@ type requirement struct {
 	MatchLabels     map[string]string `json:"matchLabels"`
 }
 
-func readComposition(object *unstructured.Unstructured) (*composition, *Note) {
+// readComposition looks for its Functions among all objects.
+func readComposition(object *unstructured.Unstructured, all []*unstructured.Unstructured) (*composition, *Note) {
 	c, unknown, problem := decode[composition](object)
 	switch {
 	case problem != nil:
 		return nil, problem
 	case c.Spec.CompositeTypeRef.gvk().Group == "" || c.Spec.CompositeTypeRef.Kind == "":
 		return nil, fatal(object, "spec.compositeTypeRef", "expected the apiVersion and the kind of a composite resource")
-	case c.Spec.Mode == "Resources", c.Spec.Mode == "" && slices.Contains(unknown, "spec.resources"):
-		return nil, fatal(object, "spec.resources", "only pipelines can be imported: convert this Composition by Crossplane 1.20's crossplane beta convert pipeline-composition")
-	case len(c.Spec.Pipeline) == 0:
+	case !slices.Contains([]string{"", "Pipeline", "Resources"}, c.Spec.Mode):
+		return nil, fatal(object, "spec.mode", "expected Pipeline or Resources")
+	case c.hasResourcesMode() && len(c.Spec.Resources) == 0:
+		return nil, fatal(object, "spec.resources", "expected at least one resource")
+	case !c.hasResourcesMode() && len(c.Spec.Pipeline) == 0:
 		return nil, fatal(object, "spec.pipeline", "expected at least one step")
 	}
 	c.object, c.unknown = object, unknown
+	for i := range c.Spec.Pipeline {
+		s := &c.Spec.Pipeline[i]
+		s.at = fmt.Sprintf("spec.pipeline[%d]", i)
+		if name := FunctionName(s.FunctionRef.Name); autoReadyName.MatchString(cmp.Or(ImageOf(name, all), name)) {
+			s.FunctionRef.Name = v1alpha1.FunctionAutoReady
+		}
+	}
+	c.warnOfIgnored()
+	err := c.convertToSteps()
+	if c.inspectSteps(); err == nil {
+		err = c.removeUsages()
+	}
+	if err != nil {
+		return nil, fatal(object, "spec", fmt.Sprintf("this is no valid Composition: %v", err))
+	}
 	return c, nil
 }
 
-// autoReady only says that a resource is ready if its condition Ready is true. krop does that itself.
-const autoReady = "auto-ready"
+// autoReadyName matches the usual names and images of function-auto-ready.
+var autoReadyName = regexp.MustCompile(`auto-?ready($|[:@]|-v?\d|-fn$|-function$)`)
+
+func (c *composition) warn(at, message string) {
+	c.notes = append(c.notes, Note{Object: c.object, Field: at, Message: message})
+}
+
+func (c *composition) warnOfIgnored() {
+	if store := c.Spec.Store.Name; store != "" && store != "default" {
+		c.warn("spec.publishConnectionDetailsWithStoreConfigRef", "krop writes connection details only to a Secret: copy them to your store from there")
+	}
+	if len(c.Spec.Resources) > 0 && len(c.Spec.Pipeline) > 0 {
+		c.warn("spec.mode", "only one of resources and pipeline is imported, here for the mode "+cmp.Or(c.Spec.Mode, "Resources")+": remove the other")
+	}
+	for i := range c.Spec.Pipeline {
+		if s := &c.Spec.Pipeline[i]; s.FunctionRef.Name == v1alpha1.FunctionAutoReady && s.Input != nil {
+			c.warn(s.inputAt(), "krop's own auto-ready takes no input: write other checks as readyWhen")
+			s.Input = nil
+		}
+	}
+}
 
 // addSteps adds the steps of a Composition to the pipeline, and the resources that they name to the blueprint.
 func (b *builder) addSteps(c *composition) error {
 	b.loseFields(c.object, c.unknown)
-	for i, from := range c.Spec.Pipeline {
-		at := fmt.Sprintf("spec.pipeline[%d]", i)
+	b.warnOfCollisions(c)
+	if len(c.objects) > 0 && !slices.ContainsFunc(c.Spec.Pipeline, func(s step) bool { return !s.found.neverReady }) {
+		b.note(c.object, "spec.pipeline", "no step says that an object is ready, so no instance will be: add a last step with the function auto-ready")
+	}
+	for _, from := range c.Spec.Pipeline {
+		at := from.at
 		to := v1alpha1.PipelineStep{Name: from.Step, Function: FunctionName(from.FunctionRef.Name), Input: from.Input}
-		if to.Function == autoReady && len(c.Spec.Pipeline) > 1 {
-			b.note(c.object, at, "this step is left out: krop reads the readiness of children itself")
-			continue
-		}
 		if b.selector != "" {
 			to.Name = label(c.object.GetName()) + "-" + to.Name
 			to.IncludeWhen = b.includeWhen(c)
@@ -92,7 +143,16 @@ func (b *builder) addSteps(c *composition) error {
 		b.addRequiredSchemas(&to, from.Requirements.Schemas, func(i int, message string) {
 			b.note(c.object, fmt.Sprintf("%s.requirements.requiredSchemas[%d]", at, i), message)
 		})
-		b.noteInput(c.object, at, from)
+		warn := func(message string) { b.note(c.object, at, message) }
+		if err := b.addReads(from.found.reads, to.IncludeWhen, warn); err != nil {
+			return err
+		}
+		for _, advice := range from.found.advice {
+			warn(advice)
+		}
+		for _, id := range slices.Sorted(maps.Values(to.Credentials)) {
+			warn(fmt.Sprintf("the resource %q reads a Secret in your workspace: copy it there", id))
+		}
 		b.spec.Pipeline.Steps = append(b.spec.Pipeline.Steps, to)
 	}
 	return nil
@@ -113,18 +173,13 @@ func (b *builder) addCredentials(to *v1alpha1.PipelineStep, credentials []creden
 	}
 }
 
-func (b *builder) addRequiredResources(to *v1alpha1.PipelineStep, requirements []requirement) (err error) {
+func (b *builder) addRequiredResources(to *v1alpha1.PipelineStep, requirements []requirement) error {
 	for _, r := range requirements {
-		metadata := v1alpha1.ExternalRefMetadata{Namespace: r.Namespace, Name: r.Name}
-		if r.Name == "" {
-			if metadata.Selector.Raw, err = json.Marshal(metav1.LabelSelector{MatchLabels: r.MatchLabels}); err != nil {
-				return err
-			}
+		id, err := b.addRequirement("required"+upperFirst(identifier(r.RequirementName, "")), r, to.IncludeWhen)
+		if err != nil {
+			return err
 		}
-		to.RequiredResources = with(to.RequiredResources, r.RequirementName, b.addRead("required"+upperFirst(identifier(r.RequirementName, "")), v1alpha1.Resource{
-			Target: b.targetOf(r.gvk()), IncludeWhen: to.IncludeWhen,
-			ExternalRef: &v1alpha1.ExternalRef{APIVersion: r.APIVersion, Kind: r.Kind, Metadata: metadata},
-		}))
+		to.RequiredResources = with(to.RequiredResources, r.RequirementName, id)
 	}
 	return nil
 }
@@ -132,11 +187,11 @@ func (b *builder) addRequiredResources(to *v1alpha1.PipelineStep, requirements [
 func (b *builder) addRequiredSchemas(to *v1alpha1.PipelineStep, requirements []requirement, lose func(int, string)) {
 	for i, r := range requirements {
 		id := b.idOfKind[r.gvk()]
-		if r.gvk() == b.GVK() {
+		if b.Owns(r.gvk().GroupKind()) {
 			id = "schema"
 		}
 		if id == "" {
-			lose(i, "this schema is not sent: functions only get those of the blueprint's resources")
+			lose(i, "this schema is not sent: add a resource of this kind, and name it in the step's requiredSchemas")
 			continue
 		}
 		to.RequiredSchemas = with(to.RequiredSchemas, r.RequirementName, id)
@@ -147,26 +202,4 @@ func with(names map[string]string, name, id string) map[string]string {
 	out := map[string]string{name: id}
 	maps.Copy(out, names)
 	return out
-}
-
-// differences are words in the input of a step that show that it relies on something that krop lacks.
-var differences = []struct {
-	words   []string
-	message string
-}{
-	{[]string{"matchControllerRef"}, "matchControllerRef finds no sibling, since children have no controller reference: select by a label that is unique across consumers, which crossplane.io/composite is not"},
-	{[]string{"onnectionDetails"}, "children have no connection details: copy their Secrets to the consumer with an externalRef and a template"},
-	{[]string{"claimRef", "crossplane.io/claim-name"}, "there are no claims: read the name and the namespace of the instance"},
-	{[]string{`"source":"FileSystem"`}, "the templates are in the function's file system: give it these files, or put them into the input"},
-}
-
-func (b *builder) noteInput(object *unstructured.Unstructured, at string, s step) {
-	if s.Input == nil {
-		return
-	}
-	for _, difference := range differences {
-		if slices.ContainsFunc(difference.words, func(word string) bool { return bytes.Contains(s.Input.Raw, []byte(word)) }) {
-			b.note(object, at+".input", difference.message)
-		}
-	}
 }

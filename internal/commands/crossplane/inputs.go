@@ -1,131 +1,105 @@
 package crossplane
 
 import (
-	"regexp"
-	"strings"
+	gojson "encoding/json"
+	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/json"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// input has the fields in which the inputs of function-patch-and-transform and function-go-templating name kinds.
-type input struct {
-	typeRef
-	Resources []struct {
-		Name string `json:"name"`
-		Base struct {
-			typeRef
-			Metadata metav1.ObjectMeta `json:"metadata"`
-		} `json:"base"`
-	} `json:"resources"`
-	Inline struct {
-		Template  string   `json:"template"`
-		Templates []string `json:"templates"`
-	} `json:"inline"`
-}
-
-// learnFromInput finds kinds without running the step. It returns false if it can't tell what the step produces.
-func (a *API) learnFromInput(s step) bool {
-	var in input
-	if s.Input == nil || json.UnmarshalCaseSensitivePreserveInts(s.Input.Raw, &in) != nil {
-		return FunctionName(s.FunctionRef.Name) == autoReady
-	}
-	switch in.gvk().Group {
-	case "pt.fn.crossplane.io":
-		for _, resource := range in.Resources {
-			if resource.Base.Kind != "" { // without a base, it patches the object of an earlier step
-				a.Produces(resource.Base.gvk(), resource.Base.Metadata.Namespace, resource.Name)
-			}
-		}
-		return true
-	case "gotemplating.fn.crossplane.io":
-		text := strings.Join(append(in.Inline.Templates, in.Inline.Template), "\n---\n")
-		understood := in.Inline.Template != "" || len(in.Inline.Templates) > 0
-		for _, document := range separator.Split(text, -1) {
-			understood = a.learnFromTemplate(document) && understood
-		}
-		return understood
-	default:
-		return false
-	}
-}
-
-// A template is no YAML yet, so its lines are searched.
-var (
-	separator      = regexp.MustCompile(`(?m)^\s*---`)
-	typeLine       = regexp.MustCompile(`(?m)^( *)(apiVersion|kind):(.*)$`)
-	namespaceLine  = regexp.MustCompile(`(?m)^metadata:.*\n(?:[^a-z].*\n)*?  namespace:(.*)$`)
-	literalValue   = regexp.MustCompile(`^\s*["']?([\w./-]+)["']?\s*(#.*)?$`)
-	hasKey         = regexp.MustCompile(`setResourceNameAnnotation|composition-resource-name`)
-	ownTypeOfInput = regexp.MustCompile(`\.observed\.composite\.resource\.(apiVersion|kind)\b`)
+// The groups of the inputs that can be read without running their functions.
+const (
+	patchingGroup       = "pt.fn.crossplane.io"
+	templatingGroup     = "gotemplating.fn.crossplane.io"
+	environmentGroup    = "environmentconfigs.fn.crossplane.io"
+	extraResourcesGroup = "extra-resources.fn.crossplane.io"
 )
 
-// templatingGroup has the documents with which a template talks to its function.
-const templatingGroup = "meta.gotemplating.fn.crossplane.io"
+// findings are what the input of a step says about it.
+type findings struct {
+	// objects without a kind patch the object of an earlier step.
+	objects []object
+	reads   []requirement
+	// complete says that the step produces and reads no other kinds.
+	complete bool
+	// connects says that it returns connection details, and neverReady that it calls no object ready.
+	connects, neverReady bool
+	// advice is what the author has to do about the step.
+	advice []string
+}
 
-// learnFromTemplate reads one document of a Go template. It returns false if that computes its kind.
-func (a *API) learnFromTemplate(document string) bool {
-	own, nested := typesIn(document)
-	if len(own) != 1 {
-		return len(own) == 0 && len(nested) == 0
+// inspect reads the input of a step.
+func inspect(s step) findings {
+	if FunctionName(s.FunctionRef.Name) == v1alpha1.FunctionAutoReady {
+		return findings{complete: true}
 	}
-	gvk, written := literalKind(own[0])
-	switch {
-	case !written:
-		return ownTypeOfInput.MatchString(own[0].Kind)
-	case gvk.Group == templatingGroup && gvk.Kind == "ExtraResources":
-		for _, required := range nested {
-			if gvk, written := literalKind(required); written {
-				a.Requires(gvk)
+	switch s.inputGroup() {
+	case patchingGroup:
+		if in, valid := inputOf[patchingInput](s); valid {
+			return in.inspect(s.inputAt())
+		}
+	case templatingGroup:
+		if in, valid := inputOf[templatingInput](s); valid {
+			return in.inspect(s.inputAt())
+		}
+	case environmentGroup, extraResourcesGroup:
+		if in, valid := inputOf[readingInput](s); valid {
+			return in.inspect()
+		}
+	}
+	return findings{}
+}
+
+func inputOf[T typeRef | patchingInput | templatingInput | readingInput](s step) (in T, valid bool) {
+	valid = s.Input != nil && json.UnmarshalCaseSensitivePreserveInts(s.Input.Raw, &in) == nil
+	return in, valid
+}
+
+func (s step) inputGroup() string {
+	in, _ := inputOf[typeRef](s)
+	return in.gvk().Group
+}
+
+// inputAt is the path of the input in the Composition.
+func (s step) inputAt() string {
+	if s.converted {
+		return "spec"
+	}
+	return s.at + ".input"
+}
+
+// withField returns a JSON object with one field replaced. The others stay as they are, also unknown ones.
+func withField[T any](raw []byte, name string, value T) (*runtime.RawExtension, error) {
+	var fields map[string]gojson.RawMessage
+	err := gojson.Unmarshal(raw, &fields)
+	if err != nil {
+		return nil, err
+	}
+	if fields[name], err = gojson.Marshal(value); err != nil {
+		return nil, err
+	}
+	raw, err = gojson.Marshal(fields)
+	return &runtime.RawExtension{Raw: raw}, err
+}
+
+// inspectSteps finds the objects of all steps.
+func (c *composition) inspectSteps() {
+	for i := range c.Spec.Pipeline {
+		s := &c.Spec.Pipeline[i]
+		s.found = inspect(*s)
+		for _, o := range s.found.objects {
+			switch {
+			case o.gvk == c.Spec.CompositeTypeRef.gvk() && o.key == "": // the composite's status
+			case o.gvk.Kind != "":
+				c.objects = append(c.objects, &o)
+			default:
+				if j := slices.IndexFunc(c.objects, func(earlier *object) bool { return earlier.key == o.key }); j >= 0 {
+					c.objects[j].patch(o)
+				}
 			}
 		}
-	case gvk.Group == templatingGroup: // conditions and context
-	case gvk == a.GVK() && !hasKey.MatchString(document): // the instance's status
-	default:
-		namespace := ""
-		if line := namespaceLine.FindStringSubmatch(document); line != nil {
-			namespace = literal(line[1])
-		}
-		a.Produces(gvk, namespace, "")
 	}
-	return true
-}
-
-// typesIn pairs the lines with apiVersion and kind that have the same indentation. Those without any are the document's own.
-func typesIn(document string) (own, nested []typeRef) {
-	open := map[string]typeRef{}
-	for _, line := range typeLine.FindAllStringSubmatch(document, -1) {
-		indentation, pair := line[1], open[line[1]]
-		if line[2] == "kind" {
-			pair.Kind = line[3]
-		} else {
-			pair.APIVersion = line[3]
-		}
-		if open[indentation] = pair; pair.Kind == "" || pair.APIVersion == "" {
-			continue
-		}
-		if delete(open, indentation); indentation == "" {
-			own = append(own, pair)
-		} else {
-			nested = append(nested, pair)
-		}
-	}
-	if half, is := open[""]; is { // such as two kinds in the branches of an if
-		own = append(own, half)
-	}
-	return own, nested
-}
-
-func literalKind(lines typeRef) (schema.GroupVersionKind, bool) {
-	gvk := schema.FromAPIVersionAndKind(literal(lines.APIVersion), literal(lines.Kind))
-	return gvk, gvk.Version != "" && gvk.Kind != ""
-}
-
-// literal is the value of a line; empty if a template computes it.
-func literal(value string) string {
-	if match := literalValue.FindStringSubmatch(value); match != nil {
-		return match[1]
-	}
-	return ""
 }

@@ -40,7 +40,7 @@ func Read(objects, examples []*unstructured.Unstructured) (apis []*API, notes []
 	var kinds []schema.GroupKind
 	compositions := map[schema.GroupKind][]*composition{}
 	for _, object := range ofKind(objects, compositionKind) {
-		c, problem := readComposition(object)
+		c, problem := readComposition(object, objects)
 		if problem != nil {
 			notes = append(notes, *problem)
 			continue
