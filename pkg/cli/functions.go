@@ -78,7 +78,7 @@ func (f *localFunctions) run(ctx context.Context, call *engine.Call) (reply engi
 func (f *localFunctions) withRunner(call *engine.Call, run func(*function.Runner) error) error {
 	f.traces = nil
 	for _, step := range call.Steps {
-		if f.connections[step.Function] == nil {
+		if !step.BuiltIn && f.connections[step.Function] == nil {
 			return &engine.UnavailableError{Step: step.Name, Message: fmt.Sprintf(
 				"the function %q has no address: start it with --insecure, and add --function %s=localhost:9443", step.Function, step.Function)}
 		}

@@ -69,9 +69,13 @@ func (d *document) missingFunctions(graph *artifact.Graph, path ...string) (warn
 		return nil
 	}
 	steps, _, _ := unstructured.NestedSlice(d.Object.Object, path...)
+	composite, _, _ := unstructured.NestedMap(d.Object.Object, "spec", "pipeline", "composite")
 	for i, step := range steps {
 		fields, _ := step.(map[string]any)
 		name, _ := fields["function"].(string)
+		if composite != nil && name == v1alpha1.FunctionAutoReady {
+			continue
+		}
 		if !slices.ContainsFunc(graph.Packages, func(p *artifact.Package) bool {
 			return slices.ContainsFunc(p.Objects, func(object *unstructured.Unstructured) bool { return isFunction(object) && object.GetName() == name })
 		}) {

@@ -158,7 +158,7 @@ func (w *work) failures(ctx context.Context, plan *engine.Plan) (warnings []stri
 			}
 		}
 	}
-	for _, f := range w.failedChildren(plan) {
+	for _, f := range w.failedForGood(plan) {
 		reason, awaitsClaim := v1alpha1.ReasonChildFailed, w.awaitsClaim(f.key.Target, f.err)
 		if awaitsClaim {
 			reason = v1alpha1.ReasonClaimNotAccepted

@@ -58,7 +58,7 @@ func (w *work) isStalled(plan *engine.Plan, rows []v1alpha1.ComposedResource) bo
 	if slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.State == v1alpha1.StateUnhealthy }) {
 		return true
 	}
-	failures := w.failedChildren(plan)
+	failures := w.failedForGood(plan)
 	if plan.PipelineError != nil {
 		failures = append(failures, finding{err: plan.PipelineError})
 	}

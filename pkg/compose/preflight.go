@@ -59,7 +59,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 
 // checkAll dry-runs the children, and returns the plan that follows from the results.
 func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
-	for next := w.next(plan); len(next) > 0 && !w.stopsAt(plan, w.isBlocked); next = w.next(plan) {
+	for next := w.next(plan); (len(next) > 0 || w.retriesWithStatus(plan)) && !w.stopsAt(plan, w.isBlocked); next = w.next(plan) {
 		for _, done := range inParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.check(ctx, plan, a) }) {
 			w.recordAttempt(plan, done)
 		}
@@ -132,7 +132,7 @@ func (w *work) findings(plan *engine.Plan) []finding {
 			findings = append(findings, finding{node: node, err: node.Err})
 		}
 	}
-	for _, failed := range w.failedChildren(plan) {
+	for _, failed := range w.failedForGood(plan) {
 		if !w.awaitsClaim(failed.key.Target, failed.err) && !w.onlyReadsTaken(failed) {
 			findings = append(findings, failed)
 		}
@@ -164,7 +164,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 		instance.SetFinalizers(append(instance.GetFinalizers(), v1alpha1.Finalizer))
 	}
 	rows := w.describeRows(plan)
-	result := &Result{Instance: instance, Plan: plan, Seen: w.seen(), Warnings: append(warnings, w.skippedWarnings(plan)...)}
+	result := &Result{Instance: instance, Plan: plan, Seen: w.seen(), Warnings: slices.Concat(warnings, w.skippedWarnings(plan), notValidWarnings(rows))}
 	if held := w.findHold(plan); held != nil {
 		if w.request.DryRun && w.request.Changes {
 			result.Changes = onlyIfConfirmed(w.changes(ctx, plan, rows), rows)

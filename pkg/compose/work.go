@@ -344,7 +344,7 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 	case lacksNamespace(a.err) && creates(plan, a.node.Target, namespaces) && again:
 		// The namespace was written at the same time. It exists when this child is tried again.
 	default:
-		if state.err = a.err; a.node.Produced && apierrors.IsInvalid(a.err) {
+		if state.err = a.err; a.node.Produced && apierrors.IsInvalid(a.err) || a.node.Composed && isMalformed(a.err) {
 			state.rejected = a.hash()
 		}
 	}

@@ -113,6 +113,7 @@ func (r *production) call() (*Call, error) {
 
 func (r *production) step(of *PipelineStep) (Step, error) {
 	step := Step{Name: of.Name, Function: of.Function, Input: of.Input, RequiredSchemas: of.RequiredSchemas}
+	step.BuiltIn = r.Composite != nil && of.Function == v1alpha1.FunctionAutoReady
 	secrets, err := r.objectsByName(of.Credentials)
 	if err != nil {
 		return step, err

@@ -97,11 +97,16 @@ func (p *Plan) describeObserved(row *v1alpha1.ComposedResource, node *NodePlan, 
 	row.State = observedState(node)
 	switch {
 	case node.Err != nil:
+		return
 	case !node.HasReadyWhen && child.verdict == VerdictReady:
 		setReady(row)
 	case !node.HasReadyWhen && child.verdict == VerdictNotReady:
 		if reportReadiness(row, child.Observed); row.State == v1alpha1.StateReady {
 			row.State, row.Reason, row.Message = v1alpha1.StateApplied, v1alpha1.ReasonNotReady, Describe(*row)+" is not ready yet (says the pipeline)"
+		}
+	case !node.HasReadyWhen && node.Composed:
+		if reportReadiness(row, child.Observed); row.State == v1alpha1.StateReady {
+			row.State, row.Reason, row.Message = v1alpha1.StateApplied, v1alpha1.ReasonNotReady, Describe(*row)+" is not ready yet (no function has marked it ready)"
 		}
 	case !node.HasReadyWhen:
 		reportReadiness(row, child.Observed)
@@ -110,6 +115,7 @@ func (p *Plan) describeObserved(row *v1alpha1.ComposedResource, node *NodePlan, 
 	case child.Waiting != nil:
 		p.setWaiting(row, child.Waiting)
 	}
+	reportNotSynced(row, child.Observed)
 }
 
 func observedState(node *NodePlan) v1alpha1.State {

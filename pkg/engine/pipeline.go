@@ -94,6 +94,8 @@ type Call struct {
 type Step struct {
 	// Name is the step's, and Function the name of a Function.
 	Name, Function string
+	// BuiltIn says that the step is auto-ready in a pipeline with a composite. It needs no Function.
+	BuiltIn bool
 	// Input is a JSON object; nil if the step has none.
 	Input []byte
 	// Credentials has the data of a Secret for each name.

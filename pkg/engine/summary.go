@@ -188,7 +188,7 @@ func reasonsOf(rows []v1alpha1.ComposedResource) []string {
 	var claims, awaited, others []string
 	for _, row := range rows {
 		switch {
-		case isObstacle(row.Reason) && row.Message != "":
+		case (isObstacle(row.Reason) || row.Reason == v1alpha1.ReasonNotSynced) && row.Message != "":
 			claims = append(claims, row.Message)
 		case row.State == v1alpha1.StateUnverified:
 			others = append(others, Describe(row)+" "+NotWrittenYet)

@@ -65,6 +65,10 @@ func (c Commands) advise(g *Graph, owner *Graph, node Node) *Advice {
 		return node.inspect("To keep the object, set the annotation that the message names. Otherwise delete it.", "edit", "")
 	case why.Conflict == v1alpha1.NameOfObject:
 		return node.inspect("Use another name for the instance, or delete the object if nobody needs it.", "get", " -o yaml")
+	case why.reason == v1alpha1.ReasonNotSynced:
+		return node.adviseNotSynced()
+	case why.reason == v1alpha1.ReasonNotValidYet:
+		return &Advice{Text: "krop writes it when another child has given the value. If your instance should give it, add it:", Command: g.Instance.edit()}
 	case why.reason == v1alpha1.ReasonNestedBlocked:
 		return &Advice{Text: "Another object is in the way of this nested instance. Change what the message names, and krop tries again by itself."}
 	case node.State == v1alpha1.StateFailed, why.reason == v1alpha1.ReasonExpressionFailed:

@@ -26,6 +26,8 @@ type Explanation struct {
 	Orphans []string `json:"orphans,omitempty"`
 	// Missing are produced children that don't exist, and can't be written while the pipeline fails.
 	Missing []string `json:"missing,omitempty"`
+	// Notes are about further children that report Synced=False, or are not valid yet.
+	Notes []Step `json:"notes,omitempty"`
 	// Advice is what the reader can do about the cause.
 	Advice *Advice `json:"advice,omitempty"`
 }
@@ -42,6 +44,7 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 		return g.explainBlueprint(commands)
 	}
 	out := &Explanation{Instance: g.Instance, Path: []Step{}, Orphans: g.orphans(), Missing: g.missing()}
+	defer out.addNotes(g)
 	if g.Instance.Orphaned {
 		out.Path = append(out.Path, Step{Message: g.Instance.Message})
 		out.Advice = &Advice{Text: "The instance continues with its children when what is missing is back. The provider sees in krop orphans how long it is kept."}
@@ -194,7 +197,7 @@ func (n Node) rank() int {
 		return 0
 	case reason == v1alpha1.ReasonClaimNotAccepted:
 		return 1
-	case reason == v1alpha1.ReasonDeleting, reason == v1alpha1.ReasonNotWritten:
+	case reason == v1alpha1.ReasonDeleting, reason == v1alpha1.ReasonNotWritten, reason == v1alpha1.ReasonNotValidYet:
 		return 3
 	default:
 		return 2
@@ -266,6 +269,9 @@ func (e *Explanation) Write(w io.Writer) error {
 	}
 	if len(e.Missing) > 0 {
 		fmt.Fprintf(&b, "  Missing until the pipeline works again: %s\n", strings.Join(e.Missing, ", "))
+	}
+	for _, note := range e.Notes {
+		fmt.Fprintf(&b, "  %s: %s\n", note.ResourceID, note.Message)
 	}
 	if e.Advice != nil {
 		fmt.Fprintf(&b, "\n%s\n", e.Advice.Text)

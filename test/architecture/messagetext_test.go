@@ -16,6 +16,8 @@ import (
 var textReaders = map[string]string{
 	// Other servers and libraries that give nothing but text.
 	"internal/agent/instance:isOutdated":  "Kubernetes' store gives a failed precondition the reason of every other conflict",
+	"internal/api/composite:isSecondary":  "a rule in CEL says only in its text that it misses a value",
+	"internal/api/composite:lackingField": "a cause has the rejected value, and the field that a rule misses, only in its text",
 	"internal/clients/artifact:explain":   "the registry's client has no type for a rejected realm",
 	"internal/clients/function:describe":  "gRPC turns errors of size and of TLS into text, under codes that others have too",
 	"internal/commands/manifest:located":  "the YAML parser has the line only in its text",

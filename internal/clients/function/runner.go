@@ -96,6 +96,10 @@ func (p *run) runStep(ctx context.Context, step engine.Step) error {
 
 // converse calls a step until it asks for nothing new. With an error, last is the answer before it, if any.
 func (p *run) converse(ctx context.Context, step engine.Step) (last reply, calls int, _ error) {
+	if step.BuiltIn {
+		answer, err := p.autoReady(step)
+		return answer, 0, err
+	}
 	connection, err := p.Functions.Connection(ctx, v1alpha1.FunctionKey{Cluster: p.call.Export.Cluster, Name: step.Function})
 	if err != nil {
 		count(reply{}, ProblemOf(err))

@@ -29,6 +29,9 @@ func (w *write) checkFunctions(ctx context.Context, blueprint *v1alpha1.Resource
 	var errs field.ErrorList
 	steps := blueprint.Spec.Pipeline.Steps
 	for i, step := range steps[:min(len(steps), w.Compiler.Limits.Of(budget.PipelineSteps))] { // the compiler rejects more
+		if blueprint.Spec.Pipeline.Composite != nil && step.Function == v1alpha1.FunctionAutoReady {
+			continue
+		}
 		if len(validation.IsDNS1123Subdomain(step.Function)) == 0 {
 			exists, err := w.Functions.Exists(ctx, v1alpha1.FunctionKey{Cluster: w.key.Cluster, Name: step.Function})
 			if err != nil {

@@ -7,6 +7,8 @@ const (
 	ReasonNotWritten = "NotWritten"
 	// ReasonReadyWhenFalse says that a readyWhen does not hold.
 	ReasonReadyWhenFalse = "ReadyWhenFalse"
+	// ReasonNotSynced says that the child has the condition Synced=False. It may be ready all the same.
+	ReasonNotSynced = "NotSynced"
 	// ReasonReferenceMissing says that an object that is only read does not exist.
 	ReasonReferenceMissing = "ReferenceMissing"
 	// ReasonReadFailed says that such an object could not be read, and that no other reason fits.

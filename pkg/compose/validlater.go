@@ -1,0 +1,132 @@
+package compose
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// Compositions return all objects at once, also those that need a value from a sibling. Such a child waits although its API rejects it. It
+// needs no retry, since the change of a sibling is an event.
+
+// lackingValues are the rejected children that a value from a sibling could make valid.
+func (w *work) lackingValues(plan *engine.Plan) (lacking []finding) {
+	for i := range plan.Nodes {
+		node := &plan.Nodes[i]
+		if !node.Composed {
+			continue
+		}
+		for _, child := range node.Children {
+			if err := w.child(child.Key).err; w.mayBecomeValid(child, err) {
+				lacking = append(lacking, finding{node: node, key: child.Key, err: err})
+			}
+		}
+	}
+	return lacking
+}
+
+// isMalformed says whether an API has rejected an object for its content.
+func isMalformed(err error) bool { return apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) }
+
+func (w *work) mayBecomeValid(child engine.Child, err error) bool {
+	var answer apierrors.APIStatus
+	if !errors.As(err, &answer) || !isMalformed(err) {
+		return false
+	}
+	rejected := composite.Rejected{Object: child.Object, Instance: w.request.Instance, Key: child.ProducedKey}
+	if details := answer.Status().Details; details != nil {
+		rejected.Causes = distinct(details.Causes)
+	}
+	for _, step := range w.request.Program.Pipeline.Steps {
+		if step.Function != v1alpha1.FunctionAutoReady {
+			rejected.Inputs = append(rejected.Inputs, step.Input)
+		}
+	}
+	return rejected.MayBecomeValid()
+}
+
+// notValidYet returns a message for each rejected child that waits for its siblings.
+func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
+	lacking := w.lackingValues(plan)
+	if len(lacking) == 0 {
+		return nil
+	}
+	waiting := map[v1alpha1.ObjectKey]string{}
+	unfinished, written := w.siblingsToCome(plan)
+	for _, f := range lacking {
+		// An update that breaks an existing child gets no credit for siblings that it doesn't touch.
+		row := w.row(f.key)
+		breaks := w.dryRun && w.child(f.key).live != nil && row != nil && row.Reason != v1alpha1.ReasonNotValidYet
+		if written || unfinished && !breaks {
+			waiting[f.key] = engine.Truncated(w.describeLack(f))
+		}
+	}
+	return waiting
+}
+
+// siblingsToCome says whether a child may still bring a value, and whether one has only been dry-run. Children that are invalid, or that come
+// after such a child, bring none.
+func (w *work) siblingsToCome(plan *engine.Plan) (unfinished, written bool) {
+	for _, row := range engine.Rows(plan, nil) {
+		node := plan.Node(v1alpha1.NodeID(row.ID))
+		state := cmp.Or(w.children[row.Key()], &childState{})
+		if row.State == v1alpha1.StateIgnored || row.ProducedKey == v1alpha1.KeyConnectionSecret || !node.Produced || w.isBlocked(node) || isMalformed(state.err) {
+			continue
+		}
+		written = written || w.dryRun && state.attempts > 0
+		unfinished = unfinished || row.State != v1alpha1.StateReady || state.live != nil && composite.AwaitsController(state.live)
+	}
+	return unfinished, written
+}
+
+// describeLack sorts the causes. API servers list them in any order, and each pass would write another status.
+func (w *work) describeLack(f finding) string {
+	p := classify(w.request, f)
+	var fields []string
+	for _, cause := range p.causes {
+		if cause.Field != "" && cause.Field != "<nil>" {
+			fields = append(fields, cause.Field+": "+cause.Message)
+		}
+	}
+	slices.Sort(fields)
+	row := v1alpha1.ComposedResource{Target: f.key.Target, Kind: f.node.GVK.Kind, Namespace: f.key.Namespace, Name: f.key.Name}
+	return engine.Describe(row) + " is not valid yet, and waits for other children: " + cmp.Or(strings.Join(fields, "; "), p.message)
+}
+
+// failedForGood are the failed children without those that are not valid yet.
+func (w *work) failedForGood(plan *engine.Plan) []finding {
+	waiting := w.notValidYet(plan)
+	return slices.DeleteFunc(w.failedChildren(plan), func(f finding) bool { return waiting[f.key] != "" })
+}
+
+func (w *work) describeNotValidYet(plan *engine.Plan, rows []v1alpha1.ComposedResource) {
+	waiting := w.notValidYet(plan)
+	for i := range rows {
+		if message := waiting[rows[i].Key()]; message != "" {
+			rows[i].State = v1alpha1.StatePending
+			explanation{reason: v1alpha1.ReasonNotValidYet, message: message}.putInto(&rows[i])
+		}
+	}
+}
+
+func notValidWarnings(rows []v1alpha1.ComposedResource) (warnings []string) {
+	for i := range rows {
+		if rows[i].Reason == v1alpha1.ReasonNotValidYet && len(warnings) < maxCauses {
+			warnings = append(warnings, rows[i].Message)
+		}
+	}
+	return warnings
+}
+
+// retriesWithStatus says whether a dry run is worth another plan: a child is about to be rejected, and the functions have not seen the status
+// that they have returned. That may have the value.
+func (w *work) retriesWithStatus(plan *engine.Plan) bool {
+	return len(w.lackingValues(plan)) > len(w.notValidYet(plan)) && w.showStatus(plan)
+}

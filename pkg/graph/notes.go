@@ -1,0 +1,41 @@
+package graph
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// addNotes adds the children that are not synced or not valid yet, unless they are the cause. Such a child is often the cause of the cause.
+func (e *Explanation) addNotes(g *Graph) {
+	for _, node := range g.Nodes {
+		if node.Graph != nil {
+			e.addNotes(node.Graph)
+		}
+		if node.Reason != v1alpha1.ReasonNotSynced && node.Reason != v1alpha1.ReasonNotValidYet || slices.Contains(e.Path, node.step()) {
+			continue
+		}
+		e.Notes = append(e.Notes, node.step())
+		if e.Advice == nil && node.Reason == v1alpha1.ReasonNotSynced {
+			e.Advice = node.adviseNotSynced()
+		}
+	}
+}
+
+// adviseNotSynced leads to the message of the condition, which consumers only get from their own workspace.
+func (n Node) adviseNotSynced() *Advice {
+	if n.Plane == v1alpha1.TargetConsumer || n.Name == "" {
+		return n.await()
+	}
+	where := "on the host"
+	if n.Plane == v1alpha1.TargetProvider {
+		where = "in their workspace"
+	}
+	resource := schema.GroupResource{Group: schema.FromAPIVersionAndKind(n.APIVersion, n.Kind).Group, Resource: n.Resource}
+	return &Advice{
+		Text:    n.await().Text + "\nThe provider can read the whole error " + where + ":",
+		Command: "kubectl describe " + word(resource.String()+"/"+n.Name) + in(n.Namespace),
+	}
+}
