@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -123,8 +124,8 @@ func (w *work) becomeComposite(record *composite.Handover) error {
 func (w *work) presetStatus(fields map[string]any) {
 	status, _ := w.request.Instance.Object["status"].(map[string]any)
 	for name, value := range runtime.DeepCopyJSON(fields) {
-		if !slices.Contains([]string{"composition", "conditions", "state", v1alpha1.FieldBlockedBy}, name) {
-			status[name] = value
+		if name != "conditions" {
+			status[cmp.Or(composite.StatusNames[name], name)] = value
 		}
 	}
 }

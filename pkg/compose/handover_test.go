@@ -57,7 +57,8 @@ func newMove(t *testing.T, returned ...any) *move {
 	m := &move{fixture: f, fn: fn, from: f.namespace("old-"), record: composite.Handover{
 		Instance:  v1alpha1.InstanceKey{Export: exportKey, Cluster: consumer, Namespace: f.consumerNamespace, Name: "db"}.String(),
 		Composite: v1alpha1.CompositeIdentity{Name: "db-x7", UID: "old"},
-		Status:    map[string]any{"endpoint": "db:5432"},
+		Status:    map[string]any{"endpoint": "db:5432", "state": "running"},
+		Details:   map[string][]byte{"password": []byte("drawn")},
 		Objects:   map[string]composite.HandedObject{},
 	}}
 	for _, key := range []string{"a", "b"} {
@@ -152,6 +153,9 @@ func TestHandoverShowsTheCompositeFromTheFirstCall(t *testing.T) {
 		endpoint, _, _ := unstructured.NestedString(call.Instance.Object, "status", "endpoint")
 		if a := call.Children["a"]; a == nil || a.GetUID() == "" || endpoint == "" || call.Instance.GetName() != "db-x7" || call.Instance.GetUID() != "old" {
 			t.Errorf("the function gets %v with %v", call.Instance, a)
+		}
+		if state, _, _ := unstructured.NestedString(call.Instance.Object, "status", "state"); m.fn.calls == 1 && state != "running" || string(call.Details["password"]) != "drawn" {
+			t.Errorf("the function gets the state %q and the details %q", state, call.Details)
 		}
 		answer.Objects["a"] = desiredMap("", map[string]any{"endpoint": endpoint})
 	})

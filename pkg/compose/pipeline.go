@@ -63,6 +63,9 @@ func (w *work) planInput() engine.PlanInput {
 	}
 	maps.DeleteFunc(w.calls.adoptions, func(_ string, a engine.Adoption) bool { return w.child(a.Child).foreign != a.Object })
 	input.Adoptions = w.withHanded(w.calls.adoptions)
+	if record := w.takeover.record; record != nil {
+		input.HandedDetails = record.Details
+	}
 	for i := range w.rows {
 		row := &w.rows[i]
 		if state := w.children[row.Key()]; row.UID != "" && state != nil && state.err != nil && state.live == nil {

@@ -84,11 +84,14 @@ func (r *production) keptSecretsNamespace(call *Call, usual string) string {
 // showDelivered lets functions keep the values that they have drawn. The consumer's Secret stands in for one that is not written itself.
 func (r *production) showDelivered(call *Call) {
 	delivered, route := r.connection.delivered, r.connectionRoute()
+	call.Details = r.input.HandedDetails
 	if delivered == nil || route == nil {
 		return
 	}
 	if r.Composite.Scope == v1alpha1.CompositeLegacyCluster {
-		call.Details = secretValues(delivered)
+		call.Details = map[string][]byte{}
+		maps.Copy(call.Details, r.input.HandedDetails)
+		maps.Copy(call.Details, secretValues(delivered))
 	}
 	for _, key := range route.Keys {
 		if _, isWritten := r.NodeFor(connectionKind, key); !isWritten {

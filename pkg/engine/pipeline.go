@@ -26,6 +26,8 @@ type PlanInput struct {
 	// Adoptions are existing objects that the instance is about to take for produced children, by key. Functions get them like children,
 	// so that they keep values such as passwords.
 	Adoptions map[string]Adoption
+	// HandedDetails are the connection details of a composite that was taken over. Functions get those that the instance's Secret lacks.
+	HandedDetails map[string][]byte
 	// Status has the author's status fields that functions get instead of the stored ones; nil for the stored ones.
 	Status map[string]any
 	// Abandoned says whether nobody waits for the plan any more. Costly expressions then fail as if no CPU were free. May be nil.
