@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -62,7 +61,7 @@ func (g childGuard) run(ctx context.Context) (isOutdated bool) {
 		return false
 	}
 	state.refuse(err)
-	if g.live == nil && errors.Is(err, reservation.ErrTaken) { // otherwise only a write finds an object to adopt or to take back
+	if g.live == nil && !plane.IsTransient(err) { // otherwise only a write finds an object to adopt or to take back
 		if found := g.read(ctx, reading{key: g.child.Key, gvr: g.node.GVR}); found.err == nil {
 			g.recordRead(found)
 			return true

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -251,4 +252,52 @@ func TestExternalObjectIsSharedWithAConditionByThoseWhoHadItBefore(t *testing.T)
 	v.create("running", "tls")
 	v.use("name: vault", "name: running", "id: vault", "id: vault\n    conflictPolicy: Adopt\n    naming: {exact: true}")
 	v.namesake("adopter").manages("True")
+}
+
+const connecting = "{writeConnectionSecretToRef: {name: tls}, forProvider"
+
+func TestConnectionSecretOfAnAdoptedObjectIsItsConsumersAlone(t *testing.T) {
+	v, _, second := newVaults(t, "{forProvider", connecting)
+	v.create("running", "tls")
+	v.patch("running", `{"spec": {"writeConnectionSecretToRef": {"name": "tls"}}}`)
+	v.issue("private")
+	v.use("{forProvider", connecting, "name: vault", "name: running", "id: vault", "id: vault\n    conflictPolicy: Adopt\n    naming: {exact: true}")
+	v.namesake("first").gets("", "")
+	second.change(map[string]any{"name": "other"})
+	second.conflicts()
+}
+
+func TestConnectionSecretIsReservedWithoutTheRightToReadIt(t *testing.T) {
+	v, first, second := newVaults(t, "{forProvider", connecting)
+	v.planes.provider = v.as(v.providerProxy)
+	name := metav1.ObjectMeta{Name: "vaults"}
+	_, err := v.client.RbacV1().Roles(v.providerNamespace).Create(t.Context(), &rbacv1.Role{
+		ObjectMeta: name, Rules: []rbacv1.PolicyRule{{APIGroups: []string{v.group}, Resources: []string{"vaults"}, Verbs: []string{"*"}}},
+	}, metav1.CreateOptions{})
+	v.succeeds(err)
+	_, err = v.client.RbacV1().RoleBindings(v.providerNamespace).Create(t.Context(), &rbacv1.RoleBinding{
+		ObjectMeta: name, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: name.Name}, Subjects: []rbacv1.Subject{{Kind: "Group", Name: "system:authenticated"}},
+	}, metav1.CreateOptions{})
+	v.succeeds(err)
+	v.succeeds(wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
+		return !apierrors.IsForbidden(first.submit()), nil
+	}))
+	first.manages("")
+	second.change(map[string]any{"name": "other"})
+	second.conflicts()
+	first.leave()
+	v.sweepLeaves(0)
+}
+
+func TestAReferenceToAnotherConsumersChildIsTaken(t *testing.T) {
+	f, first, second := newIssuer(t, issuing)
+	f.issueWith("private", map[string]string{v1alpha1.AnnotationReleasedBy: v1alpha1.InstanceKey{Export: exportKey, Cluster: first.cluster, Name: "db"}.String()})
+	at, err := f.planes.For(t.Context(), v1alpha1.TargetProvider, exportKey, "")
+	f.succeeds(err)
+	secret := reservation.Secret{Site: reservation.Site{Target: v1alpha1.TargetProvider, Provider: exportKey.Cluster}, Namespace: f.providerNamespace, Name: "tls"}
+	for c, want := range map[namesake]error{first: nil, second: reservation.ErrTaken} {
+		if err := reservation.CheckReference(t.Context(), f.composer.Reservations, at, secret, c.cluster); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", c.cluster, err, want)
+		}
+	}
 }

@@ -133,6 +133,8 @@ func (d *decision) begin(ctx context.Context) error {
 	first, err := d.firstUser(ctx, d.Children)
 	if first == nil {
 		first = d.formerUser(d.Consumer, d.Children)
+	} else if first.Consumer == "" { // an object that the instance adopts
+		first.Consumer = d.Consumer
 	}
 	if d.record.Open = first == nil; first != nil {
 		d.record.Users[0] = *first
