@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
@@ -15,6 +16,8 @@ import (
 
 // Compositions return all objects at once, also those that need a value from a sibling. Such a child waits although its API rejects it. It
 // needs no retry, since the change of a sibling is an event.
+
+const waitsForSiblings = " is not valid yet, and waits for other children: "
 
 // lackingValues are the rejected children that a value from a sibling could make valid.
 func (w *work) lackingValues(plan *engine.Plan) (lacking []finding) {
@@ -59,7 +62,7 @@ func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
 		return nil
 	}
 	waiting := map[v1alpha1.ObjectKey]string{}
-	unfinished, written := w.siblingsToCome(plan)
+	unfinished, written := w.siblingsToCome(plan, lacking)
 	for _, f := range lacking {
 		// An update that breaks an existing child gets no credit for siblings that it doesn't touch.
 		row := w.row(f.key)
@@ -71,19 +74,30 @@ func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
 	return waiting
 }
 
-// siblingsToCome says whether a child may still bring a value, and whether one has only been dry-run. Children that are invalid, or that come
+// siblingsToCome says whether a child may still bring a value, and whether one has only been dry-run. Children that lack one, or that come
 // after such a child, bring none.
-func (w *work) siblingsToCome(plan *engine.Plan) (unfinished, written bool) {
+func (w *work) siblingsToCome(plan *engine.Plan, lacking []finding) (unfinished, written bool) {
 	for _, row := range engine.Rows(plan, nil) {
 		node := plan.Node(v1alpha1.NodeID(row.ID))
 		state := cmp.Or(w.children[row.Key()], &childState{})
-		if row.State == v1alpha1.StateIgnored || row.ProducedKey == v1alpha1.KeyConnectionSecret || !node.Produced || w.isBlocked(node) || isMalformed(state.err) {
+		if row.State == v1alpha1.StateIgnored || row.ProducedKey == v1alpha1.KeyConnectionSecret || !node.Produced || w.isBlocked(node) ||
+			w.isRejectedBelow(node, row) || slices.ContainsFunc(lacking, func(f finding) bool { return f.key == row.Key() }) {
 			continue
 		}
 		written = written || w.dryRun && state.attempts > 0
 		unfinished = unfinished || row.State != v1alpha1.StateReady || state.live != nil && composite.AwaitsController(state.live)
 	}
 	return unfinished, written
+}
+
+// isRejectedBelow says whether a row is of a nested instance that has failed for a rejected child. That instance can't know that its parent
+// may still pass it a value.
+func (w *work) isRejectedBelow(node *engine.NodePlan, row v1alpha1.ComposedResource) bool {
+	if row.State != v1alpha1.StateUnhealthy || !row.Nested || node == nil || !node.Composed || w.observed[row.Key()] == nil {
+		return false
+	}
+	below, err := engine.CompositionOf(w.observed[row.Key()])
+	return err == nil && slices.ContainsFunc(below.Resources, func(r v1alpha1.ComposedResource) bool { return r.Reason == v1alpha1.ReasonChildRejected })
 }
 
 // describeLack sorts the causes. API servers list them in any order, and each pass would write another status.
@@ -97,7 +111,7 @@ func (w *work) describeLack(f finding) string {
 	}
 	slices.Sort(fields)
 	row := v1alpha1.ComposedResource{Target: f.key.Target, Kind: f.node.GVK.Kind, Namespace: f.key.Namespace, Name: f.key.Name}
-	return engine.Describe(row) + " is not valid yet, and waits for other children: " + cmp.Or(strings.Join(fields, "; "), p.message)
+	return engine.Describe(row) + waitsForSiblings + cmp.Or(strings.Join(fields, "; "), p.message)
 }
 
 // failedForGood are the failed children without those that are not valid yet.
@@ -108,10 +122,18 @@ func (w *work) failedForGood(plan *engine.Plan) []finding {
 
 func (w *work) describeNotValidYet(plan *engine.Plan, rows []v1alpha1.ComposedResource) {
 	waiting := w.notValidYet(plan)
+	isUnfinished := sync.OnceValue(func() bool {
+		unfinished, _ := w.siblingsToCome(plan, w.lackingValues(plan))
+		return unfinished
+	})
 	for i := range rows {
-		if message := waiting[rows[i].Key()]; message != "" {
-			rows[i].State = v1alpha1.StatePending
-			explanation{reason: v1alpha1.ReasonNotValidYet, message: message}.putInto(&rows[i])
+		switch row := &rows[i]; {
+		case waiting[row.Key()] != "":
+			row.State = v1alpha1.StatePending
+			explanation{reason: v1alpha1.ReasonNotValidYet, message: waiting[row.Key()]}.putInto(row)
+		case row.Nested && w.isRejectedBelow(plan.Node(v1alpha1.NodeID(row.ID)), *row) && isUnfinished():
+			row.State = v1alpha1.StateApplied
+			explanation{reason: v1alpha1.ReasonNotValidYet, message: engine.Describe(*row) + waitsForSiblings + row.Message}.putInto(row)
 		}
 	}
 }

@@ -18,8 +18,10 @@ func (e *Explanation) addNotes(g *Graph) {
 			continue
 		}
 		e.Notes = append(e.Notes, node.step())
+		e.Others = slices.DeleteFunc(e.Others, func(id string) bool { return id == node.ResourceID })
 		if e.Advice == nil && node.Reason == v1alpha1.ReasonNotSynced {
 			e.Advice = node.adviseNotSynced()
+			e.Advice.Text = "A child is not synced, so changes may not take effect.\n" + e.Advice.Text
 		}
 	}
 }

@@ -19,7 +19,9 @@ func TestAPatchedChildWaitsForItsSiblingAndMistakesAreRejected(t *testing.T) {
 	}
 	rejectsMistakes := func() {
 		t.Helper()
-		consumer.fails(safe("region: Mars, privilege: read"), "apply -f -", "is invalid", "Mars")
+		if said := consumer.fails(safe("region: Mars, privilege: read"), "apply -f -", "is invalid", "Mars"); strings.Contains(said, "patch-me") {
+			t.Errorf("the consumer is blamed for a placeholder: %s", said)
+		}
 		consumer.fails(safe("region: north, privilege: read, size: 0"), "apply -f -", "is invalid", "spec.forProvider.size")
 		consumer.fails(safe("region: north"), "apply -f -", "is invalid", "privilege is a required parameter")
 	}
@@ -50,7 +52,7 @@ func TestAPatchedChildWaitsForItsSiblingAndMistakesAreRejected(t *testing.T) {
 func TestPlaceholdersWaitUntilNothingMoreCanCome(t *testing.T) {
 	provider, consumer, _ := scene(t)
 	for _, file := range []string{"later-inner.yaml", "later-template.yaml"} {
-		provider.offer(testdata(t, file, "GROUP", "placeholders.example.org"), consumer)
+		provider.offer(testdata(t, file, "GROUP", "placeholders.example.org"), consumer, provider)
 	}
 	shop := func(spec string) string {
 		return fmt.Sprintf("apiVersion: placeholders.example.org/v1\nkind: Shop\nmetadata: {name: corner}\nspec: {%s}", spec)
@@ -59,11 +61,13 @@ func TestPlaceholdersWaitUntilNothingMoreCanCome(t *testing.T) {
 	consumer.apply(shop("region: unreachable"), "<no value>", "is a required parameter")
 	contains(t, consumer.await(rowsOf("shop/corner"), "<databases:Applied:NotSynced>"),
 		"<users:Pending:NotValidYet>", "<grants:Pending:NotValidYet>", "<logins:Pending:NotValidYet>")
+	consumer.await(rowsOf("shop/corner"), "<logins:Applied:NotValidYet>") // the one that had a sibling of its own to wait for
+	consumer.run("get shop/corner", "IN_PROGRESS")
 
 	consumer.apply(shop("region: north"))
-	consumer.await(rowsOf("shop/corner"), "<logins:Ready:")
+	consumer.await(rowsOf("shop/corner"), "<logins:Ready:<no value>><logins:Ready:")
 	consumer.run("wait --for=condition=Stalled --timeout=2m shop/corner")
-	consumer.run("krop why shop/corner", "privilege is a required parameter")
+	consumer.await("krop why shop/corner", "privilege is a required parameter")
 
 	consumer.fails(shop("region: north, privilege: all"), "apply -f -", "is invalid", `"all"`)
 	consumer.apply(shop("region: north, privilege: read"))

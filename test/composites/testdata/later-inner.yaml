@@ -6,7 +6,7 @@ spec:
     group: GROUP
     apiVersion: v1
     kind: Login
-    spec: {id: string}
+    spec: {id: string, spare: boolean}
   hosts: {namespaces: Isolated}
   pipeline:
     composite: {}
@@ -26,6 +26,14 @@ spec:
             metadata:
               annotations: { {{ setResourceNameAnnotation "user" }} }
             spec: {forProvider: {region: north, databaseId: "{{ $spec.id }}"}}
+            {{ if $spec.spare }}
+            ---
+            apiVersion: sql.m.example.com/v1
+            kind: User
+            metadata:
+              annotations: { {{ setResourceNameAnnotation "spare" }} }
+            spec: {forProvider: {region: north, comment: "for {{ .observed.resources.user.resource.status.atProvider.id }}"}}
+            {{ end }}
     - {name: ready, function: auto-ready}
   resources:
   - {id: users, target: host, holdsData: true, produced: {apiVersion: sql.m.example.com/v1, kind: User}}
