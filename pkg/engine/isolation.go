@@ -81,13 +81,22 @@ func (n naming) place(node *Node, namespace, name *string) error {
 	case !node.Isolated:
 	case *namespace == "", *namespace == n.instance.GetNamespace():
 		*namespace = own.Namespace(n.instance.GetNamespace())
-	case len(validation.IsDNS1123Label(*namespace)) > 0:
+	case !node.mayMap(*namespace):
 		return fmt.Errorf("%s is not the name of a namespace", Truncated(fmt.Sprintf("%q", *namespace)))
 	case own.Has(*namespace): // an expression has read it from another child
 	default:
 		*namespace = own.Namespace(*namespace)
 	}
 	return nil
+}
+
+// mayMap says whether a name can stand for an isolated namespace. One that contains a composite's name may be too long only because of
+// krop's hash, and is shortened anyway.
+func (n *Node) mayMap(namespace string) bool {
+	if n.Composed && len(namespace) > maxNameLength && !IsIsolatedNamespace(namespace) {
+		namespace = shorten(namespace, digest(namespace), maxNameLength)
+	}
+	return len(validation.IsDNS1123Label(namespace)) == 0
 }
 
 // placeChild is place for a rendered object.

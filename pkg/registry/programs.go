@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
@@ -136,9 +137,24 @@ func (p *Programs) CheckChoice(ctx context.Context, instance *unstructured.Unstr
 		}
 	}
 	if valid && slices.Contains(numbers, wanted.Revision) {
-		return "", nil
+		return p.checkNaming(ctx, wanted.Revision)
 	}
 	return fmt.Sprintf("must be %q or one of the revisions %v", v1alpha1.RevisionLatest, numbers), nil
+}
+
+// checkNaming rejects a revision from before an edit that was only allowed because there was no instance.
+func (p *Programs) checkNaming(ctx context.Context, revision int64) (problem string, err error) {
+	naming := func(program *engine.Program) composite.Naming {
+		if program.Pipeline == nil {
+			return composite.Naming{}
+		}
+		return composite.NamingOf(program.Pipeline.Composite, program.Pipeline.View)
+	}
+	chosen, err := p.of(ctx, revision)
+	if err != nil || chosen == nil || p.current.TeardownOnly || naming(chosen) == naming(p.current) {
+		return "", err
+	}
+	return "this revision gives external objects other names than the newest one: choose a later revision", nil
 }
 
 // ForNew chooses the program for an instance that is about to be created: the one that its annotation names, or else the newest. If
