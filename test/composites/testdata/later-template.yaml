@@ -45,12 +45,14 @@ spec:
             metadata:
               annotations: { {{ setResourceNameAnnotation "login" }} }
             spec: {id: "{{ $id }}"}
+            {{ if $spec.region }}
             ---
             apiVersion: GROUP/v1
             kind: Login
             metadata:
               annotations: { {{ setResourceNameAnnotation "with-spare" }} }
             spec: {spare: true{{ if $id }}, id: {{ $id }}{{ end }} }
+            {{ end }}
     - {name: ready, function: auto-ready}
   resources:
   - {id: databases, target: host, holdsData: true, produced: {apiVersion: sql.m.example.com/v1, kind: Database}}
