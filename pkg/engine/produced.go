@@ -257,7 +257,7 @@ func (r *production) dropsAll() bool {
 	for child, row := range r.storedRows() {
 		isAsked := isLeaving(row) || row.Cause == v1alpha1.CauseInstanceChanged || row.Cause == v1alpha1.CauseDataLossAllowed ||
 			program.AllowDataLoss[row.ID] > max(RevisionOf(r.naming.instance), 1)
-		if row.ProducedKey == "" || r.isConnectionKey(row.ProducedKey) && len(plan.Answer.Details) > 0 || r.input.Observed[child] == nil || isAsked {
+		if row.ProducedKey == "" || r.isConnectionKey(row.ProducedKey) && r.Composite.Scope == v1alpha1.CompositeLegacyCluster || r.input.Observed[child] == nil || isAsked {
 			continue
 		}
 		own := plan.Node(program.CurrentID(v1alpha1.NodeID(row.ID)))
