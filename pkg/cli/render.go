@@ -40,6 +40,7 @@ A child may wait for the status of another child, or for an object that the blue
 another file. For a child, copy it from the output and add its status.
 
 A blueprint with a pipeline needs its functions. Start each with --insecure, and pass its address with --function.
+The objects that they return are checked against the schemas of their kinds.
 
 With --operation, or if the files have an Operation and no instance, the command prints what a run would write.
 The run then reads and watches the other objects in the files.`,
@@ -130,9 +131,13 @@ func (in *inputs) render(ctx context.Context, functions *localFunctions) (all []
 			continue
 		}
 		plan := planner{objects: in.others(d), used: used.Insert(d.Object), functions: functions}.plan(ctx, b.program, instance)
-		all, problems = append(all, rendered{instance, plan, functions.traces}), append(problems, d.failuresOf(plan, instance)...)
+		found := d.failuresOf(plan, instance)
+		if len(found) == 0 {
+			found = d.invalidProduced(b.program.Pipeline, plan, instance)
+		}
+		all, problems = append(all, rendered{instance, plan, functions.traces}), append(problems, found...)
 	}
-	if len(problems) > 0 {
+	if errorsIn(problems) != nil {
 		return all, problems
 	}
 	for _, d := range in.documents {
