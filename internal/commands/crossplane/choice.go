@@ -86,12 +86,17 @@ func isAmong(wanted string, own map[string]string) string {
 	return wanted + ".all(k, v, [k, v] in [" + strings.Join(pairs, ", ") + "])"
 }
 
-// includeWhen is the condition for the steps of a Composition; nil if there is no other.
+// includeWhen is the condition for the steps of a Composition; nil if there is no other. After an edit of the blueprint, a stored instance may
+// select none. The lookup then fails, so the instance keeps its children. A comparison would leave out all steps.
 func (a *API) includeWhen(c *composition) []string {
 	if a.selector == "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("${%s == %q}", a.chosen("schema.spec"), c.object.GetName())}
+	var entries []string
+	for _, other := range a.compositions {
+		entries = append(entries, fmt.Sprintf("%q: %t", other.object.GetName(), other == c))
+	}
+	return []string{"${{" + strings.Join(entries, ", ") + "}[" + a.chosen("schema.spec") + "]}"}
 }
 
 // choiceRules reject an instance without a Composition, and a change to another one.
@@ -112,7 +117,7 @@ func (b *builder) choiceRules() []apiextensionsv1.ValidationRule {
 	}}
 	if b.selector != "" {
 		rules = append(rules, apiextensionsv1.ValidationRule{
-			Rule:    b.chosen("self") + " == " + b.chosen("oldSelf"),
+			Rule:    b.chosen("oldSelf") + ` in ["", ` + b.chosen("self") + "]",
 			Message: "the Composition can't be changed, since that may delete its resources: create another instance",
 		})
 	}

@@ -108,3 +108,10 @@ func TestRulesOnTheWholeSpecAreKept(t *testing.T) {
 		t.Errorf("adding the rules breaks %v, and removing them %v", added, removed)
 	}
 }
+
+func TestAClaimsKindGetsACapital(t *testing.T) {
+	blueprint, notes := withThreeCompositions(t, "scope: LegacyCluster, claimNames: {kind: webApp, plural: webapps}", "{}")
+	if blueprint.Spec.Schema.Kind != "WebApp" || len(notes) != 1 || notes[0].Field != "spec.claimNames.kind" {
+		t.Errorf("got %s with the notes %v", blueprint.Spec.Schema.Kind, notes)
+	}
+}

@@ -39,6 +39,8 @@ type definition struct {
 	unknown []string
 	// guessed says that it is made of examples. Its object is a Composition then.
 	guessed bool
+	// claimRenamed says that the claim's kind began in lower case, which a blueprint's can't.
+	claimRenamed bool
 }
 
 type version struct {
@@ -61,6 +63,9 @@ func readDefinition(object *unstructured.Unstructured) (*definition, *Note) {
 		return nil, problem
 	}
 	d.object, d.unknown = object, unknown
+	if names := d.Spec.ClaimNames; names != nil && names.Kind != upperFirst(names.Kind) {
+		names.Kind, d.claimRenamed = upperFirst(names.Kind), true
+	}
 	if d.Spec.Scope == "" && object.GroupVersionKind().Version == "v2" {
 		d.Spec.Scope = string(v1alpha1.ScopeNamespaced)
 	}
@@ -161,6 +166,9 @@ func (b *builder) noteDefinition() {
 	b.loseFields(d.object, d.unknown)
 	if d.guessed {
 		b.note(d.object, "spec.compositeTypeRef", "no definition of this kind was read, so its fields and its scope are guessed from the examples")
+	}
+	if b.claim && d.claimRenamed {
+		b.note(d.object, "spec.claimNames.kind", "a kind begins with a capital: write "+b.names().Kind+" in your users' files")
 	}
 	if d.Spec.UpdatePolicy == "Manual" {
 		b.note(d.object, "spec.defaultCompositionUpdatePolicy", byRollout)
