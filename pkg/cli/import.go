@@ -35,6 +35,8 @@ func newImportCommand() *cobra.Command {
 		Long: `Convert a blueprint of kro, or a CompositeResourceDefinition of Crossplane with its Compositions, and print the
 result. A blueprint of kro keeps its comments. The command needs no kcp, and changes no file.
 
+An Operation, CronOperation or WatchOperation of Crossplane becomes an Operation.
+
 Crossplane's objects can also come from a Configuration package: an .xpkg file, an OCI layout, or --package.
 The command then asks registries for the digests of the functions that the package depends on.
 

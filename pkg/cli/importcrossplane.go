@@ -32,6 +32,8 @@ type crossplaneImport struct {
 	packages *xpkgs
 	// composites asks for the composite kind of each claim.
 	composites bool
+	// produces are the kinds of --produces.
+	produces []schema.GroupVersionKind
 }
 
 // draft is the blueprints, from all that is known so far.
@@ -73,7 +75,7 @@ func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples 
 	}
 	problems = slices.Concat(problems, c.decisions(result), missing)
 	report(stderr, problems)
-	if len(apis) == 0 {
+	if result.text == "" {
 		return cmp.Or(errorsIn(problems), errNothingToImport)
 	}
 	return errorsIn(problems)
@@ -87,6 +89,7 @@ func (c *crossplaneImport) learnKinds(produces []string) error {
 		if err != nil || version.Version == "" || cut == len(named)-1 {
 			return fmt.Errorf("--produces: expected APIVERSION/KIND, such as apps/v1/Deployment or v1/Secret, found %q", named)
 		}
+		c.produces = append(c.produces, version.WithKind(named[cut+1:]))
 		for _, api := range c.apis {
 			api.Produces(version.WithKind(named[cut+1:]), "", "")
 		}
@@ -130,7 +133,11 @@ func (c *crossplaneImport) draft() (*draft, error) {
 			_ = known.Add(standIn) // the compiler says what is wrong with such a kind
 		}
 	}
-	result.text = strings.Join(texts, "---\n")
+	operations, notes, err := crossplane.Operations(objectsOf(c.in.documents), crossplane.OperationOptions{Options: c.options, Produces: c.produces})
+	if err != nil {
+		return nil, err
+	}
+	result.text, result.notes = strings.Join(append(texts, operations...), "---\n"), append(result.notes, notes...)
 	documents, _, err := readAll([]string{"-"}, strings.NewReader(result.text))
 	if err != nil {
 		return nil, err
@@ -246,6 +253,10 @@ func (c *crossplaneImport) unused() (warnings []problem) {
 func (c *crossplaneImport) decisions(result *draft) (problems []problem) {
 	guessed := sets.New[schema.GroupVersionKind]()
 	for _, d := range result.compiled.documents {
+		if isOperation(d.Object) {
+			problems = append(problems, result.compiled.checkOperation(d)...)
+			continue
+		}
 		b := result.compiled.blueprintIn(d)
 		problems = append(problems, result.compiled.decisions(b)...)
 		var fields, names []string
@@ -267,7 +278,11 @@ func (c *crossplaneImport) decisions(result *draft) (problems []problem) {
 func (c *crossplaneImport) functionsOf(ctx context.Context, result *draft) (text string, warnings []problem, err error) {
 	seen := sets.New(v1alpha1.FunctionAutoReady)
 	for _, d := range result.compiled.documents {
-		steps, _, _ := unstructured.NestedSlice(d.Object.Object, "spec", "pipeline", "steps")
+		at := "spec.pipeline.steps"
+		if isOperation(d.Object) {
+			at = "spec.steps"
+		}
+		steps, _, _ := unstructured.NestedSlice(d.Object.Object, strings.Split(at, ".")...)
 		for i, step := range steps {
 			fields, _ := step.(map[string]any)
 			name, _ := fields["function"].(string)
@@ -286,7 +301,7 @@ func (c *crossplaneImport) functionsOf(ctx context.Context, result *draft) (text
 				return "", nil, err
 			}
 			if text += "---\n" + stub; !complete {
-				warnings = append(warnings, d.warning(fmt.Sprintf("spec.pipeline.steps[%d].function", i), fmt.Sprintf(
+				warnings = append(warnings, d.warning(fmt.Sprintf("%s[%d].function", at, i), fmt.Sprintf(
 					"your workspace needs the Function %q: complete the comment at the end with the image's digest, or with an address", name)))
 			}
 		}

@@ -18,9 +18,9 @@ var (
 	packageKind     = schema.GroupKind{Group: "pkg.crossplane.io", Kind: "Function"}
 )
 
-// Converts says whether the object is a definition, a Composition or a Function of Crossplane.
+// Converts says whether the object is a definition, a Composition, a Function or an operation of Crossplane.
 func Converts(object *unstructured.Unstructured) bool {
-	return slices.Contains([]schema.GroupKind{definitionKind, compositionKind, packageKind}, object.GroupVersionKind().GroupKind())
+	return isOperation(object) || slices.Contains([]schema.GroupKind{definitionKind, compositionKind, packageKind}, object.GroupVersionKind().GroupKind())
 }
 
 // Note is something that was not carried over, or that needs a decision.
@@ -87,7 +87,7 @@ func fatal(object *unstructured.Unstructured, field, message string) *Note {
 }
 
 // decode also returns the paths of the fields that the Go type lacks.
-func decode[T definition | composition](object *unstructured.Unstructured) (out *T, unknown []string, problem *Note) {
+func decode[T definition | composition | operation](object *unstructured.Unstructured) (out *T, unknown []string, problem *Note) {
 	raw, err := (&unstructured.Unstructured{Object: map[string]any{"spec": object.Object["spec"]}}).MarshalJSON()
 	var strict []error
 	if out = new(T); err == nil {

@@ -16,7 +16,7 @@ import (
 )
 
 // manifest is an object of krop without status.
-type manifest[Spec v1alpha1.ResourceGraphDefinitionSpec | v1alpha1.FunctionSpec] struct {
+type manifest[Spec v1alpha1.ResourceGraphDefinitionSpec | v1alpha1.FunctionSpec | v1alpha1.OperationSpec] struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
 	Metadata   struct {
@@ -33,7 +33,7 @@ const lineEnd = "\ue000"
 
 // write has the fields in the order of their Go types, and templates as blocks. If kubectl would read anything else from that text, the
 // fields are sorted instead.
-func write[Spec v1alpha1.ResourceGraphDefinitionSpec | v1alpha1.FunctionSpec](kind, name string, spec Spec) (string, error) {
+func write[Spec v1alpha1.ResourceGraphDefinitionSpec | v1alpha1.FunctionSpec | v1alpha1.OperationSpec](kind, name string, spec Spec) (string, error) {
 	object := manifest[Spec]{APIVersion: v1alpha1.GroupVersion.String(), Kind: kind, Spec: spec}
 	object.Metadata.Name = name
 	raw, err := json.Marshal(object)
