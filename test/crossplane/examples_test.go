@@ -40,7 +40,7 @@ var outcomes = map[testbed.FunctionProgram]map[string]outcome{
 		"custom-delims":                          renders("test-user-1", "sample-access-key-secret-1", "kind: Secret", "dummy: cool-status"),
 		"environment":                            {fails: `the function "environment-configs" has no address`},
 		"extra-resources":                        renders("bucket: random-bucket-id"),
-		"filesystem":                             {fails: "no object is of a kind that a blueprint here defines"},
+		"filesystem":                             {fails: "their kinds are not known"},
 		"functions/fromYaml":                     renders("dummy: value2"),
 		"functions/getComposedConnectionDetails": renders("name: example-accesskey-secret-1", "name: example-connection-secret"),
 		"functions/getComposedResource":          renders("kind: FlexibleServerConfiguration"),

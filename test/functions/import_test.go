@@ -40,7 +40,7 @@ func TestAPublicCompositionServesTwoConsumersAndSurvivesABrokenFunction(t *testi
 	}
 	consumers[1].run(`patch xr example-xr --type=merge -p {"spec":{"location":"US"}}`)
 	const kinds = "buckets,bucketacls"
-	host.run(produced("bucketacls", "example-xr", "spec.forProvider"), "map[acl:private bucketSelector:map[matchControllerRef:true] region:eu-north-1]", "us-east-2")
+	host.run(produced("bucketacls", "example-xr", "spec.forProvider"), "map[acl:private bucketSelector:map[matchLabels:", "region:eu-north-1]", "us-east-2")
 	// What Crossplane's provider would do.
 	for name := range strings.FieldsSeq(host.run("get -o name " + kinds)) {
 		host.run("patch " + name + ` --type=merge -p {"status":{"conditions":[{"type":"Ready","status":"True"}]}}`)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -114,8 +115,8 @@ func (c step) compare(output string) error {
 	if exitLine.FindString(output) != exitLine.FindString(c.output) {
 		return fmt.Errorf("%s%shas another exit code than the release:\n%s", c, output, c.output)
 	}
-	rest := slices.Collect(strings.Lines(output))
-	for line := range strings.Lines(c.output) {
+	rest := slices.Collect(strings.Lines(withQuotedLines(output)))
+	for line := range strings.Lines(withQuotedLines(c.output)) {
 		i := slices.Index(rest, line)
 		if i < 0 {
 			return fmt.Errorf("%s%slacks this line of the release:\n%s", c, output, line)
@@ -123,6 +124,20 @@ func (c step) compare(output string) error {
 		rest = rest[i+1:]
 	}
 	return nil
+}
+
+var lineOfOutput = regexp.MustCompile(`(?m)^    output:\d+:`)
+
+// withQuotedLines replaces the number in a warning of krop import by the line that it points to. An added line changes the number.
+func withQuotedLines(output string) string {
+	lines := strings.Split(output, "\n")
+	return lineOfOutput.ReplaceAllStringFunc(output, func(place string) string {
+		number, err := strconv.Atoi(strings.TrimSuffix(strings.TrimPrefix(place, "    output:"), ":"))
+		if err != nil || number < 1 || number > len(lines) {
+			return place
+		}
+		return "    output:" + strconv.Quote(lines[number-1]) + ":"
+	})
 }
 
 var exitLine = regexp.MustCompile(`\[exit code -?\d+\]\n$`)

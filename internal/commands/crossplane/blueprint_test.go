@@ -45,7 +45,7 @@ func convert(t *testing.T, schema, input string) (*v1alpha1.ResourceGraphDefinit
 	return parse[*v1alpha1.ResourceGraphDefinition](t, text), notes
 }
 
-const noKinds = `{apiVersion: pt.fn.crossplane.io/v1beta1, kind: Resources}`
+const noKinds = `{apiVersion: pt.fn.crossplane.io/v1beta1, kind: Resources, resources: [{name: a, base: {apiVersion: v1, kind: ConfigMap}}]}`
 
 // served is the schema that consumers get.
 func served(t *testing.T, blueprint *v1alpha1.ResourceGraphDefinition) map[string]apiextensionsv1.JSONSchemaProps {

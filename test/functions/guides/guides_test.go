@@ -27,8 +27,14 @@ func TestLongFunctionsOnThePlayground(t *testing.T) {
 
 func followCrossplane(r reader) {
 	const page = "migrate/from-crossplane.md"
-	contains(r.t, r.types("provider", r.block(page, "krop import"), r.block(page, "krop render")), "kind: Deployment", "replicas: 2")
-	contains(r.t, r.types("provider", r.block(page, "provider.kubeconfig"), r.block(page, "consumer.kubeconfig")), "website/blog", "deployment/blog-")
+	contains(r.t, r.types("provider", r.block(page, "krop import")), r.find(page, "text", "warning"))
+	contains(r.t, r.types("provider", r.block(page, "krop render")), "kind: Database", "size: 20")
+	contains(r.t, r.types("provider", r.block(page, "provider.kubeconfig"), r.block(page, "consumer.kubeconfig")), "sqldatabase/orders", "grant/orders-", "secret/orders-login")
+	contains(r.t, r.types("consumer", r.block(page, "describe secret")), "endpoint:", "password:", "username:")
+
+	// The page's second example.
+	r.types("provider", "krop import -f examples/crossplane | kubectl apply -f -", "kubectl wait --for=condition=Ready rgd/websites.example.org")
+	r.types("consumer", "krop bind --timeout=2m root:provider:websites.example.org", "kubectl apply -f examples/crossplane/blog.yaml")
 	r.types("consumer", "kubectl wait --for=jsonpath={.status.available}=2 website/blog", "kubectl wait --for=condition=Ready website/blog")
 	contains(r.t, r.types("provider", "krop tree rgd/websites.example.org"), "function/go-templating", "function/patch-and-transform")
 }

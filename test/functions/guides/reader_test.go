@@ -26,7 +26,7 @@ const (
 	freeFrom, freeTo               = 10000, 19000
 )
 
-// reader types commands in a checkout where make playground FUNCTIONS=1 runs.
+// reader types commands in a checkout where make playground FUNCTIONS=1 OPERATORS=1 runs.
 type reader struct {
 	t                *testing.T
 	checkout, folder string
@@ -46,7 +46,7 @@ func startPlayground(t *testing.T) reader {
 	must(t, os.WriteFile(function, []byte(r.ports.Replace(read(t, function))), 0o600))
 
 	playground := r.goRun("./cmd/krop-playground", filepath.Join(checkout, "bin", "krop-playground"),
-		"run", "--end-with-parent", "--functions", "--dir", filepath.Join(r.folder, ".playground"), "--port", moved(firstPort))
+		"run", "--end-with-parent", "--functions", "--operators", "--dir", filepath.Join(r.folder, ".playground"), "--port", moved(firstPort))
 	stdout, err := playground.StdoutPipe()
 	must(t, err)
 	r.start(playground)
