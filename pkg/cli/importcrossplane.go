@@ -242,7 +242,7 @@ func (c *crossplaneImport) problemsOf(notes []crossplane.Note) (problems []probl
 func (c *crossplaneImport) unused() (warnings []problem) {
 	for _, d := range c.in.documents {
 		if !crossplane.Converts(d.Object) && !d.definesKind() && !c.options.Composites.Has(d.Object.GroupVersionKind().GroupKind()) {
-			advice := cmp.Or(crossplane.Advice(d.Object), "if your Compositions need it, apply it where their objects go")
+			advice := cmp.Or(crossplane.Advice(d.Object), "krop import does not know this kind. Check its spelling, or apply it where your Compositions need it")
 			warnings = append(warnings, d.warning("", d.title()+" is not converted: "+advice))
 		}
 	}

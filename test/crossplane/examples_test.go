@@ -24,6 +24,8 @@ import (
 type outcome struct {
 	renders []string
 	fails   string
+	// waits is said instead of any object. The example has what it reads in an older version.
+	waits string
 }
 
 func renders(texts ...string) outcome { return outcome{renders: texts} }
@@ -36,13 +38,13 @@ var outcomes = map[testbed.FunctionProgram]map[string]outcome{
 	},
 	testbed.GoTemplating: {
 		"conditions":                             renders("TestCondition=False", "DatabaseReady=True"),
-		"context":                                {fails: `the function "environment-configs" has no address`},
+		"context":                                {waits: "EnvironmentConfig example-config does not exist"},
 		"custom-delims":                          renders("test-user-1", "sample-access-key-secret-1", "kind: Secret", "dummy: cool-status"),
-		"environment":                            {fails: `the function "environment-configs" has no address`},
+		"environment":                            {fails: "their kinds are not known"},
 		"extra-resources":                        renders("bucket: random-bucket-id"),
 		"filesystem":                             {fails: "their kinds are not known"},
 		"functions/fromYaml":                     renders("dummy: value2"),
-		"functions/getComposedConnectionDetails": renders("name: example-accesskey-secret-1", "name: example-connection-secret"),
+		"functions/getComposedConnectionDetails": renders("name: example-u3w66fi54zw2xqbq-accesskey-secret-1", "name: example-connection-secret"),
 		"functions/getComposedResource":          renders("kind: FlexibleServerConfiguration"),
 		"functions/getCompositeResource":         renders("adminLogin: admin", "location: eastus"),
 		"functions/getCredentialData":            renders(`context.username: "foo"`),
@@ -110,13 +112,13 @@ func TestTheExamplesOfThePublicFunctions(t *testing.T) {
 		}
 		for _, folder := range folders {
 			want := expected[folder]
-			if want.fails == "" {
+			if len(want.renders) > 0 {
 				working++
 			}
 			t.Run(string(program)+"/"+folder, func(t *testing.T) {
 				said, err := importAndRender(t, filepath.Join(root, folder), functions)
 				missing := slices.ContainsFunc(want.renders, func(text string) bool { return !strings.Contains(said, text) })
-				if (err != nil) != (len(want.renders) == 0) || missing || !strings.Contains(fmt.Sprint(said, err), want.fails) {
+				if (err != nil) != (want.fails != "") || missing || !strings.Contains(fmt.Sprint(said, err), want.fails+want.waits) {
 					t.Errorf("want %+v, got %v:\n%s", want, err, said)
 				}
 			})

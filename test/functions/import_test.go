@@ -13,6 +13,11 @@ import (
 // xrs is the name of the imported blueprint, and of its export.
 const xrs = "xrs.example.crossplane.io"
 
+// ofXRs is a command that prints a field of all consumers' children.
+func ofXRs(kinds, field string) string {
+	return "get " + kinds + " -l krop.opendefense.cloud/blueprint=" + xrs + " -o go-template=<{{range.items}}{{." + field + "}},{{end}}>"
+}
+
 // importBuckets publishes the public Composition that chains both functions, and returns the folder that it is in.
 func importBuckets(provider, host terminal) (folder string) {
 	t := provider.t
@@ -40,7 +45,7 @@ func TestAPublicCompositionServesTwoConsumersAndSurvivesABrokenFunction(t *testi
 	}
 	consumers[1].run(`patch xr example-xr --type=merge -p {"spec":{"location":"US"}}`)
 	const kinds = "buckets,bucketacls"
-	host.run(produced("bucketacls", "example-xr", "spec.forProvider"), "map[acl:private bucketSelector:map[matchLabels:", "region:eu-north-1]", "us-east-2")
+	host.run(ofXRs("bucketacls", "spec.forProvider"), "map[acl:private bucketSelector:map[matchLabels:", "region:eu-north-1]", "us-east-2")
 	// What Crossplane's provider would do.
 	for name := range strings.FieldsSeq(host.run("get -o name " + kinds)) {
 		host.run("patch " + name + ` --type=merge -p {"status":{"conditions":[{"type":"Ready","status":"True"}]}}`)
@@ -48,7 +53,7 @@ func TestAPublicCompositionServesTwoConsumersAndSurvivesABrokenFunction(t *testi
 	for _, consumer := range consumers {
 		consumer.run("wait --for=condition=Ready xr/example-xr --timeout=2m")
 	}
-	versions := produced(kinds, "example-xr", "metadata.resourceVersion")
+	versions := ofXRs(kinds, "metadata.resourceVersion")
 	before := host.run(versions)
 
 	// With this option, it fails on every template.
@@ -70,7 +75,7 @@ func TestAPublicCompositionServesTwoConsumersAndSurvivesABrokenFunction(t *testi
 	provider.run("krop rollout status --timeout=2m rgd/"+xrs, "successfully rolled out")
 	broken.Kill()
 	consumer.run(`patch xr example-xr --type=merge -p {"spec":{"acl":"public-read"}}`)
-	host.run(produced("bucketacls", "example-xr", "spec.forProvider.acl"), "public-read", "private")
+	host.run(ofXRs("bucketacls", "spec.forProvider.acl"), "public-read", "private")
 	for _, consumer := range consumers {
 		consumer.run("delete xr example-xr")
 	}

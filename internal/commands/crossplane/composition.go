@@ -6,6 +6,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -136,6 +137,7 @@ func (b *builder) addSteps(c *composition) error {
 			to.Name = label(c.object.GetName()) + "-" + to.Name
 			to.IncludeWhen = b.includeWhen(c)
 		}
+		to.Name = b.stepName(to.Name)
 		b.addCredentials(&to, from.Credentials)
 		if err := b.addRequiredResources(&to, from.Requirements.Resources); err != nil {
 			return err
@@ -156,6 +158,15 @@ func (b *builder) addSteps(c *composition) error {
 		b.spec.Pipeline.Steps = append(b.spec.Pipeline.Steps, to)
 	}
 	return nil
+}
+
+// maxStepName leaves room for a number within the 63 characters that the compiler accepts.
+const maxStepName = 60
+
+func (b *builder) stepName(wanted string) string {
+	return unique(strings.ToValidUTF8(wanted[:min(len(wanted), maxStepName)], ""), func(name string) bool {
+		return slices.ContainsFunc(b.spec.Pipeline.Steps, func(s v1alpha1.PipelineStep) bool { return s.Name == name })
+	})
 }
 
 // addCredentials reads Secrets in the provider's workspace, where no consumer can change them.

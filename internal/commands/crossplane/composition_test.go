@@ -143,8 +143,8 @@ func TestWhatACompositionBecomes(t *testing.T) {
 		"kinds in branches, and in a text": {
 			templated("apiVersion: a.io/v1\n{{ if .a }}\nkind: Disk\n{{ else }}\nkind: Pool\n{{ end }}\ntext: |\n  ---\n  apiVersion: v1\n  kind: Pod"), "disks; pools", "",
 		},
-		"a computed kind":      {templated("apiVersion: v1\nkind: {{ .kind }}"), "", "fatal=true spec.pipeline[0]"},
-		"a computed document":  {templatedDisk("---\n{{ toYaml .object }}"), "disks", "fatal=false spec.pipeline[0]"},
+		"a computed kind":      {templated("apiVersion: v1\nkind: {{ .kind }}"), "connection keys[krop-connection-secret]", "fatal=true spec.pipeline[0]"},
+		"a computed document":  {templatedDisk("---\n{{ toYaml .object }}"), "connection keys[krop-connection-secret]; disks", "fatal=false spec.pipeline[0]"},
 		"only a status":        {templated("apiVersion: example.org/v1\nkind: XApp\nstatus: {a: b}"), "", "no step produces an object"},
 		"an unknown patch set": {listed(managed("a", "Disk", "{type: PatchSet, patchSetName: b}")), "disks", "fatal=true spec.resources[0].patches[0]"},
 		"a patch of the spec":  {listed(managed("a", "Disk", "{type: ToCompositeFieldPath, fromFieldPath: spec.a}")), "disks", "can't write spec.a"},
@@ -252,5 +252,26 @@ func TestAutoReadyIsToldByItsPackage(t *testing.T) {
 	composition := strings.Replace(templated(templateOf("a.io/v1", "Disk", `"a"`, "")), "function-auto-ready", "last", 1)
 	if steps := compiledOnHost(t, readApp(t, withClaims, composition, function)).Pipeline.Steps; steps[1].Function != v1alpha1.FunctionAutoReady {
 		t.Errorf("the last step calls %s", steps[1].Function)
+	}
+}
+
+func TestNamesAreMadeValid(t *testing.T) {
+	long := strings.Repeat("a", 70)
+	composition := strings.NewReplacer("step: a", "step: "+long+"1", "step: b", "step: "+long+"2").Replace(templated(templateOf("a.io/v1", "Disk", `"a"`, "")))
+	if spec := compiledOnHost(t, readApp(t, "claimNames: {kind: myApp, plural: myapps}", composition), "change it to MyApp"); spec.Schema.Kind != "MyApp" {
+		t.Errorf("the kind is %s", spec.Schema.Kind)
+	}
+}
+
+func TestAnExampleTellsLiteralFromComputedNamespaces(t *testing.T) {
+	api := readApp(t, withClaims, "pipeline: [{step: a, functionRef: {name: own}}]")
+	example := parse[*unstructured.Unstructured](t, "{kind: App, metadata: {name: shop}, spec: {team: red}}")
+	for _, namespace := range []string{"audit", "team-red", "krop-default--abc"} {
+		api.Returned(example, namespace, parse[*unstructured.Unstructured](t, "{apiVersion: v1, kind: ConfigMap, metadata: {namespace: "+namespace+"}}"))
+	}
+	api.Ran()
+	const want = "connection keys[krop-connection-secret]; auditConfigMaps audit keys[audit]; configMaps"
+	if got := outline(compiledOnHost(t, api, "only shows the branches")); got != want {
+		t.Errorf("want %s, got %s", want, got)
 	}
 }

@@ -36,6 +36,9 @@ func inspect(s step) findings {
 	if FunctionName(s.FunctionRef.Name) == v1alpha1.FunctionAutoReady {
 		return findings{complete: true}
 	}
+	if s.onlyFilters() {
+		return findings{complete: true, neverReady: true}
+	}
 	switch s.inputGroup() {
 	case patchingGroup:
 		if in, valid := inputOf[patchingInput](s); valid {
@@ -53,7 +56,18 @@ func inspect(s step) findings {
 	return findings{}
 }
 
-func inputOf[T typeRef | patchingInput | templatingInput | readingInput](s step) (in T, valid bool) {
+// sequencingInput is the input of function-sequencer.
+type sequencingInput struct {
+	AddsUsages bool `json:"enableDeletionSequencing"`
+}
+
+// onlyFilters says that the step returns some of the objects that it gets, and no others.
+func (s step) onlyFilters() bool {
+	in, valid := inputOf[sequencingInput](s)
+	return valid && !in.AddsUsages && slices.Contains([]string{"sequencer", "cel-filter"}, FunctionName(s.FunctionRef.Name))
+}
+
+func inputOf[T typeRef | sequencingInput | patchingInput | templatingInput | readingInput](s step) (in T, valid bool) {
 	valid = s.Input != nil && json.UnmarshalCaseSensitivePreserveInts(s.Input.Raw, &in) == nil
 	return in, valid
 }

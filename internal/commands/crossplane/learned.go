@@ -52,10 +52,11 @@ func (a *API) Ran() { a.learned.ran = true }
 
 // Requires records that a function asks for objects of a kind. If its inputs say what it reads, they are more exact.
 func (a *API) Requires(function string, gvk schema.GroupVersionKind) {
-	isOpaque := func(s step) bool { return FunctionName(s.FunctionRef.Name) == function && !s.found.complete }
 	isKind := func(r requirement) bool { return r.gvk() == gvk }
-	isRead := a.anyStep(func(s step) bool { return slices.ContainsFunc(s.found.reads, isKind) })
-	if (a.anyStep(isOpaque) || !isRead) && !slices.ContainsFunc(a.learned.reads, isKind) {
+	isRead := a.anyStep(func(s step) bool {
+		return FunctionName(s.FunctionRef.Name) == function && slices.ContainsFunc(s.found.reads, isKind)
+	})
+	if !isRead && !slices.ContainsFunc(a.learned.reads, isKind) {
 		a.learned.reads = append(a.learned.reads, requirement{typeRef: typeRef{gvk.GroupVersion().String(), gvk.Kind}})
 	}
 }

@@ -125,6 +125,8 @@ func (b *builder) addProducedIn(name string, gvk schema.GroupVersionKind, namesp
 	}
 	if b.isManaged(gvk) {
 		resource.HoldsData = new(true) // deleting it deletes a database or a bucket in some cloud
+	} else if isOfProvider(gvk) && strings.HasSuffix(gvk.Kind, "ProviderConfig") && b.onHost(gvk) {
+		resource.HoldsData = new(false)
 	}
 	resource.ID = b.add(name, resource)
 	b.idOfKind[gvk] = resource.ID

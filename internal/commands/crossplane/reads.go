@@ -116,7 +116,7 @@ func (b *builder) addReads(reads []requirement, includeWhen []string, warn func(
 func Advice(object *unstructured.Unstructured) string {
 	switch gvk := object.GroupVersionKind(); {
 	case gvk.GroupKind() == environmentConfig.gvk().GroupKind():
-		return "apply it on the host, where blueprints read it"
+		return "apply it on the host, where blueprints read it as " + environmentConfig.APIVersion
 	case isUsage(gvk):
 		return "to protect an instance, write a Usage of krop"
 	case gvk.Group == packageKind.Group && gvk.Kind == ProviderPackage:
