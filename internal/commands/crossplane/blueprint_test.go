@@ -45,7 +45,7 @@ func convert(t *testing.T, schema, input string) (*v1alpha1.ResourceGraphDefinit
 	return parse[*v1alpha1.ResourceGraphDefinition](t, text), notes
 }
 
-const noKinds = `{apiVersion: pt.fn.crossplane.io/v1beta1, kind: Resources, resources: [{name: a, base: {apiVersion: v1, kind: ConfigMap}}]}`
+const oneConfigMap = `{apiVersion: pt.fn.crossplane.io/v1beta1, kind: Resources, resources: [{name: a, base: {apiVersion: v1, kind: ConfigMap}}]}`
 
 // served is the schema that consumers get.
 func served(t *testing.T, blueprint *v1alpha1.ResourceGraphDefinition) map[string]apiextensionsv1.JSONSchemaProps {
@@ -110,7 +110,7 @@ func TestAFieldIsServedAsItWasDefined(t *testing.T) {
 		fields = append(fields, fmt.Sprintf(`{type: string, default: %s}`, strings.ReplaceAll(asJSON(t, text), "\u0085", `\u0085`)))
 	}
 	for _, field := range fields {
-		blueprint, notes := convert(t, `{spec: {type: object, properties: {field: `+field+`}}}`, noKinds)
+		blueprint, notes := convert(t, `{spec: {type: object, properties: {field: `+field+`}}}`, oneConfigMap)
 		got := asJSON(t, served(t, blueprint)["spec"].Properties["field"])
 		if diff := cmp.Diff(parse[any](t, field), parse[any](t, strings.ReplaceAll(got, "\u0085", `\u0085`))); diff != "" || len(notes) > 0 {
 			t.Errorf("%s: %v\n%s", field, notes, diff)
@@ -120,7 +120,7 @@ func TestAFieldIsServedAsItWasDefined(t *testing.T) {
 
 func TestStatusFieldsKeepTheirTypes(t *testing.T) {
 	blueprint, _ := convert(t, `{status: {type: object, properties: {a: {type: string}, b: {type: integer}, namespace: {type: number},
-  in: {type: object, properties: {a-b: {type: boolean}}}, list: {type: array, items: {type: string}}}}}`, noKinds)
+  in: {type: object, properties: {a-b: {type: boolean}}}, list: {type: array, items: {type: string}}}}}`, oneConfigMap)
 	status := served(t, blueprint)["status"].Properties
 	got := []string{status["a"].Type, status["b"].Type, status["namespace"].Type, status["in"].Properties["a-b"].Type, status["list"].Type}
 	if diff := cmp.Diff([]string{"string", "integer", "number", "boolean", ""}, got); diff != "" {
