@@ -74,7 +74,7 @@ func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
 	return waiting
 }
 
-// siblingsToCome says whether a child may still bring a value, and whether one has only been dry-run. Children that lack one, or that come
+// siblingsToCome says whether a child may still bring a value, and whether one is about to be created or changed. Children that lack one, or that come
 // after such a child, bring none.
 func (w *work) siblingsToCome(plan *engine.Plan, lacking []finding) (unfinished, written bool) {
 	for _, row := range engine.Rows(plan, nil) {
@@ -84,7 +84,7 @@ func (w *work) siblingsToCome(plan *engine.Plan, lacking []finding) (unfinished,
 			w.isRejectedBelow(node, row) || slices.ContainsFunc(lacking, func(f finding) bool { return f.key == row.Key() }) {
 			continue
 		}
-		written = written || w.dryRun && state.attempts > 0
+		written = written || w.dryRun && state.attempts > 0 && (state.live == nil || state.settled != hashOf(state.live))
 		unfinished = unfinished || row.State != v1alpha1.StateReady || state.live != nil && composite.AwaitsController(state.live)
 	}
 	return unfinished, written
