@@ -258,7 +258,7 @@ func TestAutoReadyIsToldByItsPackage(t *testing.T) {
 func TestNamesAreMadeValid(t *testing.T) {
 	long := strings.Repeat("a", 70)
 	composition := strings.NewReplacer("step: a", "step: "+long+"1", "step: b", "step: "+long+"2").Replace(templated(templateOf("a.io/v1", "Disk", `"a"`, "")))
-	if spec := compiledOnHost(t, readApp(t, "claimNames: {kind: myApp, plural: myapps}", composition), "change it to MyApp"); spec.Schema.Kind != "MyApp" {
+	if spec := compiledOnHost(t, readApp(t, "claimNames: {kind: myApp, plural: myapps}", composition), "write MyApp"); spec.Schema.Kind != "MyApp" {
 		t.Errorf("the kind is %s", spec.Schema.Kind)
 	}
 }

@@ -14,9 +14,7 @@ import (
 // names are those of the kind that the blueprint serves.
 func (a *API) names() apiextensionsv1.CustomResourceDefinitionNames {
 	if a.claim {
-		names := *a.definition.Spec.ClaimNames
-		names.Kind = upperFirst(names.Kind)
-		return names
+		return *a.definition.Spec.ClaimNames
 	}
 	return a.definition.Spec.Names
 }
@@ -59,9 +57,6 @@ func (b *builder) composite() *v1alpha1.Composite {
 	out := &v1alpha1.Composite{Scope: b.scope(), ConnectionSecretKeys: b.definition.Spec.ConnectionSecretKeys}
 	if b.claim {
 		out.Kind = b.definition.Spec.Names.Kind
-		if kind := b.names().Kind; kind != b.definition.Spec.ClaimNames.Kind {
-			b.note(b.definition.object, "spec.claimNames.kind", "the kind of a blueprint begins with a capital: change it to "+kind+" in your users' files")
-		}
 	}
 	for _, c := range b.compositions {
 		own := c.Spec.SecretsNamespace
