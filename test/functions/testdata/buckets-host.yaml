@@ -29,6 +29,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: krop-buckets}
 rules:
+- {apiGroups: [""], resources: [namespaces], verbs: [get, create]}
 - apiGroups: [s3.aws.upbound.io]
   resources: [buckets, bucketacls]
   verbs: [get, list, watch, create, update, patch, delete]
