@@ -4,26 +4,52 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"go.opendefense.cloud/krop/internal/commands/migrate"
 )
 
+const fromController, fromCrossplane = "krop-controller", "crossplane"
+
 func newMigrateCommand() *cobra.Command {
 	options, config, host := setupOptions{}, migrate.Config{}, ""
+	from, crossplane := "", migrate.Crossplane{}
+	onlyCrossplane := crossplaneFlags(&crossplane)
 	command := &cobra.Command{
-		Use:   "migrate",
-		Short: "Move a provider's blueprints and instances from krop-controller",
+		Use:   "migrate [TYPE[/NAME]...]",
+		Short: "Move a provider's running resources from krop-controller or Crossplane",
 		Long: `Move the blueprints of a workspace and all their instances from krop-controller to krop, as an admin of the
 workspace. Children keep their names and UIDs, and consumers keep their bindings. Instances get new UIDs.
+
+With --from crossplane, hand the resources of the named claims or composites to instances in a consumer's
+workspace. They keep their UIDs and external names. Without names, the command works on all that the file has.
 
 Without --apply, the command only shows its plan, and what you, consumers and kcp's administrator have to do.
 If it is interrupted, run it again with the same file.`,
 		Example: `  krop migrate --host-kubeconfig host.kubeconfig
 
   # When krop-controller is stopped
-  krop migrate --host-kubeconfig host.kubeconfig --apply`,
-		Args: cobra.NoArgs,
-		RunE: func(command *cobra.Command, _ []string) (err error) {
+  krop migrate --host-kubeconfig host.kubeconfig --apply
+
+  # One claim of Crossplane
+  krop migrate --from crossplane --host-kubeconfig host.kubeconfig -n shop stores/orders --to root:shop`,
+		PreRunE: func(command *cobra.Command, args []string) error {
+			switch from {
+			case fromCrossplane:
+				return nil
+			case fromController:
+				err := cobra.NoArgs(command, args)
+				onlyCrossplane.VisitAll(func(flag *pflag.Flag) {
+					if flag.Changed {
+						err = fmt.Errorf("--%s needs --from %s", flag.Name, fromCrossplane)
+					}
+				})
+				return err
+			default:
+				return fmt.Errorf("--from: %q is not a source; use %s or %s", from, fromController, fromCrossplane)
+			}
+		},
+		RunE: func(command *cobra.Command, args []string) (err error) {
 			config.SetupConfig, config.Patience, config.Out = options.SetupConfig, options.timeout, command.OutOrStdout()
 			config.Warn = func(problem error) { fmt.Fprintln(command.ErrOrStderr(), "Warning:", problem) }
 			if config.REST, err = loadKubeconfig(options.kubeconfig); err != nil {
@@ -34,6 +60,9 @@ If it is interrupted, run it again with the same file.`,
 					return err
 				}
 			}
+			if crossplane.Names = args; from == fromCrossplane {
+				return crossplane.Run(command.Context(), config)
+			}
 			return migrate.Run(command.Context(), config)
 		},
 	}
@@ -43,5 +72,18 @@ If it is interrupted, run it again with the same file.`,
 	flags.StringVar(&config.File, "file", "krop-migration.json", "file that saves the original objects and the progress")
 	flags.BoolVar(&config.Apply, "apply", false, "carry out the plan")
 	flags.BoolVar(&config.AcceptChanges, "accept-changes", false, "migrate even if the plan lists changes")
+	flags.StringVar(&from, "from", fromController, "what manages the resources now: krop-controller or crossplane")
+	flags.AddFlagSet(onlyCrossplane)
 	return command
+}
+
+func crossplaneFlags(into *migrate.Crossplane) *pflag.FlagSet {
+	flags := pflag.NewFlagSet(fromCrossplane, pflag.ContinueOnError)
+	flags.StringVarP(&into.Namespace, "namespace", "n", "default", "namespace of Crossplane's claims or composites")
+	flags.StringVarP(&into.Selector, "selector", "l", "", "label selector for the claims or composites of a TYPE")
+	flags.StringVar(&into.To, "to", "", "path or id of the consumer's workspace that gets the claims or composites")
+	flags.StringVar(&into.ToNamespace, "to-namespace", "", "namespace of their instances (default: as --namespace)")
+	flags.StringVar(&into.Folder, "instances-dir", "", "write the instances to this folder, for consumers to apply, instead of creating them")
+	flags.BoolVar(&into.Undo, "undo", false, "give the resources back to Crossplane")
+	return flags
 }

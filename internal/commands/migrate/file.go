@@ -85,29 +85,47 @@ func (i *instance) String() string {
 		workspaceName(i.paths, logicalcluster.From(i.Object)))
 }
 
+// document is the content of a migration's file.
+type document interface {
+	// identify says whose the content is, and whether it is whole and in the expected format.
+	identify() (workspace logicalcluster.Name, valid bool)
+}
+
+func (s *saved) identify() (logicalcluster.Name, bool) {
+	return s.Workspace, s.Format == fileFormat && !slices.ContainsFunc(s.APIs, (*api).isDamaged) && !slices.Contains(s.Unpublished, nil)
+}
+
 // load reads the file, if there is one.
 func load(file string, workspace logicalcluster.Name) (*saved, error) {
-	content, err := os.ReadFile(file)
+	s := &saved{}
+	err := readDocument(file, workspace, s)
 	if errors.Is(err, fs.ErrNotExist) {
 		return &saved{Format: fileFormat, Workspace: workspace}, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	s := &saved{}
-	switch err := json.Unmarshal(content, s); {
-	case err != nil:
-		return nil, fmt.Errorf("%s is damaged, or no file of krop migrate: %w", file, err)
-	case s.Format != fileFormat || slices.ContainsFunc(s.APIs, (*api).isDamaged) || slices.Contains(s.Unpublished, nil):
-		return nil, fmt.Errorf("%s is damaged, or no file of this version of krop migrate", file)
-	case s.Workspace != workspace:
-		return nil, fmt.Errorf("%s is for the workspace %s, not for %s: name another file by --file", file, s.Workspace, workspace)
-	}
-	return s, nil
+	return s, err
 }
 
-// write replaces the file atomically and durably: it may have the only copy of an instance. Only its owner may read it.
-func (s *saved) write(file string) error {
+func readDocument(file string, workspace logicalcluster.Name, into document) error {
+	content, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(content, into); err != nil {
+		return fmt.Errorf("%s is damaged, or no file of krop migrate: %w", file, err)
+	}
+	switch of, valid := into.identify(); {
+	case !valid:
+		return fmt.Errorf("%s is damaged, or no file of this version of krop migrate with this --from", file)
+	case of != workspace:
+		return fmt.Errorf("%s is for the workspace %s, not for %s: name another file by --file", file, of, workspace)
+	}
+	return nil
+}
+
+func (s *saved) write(file string) error { return writeDocument(file, s) }
+
+// writeDocument replaces the file atomically and durably: it may have the only copy of an instance. Only its owner may read it.
+func writeDocument(file string, s document) error {
 	next, err := os.CreateTemp(filepath.Dir(file), filepath.Base(file)+".*")
 	if err != nil {
 		return err

@@ -1,4 +1,5 @@
-// Package migrate moves the blueprints and instances of one provider's workspace from krop-controller to krop.
+// Package migrate moves the blueprints and instances of one provider's workspace from krop-controller to krop, and hands the
+// resources of Crossplane's composites to instances.
 //
 // It acts as the provider, through the APIs that any provider may use. Children are handed over like those that an instance has
 // orphaned: an annotation on the child names the one instance that may take it.
@@ -38,16 +39,21 @@ type Config struct {
 // ErrBlocked says that the plan lists something that has to be done first.
 var ErrBlocked = errors.New("the migration cannot go on yet; this run has changed nothing")
 
-type migration struct {
+// runner has what migrations from all sources need.
+type runner struct {
 	Config
 	*clients
-	saved *saved
 	findings
+}
+
+type migration struct {
+	runner
+	saved *saved
 }
 
 // Run shows the plan, and carries it out if the configuration says so.
 func Run(ctx context.Context, config Config) (err error) {
-	m := &migration{Config: config}
+	m := &migration{runner: runner{Config: config}}
 	if m.clients, err = connect(ctx, config); err != nil {
 		return err
 	}
@@ -57,7 +63,14 @@ func Run(ctx context.Context, config Config) (err error) {
 	if err := m.survey(ctx); err != nil {
 		return err
 	}
-	m.showPlan()
+	return m.carryOut(m.planned(), m.save, func() (string, error) {
+		return "The migration is complete. Uninstall krop-controller.", m.move(ctx)
+	})
+}
+
+// carryOut shows the plan, and calls move if nothing is in the way.
+func (m *runner) carryOut(plan lines, save func() error, move func() (result string, _ error)) error {
+	m.showPlan(plan)
 	switch {
 	case len(m.blockers) > 0 || len(m.changes) > 0 && !m.AcceptChanges:
 		return ErrBlocked
@@ -65,13 +78,14 @@ func Run(ctx context.Context, config Config) (err error) {
 		m.say("Nothing was changed. Add --apply to carry out this plan.")
 		return nil
 	}
-	if err := m.save(); err != nil {
+	if err := save(); err != nil {
 		return err
 	}
-	if err := errors.Join(m.move(ctx), m.save()); err != nil {
+	result, err := move()
+	if err := errors.Join(err, save()); err != nil {
 		return fmt.Errorf("%w\nThe migration is not complete. Keep %s, and run the same command again", err, m.File)
 	}
-	m.say("The migration is complete. Uninstall krop-controller.")
+	m.say("%s", result)
 	return nil
 }
 

@@ -63,7 +63,7 @@ func TestAConsumersChangesAreToldFromAnInterruptedRemoval(t *testing.T) {
 
 func TestTextsOfConsumersStayOneWordOnOneLine(t *testing.T) {
 	var out strings.Builder
-	(&migration{Config: Config{Out: &out}}).say("%s", quoted("a'b\nc"))
+	(&runner{Config: Config{Out: &out}}).say("%s", quoted("a'b\nc"))
 	if want := `'a'\''b c'` + "\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}

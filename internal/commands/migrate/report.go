@@ -22,7 +22,7 @@ func (l *lines) add(format string, args ...any) { *l = append(*l, "- "+fmt.Sprin
 
 func (l *lines) addCommand(command string) { *l = append(*l, "    "+command) }
 
-func (m *migration) say(format string, args ...any) {
+func (m *runner) say(format string, args ...any) {
 	_, _ = fmt.Fprintln(m.Out, oneLine(fmt.Sprintf(format, args...)))
 }
 
@@ -41,8 +41,8 @@ func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\
 
 func qualified(namespace, name string) string { return strings.TrimPrefix(namespace+"/"+name, "/") }
 
-func (m *migration) showPlan() {
-	m.section("Plan for workspace "+m.cluster.String(), m.planned())
+func (m *runner) showPlan(plan lines) {
+	m.section("Plan for workspace "+m.cluster.String(), plan)
 	m.section("Notes", m.notes)
 	m.section("Changes that need --accept-changes", m.changes)
 	m.section("To do first", m.blockers)
@@ -75,7 +75,7 @@ func (m *migration) planned() (plan lines) {
 	return plan
 }
 
-func (m *migration) section(title string, content lines) {
+func (m *runner) section(title string, content lines) {
 	if len(content) == 0 {
 		return
 	}

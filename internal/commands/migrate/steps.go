@@ -30,7 +30,7 @@ func isFinal(err error) bool {
 
 // run takes steps that don't depend on each other, so that one consumer's problem holds up no other. While kcp catches up with an
 // export or a right, it gives all kinds of answers. So failed steps are repeated until none has succeeded for a while.
-func (m *migration) run(ctx context.Context, steps ...step) error {
+func (m *runner) run(ctx context.Context, steps ...step) error {
 	var final []error
 	for succeeded := time.Now(); ; time.Sleep(retryPause) {
 		var again []step
@@ -55,7 +55,7 @@ func (m *migration) run(ctx context.Context, steps ...step) error {
 	}
 }
 
-func (m *migration) try(ctx context.Context, s step) error {
+func (m *runner) try(ctx context.Context, s step) error {
 	ctx, cancel := context.WithTimeout(ctx, m.Patience)
 	defer cancel()
 	return s.do(ctx)
@@ -64,7 +64,7 @@ func (m *migration) try(ctx context.Context, s step) error {
 func (s step) failed(err error) error { return errors.New(oneLine(fmt.Sprintf("%s: %v", s.name, err))) }
 
 // runPhases begins each phase when the one before has succeeded.
-func (m *migration) runPhases(ctx context.Context, phases ...[]step) error {
+func (m *runner) runPhases(ctx context.Context, phases ...[]step) error {
 	for _, steps := range phases {
 		if err := m.run(ctx, steps...); err != nil {
 			return err
