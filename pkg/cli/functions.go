@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -134,7 +135,7 @@ func observeProduced(program *engine.Program, instance *unstructured.Unstructure
 
 // isOfAnother says whether a produced object belongs to another instance among the objects.
 func isOfAnother(child, instance *unstructured.Unstructured, objects []*unstructured.Unstructured) bool {
-	owner := child.GetLabels()[v1alpha1.LabelComposite]
+	owner := composite.Source{Consumer: offlineConsumer}.Untagged(child.GetLabels()[v1alpha1.LabelComposite])
 	return owner != instance.GetName() && slices.ContainsFunc(objects, func(other *unstructured.Unstructured) bool {
 		return other.GetKind() == instance.GetKind() && other.GetName() == owner
 	})

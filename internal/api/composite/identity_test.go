@@ -84,7 +84,7 @@ func TestOnlyTheSameConsumerInheritsAnIdentity(t *testing.T) {
 
 func TestEachScopeGetsWhatCrossplaneSends(t *testing.T) {
 	const (
-		labels = "labels: {a: b, app.kubernetes.io/name: c, crossplane.io/claim-name: wrong, crossplane.io/composite: wrong}"
+		labels = "annotations: {krop.opendefense.cloud/consumer-cluster: a}, labels: {a: b, app.kubernetes.io/name: c, crossplane.io/claim-name: wrong, crossplane.io/composite: wrong}"
 		ref    = "apiVersion: v1, kind: Secret, name: s"
 	)
 	for _, c := range []struct {

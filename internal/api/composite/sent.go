@@ -58,15 +58,19 @@ func (s Source) convertMetadata(object *unstructured.Unstructured, identity v1al
 	written := object.GetLabels()
 	delete(written, v1alpha1.LabelClaimName)
 	delete(written, v1alpha1.LabelClaimNamespace)
+	annotations := object.GetAnnotations()
+	delete(annotations, v1alpha1.AnnotationConsumerCluster) // Compositions copy all annotations into tags and manifests
 	if s.IsClaim() {
-		annotations := object.GetAnnotations()
 		maps.DeleteFunc(annotations, isOfKubernetes)
 		maps.DeleteFunc(written, isOfKubernetes)
-		object.SetAnnotations(annotations)
 		object.SetGenerateName(cmp.Or(identity.ClaimName, s.Instance.GetName()) + "-")
 		object.SetOwnerReferences(nil)
 		object.SetFinalizers(nil)
 	}
+	if len(annotations) == 0 {
+		annotations = nil
+	}
+	object.SetAnnotations(annotations)
 	object.SetLabels(labels.Merge(written, Labels(identity)))
 }
 
