@@ -36,6 +36,8 @@ type calls struct {
 	replies map[string]engine.Reply
 	// status has the author's fields that functions get before these are stored.
 	status map[string]any
+	// statusRetries counts the plans that retriesWithStatus has asked for.
+	statusRetries int
 	// adoptions are the objects that are in the place of produced children, and that the instance may take.
 	adoptions map[string]engine.Adoption
 	// stopped is the reply to all further calls: a function is down, or its output doesn't settle.

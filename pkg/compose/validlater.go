@@ -148,7 +148,11 @@ func notValidWarnings(rows []v1alpha1.ComposedResource) (warnings []string) {
 }
 
 // retriesWithStatus says whether a dry run is worth another plan: a child is about to be rejected, and the functions have not seen the status
-// that they have returned. That may have the value.
+// that they have returned. That may have the value. maxCalls is no bound here: a status that alternates needs no new call.
 func (w *work) retriesWithStatus(plan *engine.Plan) bool {
-	return len(w.lackingValues(plan)) > len(w.notValidYet(plan)) && w.showStatus(plan)
+	if w.calls.statusRetries == maxChanges || len(w.lackingValues(plan)) == len(w.notValidYet(plan)) || !w.showStatus(plan) {
+		return false
+	}
+	w.calls.statusRetries++
+	return true
 }

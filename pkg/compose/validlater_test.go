@@ -1,8 +1,11 @@
 package compose_test
 
 import (
+	"strconv"
+	"strings"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -57,4 +60,19 @@ func TestAValueThatOnlyPassesThroughTheStatusNeedsNoSibling(t *testing.T) {
 	f.write()
 	f.expectChildren(0, "late")
 	f.expectBlocked(v1alpha1.SummaryActive, v1alpha1.ReasonAllReady)
+}
+
+func TestAnInvalidChildIsRejectedAlthoughTheStatusNeverSettles(t *testing.T) {
+	for name, period := range map[string]int{"alternates": 2, "counts": 1000} {
+		t.Run(name, func(t *testing.T) {
+			f, fn := newPipeline(t, validLater, "late")
+			fn.edit(func(_ *engine.Call, answer *engine.Answer) {
+				answer.Objects["late"].Object.SetLabels(map[string]string{"id": "<no value>"})
+				answer.Status["endpoint"] = strconv.Itoa(fn.calls % period)
+			})
+			if _, err := f.composer.Preflight(t.Context(), f.request()); !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "<no value>") {
+				t.Errorf("got %v, want the child's error", err)
+			}
+		})
+	}
 }
