@@ -171,10 +171,28 @@ func (w *work) nestedFirst(next []attempt) []attempt {
 	isNested := func(a attempt) bool {
 		return a.child.Observed == nil && a.child.Key.Target != v1alpha1.TargetHost && w.takeover.waiting[a.child.ProducedKey].Child == a.child.Key
 	}
-	if w.dryRun || !slices.ContainsFunc(next, isNested) {
+	switch {
+	case w.dryRun:
+		return next
+	case slices.ContainsFunc(next, isNested):
+		return slices.DeleteFunc(next, func(a attempt) bool { return !isNested(a) })
+	case w.hasFailedNested(): // new children go on, since it may need one of them
+		return slices.DeleteFunc(next, func(a attempt) bool {
+			return a.child.Observed == nil && w.takeover.waiting[a.child.ProducedKey].Child == a.child.Key
+		})
+	default:
 		return next
 	}
-	return slices.DeleteFunc(next, func(a attempt) bool { return !isNested(a) })
+}
+
+// hasFailedNested says whether the instance for a nested composite could not be created.
+func (w *work) hasFailedNested() bool {
+	for _, waiting := range w.takeover.waiting {
+		if state := w.children[waiting.Child]; waiting.Child.Target != v1alpha1.TargetHost && state != nil && state.err != nil && w.observed[waiting.Child] == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // withInherited is the existing object as an apply has to see it.

@@ -69,13 +69,21 @@ func newMove(t *testing.T, returned ...any) *move {
 		m.patch(key, `{"data":{"zone":"late"},"metadata":{"annotations":{"`+v1alpha1.AnnotationReleasedBy+`":"`+m.record.Instance+`"}}}`)
 		m.record.Objects[key] = composite.HandedObject{APIVersion: "v1", Kind: "ConfigMap", Resource: "configmaps", Namespace: m.from, Name: applied.Name, UID: applied.UID}
 	}
-	encoded, err := m.record.Secret()
+	m.hand(m.record)
+	return m
+}
+
+func (m *move) hand(record composite.Handover) {
+	m.Helper()
+	encoded, err := record.Secret()
 	m.check(err)
 	var secret corev1.Secret
 	m.check(runtime.DefaultUnstructuredConverter.FromUnstructured(encoded.Object, &secret))
-	_, err = f.client.CoreV1().Secrets(secret.Namespace).Create(t.Context(), &secret, metav1.CreateOptions{})
+	_, err = m.client.CoreV1().Secrets(secret.Namespace).Create(m.Context(), &secret, metav1.CreateOptions{})
+	if apierrors.IsAlreadyExists(err) {
+		_, err = m.client.CoreV1().Secrets(secret.Namespace).Update(m.Context(), &secret, metav1.UpdateOptions{})
+	}
 	m.check(err)
-	return m
 }
 
 func (m *move) check(err error) {
@@ -229,6 +237,33 @@ func TestHandoverKeepsNamesWithoutItsRecord(t *testing.T) {
 	m.check(m.reconcile().Err)
 	if got := m.configMaps(m.from); !slices.Equal(got, []string{"old-a", "old-b"}) {
 		t.Errorf("got %v", got)
+	}
+}
+
+// A ConfigMap in the workspace stands for the nested instance.
+func TestHandoverChangesNothingWhileANestedCompositeFails(t *testing.T) {
+	m := newMove(t, "a", "b", "inner")
+	m.program = m.compile(strings.Replace(movedBlueprint, "resources:", "resources:\n  - {id: inner, produced: {apiVersion: v1, kind: ConfigMap, keys: [inner]}}", 1))
+	inner := composite.HandedObject{APIVersion: "v1", Kind: "ConfigMap", Resource: "configmaps", Namespace: m.from, Name: "inner", UID: "inner", Export: "inner"}
+	m.record.Objects["inner"] = inner
+	m.hand(m.record)
+	m.hand(composite.Handover{
+		Instance:  inner.NestedKey(v1alpha1.InstanceKey{Export: exportKey, Cluster: consumer, Namespace: m.consumerNamespace}).String(),
+		Composite: v1alpha1.CompositeIdentity{Name: inner.Name, UID: inner.UID},
+	})
+	admitted, err := m.tryCreate()
+	m.check(err)
+	m.store.put(admitted.Instance)
+
+	m.put(m.consumerNamespace, inner.Name, nil, nil)
+	before := m.old("a").ResourceVersion
+	if m.reconcile(); m.old("a").ResourceVersion != before {
+		t.Errorf("a is written without the nested composite: %v", m.old("a"))
+	}
+	m.check(m.client.CoreV1().ConfigMaps(m.consumerNamespace).Delete(t.Context(), inner.Name, metav1.DeleteOptions{}))
+	m.check(m.reconcile().Err)
+	if m.old("a").Labels[v1alpha1.LabelInstanceUID] == "" {
+		t.Error("a is not taken after the nested composite")
 	}
 }
 
