@@ -254,6 +254,21 @@ func TestExternalObjectIsSharedWithAConditionByThoseWhoHadItBefore(t *testing.T)
 	v.namesake("adopter").manages("True")
 }
 
+func TestExternalObjectIsLeftToAManagedResourceOfNoInstance(t *testing.T) {
+	v, first, _ := newVaults(t, "{forProvider", "{deletionPolicy: Delete, forProvider")
+	v.create("running", "tls")
+	first.manages("")
+	name := first.vault()
+	v.patch(name, `{"metadata": {"finalizers": ["example.org/provider"]}}`)
+	_, _, err := v.composer.Teardown(t.Context(), first.request(), first.store)
+	v.succeeds(err)
+	leaving, err := v.objects.Get(t.Context(), name, metav1.GetOptions{})
+	v.succeeds(err)
+	if policy, _, _ := unstructured.NestedString(leaving.Object, "spec", "deletionPolicy"); policy != "Orphan" || leaving.GetDeletionTimestamp() == nil {
+		t.Errorf("got %v, want it to leave without its external object", leaving)
+	}
+}
+
 const connecting = "{writeConnectionSecretToRef: {name: tls}, forProvider"
 
 func TestConnectionSecretOfAnAdoptedObjectIsItsConsumersAlone(t *testing.T) {

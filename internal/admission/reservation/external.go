@@ -85,7 +85,7 @@ func (r ExternalRequest) admit(ctx context.Context, at plane.Plane, others []use
 		return nil
 	}
 	found, err := r.Holders.others(ctx, at, r.Child.Object, r.External, r.Consumer)
-	if len(found) > 0 {
+	if slices.ContainsFunc(found, func(other holder) bool { return other.consumer != "" }) {
 		return ErrTaken
 	}
 	return err

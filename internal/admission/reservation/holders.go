@@ -42,14 +42,14 @@ type census struct {
 	byName map[string][]holder
 }
 
-// Visit notes a managed resource if it is a consumer's.
+// Visit notes a managed resource.
 func (c *census) Visit(managed *unstructured.Unstructured) {
-	if external, manages := ExternalOf(managed); manages && ownerOf(managed) != "" {
+	if external, manages := ExternalOf(managed); manages {
 		c.byName[external.Name] = append(c.byName[external.Name], holder{external, ownerOf(managed), managed.GetDeletionTimestamp() != nil})
 	}
 }
 
-// others returns the managed resources of other consumers that may stand for a child's external object.
+// others returns the managed resources of other consumers, or of none, that may stand for a child's external object.
 func (h *Holders) others(ctx context.Context, at plane.Plane, child plane.Object, external External, own logicalcluster.Name) ([]holder, error) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()

@@ -16,7 +16,8 @@ import (
 const spareManager = "krop"
 
 // Spare prepares the deletion of a child on a shared plane, and returns the child as it is then. If that is a managed resource whose
-// external object another consumer has too, it tells the provider to leave the object. So the last consumer deletes it.
+// external object another consumer has too, it tells the provider to leave the object. So the last consumer deletes it. A managed
+// resource of no consumer counts too, such as one that Crossplane still composes.
 func (h *Holders) Spare(ctx context.Context, at plane.Plane, child plane.Object, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	if parametersOf(live) == nil && text(live.Object, "spec", "providerConfigRef", "name") == "" || !deletesExternal(live) {
 		return live, nil
@@ -35,9 +36,9 @@ func (h *Holders) Spare(ctx context.Context, at plane.Plane, child plane.Object,
 	}
 	if deletesExternal(spared) {
 		return nil, apierrors.NewInvalid(live.GroupVersionKind().GroupKind(), child.Name, field.ErrorList{field.Forbidden(field.NewPath("spec"),
-			"another consumer has its external object too, and no policy can keep that: ask the provider to remove this child")})
+			"another managed resource has its external object too, and no policy can keep that: ask the provider to remove this child")})
 	}
-	klog.FromContext(ctx).Info("an external object stays, since another consumer has it too", "child", klog.KObj(live))
+	klog.FromContext(ctx).Info("an external object stays, since another managed resource has it too", "child", klog.KObj(live))
 	return spared, nil
 }
 
