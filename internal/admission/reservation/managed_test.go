@@ -67,3 +67,11 @@ func TestReferencedSecretsAreFoundAtAnyDepth(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestSecretsThatAPodMountsOrPullsWithAreReferenced(t *testing.T) {
+	got := Site{}.ReferencedSecrets(database(t, "own", `imagePullSecrets: [{name: a}],
+  volumes: [{name: x, secret: {secretName: b}}, {name: z, projected: {sources: [{secret: {name: c}}, {configMap: {name: none}}]}}]`))
+	if want := []Secret{{Namespace: "own", Name: "a"}, {Namespace: "own", Name: "b"}, {Namespace: "own", Name: "c"}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -31,7 +31,7 @@ func (s Site) secretIn(reference map[string]any, child *unstructured.Unstructure
 	return secret, secret.Name != "" && len(validation.IsDNS1123Label(secret.Namespace))+len(validation.IsDNS1123Subdomain(secret.Name)) == 0
 }
 
-// ReferencedSecrets returns the Secrets in fields of a child's spec such as passwordSecretRef and writeConnectionSecretToRef.
+// ReferencedSecrets returns the Secrets in fields of a child's spec such as passwordSecretRef, secretName and writeConnectionSecretToRef.
 func (s Site) ReferencedSecrets(child *unstructured.Unstructured) []Secret {
 	return s.secretsBelow("spec", child.Object["spec"], child)
 }
@@ -48,6 +48,12 @@ func (s Site) secretsBelow(field string, value any, child *unstructured.Unstruct
 				found = append(found, secret)
 			}
 		}
+		if name := text(value, "secretName"); name != "" {
+			namespace := cmp.Or(text(value, "secretNamespace"), text(value, "namespace"))
+			if secret, is := s.secretIn(map[string]any{"name": name, "namespace": namespace}, child); is {
+				found = append(found, secret)
+			}
+		}
 		for _, name := range slices.Sorted(maps.Keys(value)) {
 			found = append(found, s.secretsBelow(name, value[name], child)...)
 		}
@@ -57,7 +63,7 @@ func (s Site) secretsBelow(field string, value any, child *unstructured.Unstruct
 
 func isSecretReference(field string) bool {
 	field = strings.TrimSuffix(strings.ToLower(field), "s")
-	return strings.HasSuffix(field, "secretref") || strings.HasSuffix(field, "secretkeyref") || strings.HasSuffix(field, "secrettoref")
+	return slices.ContainsFunc([]string{"secret", "secretref", "secretkeyref", "secrettoref"}, func(end string) bool { return strings.HasSuffix(field, end) })
 }
 
 // CheckReference fails with ErrTaken if a Secret is another consumer's child, or is reserved for one. It reserves nothing: all may refer
