@@ -20,6 +20,12 @@ type Rejected struct {
 	Inputs [][]byte
 }
 
+// Each rejected value is compared with the whole spec, and consumers choose the size of both.
+const (
+	maxLacking     = 100
+	maxPlaceholder = 1024
+)
+
 var (
 	// unsetText is what Go's templates and formats print for a missing value.
 	unsetText = regexp.MustCompile(`<no value>|<nil>|%!\w\(`)
@@ -39,7 +45,7 @@ func (r Rejected) MayBecomeValid() bool {
 	if len(causes) == 0 { // a decoder or a webhook names no field
 		return fromSiblings.overlap("") && hasUnsetText(r.Object.Object) && !hasUnsetText(r.Instance.Object["spec"])
 	}
-	return !slices.ContainsFunc(causes, func(cause metav1.StatusCause) bool {
+	return len(causes) <= maxLacking && !slices.ContainsFunc(causes, func(cause metav1.StatusCause) bool {
 		field, lacks := r.lackingField(cause)
 		return !lacks || !fromSiblings.overlap(field)
 	})
@@ -99,6 +105,8 @@ func (r Rejected) isPlaceholder(field string, value any) bool {
 		return !inSpec(func(name string, leaf any) bool { return leaf == "" && strings.HasSuffix(field, "."+name) })
 	case hasUnsetText(text):
 		return !hasUnsetText(r.Instance.Object["spec"])
+	case len(text) > maxPlaceholder:
+		return false
 	default:
 		words := wordsOf(text)
 		isPart := func(_ string, leaf any) bool { return leaf != "" && strings.Contains(words, wordsOf(fmt.Sprint(leaf))) }

@@ -2,6 +2,8 @@ package composite
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -44,6 +46,8 @@ func TestOnlyAValueThatASiblingCouldGiveIsAwaited(t *testing.T) {
 		"made of a text":            {child: "id: x-EU_1", spec: "zones: [eu_1]", errs: bad},
 		"made of a number":          {child: "id: 5Gi", spec: "size: 5", errs: bad},
 		"made of the name":          {child: "id: shop-db", errs: bad},
+		"a long text":               {child: "id: " + strings.Repeat("x", maxPlaceholder+1), errs: bad},
+		"too much missing":          {errs: slices.Repeat(missing, maxLacking+1)},
 		"zero":                      {child: "id: 0", errs: bad, want: true},
 		"the consumer's zero":       {child: "id: 0", spec: "size: 0", errs: bad},
 		"an empty list":             {child: "id: []", errs: bad, want: true},
