@@ -117,7 +117,7 @@ func TestTwoConsumersWithOneNameShareNothing(t *testing.T) {
 	// No child is in the namespace, but a password is.
 	namespace := host.run("get databases.sql.example.com " + kept + ` -o jsonpath={.metadata.labels.crossplane\.io/claim-namespace}`)
 	host.await("get secrets -n "+namespace, "connection.crossplane.io")
-	report, err := bed.Check(t.Context())
+	report, err := bed.Check(t.Context(), "--wait=0") // other tests never let the bed settle
 	must(t, err)
 	for _, unused := range report.UnusedNamespaces {
 		if unused.Name == namespace {
@@ -236,12 +236,7 @@ kind: ClusterRoleBinding
 metadata: {name: fences}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fences}
 subjects:
-- {apiGroup: rbac.authorization.k8s.io, kind: User, name: krop}
----
-# Compositions usually have connection Secrets written here.
-apiVersion: v1
-kind: Namespace
-metadata: {name: crossplane-system}`)
+- {apiGroup: rbac.authorization.k8s.io, kind: User, name: krop}`)
 	host.await("explain fences.lists.example.com", "FIELDS")
 	api := templatedAPI{kind: "Paddock", resources: []string{"id: fences, produced: {apiVersion: lists.example.com/v1, kind: Fence}"}, objects: map[string]string{
 		"fence": `apiVersion: lists.example.com/v1
