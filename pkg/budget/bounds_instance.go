@@ -42,6 +42,9 @@ var (
 	InventoryBytes = define(Bound{Name: "maxInventoryBytes", Fixed: true, Of: "the size of the instance's list of children", Unit: "bytes", Default: 512 << 10, Answer: Invalid,
 		advice: "Split it into several instances",
 		Why:    "the list has to fit into etcd together with the largest instance"})
+	SharedSecrets = define(Bound{Name: "maxSharedSecrets", Fixed: true, Of: "the number of a produced child's references to Secrets in shared namespaces", Default: 100, Answer: Invalid,
+		advice: "Refer to fewer Secrets",
+		Why:    "each pass checks that none of them is another consumer's"})
 	ChildBytes = define(Bound{Name: "max-child-bytes", Of: "the size of the child", Unit: "bytes", Default: 1 << 20, Answer: Invalid,
 		advice: "Put less data into it",
 		Why:    "etcd stores up to 1.5 MiB for an object, including its managed fields and status"})

@@ -11,6 +11,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -170,9 +171,12 @@ func (g childGuard) checkReferences(ctx context.Context) error {
 		return nil
 	}
 	connection, _ := g.site.ConnectionSecret(g.child.Object)
-	for _, secret := range g.site.ReferencedSecrets(g.child.Object) {
+	shared := slices.DeleteFunc(g.site.ReferencedSecrets(g.child.Object), g.isPrivate)
+	if err := g.request.Program.Limits.Check(budget.SharedSecrets, len(shared)); err != nil {
+		return err
+	}
+	for _, secret := range shared {
 		switch {
-		case g.isPrivate(secret):
 		case secret.Target == v1alpha1.TargetHost && engine.IsIsolatedNamespace(secret.Namespace):
 			return &nameError{what: "namespace", name: secret.Namespace, cause: reservation.ErrTaken}
 		case secret != connection:

@@ -95,7 +95,7 @@ spec:
     group: choosers.example.org
     apiVersion: v1
     kind: Ledger
-    spec: {user: string, writes: string, into: string | default="default", reads: string | default="choosers-public"}
+    spec: {user: string, writes: string, into: string | default="default", reads: string | default="choosers-public", more: integer | default=0}
   hosts: {namespaces: Isolated}
   resources:
   - {id: users, target: host, produced: {apiVersion: sql.example.com/v1, kind: User}}
@@ -129,7 +129,7 @@ spec:
               selector: {matchLabels: {app: {{ $spec.writes }} }}
               template:
                 metadata: {labels: {app: {{ $spec.writes }} }}
-                spec: {containers: [{name: app, image: app, envFrom: [{secretRef: {name: {{ $spec.reads }} }}]}]}
+                spec: {containers: [{name: app, image: app, envFrom: [{{ range until (int $spec.more) }}{secretRef: {name: more-{{ . }} }}, {{ end }}{secretRef: {name: {{ $spec.reads }} }}]}]}
 `
 
 func TestAProducedChildNamesNothingOfAnotherConsumer(t *testing.T) {
@@ -148,6 +148,7 @@ func TestAProducedChildNamesNothingOfAnotherConsumer(t *testing.T) {
 	} {
 		second.fails(sharingLedger("choosers", spec), "apply -f -", "(Conflict)", what+sharingRefusal)
 	}
+	second.fails(sharingLedger("choosers", "user: choosers-b, writes: choosers-b, more: 100"), "apply -f -", "Refer to fewer Secrets")
 	second.apply(sharingLedger("choosers", "user: choosers-b, writes: choosers-b, reads: choosers-b"))
 	second.fails(sharingLedger("choosers", "user: choosers-a, writes: choosers-b"), "apply -f -", "(AlreadyExists)", sharingRefusal)
 }
