@@ -80,13 +80,26 @@ func (b *builder) warnOfNested() {
 	nested := sets.New[string]()
 	for _, gvk := range b.kinds() {
 		if b.Composites.Has(gvk.GroupKind()) && !b.Owns(gvk.GroupKind()) {
-			nested.Insert(gvk.Kind)
+			nested.Insert(`"krop bind WORKSPACE:` + b.exportOf(gvk) + `"`)
 		}
 	}
 	if len(nested) > 0 {
-		b.notePipeline("this Composition uses other blueprints: first publish and bind the APIs of %s in your workspace. Consumers bind them too",
+		b.notePipeline("this Composition uses other blueprints: apply the output, run %s in your workspace, and apply it again. "+
+			"WORKSPACE is its path. Consumers bind these APIs too",
 			strings.Join(sets.List(nested), ", "))
 	}
+}
+
+// exportOf is the name by which a composite kind is bound.
+func (b *builder) exportOf(gvk schema.GroupVersionKind) string {
+	if i := slices.IndexFunc(b.APIs, func(other *API) bool { return other.GVK().GroupKind() == gvk.GroupKind() }); i >= 0 {
+		return b.APIs[i].name()
+	}
+	resource, _ := meta.UnsafeGuessKindToResource(gvk)
+	if known, err := b.Kinds.Resolve(v1alpha1.TargetConsumer, gvk); err == nil {
+		resource = known.GVR
+	}
+	return resource.GroupResource().String()
 }
 
 func (b *builder) onHost(gvk schema.GroupVersionKind) bool {

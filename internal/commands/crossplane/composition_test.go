@@ -51,7 +51,8 @@ func compiledOnHost(t *testing.T, api *crossplane.API, wantNotes ...string) v1al
 		"group: a.io, names: {kind: Disk, plural: disks, categories: [managed]}", "group: a.io, names: {kind: Pool, plural: pools, categories: [managed]}",
 		"group: a.upbound.io, names: {kind: Plain, plural: plains}",
 	} {
-		define(parse[*apiextensionsv1.CustomResourceDefinition](t, `{spec: {scope: Cluster, versions: [{name: v1, served: true, schema: {openAPIV3Schema: {type: object}}}], `+names+`}}`))
+		define(parse[*apiextensionsv1.CustomResourceDefinition](t, `{spec: {scope: Cluster, versions: [{name: v1, served: true,
+  schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-preserve-unknown-fields: true}}}}}], `+names+`}}`))
 	}
 	options := crossplane.Options{Kinds: known, Target: v1alpha1.TargetHost}
 	text, notes, err := api.Blueprint(options)

@@ -6,14 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"regexp"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	kubeversion "k8s.io/apimachinery/pkg/version"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -47,6 +45,7 @@ type version struct {
 	Name          string `json:"name"`
 	Served        bool   `json:"served"`
 	Deprecated    bool   `json:"deprecated"`
+	Warning       string `json:"deprecationWarning"`
 	Referenceable bool   `json:"referenceable"`
 	Schema        struct {
 		Root openAPI `json:"openAPIV3Schema"`
@@ -108,7 +107,7 @@ var whyLost = map[string]string{
 const byRollout = "all instances get new revisions: control that with the blueprint's spec.rollout"
 
 // needsNothing matches fields whose loss leaves nothing to do. Crossplane ignores unknown keywords in a schema too.
-var needsNothing = regexp.MustCompile(`^spec\.(defaultCompositeDeletePolicy$|versions\[\d+]\.(deprecationWarning$|schema\.openAPIV3Schema\.))`)
+var needsNothing = regexp.MustCompile(`^spec\.(defaultCompositeDeletePolicy$|versions\[\d+]\.schema\.openAPIV3Schema\.)`)
 
 func (b *builder) loseFields(object *unstructured.Unstructured, paths []string) {
 	for _, path := range paths {
@@ -126,22 +125,22 @@ func (b *builder) schema() (*v1alpha1.Schema, error) {
 	out := &v1alpha1.Schema{
 		Group: d.Spec.Group, APIVersion: version.Name, Kind: names.Kind, Plural: names.Plural, Scope: v1alpha1.ScopeCluster,
 		ShortNames: names.ShortNames, Categories: names.Categories, Metadata: d.Spec.Metadata,
-		AdditionalPrinterColumns: b.columns(), Scale: version.Subresources.Scale,
+		AdditionalPrinterColumns: withDefaultColumns(b.columns()), Scale: version.Subresources.Scale,
 		Validations: append(b.specRules(at, &version.Schema.Root), b.choiceRules()...),
 	}
 	if b.namespaced() {
 		out.Scope = v1alpha1.ScopeNamespaced
 	}
-	fields, types := b.specFields()
+	fields, types := b.specFields(version)
 	status := statusFields(at+".properties.status", version.Schema.Root.Properties["status"], func(at, message string) { b.note(d.object, at, message) })
-	err := errors.Join(setRaw(&out.Spec, fields), setRaw(&out.Types, types), setRaw(&out.Status, status))
-	out.PreviousVersions = b.previousVersions(out.Spec)
-	return out, err
+	var err error
+	out.PreviousVersions, err = b.previousVersions(types)
+	return out, errors.Join(err, setRaw(&out.Spec, fields), setRaw(&out.Types, types), setRaw(&out.Status, status))
 }
 
 // specFields are the author's and Crossplane's. As there, Crossplane's replace those of the same name.
-func (b *builder) specFields() (fields, types map[string]tree) {
-	spec, converter := b.version().Schema.Root.Properties["spec"], simpleSchema{types: map[string]tree{}}
+func (b *builder) specFields(of *version) (fields, types map[string]tree) {
+	spec, converter := of.Schema.Root.Properties["spec"], simpleSchema{types: map[string]tree{}}
 	fields = b.machineryFields()
 	spec.Properties = maps.Clone(spec.Properties)
 	for name := range fields {
@@ -173,22 +172,4 @@ func (b *builder) noteDefinition() {
 	if d.Spec.UpdatePolicy == "Manual" {
 		b.note(d.object, "spec.defaultCompositionUpdatePolicy", byRollout)
 	}
-}
-
-// previousVersions are the earlier served versions that need no conversion.
-func (b *builder) previousVersions(spec runtime.RawExtension) (previous []v1alpha1.PreviousVersion) {
-	d, current := b.definition, b.version()
-	for i, other := range d.Spec.Versions {
-		switch at := fmt.Sprintf("spec.versions[%d]", i); {
-		case i == b.versionIndex || !other.Served:
-		case kubeversion.CompareKubeAwareVersionStrings(other.Name, current.Name) > 0:
-			b.note(d.object, at, "the version "+other.Name+" is not served, since it is later than "+current.Name+": write the Compositions for it")
-		case d.Spec.Conversion.Strategy == apiextensionsv1.WebhookConverter,
-			!reflect.DeepEqual(other.Schema.Root.Properties["spec"], current.Schema.Root.Properties["spec"]):
-			b.note(d.object, at, "the version "+other.Name+" is not served, since it differs: add it to spec.schema.previousVersions")
-		default:
-			previous = append(previous, v1alpha1.PreviousVersion{APIVersion: other.Name, Deprecated: other.Deprecated, Spec: spec})
-		}
-	}
-	return previous
 }

@@ -24,6 +24,8 @@ type object struct {
 	values []fieldValue
 	// needs are the places from which it gets values, and gives are those that it fills: see patch.flow and template.flow.
 	needs, gives []string
+	// targets are the fields that its patches write.
+	targets []patchTarget
 }
 
 // origin says who decides a value. In a text of several parts, the highest counts.

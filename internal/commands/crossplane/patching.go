@@ -62,7 +62,7 @@ func (in patchingInput) inspect(at string) findings {
 	for i, r := range in.Resources {
 		o := object{key: r.Name, at: fmt.Sprintf("%s.resources[%d]", at, i), gives: []string{keyPlace + r.Name}}
 		o.values, _ = scalarsOf("", escapeControls(string(r.Base))) // JSON is YAML
-		o.gvk = o.literalType().gvk()
+		o.gvk, o.targets = o.literalType().gvk(), in.targets(o.at, r.Patches)
 		for _, p := range in.expand(r.Patches) {
 			o.patch(p.flow())
 		}
@@ -124,6 +124,7 @@ func (o *object) patch(change object) {
 		o.values = append(slices.DeleteFunc(slices.Clone(o.values), func(old fieldValue) bool { return old.path == v.path && old.source == "" }), v)
 	}
 	o.needs, o.gives = append(o.needs, change.needs...), append(o.gives, change.gives...)
+	o.targets = append(o.targets, change.targets...)
 }
 
 // without returns the raw input without the resources of these names; nil if nothing is left to do.

@@ -61,6 +61,25 @@ func (a *API) columns() (columns []apiextensionsv1.CustomResourceColumnDefinitio
 	return columns
 }
 
+// withDefaultColumns is needed because a blueprint's columns replace the defaults, while a definition's are added to them.
+func withDefaultColumns(columns []apiextensionsv1.CustomResourceColumnDefinition) []apiextensionsv1.CustomResourceColumnDefinition {
+	if len(columns) == 0 {
+		return nil
+	}
+	for _, standard := range []apiextensionsv1.CustomResourceColumnDefinition{
+		{Name: "State", Type: "string", JSONPath: ".status.state"},
+		{Name: "Ready", Type: "string", JSONPath: `.status.conditions[?(@.type=="Ready")].status`},
+		{Name: "Age", Type: "date", JSONPath: ".metadata.creationTimestamp"},
+	} {
+		if !slices.ContainsFunc(columns, func(c apiextensionsv1.CustomResourceColumnDefinition) bool {
+			return strings.EqualFold(c.Name, standard.Name)
+		}) {
+			columns = append(columns, standard)
+		}
+	}
+	return columns
+}
+
 func mayHave(schema *openAPI, path []string) bool {
 	if len(path) == 0 || !hasFields(schema) {
 		return len(path) == 0 || schema.Type == "object" || schema.Type == ""

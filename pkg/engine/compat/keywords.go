@@ -125,20 +125,36 @@ func gained(message string) func(string, any, any) string {
 // expression asks for less can't be told.
 func moreRules(_ string, before, after any) string {
 	var added []string
-	for _, rule := range rules(after) {
-		if !slices.Contains(rules(before), rule) {
-			added = append(added, fmt.Sprintf("validation %q is added", rule))
+	for _, is := range rules(after) {
+		switch {
+		case slices.ContainsFunc(rules(before), func(was validation) bool { return was.rule == is.rule }):
+		case is.message != "":
+			added = append(added, fmt.Sprintf("validation with the message %q is added or changed", shortened(is.message)))
+		default:
+			added = append(added, fmt.Sprintf("validation %q is added", is.rule))
 		}
 	}
 	return strings.Join(added, "; ")
 }
 
-func rules(list any) []string {
+// shortened keeps enough of a message to find its rule.
+func shortened(message string) string {
+	const most = 60
+	if letters := []rune(message); len(letters) > most {
+		return strings.TrimSpace(string(letters[:most])) + "..."
+	}
+	return message
+}
+
+type validation struct{ rule, message string }
+
+func rules(list any) []validation {
 	elements, _ := list.([]any)
-	var out []string
+	var out []validation
 	for _, element := range elements {
 		if rule, ok := element.(map[string]any); ok {
-			out = append(out, fmt.Sprint(rule["rule"]))
+			message, _ := rule["message"].(string)
+			out = append(out, validation{fmt.Sprint(rule["rule"]), message})
 		}
 	}
 	return out

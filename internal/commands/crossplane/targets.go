@@ -1,0 +1,114 @@
+package crossplane
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/kube-openapi/pkg/validation/spec"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// patchTarget is a field that a patch writes, in its object or in the composite.
+type patchTarget struct {
+	// at is the path of the patch in the Composition.
+	at          string
+	path        []string
+	inComposite bool
+}
+
+// pathSegment matches a name, or a key or an index in brackets. A key may have dots.
+var pathSegment = regexp.MustCompile(`\[[^\]]*]|[^.\[]+`)
+
+// targets are those of a resource's patches. The environment has no schema, and metadata has no complete one.
+func (in patchingInput) targets(at string, patches []patch) (all []patchTarget) {
+	for i := range patches {
+		for _, p := range in.expand(patches[i : i+1]) {
+			var path []string
+			for _, segment := range pathSegment.FindAllString(cmp.Or(p.ToFieldPath, p.FromFieldPath), -1) {
+				path = append(path, strings.Trim(segment, `[]"'`))
+			}
+			if len(path) > 0 && !strings.Contains(p.Type, "ToEnvironment") && !slices.Contains([]string{"apiVersion", "kind", "metadata"}, path[0]) {
+				all = append(all, patchTarget{fmt.Sprintf("%s.patches[%d]", at, i), path, strings.Contains(p.Type, "ToComposite")})
+			}
+		}
+	}
+	return all
+}
+
+// warnOfUnknownTargets finds the patches to fields that a known schema lacks.
+func (b *builder) warnOfUnknownTargets(c *composition) {
+	composite := b.definedSchema()
+	for _, o := range c.objects {
+		if len(o.targets) == 0 {
+			continue
+		}
+		own := b.schemaOf(o.gvk)
+		for _, target := range o.targets {
+			kind, root, advice := o.gvk.Kind, own, "correct the patch, or remove it"
+			if target.inComposite {
+				if target.path[0] != "status" {
+					continue
+				}
+				kind, root, advice = b.definition.Spec.Names.Kind, composite, "correct the patch, or add the field to the definition"
+			}
+			if unknown := firstUnknown(root, target.path); unknown != "" {
+				b.note(c.object, target.at, fmt.Sprintf("%s has no field %q: %s", kind, unknown, advice))
+			}
+		}
+	}
+}
+
+// schemaOf is nil if no file defines the kind.
+func (b *builder) schemaOf(gvk schema.GroupVersionKind) *spec.Schema {
+	if i := slices.IndexFunc(b.APIs, func(other *API) bool { return other.GVK() == gvk }); i >= 0 {
+		return b.APIs[i].definedSchema()
+	}
+	if known, err := b.Kinds.Resolve(v1alpha1.TargetHost, gvk); err == nil {
+		return known.Schema
+	}
+	return nil
+}
+
+// definedSchema has the author's fields, and Crossplane's with any content. It is nil if the definition has no schema.
+func (a *API) definedSchema() *spec.Schema {
+	root := &spec.Schema{}
+	raw, err := json.Marshal(a.version().Schema.Root)
+	if err != nil || a.definition.guessed || json.Unmarshal(raw, root) != nil || len(root.Properties) == 0 {
+		return nil
+	}
+	fields, status := root.Properties["spec"], root.Properties["status"]
+	for name := range a.machineryFields() {
+		fields.SetProperty(name, spec.Schema{})
+	}
+	for _, name := range []string{"conditions", "connectionDetails", "claimConditionTypes"} {
+		status.SetProperty(name, spec.Schema{})
+	}
+	return root.SetProperty("spec", fields).SetProperty("status", status)
+}
+
+// firstUnknown returns the path up to a field that the schema lacks; empty if it may have all.
+func firstUnknown(s *spec.Schema, path []string) string {
+	for i := 0; i < len(path) && s != nil; i++ {
+		open, _ := s.Extensions.GetBool("x-kubernetes-preserve-unknown-fields")
+		embedded, _ := s.Extensions.GetBool("x-kubernetes-embedded-resource")
+		switch field, declared := s.Properties[path[i]]; {
+		case declared:
+			s = &field
+		case s.Items != nil:
+			s = s.Items.Schema
+		case s.AdditionalProperties != nil:
+			s = s.AdditionalProperties.Schema
+		case open || embedded || len(s.Properties) == 0 || path[i] == "*":
+			return ""
+		default:
+			return strings.Join(path[:i+1], ".")
+		}
+	}
+	return ""
+}
