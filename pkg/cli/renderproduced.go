@@ -49,7 +49,7 @@ func (d *document) invalidProduced(pipeline *engine.Pipeline, plan *engine.Plan,
 			child := &node.Children[j]
 			if errs := check(withoutMarks(child.Object, instance)); len(errs) > 0 {
 				invalid = append(invalid, invalidChild{node, child, errs})
-			} else if child.ProducedKey != v1alpha1.KeyConnectionSecret {
+			} else if !composite.IsConnectionKey(child.ProducedKey) {
 				hasValidSibling = true
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -52,7 +53,7 @@ func (w *work) whyDuplicate(plan *engine.Plan, child engine.Child, left []string
 		return fmt.Sprintf("it would be created on %s, but Crossplane's resource is on %s", engine.DescribeHost(plan.Host), engine.DescribeHost(record.Host))
 	case handed.Name == child.Key.Name && has != "" && wants != "" && has != wants:
 		return fmt.Sprintf("its external name would change from %q to %q, which abandons what Crossplane has created", has, wants)
-	case !isHanded && similar >= 0:
+	case !isHanded && similar >= 0 && !composite.IsDetailsKey(child.ProducedKey):
 		return fmt.Sprintf("it would be created, while the pipeline does not return Crossplane's resource %q of the same kind: "+
 			"the spec and the keys must be as they were in Crossplane", left[similar])
 	default:
@@ -78,7 +79,9 @@ func externalNameOf(object *unstructured.Unstructured) string {
 
 // unreturned are the sorted keys of the waiting objects that the plan's answer lacks.
 func (t takeover) unreturned(plan *engine.Plan) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.waiting)), func(key string) bool { return plan.Answer.Objects[key].Object != nil })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.waiting)), func(key string) bool {
+		return plan.Answer.Objects[key].Object != nil || composite.IsDetailsKey(key)
+	})
 }
 
 func (t takeover) warnings(plan *engine.Plan) []string {

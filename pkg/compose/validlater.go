@@ -80,7 +80,7 @@ func (w *work) siblingsToCome(plan *engine.Plan, lacking []finding) (unfinished,
 	for _, row := range engine.Rows(plan, nil) {
 		node := plan.Node(v1alpha1.NodeID(row.ID))
 		state := cmp.Or(w.children[row.Key()], &childState{})
-		if row.State == v1alpha1.StateIgnored || row.ProducedKey == v1alpha1.KeyConnectionSecret || !node.Produced || w.isBlocked(node) ||
+		if row.State == v1alpha1.StateIgnored || composite.IsConnectionKey(row.ProducedKey) || !node.Produced || w.isBlocked(node) ||
 			w.isRejectedBelow(node, row) || slices.ContainsFunc(lacking, func(f finding) bool { return f.key == row.Key() }) {
 			continue
 		}

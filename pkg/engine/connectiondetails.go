@@ -26,6 +26,13 @@ type connection struct {
 	composite string
 	// delivered is the consumer's Secret as it exists; may be nil.
 	delivered *unstructured.Unstructured
+	// own is the composite's Secret as functions have seen it.
+	own types.NamespacedName
+	// stored are the existing children by key, with the Secrets that functions don't see.
+	stored map[string]*unstructured.Unstructured
+	// ofChildren is the call's ChildDetails. Those of onHost are from the Secrets that nested instances have on the host.
+	ofChildren map[string]map[string][]byte
+	onHost     []string
 	// lacking describes the first Secret that a child names and doesn't have. due is the first of those that ought to be there.
 	lacking, due string
 }
@@ -38,8 +45,10 @@ func (r *production) addDetails(call *Call) (err error) {
 	}
 	r.showConnectionRef(call)
 	r.connection = connection{composite: call.Instance.GetName(), delivered: call.Children[v1alpha1.KeyConnectionSecret]}
-	delete(call.Children, v1alpha1.KeyConnectionSecret)
+	r.connection.own, r.connection.stored = composite.ConnectionSecretOf(call.Instance), maps.Clone(call.Children)
+	maps.DeleteFunc(call.Children, func(key string, _ *unstructured.Unstructured) bool { return composite.IsConnectionKey(key) })
 	call.ChildDetails = map[string]map[string][]byte{}
+	r.connection.ofChildren = call.ChildDetails
 	for _, key := range slices.Sorted(maps.Keys(call.Children)) {
 		details, unread := r.detailsOf(key, call.Children[key])
 		if err = cmp.Or(err, unread); len(details) > 0 {
@@ -59,7 +68,11 @@ func (r *production) showConnectionRef(call *Call) {
 	switch {
 	case r.Composite.Scope == v1alpha1.CompositeLegacyCluster:
 		namespace := r.keptSecretsNamespace(call, cmp.Or(r.Composite.ConnectionSecretsNamespace, own))
-		fields[composite.ConnectionField] = map[string]any{"name": string(sent.GetUID()), "namespace": namespace}
+		stored, exists := r.known[composite.KeyDetails]
+		if exists && r.source().IsClaim() && composite.TakenOver(r.naming.instance) != nil {
+			namespace = stored.Namespace
+		}
+		fields[composite.ConnectionField] = map[string]any{"name": cmp.Or(stored.Name, string(sent.GetUID())), "namespace": namespace}
 	case written["namespace"] != nil:
 		shown := maps.Clone(written)
 		shown["namespace"], fields[composite.ConnectionField] = cmp.Or(sent.GetNamespace(), own), shown
@@ -84,14 +97,9 @@ func (r *production) keptSecretsNamespace(call *Call, usual string) string {
 // showDelivered lets functions keep the values that they have drawn. The consumer's Secret stands in for one that is not written itself.
 func (r *production) showDelivered(call *Call) {
 	delivered, route := r.connection.delivered, r.connectionRoute()
-	call.Details = r.input.HandedDetails
+	call.Details = r.ownDetails()
 	if delivered == nil || route == nil {
 		return
-	}
-	if r.Composite.Scope == v1alpha1.CompositeLegacyCluster {
-		call.Details = map[string][]byte{}
-		maps.Copy(call.Details, r.input.HandedDetails)
-		maps.Copy(call.Details, secretValues(delivered))
 	}
 	for _, key := range route.Keys {
 		if _, isWritten := r.NodeFor(connectionKind, key); !isWritten {
@@ -114,7 +122,7 @@ func (r *production) detailsOf(key string, child *unstructured.Unstructured) (ma
 		return nil, &Waiting{Node: node.ID, Unread: true}
 	case len(read.Objects) == 0:
 		lacking = about + " does not exist yet"
-	case !r.controlsSecret(node.Target, child, read.Objects[0]):
+	case !r.controlsSecret(r.known[key].Target, child, read.Objects[0]):
 		lacking = about + " is not controlled by it"
 	default:
 		node.Found = read.Objects
@@ -138,7 +146,9 @@ func (r *production) connectionNode(key string, child *unstructured.Unstructured
 	}
 	of := r.plan.Nodes[index].Node
 	node := &Node{ID: of.ID, Target: at.Target, GVK: connectionKind, GVR: corev1.SchemeGroupVersion.WithResource("secrets"), Namespaced: true, External: true}
-	if r.hasInstances(of) {
+	if stored, has := r.nestedDetails(key, of, child); has {
+		node.Target, named, r.connection.onHost = v1alpha1.TargetHost, stored, append(r.connection.onHost, key)
+	} else if r.hasInstances(of) {
 		if !r.input.FromFiles && !listsSecret(child, named) {
 			return nil
 		}
@@ -146,8 +156,8 @@ func (r *production) connectionNode(key string, child *unstructured.Unstructured
 			node.Origin = of.Origin
 		}
 	}
-	reference := &Reference{Target: at.Target, GVR: node.GVR, Namespace: named.Namespace, Name: named.Name}
-	if at.Target == v1alpha1.TargetHost {
+	reference := &Reference{Target: node.Target, GVR: node.GVR, Namespace: named.Namespace, Name: named.Name}
+	if node.Target == v1alpha1.TargetHost {
 		reference.Host = r.host
 	}
 	if observed := r.input.Observed[at]; observed != nil {

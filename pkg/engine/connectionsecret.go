@@ -27,6 +27,10 @@ func (p *Pipeline) isConnection(route Route) bool {
 	return p.Composite != nil && route.GVK == connectionKind && slices.Contains(route.Keys, v1alpha1.KeyConnectionSecret)
 }
 
+func (p *Pipeline) isLegacy() bool {
+	return p.Composite != nil && p.Composite.Scope == v1alpha1.CompositeLegacyCluster
+}
+
 // connectionRoute is nil if consumers get no Secret.
 func (p *Pipeline) connectionRoute() *Route {
 	if at := slices.IndexFunc(p.Routes, p.isConnection); at >= 0 {
@@ -35,8 +39,11 @@ func (p *Pipeline) connectionRoute() *Route {
 	return nil
 }
 
-// mayTake keeps the consumer's Secret and its route for each other.
+// mayTake keeps the consumer's Secret and its route for each other. Details on the host need a route that asks for them.
 func (p *Pipeline) mayTake(route Route, key string) bool {
+	if p.Composite != nil && composite.IsDetailsKey(key) && !slices.ContainsFunc(route.Keys, composite.IsDetailsKey) {
+		return false
+	}
 	return p.Composite == nil || p.isConnection(route) == p.isConnectionKey(key)
 }
 
@@ -61,6 +68,8 @@ func (r *production) withConnection(answer *Answer) *Answer {
 	if route := r.connectionRoute(); route != nil {
 		r.deliver(route, &out)
 	}
+	r.copyNestedDetails(answer, &out)
+	r.storeOwnDetails(&out)
 	return &out
 }
 
@@ -113,10 +122,10 @@ func (r *production) connectionNamespace() string {
 
 // deliver adds the consumer's Secret to an answer.
 func (r *production) deliver(route *Route, answer *Answer) {
-	isLegacy, asked := r.Composite.Scope == v1alpha1.CompositeLegacyCluster, composite.ConnectionSecretOf(r.naming.instance).Name
+	isLegacy, asked := r.isLegacy(), composite.ConnectionSecretOf(r.naming.instance).Name
 	sources := r.takeSources(route, answer)
 	if isLegacy && asked != "" {
-		sources = slices.Insert(sources, 0, secretOfDetails(answer.Details))
+		sources = slices.Insert(sources, 0, secretOfDetails(r.ownDetails()), secretOfDetails(answer.Details))
 	}
 	if isLegacy && len(sources) == 0 {
 		return

@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -257,7 +258,7 @@ func (r *production) dropsAll() bool {
 	for child, row := range r.storedRows() {
 		isAsked := isLeaving(row) || row.Cause == v1alpha1.CauseInstanceChanged || row.Cause == v1alpha1.CauseDataLossAllowed ||
 			program.AllowDataLoss[row.ID] > max(RevisionOf(r.naming.instance), 1)
-		if row.ProducedKey == "" || r.isConnectionKey(row.ProducedKey) && r.Composite.Scope == v1alpha1.CompositeLegacyCluster || r.input.Observed[child] == nil || isAsked {
+		if row.ProducedKey == "" || r.isLegacy() && composite.IsConnectionKey(row.ProducedKey) || r.input.Observed[child] == nil || isAsked {
 			continue
 		}
 		own := plan.Node(program.CurrentID(v1alpha1.NodeID(row.ID)))

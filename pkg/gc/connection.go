@@ -1,6 +1,8 @@
 package gc
 
 import (
+	"slices"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -18,7 +20,10 @@ func connectionSources(program *engine.Program) (sources []planeResource) {
 		return nil
 	}
 	for _, node := range program.Nodes {
-		if node.Produced && node.Target != v1alpha1.TargetConsumer && composite.MayHaveDetails(program.Pipeline.Schemas[node.GVK]) {
+		copiesNested := slices.ContainsFunc(program.Pipeline.Routes, func(route engine.Route) bool {
+			return route.Node == node.ID && slices.ContainsFunc(route.Keys, func(key string) bool { return key != composite.KeyDetails && composite.IsDetailsKey(key) })
+		})
+		if node.Produced && node.Target != v1alpha1.TargetConsumer && (copiesNested || composite.MayHaveDetails(program.Pipeline.Schemas[node.GVK])) {
 			sources = append(sources, resourcesOf(program, engine.Node{Target: node.Target, GVR: connectionSecrets})...)
 		}
 	}

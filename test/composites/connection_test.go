@@ -138,3 +138,41 @@ metadata: {name: raw, namespace: there}
 stringData: {password: one}
 `, "krop render -f - --schemas "+managedCRDs+" --function go-templating="+function.Address(), "# connection: in the consumer's workspace", "password: b25l")
 }
+
+func TestConnectionSecretsOfCompositesAreOnTheHost(t *testing.T) {
+	provider, consumer, host := scene(t)
+	const group, password = "host.connection.example.org", "get -o jsonpath={.data.password} secret "
+	imported, _ := provider.imported(testdata(t, "connection-host.yaml", "GROUP", group), "--target=host")
+	blueprints := strings.Split(imported, "\n---\n")
+	for _, name := range []string{"draws", "xdraws", "raffles"} {
+		at := slices.IndexFunc(blueprints, func(text string) bool { return strings.Contains(text, "name: "+name+"."+group) })
+		provider.offer(blueprints[at], provider, consumer)
+	}
+	seen := func(blueprint, key string) string {
+		return host.run("get configmaps -A -o jsonpath={.items[0].data." + key + "} -l " + v1alpha1.LabelBlueprint + "=" + blueprint + "." + group)
+	}
+	for _, kind := range []string{"Draw", "Raffle"} {
+		consumer.apply("apiVersion: " + group + "/v1\nkind: " + kind + "\nmetadata: {name: lucky}\nspec: {}")
+		consumer.ready(kind + "/lucky")
+	}
+
+	own := seen("draws", "secretName")
+	drawn := host.run(password + own)
+	consumer.run(`patch draw/lucky --type=merge -p {"spec":{"writeConnectionSecretToRef":{"name":"later"}}}`)
+	consumer.await(password+"later", drawn)
+	if used := seen("draws", "used"); used != drawn || drawn == "" {
+		t.Errorf("the child has %q, and the Secret had %q", used, drawn)
+	}
+
+	copied, ofNested := seen("raffles", "secretName"), seen("xdraws", "secretName")
+	drawn = host.run(password + ofNested)
+	host.await(password+copied, drawn)
+	consumer.run(`patch -p {"stringData":{"password":"edited"}} secret ` + copied)
+	consumer.await(password+copied, drawn)
+	host.run(password+copied, drawn)
+
+	consumer.run("delete --timeout=2m draw/lucky raffle/lucky")
+	for _, secret := range []string{own, copied, ofNested} {
+		host.await("get secret "+secret, "NotFound")
+	}
+}

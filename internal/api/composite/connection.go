@@ -23,6 +23,22 @@ func ConnectionSecretOf(object *unstructured.Unstructured) types.NamespacedName 
 	return types.NamespacedName{Namespace: cmp.Or(object.GetNamespace(), namespace), Name: name}
 }
 
+// KeyDetails is the key of a legacy composite's own connection Secret, which consumers can't reach.
+const KeyDetails = "krop-details"
+
+// NestedDetailsKey is the key of a parent's copy of that Secret, for the nested composite with the given key.
+func NestedDetailsKey(key string) string { return KeyDetails + "-" + key }
+
+// IsDetailsKey says whether a key, or a pattern, is one of these two.
+func IsDetailsKey(key string) bool {
+	return key == KeyDetails || strings.HasPrefix(key, NestedDetailsKey(""))
+}
+
+// IsConnectionKey says whether krop makes the Secret with this key, and no function.
+func IsConnectionKey(key string) bool {
+	return key == v1alpha1.KeyConnectionSecret || IsDetailsKey(key)
+}
+
 // MayHaveDetails says whether objects of a kind can have ConnectionField. The schema may be nil.
 func MayHaveDetails(kind *spec.Schema) bool {
 	for _, name := range []string{"spec", ConnectionField} {

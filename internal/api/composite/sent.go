@@ -83,7 +83,7 @@ func isOfKubernetes(key, _ string) bool {
 func resourceRefs(children map[string]*unstructured.Unstructured, withNamespaces bool) []any {
 	byOrder := make(map[string]map[string]any, len(children))
 	for key, child := range children {
-		if key == v1alpha1.KeyConnectionSecret {
+		if IsConnectionKey(key) {
 			continue
 		}
 		ref := map[string]any{"apiVersion": child.GetAPIVersion(), "kind": child.GetKind(), "name": child.GetName()}

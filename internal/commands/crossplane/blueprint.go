@@ -46,7 +46,7 @@ func (a *API) Blueprint(options Options) (string, []Note, error) {
 		API: a, Options: options, found: slices.Clone(a.notes), ids: sets.New(reservedIDs...), idOfKind: map[schema.GroupVersionKind]string{},
 		spec: v1alpha1.ResourceGraphDefinitionSpec{Pipeline: &v1alpha1.Pipeline{}},
 	}
-	if b.Target == v1alpha1.TargetHost || b.Target == "" && slices.ContainsFunc(a.kinds(), b.needsCluster) {
+	if b.Target == v1alpha1.TargetHost || b.Target == "" && (slices.ContainsFunc(a.kinds(), b.needsCluster) || b.isAskedForDetails()) {
 		b.spec.DefaultTarget, b.spec.Hosts = v1alpha1.TargetHost, &v1alpha1.Hosts{Namespaces: v1alpha1.NamespacesIsolated}
 	}
 	var err error

@@ -160,6 +160,15 @@ func TestWhatACompositionBecomes(t *testing.T) {
 		},
 		"extra resources": {`pipeline: [{step: a, functionRef: {name: a}, input: {apiVersion: extra-resources.fn.crossplane.io/v1beta1, kind: Input,
   spec: {extraResources: [{apiVersion: v1, kind: ConfigMap, namespace: ops, ref: {name: sizes}}]}}}]`, "sizesConfigMap ops sizes", "no step produces"},
+		"details that nothing on the host reads": {
+			"writeConnectionSecretsToNamespace: vault, " + listed(`{base: {apiVersion: a.io/v1, kind: Disk}, connectionDetails: [{fromConnectionSecretKey: a}]}`),
+			"connection keys[krop-connection-secret]; disks", "",
+		},
+		"details that a child refers to": {
+			"writeConnectionSecretsToNamespace: vault, " + listed(`{base: {apiVersion: a.io/v1, kind: Disk}, connectionDetails: [{fromConnectionSecretKey: a}],
+  patches: [{fromFieldPath: metadata.uid, toFieldPath: spec.credentials.secretRef.name}]}`),
+			"connection keys[krop-connection-secret]; details vault keys[krop-details]; disks", "",
+		},
 		"a Secret that the claim names, and an internal one": {templated(
 			templateOf("v1", "Secret", `"login"`, "  name: {{ $xr.spec.writeConnectionSecretToRef.name }}") +
 				templateOf("v1", "Secret", `"admin"`, "data: {a: {{ .observed.resources.db.connectionDetails.a }} }"),

@@ -21,7 +21,7 @@ func (b *builder) addConnection() {
 		}
 	}
 	isLegacy := b.scope() == v1alpha1.CompositeLegacyCluster
-	if len(keys) == 1 && !b.anyStep(func(s step) bool { return s.found.connects || isLegacy && !s.found.complete }) {
+	if len(keys) == 1 && !b.mayConnect() {
 		return
 	}
 	b.add("connection", v1alpha1.Resource{

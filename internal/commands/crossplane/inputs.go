@@ -27,6 +27,8 @@ type findings struct {
 	complete bool
 	// connects says that it returns connection details, and neverReady that it calls no object ready.
 	connects, neverReady bool
+	// observesDetails says that it may read back the details that it has returned.
+	observesDetails bool
 	// advice is what the author has to do about the step.
 	advice []string
 }

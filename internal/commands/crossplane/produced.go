@@ -39,6 +39,7 @@ type placedKey struct {
 // addProduced declares all that the functions return.
 func (b *builder) addProduced() {
 	b.addConnection()
+	copies := b.addDetails()
 	after, ordered, resources := b.orderByUsages(), sets.New[slot](), map[slot]v1alpha1.Resource{}
 	for user, used := range after {
 		ordered.Insert(user).Insert(used...)
@@ -57,6 +58,9 @@ func (b *builder) addProduced() {
 		ids := sets.New[string]()
 		for _, each := range used {
 			ids.Insert(resources[each].ID)
+			if id, has := copies[each]; has { // the user may need the Secret for its deletion
+				ids.Insert(id)
+			}
 		}
 		if produced := resources[user].Produced; produced != nil {
 			produced.After = sets.List(ids)

@@ -46,7 +46,7 @@ func (in templatingInput) inspect(at string) (found findings) {
 			case o.gvk.Kind == "ExtraResources":
 				found.addRequirements(o.below("requirements"))
 			case o.gvk.Kind == "CompositeConnectionDetails":
-				found.connects = true
+				found.connects, found.observesDetails = true, true
 			}
 		}
 		return document

@@ -201,3 +201,15 @@ func TestComposedConnectionSecretsAreChosenByKey(t *testing.T) {
 		})
 	}
 }
+
+func TestALegacyCompositeKeepsItsDetailsOnTheHost(t *testing.T) {
+	c := newConnected(t, "  - {id: users", "  - {id: details, produced: {apiVersion: v1, kind: Secret, keys: [krop-details]}}\n  - {id: users")
+	c.publish("user", "{password: one}")
+	c.observed[c.plan.Node("connection").Children[0].Key].Object["data"] = map[string]any{"password": "dHdv"}
+	c.publish("user", "{}")
+	c.expect("team/asked map[password:b25l]", allConnected)
+	seen, own := composite.ConnectionSecretOf(c.call.Instance), c.plan.Node("details").Children[0].Key
+	if own.Name != seen.Name || own.Namespace != seen.Namespace || string(c.call.Details["password"]) != "one" || len(c.call.Children) != 1 {
+		t.Errorf("the Secret is %v, and the call is %+v", own, c.call)
+	}
+}
