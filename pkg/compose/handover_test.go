@@ -30,6 +30,7 @@ spec:
       names: "[]string"
     status:
       endpoint: ${string(pipeline.status.endpoint)}
+      compositeState: ${string(pipeline.status.state)}
   pipeline:
     composite: {kind: XDatabase, scope: Cluster}
     steps:
@@ -162,10 +163,10 @@ func TestHandoverShowsTheCompositeFromTheFirstCall(t *testing.T) {
 		if a := call.Children["a"]; a == nil || a.GetUID() == "" || endpoint == "" || call.Instance.GetName() != "db-x7" || call.Instance.GetUID() != "old" {
 			t.Errorf("the function gets %v with %v", call.Instance, a)
 		}
-		if state, _, _ := unstructured.NestedString(call.Instance.Object, "status", "state"); m.fn.calls == 1 && state != "running" || string(call.Details["password"]) != "drawn" {
+		if state, _, _ := unstructured.NestedString(call.Instance.Object, "status", "state"); state != "running" || string(call.Details["password"]) != "drawn" {
 			t.Errorf("the function gets the state %q and the details %q", state, call.Details)
 		}
-		answer.Objects["a"] = desiredMap("", map[string]any{"endpoint": endpoint})
+		answer.Objects["a"], answer.Status["state"] = desiredMap("", map[string]any{"endpoint": endpoint}), "running"
 	})
 	m.create()
 	m.expectTaken("a", "b")

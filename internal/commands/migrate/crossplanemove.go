@@ -230,7 +230,7 @@ func (c *oldComposite) release(o *original, live *unstructured.Unstructured) err
 		unstructured.RemoveNestedField(live.Object, "metadata", "labels", v1alpha1.LabelComposite)
 		return nil
 	}
-	live.SetOwnerReferences(slices.DeleteFunc(live.GetOwnerReferences(), c.isOwner))
+	live.SetOwnerReferences(slices.DeleteFunc(live.GetOwnerReferences(), c.ownsDependents))
 	if slices.Contains(c.Kept, o) {
 		return nil
 	}

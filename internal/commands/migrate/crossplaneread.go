@@ -26,6 +26,8 @@ type treeReader struct {
 	seen sets.Set[types.UID]
 	// used are the composites that composed Usages name.
 	used sets.Set[types.UID]
+	// instances has their keys.
+	instances sets.Set[string]
 }
 
 // read replaces what the transfer knows by what is on the host now.
@@ -37,11 +39,12 @@ func (m *crossplaneRun) read(ctx context.Context, t *transfer, o *offer, key v1a
 	if owner := metav1.GetControllerOf(source.live); owner != nil {
 		return blocked("It belongs to %s %s. Move that, or remove the owner reference.", owner.Kind, owner.Name)
 	}
-	r := &treeReader{m, key, sets.New[types.UID](), sets.New[types.UID]()}
+	r := &treeReader{m, key, sets.New[types.UID](), sets.New[types.UID](), sets.New[string]()}
 	root, err := r.readComposite(ctx, source, o, key)
 	if err != nil {
 		return err
 	}
+	m.handDetails(root)
 	for _, owner := range root.owners() {
 		t.recall(owner)
 		if owner.wasPaused() {
@@ -87,6 +90,7 @@ func (r *treeReader) readComposite(ctx context.Context, source *hostObject, o *o
 		return nil, blocked("%s has no resourceRefs: Crossplane has not composed anything for it.", xr)
 	}
 	r.seen.Insert(xr.Metadata.UID)
+	r.instances.Insert(key.String())
 	for i, ref := range fields.Spec.ResourceRefs {
 		if err := r.readComposed(ctx, c, o, ref, i); err != nil {
 			return nil, err
@@ -256,7 +260,7 @@ func (r *treeReader) readSecret(ctx context.Context, c *oldComposite, of *hostOb
 		return err
 	}
 	secret, err := r.host.find(ctx, corev1.SchemeGroupVersion.WithKind("Secret"), namespace, fields.Spec.Secret.Name)
-	if secret != nil && !r.seen.Has(secret.Metadata.UID) && slices.ContainsFunc(secret.Metadata.OwnerReferences, c.isOwner) {
+	if secret != nil && !r.seen.Has(secret.Metadata.UID) && (slices.ContainsFunc(secret.Metadata.OwnerReferences, c.isOwner) || r.hasReleased(secret)) {
 		r.seen.Insert(secret.Metadata.UID)
 		if c.Kept = append(c.Kept, secret.original); of.original == c.Composite {
 			c.Secret = secret.original

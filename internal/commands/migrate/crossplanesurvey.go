@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -161,7 +162,7 @@ func (m *crossplaneRun) checkKeys(c *oldComposite, fresh *unstructured.Unstructu
 		row := &composition.Resources[i]
 		if old, has := c.Handover.Objects[row.ProducedKey]; has && old.Kind == row.Kind {
 			delete(missing, row.ProducedKey)
-		} else if row.ProducedKey != "" && row.ProducedKey != v1alpha1.KeyConnectionSecret {
+		} else if row.ProducedKey != "" && !composite.IsConnectionKey(row.ProducedKey) {
 			added[row.Kind] = row.ProducedKey
 		}
 	}

@@ -138,8 +138,8 @@ func (c *oldComposite) restore(o *original, live *unstructured.Unstructured) err
 		return err
 	}
 	*live = *engine.Unmarked(live, "")
-	if !slices.ContainsFunc(live.GetOwnerReferences(), c.isOwner) {
-		removed := slices.DeleteFunc(slices.Clone(o.Metadata.OwnerReferences), func(owner metav1.OwnerReference) bool { return !c.isOwner(owner) })
+	if !slices.ContainsFunc(live.GetOwnerReferences(), c.ownsDependents) {
+		removed := slices.DeleteFunc(slices.Clone(o.Metadata.OwnerReferences), func(owner metav1.OwnerReference) bool { return !c.ownsDependents(owner) })
 		live.SetOwnerReferences(append(removed, live.GetOwnerReferences()...))
 	}
 	live.SetManagedFields(o.withOldManager(live.GetManagedFields()))
