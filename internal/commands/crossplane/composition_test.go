@@ -167,7 +167,7 @@ func TestWhatACompositionBecomes(t *testing.T) {
 		"details that a child refers to": {
 			"writeConnectionSecretsToNamespace: vault, " + listed(`{base: {apiVersion: a.io/v1, kind: Disk}, connectionDetails: [{fromConnectionSecretKey: a}],
   patches: [{fromFieldPath: metadata.uid, toFieldPath: spec.credentials.secretRef.name}]}`),
-			"connection keys[krop-connection-secret]; details vault keys[krop-details]; disks", "",
+			"details vault keys[krop-details]; connection keys[krop-connection-secret]; disks", "",
 		},
 		"a Secret that the claim names, and an internal one": {templated(
 			templateOf("v1", "Secret", `"login"`, "  name: {{ $xr.spec.writeConnectionSecretToRef.name }}") +

@@ -38,8 +38,8 @@ type placedKey struct {
 
 // addProduced declares all that the functions return.
 func (b *builder) addProduced() {
+	copies := b.addDetails() // before any resource that takes all Secrets
 	b.addConnection()
-	copies := b.addDetails()
 	after, ordered, resources := b.orderByUsages(), sets.New[slot](), map[slot]v1alpha1.Resource{}
 	for user, used := range after {
 		ordered.Insert(user).Insert(used...)

@@ -203,7 +203,7 @@ func TestComposedConnectionSecretsAreChosenByKey(t *testing.T) {
 }
 
 func TestALegacyCompositeKeepsItsDetailsOnTheHost(t *testing.T) {
-	c := newConnected(t, "  - {id: users", "  - {id: details, produced: {apiVersion: v1, kind: Secret, keys: [krop-details]}}\n  - {id: users")
+	c := newConnected(t, "  - {id: secrets", "  - {id: details, produced: {apiVersion: v1, kind: Secret, keys: [krop-details]}}\n  - {id: secrets")
 	c.publish("user", "{password: one}")
 	c.observed[c.plan.Node("connection").Children[0].Key].Object["data"] = map[string]any{"password": "dHdv"}
 	c.publish("user", "{}")
