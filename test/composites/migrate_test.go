@@ -84,10 +84,11 @@ func TestMigrateUnnamedResourcesOfACompositeWithoutAClaim(t *testing.T) {
 	s.expectTaken("ledger/"+s.name, s.before)
 }
 
+const onlyForTakeovers = `{{ fail "a call lacks the nested status" }}` // the plan tries a new instance
+
 func TestMigrateNestedCompositesWithAKillAtEachWrite(t *testing.T) {
 	s := newMigrateScene(t, "moved-nested", "Cluster", v1alpha1.CompositeLegacyCluster)
 	s.provider.run("krop bind --timeout=2m --name " + s.name + " " + s.provider.user.Workspace() + ":ledgers." + s.name + ".example.org")
-	const onlyForTakeovers = `{{ fail "a call lacks the nested status" }}` // the plan tries a new instance
 	s.provider.offer(testdata(t, "handover-parent.yaml", "NAME", s.name, onlyForTakeovers, ""), s.consumer)
 	usage := func(name, of string) string {
 		return s.add("protection.crossplane.io", "ClusterUsage", "Cluster", fmt.Sprintf(

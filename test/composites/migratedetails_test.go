@@ -36,7 +36,7 @@ func TestMigrateTheSecretOfANestedComposite(t *testing.T) {
 	s.editBlueprint(`"resources":[`, `"resources":[`+detailsResource("krop-details")+",", `"name":"string"`, `"name":"string","namespace":"string"`)
 	s.provider.run("krop bind --timeout=2m --name " + s.name + " " + s.provider.user.Workspace() + ":ledgers." + s.name + ".example.org")
 	ref := "writeConnectionSecretToRef: {namespace: default, name: " + s.name + "-details}"
-	parent := testdata(t, "handover-parent.yaml", "NAME", s.name, "spec: {comment:", "spec: {"+ref+", comment:")
+	parent := testdata(t, "handover-parent.yaml", "NAME", s.name, onlyForTakeovers, "", "spec: {comment:", "spec: {"+ref+", comment:")
 	s.provider.offer(parent+"  - "+detailsResource("krop-details-ledger"), s.consumer)
 	s.patch(s.composite, "spec: {"+ref+"}")
 	s.host.apply("apiVersion: v1\nkind: Secret\nmetadata: {name: " + s.name + "-details, " + s.ownedBy(s.composite) + "}")
