@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	kstatus "github.com/fluxcd/cli-utils/pkg/kstatus/status"
 	corev1 "k8s.io/api/core/v1"
@@ -72,7 +73,7 @@ func (r *production) showConnectionRef(call *Call) {
 		if exists && r.source().IsClaim() && composite.TakenOver(r.naming.instance) != nil {
 			namespace = stored.Namespace
 		}
-		fields[composite.ConnectionField] = map[string]any{"name": cmp.Or(stored.Name, string(sent.GetUID())), "namespace": namespace}
+		fields[composite.ConnectionField] = map[string]any{"name": cmp.Or(strings.TrimSuffix(stored.Name, asideSuffix), string(sent.GetUID())), "namespace": namespace}
 	case written["namespace"] != nil:
 		shown := maps.Clone(written)
 		shown["namespace"], fields[composite.ConnectionField] = cmp.Or(sent.GetNamespace(), own), shown

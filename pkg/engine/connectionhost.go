@@ -16,6 +16,9 @@ import (
 // This file writes the connection Secrets of composites where children on the host look for them. They may hold a kubeconfig that a
 // provider runs with, so krop copies nothing into them from the workspace, where consumers can edit it.
 
+// asideSuffix ends the name of a composite's own Secret if a child has or writes the Secret that functions were told of.
+const asideSuffix = "-" + composite.KeyDetails
+
 func (p *Pipeline) takesSecret(key string) bool {
 	_, isTaken := p.NodeFor(connectionKind, key)
 	return isTaken
@@ -33,7 +36,7 @@ func (r *production) ownDetails() map[string][]byte {
 	return details
 }
 
-// storeOwnDetails adds a legacy composite's own Secret, unless an object of the answer is that Secret or writes it.
+// storeOwnDetails adds a legacy composite's own Secret.
 func (r *production) storeOwnDetails(answer *Answer) {
 	if !r.isLegacy() || !r.takesSecret(composite.KeyDetails) {
 		return
@@ -42,7 +45,8 @@ func (r *production) storeOwnDetails(answer *Answer) {
 	for _, desired := range answer.Objects {
 		if o := desired.Object; stored == nil && o != nil &&
 			(composite.ConnectionSecretOf(o) == own || isSecret(o) && o.GetName() == own.Name && cmp.Or(o.GetNamespace(), r.home()) == own.Namespace) {
-			return
+			own.Name += asideSuffix
+			break
 		}
 	}
 	data := r.mergedDetails([]*unstructured.Unstructured{secretOfDetails(r.input.HandedDetails), stored, secretOfDetails(answer.Details)})
