@@ -24,6 +24,9 @@ type nameError struct {
 
 // Error is for the instance's user if the name is taken.
 func (e *nameError) Error() string {
+	if errors.Is(e.cause, reservation.ErrComposed) {
+		return fmt.Sprintf("the name of the %s %q is in use by a running resource: choose another name, or ask the provider to move that to this instance", e.what, e.name)
+	}
 	if errors.Is(e.cause, reservation.ErrTaken) {
 		return fmt.Sprintf("the name of the %s %q is in use by another consumer: choose another name", e.what, e.name)
 	}

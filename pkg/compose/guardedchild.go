@@ -131,7 +131,7 @@ func (g childGuard) removes(field string) bool {
 func (g childGuard) reserveExternal(ctx context.Context, external reservation.External, live *unstructured.Unstructured) nameCheck {
 	request := reservation.ExternalRequest{Site: g.site, External: external, Consumer: g.request.Consumer, Child: g.naming(live), DryRun: !g.reserves}
 	if g.node.HasExactNames() && !g.child.GeneratedName || external.Name != g.child.Key.Name {
-		request.Holders = g.guards.holders.on(g.site.Target)
+		request.Holders, request.Instance = g.guards.holders.on(g.site.Target), g.request.instanceKey().String()
 	}
 	return g.checkName(ctx, g.use(external.Digest(), live), nameError{what: "external object", name: external.Name}, func(at plane.Plane) (bool, error) {
 		return reservation.CheckExternal(ctx, g.composer.Reservations, at, request)

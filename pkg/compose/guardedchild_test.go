@@ -74,6 +74,7 @@ spec:
   names: {kind: Vault, plural: vaults, categories: [managed]}
   versions:
   - {name: %s, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {
+      status: {type: object, x-kubernetes-preserve-unknown-fields: true},
       spec: {type: object, x-kubernetes-preserve-unknown-fields: true}}}}}`, group, scope, version), definition))
 	definitions := definition.GroupVersionKind().GroupVersion().WithResource("customresourcedefinitions")
 	_, err := client.Resource(definitions).Create(v.Context(), definition, metav1.CreateOptions{})
@@ -266,6 +267,33 @@ func TestExternalObjectIsLeftToAManagedResourceOfNoInstance(t *testing.T) {
 	v.succeeds(err)
 	if policy, _, _ := unstructured.NestedString(leaving.Object, "spec", "deletionPolicy"); policy != "Orphan" || leaving.GetDeletionTimestamp() == nil {
 		t.Errorf("got %v, want it to leave without its external object", leaving)
+	}
+}
+
+func TestExternalNameOfACompositeIsTaken(t *testing.T) {
+	v, first, _ := newVaults(t)
+	v.create("running", "tls")
+	other := v1alpha1.InstanceKey{Export: exportKey, Cluster: first.cluster, Name: "other"}
+	for _, metadata := range []string{
+		`"ownerReferences": [{"apiVersion": "example.org/v1", "kind": "XVault", "name": "x", "uid": "1", "controller": true}]`,
+		fmt.Sprintf(`"ownerReferences": null, "labels": {%q: "x"}, "annotations": {%q: %q}`, v1alpha1.LabelComposite, v1alpha1.AnnotationReleasedBy, other),
+	} {
+		v.patch("running", `{"metadata": {`+metadata+`}}`)
+		if err := first.submit(); !apierrors.IsConflict(err) || !strings.Contains(err.Error(), "in use by a running resource") {
+			t.Fatalf("with %s: got %v, want a conflict", metadata, err)
+		}
+	}
+}
+
+func TestTeardownSaysWhyAManagedResourceStays(t *testing.T) {
+	v, first, _ := newVaults(t)
+	first.manages("")
+	v.patch(first.vault(), `{"metadata": {"finalizers": ["example.org/provider"]},
+  "status": {"conditions": [{"type": "Synced", "status": "False", "reason": "ReconcileError", "message": "only for the provider"}]}}`)
+	_, _, err := v.composer.Teardown(t.Context(), first.request(), first.store)
+	v.succeeds(err)
+	if got := rows(t, first.store.get())["vault"][0].Message; !strings.HasSuffix(got, "[example.org/provider], and reports Synced=False (ReconcileError)") {
+		t.Errorf("the row says %q", got)
 	}
 }
 

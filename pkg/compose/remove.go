@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -220,15 +221,19 @@ func (r remover) failed(ctx context.Context, row v1alpha1.ComposedResource, err 
 }
 
 // goingAway says of an object that is being deleted what holds it.
-func goingAway(live metav1.Object) explanation {
+func goingAway(live *unstructured.Unstructured, target v1alpha1.Target) explanation {
 	if finalizers := live.GetFinalizers(); len(finalizers) > 0 {
-		return explanation{reason: v1alpha1.ReasonWaitsForFinalizers, message: fmt.Sprintf("is being deleted and waits for finalizers %v", finalizers)}
+		message := fmt.Sprintf("is being deleted and waits for finalizers %v", finalizers)
+		if why := composite.NotSynced(live, target); why != "" && !engine.IsInstance(live) {
+			message += ", and " + why
+		}
+		return explanation{reason: v1alpha1.ReasonWaitsForFinalizers, message: message}
 	}
 	return explanation{reason: v1alpha1.ReasonDeleting, message: engine.BeingDeleted}
 }
 
-func (r remover) waitsFor(row v1alpha1.ComposedResource, live metav1.Object) removal {
-	why := goingAway(live)
+func (r remover) waitsFor(row v1alpha1.ComposedResource, live *unstructured.Unstructured) removal {
+	why := goingAway(live, row.Target)
 	r.composer.recordBlocked(r.request, row, live, why.message)
 	return removal{row: row, explanation: why}
 }

@@ -191,7 +191,7 @@ func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 		explanation{reason: v1alpha1.ReasonNotWritten, message: state.skipped.Error()}.putInto(row)
 	case observed != nil && isTerminating(observed) && !plan.IsCleanedUp(*row):
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""
-		why := goingAway(observed)
+		why := goingAway(observed, row.Target)
 		why.message = engine.Describe(*row) + " " + why.message + engine.CreatedAgain
 		why.putInto(row)
 	}

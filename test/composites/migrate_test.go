@@ -20,14 +20,15 @@ import (
 func TestMigrateAClaim(t *testing.T) {
 	s := newMigrateScene(t, "moved-claim", "Namespaced", v1alpha1.CompositeLegacyCluster)
 	marks := s.marks()
-	s.migrate(s.named(), `hand over Database moved-claim-database as "database"`, "keep Secret default/moved-claim-app", "Nothing was changed")
+	s.migrate(s.named(), `hand over Database moved-claim-database as "database"`, "keep Secret default/moved-claim-app", "Nothing was changed",
+		"No running Crossplane was found")
 	contains(t, s.marks(), marks)
 	s.migrate(s.named()+" --apply", "The migration is complete")
 	s.expectTaken("ledger/books", s.before)
 	if file := read(t, s.file); strings.Contains(file, "not-for-the-file") || strings.Contains(file, "bm90LWZvci10aGUtZmlsZQ") {
 		t.Error("the file has the content of a Secret")
 	}
-	s.refuses(s.named()+" --to-namespace other", "already handed")
+	s.refuses(s.named()+" --to-namespace other", "already handed to the instance default/books of ledgers.moved-claim.example.org in workspace ")
 	s.refuses(s.named()+" --to-namespace other --file "+s.file+".2", "already handed")
 	s.migrate(s.named()+" --apply --file "+s.file+".lost", "The migration is complete")
 
@@ -145,8 +146,9 @@ func TestMigrateRefusesWhatWouldLoseOrDuplicateData(t *testing.T) {
 	s := newMigrateScene(t, "moved-never", "Namespaced", v1alpha1.CompositeLegacyCluster)
 	s.provider.fails("", "krop migrate --undo", "--undo needs --from crossplane")
 	s.provider.fails("", s.command(s.source), "--to")
-	s.provider.fails("", s.command(s.source+"x --to root:nobody"), "not found on the host")
-	s.refuses(s.source+" --to root:nobody", "has not bound")
+	s.provider.fails("", s.command(s.source+"x --to root:nobody"), `not found on the host in namespace "default"`)
+	s.provider.fails("", s.command("legders/books --to root:nobody"), `the host has no resource type "legders"`)
+	s.refuses(s.source+" --to root:nobody", "does not exist, or has not bound")
 	s.refuses(s.named()+" --to-namespace absent", "krop rejects the instance")
 	const annotation = "metadata: {annotations: {%s: %%s}}"
 	for _, test := range []struct{ object, patch, wrong, right, want string }{
@@ -217,4 +219,25 @@ rules:
 	s.migrate(flags + " --apply --accept-changes --instances-dir " + folder)
 	s.consumer.run("apply -R -f " + folder)
 	s.expectTaken("ledger/"+s.name, s.before)
+}
+
+func TestMigrateAClaimThatWasAppliedTooEarly(t *testing.T) {
+	s := newMigrateScene(t, "moved-early", "Namespaced", v1alpha1.CompositeLegacyCluster)
+	s.editBlueprint("external-name: {{ $xr.metadata.name }}", "external-name: "+s.name)
+	s.consumer.fails(s.manifest("Ledger", "spec: {}"), "create -f -", "Conflict", "in use by a running resource")
+	folder := t.TempDir()
+	s.migrate(s.named()+" --apply --instances-dir "+folder, "only checked after the release")
+	s.migrate("--undo --apply", "Delete "+folder, "Withdraw the instances' files")
+	s.migrate(s.named()+" --apply", "The migration is complete")
+	s.expectTaken("ledger/books", s.before)
+}
+
+func TestMigrateReservesAllInstancesFirst(t *testing.T) {
+	s := newMigrateScene(t, "moved-batch", "Cluster", v1alpha1.CompositeCluster)
+	second := s.addComposite("Ledger", "Cluster", "second", "crossplane: {resourceRefs: [{apiVersion: "+s.group+"/v1, kind: Database, name: moved-second}]}")
+	s.host.apply("apiVersion: " + s.group + "/v1\nkind: Database\nspec: {forProvider: {region: north}}\nmetadata: {name: moved-second, " +
+		"annotations: {crossplane.io/composition-resource-name: database, crossplane.io/external-name: second}, " + s.ownedBy(second) + "}")
+	s.host.run("wait --for=condition=Ready --timeout=2m databases." + s.group + "/moved-second")
+	s.migrate(s.source+" "+second+" --to "+s.consumer.user.Workspace()+" --apply --instances-dir "+t.TempDir(),
+		"done: reserve the instance for Ledger second\ndone: pause Ledger moved-batch\n")
 }

@@ -2,6 +2,7 @@ package reservation
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -10,11 +11,16 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
+// ErrComposed is ErrTaken for an external object of a composite that the instance does not continue.
+var ErrComposed = fmt.Errorf("%w, or for a composite", ErrTaken)
+
 // ExternalRequest is a managed resource that stands for an external object, or is about to.
 type ExternalRequest struct {
 	Site     Site
 	External External
 	Consumer logicalcluster.Name
+	// Instance is the key of the child's instance.
+	Instance string
 	// Child has Live only if it stands for the object already. Then it is never refused.
 	Child Child
 	// Holders finds consumers without a record. It is nil for a name that krop has made unique.
@@ -84,9 +90,16 @@ func (r ExternalRequest) admit(ctx context.Context, at plane.Plane, others []use
 	case r.Holders == nil:
 		return nil
 	}
-	found, err := r.Holders.others(ctx, at, r.Child.Object, r.External, r.Consumer)
-	if slices.ContainsFunc(found, func(other holder) bool { return other.consumer != "" }) {
+	found, err := r.Holders.find(ctx, at, r.Child.Object, r.External)
+	if slices.ContainsFunc(found, func(other holder) bool { return other.consumer != "" && other.consumer != r.Consumer }) {
 		return ErrTaken
 	}
+	if slices.ContainsFunc(found, r.isKeptFrom) {
+		return ErrComposed
+	}
 	return err
+}
+
+func (r ExternalRequest) isKeptFrom(other holder) bool {
+	return other.isComposed || other.handedTo != "" && other.handedTo != r.Instance
 }

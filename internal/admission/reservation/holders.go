@@ -34,6 +34,19 @@ type holder struct {
 	External
 	consumer  logicalcluster.Name
 	isLeaving bool
+	// isComposed says that it is no instance's, and has a controller.
+	isComposed bool
+	// handedTo is the key of the instance that a composite's resource is released to.
+	handedTo string
+}
+
+func holderOf(managed *unstructured.Unstructured, external External) holder {
+	h := holder{External: external, consumer: ownerOf(managed), isLeaving: managed.GetDeletionTimestamp() != nil}
+	h.isComposed = h.consumer == "" && metav1.GetControllerOf(managed) != nil
+	if managed.GetLabels()[v1alpha1.LabelComposite] != "" {
+		h.handedTo = managed.GetAnnotations()[v1alpha1.AnnotationReleasedBy]
+	}
+	return h
 }
 
 // census is a selector that a plane shows each object to, so that it need not keep them all.
@@ -45,12 +58,12 @@ type census struct {
 // Visit notes a managed resource.
 func (c *census) Visit(managed *unstructured.Unstructured) {
 	if external, manages := ExternalOf(managed); manages {
-		c.byName[external.Name] = append(c.byName[external.Name], holder{external, ownerOf(managed), managed.GetDeletionTimestamp() != nil})
+		c.byName[external.Name] = append(c.byName[external.Name], holderOf(managed, external))
 	}
 }
 
-// others returns the managed resources of other consumers, or of none, that may stand for a child's external object.
-func (h *Holders) others(ctx context.Context, at plane.Plane, child plane.Object, external External, own logicalcluster.Name) ([]holder, error) {
+// find returns the managed resources that may stand for a child's external object.
+func (h *Holders) find(ctx context.Context, at plane.Plane, child plane.Object, external External) ([]holder, error) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
 	if h.byKind == nil {
@@ -67,7 +80,7 @@ func (h *Holders) others(ctx context.Context, at plane.Plane, child plane.Object
 		h.byKind[external.Kind] = all
 	}
 	return slices.DeleteFunc(slices.Clone(h.byKind[external.Kind].byName[external.Name]), func(other holder) bool {
-		return other.consumer == own || !external.overlaps(other.External)
+		return !external.overlaps(other.External)
 	}), nil
 }
 

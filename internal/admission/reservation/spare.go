@@ -23,8 +23,8 @@ func (h *Holders) Spare(ctx context.Context, at plane.Plane, child plane.Object,
 		return live, nil
 	}
 	external, _ := ExternalOf(live)
-	others, err := h.others(ctx, at, child, external, ownerOf(live))
-	if err != nil || !slices.ContainsFunc(others, func(other holder) bool { return !other.isLeaving }) {
+	found, err := h.find(ctx, at, child, external)
+	if err != nil || !slices.ContainsFunc(found, func(other holder) bool { return other.consumer != ownerOf(live) && !other.isLeaving }) {
 		return live, err
 	}
 	spared, err := withoutDeletion(live)

@@ -57,15 +57,15 @@ func (c Crossplane) Run(ctx context.Context, config Config) (err error) {
 	if err := m.choose(ctx); err != nil {
 		return err
 	}
-	survey, move := m.survey, m.move
+	survey, move := m.survey, m.moveAll
 	if c.Undo {
-		survey, move = m.surveyUndo, m.undo
+		survey, move = m.surveyUndo, m.undoAll
 	}
 	if err := m.forEach(ctx, survey); err != nil {
 		return err
 	}
 	return m.carryOut(m.planned(), m.save, func() (string, error) {
-		err := m.forEach(ctx, move)
+		err := move(ctx)
 		return m.result(), err
 	})
 }
@@ -151,8 +151,10 @@ func (m *crossplaneRun) chooseNamed(ctx context.Context, name string) error {
 		return nil
 	case m.Undo:
 		return fmt.Errorf("not found in %s: check --namespace and --file", m.File)
+	case at.Namespace != "":
+		return fmt.Errorf("not found on the host in namespace %q: check the name, --namespace and --selector", at.Namespace)
 	default:
-		return errors.New("not found on the host: check the name, --namespace and --selector")
+		return errors.New("not found on the host: check the name and --selector")
 	}
 }
 
@@ -194,6 +196,8 @@ func (t *transfer) describe(plan *lines) {
 
 func (m *crossplaneRun) result() string {
 	switch {
+	case m.Undo && slices.ContainsFunc(m.chosen, func(t *transfer) bool { return t.File != "" }):
+		return "Crossplane has the resources again. Withdraw the instances' files that the notes name."
 	case m.Undo:
 		return "Crossplane has the resources again."
 	case slices.ContainsFunc(m.chosen, func(t *transfer) bool { return t.Phase != phaseArrived }):

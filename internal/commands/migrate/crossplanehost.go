@@ -87,7 +87,9 @@ func (h *hostCluster) parse(text, namespace string) (location, error) {
 		return location{}, errors.New("expected TYPE/NAME or TYPE")
 	}
 	gvk, err := h.mapper.KindFor(schema.ParseGroupResource(resource).WithVersion(""))
-	if err != nil {
+	if meta.IsNoMatchError(err) {
+		return location{}, fmt.Errorf("the host has no resource type %q: check the spelling and --host-kubeconfig", resource)
+	} else if err != nil {
 		return location{}, err
 	}
 	return h.locate(gvk, namespace, name)

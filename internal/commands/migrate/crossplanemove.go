@@ -45,11 +45,27 @@ func (m *crossplaneRun) runInOrder(ctx context.Context, steps ...step) error {
 	return m.runPhases(ctx, slices.Collect(slices.Chunk(steps, 1))...)
 }
 
+// moveAll reserves all instances before it pauses anything. After an interruption, a consumer could otherwise create a later one empty.
+func (m *crossplaneRun) moveAll(ctx context.Context) error {
+	unreserved := map[*transfer]error{}
+	for _, t := range m.chosen {
+		if t.Phase == phasePlanned {
+			unreserved[t] = m.run(ctx, t.step("reserve the instance for", m.reserve))
+		}
+	}
+	return m.forEach(ctx, func(ctx context.Context, t *transfer) error {
+		if err := unreserved[t]; err != nil {
+			return err
+		}
+		return m.move(ctx, t)
+	})
+}
+
 func (m *crossplaneRun) move(ctx context.Context, t *transfer) error {
 	var steps []step
 	switch t.Phase {
 	case phasePlanned:
-		steps = append(steps, t.step("reserve the instance for", m.reserve), t.step("pause", m.pause))
+		steps = append(steps, t.step("pause", m.pause))
 		fallthrough
 	case phasePaused:
 		steps = append(steps, t.step("keep Crossplane from resuming", m.guard), t.step("release the resources of", m.release))

@@ -146,7 +146,7 @@ func (o *offer) consumer(workspace string) (logicalcluster.Name, error) {
 			return b.Cluster, nil
 		}
 	}
-	return "", blocked("Workspace %s has not bound %s. Its consumer has to run krop bind.", workspace, o.Export.Name)
+	return "", blocked("Workspace %s does not exist, or has not bound %s. Check --to, or have its consumer run krop bind.", workspace, o.Export.Name)
 }
 
 func (m *crossplaneRun) consumerOf(c *oldComposite) string {

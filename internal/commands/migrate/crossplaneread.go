@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -147,9 +148,19 @@ func checkNotOthers(object *unstructured.Unstructured, key v1alpha1.InstanceKey)
 	return cmp.Or(checkNamesOnly(object, key, v1alpha1.AnnotationInstance), checkNamesOnly(object, key, v1alpha1.AnnotationReleasedBy))
 }
 
+// describeKey puts an instance's key into words. It quotes a text that is none.
+func describeKey(key string) string {
+	parts := strings.Split(key, "|")
+	if len(parts) != 3 {
+		return fmt.Sprintf("%q", key)
+	}
+	_, export, _ := strings.Cut(parts[0], "/")
+	return fmt.Sprintf("%s of %s in workspace %s", strings.TrimPrefix(parts[2], "/"), export, parts[1])
+}
+
 func checkNamesOnly(object *unstructured.Unstructured, key v1alpha1.InstanceKey, annotation string) error {
 	if other := object.GetAnnotations()[annotation]; other != "" && other != key.String() {
-		return blocked("%s %s is already handed to the instance %s.", object.GetKind(), object.GetName(), other)
+		return blocked("%s %s is already handed to the instance %s.", object.GetKind(), object.GetName(), describeKey(other))
 	}
 	return nil
 }

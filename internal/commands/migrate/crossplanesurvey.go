@@ -78,7 +78,7 @@ func (m *crossplaneRun) keyFor(t *transfer, o *offer) (key v1alpha1.InstanceKey,
 		key.Namespace = cmp.Or(m.ToNamespace, m.Namespace)
 	}
 	if key.Cluster, err = o.consumer(m.To); err == nil && t.Root != nil && t.Root.Key != key {
-		err = blocked("It is already handed to the instance %s. Go back with --undo first.", t.Root.Key)
+		err = blocked("It is already handed to the instance %s. Go back with --undo first.", describeKey(t.Root.Key.String()))
 	}
 	return key, err
 }
@@ -110,7 +110,10 @@ func (m *crossplaneRun) checkRights(ctx context.Context, t *transfer) error {
 	if err := m.host.createGuard(ctx, t, dryRun); err != nil {
 		return blocked("The admission policy that keeps it paused cannot be created: %v", err)
 	}
-	_, err := m.host.runsCrossplane(ctx)
+	runs, err := m.host.runsCrossplane(ctx)
+	if err == nil && !runs {
+		m.notes.addOnce("No running Crossplane was found on the host, so nothing waits for it to pause. If it does run, stop it first.")
+	}
 	return err
 }
 
@@ -132,7 +135,8 @@ func (m *crossplaneRun) checkInstance(ctx context.Context, t *transfer, c *oldCo
 		return nil
 	}
 	switch answer, err := instances.Create(ctx, c.Instance, metav1.CreateOptions{DryRun: dryRun}); {
-	case apierrors.IsConflict(err): // a name that the functions choose is still the old object's
+	case apierrors.IsConflict(err): // a name or an external name that the functions choose is still the old object's
+		m.notes.add("The keys of %s are only checked after the release, because a name that its instance needs is still in use.", c.Composite)
 		return nil
 	case err != nil:
 		return blocked("krop rejects the instance: %v", err)

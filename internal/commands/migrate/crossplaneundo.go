@@ -19,7 +19,7 @@ import (
 
 func (m *crossplaneRun) surveyUndo(ctx context.Context, t *transfer) error {
 	if t.File != "" {
-		m.notes.add("Nobody may apply %s any more: it would create new resources.", t.File)
+		m.notes.add("Delete %s, and withdraw it from the consumer and from GitOps: applying it could create new, empty resources.", t.File)
 	}
 	return m.noteObstacle(t, m.checkUndo(ctx, t))
 }
@@ -93,6 +93,8 @@ func (c *oldComposite) checkUnmarked(live *unstructured.Unstructured) error {
 	}
 	return checkNotOthers(live, c.Key)
 }
+
+func (m *crossplaneRun) undoAll(ctx context.Context) error { return m.forEach(ctx, m.undo) }
 
 func (m *crossplaneRun) undo(ctx context.Context, t *transfer) error {
 	var steps []step

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -19,6 +20,12 @@ type findings struct {
 type lines []string
 
 func (l *lines) add(format string, args ...any) { *l = append(*l, "- "+fmt.Sprintf(format, args...)) }
+
+func (l *lines) addOnce(text string) {
+	if !slices.Contains(*l, "- "+text) {
+		l.add("%s", text)
+	}
+}
 
 func (l *lines) addCommand(command string) { *l = append(*l, "    "+command) }
 

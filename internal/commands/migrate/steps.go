@@ -36,7 +36,11 @@ func (m *runner) run(ctx context.Context, steps ...step) error {
 		var again []step
 		var failures []error
 		for i, s := range steps {
-			progress.Step(ctx, oneLine(fmt.Sprintf("Step %d of %d: %s", i+1, len(steps), s.name)))
+			title := s.name
+			if len(steps) > 1 {
+				title = fmt.Sprintf("Step %d of %d: %s", i+1, len(steps), title)
+			}
+			progress.Step(ctx, oneLine(title))
 			switch err := m.try(ctx, s); {
 			case ctx.Err() != nil:
 				return ctx.Err()
