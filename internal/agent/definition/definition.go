@@ -137,6 +137,7 @@ func read[T any](ctx context.Context, request *rest.Request, into *T) error {
 
 func define(kind schema.GroupVersionKind, resource metav1.APIResource, root *apiextensionsv1.JSONSchemaProps) (*apiextensionsv1.CustomResourceDefinition, error) {
 	dropReferences(root)
+	defaultStatus(root)
 	version := apiextensionsv1.CustomResourceDefinitionVersion{
 		Name: kind.Version, Served: true, Storage: true,
 		Schema:       &apiextensionsv1.CustomResourceValidation{OpenAPIV3Schema: root},
