@@ -95,6 +95,8 @@ func Decide(f Facts) Decision {
 		return keep(v1alpha1.KeptOtherNamespace)
 	case v1alpha1.CauseStatefulSetDeleted:
 		return keep(v1alpha1.KeptData)
+	case v1alpha1.CauseInstanceMoved: // no policy releases data, since the Orphan keeps its Host
+		return f.removeUnless(f.Data != v1alpha1.DataNone, v1alpha1.KeptData)
 	case v1alpha1.CauseRevisionChanged, v1alpha1.CauseDependencyExcluded:
 		return f.removeUnless(f.Data != v1alpha1.DataNone && !f.Policy.Keeps(), v1alpha1.KeptData)
 	case v1alpha1.CauseReferenceChanged:

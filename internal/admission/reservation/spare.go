@@ -19,13 +19,26 @@ const spareManager = "krop"
 // external object another consumer has too, it tells the provider to leave the object. So the last consumer deletes it. A managed
 // resource of no consumer counts too, such as one that Crossplane still composes.
 func (h *Holders) Spare(ctx context.Context, at plane.Plane, child plane.Object, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	if parametersOf(live) == nil && text(live.Object, "spec", "providerConfigRef", "name") == "" || !deletesExternal(live) {
+	if !IsManaged(live) || !deletesExternal(live) {
 		return live, nil
 	}
 	external, _ := ExternalOf(live)
 	found, err := h.find(ctx, at, child, external)
 	if err != nil || !slices.ContainsFunc(found, func(other holder) bool { return other.consumer != ownerOf(live) && !other.isLeaving }) {
 		return live, err
+	}
+	return KeepExternal(ctx, at, child, live)
+}
+
+// IsManaged says whether an object is a managed resource.
+func IsManaged(live *unstructured.Unstructured) bool {
+	return parametersOf(live) != nil || text(live.Object, "spec", "providerConfigRef", "name") != ""
+}
+
+// KeepExternal is Spare for a child whose external object, if it has one, is known to be in use.
+func KeepExternal(ctx context.Context, at plane.Plane, child plane.Object, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	if !IsManaged(live) || !deletesExternal(live) {
+		return live, nil
 	}
 	spared, err := withoutDeletion(live)
 	if err == nil {

@@ -32,6 +32,7 @@ var (
 		v1alpha1.CauseDependencyExcluded: "a resource that it reads was switched off",
 		v1alpha1.CauseNamespaceReplaced:  "its namespace was deleted and created again",
 		v1alpha1.CauseStatefulSetDeleted: "its StatefulSet was deleted",
+		v1alpha1.CauseInstanceMoved:      "its instance is on another host",
 	}
 	keptBecause = map[v1alpha1.Kept]string{
 		v1alpha1.KeptData:           "until you delete it: it holds data",

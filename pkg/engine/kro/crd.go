@@ -174,6 +174,8 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 	})
 	resources.Description = "One row per child, and one for each resource of the blueprint that has none."
 	resources.XListType = ptr.To("atomic")
+	former := resources
+	former.Description = "The children there, as the inventory had them."
 	references := listOf(composedReferenceSchema(dependsOn))
 	references.Description = "One row for each resource of the blueprint that is only read."
 	references.XListType = ptr.To("atomic")
@@ -197,6 +199,14 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 					"root":           describedString("The name of the outermost composite."),
 					"claimName":      describedString("The name of that composite's claim."),
 					"claimNamespace": describedString("The namespace of that claim."),
+				},
+			},
+			"move": {
+				Type: "object", Description: "Set until the instance has left its previous host.",
+				Properties: map[string]apiextensionsv1.JSONSchemaProps{
+					"from":      describedString("That Host; absent for the administrator's host."),
+					"back":      {Type: "boolean", Description: "Whether this move undoes one that has not finished."},
+					"resources": former,
 				},
 			},
 			"previous": {

@@ -71,6 +71,8 @@ type Composition struct {
 
 	// host is the provider's Host that has the instance's children with target host. Empty means the administrator's host.
 	Host string `json:"host,omitempty"`
+	// move is set until the instance has left its previous host.
+	Move *Move `json:"move,omitempty"`
 	// counter grows with each change of spec, revision, protection or data policy. A child with a higher one shows a restore.
 	Counter int64 `json:"counter,omitempty"`
 	// hold is set while krop changes no child, since some are newer than the instance. It is the value for the annotation confirm-restore.
