@@ -114,6 +114,10 @@ spec:
                 maxItems: 16
                 type: array
                 x-kubernetes-list-type: set
+              unschedulable:
+                description: unschedulable keeps new instances off this cluster. Those
+                  that are on it stay, and work as before.
+                type: boolean
             required:
             - kubeconfigSecretRef
             type: object

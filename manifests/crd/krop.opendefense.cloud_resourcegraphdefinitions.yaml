@@ -121,6 +121,23 @@ spec:
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: atomic
+                  namespaceLabels:
+                    additionalProperties:
+                      type: string
+                    description: namespaceLabels are set on each isolated namespace
+                      before its first child, such as those of Pod Security.
+                    maxProperties: 32
+                    type: object
+                  namespaceObjects:
+                    description: |-
+                      namespaceObjects are created in each isolated namespace before its first child, such as a ResourceQuota or a NetworkPolicy. They
+                      have no expressions, and belong to no instance. krop never deletes them.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
                   namespaces:
                     description: |-
                       namespaces says where children go on the host. AsWritten (the default) uses the template's namespace. With Isolated, krop creates
@@ -131,8 +148,8 @@ spec:
                     type: string
                   select:
                     description: |-
-                      select is a ${} expression over schema that gives one of the names. It is optional with one name. An instance keeps the host
-                      that it was created with.
+                      select is a ${} expression over schema that gives one of the names. Without it, a new instance gets the first Host that is
+                      not unschedulable. An instance stays on its host when the expression changes.
                     type: string
                 type: object
                 x-kubernetes-map-type: atomic

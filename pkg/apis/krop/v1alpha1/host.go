@@ -3,6 +3,7 @@ package v1alpha1
 import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // Host is a Kubernetes cluster of a provider. The blueprints of the same workspace can name it in spec.hosts, and then create their
@@ -72,6 +73,11 @@ type HostSpec struct {
 	// +kubebuilder:validation:items:MaxLength=64
 	// +listType=set
 	FunctionEgress []string `json:"functionEgress,omitempty"`
+
+	// unschedulable keeps new instances off this cluster. Those that are on it stay, and work as before.
+	//
+	// +optional
+	Unschedulable bool `json:"unschedulable,omitempty"`
 }
 
 // KubeconfigReference names a key of a Secret.
@@ -174,8 +180,8 @@ type Hosts struct {
 	// +listType=atomic
 	Names []string `json:"names,omitempty"`
 
-	// select is a ${} expression over schema that gives one of the names. It is optional with one name. An instance keeps the host
-	// that it was created with.
+	// select is a ${} expression over schema that gives one of the names. Without it, a new instance gets the first Host that is
+	// not unschedulable. An instance stays on its host when the expression changes.
 	//
 	// +optional
 	Select string `json:"select,omitempty"`
@@ -185,6 +191,20 @@ type Hosts struct {
 	//
 	// +optional
 	Namespaces HostNamespaces `json:"namespaces,omitempty"`
+
+	// namespaceLabels are set on each isolated namespace before its first child, such as those of Pod Security.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxProperties=32
+	NamespaceLabels map[string]string `json:"namespaceLabels,omitempty"`
+
+	// namespaceObjects are created in each isolated namespace before its first child, such as a ResourceQuota or a NetworkPolicy. They
+	// have no expressions, and belong to no instance. krop never deletes them.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=16
+	// +listType=atomic
+	NamespaceObjects []runtime.RawExtension `json:"namespaceObjects,omitempty"`
 }
 
 // HostNamespaces says which namespaces children on a host are in.
@@ -206,3 +226,6 @@ const (
 	// LabelIsolatedConsumer is the logical cluster of the consumer's workspace.
 	LabelIsolatedConsumer = Prefix + "isolated-consumer"
 )
+
+// AnnotationNamespaceSetup marks one of a blueprint's namespaceObjects, and has a hash of what krop has applied.
+const AnnotationNamespaceSetup = Prefix + "namespace-setup"
