@@ -22,7 +22,7 @@ func (o Options) rightsInWorkspace(bound []string) []rbacv1.PolicyRule {
 	}
 	rules = append(rules,
 		rule(schema.GroupResource{Group: "apis.kcp.io", Resource: "apibindings"}, nil, "get", "list", "watch"),
-		rule(schema.GroupResource{Resource: "events"}, nil, "list", "watch"),
+		rule(schema.GroupResource{Resource: "events"}, nil, "get", "list", "watch"),
 		rule(api.Namespaces.GroupResource(), nil, "create"),
 		rule(api.Secrets.GroupResource(), nil, "get", "list", "watch"),
 		rule(api.ConfigMaps.GroupResource(), nil, "get", "list", "watch"))
