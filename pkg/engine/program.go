@@ -26,6 +26,8 @@ type Program struct {
 	CRD *apiextensionsv1.CustomResourceDefinition
 	// Conversion converts instances between these versions; nil if all have the same fields.
 	Conversion Conversion
+	// Schema is the part of the blueprint that CRD and Conversion were compiled from.
+	Schema *v1alpha1.Schema
 	// Revision is the number of the GraphRevision that the program was compiled from; 0 until there is one.
 	Revision int64
 	// Claims are what consumers have to accept for the nodes in their workspaces, without identities of APIs.

@@ -148,7 +148,7 @@ func (c *Client) publicationOf(program *engine.Program) (*publication, error) {
 	if err != nil {
 		return nil, err
 	}
-	crd, err := presentation.Embed(program.CRD)
+	crd, err := presentation.Embed(program.CRD, program.Schema)
 	if err != nil {
 		return nil, err
 	}

@@ -10,10 +10,13 @@ import (
 	"fmt"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+
+	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 type example struct {
-	Version parts `json:"x-krop-presentation"`
+	Version  parts     `json:"x-krop-presentation"`
+	Versions *Versions `json:"x-krop-versions,omitempty"`
 }
 
 type parts struct {
@@ -22,14 +25,18 @@ type parts struct {
 	SelectableFields []apiextensionsv1.SelectableField                `json:"selectableFields,omitempty"`
 }
 
-// Embed returns a copy of the definition in which the schema of each version has these parts.
-func Embed(crd *apiextensionsv1.CustomResourceDefinition) (*apiextensionsv1.CustomResourceDefinition, error) {
+// Embed returns a copy of the definition in which the schema of each version has these parts. The first also has Versions.
+func Embed(crd *apiextensionsv1.CustomResourceDefinition, source *krop.Schema) (*apiextensionsv1.CustomResourceDefinition, error) {
 	crd = crd.DeepCopy()
-	for _, version := range crd.Spec.Versions {
+	for i, version := range crd.Spec.Versions {
 		if version.Schema == nil || version.Schema.OpenAPIV3Schema == nil {
 			continue
 		}
-		raw, err := json.Marshal(example{parts{version.AdditionalPrinterColumns, version.Subresources, version.SelectableFields}})
+		embedded := example{Version: parts{version.AdditionalPrinterColumns, version.Subresources, version.SelectableFields}}
+		if i == 0 {
+			embedded.Versions = versionsOf(crd, source)
+		}
+		raw, err := json.Marshal(embedded)
 		if err != nil {
 			return nil, fmt.Errorf("printer columns of %s: %w", crd.Name, err)
 		}

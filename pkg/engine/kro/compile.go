@@ -183,6 +183,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,
 		Conversion:    conversion,
+		Schema:        c.spec.Schema,
 		MetadataReads: graph.metadataReads(),
 	}
 }
