@@ -37,6 +37,9 @@ type Cluster struct {
 	Agents []*Agent
 
 	bed *Bed
+	// servers are in the order of their start.
+	servers  []*Server
+	etcdPort int
 }
 
 // Agent is one replica of krop agent.
@@ -85,13 +88,15 @@ func (c *Cluster) startServers(ctx context.Context, port, etcdPort int) error {
 	if err := b.startServer(ctx, server); err != nil {
 		return err
 	}
-	return b.startServer(ctx, &Server{stateless: true, ready: server.ready, spec: process.Spec{
+	controllers := &Server{stateless: true, ready: server.ready, spec: process.Spec{
 		Name: name + "-controllers", Path: b.options.binary(controllerManagerBinary), Dir: b.Dir(), LogFile: b.layout.log(name + "-controllers"),
 		Args: []string{
 			"--kubeconfig=" + b.Kubeconfig(c.Admin), "--secure-port=0", "--leader-elect=false",
 			"--controllers=garbage-collector-controller,namespace-controller,clusterrole-aggregation-controller",
 		},
-	}})
+	}}
+	c.servers, c.etcdPort = []*Server{server, controllers}, etcdPort
+	return b.startServer(ctx, controllers)
 }
 
 // installChart applies what the agent needs of its chart. The two templates only use the release's namespace, so they need no Helm.
