@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apiserver/pkg/warning"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/metadata"
@@ -57,12 +58,15 @@ type writeTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t writeTransport) RoundTrip(request *http.Request) (*http.Response, error) {
-	if request.Method == http.MethodGet {
-		return t.next.RoundTrip(request)
+	isWrite := request.Method != http.MethodGet
+	if isWrite {
+		writes.WithLabelValues(string(t.side)).Inc()
 	}
-	writes.WithLabelValues(string(t.side)).Inc()
 	response, err := t.next.RoundTrip(request)
-	if err == nil && request.Context().Value(retriesKey{}) == nil {
+	if err == nil && t.side == instance.InWorkspace {
+		noteWarnings(request, response)
+	}
+	if err == nil && isWrite && request.Context().Value(retriesKey{}) == nil {
 		response.Header.Del("Retry-After")
 	}
 	return response, err
@@ -84,20 +88,21 @@ type warnings struct {
 	texts []string
 }
 
-type warningsKey struct{}
+// AddWarning implements warning.Recorder.
+func (w *warnings) AddWarning(_, text string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.texts = append(w.texts, text)
+}
 
 func withWarnings(ctx context.Context) (context.Context, *warnings) {
 	collected := &warnings{}
-	return context.WithValue(ctx, warningsKey{}, collected), collected
+	return warning.WithWarningRecorder(ctx, collected), collected
 }
 
 type collectWarnings struct{}
 
 // HandleWarningHeaderWithContext implements rest.WarningHandlerWithContext.
 func (collectWarnings) HandleWarningHeaderWithContext(ctx context.Context, _ int, _, text string) {
-	if collected, ok := ctx.Value(warningsKey{}).(*warnings); ok {
-		collected.mu.Lock()
-		defer collected.mu.Unlock()
-		collected.texts = append(collected.texts, text)
-	}
+	warning.AddWarning(ctx, "", text)
 }

@@ -183,7 +183,7 @@ func (s *session) start() {
 
 func (s *session) sync(key instance.Key, memory *instance.Memory, observe instance.Observer) instance.Outcome {
 	began := time.Now()
-	outcome := s.kind.Sync(s.ctx, key, memory, observe)
+	outcome := s.syncAndWarn(key, memory, observe)
 	passDuration.Observe(time.Since(began).Seconds())
 	passes.WithLabelValues(resultOf(outcome)).Inc()
 	// Other messages may quote what users have written.

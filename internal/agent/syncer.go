@@ -181,6 +181,7 @@ func (s *syncer) ensureSession(ctx context.Context, key sessionKey, installed *a
 	s.stopSession()
 	s.session = next
 	next.start()
+	next.copyEvents(installed.Spec.Names.Kind)
 	klog.FromContext(ctx).V(1).Info("syncer started", "reason", key.problem.Reason)
 	return nil
 }

@@ -26,6 +26,7 @@ func (k *Kind) Admit(ctx context.Context, request Request) (rejection *metav1.St
 	if request.Object == nil {
 		err = k.newPass(request.Old, ignore).admitDeletion(ctx)
 	} else {
+		warnOfReserved(ctx, request)
 		err = k.newPass(request.Object, ignore).admitWrite(ctx, request)
 	}
 	var answer apierrors.APIStatus
@@ -122,5 +123,9 @@ func (p *pass) tryDeletion(ctx context.Context) error {
 	if krop.IsProtected(p.remote) && hashOf(p.remote) != hashOf(p.desired()) {
 		return nil // the removal of the protection may be on its way
 	}
-	return p.remotes().Delete(ctx, p.remoteKey.Name, metav1.DeleteOptions{DryRun: dryRun})
+	err := p.remotes().Delete(ctx, p.remoteKey.Name, metav1.DeleteOptions{DryRun: dryRun})
+	if krop.WaitsForOthers(p.local) && apierrors.HasStatusCause(err, krop.CauseTypeCanWait) {
+		return nil // the annotation is on its way
+	}
+	return err
 }
