@@ -38,9 +38,6 @@ func (s side) addEventOf(object *unstructured.Unstructured, name string, at time
 func TestKropsEventsReachOnlyTheirOwnInstance(t *testing.T) {
 	s := shared(t, "copied-events")
 	local, remote := s.ready("a", ""), s.remote.hasStore("a")
-	must(t, s.remote.delete(api.ConfigMaps, "a-settings"))
-	s.local.awaitEventOf(local, krop.ReasonRecreated, "a-settings")
-
 	earlier := remote.DeepCopy()
 	earlier.SetUID("earlier")
 	s.remote.addEventOf(earlier, "first", time.Now())
@@ -68,11 +65,13 @@ func TestKropsWarningsReachTheUserAndBecomeEvents(t *testing.T) {
 	s.local.awaitGone(s.local.stores, "a")
 }
 
-// It runs alone, since it kills the agent.
+// It runs alone, since it kills the agent, and krop drops events for a while if another test has made one fail.
 func TestLongARestartedAgentCatchesUpWithEvents(t *testing.T) {
 	s := newScene(t, sharedAPI, "missed-events")
-	s.ready("a", "")
-	remote := s.remote.hasStore("a")
+	local, remote := s.ready("a", ""), s.remote.hasStore("a")
+	must(t, s.remote.delete(api.ConfigMaps, "a-settings"))
+	s.local.awaitEventOf(local, krop.ReasonRecreated, "a-settings")
+
 	s.remote.addEventOf(remote, "copied", time.Now())
 	s.local.await(events, "copied")
 	must(t, s.local.patch(events, "copied", "reason: Untouched")) // another write would undo this
