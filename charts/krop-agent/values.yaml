@@ -18,6 +18,9 @@ resources:
   requests: {cpu: 50m, memory: 100Mi}
   limits: {memory: 256Mi}
 
+# Leaves out the ValidatingAdmissionPolicies, which uphold protection and --cascade while no agent runs.
+skipAdmissionPolicies: false
+
 # For the Prometheus operator.
 serviceMonitor:
   enabled: false

@@ -53,6 +53,7 @@ type sessionKey struct {
 	bindings      string
 	workspace     *client
 	remoteVersion string
+	isGone        bool
 	problem       api.Problem
 }
 
@@ -124,6 +125,7 @@ func (s *syncer) reconcile(ctx context.Context, r route, in inputs) api.Problem 
 			}
 		}
 		key.problem = s.problemOf(err)
+		key.isGone = key.workspace == nil && isGone(ctx, in.workspace, s.served.Resource.WithVersion(versionIn(installed)))
 	}
 	if installed == nil {
 		s.stopSession()
@@ -167,7 +169,7 @@ func (s *syncer) ensureSession(ctx context.Context, key sessionKey, installed *a
 		return nil
 	}
 	kind := &instance.Kind{
-		Cluster: s.cluster, Resource: s.served.Resource.WithVersion(versionIn(installed)), RemoteVersion: key.remoteVersion,
+		Cluster: s.cluster, Resource: s.served.Resource.WithVersion(versionIn(installed)), RemoteVersion: key.remoteVersion, IsGone: key.isGone,
 		Problem: key.problem, Bindings: bindings, ReportsGeneration: reportsGeneration(installed),
 	}
 	if key.workspace != nil {

@@ -27,7 +27,7 @@ func TestDeletionRespectsProtectionOnBothSides(t *testing.T) {
 	s.ready("a", "")
 	s.local.annotate("a", krop.AnnotationProtected, `"true"`)
 	_, err := s.local.kubectl("delete", "stshared/a")
-	contains(t, err, "Conflict", krop.AnnotationProtected+" protects it")
+	contains(t, err, "Forbidden", krop.AnnotationProtected+" protects it")
 	s.remote.awaitStore("a", annotation(krop.AnnotationProtected, "true"))
 	s.local.annotate("a", krop.AnnotationProtected, "null")
 	must(t, s.local.delete(s.local.stores, "a"))
@@ -93,19 +93,4 @@ func TestRemovingBindingDefinitionAndConnectionDeletesNothing(t *testing.T) {
 	s.local.awaitStore("kept", alive(local), condition("Ready", "False/NotConnected"))
 	s.awaitBinding("False/NotConnected")
 	s.remote.hasStore("kept", alive(remote))
-}
-
-func TestLongAnAPIThatIsNotBoundAnyMoreProvesNoAbsence(t *testing.T) {
-	s := own(t, "unserved")
-	s.connect()
-	s.ready("a", "")
-	s.remote.prints("delete", "apibinding", s.name, "--cascade=orphan")
-	s.awaitBinding("False/NotServed")
-	must(t, s.local.delete(s.local.stores, "a"))
-	s.local.awaitStore("a", condition("Ready", "False/NotServed"), field(krop.SummaryDeleting, "status", "state"))
-
-	must(t, offer(t.Context(), s.name, "stores"))
-	s.local.awaitGone(s.local.stores, "a")
-	s.remote.lacks(s.remote.stores, "a")
-	s.remote.lacks(api.Secrets, "a-login")
 }

@@ -99,18 +99,18 @@ func (c *Cluster) startServers(ctx context.Context, port, etcdPort int) error {
 	return b.startServer(ctx, controllers)
 }
 
-// installChart applies what the agent needs of its chart. The two templates only use the release's namespace, so they need no Helm.
+// installChart applies what the agent needs of its chart. These templates use none of Helm's functions.
 func (c *Cluster) installChart(ctx context.Context) error {
 	chart := filepath.Join(c.bed.options.Checkout, agentChart)
 	var manifests strings.Builder
 	manifests.WriteString("apiVersion: v1\nkind: Namespace\nmetadata: {name: " + AgentNamespace + "}\n")
-	for _, name := range []string{"rights.yaml", "webhook.yaml"} {
+	for _, name := range []string{"rights.yaml", "webhook.yaml", "policies.yaml"} {
 		parsed, err := template.ParseFiles(filepath.Join(chart, "templates", name))
 		if err != nil {
 			return err
 		}
 		manifests.WriteString("---\n")
-		if err := parsed.Execute(&manifests, map[string]map[string]string{"Release": {"Namespace": AgentNamespace}}); err != nil {
+		if err := parsed.Execute(&manifests, map[string]map[string]string{"Release": {"Namespace": AgentNamespace}, "Values": {}}); err != nil {
 			return err
 		}
 	}

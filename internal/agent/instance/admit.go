@@ -117,13 +117,15 @@ func (p *pass) tryDeletion(ctx context.Context) error {
 	case p.Workspace == nil:
 		return p.Problem
 	}
-	if err := p.readRemote(ctx); err != nil || !p.ownsRemote() {
+	if err := p.readRemote(ctx); apierrors.IsForbidden(err) {
+		return api.Problemf(api.ReasonForbidden, "the instance stays in the workspace, where the agent has no right to it: %v", err)
+	} else if err != nil || !p.ownsRemote() {
 		return err
 	}
 	if krop.IsProtected(p.remote) && hashOf(p.remote) != hashOf(p.desired()) {
 		return nil // the removal of the protection may be on its way
 	}
-	err := p.remotes().Delete(ctx, p.remoteKey.Name, metav1.DeleteOptions{DryRun: dryRun})
+	err := p.remotes().Delete(ctx, p.remoteKey.Name, metav1.DeleteOptions{DryRun: dryRun, Preconditions: metav1.NewUIDPreconditions(string(p.remote.GetUID()))})
 	if krop.WaitsForOthers(p.local) && apierrors.HasStatusCause(err, krop.CauseTypeCanWait) {
 		return nil // the annotation is on its way
 	}

@@ -186,6 +186,9 @@ func (p *pass) copyChild(ctx context.Context, row krop.ComposedResource, to plac
 	wanted.SetOwnerReferences([]metav1.OwnerReference{{
 		APIVersion: p.local.GetAPIVersion(), Kind: p.local.GetKind(), Name: p.local.GetName(), UID: p.local.GetUID(), Controller: new(true),
 	}})
+	if p.cascade() == metav1.DeletePropagationOrphan {
+		return p.writeOrphaned(ctx, to, wanted)
+	}
 	return p.copiesAt(to).write(ctx, wanted)
 }
 

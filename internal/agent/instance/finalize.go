@@ -7,8 +7,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/util/retry"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/api/connected"
 	"go.opendefense.cloud/krop/internal/deletion"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -16,16 +18,19 @@ import (
 
 // finalize deletes the remote instance of a deleted local one, and removes the finalizer once it is gone. It needs no binding.
 func (p *pass) finalize(ctx context.Context) error {
+	if asksToKeep(p.local) {
+		return p.leave(ctx)
+	}
 	// Deleting a definition deletes its objects, which is how the agent or an API is removed. Nobody has asked for their data then.
-	keep, err := p.isEnding(ctx, api.Definitions, p.Resource.GroupResource().String())
-	if err != nil {
+	if ending, err := p.isEnding(ctx, api.Definitions, p.Resource.GroupResource().String()); err != nil {
+		return err
+	} else if ending || p.IsGone {
+		return p.leave(ctx)
+	}
+	if err := p.recordCascade(ctx); err != nil {
 		return err
 	}
-	keep = keep || asksToKeep(p.local)
-	switch {
-	case p.Workspace == nil && keep:
-		return p.setFinalizer(ctx, false)
-	case p.Workspace == nil:
+	if p.Workspace == nil {
 		return p.Problem
 	}
 	if err := p.readRemote(ctx); err != nil {
@@ -34,10 +39,31 @@ func (p *pass) finalize(ctx context.Context) error {
 	if !p.ownsRemote() {
 		return p.setFinalizer(ctx, false)
 	}
-	if keep {
-		return p.release(ctx)
+	err := p.deleteRemote(ctx)
+	if err != nil && !isOutdated(err) {
+		p.refreshCopies(ctx)
 	}
-	return p.deleteRemote(ctx)
+	return err
+}
+
+// refreshCopies serves those who still use an instance whose deletion is refused.
+func (p *pass) refreshCopies(ctx context.Context) {
+	if _, err := p.bindingFor(p.local.GetNamespace()); err == nil && p.hasFinalizer() && p.ownsRemote() && p.remote.GetDeletionTimestamp() == nil {
+		_ = p.copyDown(ctx) // the status reports the refusal, for which the pass is repeated
+	}
+}
+
+// leave ends a deletion whatever the workspace answers. The remote instance keeps its marks if a few attempts to release it fail.
+func (p *pass) leave(ctx context.Context) error {
+	if p.Workspace != nil {
+		_ = retry.OnError(retry.DefaultBackoff, func(error) bool { return ctx.Err() == nil }, func() error {
+			if err := p.readRemote(ctx); err != nil || !p.ownsRemote() {
+				return err
+			}
+			return p.release(ctx)
+		})
+	}
+	return p.setFinalizer(ctx, false)
 }
 
 // asksToKeep takes every policy but Delete as Orphan, so that a typing error deletes nothing.
@@ -73,31 +99,61 @@ func (p *pass) deleteRemote(ctx context.Context) error {
 	if err := p.pushMetadata(ctx); err != nil {
 		return err
 	}
-	if p.remote.GetDeletionTimestamp() != nil {
+	if err := p.requestDeletion(ctx); err != nil && !plane.IsGone(err) {
+		return p.refused(ctx, err)
+	}
+	if err := p.readRemote(ctx); err != nil {
+		return err
+	}
+	if p.ownsRemote() {
+		return p.resumeWithNamespace(ctx)
+	}
+	return p.setFinalizer(ctx, false)
+}
+
+// requestDeletion does nothing if the workspace knows of the deletion, and of a wish to keep the children.
+func (p *pass) requestDeletion(ctx context.Context) error {
+	policy, hasBegun := p.cascade(), p.remote.GetDeletionTimestamp() != nil
+	if hasBegun && (policy != metav1.DeletePropagationOrphan || p.remote.GetAnnotations()[krop.AnnotationOrphanChildren] != "") {
 		return nil
 	}
-	protected := krop.IsProtected(p.local) || krop.IsProtected(p.remote)
-	if protected { // it would keep its namespace from ending
+	if !hasBegun && (krop.IsProtected(p.local) || krop.IsProtected(p.remote)) {
+		return api.Problemf(api.ReasonDeletionRejected, "%s", protectedMessage)
+	}
+	return deletion.Run(deletion.Facts{Cause: deletion.CauseRequested}, func() error {
+		return p.remotes().Delete(ctx, p.remoteKey.Name, metav1.DeleteOptions{
+			Preconditions: metav1.NewUIDPreconditions(string(p.remote.GetUID())), PropagationPolicy: &policy,
+		})
+	})
+}
+
+// refused leaves an instance in the workspace if it would keep its namespace from ending. It waits for users that go with the namespace.
+func (p *pass) refused(ctx context.Context, answer error) error {
+	if !api.IsProblem(answer) && !isRejection(answer) {
+		return answer
+	}
+	if !apierrors.HasStatusCause(answer, krop.CauseTypeCanWait) || apierrors.HasStatusCause(answer, connected.CauseTypeUserStays) {
 		if ending, err := p.isEnding(ctx, api.Namespaces, p.local.GetNamespace()); err != nil {
 			return err
 		} else if ending {
 			return p.release(ctx)
 		}
-		return api.Problemf(api.ReasonDeletionRejected, "%s", protectedMessage)
 	}
-	err := deletion.Run(deletion.Facts{Cause: deletion.CauseRequested, Protected: protected}, func() error {
-		return p.remotes().Delete(ctx, p.remoteKey.Name, metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(p.remote.GetUID()))})
-	})
-	if isRejection(err) {
-		return api.Problemf(api.ReasonDeletionRejected, "%v", err)
+	return api.ProblemOf(answer, api.ReasonDeletionRejected)
+}
+
+// resumeWithNamespace ends the pause of a deleted remote instance if its namespace ends, as krop does in a workspace.
+func (p *pass) resumeWithNamespace(ctx context.Context) error {
+	key := krop.PausedBy(p.remote)
+	if key == "" {
+		return nil
 	}
-	if err != nil && !plane.IsGone(err) {
+	if ending, err := p.isEnding(ctx, api.Namespaces, p.local.GetNamespace()); !ending {
 		return err
 	}
-	if err := p.readRemote(ctx); err != nil || p.ownsRemote() {
-		return err
-	}
-	return p.setFinalizer(ctx, false)
+	// The result is not observed, so that its event leads to a pass for the next annotation that pauses.
+	_, err := patch(ctx, p.remotes(), p.remote, metadataPatch{Annotations: map[string]*string{key: nil}})
+	return err
 }
 
 const protectedMessage = "it can't be deleted: the annotation " + krop.AnnotationProtected + " protects it"

@@ -56,6 +56,8 @@ type Kind struct {
 	RemoteVersion string
 	// Problem keeps instances from being synced. They can still be deleted if there is a Workspace.
 	Problem api.Problem
+	// IsGone says that the API is unbound or withdrawn, or that the agent has no right to it. There is no Workspace then.
+	IsGone bool
 	// Bindings are in the order of their precedence.
 	Bindings []api.Binding
 	// ReportsGeneration says that status.observedGeneration is krop's field, and none of the blueprint's.

@@ -27,6 +27,8 @@ type Obstacle struct {
 	Text string
 	// IsUse says that another instance uses it, so that a deletion can wait.
 	IsUse bool
+	// User is the zero value for a protection.
+	User User
 }
 
 // Obstacles returns those of an instance, and those of the instances that are part of it. It would wait for such a part for ever.
@@ -96,9 +98,9 @@ func (p part) obstacles(users []User, going sets.Set[types.UID]) (found []Obstac
 		switch isUse := user.Instance != nil && !user.IsParent; {
 		case goesFirst:
 		case p.prefix == atProvider:
-			found = append(found, Obstacle{p.prefix + "it is used", isUse})
+			found = append(found, Obstacle{p.prefix + "it is used", isUse, user})
 		default:
-			found = append(found, Obstacle{p.prefix + user.String(), isUse})
+			found = append(found, Obstacle{p.prefix + user.String(), isUse, user})
 		}
 	}
 	return found

@@ -66,6 +66,7 @@ func (r *REST) rejectOrWait(ctx context.Context, instance *unstructured.Unstruct
 	if status := &rejected.ErrStatus; canWait {
 		status.Message += v1alpha1.WaitForOthersHint
 		status.Details.Causes = []metav1.StatusCause{{Type: v1alpha1.CauseTypeCanWait, Message: message}}
+		status.Details.Causes = append(status.Details.Causes, relations{r.config}.causesForAgent(ctx, instance, reasons)...)
 	}
 	return rejected
 }

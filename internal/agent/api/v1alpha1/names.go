@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/api/connected"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -50,6 +51,8 @@ const (
 	AnnotationHash = Prefix + "hash"
 	// AnnotationConflict, on an instance in the cluster, says that the workspace has another one of this name. Its value is the reason.
 	AnnotationConflict = Prefix + "conflict"
+	// AnnotationCascade, on a deleted instance in the cluster, records the finalizer that --cascade has given it. The chart reads it too.
+	AnnotationCascade = Prefix + "cascade"
 	// AnnotationDeletionPolicy, on an instance in the cluster, keeps the one in the workspace if its value is Orphan.
 	AnnotationDeletionPolicy = Prefix + "deletion-policy"
 	// AnnotationCopiedKeys, on a copy of a Secret or a ConfigMap, lists the labels and annotations that it has from its source.
@@ -65,7 +68,7 @@ const (
 	// KubeBindPrefix begins them.
 	KubeBindPrefix = "core.kbind.io/"
 	// AnnotationClusterUID, on an object in the workspace, is the UID of the namespace kube-system of the cluster that owns it.
-	AnnotationClusterUID = KubeBindPrefix + "consumer-cluster-uid"
+	AnnotationClusterUID = connected.AnnotationClusterUID
 	// AnnotationObjectUID, on an instance in the workspace, is the UID of the instance in that cluster.
 	AnnotationObjectUID = KubeBindPrefix + "consumer-object-uid"
 	// AnnotationKubeBindDeletionPolicy is AnnotationDeletionPolicy.
