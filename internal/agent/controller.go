@@ -28,6 +28,11 @@ type controller struct {
 	*agent
 	syncers keyed.Group[string]
 	states  board[syncerState]
+
+	sessions sessions
+	sweeps   keyed.Group[string]
+	// forgottenWrites identifies the last write of status.forgotten to each binding that doesn't show it.
+	forgottenWrites map[types.UID]string
 }
 
 func newController(a *agent) *controller {
@@ -36,6 +41,7 @@ func newController(a *agent) *controller {
 
 func (c *controller) run(ctx context.Context) {
 	defer c.syncers.Wait()
+	defer c.sweeps.Wait()
 	for ctx.Err() == nil {
 		changed, interval := c.changed.Changed(), checkInterval
 		if err := c.reconcile(ctx); err != nil && ctx.Err() == nil {
@@ -61,6 +67,7 @@ func (c *controller) reconcile(ctx context.Context) error {
 	}
 	c.syncers.Set(ctx, apis.UnsortedList(), func(ctx context.Context, name string) { newSyncer(c, name).run(ctx) })
 	c.states.keep(apis.Has)
+	c.startSweeps(ctx)
 
 	// The webhook comes first: whoever has waited for a binding gets krop's errors.
 	errs := []error{c.ensureWebhook(ctx, managed)}
@@ -69,10 +76,10 @@ func (c *controller) reconcile(ctx context.Context) error {
 	}
 	for _, binding := range bindings {
 		if problem, isKnown := c.problemOfBinding(binding, managed); isKnown {
-			errs = append(errs, c.setReady(ctx, resourceOf(binding), &binding.ObjectMeta, binding.Status, readyUnless(problem, api.ReasonSyncing)))
+			errs = append(errs, c.setReady(ctx, resourceOf(binding), &binding.ObjectMeta, binding.Status.Status, readyUnless(problem, api.ReasonSyncing)))
 		}
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, c.reportForgotten(ctx, bindings))...)
 }
 
 func (c *controller) reportConnection(ctx context.Context, connection api.Connection) error {

@@ -37,6 +37,8 @@ type session struct {
 	following sync.Mutex
 	// followed are the resources of nested instances that are watched.
 	followed sets.Set[schema.GroupVersionResource]
+
+	forgotten forgotten
 }
 
 func newSession(ctx context.Context, key sessionKey, kind *instance.Kind) *session {
@@ -55,9 +57,7 @@ func (s *session) open(cluster *client, installed *apiextensionsv1.CustomResourc
 		deleted: s.queue.noteDeletion,
 	}}
 	if s.key.workspace != nil {
-		sources = append(sources, source{side: instance.InWorkspace, resource: s.kind.RemoteResource(), changed: func(object metav1.Object) {
-			s.remoteChanged(keyOf(object), object)
-		}})
+		sources = append(sources, source{side: instance.InWorkspace, resource: s.kind.RemoteResource(), listed: s.remoteListed, changed: s.remoteInstanceChanged})
 		switch {
 		case len(s.kind.Bindings) == 0:
 		case installed.Spec.Scope == apiextensionsv1.NamespaceScoped:
@@ -119,7 +119,9 @@ func (s *session) sourcesOfCopies(installed *apiextensionsv1.CustomResourceDefin
 		namespaces = sets.New(metav1.NamespaceAll)
 	}
 	copyChanged := func(object metav1.Object) {
-		if owner := metav1.GetControllerOfNoCopy(object); owner != nil && owner.Kind == installed.Spec.Names.Kind {
+		if owner := metav1.GetControllerOfNoCopy(object); owner == nil {
+			s.unownedCopyChanged(object)
+		} else if owner.Kind == installed.Spec.Names.Kind {
 			key := instance.Key{Name: owner.Name}
 			if installed.Spec.Scope == apiextensionsv1.NamespaceScoped {
 				key.Namespace = object.GetNamespace()
@@ -185,6 +187,7 @@ func (s *session) sync(key instance.Key, memory *instance.Memory, observe instan
 	began := time.Now()
 	outcome := s.syncAndWarn(key, memory, observe)
 	passDuration.Observe(time.Since(began).Seconds())
+	outcome = s.noteForgotten(key, outcome)
 	passes.WithLabelValues(resultOf(outcome)).Inc()
 	// Other messages may quote what users have written.
 	if outcome.Problem.Reason == api.ReasonSyncFailed && outcome.Problem != s.key.problem && !outcome.Gone && s.ctx.Err() == nil {

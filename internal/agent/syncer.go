@@ -184,6 +184,7 @@ func (s *syncer) ensureSession(ctx context.Context, key sessionKey, installed *a
 	s.session = next
 	next.start()
 	next.copyEvents(installed.Spec.Names.Kind)
+	s.sessions.add(s.name, next)
 	klog.FromContext(ctx).V(1).Info("syncer started", "reason", key.problem.Reason)
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"sync"
 	"testing"
 
 	admissionv1 "k8s.io/api/admission/v1"
@@ -51,7 +52,8 @@ webhooks:
 
 func TestADeletionThatOvertakesTheFinalizerLeavesNothing(t *testing.T) {
 	s := shared(t, "overtaken")
-	deleting, synced := make(chan struct{}, 1), make(chan struct{})
+	deleting, synced := make(chan struct{}), make(chan struct{})
+	beginDeletion := sync.OnceFunc(func() { close(deleting) })
 	await := func(event <-chan struct{}) {
 		select {
 		case <-event:
@@ -64,10 +66,7 @@ func TestADeletionThatOvertakesTheFinalizerLeavesNothing(t *testing.T) {
 		case admissionv1.Update:
 			await(deleting)
 		case admissionv1.Delete:
-			select {
-			case deleting <- struct{}{}:
-			default:
-			}
+			beginDeletion()
 			await(synced)
 		}
 	})

@@ -78,9 +78,9 @@ spec:
                 x-kubernetes-list-type: map
               conflictPolicy:
                 default: Fail
-                description: conflictPolicy says what happens if the workspace has
-                  an instance of the same name. Adopt takes it if no cluster owns
-                  it.
+                description: |-
+                  conflictPolicy says what happens if the workspace has an instance of the same name. Adopt takes it if no cluster owns it,
+                  or if an earlier object of the same namespace has left it.
                 enum:
                 - Fail
                 - Adopt
@@ -190,6 +190,47 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              forgotten:
+                description: forgotten has the instances in the workspace that belong
+                  to this cluster, but have no object in it.
+                properties:
+                  count:
+                    description: count is how many there are.
+                    type: integer
+                  instances:
+                    description: instances are the first 50.
+                    items:
+                      description: ForgottenInstance names the object that an instance
+                        lacks.
+                      properties:
+                        api:
+                          description: api is the plural name with the group.
+                          type: string
+                        name:
+                          description: name in the cluster.
+                          type: string
+                        namespace:
+                          description: namespace in the cluster; empty if the API
+                            is cluster-scoped.
+                          type: string
+                        uid:
+                          description: uid of the instance in the workspace.
+                          type: string
+                      required:
+                      - api
+                      - name
+                      - uid
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  message:
+                    description: message says how to take them back.
+                    type: string
+                required:
+                - count
+                - instances
+                - message
+                type: object
             type: object
         required:
         - metadata

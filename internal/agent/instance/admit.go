@@ -63,7 +63,10 @@ func (p *pass) admitWrite(ctx context.Context, request Request) error {
 	if err := p.readRemote(ctx); err != nil {
 		return err
 	}
-	if err := p.checkOwner(binding.ConflictPolicy); err != nil {
+	if err := p.checkOwner(ctx, binding.ConflictPolicy); err != nil {
+		if !api.IsProblem(err) || request.Old == nil && p.wasSynced() { // a restore doesn't try again, so it is stored with its conflict
+			return err
+		}
 		return p.conflict(err)
 	}
 	apply := func() error {

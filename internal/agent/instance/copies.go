@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -31,7 +32,8 @@ func isCredentialOfCluster(object *unstructured.Unstructured) bool {
 	return kind == string(corev1.SecretTypeServiceAccountToken) || kind == string(corev1.SecretTypeBootstrapToken)
 }
 
-// copyUp gives the workspace those objects of the instance's namespace that the binding lists. They are shared by its instances.
+// copyUp gives the workspace those objects of the instance's namespace that the binding lists. They are shared by its instances, so
+// no pass deletes one: see Sent.
 func (p *pass) copyUp(ctx context.Context, related []api.RelatedResource) error {
 	if p.local.GetNamespace() == "" {
 		return nil
@@ -51,21 +53,43 @@ func (p *pass) copyUp(ctx context.Context, related []api.RelatedResource) error 
 func (p *pass) copyRelated(ctx context.Context, resource schema.GroupVersionResource, name string) error {
 	remote := copies{
 		in: p.Workspace.Resource(resource).Namespace(p.remoteKey.Namespace), side: InWorkspace, observe: p.observe,
-		isOwn: func(object metav1.Object) bool {
-			return object.GetAnnotations()[api.AnnotationClusterUID] == string(p.UID)
-		},
+		isOwn: p.Owns, takesBack: takesNothing,
 	}
 	source, err := p.Objects.Resource(resource).Namespace(p.local.GetNamespace()).Get(ctx, name, metav1.GetOptions{})
 	switch {
 	case plane.IsGone(err):
-		return remote.drop(ctx, name)
+		return p.checkLeftover(ctx, remote, name)
 	case err != nil, isCredentialOfCluster(source):
 		return err
 	}
 	p.observe(InCluster, source)
 	wanted := counterpart(source, Key{Namespace: p.remoteKey.Namespace, Name: name}, payload...)
 	krop.Annotate(wanted, api.AnnotationClusterUID, string(p.UID))
+	sentFor := p.RemoteResource()
+	krop.Annotate(wanted, api.AnnotationSentFor+Hash(sentFor.GroupResource().String()), sentFor.Resource+"."+sentFor.Version+"."+sentFor.Group)
+	wanted.SetLabels(merged(wanted.GetLabels(), map[string]string{api.LabelSent: "true"}))
+	if err := p.markOrigin(ctx, wanted); err != nil {
+		return err
+	}
 	return p.inNamespace(ctx, func() error { return remote.write(ctx, wanted) })
+}
+
+// checkLeftover keeps a new instance from reading what an earlier namespace of the same name has sent.
+func (p *pass) checkLeftover(ctx context.Context, remote copies, name string) error {
+	if p.remote != nil {
+		return nil
+	}
+	left, err := remote.in.Get(ctx, name, metav1.GetOptions{})
+	switch {
+	case plane.IsGone(err):
+		return nil
+	case err != nil, !p.Owns(left), originOf(left) == "":
+		return err
+	}
+	if here, err := p.ownOrigin(ctx); err != nil || here == originOf(left) {
+		return err
+	}
+	return api.Problemf(api.ReasonCopyFailed, "it doesn't exist here, and the workspace still has that of an earlier namespace of this name: create it here")
 }
 
 // copies is a place for copies. Objects there that are not the agent's are never changed.
@@ -74,7 +98,11 @@ type copies struct {
 	side    Side
 	observe Observer
 	isOwn   func(metav1.Object) bool
+	// takesBack says whether write may have an object that isOwn rejects.
+	takesBack func(context.Context, metav1.Object) (bool, error)
 }
+
+func takesNothing(context.Context, metav1.Object) (bool, error) { return false, nil }
 
 // write keeps labels and annotations that others have added.
 func (c copies) write(ctx context.Context, wanted *unstructured.Unstructured) error {
@@ -86,9 +114,12 @@ func (c copies) write(ctx context.Context, wanted *unstructured.Unstructured) er
 	case err != nil:
 		return err
 	case !c.isOwn(live):
-		return api.Problemf(api.ReasonCopyFailed, "another object of this name exists")
+		if takes, err := c.takesBack(ctx, live); !takes {
+			return cmp.Or(err, api.Problemf(api.ReasonCopyFailed, "another object of this name exists"))
+		}
 	}
 	updated := live.DeepCopy()
+	setController(updated, metav1.GetControllerOf(wanted))
 	noted := live.GetAnnotations()[api.AnnotationCopiedKeys]
 	updated.SetLabels(merged(without(live.GetLabels(), noted), wanted.GetLabels()))
 	updated.SetAnnotations(merged(without(live.GetAnnotations(), noted), wanted.GetAnnotations()))
@@ -100,7 +131,7 @@ func (c copies) write(ctx context.Context, wanted *unstructured.Unstructured) er
 	switch {
 	case equality.Semantic.DeepEqual(updated, live):
 		return c.got(live, nil)
-	case live.Object["immutable"] == true || live.Object["type"] != updated.Object["type"]:
+	case live.Object["immutable"] == true && !hasSamePayload(live, updated) || live.Object["type"] != updated.Object["type"]:
 		if err := c.delete(ctx, live); err != nil {
 			return err
 		}
@@ -108,6 +139,24 @@ func (c copies) write(ctx context.Context, wanted *unstructured.Unstructured) er
 	default:
 		return c.got(c.in.Update(ctx, updated, metav1.UpdateOptions{FieldManager: api.Name}))
 	}
+}
+
+func hasSamePayload(a, b *unstructured.Unstructured) bool {
+	return !slices.ContainsFunc(payload, func(field string) bool { return !equality.Semantic.DeepEqual(a.Object[field], b.Object[field]) })
+}
+
+// setController also follows the owner's version, since the garbage collector can't resolve one that is removed.
+func setController(object metav1.Object, controller *metav1.OwnerReference) {
+	if controller == nil {
+		return
+	}
+	owners := object.GetOwnerReferences()
+	if i := slices.IndexFunc(owners, func(owner metav1.OwnerReference) bool { return owner.UID == controller.UID }); i >= 0 {
+		owners[i] = *controller
+	} else {
+		owners = append(owners, *controller)
+	}
+	object.SetOwnerReferences(owners)
 }
 
 // create accepts that another instance of the namespace was faster with the same copy.

@@ -183,6 +183,7 @@ func (p *pass) copyChild(ctx context.Context, row krop.ComposedResource, to plac
 	}
 	wanted := counterpart(source, to.Key, payload...)
 	wanted.SetLabels(merged(wanted.GetLabels(), map[string]string{api.LabelCopyOf: string(p.local.GetUID())}))
+	krop.Annotate(wanted, api.AnnotationCopyOf, p.copyMark())
 	wanted.SetOwnerReferences([]metav1.OwnerReference{{
 		APIVersion: p.local.GetAPIVersion(), Kind: p.local.GetKind(), Name: p.local.GetName(), UID: p.local.GetUID(), Controller: new(true),
 	}})
@@ -216,6 +217,22 @@ func (p *pass) takesCopies(ctx context.Context, namespace string) (bool, error) 
 func (p *pass) copiesAt(at place) copies {
 	return copies{
 		in: p.Objects.Resource(at.resource).Namespace(at.Namespace), side: InCluster, observe: p.observe,
-		isOwn: func(object metav1.Object) bool { return metav1.IsControlledBy(object, p.local) },
+		isOwn: func(object metav1.Object) bool { return metav1.IsControlledBy(object, p.local) }, takesBack: p.takesCopyBack,
 	}
+}
+
+// copyMark has no namespace, so that it also holds after a restore into another one.
+func (p *pass) copyMark() string {
+	return p.Resource.GroupResource().String() + "/" + p.local.GetName()
+}
+
+// takesCopyBack accepts a copy that has lost its owner, by a restore or by --cascade=orphan. That of an older agent has only the label.
+func (p *pass) takesCopyBack(ctx context.Context, object metav1.Object) (bool, error) {
+	mark := object.GetAnnotations()[api.AnnotationCopyOf]
+	if object.GetLabels()[api.LabelCopyOf] == "" || metav1.GetControllerOfNoCopy(object) != nil || mark != "" && mark != p.copyMark() {
+		return false, nil
+	}
+	// A deletion with --cascade=orphan may have begun during this pass.
+	now, err := p.locals().Get(ctx, p.local.GetName(), metav1.GetOptions{})
+	return err == nil && now.GetUID() == p.local.GetUID() && now.GetDeletionTimestamp() == nil, err
 }

@@ -87,7 +87,11 @@ func (p *pass) isEnding(ctx context.Context, resource schema.GroupVersionResourc
 
 // release lets the local instance go, and takes the marks off the remote one, so that a binding can adopt it again.
 func (p *pass) release(ctx context.Context) error {
-	marks := map[string]*string{api.AnnotationClusterUID: nil, api.AnnotationObjectUID: nil, api.AnnotationHash: nil}
+	here, err := p.ownOrigin(ctx)
+	if err != nil {
+		return err
+	}
+	marks := map[string]*string{api.AnnotationClusterUID: nil, api.AnnotationObjectUID: nil, api.AnnotationHash: nil, api.AnnotationOrigin: new(string(here))}
 	if _, err := patch(ctx, p.remotes(), p.remote, metadataPatch{Annotations: marks}); err != nil && !isRejection(err) && !apierrors.IsForbidden(err) {
 		return err
 	}

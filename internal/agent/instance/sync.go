@@ -110,7 +110,7 @@ func (p *pass) sync(ctx context.Context, memory *Memory) error {
 	if err := p.readRemote(ctx); err != nil {
 		return err
 	}
-	if err := p.checkOwner(binding.ConflictPolicy); err != nil {
+	if err := p.checkOwner(ctx, binding.ConflictPolicy); err != nil {
 		return err
 	}
 	// The finalizer comes first, so that no crash leaves a remote instance that nobody would delete.
@@ -123,6 +123,9 @@ func (p *pass) sync(ctx context.Context, memory *Memory) error {
 	}
 	if !p.ownsRemote() || p.remote.GetDeletionTimestamp() != nil {
 		return err
+	}
+	if err == nil {
+		err = p.noteRemote(ctx)
 	}
 	// Credentials also arrive while the newest spec is rejected.
 	if copyErr := p.copyDown(ctx); err == nil {
@@ -186,6 +189,9 @@ const noVersion = "1"
 
 // apply is forced, and only succeeds if the remote instance still is the one whose owner was checked.
 func (p *pass) apply(ctx context.Context, desired *unstructured.Unstructured) error {
+	if err := p.markOrigin(ctx, desired); err != nil {
+		return err
+	}
 	desired.SetResourceVersion(noVersion)
 	if p.remote != nil {
 		desired.SetResourceVersion(p.remote.GetResourceVersion())

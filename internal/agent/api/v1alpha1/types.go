@@ -5,6 +5,7 @@ package v1alpha1
 
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 )
 
 // Connection connects this cluster to a workspace of kcp. Deleting it deletes no instance.
@@ -81,7 +82,7 @@ type ClusterBinding struct {
 	Spec BindingSpec `json:"spec"`
 	// status says whether the object is ready.
 	// +optional
-	Status Status `json:"status,omitzero"`
+	Status BindingStatus `json:"status,omitzero"`
 }
 
 // Binding syncs the instances of some APIs in its namespace, unless a ClusterBinding does. Deleting it deletes no instance.
@@ -102,7 +103,43 @@ type Binding struct {
 	Spec BindingSpec `json:"spec"`
 	// status says whether the object is ready.
 	// +optional
-	Status Status `json:"status,omitzero"`
+	Status BindingStatus `json:"status,omitzero"`
+}
+
+// BindingStatus is that of a Binding or a ClusterBinding.
+type BindingStatus struct {
+	Status `json:",inline"`
+
+	// forgotten has the instances in the workspace that belong to this cluster, but have no object in it.
+	//
+	// +optional
+	Forgotten *Forgotten `json:"forgotten,omitempty"`
+}
+
+// Forgotten lists instances that the cluster has lost, as by a restore.
+type Forgotten struct {
+	// count is how many there are.
+	Count int `json:"count"`
+	// instances are the first 50.
+	//
+	// +listType=atomic
+	Instances []ForgottenInstance `json:"instances"`
+	// message says how to take them back.
+	Message string `json:"message"`
+}
+
+// ForgottenInstance names the object that an instance lacks.
+type ForgottenInstance struct {
+	// api is the plural name with the group.
+	API string `json:"api"`
+	// namespace in the cluster; empty if the API is cluster-scoped.
+	//
+	// +optional
+	Namespace string `json:"namespace,omitempty"`
+	// name in the cluster.
+	Name string `json:"name"`
+	// uid of the instance in the workspace.
+	UID types.UID `json:"uid"`
 }
 
 // BindingSpec says what is synced, and with which workspace.
@@ -118,7 +155,8 @@ type BindingSpec struct {
 	// +listMapKey=name
 	APIs []API `json:"apis"`
 
-	// conflictPolicy says what happens if the workspace has an instance of the same name. Adopt takes it if no cluster owns it.
+	// conflictPolicy says what happens if the workspace has an instance of the same name. Adopt takes it if no cluster owns it,
+	// or if an earlier object of the same namespace has left it.
 	//
 	// +optional
 	// +kubebuilder:default=Fail
