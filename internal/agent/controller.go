@@ -99,14 +99,15 @@ func (c *controller) reportConnection(ctx context.Context, connection api.Connec
 func (c *controller) problemOfBinding(binding api.Binding, managed []string) (_ api.Problem, isKnown bool) {
 	isKnown = true
 	for _, listed := range binding.Spec.APIs {
-		switch state := c.states.get(listed.Name); {
+		state := c.states.get(listed.Name)
+		switch problem := state.problemIn(binding.Namespace); {
 		case state.connection != "" && state.connection != binding.Spec.ConnectionRef.Name:
 			return api.Problem{Reason: api.ReasonForeignDefinition, Message: fmt.Sprintf("%s belongs to the Connection %s: the annotation %s of its CustomResourceDefinition says so",
 				listed.Name, state.connection, api.AnnotationConnection)}, true
 		case !strings.Contains(state.bindings, versionOf(binding)):
 			isKnown = false
-		case state.problem.Exists():
-			return state.problem, true
+		case problem.Exists():
+			return problem, true
 		case state.isClusterScoped && binding.Namespace != "":
 			return api.Problem{Reason: api.ReasonNotBound, Message: listed.Name + " is cluster-scoped, and needs a ClusterBinding"}, true
 		case !slices.Contains(managed, listed.Name):

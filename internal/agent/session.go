@@ -18,6 +18,7 @@ import (
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
+	"go.opendefense.cloud/krop/internal/concurrent"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -33,6 +34,8 @@ type session struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+	// denied has the problem of each namespace in which the agent lacks its rights.
+	denied *board[api.Problem]
 
 	following sync.Mutex
 	// followed are the resources of nested instances that are watched.
@@ -41,9 +44,11 @@ type session struct {
 	forgotten forgotten
 }
 
-func newSession(ctx context.Context, key sessionKey, kind *instance.Kind) *session {
+func newSession(ctx context.Context, key sessionKey, kind *instance.Kind, changed *concurrent.Signal) *session {
 	s := &session{key: key, kind: kind, queue: newQueue(kind.Resource.GroupResource().String()), followed: sets.New[schema.GroupVersionResource]()}
 	s.ctx, s.cancel = context.WithCancel(ctx)
+	s.denied = &board[api.Problem]{changed: changed}
+	kind.ProblemIn = s.denied.get
 	kind.Follow = s.follow
 	return s
 }
@@ -66,11 +71,19 @@ func (s *session) open(cluster *client, installed *apiextensionsv1.CustomResourc
 			sources = append(sources, s.sourcesOfCopies(installed)...)
 		}
 	}
+	byNamespace := map[string][]source{}
 	for _, from := range sources {
 		if from.client = cluster; from.side == instance.InWorkspace {
 			from.client = s.key.workspace
 		}
-		if err := s.watch(from); err != nil {
+		if from.side == instance.InCluster && from.namespace != metav1.NamespaceAll {
+			byNamespace[from.namespace] = append(byNamespace[from.namespace], from)
+		} else if err := s.watch(from); err != nil {
+			return err
+		}
+	}
+	for namespace, sources := range byNamespace {
+		if err := s.watchNamespace(namespace, sources); err != nil {
 			return err
 		}
 	}

@@ -37,6 +37,16 @@ type syncerState struct {
 	bindings        string
 	isClusterScoped bool
 	problem         api.Problem
+	// denied is that of the session; nil if there is none.
+	denied *board[api.Problem]
+}
+
+// problemIn returns what keeps the API from being synced in the namespace of a binding.
+func (s syncerState) problemIn(namespace string) api.Problem {
+	if s.problem.Exists() || s.denied == nil {
+		return s.problem
+	}
+	return s.denied.get(namespace)
 }
 
 // inputs are what a syncer depends on, as far as the agent's caches know it.
@@ -103,6 +113,9 @@ func (s *syncer) publish(ctx context.Context, in inputs, problem api.Problem) {
 		klog.FromContext(ctx).Error(problem, "the API is not synced", "reason", problem.Reason)
 	}
 	s.state.connection, s.state.bindings, s.state.problem = in.connection, in.bindings, problem
+	if s.state.denied = nil; s.session != nil {
+		s.state.denied = s.session.denied
+	}
 	s.states.set(ctx, s.name, s.state)
 }
 
@@ -175,7 +188,7 @@ func (s *syncer) ensureSession(ctx context.Context, key sessionKey, installed *a
 	if key.workspace != nil {
 		kind.Workspace = key.workspace.objects
 	}
-	next := newSession(ctx, key, kind)
+	next := newSession(ctx, key, kind, s.changed)
 	if err := next.open(s.local, installed); err != nil {
 		next.stop()
 		return err

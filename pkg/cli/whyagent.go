@@ -134,7 +134,7 @@ func adviseAgent(reason agent.Reason, instance metav1.Object) *graph.Advice {
 	case agent.ReasonAgentStopped:
 		return &graph.Advice{Text: "Nothing is synced until the agent runs again. The cluster's administrator sees more here:", Command: "kubectl get pods -A -l app.kubernetes.io/name=" + agent.Name}
 	case agent.ReasonForbidden:
-		return &graph.Advice{Text: "Tell the administrator of the workspace. The agent tries again by itself."}
+		return &graph.Advice{Text: "Tell the administrator of the workspace, or of the cluster if the right is missing there. The agent tries again by itself."}
 	default:
 		text := "The agent continues by itself when this ends. "
 		if instance.GetDeletionTimestamp() != nil {

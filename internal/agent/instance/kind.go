@@ -58,6 +58,8 @@ type Kind struct {
 	Problem api.Problem
 	// IsGone says that the API is unbound or withdrawn, or that the agent has no right to it. There is no Workspace then.
 	IsGone bool
+	// ProblemIn is like Problem, for one namespace. Its answer may change. It is nil where nothing is copied.
+	ProblemIn func(namespace string) api.Problem
 	// Bindings are in the order of their precedence.
 	Bindings []api.Binding
 	// ReportsGeneration says that status.observedGeneration is krop's field, and none of the blueprint's.
@@ -77,6 +79,11 @@ func (k *Kind) bindingFor(namespace string) (*api.BindingSpec, error) {
 		if binding := &k.Bindings[i]; binding.Namespace == "" || binding.Namespace == namespace {
 			if k.Problem.Exists() {
 				return nil, k.Problem
+			}
+			if k.ProblemIn != nil {
+				if problem := k.ProblemIn(namespace); problem.Exists() {
+					return nil, problem
+				}
 			}
 			return &binding.Spec, nil
 		}
