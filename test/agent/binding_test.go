@@ -38,7 +38,7 @@ func TestLongABindingCoversItsNamespaceAndYieldsToAClusterBinding(t *testing.T) 
 	s.local.await(api.ClusterBindings, "scoped-other", condition("Ready", "False/ForeignDefinition"))
 	outside.hasStore("b", condition("Ready", "False/NotBound"))
 
-	s.connect()
+	s.connect("--all-namespaces", "--adopt=false")
 	outside.awaitStore("b", isReady)
 	must(t, s.remote.create("theirs", ""))
 	contains(t, s.local.create("theirs", ""), "set the binding's conflictPolicy to Adopt")

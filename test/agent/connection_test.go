@@ -102,6 +102,7 @@ func TestConnectNamesWhatIsWrong(t *testing.T) {
 		"does not serve things.example.org":      {"x", "things.example.org"},
 		`the name "Upper"`:                       {"Upper"},
 		"neither secret/NAME nor configmap/NAME": {"x", "--send=pod/a"},
+		"is none of api/NAME":                    {"x", "--drop=pod/a"},
 		"expected an https URL":                  {"x", "--workspace-url=http://" + bed.KCP.Address()},
 	} {
 		_, err := s.remote.kubectl(append([]string{"krop", "connect"}, args...)...)

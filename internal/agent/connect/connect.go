@@ -4,9 +4,9 @@ package connect
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -22,26 +22,31 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/client-go/util/retry"
+	"k8s.io/utils/ptr"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/definition"
 	"go.opendefense.cloud/krop/internal/clients/remote"
 )
 
-// Options say what is connected. The flags of krop connect describe them.
+// Options say what is connected. The workspace stores them from one Request to the next.
 type Options struct {
 	// Name is that of the Connection and the bindings. The ServiceAccount and the roles have it in theirs.
-	Name string
-	// APIs are all of krop's that the workspace has bound if it is empty.
-	APIs []string
-	// Namespaces get a Binding each. Without any, there is a ClusterBinding.
-	Namespaces     []string
-	Related        []api.RelatedResource
-	AgentNamespace string
+	Name string `json:"-"`
+	Scope
+	// AllAPIs lets a call that names no API add all of krop's that the workspace has bound.
+	AllAPIs bool `json:"allAPIs,omitempty"`
+	// Dropped APIs are in no binding. The cluster may still have instances of them, which the agent has to finalize.
+	Dropped []string `json:"dropped,omitempty"`
+	// Readable are the other APIs that the workspace has had. Their instances may be nested in those of the connected ones.
+	Readable       []string `json:"readable,omitempty"`
+	AgentNamespace string   `json:"agentNamespace"`
 	// Server is the address of the workspace for the agent. It is the user's if empty.
-	Server               string
-	Duration             time.Duration
-	Adopt, Roles, Rotate bool
+	Server   string          `json:"workspaceURL,omitempty"`
+	Duration metav1.Duration `json:"duration"`
+	Adopt    bool            `json:"adopt,omitempty"`
+	Roles    bool            `json:"roles,omitempty"`
 }
 
 // Result is what Prepare has done.
@@ -50,6 +55,8 @@ type Result struct {
 	Manifests []*unstructured.Unstructured
 	APIs      []string
 	Expires   time.Time
+	// Notes are lines for the user. The first call has none.
+	Notes []string
 }
 
 // accountNamespace has the ServiceAccounts. Every workspace has it.
@@ -59,26 +66,49 @@ func (o Options) account() string { return api.Name + "-" + o.Name }
 
 func (o Options) role() string { return api.Name + ":" + o.Name }
 
-// Prepare acts as the user, who has to administer the workspace. It can be repeated: earlier tokens stay valid, unless Rotate is set.
-func Prepare(ctx context.Context, user *rest.Config, o Options) (*Result, error) {
-	if err := o.validate(); err != nil {
-		return nil, err
-	}
-	if _, err := o.kubeconfig(user, "none"); err != nil { // before anything is revoked
-		return nil, err
+// granted are the APIs whose instances the agent may write.
+func (o Options) granted() []string { return union(o.APIs, o.Dropped) }
+
+// Prepare acts as the user, who has to administer the workspace. It can be repeated: earlier options stay unless the request changes
+// them, and earlier tokens stay valid unless Rotate is set.
+func Prepare(ctx context.Context, user *rest.Config, r Request) (*Result, error) {
+	if problems := validation.IsDNS1123Label(r.Name); len(problems) > 0 {
+		return nil, fmt.Errorf("the name %q: %s", r.Name, problems[0])
 	}
 	workspace, err := kubernetes.NewForConfig(user)
 	if err != nil {
 		return nil, err
 	}
-	bound, err := definition.Bound(ctx, workspace.Discovery().RESTClient())
-	if err != nil && len(o.APIs) == 0 { // otherwise, an instance says so if the agent lacks the right to read a nested one
+	bound, err := boundAPIs(ctx, workspace.Discovery().RESTClient(), r)
+	if err != nil {
 		return nil, err
 	}
-	if o.APIs, err = o.chooseAPIs(ctx, workspace.Discovery().RESTClient(), bound); err != nil {
+	var result *Result
+	err = retry.RetryOnConflict(retry.DefaultRetry, func() (err error) {
+		result, err = r.run(ctx, user, workspace, bound)
+		return err
+	})
+	return result, err
+}
+
+// run fails with a conflict if another call has changed the options meanwhile.
+func (r Request) run(ctx context.Context, user *rest.Config, workspace kubernetes.Interface, bound []string) (*Result, error) {
+	before, err := readRecord(ctx, workspace, r)
+	if err != nil {
 		return nil, err
 	}
-	if err := o.grant(ctx, workspace, bound); err != nil {
+	o, err := r.applyTo(before.Options, bound)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := o.kubeconfig(user, "none"); err != nil { // before anything is revoked
+		return nil, err
+	}
+	notes, err := before.notesOn(o, bound)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.grant(ctx, workspace, before.version, r.Rotate); err != nil {
 		return nil, err
 	}
 	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(o.Duration.Seconds()))}}
@@ -91,8 +121,11 @@ func Prepare(ctx context.Context, user *rest.Config, o Options) (*Result, error)
 		return nil, err
 	}
 	manifests, err := o.manifests(kubeconfig)
-	return &Result{Manifests: manifests, APIs: o.APIs, Expires: token.Status.ExpirationTimestamp.Time}, err
+	return &Result{Manifests: manifests, APIs: o.APIs, Expires: token.Status.ExpirationTimestamp.Time, Notes: notes}, err
 }
+
+// DefaultDuration outlasts most clusters, since nothing renews the token. Rotate revokes it.
+const DefaultDuration = 10 * 365 * 24 * time.Hour
 
 // minDuration is the shortest life that an API server gives a token.
 const minDuration = 10 * time.Minute
@@ -104,7 +137,6 @@ func (o Options) validate() error {
 			errs = append(errs, fmt.Errorf("%s %q: %s", what, value, problems[0]))
 		}
 	}
-	report("the name", o.Name, validation.IsDNS1123Label(o.Name))
 	if o.Name == "webhook" {
 		report("the name", o.Name, []string{"its Secret would be that of the agent's certificate"})
 	}
@@ -114,17 +146,21 @@ func (o Options) validate() error {
 	for _, related := range o.Related {
 		report("the object", related.Name, validation.IsDNS1123Subdomain(related.Name))
 	}
-	if o.Duration < minDuration {
+	if o.Duration.Duration < minDuration {
 		errs = append(errs, fmt.Errorf("a token lasts at least %s", minDuration))
 	}
 	return errors.Join(errs...)
 }
 
-func (o Options) chooseAPIs(ctx context.Context, workspace rest.Interface, bound []string) ([]string, error) {
-	if len(o.APIs) == 0 {
-		return bound, nil
+// boundAPIs returns the APIs of krop that the workspace serves. Those that the request names have to be among them.
+func boundAPIs(ctx context.Context, workspace rest.Interface, r Request) ([]string, error) {
+	bound, err := definition.Bound(ctx, workspace)
+	// With named APIs, an instance says so if the agent lacks the right to read a nested one.
+	needsAll := ptr.Deref(r.AllAPIs, len(r.Add.APIs)+len(r.Drop.APIs) == 0)
+	if isNoWorkspace := apierrors.IsNotFound(err) && len(bound) == 0; isNoWorkspace || err != nil && needsAll {
+		return nil, err
 	}
-	for _, name := range o.APIs {
+	for _, name := range r.Add.APIs {
 		reader := definition.Reader{Resource: schema.ParseGroupResource(name)}
 		if _, err := reader.Read(ctx, workspace, ""); api.IsProblem(err) {
 			return nil, fmt.Errorf("%w; its APIs of krop are: %s", err, cmp.Or(strings.Join(bound, ", "), "none"))
@@ -132,14 +168,18 @@ func (o Options) chooseAPIs(ctx context.Context, workspace rest.Interface, bound
 			return nil, err
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(o.APIs))), nil
+	return union(bound, r.Add.APIs), nil
 }
 
 // grant writes the ServiceAccount and its rights. Tokens name the account's UID, so a new account revokes them.
-func (o Options) grant(ctx context.Context, workspace kubernetes.Interface, bound []string) error {
+func (o Options) grant(ctx context.Context, workspace kubernetes.Interface, version string, rotate bool) error {
 	accounts, options := workspace.CoreV1().ServiceAccounts(accountNamespace), metav1.ApplyOptions{FieldManager: "krop-connect", Force: true}
-	role := rbacv1apply.ClusterRole(o.role())
-	for _, rule := range o.rightsInWorkspace(bound) {
+	stored, err := json.Marshal(o)
+	if err != nil {
+		return err
+	}
+	role := rbacv1apply.ClusterRole(o.role()).WithResourceVersion(version).WithAnnotations(map[string]string{annotationOptions: string(stored)})
+	for _, rule := range o.rightsInWorkspace() {
 		role.WithRules(rbacv1apply.PolicyRule().WithAPIGroups(rule.APIGroups...).WithResources(rule.Resources...).WithResourceNames(rule.ResourceNames...).WithVerbs(rule.Verbs...))
 	}
 	if _, err := workspace.RbacV1().ClusterRoles().Apply(ctx, role, options); err != nil {
@@ -151,12 +191,12 @@ func (o Options) grant(ctx context.Context, workspace kubernetes.Interface, boun
 	if _, err := workspace.RbacV1().ClusterRoleBindings().Apply(ctx, binding, options); err != nil {
 		return err
 	}
-	if o.Rotate {
+	if rotate {
 		if err := accounts.Delete(ctx, o.account(), metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
 			return err
 		}
 	}
-	_, err := accounts.Apply(ctx, corev1apply.ServiceAccount(o.account(), accountNamespace), options)
+	_, err = accounts.Apply(ctx, corev1apply.ServiceAccount(o.account(), accountNamespace), options)
 	return err
 }
 

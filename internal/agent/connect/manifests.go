@@ -14,6 +14,9 @@ import (
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
+// labelConnection is on the agent's roles and their bindings in the cluster, so that those of earlier calls can be found.
+const labelConnection = api.AnnotationConnection
+
 // list collects manifests.
 type list struct {
 	objects []*unstructured.Unstructured
@@ -31,7 +34,7 @@ func (l *list) add(kind schema.GroupVersionKind, object metav1.Object) {
 // of another workspace is applied by mistake, the agent notices.
 func (o Options) manifests(kubeconfig []byte) ([]*unstructured.Unstructured, error) {
 	var all list
-	if len(o.APIs) > 0 {
+	if len(o.granted()) > 0 {
 		o.addRights(&all)
 	}
 	all.add(corev1.SchemeGroupVersion.WithKind("Secret"), &corev1.Secret{
@@ -46,27 +49,32 @@ func (o Options) manifests(kubeconfig []byte) ([]*unstructured.Unstructured, err
 	return all.objects, all.err
 }
 
+// addRights gives each API a role of its own. So no later output, not even another workspace's, takes away what the agent needs to end
+// Ready and to remove its finalizer. These roles come first, since an earlier release had their rules in the connection's role.
 func (o Options) addRights(to *list) {
 	agent := []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: o.AgentNamespace, Name: api.Name}}
-	grant := func(kind, namespace string, rules []rbacv1.PolicyRule) {
-		named := metav1.ObjectMeta{Namespace: namespace, Name: o.role()}
+	grant := func(kind, namespace, name string, rules []rbacv1.PolicyRule) {
+		named := metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{labelConnection: o.Name}}
 		to.add(rbacv1.SchemeGroupVersion.WithKind(kind), &rbacv1.Role{ObjectMeta: named, Rules: rules})
 		to.add(rbacv1.SchemeGroupVersion.WithKind(kind+"Binding"), &rbacv1.RoleBinding{
-			ObjectMeta: named, Subjects: agent, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: kind, Name: o.role()},
+			ObjectMeta: named, Subjects: agent, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: kind, Name: name},
 		})
 	}
-	everywhere := o.rightsOnAPIs()
-	if len(o.Namespaces) == 0 {
-		everywhere = append(everywhere, rightsOnCopies()...)
+	for _, name := range o.granted() {
+		grant("ClusterRole", "", o.role()+":"+name, rightsOnAPI(name))
 	}
-	grant("ClusterRole", "", everywhere)
+	everywhere := []rbacv1.PolicyRule{} // an empty role takes back the rights of an earlier ClusterBinding
+	if len(o.Namespaces) == 0 {
+		everywhere = rightsOnCopies()
+	}
+	grant("ClusterRole", "", o.role(), everywhere)
 	for _, namespace := range o.Namespaces {
-		grant("Role", namespace, rightsOnCopies())
+		grant("Role", namespace, o.role(), rightsOnCopies())
 	}
 	if !o.Roles {
 		return
 	}
-	for _, name := range o.APIs {
+	for _, name := range o.granted() {
 		for _, role := range krop.UserRoles(schema.ParseGroupResource(name)) {
 			to.add(role.GroupVersionKind(), role)
 		}
