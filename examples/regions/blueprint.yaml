@@ -18,6 +18,25 @@ spec:
     names: [eu, us]
     select: ${schema.spec.region}
     namespaces: Isolated
+    namespaceLabels:
+      pod-security.kubernetes.io/enforce: baseline
+    namespaceObjects:
+    - apiVersion: v1
+      kind: ResourceQuota
+      metadata: {name: tenant}
+      spec:
+        hard: {pods: "50", requests.storage: 500Gi}
+    - apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      metadata: {name: tenant}
+      spec:
+        podSelector: {}
+        ingress:
+        - from: # this namespace, and those of no consumer, such as a gateway's
+          - podSelector: {}
+          - namespaceSelector:
+              matchExpressions:
+              - {key: krop.opendefense.cloud/isolated-consumer, operator: DoesNotExist}
   defaultTarget: host
   dataPolicy:
     allowed: [Orphan, Retain]

@@ -167,7 +167,7 @@ func problemOf(request Request, f finding) *problem {
 		return withheld(request, nameTaken(v1alpha1.NameReserved, "an object of this name exists already"))
 	case isInheritance(f.err):
 		return nameTaken(v1alpha1.NameReserved, f.err.Error())
-	case errors.Is(f.err, errNameReserved):
+	case errors.Is(f.err, errNameReserved), errors.Is(f.err, errNameOfSetup):
 		return nameTaken(v1alpha1.NameReserved, f.err.Error())
 	case errors.Is(f.err, errOvertaken):
 		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonNotWritten, errOvertaken.Error())

@@ -201,6 +201,8 @@ type Composer struct {
 	Reservations reservation.Store
 	// Neighbours knows the children of other instances. It must not be changed once the composer is used.
 	Neighbours deletion.Neighbours
+	// Fleet knows providers' Hosts and blueprints. It must not be changed once the composer is used.
+	Fleet fleet
 
 	planes    plane.Planes
 	consumers Consumers
@@ -209,6 +211,8 @@ type Composer struct {
 	contests *contests
 	// normalized has the keys of that type.
 	normalized *cache.LRUExpireCache
+	// setups has the hash of the labels and objects of each checkedNamespace.
+	setups *cache.LRUExpireCache
 	// reported has a hash of the functions' last results, by the instance's UID.
 	reported *lru.Cache
 	// writes are those of users that are being composed.
@@ -219,8 +223,8 @@ type Composer struct {
 func New(planes plane.Planes, consumers Consumers) *Composer {
 	registerMetrics()
 	return &Composer{
-		Neighbours: deletion.NoNeighbours{},
-		planes:     planes, consumers: consumers, logged: cache.NewLRUExpireCache(maxLogged), contests: newContests(),
+		Neighbours: deletion.NoNeighbours{}, Fleet: noFleet{}, setups: cache.NewLRUExpireCache(maxNormalized),
+		planes: planes, consumers: consumers, logged: cache.NewLRUExpireCache(maxLogged), contests: newContests(),
 		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported), writes: &atomic.Int64{},
 	}
 }

@@ -29,21 +29,24 @@ func (w *work) createIsolated(ctx context.Context, at plane.Plane, name string) 
 }
 
 // ensureHostNamespaces creates the namespaces that functions are told. Providers write Secrets there, even if all children are
-// cluster-scoped. The error is fit for the instance's user.
-func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) error {
-	isOnHost := func(node engine.NodePlan) bool { return node.Composed && node.Target == v1alpha1.TargetHost }
-	if plan.HostError != nil || !slices.ContainsFunc(plan.Nodes, isOnHost) {
+// cluster-scoped. It also keeps the labels and objects of namespaces up to date. The error is fit for the instance's user.
+func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (failure error) {
+	if plan.HostError != nil {
 		return nil
 	}
-	for _, name := range plan.HostNamespaces {
-		if err := w.ensureIsolated(ctx, name); err != nil {
-			logger(ctx, w.request).Info("isolated namespace can't be created", "err", engine.Truncated(err.Error()))
-			failure := fmt.Errorf("the namespace %s can't be created on the host: krop's log has the details", name)
+	names, ensure, outcome := w.namespacesToSetUp(plan), w.refreshSetup, "given its labels and objects"
+	isOnHost := func(node engine.NodePlan) bool { return node.Composed && node.Target == v1alpha1.TargetHost }
+	if len(names) == 0 && slices.ContainsFunc(plan.Nodes, isOnHost) {
+		names, ensure, outcome = plan.HostNamespaces, w.ensureIsolated, "created"
+	}
+	for _, name := range names {
+		if err := ensure(ctx, name); err != nil {
+			logger(ctx, w.request).Info("isolated namespace can't be set up", "err", engine.Truncated(err.Error()))
+			failure = fmt.Errorf("the namespace %s can't be %s on the host: krop's log has the details", name, outcome)
 			w.composer.record(w.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: failure.Error()})
-			return failure
 		}
 	}
-	return nil
+	return failure
 }
 
 // ensureIsolated reads first, so that an idle instance causes no write.

@@ -44,12 +44,18 @@ func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstruct
 	if err := w.checkLeftClaims(a.child.Key); err != nil {
 		return nil, err
 	}
+	if err := w.setUp(ctx, isolatedNamespaceOf(a.child.Key)); err != nil {
+		return nil, err
+	}
 	created, err := at.Create(ctx, a.node.GVR, a.child.Object, w.createOptions(a.node.Node))
 	if errors.Is(err, claimscope.ErrHidden) {
 		return nil, hiddenObject()
 	}
 	if w.dryRun || !a.node.Isolated || !lacksNamespace(err) || !engine.IsIsolatedNamespace(a.child.Key.Namespace) { // a takeover leaves children outside
 		return created, err
+	}
+	if !w.setup().isEmpty() { // the namespace has gone since it was set up
+		return nil, err
 	}
 	if err := w.createIsolated(ctx, at, a.child.Key.Namespace); err != nil {
 		return nil, err

@@ -59,6 +59,7 @@ type calls struct {
 func (w *work) planInput() engine.PlanInput {
 	input := engine.PlanInput{
 		Observed: w.observed, Read: w.references, Replies: w.calls.replies, Status: w.calls.status, AcceptEmpty: w.calls.acceptsEmpty,
+		Host: w.request.host, Before: w.request.Before,
 	}
 	if w.request.Program.Pipeline == nil {
 		return input

@@ -21,6 +21,10 @@ import (
 func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, error) {
 	ctx, end := c.takeTurns(ctx, request)
 	defer end()
+	return c.preflight(ctx, request)
+}
+
+func (c *Composer) preflight(ctx context.Context, request Request) (*Result, error) {
 	planning := Enter(ctx, PhasePlan)
 	w, err := c.begin(planning, request, true)
 	if err != nil {
@@ -34,6 +38,14 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	plan = w.checkAll(ctx, plan)
 	if err := ctx.Err(); errors.Is(err, context.Canceled) {
 		return nil, err // nobody waits for the answer
+	}
+	if request.Admission && request.Before == nil && request.needsHost() {
+		switch host, err := w.admitHost(ctx, plan); {
+		case err != nil:
+			return &Result{Plan: plan}, err
+		case host != plan.Host:
+			return c.preflightOn(planning, request, host)
+		}
 	}
 	findings := w.findings(plan)
 	if !request.Stored {

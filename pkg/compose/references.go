@@ -36,6 +36,7 @@ func (w *work) plan(ctx context.Context) *engine.Plan {
 	w.keepPlannedContainers(plan)
 	w.setOwners(plan)
 	w.setMarks(plan)
+	w.protectSetup(plan)
 	w.denyNew(ctx, plan)
 	w.attributeToRevision(plan)
 	return plan

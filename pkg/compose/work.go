@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -52,6 +53,8 @@ type work struct {
 	unbound  error
 	calls    calls
 	takeover takeover
+	// setup is findSetup, called once.
+	setup func() *namespaceSetup
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
 	instances optional.InstanceReader
 }
@@ -88,6 +91,7 @@ func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*wo
 		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{},
 		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, guards: &guards{checks: map[nameUse]nameCheck{}},
 	}
+	w.setup = sync.OnceValue(w.findSetup)
 	if !w.movesRevision() {
 		request.Program.CompleteRows(composition.Resources)
 	}
@@ -98,6 +102,9 @@ func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*wo
 		w.owners, w.unbound = c.consumers.Owners(ctx, request.Program.Export, request.Consumer)
 	}
 	if err := w.beginTakeover(ctx, composition); err != nil {
+		return nil, err
+	}
+	if err := w.schedule(ctx); err != nil {
 		return nil, err
 	}
 	return w, nil

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -56,28 +57,49 @@ func (p *Program) HostKeys() []v1alpha1.HostKey {
 	return keys
 }
 
-// CheckHost returns the HostError that a plan of the instance would have.
+// CheckHost fails if the instance selects no Host of the blueprint, or another one than it has.
 func (p *Program) CheckHost(instance *unstructured.Unstructured, consumer logicalcluster.Name) *ExpressionError {
-	_, failure := p.chooseHost(p.Graph.Start(withConsumer(instance, consumer)), instance)
-	return failure
+	has := HostOf(instance)
+	if !p.UsesHost() || !p.SelectsHost && slices.Contains(p.Hosts, has) {
+		return nil
+	}
+	switch selected, err := p.selectionOf(instance, consumer); {
+	case err != nil:
+		return expressionError("", err)
+	case selected.Name != has && isPlaced(instance):
+		message := fmt.Sprintf("the instance is on %s and can't move to %s", DescribeHost(has), DescribeHost(selected.Name))
+		return &ExpressionError{Fields: selected.Fields, Message: message}
+	default:
+		return nil
+	}
 }
 
-// chooseHost returns the instance's host. Once it has one, that is the answer whatever it selects: its children are there.
-func (p *Program) chooseHost(evaluation Evaluation, instance *unstructured.Unstructured) (string, *ExpressionError) {
-	has := HostOf(instance)
-	if !p.UsesHost() {
-		return has, nil
+func isPlaced(instance *unstructured.Unstructured) bool {
+	return HostOf(instance) != "" || HasHostChildren(instance)
+}
+
+// chooseHost sets the plan's host. Once the instance has one, that is the answer whatever it selects: its children are there.
+func (p *Program) chooseHost(plan *Plan, instance *unstructured.Unstructured, consumer logicalcluster.Name, input PlanInput) {
+	switch plan.Host = HostOf(instance); {
+	case !p.UsesHost() || len(p.Hosts) == 0:
+	case !isPlaced(instance):
+		selected, err := p.selectHost(plan.evaluation)
+		if err != nil {
+			plan.HostError = expressionError("", err)
+			return
+		}
+		plan.Host, plan.HostFields = cmp.Or(input.Host, selected.Name), selected.Fields
+	case input.Before != nil && p.SelectsHost:
+		// Both have today's expression, so only the user's edit can make them differ. One that fails selects no name, or an unknown one.
+		before, _ := p.selectionOf(input.Before, consumer)
+		if now, _ := p.selectionOf(instance, consumer); now.Name != before.Name {
+			plan.HostError = p.CheckHost(instance, consumer)
+		}
 	}
-	selected, err := p.selectHost(evaluation)
-	switch {
-	case err != nil:
-		return has, expressionError("", err)
-	case selected.Name != has && (has != "" || HasHostChildren(instance)):
-		message := fmt.Sprintf("the instance is on %s and can't move to %s", DescribeHost(has), DescribeHost(selected.Name))
-		return has, &ExpressionError{Fields: selected.Fields, Message: message}
-	default:
-		return selected.Name, nil
-	}
+}
+
+func (p *Program) selectionOf(instance *unstructured.Unstructured, consumer logicalcluster.Name) (HostSelection, error) {
+	return p.selectHost(p.Graph.Start(withConsumer(instance, consumer)))
 }
 
 func (p *Program) selectHost(evaluation Evaluation) (selected HostSelection, err error) {

@@ -35,6 +35,10 @@ type PlanInput struct {
 	// AcceptEmpty says that somebody has asked for an answer without objects. Otherwise, such an answer is an error while the
 	// instance has produced children.
 	AcceptEmpty bool
+	// Host is where an instance goes that has no host yet; empty for the one that it selects.
+	Host string
+	// Before is the stored instance, if the plan is for a user's edit. That must not select another host.
+	Before *unstructured.Unstructured
 	// FromFiles says that an author has supplied the objects. A connection Secret then needs no controller.
 	FromFiles bool
 

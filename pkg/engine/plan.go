@@ -39,7 +39,9 @@ type Plan struct {
 	StatusError error
 	// Host is the instance's Host; empty for the administrator's host.
 	Host string
-	// HostError is set if the instance selects no Host of the blueprint, or another one than it has. All nodes on the host have failed then.
+	// HostFields are the fields by which a new instance has selected its Host.
+	HostFields []string
+	// HostError is set if a new instance selects no Host of the blueprint, or an edit another one. All nodes on the host have failed then.
 	HostError *ExpressionError
 	// Composite is the identity that functions see; nil unless the pipeline has a composite.
 	Composite *v1alpha1.CompositeIdentity

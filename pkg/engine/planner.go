@@ -48,7 +48,7 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 	if evaluation, ok := plan.evaluation.(optional.Abandonable); ok {
 		evaluation.StopIf(input.Abandoned)
 	}
-	plan.Host, plan.HostError = p.chooseHost(plan.evaluation, instance)
+	p.chooseHost(plan, instance, consumer, input)
 	planner := &planner{
 		host:       plan.Host,
 		hostError:  plan.HostError,

@@ -44,6 +44,11 @@ type Program struct {
 	Hosts []string
 	// Isolates says that each namespace of each consumer has its own namespace on the host.
 	Isolates bool
+	// SelectsHost says that an expression chooses among the Hosts.
+	SelectsHost bool
+	// NamespaceLabels and NamespaceObjects are for each isolated namespace. The latter have only Key and Object, without a namespace.
+	NamespaceLabels  map[string]string
+	NamespaceObjects []Child
 
 	// TeardownOnly says that the program stands in for a blueprint that doesn't compile. It can't plan.
 	TeardownOnly bool

@@ -1,6 +1,8 @@
 package gc
 
 import (
+	"slices"
+
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -22,6 +24,18 @@ func resourcesOf(program *engine.Program, node engine.Node) (resources []planeRe
 		resources = append(resources, resourceOn(node.Target, node.GVR, host.Name))
 	}
 	return resources
+}
+
+// withHosts is the program with further hosts. An instance stays on its host, and reads there, even if its revision doesn't name it.
+func withHosts(program *engine.Program, hosts []string) *engine.Program {
+	wider := *program
+	wider.Hosts = slices.Clone(hosts)
+	for _, host := range program.HostKeys() {
+		wider.Hosts = append(wider.Hosts, host.Name)
+	}
+	slices.Sort(wider.Hosts)
+	wider.Hosts = slices.Compact(wider.Hosts)
+	return &wider
 }
 
 // sourcesOn returns the sources in which the target host is this one.

@@ -11,6 +11,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/api/optional"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -87,7 +88,11 @@ func (w *watches) start(ctx context.Context) {
 // that no program creates any more, and earlier revisions that instances still have.
 func (w *watches) needed() map[watched]bool {
 	needed := map[watched]bool{}
+	var hosts []string
 	for of := range w.kind.index.sources() {
+		if of.target == v1alpha1.TargetHost {
+			hosts = append(hosts, of.host)
+		}
 		needed[watched{planeResource: of}] = false
 	}
 	programs, _ := w.kind.serving()
@@ -100,6 +105,7 @@ func (w *watches) needed() map[watched]bool {
 		}
 	}
 	for _, program := range programs.Loaded() {
+		program = withHosts(program, hosts)
 		for _, resource := range connectionSources(program) {
 			if of := (watched{planeResource: resource, all: true}); !needed[of] {
 				needed[of] = false

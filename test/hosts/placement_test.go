@@ -45,7 +45,7 @@ func TestAnInstanceKeepsTheHostThatItSelects(t *testing.T) {
 	consumer.fails(t, spots.instance("far", `"region": "mars"`), "kubectl apply -f -", `spec.region: there is no host "mars", expected one of: eu, us`)
 	consumer.fails(t, spots.instance("west", `"region": "eu"`), "kubectl apply -f -", `spec.region: the instance is on host "us" and can't move to host "eu"`)
 	for _, hosts := range []string{"{names: [eu]}", "{}"} {
-		provider.fails(t, api{"Spot", hosts, "default"}.blueprint(), "kubectl apply -f -", "spec.hosts: Forbidden: an instance keeps its host")
+		provider.fails(t, api{"Spot", hosts, "default"}.blueprint(), "kubectl apply -f -", "spec.hosts: Forbidden: an instance keeps its host", "krop move")
 	}
 	provider.fails(t, "", "kubectl delete host us", "(Conflict)", `blueprint "spots"`, "instance")
 
@@ -59,7 +59,12 @@ func TestTheAdministratorsHostKeepsItsInstances(t *testing.T) {
 	olds.offer(t, consumer)
 	consumer.apply(t, olds.instance("old", ""))
 	eu.revertsDrift(t, "old")
-	provider.fails(t, api{"Old", "{names: [us]}", "default"}.blueprint(), "kubectl apply -f -", `is on the administrator's host and can't move to host "us"`)
+	contains(t, provider.apply(t, api{"Old", "{names: [us]}", "default"}.blueprint()), "the administrator's host has 1 instance", "krop move")
+	consumer.await(t, "[2 ]", placeOf, "old/old")
+	consumer.apply(t, olds.instance("old", `"region": "edited"`)+olds.instance("young", ""))
+	eu.revertsDrift(t, "old")
+	us.hasNoNote(t, "old")
+	contains(t, consumer.run(t, placeOf, "old/young"), "[2 us]")
 }
 
 func TestConsumersHaveTheirOwnNamespaces(t *testing.T) {

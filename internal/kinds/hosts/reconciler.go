@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 
@@ -140,7 +139,7 @@ func (f *reconciler) renewKubeconfig(ctx context.Context, host *v1alpha1.Host) (
 
 // connect probes the cluster, over the present connection if nothing has changed, and otherwise over a new one that replaces it.
 func (f *reconciler) connect(ctx context.Context, host *v1alpha1.Host) (hostaccess.Contact, error) {
-	if s := f.session; s != nil && bytes.Equal(s.kubeconfig, f.kubeconfig) && equality.Semantic.DeepEqual(s.spec, host.Spec) {
+	if s := f.session; s != nil && bytes.Equal(s.kubeconfig, f.kubeconfig) && connectsAlike(s.spec, host.Spec) {
 		return s.link.Probe(ctx, host.Spec.Identity)
 	}
 	link, err := f.Connector.Dial(ctx, f.loop.Key.Cluster, f.kubeconfig)

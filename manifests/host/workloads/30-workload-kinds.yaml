@@ -27,6 +27,10 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, update, patch, delete]
+# For spec.hosts.namespaceObjects.
+- apiGroups: [""]
+  resources: [limitranges, resourcequotas]
+  verbs: [get, create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

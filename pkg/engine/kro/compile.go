@@ -100,6 +100,8 @@ type compilation struct {
 	fields    simpleSchema
 	status    map[string]any
 	errs      field.ErrorList
+
+	namespaceObjects []engine.Child
 }
 
 // resource is one resource of the blueprint.
@@ -178,13 +180,17 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Isolates:  graph.isolates,
 		Graph:     graph,
 		Limits:    c.limits,
-		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes), ofSharing),
+		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.ownNamespaceTemplates(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes), ofSharing),
 
 		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,
 		Conversion:    conversion,
 		Schema:        c.spec.Schema,
 		MetadataReads: graph.metadataReads(),
+
+		SelectsHost:      graph.host != nil,
+		NamespaceLabels:  c.hosts().NamespaceLabels,
+		NamespaceObjects: c.namespaceObjects,
 	}
 }
 

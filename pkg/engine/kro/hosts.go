@@ -39,9 +39,6 @@ func (c *compilation) checkHosts() {
 			c.reject(field.Invalid(path.Child("names").Index(i), name, "expected the name of a Host"))
 		}
 	}
-	if len(hosts.Names) > 1 && hosts.Select == "" {
-		c.reject(field.Required(path.Child("select"), "with several names, an expression has to choose one, such as ${schema.spec.region}"))
-	}
 	if len(hosts.Names) == 0 && hosts.Select != "" {
 		c.reject(field.Required(path.Child("names"), "select chooses one of them"))
 	}

@@ -36,6 +36,7 @@ func (c *compilation) resolveKinds() {
 			c.checkNamespace(r)
 		}
 	}
+	c.resolveNamespaceSetup()
 }
 
 func (r *resource) onKnownPlane() bool {

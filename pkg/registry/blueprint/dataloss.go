@@ -55,8 +55,8 @@ func (w *write) checkInstances(ctx context.Context, old *unstructured.Unstructur
 	if err != nil {
 		return err
 	}
-	if errs := p.checkMoves(candidates); len(errs) > 0 {
-		return invalid(after.Name, errs)
+	if err := w.checkDroppedHosts(ctx, after, edited, candidates); err != nil {
+		return err
 	}
 	sum := newSummary(candidates)
 	if w.dryRun {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -81,6 +82,7 @@ func (w *write) checkHosts(ctx context.Context, old *unstructured.Unstructured, 
 	if len(errs) > 0 {
 		return invalid(w.key.Name, errs)
 	}
+	w.warnOfSetup(ctx, program)
 	return nil
 }
 
@@ -100,6 +102,8 @@ func (h hostCheck) run(ctx context.Context, withKinds bool) (errs field.ErrorLis
 	nodes := slices.DeleteFunc(slices.Clone(h.program.Nodes), func(node engine.Node) bool { return node.Target != v1alpha1.TargetHost })
 	if len(confined) > 0 {
 		errs = h.checkNamespaces(nodes, confined)
+	} else {
+		errs = h.checkSetup(ctx)
 	}
 	if !withKinds || len(nodes) == 0 {
 		return errs, nil
@@ -110,7 +114,7 @@ func (h hostCheck) run(ctx context.Context, withKinds bool) (errs field.ErrorLis
 
 func (h hostCheck) checkNamespaces(nodes []engine.Node, confined []string) (errs field.ErrorList) {
 	only := fmt.Sprintf("on %s, krop is confined to the namespaces %s", engine.DescribeHost(h.name), strings.Join(confined, ", "))
-	if slices.ContainsFunc(nodes, func(node engine.Node) bool { return node.Isolated || node.Composed && h.program.Isolates }) {
+	if len(setupOf(h.program)) > 0 || slices.ContainsFunc(nodes, func(node engine.Node) bool { return node.Isolated || node.Composed && h.program.Isolates }) {
 		return field.ErrorList{field.Invalid(hostsPath().Child("namespaces"), v1alpha1.NamespacesIsolated, only)}
 	}
 	for _, node := range nodes {
@@ -142,25 +146,53 @@ func (h hostCheck) checkKinds(ctx context.Context, nodes []engine.Node) (errs fi
 	return errs, nil
 }
 
-// checkMoves rejects an edit with which an instance would select another host than the one that has its children.
-func (p *preview) checkMoves(candidates []candidate) field.ErrorList {
-	var moving int
-	var example string
-	for _, each := range candidates {
-		if engine.HostOf(each.instance) == "" && (len(p.edited.Hosts) == 0 || !engine.HasHostChildren(each.instance)) {
-			continue
-		}
-		instance, err := p.kind.Adopt(each.instance.DeepCopy())
-		if err != nil {
-			continue // it can't get the revision anyway
-		}
-		if failure := p.edited.CheckHost(instance, logicalcluster.From(instance)); failure != nil {
-			moving, example = moving+1, describeInstance(instance)+": "+failure.Message
+// checkDroppedHosts rejects an edit that no longer names a Host with instances. It only warns if naming it would not help: the Host is
+// gone, or it is the administrator's, which has no name.
+func (w *write) checkDroppedHosts(ctx context.Context, after *v1alpha1.ResourceGraphDefinition, edited *engine.Program, candidates []candidate) error {
+	var errs field.ErrorList
+	left := onUnnamedHosts(edited, candidates)
+	for _, name := range slices.Sorted(maps.Keys(left)) {
+		has := fmt.Sprintf("%s has %s, for example %s", engine.DescribeHost(name), v1alpha1.Count(len(left[name]), "instance"), describeInstance(left[name][0]))
+		switch {
+		case name == "" && w.Hosts != nil:
+			unfit, err := hostCheck{planes: w.Hosts.On(v1alpha1.HostKey{}), program: edited, at: placesIn(after)}.run(ctx, true)
+			if err != nil && !errors.Is(err, plane.ErrNoHost) {
+				return registry.Unavailable("instances are still on the administrator's host, whose kinds can't be read now", err)
+			}
+			errs = append(errs, unfit...)
+			warning.AddWarning(ctx, "", has+": an instance stays there until `krop move` takes it to a Host")
+		case w.lacksHost(ctx, edited.Export.Host(name)):
+			warning.AddWarning(ctx, "", has+": that Host is gone, and an instance gets no other by itself")
+		default:
+			errs = append(errs, field.Forbidden(hostsPath(), "an instance keeps its host, and "+has+
+				": keep the name, and set spec.unschedulable in the Host until `krop move` has taken all instances to another one"))
 		}
 	}
-	if moving == 0 {
+	if len(errs) > 0 {
+		return invalid(after.Name, errs)
+	}
+	return nil
+}
+
+func (w *write) lacksHost(ctx context.Context, host v1alpha1.HostKey) bool {
+	if w.Hosts == nil {
+		return false
+	}
+	_, err := w.Hosts.On(host).HostNamespaces(ctx)
+	return isMissingHost(err)
+}
+
+// onUnnamedHosts has the instances on hosts that the program would give to no new one, by host.
+func onUnnamedHosts(program *engine.Program, candidates []candidate) map[string][]*unstructured.Unstructured {
+	if !program.UsesHost() {
 		return nil
 	}
-	return field.ErrorList{field.Forbidden(hostsPath(),
-		fmt.Sprintf("an instance keeps its host, and %s would not, for example %s", v1alpha1.Count(moving, "instance"), example))}
+	left, named := map[string][]*unstructured.Unstructured{}, program.HostKeys()
+	for _, each := range candidates {
+		host := engine.HostOf(each.instance)
+		if !slices.Contains(named, program.Export.Host(host)) && (host != "" || engine.HasHostChildren(each.instance)) {
+			left[host] = append(left[host], each.instance)
+		}
+	}
+	return left
 }

@@ -114,7 +114,7 @@ func (d *denials) add(missing registry.MissingRights, say sentence) {
 	target, lacking := missing.Target, missing.Rights
 	for _, right := range lacking {
 		d.causes = append(d.causes, metav1.StatusCause{
-			Type: metav1.CauseTypeForbidden, Field: d.at(firstNeeding(d.program, target, right)).String(), Message: say(d.program, target, right),
+			Type: metav1.CauseTypeForbidden, Field: d.firstNeeding(target, right).String(), Message: say(d.program, target, right),
 		})
 	}
 	if len(lacking) > 0 {
@@ -191,12 +191,15 @@ func list(rights []plane.Right) string {
 	return strings.Join(all, "; nor ")
 }
 
-// firstNeeding is the first resource, in the order of the program, that needs a right.
-func firstNeeding(program *engine.Program, target v1alpha1.Target, right plane.Right) v1alpha1.NodeID {
-	i := slices.IndexFunc(program.Nodes, func(node engine.Node) bool {
+// firstNeeding is the first resource, in the order of the program, that needs a right. If none does, the setup of namespaces needs it.
+func (d *denials) firstNeeding(target v1alpha1.Target, right plane.Right) *field.Path {
+	i := slices.IndexFunc(d.program.Nodes, func(node engine.Node) bool {
 		return node.Target == target && (node.GVR.GroupResource() == right.GroupResource || (node.Isolated || node.Composed) && right.GroupResource == namespaces)
 	})
-	return program.Nodes[i].ID
+	if i < 0 {
+		return hostsPath()
+	}
+	return d.at(d.program.Nodes[i].ID)
 }
 
 var namespaces = schema.GroupResource{Resource: "namespaces"}
@@ -224,6 +227,9 @@ func neededRights(program *engine.Program, target v1alpha1.Target) []plane.Right
 		if program.Isolates && target == v1alpha1.TargetHost && slices.ContainsFunc(program.Nodes, isComposed) && !slices.Contains(wanted[namespaces], verb) {
 			wanted[namespaces] = append(slices.Clone(wanted[namespaces]), verb)
 		}
+	}
+	if target == v1alpha1.TargetHost {
+		addSetupRights(wanted, program)
 	}
 	rights := make([]plane.Right, 0, len(wanted))
 	for resource, verbs := range wanted {

@@ -1,0 +1,94 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/client-go/util/retry"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// writeSetup creates an isolated namespace, and writes those of its labels and objects that differ. One that fails does not stop the others.
+func (w *work) writeSetup(ctx context.Context, name string) error {
+	at, err := w.plane(ctx, v1alpha1.TargetHost)
+	if err != nil {
+		return err
+	}
+	if err := w.ensureIsolated(ctx, name); err != nil {
+		return err
+	}
+	first := labelNamespace(ctx, at, name, w.setup().labels)
+	isRace := func(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
+	for _, object := range w.setup().objects {
+		if err := retry.OnError(retry.DefaultRetry, isRace, func() error { return writeNamespaceObject(ctx, at, name, object) }); err != nil {
+			first = cmp.Or(first, fmt.Errorf("%s %s/%s: %w", object.Object.GetKind(), name, object.Key.Name, err))
+		}
+	}
+	return first
+}
+
+// labelNamespace has one field manager for each set of keys, so that it never removes a label. The manager also owns labels that a
+// child's template has set before, so that they don't go with that.
+func labelNamespace(ctx context.Context, at plane.Plane, name string, wanted labels.Set) error {
+	if len(wanted) == 0 {
+		return nil
+	}
+	gvr, manager := namespaces.WithVersion("v1"), namespaceManager+".labels."+engine.HashOf(slices.Sorted(maps.Keys(wanted)))
+	live, err := at.Get(ctx, plane.Object{GVR: gvr, Name: name})
+	if err != nil || isManagedBy(live, manager) && wanted.AsSelectorPreValidated().Matches(labels.Set(live.GetLabels())) {
+		return err
+	}
+	desired, same := &unstructured.Unstructured{}, &unstructured.Unstructured{}
+	desired.SetGroupVersionKind(live.GroupVersionKind())
+	desired.SetName(name)
+	desired.SetLabels(wanted)
+	same.SetUID(live.GetUID())
+	_, err = at.Apply(ctx, gvr, desired, same, plane.WriteOptions{FieldManager: manager})
+	return err
+}
+
+func isManagedBy(object *unstructured.Unstructured, manager string) bool {
+	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == manager })
+}
+
+// writeNamespaceObject overwrites neither a child, nor what somebody else has created.
+func writeNamespaceObject(ctx context.Context, at plane.Plane, namespace string, object engine.Child) error {
+	desired, hash := engine.WithData(object.Object.DeepCopy()), engine.HashOf(object.Object)
+	desired.SetNamespace(namespace)
+	v1alpha1.Annotate(desired, v1alpha1.AnnotationNamespaceSetup, hash)
+	gvr, options := object.Key.GroupResource.WithVersion(desired.GroupVersionKind().Version), plane.WriteOptions{FieldManager: namespaceManager, Strict: true}
+	live, err := at.Get(ctx, plane.Object{GVR: gvr, Namespace: namespace, Name: desired.GetName()})
+	if err != nil {
+		if apierrors.IsNotFound(err) {
+			_, err = at.Create(ctx, gvr, desired, options)
+		}
+		return err
+	}
+	applied, isOurs := live.GetAnnotations()[v1alpha1.AnnotationNamespaceSetup]
+	if engine.Marked(live) || !isOurs && !isManagedBy(live, namespaceManager) {
+		return &existsError{object: live, public: true, conflict: v1alpha1.NameReserved,
+			remedy: fmt.Sprintf("its namespace needs the provider's %s %q, but another object has that name: tell the provider", live.GetKind(), live.GetName())}
+	}
+	drift := engine.DriftOf(desired, live, namespaceManager)
+	if drift.Hash == "" {
+		return nil
+	}
+	if applied == hash && !drift.Taken { // the API server may only have rewritten a quantity
+		answer, err := at.Apply(ctx, gvr, desired, live, plane.WriteOptions{FieldManager: namespaceManager, DryRun: true})
+		if err != nil || engine.DriftOf(desired, answer, namespaceManager).Hash == drift.Hash {
+			return err
+		}
+	}
+	_, err = at.Apply(ctx, gvr, desired, live, options)
+	return err
+}

@@ -1,0 +1,46 @@
+package hosts
+
+import (
+	"testing"
+)
+
+// placeOf prints the revision and the Host of an instance.
+const placeOf = "kubectl get %s -o jsonpath='[{.status.composition.graphRevision} {.status.composition.host}]'"
+
+func TestOnlyNewInstancesAvoidAnUnschedulableHost(t *testing.T) {
+	t.Parallel()
+	provider.apply(t, secret("full", toSecond(t))+host("full", ""))
+	berths := api{kind: "Berth"}
+	on := func(hosts string) string { // what is kept depends on a child that is not
+		return api{"Berth", hosts, "default"}.blueprint() + `  - id: kept
+    deletionPolicy: Orphan
+    template: {apiVersion: v1, kind: Secret, metadata: {namespace: default, name: "${note.metadata.name}"}}`
+	}
+	provider.apply(t, on("{names: [full, eu]}"))
+	consumer.run(t, "krop bind root:provider:berths.example.org --timeout=2m")
+	consumer.apply(t, berths.instance("moored", ""))
+	provider.apply(t, host("full", "unschedulable: true"))
+	consumer.apply(t, berths.instance("arrived", "")+berths.instance("moored", `"namespace": "edited"`))
+	contains(t, consumer.run(t, placeOf, "berth/moored"), "[1 full]")
+	contains(t, consumer.run(t, placeOf, "berth/arrived"), "[1 eu]")
+
+	consumer.run(t, "kubectl delete berth moored")
+	contains(t, consumer.apply(t, berths.instance("moored", "")), `goes to host "full", where it takes back`)
+
+	provider.apply(t, on(`{names: [eu, us, full], select: "${schema.spec.region}"}`))
+	consumer.await(t, "[2 full]", placeOf, "berth/moored")
+	consumer.apply(t, berths.instance("moored", `"namespace": "again"`))
+	consumer.fails(t, berths.instance("moored", `"region": "us"`), "kubectl apply -f -", `is on host "full" and can't move to host "us"`)
+	consumer.apply(t, berths.instance("moored", `"region": "full"`))
+	consumer.fails(t, berths.instance("refused-berth", `"region": "full"`), "kubectl apply -f -", `spec.region: host "full" is unschedulable`)
+	eu.hasNoNote(t, "moored")
+
+	provider.fails(t, on("{names: [eu]}"), "kubectl apply -f -", `host "full" has 1 instance`, "krop move")
+	provider.run(t, "kubectl annotate host full krop.opendefense.cloud/force-delete=true; kubectl delete host full")
+	await(t, "that Host is gone", func() string {
+		output, _ := provider.try(t.Context(), on("{names: [eu]}"), "kubectl apply -f -")
+		return output
+	})
+	consumer.run(t, "kubectl delete berths --all")
+	us.run(t, "kubectl delete configmaps,secrets -l krop.opendefense.cloud/blueprint=berths")
+}
