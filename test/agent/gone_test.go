@@ -2,6 +2,9 @@ package agent
 
 import (
 	"context"
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
@@ -42,6 +45,17 @@ func TestLongObjectsOfAWithdrawnAPICanBeDeleted(t *testing.T) {
 		provider.prints("delete", "rgd", s.name, "--timeout="+patience.String())
 	})
 	s.remote.prints("delete", "apibinding", s.name)
+}
+
+func TestLongObjectsOfAForbiddenAPICanBeDeleted(t *testing.T) {
+	s := own(t, "no-right")
+	s.cleanUpAfter(func() {
+		role := "clusterrole/krop-agent:" + s.name
+		groups := strings.Fields(s.remote.prints("get", role, "--output=jsonpath={.rules[*].apiGroups}"))
+		at := slices.Index(groups, fmt.Sprintf("[%q]", s.remote.stores.Group))
+		s.remote.prints("patch", role, "--type=json", fmt.Sprintf(`--patch=[{"op": "remove", "path": "/rules/%d"}]`, at))
+	})
+	s.remote.hasStore("a", field(nil, "metadata", "deletionTimestamp"))
 }
 
 // TestLongAnOutageProvesNoAbsence runs alone, since it stops krop.
