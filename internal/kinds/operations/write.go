@@ -103,7 +103,10 @@ func (a *attempt) write(ctx context.Context, write *v1alpha1.RunWrite, object *u
 	// With only a UID, Apply takes over nobody's fields, and no change of the status gets in its way.
 	same := &unstructured.Unstructured{}
 	same.SetUID(uid)
-	_, err = on.Apply(ctx, at.Resource, object, same, options)
+	after, err := on.Apply(ctx, at.Resource, object, same, options)
+	if err == nil && dryRun {
+		err = a.checkLasts(ctx, *write, object, after)
+	}
 	return uid, err
 }
 
