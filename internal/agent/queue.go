@@ -228,6 +228,8 @@ func retryAfter(outcome instance.Outcome, failures int) time.Duration {
 	switch outcome.Problem.Reason {
 	case api.ReasonForbidden, api.ReasonOwnedByAnother, api.ReasonForeignObjectExists:
 		return patientRetry
+	case api.ReasonNeedsConfirmation: // an edit ends it
+		return wait.Jitter(backstop/2, 1)
 	case api.ReasonNotBound, api.ReasonNotConnected, api.ReasonNotServed: // their end starts a new session
 		return wait.Jitter(backstop/2, 1)
 	}

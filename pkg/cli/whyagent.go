@@ -131,6 +131,8 @@ func adviseAgent(reason agent.Reason, instance metav1.Object) *graph.Advice {
 	case agent.ReasonDeletionRejected:
 		return &graph.Advice{Text: "The deletion continues when the reason ends. To keep the instance in the workspace instead, set the annotation " +
 			agent.AnnotationDeletionPolicy + "=Orphan."}
+	case agent.ReasonNeedsConfirmation:
+		return &graph.Advice{Text: "The instance in the workspace runs on unchanged, also if you delete this object. Confirm only if you want what this object says: that can delete data."}
 	case agent.ReasonAgentStopped:
 		return &graph.Advice{Text: "Nothing is synced until the agent runs again. The cluster's administrator sees more here:", Command: "kubectl get pods -A -l app.kubernetes.io/name=" + agent.Name}
 	case agent.ReasonForbidden:

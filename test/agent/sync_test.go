@@ -60,8 +60,13 @@ func TestChangesInTheWorkspaceAreReverted(t *testing.T) {
 		}
 		return err
 	})
-	s.local.awaitStore("a", isReady)
+	recreated := s.local.awaitStore("a", isReady, condition(krop.ConditionDataRecreated, "True/Recreated"))
 	s.local.awaitEvent("a", api.ReasonRecreated)
+	must(t, s.local.edit("a", "text: two"))
+	s.local.awaitStore("a", isReady, condition(krop.ConditionDataRecreated, "True/Recreated"))
+	contains(t, s.local.why("a"), krop.AnnotationAcknowledgeDataLoss)
+	s.answer(recreated, krop.ConditionDataRecreated)
+	s.local.awaitStore("a", isReady, withoutCondition(krop.ConditionDataRecreated))
 }
 
 // The agent relies on this to create an instance without taking one that somebody has created a moment before.

@@ -122,7 +122,7 @@ func (p *pass) tryDeletion(ctx context.Context) error {
 	}
 	if err := p.readRemote(ctx); apierrors.IsForbidden(err) {
 		return api.Problemf(api.ReasonForbidden, "the instance stays in the workspace, where the agent has no right to it: %v", err)
-	} else if err != nil || !p.ownsRemote() {
+	} else if err != nil || !p.ownsRemote() || p.isHeld() {
 		return err
 	}
 	if krop.IsProtected(p.remote) && hashOf(p.remote) != hashOf(p.desired()) {

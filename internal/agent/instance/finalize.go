@@ -36,8 +36,8 @@ func (p *pass) finalize(ctx context.Context) error {
 	if err := p.readRemote(ctx); err != nil {
 		return err
 	}
-	if !p.ownsRemote() {
-		return p.setFinalizer(ctx, false)
+	if !p.ownsRemote() || p.isHeld() {
+		return p.removeFinalizer(ctx)
 	}
 	err := p.deleteRemote(ctx)
 	if err != nil && !isOutdated(err) {
@@ -63,7 +63,7 @@ func (p *pass) leave(ctx context.Context) error {
 			return p.release(ctx)
 		})
 	}
-	return p.setFinalizer(ctx, false)
+	return p.removeFinalizer(ctx)
 }
 
 // asksToKeep takes every policy but Delete as Orphan, so that a typing error deletes nothing.
@@ -95,7 +95,7 @@ func (p *pass) release(ctx context.Context) error {
 	if _, err := patch(ctx, p.remotes(), p.remote, metadataPatch{Annotations: marks}); err != nil && !isRejection(err) && !apierrors.IsForbidden(err) {
 		return err
 	}
-	return p.setFinalizer(ctx, false)
+	return p.removeFinalizer(ctx)
 }
 
 // deleteRemote leaves the finalizer, unless the remote instance is gone at once. Its end is an event, which leads to another pass.
@@ -112,7 +112,7 @@ func (p *pass) deleteRemote(ctx context.Context) error {
 	if p.ownsRemote() {
 		return p.resumeWithNamespace(ctx)
 	}
-	return p.setFinalizer(ctx, false)
+	return p.removeFinalizer(ctx)
 }
 
 // requestDeletion does nothing if the workspace knows of the deletion, and of a wish to keep the children.

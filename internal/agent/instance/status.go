@@ -33,6 +33,7 @@ func (p *pass) report(ctx context.Context, problem api.Problem) error {
 	if err := p.gotLocal(p.locals().UpdateStatus(ctx, status, metav1.UpdateOptions{FieldManager: api.Name})); err != nil {
 		return err
 	}
+	p.warnOfForeignFields(before)
 	// What keeps all instances of a kind from syncing is on their binding, and not worth thousands of events.
 	had := meta.FindStatusCondition(before, krop.ConditionSynced)
 	if problem.Exists() && problem != p.Problem && (had == nil || had.Message != messageOf(problem)) {
@@ -60,6 +61,9 @@ func (p *pass) status(problem api.Problem) (*unstructured.Unstructured, error) {
 	if p.ownsRemote() && p.remote.Object["status"] != nil {
 		out.Object["status"] = runtime.DeepCopyJSONValue(p.remote.Object["status"])
 		p.translateGenerations(out)
+		if err := p.addNotices(out); err != nil {
+			return nil, err
+		}
 	} else if !problem.Exists() {
 		return nil, nil
 	}
@@ -132,7 +136,7 @@ func (p *pass) overlay(local *unstructured.Unstructured, problem api.Problem) er
 func (p *pass) summaryOf(problem api.Problem) (summary, error) {
 	out := summary{State: krop.SummaryInProgress, BlockedBy: shortened(messageOf(problem))}
 	forHelm := krop.ConditionReconciling
-	if problem.Reason == api.ReasonRejected || isConflict(problem.Reason) {
+	if problem.Reason == api.ReasonRejected || problem.Reason == api.ReasonNeedsConfirmation || isConflict(problem.Reason) {
 		out.State, forHelm = krop.SummaryError, krop.ConditionStalled
 	}
 	if p.local.GetDeletionTimestamp() != nil {

@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -26,6 +28,8 @@ type Memory struct {
 	// applied is the resourceVersion of the remote instance when it was last known to be as desired. It spares writes if a provider's
 	// mutating rule changes what the agent sends.
 	applied string
+	// counter is that of the last state that is known to have arrived.
+	counter int64
 	// failures counts the passes in a row that have failed for no known reason.
 	failures int
 }
@@ -52,6 +56,8 @@ type pass struct {
 	local, remote *unstructured.Unstructured
 	// isCurrent says that the remote instance has the local one's spec.
 	isCurrent bool
+	// knownCounter is Memory.counter.
+	knownCounter int64
 }
 
 func (k *Kind) newPass(local *unstructured.Unstructured, observe Observer) *pass {
@@ -79,6 +85,7 @@ func (k *Kind) Sync(ctx context.Context, key Key, memory *Memory, observe Observ
 	}
 	observe(InCluster, local)
 	p := k.newPass(local, observe)
+	p.knownCounter = memory.counter
 	if local.GetDeletionTimestamp() == nil {
 		err = p.sync(ctx, memory)
 	} else if !p.hasFinalizer() {
@@ -113,25 +120,32 @@ func (p *pass) sync(ctx context.Context, memory *Memory) error {
 	if err := p.checkOwner(ctx, binding.ConflictPolicy); err != nil {
 		return err
 	}
-	// The finalizer comes first, so that no crash leaves a remote instance that nobody would delete.
-	if err := p.setFinalizer(ctx, true); err != nil {
-		return err
-	}
-	err = p.copyUp(ctx, binding.RelatedResources)
-	if err == nil {
-		err = p.push(ctx, memory)
-	}
+	err = p.send(ctx, binding, memory)
 	if !p.ownsRemote() || p.remote.GetDeletionTimestamp() != nil {
 		return err
 	}
 	if err == nil {
 		err = p.noteRemote(ctx)
 	}
-	// Credentials also arrive while the newest spec is rejected.
+	// Credentials also arrive while the newest spec is rejected or held.
 	if copyErr := p.copyDown(ctx); err == nil {
 		return copyErr
 	}
 	return err
+}
+
+func (p *pass) send(ctx context.Context, binding *api.BindingSpec, memory *Memory) error {
+	if err := p.checkHold(ctx); err != nil {
+		return err
+	}
+	// The finalizer comes first, so that no crash leaves a remote instance that nobody would delete.
+	if err := p.announce(ctx); err != nil {
+		return err
+	}
+	if err := p.copyUp(ctx, binding.RelatedResources); err != nil {
+		return err
+	}
+	return p.push(ctx, memory)
 }
 
 // readRemote takes only a NotFound that names the instance as its absence. kcp answers with another one if the API isn't bound.
@@ -162,20 +176,34 @@ func (p *pass) gotLocal(local *unstructured.Unstructured, err error) error {
 
 // push applies the instance in the workspace, unless it is there already.
 func (p *pass) push(ctx context.Context, memory *Memory) error {
-	desired := p.desired()
+	desired, last := p.desired(), p.lastReceipt()
+	wasLost := p.remote == nil && (hasHadChildren(p.local) || p.local.GetAnnotations()[api.AnnotationInstance] != "")
+	fields, exclusive, err := p.fieldsToTake(desired)
+	if err != nil {
+		return err
+	}
+	next := receipt{
+		stamp: p.nextStamp(), Spec: Hash(desired.Object["spec"]), Orphan: asksToKeep(p.local), Exclusive: exclusive, Recreated: wasLost || p.isRecreated(),
+	}
+	if err := p.take(ctx, fields); err != nil {
+		return err
+	}
 	p.isCurrent = p.remote != nil && hashOf(p.remote) == hashOf(desired) &&
 		(p.remote.GetResourceVersion() == memory.applied || covers(p.remote.Object, desired.Object))
-	if !p.isCurrent {
-		wasLost := p.remote == nil && hasHadChildren(p.local)
-		if err := p.apply(ctx, desired); err != nil {
+	if !p.isCurrent || next != last {
+		krop.Annotate(desired, api.AnnotationSent, next.encoded())
+		err := p.apply(ctx, desired)
+		if p.isCurrent && last.Counter == 0 && (isRejection(err) || apierrors.IsForbidden(err)) {
+			return nil // what an earlier release has sent stays ready, even if today's rules reject it
+		} else if err != nil {
 			return err
 		}
-		if wasLost {
-			p.Events.Event(p.local, corev1.EventTypeWarning, string(api.ReasonRecreated),
-				"the instance was missing in the workspace, so the agent has created it again. Its data may be gone")
-		}
 	}
-	p.isCurrent, memory.applied = true, p.remote.GetResourceVersion()
+	if wasLost {
+		p.Events.Event(p.local, corev1.EventTypeWarning, string(api.ReasonRecreated),
+			"the instance was missing in the workspace, so the agent has created it again. Its data may be gone")
+	}
+	p.isCurrent, memory.applied, memory.counter = true, p.remote.GetResourceVersion(), next.Counter
 	return nil
 }
 
@@ -196,6 +224,9 @@ func (p *pass) apply(ctx context.Context, desired *unstructured.Unstructured) er
 	if p.remote != nil {
 		desired.SetResourceVersion(p.remote.GetResourceVersion())
 		desired.SetUID(p.remote.GetUID())
+		if last := p.remote.GetAnnotations()[api.AnnotationSent]; last != "" && desired.GetAnnotations()[api.AnnotationSent] == "" {
+			krop.Annotate(desired, api.AnnotationSent, last)
+		}
 	}
 	return p.inNamespace(ctx, func() error {
 		return p.gotRemote(p.remotes().Apply(ctx, desired.GetName(), desired, metav1.ApplyOptions{FieldManager: api.Name, Force: true}))
@@ -224,22 +255,22 @@ func lacksNamespace(err error) bool {
 
 func (p *pass) hasFinalizer() bool { return slices.Contains(p.local.GetFinalizers(), api.Finalizer) }
 
-func (p *pass) setFinalizer(ctx context.Context, wanted bool) error {
-	if p.hasFinalizer() == wanted {
+func (p *pass) removeFinalizer(ctx context.Context) error {
+	if !p.hasFinalizer() {
 		return nil
 	}
 	finalizers := slices.DeleteFunc(p.local.GetFinalizers(), func(finalizer string) bool { return finalizer == api.Finalizer })
-	if wanted {
-		finalizers = append(finalizers, api.Finalizer)
-	}
 	return p.gotLocal(patch(ctx, p.locals(), p.local, metadataPatch{Finalizers: &finalizers}))
 }
 
 // metadataPatch is a merge patch. A nil annotation is removed.
 type metadataPatch struct {
-	ResourceVersion string             `json:"resourceVersion"`
-	Finalizers      *[]string          `json:"finalizers,omitempty"`
-	Annotations     map[string]*string `json:"annotations,omitempty"`
+	ResourceVersion string                      `json:"resourceVersion"`
+	Finalizers      *[]string                   `json:"finalizers,omitempty"`
+	Annotations     map[string]*string          `json:"annotations,omitempty"`
+	ManagedFields   []metav1.ManagedFieldsEntry `json:"managedFields,omitempty"`
+	// manager is api.Name if it is empty.
+	manager string
 }
 
 // patch fails with a conflict if the object has changed since it was read.
@@ -249,7 +280,7 @@ func patch(ctx context.Context, in dynamic.ResourceInterface, object *unstructur
 	if err != nil {
 		return nil, err
 	}
-	return in.Patch(ctx, object.GetName(), types.MergePatchType, body, metav1.PatchOptions{FieldManager: api.Name})
+	return in.Patch(ctx, object.GetName(), types.MergePatchType, body, metav1.PatchOptions{FieldManager: cmp.Or(change.manager, api.Name)})
 }
 
 // isOutdated tells a failed precondition from krop's own conflicts, such as a child that exists. Only the message does.
