@@ -154,6 +154,9 @@ func (r *agentRun) agentRound(ctx context.Context, seed uint64) error {
 	if err == nil {
 		r.report(r.settleAgent(ctx))
 	}
+	if err == nil && len(r.findings) == 0 && !r.skips(clusterRestore) {
+		r.report(r.restoreCluster(ctx))
+	}
 	return errors.Join(err, ctx.Err())
 }
 
