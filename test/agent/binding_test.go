@@ -23,7 +23,7 @@ func TestLongABindingCoversItsNamespaceAndYieldsToAClusterBinding(t *testing.T) 
 	s.local.await(api.Bindings, s.name, isReady)
 	s.local.has(api.Definitions, s.api(), annotation(api.AnnotationConnection, s.name))
 	contains(t, s.local.prints("get", "clusterrole", "krop-agent:scoped", s.api()+":edit", "-o=name"), ":edit")
-	if rights := s.local.prints("get", "clusterrole", "krop-agent:scoped", "-o=yaml"); strings.Contains(rights, "secrets") {
+	if rights := s.local.prints("get", "clusterrole", "krop-agent:scoped", "krop-agent:scoped:"+s.api(), "-o=yaml"); strings.Contains(rights, "secrets") {
 		t.Errorf("the agent gets the Secrets of all namespaces:\n%s", rights)
 	}
 	s.ready("a", "")

@@ -54,6 +54,10 @@ func TestConnectingAgainTakesAwayOnlyWhatItIsAskedTo(t *testing.T) {
 	if strings.Contains(roles, s.api()) || !strings.Contains(roles, other) {
 		t.Errorf("want the roles of %s only, have:\n%s", other, roles)
 	}
+
+	// An earlier release has left no record.
+	s.remote.prints("annotate", "clusterrole", "krop-agent:"+s.name, api.Prefix+"options-")
+	contains(t, s.reconnect("--namespaces=again"), "Warning: an earlier release", "Kept: api/"+other+".", "Added: namespace/again.")
 }
 
 // TestLongANamespaceWithoutRightsStopsOnlyItself has a cluster of its own, since any ClusterBinding comes with rights in all namespaces.

@@ -23,7 +23,6 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"k8s.io/client-go/util/retry"
-	"k8s.io/utils/ptr"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/definition"
@@ -75,25 +74,28 @@ func Prepare(ctx context.Context, user *rest.Config, r Request) (*Result, error)
 	if problems := validation.IsDNS1123Label(r.Name); len(problems) > 0 {
 		return nil, fmt.Errorf("the name %q: %s", r.Name, problems[0])
 	}
-	workspace, err := kubernetes.NewForConfig(user)
-	if err != nil {
+	if _, err := r.withSettings(Options{Name: r.Name}).kubeconfig(user, "none"); err != nil && r.Server != nil {
 		return nil, err
 	}
-	bound, err := boundAPIs(ctx, workspace.Discovery().RESTClient(), r)
+	workspace, err := kubernetes.NewForConfig(user)
 	if err != nil {
 		return nil, err
 	}
 	var result *Result
 	err = retry.RetryOnConflict(retry.DefaultRetry, func() (err error) {
-		result, err = r.run(ctx, user, workspace, bound)
+		result, err = r.run(ctx, user, workspace)
 		return err
 	})
 	return result, err
 }
 
 // run fails with a conflict if another call has changed the options meanwhile.
-func (r Request) run(ctx context.Context, user *rest.Config, workspace kubernetes.Interface, bound []string) (*Result, error) {
+func (r Request) run(ctx context.Context, user *rest.Config, workspace kubernetes.Interface) (*Result, error) {
 	before, err := readRecord(ctx, workspace, r)
+	if err != nil {
+		return nil, err
+	}
+	bound, err := boundAPIs(ctx, workspace.Discovery().RESTClient(), r.Add.APIs, r.addsAllTo(before.Options))
 	if err != nil {
 		return nil, err
 	}
@@ -152,15 +154,14 @@ func (o Options) validate() error {
 	return errors.Join(errs...)
 }
 
-// boundAPIs returns the APIs of krop that the workspace serves. Those that the request names have to be among them.
-func boundAPIs(ctx context.Context, workspace rest.Interface, r Request) ([]string, error) {
+// boundAPIs returns the APIs of krop that the workspace serves. The named ones have to be among them.
+func boundAPIs(ctx context.Context, workspace rest.Interface, named []string, needsAll bool) ([]string, error) {
 	bound, err := definition.Bound(ctx, workspace)
 	// With named APIs, an instance says so if the agent lacks the right to read a nested one.
-	needsAll := ptr.Deref(r.AllAPIs, len(r.Add.APIs)+len(r.Drop.APIs) == 0)
 	if isNoWorkspace := apierrors.IsNotFound(err) && len(bound) == 0; isNoWorkspace || err != nil && needsAll {
 		return nil, err
 	}
-	for _, name := range r.Add.APIs {
+	for _, name := range named {
 		reader := definition.Reader{Resource: schema.ParseGroupResource(name)}
 		if _, err := reader.Read(ctx, workspace, ""); api.IsProblem(err) {
 			return nil, fmt.Errorf("%w; its APIs of krop are: %s", err, cmp.Or(strings.Join(bound, ", "), "none"))
@@ -168,7 +169,7 @@ func boundAPIs(ctx context.Context, workspace rest.Interface, r Request) ([]stri
 			return nil, err
 		}
 	}
-	return union(bound, r.Add.APIs), nil
+	return union(bound, named), nil
 }
 
 // grant writes the ServiceAccount and its rights. Tokens name the account's UID, so a new account revokes them.

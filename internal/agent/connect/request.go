@@ -54,7 +54,7 @@ func (r Request) applyTo(before Options, bound []string) (Options, error) {
 	}
 	o := r.withSettings(before)
 	o.AllAPIs = ptr.Deref(r.AllAPIs, o.AllAPIs && len(r.Drop.APIs) == 0) // or the next call would add them again
-	if ptr.Deref(r.AllAPIs, o.AllAPIs && len(r.Add.APIs) == 0) {
+	if r.addsAllTo(before) {
 		o.APIs = union(o.APIs, bound)
 	}
 	o.APIs = without(union(o.APIs, r.Add.APIs), r.Drop.APIs)
@@ -68,6 +68,11 @@ func (r Request) applyTo(before Options, bound []string) (Options, error) {
 		return Options{}, errors.New("--drop would leave no namespace: add another with --namespaces, or drop the APIs")
 	}
 	return o, o.validate()
+}
+
+// addsAllTo says whether this call adds all APIs that the workspace has bound.
+func (r Request) addsAllTo(before Options) bool {
+	return ptr.Deref(r.AllAPIs, before.AllAPIs && len(r.Add.APIs) == 0 && len(r.Drop.APIs) == 0)
 }
 
 func (r Request) withSettings(o Options) Options {
