@@ -22,6 +22,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
 
+	agentapi "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -94,6 +95,8 @@ type poolClient struct {
 	actor
 	client *http.Client
 	host   string
+	// group stands for authoringGroup in requests and answers.
+	group string
 }
 
 func newPoolClient(a actor) poolClient {
@@ -104,12 +107,14 @@ func newPoolClient(a actor) poolClient {
 	config.Timeout = eventTimeout
 	client, err := rest.HTTPClientFor(config)
 	must(a.t, err)
-	return poolClient{a, client, config.Host}
+	return poolClient{a, client, config.Host, authoringGroup}
 }
 
 // variable is the value of $RV or $UID of the pool "a", or of $LISTED or $NEXT of a list's first page.
 func (c poolClient) variable(name string) string {
-	page, err := c.in(authored("pools")).List(c.t.Context(), metav1.ListOptions{Limit: 1})
+	pools := authored("pools")
+	pools.Group = c.group
+	page, err := c.in(pools).List(c.t.Context(), metav1.ListOptions{Limit: 1})
 	must(c.t, err)
 	a := page.Items[0]
 	return map[string]string{"RV": a.GetResourceVersion(), "UID": string(a.GetUID()), "LISTED": page.GetResourceVersion(), "NEXT": page.GetContinue()}[name]
@@ -120,7 +125,8 @@ func (c poolClient) send(r poolRequest) poolAnswer {
 	if !strings.HasPrefix(path, "/apis") {
 		path = poolAPI + "/namespaces/default/pools" + path
 	}
-	request, err := http.NewRequestWithContext(c.t.Context(), r.method, c.host+path, strings.NewReader(os.Expand(r.body, c.variable)))
+	regroup := strings.NewReplacer(authoringGroup, c.group).Replace
+	request, err := http.NewRequestWithContext(c.t.Context(), r.method, c.host+regroup(path), strings.NewReader(regroup(os.Expand(r.body, c.variable))))
 	must(c.t, err)
 	request.Header = http.Header{"Content-Type": {r.contentType}, "Accept": {r.accept}, "User-Agent": {"alike"}}
 	response, err := c.client.Do(request)
@@ -128,6 +134,7 @@ func (c poolClient) send(r poolRequest) poolAnswer {
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	must(c.t, err)
+	body = bytes.ReplaceAll(body, []byte(c.group), []byte(authoringGroup))
 	answer := poolAnswer{Code: response.StatusCode, ContentType: response.Header.Get("Content-Type"), Warnings: response.Header.Values("Warning")}
 	for _, document := range c.documents(answer.ContentType, body) {
 		var content any
@@ -179,7 +186,7 @@ func withoutIncidentals(content any) any {
 	case []any:
 		value = slices.DeleteFunc(value, func(element any) bool {
 			entry, _ := element.(map[string]any)
-			return element == v1alpha1.Finalizer || entry["manager"] == "krop"
+			return element == v1alpha1.Finalizer || entry["manager"] == "krop" || element == agentapi.Finalizer || entry["manager"] == agentapi.Name
 		})
 		for i := range value {
 			value[i] = withoutIncidentals(value[i])

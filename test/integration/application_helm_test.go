@@ -6,16 +6,20 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 
 	"go.opendefense.cloud/krop/test/integration/internal/helm"
+	"go.opendefense.cloud/krop/test/testbed"
 )
 
 // TestHelmInstallsUpgradesAndRemovesTheApplication does not wait for what Helm has to wait for.
 func TestHelmInstallsUpgradesAndRemovesTheApplication(t *testing.T) {
 	amongOthers(t)
 	consumer := newApplicationConsumer(t, "helmedapps")
-	app := consumer.application("helmed-blog")
+	helmManagesApplication(t, consumer.user, consumer.application("helmed-blog"))
+}
+
+func helmManagesApplication(t *testing.T, user testbed.User, app hostedApplication) {
 	chart, err := loader.Load(applicationFile("chart"))
 	must(t, err)
-	release, err := helm.Open(bed.Kubeconfig(consumer.user), namespace, app.name)
+	release, err := helm.Open(bed.Kubeconfig(user), namespace, app.name)
 	must(t, err)
 	release.Values = map[string]any{"keepMigrationSeconds": 3600}
 
@@ -42,7 +46,7 @@ func TestHelmInstallsUpgradesAndRemovesTheApplication(t *testing.T) {
 	}
 
 	must(t, release.Uninstall())
-	must(t, consumer.missing(exampleApplications, app.name))
+	must(t, app.consumer.missing(exampleApplications, app.name))
 	must(t, app.hasNone(secrets, appJobs, appDeployments))
 	eventually(t, "the host's garbage collector deletes the rest", func() error { return app.hasNone(appKinds...) })
 }

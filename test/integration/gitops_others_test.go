@@ -11,17 +11,24 @@ import (
 
 func TestGitOpsAnInstanceWaitsForTheNamespaceOfAnother(t *testing.T) {
 	amongOthers(t)
-	s := newGitopsScene(t, gitopsConsumer, "order")
+	gitopsAnInstanceWaitsForTheNamespaceOfAnother(t, newGitopsScene(t, gitopsConsumer, "order"))
+}
+
+func gitopsAnInstanceWaitsForTheNamespaceOfAnother(t *testing.T, s gitopsScene) {
 	commit := s.instance("Net", "one", "into: order-team") + s.instance("Team", "order-team", "")
 	s.fails(s.fluxApply(commit), v1alpha1.AnnotationWaitForOthers)
 	s.fluxSyncs(waitingForOthers(commit))
+	s = s.workspace() // a cluster gets no copy from another namespace
 	s.space = "order-team"
 	s.hasRange("one", "a")
 }
 
 func TestGitOpsOneCommitCorrectsAnObjectAndAddsItsReader(t *testing.T) {
 	amongOthers(t)
-	s := newGitopsScene(t, gitopsConsumer, "stale")
+	gitopsOneCommitCorrectsAnObjectAndAddsItsReader(t, newGitopsScene(t, gitopsConsumer, "stale"))
+}
+
+func gitopsOneCommitCorrectsAnObjectAndAddsItsReader(t *testing.T, s gitopsScene) {
 	s.fluxSyncs(s.instance("Net", "one", "range: text"))
 	app := s.instance("App", "web", "net: one")
 	_, err := bed.Kubectl(s.user).Apply(t.Context(), app)
@@ -34,7 +41,10 @@ func TestGitOpsOneCommitCorrectsAnObjectAndAddsItsReader(t *testing.T) {
 
 func TestGitOpsARenamedInstanceWaitsForTheNameOfItsChild(t *testing.T) {
 	amongOthers(t)
-	s := newGitopsScene(t, gitopsConsumer, "renamed")
+	gitopsARenamedInstanceWaitsForTheNameOfItsChild(t, newGitopsScene(t, gitopsConsumer, "renamed"))
+}
+
+func gitopsARenamedInstanceWaitsForTheNameOfItsChild(t *testing.T, s gitopsScene) {
 	named := func(name string) string { return s.instance("Net", name, "map: shared, range: "+name) }
 	must(t, s.helm.Install(t.Context(), helm.ChartOf(named("old"))))
 	s.fails(s.helm.Upgrade(t.Context(), helm.ChartOf(named("new"))), v1alpha1.AnnotationWaitForOthers)
@@ -54,8 +64,12 @@ func TestGitOpsARenamedInstanceWaitsForTheNameOfItsChild(t *testing.T) {
 
 func TestGitOpsForceDeletesNoDataForANameThatIsTaken(t *testing.T) {
 	amongOthers(t)
-	s := newGitopsScene(t, gitopsConsumer, "force")
-	s.fluxSyncs(s.configMap("taken") + s.instance("Net", "one", ""))
+	gitopsForceDeletesNoDataForANameThatIsTaken(t, newGitopsScene(t, gitopsConsumer, "force"))
+}
+
+func gitopsForceDeletesNoDataForANameThatIsTaken(t *testing.T, s gitopsScene) {
+	s.workspace().fluxSyncs(s.configMap("taken"))
+	s.fluxSyncs(s.instance("Net", "one", ""))
 	data, colliding := s.read(s.configMap("one")).GetUID(), s.instance("Net", "one", "map: taken")
 	force := ssa.DefaultApplyOptions()
 	force.Force = true
@@ -70,7 +84,10 @@ func TestGitOpsForceDeletesNoDataForANameThatIsTaken(t *testing.T) {
 
 func TestGitOpsASetIsDeletedInAnyOrder(t *testing.T) {
 	amongOthers(t)
-	s := newGitopsScene(t, gitopsConsumer, "sets")
+	gitopsASetIsDeletedInAnyOrder(t, newGitopsScene(t, gitopsConsumer, "sets"))
+}
+
+func gitopsASetIsDeletedInAnyOrder(t *testing.T, s gitopsScene) {
 	set := waitingForOthers(s.instance("Net", "one", `range: "1"`) + s.instance("App", "app", "net: one") + s.instance("Site", "site", "net: one"))
 	must(t, s.helm.Install(t.Context(), helm.ChartOf(set)))
 	must(t, s.helm.Uninstall())
@@ -82,7 +99,10 @@ func TestGitOpsASetIsDeletedInAnyOrder(t *testing.T) {
 
 func TestGitOpsADroppedInstanceKeepsItsChildrenWhileItIsUsed(t *testing.T) {
 	amongOthers(t)
-	s := newGitopsScene(t, gitopsConsumer, "dropped")
+	gitopsADroppedInstanceKeepsItsChildrenWhileItIsUsed(t, newGitopsScene(t, gitopsConsumer, "dropped"))
+}
+
+func gitopsADroppedInstanceKeepsItsChildrenWhileItIsUsed(t *testing.T, s gitopsScene) {
 	used, other, app := s.instance("Net", "one", `range: "1"`), s.instance("Net", "two", ""), s.instance("App", "web", "net: one")
 	must(t, s.helm.Install(t.Context(), helm.ChartOf(used+other)))
 	s.fluxSyncs(app)

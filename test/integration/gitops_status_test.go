@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fluxcd/cli-utils/pkg/kstatus/status"
 	"github.com/fluxcd/pkg/ssa"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -14,7 +15,10 @@ import (
 
 func TestGitOpsHelmUpgradesAndRollsBackAnInstance(t *testing.T) {
 	amongOthers(t)
-	s := newGitopsScene(t, gitopsConsumer, "plain")
+	gitopsHelmUpgradesAndRollsBackAnInstance(t, newGitopsScene(t, gitopsConsumer, "plain"))
+}
+
+func gitopsHelmUpgradesAndRollsBackAnInstance(t *testing.T, s gitopsScene) {
 	first := s.instance("Net", "one", `range: "1"`)
 	must(t, s.helm.Install(t.Context(), helm.ChartOf(first)))
 	must(t, s.helm.Upgrade(t.Context(), helm.ChartOf(s.instance("Net", "one", `range: "2"`))))
@@ -27,9 +31,33 @@ func TestGitOpsHelmUpgradesAndRollsBackAnInstance(t *testing.T) {
 	s.awaitsEnd(s.configMap("one"))
 }
 
+func TestGitOpsANewInstanceIsNeverTakenForReady(t *testing.T) {
+	amongOthers(t)
+	gitopsANewInstanceIsNeverTakenForReady(t, newGitopsScene(t, gitopsConsumer, "unready"))
+}
+
+func gitopsANewInstanceIsNeverTakenForReady(t *testing.T, s gitopsScene) {
+	s.helm.Timeout = gitopsFutileWait
+	one, other := s.instance("Net", "one", "wait: true"), s.instance("Net", "two", "wait: true")
+	if s.helm.Install(t.Context(), helm.ChartOf(one)) == nil || s.fluxWait(one, gitopsFutileWait) == nil {
+		t.Error("a tool has reported success")
+	}
+	s.argoSays(one, "Progressing", "") // so Helm has created it
+
+	created := s.objects(other)[0]
+	must(t, s.flux.Client().Create(t.Context(), created))
+	if result, err := status.Compute(created); err != nil || result.Status != status.InProgressStatus {
+		t.Errorf("the answer to the create is %+v: %v", result, err)
+	}
+	s.fluxSyncs(s.instance("Net", "two", "wait: false"))
+}
+
 func TestGitOpsToolsWaitForAPausedChange(t *testing.T) {
 	amongOthers(t)
-	s := newGitopsScene(t, gitopsConsumer, "paused")
+	gitopsToolsWaitForAPausedChange(t, newGitopsScene(t, gitopsConsumer, "paused"))
+}
+
+func gitopsToolsWaitForAPausedChange(t *testing.T, s gitopsScene) {
 	first, second := s.instance("Net", "one", `range: "1"`), s.instance("Net", "one", `range: "2"`)
 	must(t, s.helm.Install(t.Context(), helm.ChartOf(first)))
 	s.kubectl("annotate", "-n", s.space, "net/one", v1alpha1.AnnotationPaused+"=true")
@@ -37,6 +65,7 @@ func TestGitOpsToolsWaitForAPausedChange(t *testing.T) {
 	must(t, s.fluxWait(first, eventTimeout)) // nothing is left to do
 
 	s.kubectl("label", "-n", s.space, "net/one", "copied=yes") // changes the child, and no generation
+	s.afterSync(func() error { return testbed.ConditionIs(s.read(first), v1alpha1.ConditionReconciling, "True") })
 	s.fails(s.fluxWait(first, gitopsFutileWait), "InProgress")
 	s.helm.Timeout = gitopsFutileWait
 	s.fails(s.helm.Upgrade(t.Context(), helm.ChartOf(second)), "not ready")
@@ -50,7 +79,10 @@ func TestGitOpsToolsWaitForAPausedChange(t *testing.T) {
 
 func TestGitOpsFluxFailsEarlyForAFailedInstance(t *testing.T) {
 	amongOthers(t)
-	s := newGitopsScene(t, gitopsConsumer, "failed")
+	gitopsFluxFailsEarlyForAFailedInstance(t, newGitopsScene(t, gitopsConsumer, "failed"))
+}
+
+func gitopsFluxFailsEarlyForAFailedInstance(t *testing.T, s gitopsScene) {
 	app := s.instance("App", "web", "net: one")
 	must(t, s.fluxApply(app))
 	s.argoSays(app, "Progressing", "does not exist")
@@ -129,13 +161,19 @@ func TestGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
 
 func TestGitOpsReplacingAnInstanceCausesNoWarning(t *testing.T) {
 	amongOthers(t)
-	s := newGitopsScene(t, gitopsConsumer, "replaced")
+	gitopsReplacingAnInstanceCausesNoWarning(t, newGitopsScene(t, gitopsConsumer, "replaced"))
+}
+
+func gitopsReplacingAnInstanceCausesNoWarning(t *testing.T, s gitopsScene) {
 	s.fluxSyncs(s.instance("Net", "one", ""))
 	output, err := bed.Kubectl(s.user).RunWithInput(t.Context(), s.instance("Net", "one", "range: b"), "replace", "-f", "-")
 	if err != nil || strings.Contains(output.Stderr, "Warning") {
 		t.Errorf("kubectl replace: %q, %v", output.Stderr, err)
 	}
-	if finalizers := s.read(s.instance("Net", "one", "")).GetFinalizers(); len(finalizers) != 1 {
-		t.Errorf("finalizers %v, want krop's", finalizers)
-	}
+	s.afterSync(func() error {
+		if finalizers := s.read(s.instance("Net", "one", "")).GetFinalizers(); len(finalizers) != 1 {
+			return fmt.Errorf("finalizers %v, want krop's", finalizers)
+		}
+		return nil
+	})
 }

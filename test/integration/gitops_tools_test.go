@@ -71,6 +71,25 @@ type gitopsScene struct {
 	space string
 	helm  *helm.Release
 	flux  *ssa.ResourceManager
+	// remote is the same namespace in the workspace, if the user works in a connected cluster.
+	remote *gitopsScene
+}
+
+func (s gitopsScene) workspace() gitopsScene {
+	if s.remote != nil {
+		return *s.remote
+	}
+	return s
+}
+
+// afterSync checks what holds at once in a workspace, and after the agent's next pass in a cluster.
+func (s gitopsScene) afterSync(check func() error) {
+	s.t.Helper()
+	if s.remote == nil {
+		must(s.t, check())
+		return
+	}
+	eventually(s.t, "the agent's pass", check)
 }
 
 func newGitopsScene(t *testing.T, user testbed.User, space string) gitopsScene {
