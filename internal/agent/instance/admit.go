@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"slices"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,13 +33,19 @@ func (k *Kind) Admit(ctx context.Context, request Request) (rejection *metav1.St
 		err = k.newPass(request.Object, ignore).admitWrite(ctx, request)
 	}
 	var answer apierrors.APIStatus
-	if (isRejection(err) || apierrors.IsForbidden(err)) && errors.As(err, &answer) {
+	if errors.As(err, &answer) && (isRejection(err) || apierrors.IsForbidden(err) || childLacksSomething(answer.Status())) {
 		return new(answer.Status()), nil
 	}
 	if err != nil && !api.IsProblem(err) {
 		err = fmt.Errorf("kcp or krop can't be reached now: %w", err)
 	}
 	return nil, err
+}
+
+// childLacksSomething tells a NotFound of a child, such as for its namespace, from that of an API that is not served.
+func childLacksSomething(answer metav1.Status) bool {
+	return answer.Code == http.StatusNotFound && answer.Details != nil &&
+		slices.ContainsFunc(answer.Details.Causes, func(cause metav1.StatusCause) bool { return strings.HasPrefix(cause.Field, "resources[") })
 }
 
 func ignore(Side, *unstructured.Unstructured) {}
