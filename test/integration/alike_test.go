@@ -100,7 +100,8 @@ type poolClient struct {
 }
 
 func newPoolClient(a actor) poolClient {
-	must(a.t, bed.Apply(a.t.Context(), a.user, "apiVersion: v1\nkind: Namespace\nmetadata: {name: ending, finalizers: [example.org/hold]}"))
+	_, err := bed.Kubectl(a.user).Apply(a.t.Context(), "apiVersion: v1\nkind: Namespace\nmetadata: {name: ending, finalizers: [example.org/hold]}")
+	must(a.t, err)
 	must(a.t, a.Resource(namespaces).Delete(a.t.Context(), "ending", metav1.DeleteOptions{}))
 	config, err := bed.Config(a.user)
 	must(a.t, err)
@@ -178,6 +179,11 @@ var (
 	incidentalText = regexp.MustCompile(`[0-9a-f-]{36}|made-\w{5}|^(\d+[ms])+$|\d{4}-[\d-]+T[\d:]+Z|(record \(|meta: |current: )[0-9a-f-]+|Key: \S+`)
 )
 
+// isCompared is false for the agent's annotations, and for the one that names the workspace, which kcp leaves out in dry runs.
+func isCompared(annotation string) bool {
+	return annotation != "kcp.io/cluster" && !strings.HasPrefix(annotation, agentapi.Prefix)
+}
+
 // withoutIncidentals also leaves out what a controller would add to a custom resource: the status and a finalizer.
 func withoutIncidentals(content any) any {
 	switch value := content.(type) {
@@ -193,8 +199,8 @@ func withoutIncidentals(content any) any {
 		}
 		return value
 	case map[string]any:
-		if annotations, _ := value["annotations"].(map[string]any); len(annotations) == 1 && annotations["kcp.io/cluster"] != nil {
-			delete(value, "annotations") // it names the workspace, and kcp leaves it out in dry runs
+		if annotations, _ := value["annotations"].(map[string]any); len(annotations) > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(annotations)), isCompared) {
+			delete(value, "annotations")
 		}
 		for name := range value {
 			if value[name] = withoutIncidentals(value[name]); slices.Contains(incidentalFields, name) {
