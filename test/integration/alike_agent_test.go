@@ -16,8 +16,8 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-// plainGroup is as long as authoringGroup, so that one can replace the other in protobuf.
-const plainGroup = "plainkind.example.org"
+// plainGroup is as long as authoringGroup, so that one can replace the other in protobuf. It begins alike for messages that cut it off.
+const plainGroup = "authoring.example.net"
 
 // differencesInCluster are those of a workspace that a cluster has too.
 var differencesInCluster = []string{"a child would be rejected", "reserved metadata", "krop's finalizer"}
@@ -30,7 +30,7 @@ func compareThroughAgent(t *testing.T, cluster *testbed.Cluster) {
 	_, err := cluster.Kubectl().Apply(t.Context(), strings.ReplaceAll(provider.poolDefinition(), authoringGroup, plainGroup))
 	must(t, err)
 	connectCluster(t, cluster, consumer.user)
-	admin.kubectl("wait", "--for=condition=Established", "crd/pools."+plainGroup)
+	must(t, gitopsRetry(admin.user, "get", "pools."+plainGroup, "--chunk-size=0")) // pages are served before the cache is filled
 	page, err := os.ReadFile(filepath.Join(checkout, "docs", "reference", "differences.md"))
 	must(t, err)
 	_, page, _ = bytes.Cut(page, []byte("## In a connected cluster"))

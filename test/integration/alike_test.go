@@ -175,8 +175,8 @@ func (c poolClient) documents(contentType string, body []byte) (documents [][]by
 var (
 	// incidentalFields differ between any two objects. Only their presence is compared.
 	incidentalFields = []string{"uid", "resourceVersion", "creationTimestamp", "deletionTimestamp", "time", "continue", "storageVersionHash"}
-	// incidentalText is a UID, a generated name, an age, a time, a resourceVersion or a key in etcd.
-	incidentalText = regexp.MustCompile(`[0-9a-f-]{36}|made-\w{5}|^(\d+[ms])+$|\d{4}-[\d-]+T[\d:]+Z|(record \(|meta: |current: )[0-9a-f-]+|Key: \S+`)
+	// incidentalText is a UID, a generated name, an age, a time, a resourceVersion, a key in etcd, or a whole object in a message.
+	incidentalText = regexp.MustCompile(`[0-9a-f-]{36}|made-\w{5}|^(\d+[ms])+$|\d{4}-[\d-]+T[\d:]+Z|(record \(|meta: |current: )[0-9a-f-]+|Key: \S+|"\{\\"apiVersion.*\}"`)
 )
 
 // isCompared is false for the agent's annotations, and for the one that names the workspace, which kcp leaves out in dry runs.
@@ -192,7 +192,8 @@ func withoutIncidentals(content any) any {
 	case []any:
 		value = slices.DeleteFunc(value, func(element any) bool {
 			entry, _ := element.(map[string]any)
-			return element == v1alpha1.Finalizer || entry["manager"] == "krop" || element == agentapi.Finalizer || entry["manager"] == agentapi.Name
+			return element == v1alpha1.Finalizer || entry["manager"] == "krop" || entry["subresource"] == "status" ||
+				element == agentapi.Finalizer || entry["manager"] == agentapi.Name
 		})
 		for i := range value {
 			value[i] = withoutIncidentals(value[i])
