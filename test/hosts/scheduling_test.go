@@ -27,11 +27,11 @@ func TestOnlyNewInstancesAvoidAnUnschedulableHost(t *testing.T) {
 	consumer.run(t, "kubectl delete berth moored")
 	contains(t, consumer.apply(t, berths.instance("moored", "")), `goes to host "full", where it takes back`)
 
-	provider.apply(t, on(`{names: [eu, us, full], select: "${schema.spec.region}"}`))
+	provider.apply(t, on(`{names: [eu, full], select: "${schema.spec.region}"}`))
 	consumer.await(t, "[2 full]", placeOf, "berth/moored")
 	consumer.apply(t, berths.instance("moored", `"namespace": "again"`))
-	consumer.fails(t, berths.instance("moored", `"region": "us"`), "kubectl apply -f -", `is on host "full" and can't move to host "us"`)
 	consumer.apply(t, berths.instance("moored", `"region": "full"`))
+	consumer.fails(t, berths.instance("moored", `"region": "eu"`), "kubectl apply -f -", `is on host "full" and can't move to host "eu"`)
 	consumer.fails(t, berths.instance("refused-berth", `"region": "full"`), "kubectl apply -f -", `spec.region: host "full" is unschedulable`)
 	eu.hasNoNote(t, "moored")
 
