@@ -14,6 +14,7 @@ var longCommands = map[string]string{
 	"check":           "Comparing the storage with kcp and the host",
 	"import":          "Importing",
 	"migrate":         "Reading blueprints, instances and children",
+	"move":            "Reading the instances",
 	"orphans delete":  "Deleting the orphans",
 	"package build":   "Checking the package",
 	"package inspect": "Reading the package",

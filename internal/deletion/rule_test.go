@@ -25,7 +25,7 @@ func TestEachCauseHasItsRowOfTheTable(t *testing.T) {
 			v1alpha1.CauseProviderDeleted, v1alpha1.CauseDataLossAllowed, v1alpha1.CauseOrphanDeleted, CauseSuperseded,
 		}, false, [...]Verdict{Delete, Delete, Delete, Delete, Delete}},
 		{[]v1alpha1.Cause{v1alpha1.CauseBindingDeleted}, true, [...]Verdict{Delete, Delete, Delete, Delete, Orphan}},
-		{[]v1alpha1.Cause{v1alpha1.CauseRevisionChanged, v1alpha1.CauseDependencyExcluded}, true, [...]Verdict{Delete, Orphan, Orphan, Orphan, Delete}},
+		{[]v1alpha1.Cause{v1alpha1.CauseRevisionChanged, v1alpha1.CauseDependencyExcluded, v1alpha1.CauseInstanceMoved}, true, [...]Verdict{Delete, Orphan, Orphan, Orphan, Delete}},
 		{[]v1alpha1.Cause{v1alpha1.CauseReferenceChanged}, true, [...]Verdict{Delete, Delete, Orphan, Orphan, Delete}},
 		{[]v1alpha1.Cause{v1alpha1.CauseNamespaceReplaced, v1alpha1.CauseStatefulSetDeleted}, true, [...]Verdict{Orphan, Orphan, Orphan, Orphan, Orphan}},
 		{absences, false, [...]Verdict{Orphan, Orphan, Orphan, Orphan, Orphan}},

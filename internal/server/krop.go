@@ -25,6 +25,7 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds/functionimage"
 	"go.opendefense.cloud/krop/internal/kinds/functions"
 	"go.opendefense.cloud/krop/internal/kinds/hosts"
+	"go.opendefense.cloud/krop/internal/kinds/moves"
 	"go.opendefense.cloud/krop/internal/storage/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
@@ -119,6 +120,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Tracing: config.Generic.TracerProvider, Safeguards: composer, Usages: marker,
 	}))
 	composer.Neighbours = instances.Neighbours()
+	providerHosts.Mover = &moves.Mover{Catalog: catalog, Planes: planes, Composer: composer}
 	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle, marker.Handle))
 	providerHosts.Subscribe(instances.HostChanged)
 	providerHosts.Subscribe(blueprints.HostChanged)

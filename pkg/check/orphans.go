@@ -65,6 +65,11 @@ func (l *look) checkOrphans() {
 	listed, stored := sets.New[location](), sets.New[types.UID]()
 	for _, i := range l.instances {
 		stored.Insert(i.UID)
+		if move := i.Status.Composition.Move; move != nil {
+			for _, row := range move.Resources {
+				known.Insert(row.UID)
+			}
+		}
 		for _, row := range i.Status.Composition.Resources {
 			listed.Insert(i.child(row))
 			known.Insert(row.UID)

@@ -61,7 +61,7 @@ func (w *work) intended(plan *engine.Plan, rows []v1alpha1.ComposedResource) sta
 
 func (w *work) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource) v1alpha1.Composition {
 	return v1alpha1.Composition{
-		GraphRevision: w.request.Program.Revision, Previous: w.request.Previous, Rejected: w.request.Rejected, Host: plan.Host,
+		GraphRevision: w.request.Program.Revision, Previous: w.request.Previous, Rejected: w.request.Rejected, Host: plan.Host, Move: w.move,
 		Counter: w.counter, NamespaceUID: deletion.NamespaceOf(w.request.Instance), Composite: w.takeover.identity,
 		ObservedGeneration: w.request.Instance.GetGeneration(), Resources: rows, References: w.describeReferences(plan),
 	}

@@ -31,6 +31,8 @@ type work struct {
 	rows []v1alpha1.ComposedResource
 	// stored is the inventory as the call found it.
 	stored []v1alpha1.ComposedResource
+	// move is set while the instance has children on its previous host.
+	move *v1alpha1.Move
 	// revision is the one that the instance had then.
 	revision int64
 	// counter is what children note when they are written. It is stored before that.
@@ -88,7 +90,7 @@ func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*wo
 	}
 	w := &work{
 		composer: c, request: request, dryRun: dryRun, stored: composition.Resources, revision: composition.GraphRevision, counter: composition.Counter,
-		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{},
+		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{}, move: composition.Move,
 		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, guards: &guards{checks: map[nameUse]nameCheck{}},
 	}
 	w.setup = sync.OnceValue(w.findSetup)
@@ -294,7 +296,9 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 	a.child.Object = w.request.withCounter(engine.WithData(a.withCreation(live)), live, w.counter)
 	switch a.child.Object = a.withRunFinalizer(live); {
 	case live == nil:
-		a = w.withGenerated(a, nil)
+		if a = w.withMovedValues(ctx, a); a.err != nil {
+			return a
+		}
 		a.answer, a.err = w.create(ctx, at, a)
 	case a.needsReplacement(live):
 	case w.isOnlyNormalized(ctx, at, a):

@@ -279,7 +279,7 @@ func (x *index) isUnbound(uid types.UID) bool { return x.bindingOf(uid).cause !=
 func (x *index) lists(child candidate) (listed bool) {
 	x.mutex.RLock()
 	defer x.mutex.RUnlock()
-	if i, ok := x.instances[child.instance]; ok {
+	if i, ok := x.instances[child.instance]; ok && (child.target != v1alpha1.TargetHost || child.host == i.host) {
 		_, listed = slices.BinarySearch(i.children, childHash(child.key()))
 	}
 	return listed

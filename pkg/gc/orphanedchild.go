@@ -33,6 +33,8 @@ type orphanedChild struct {
 	at     plane.Plane
 	live   *unstructured.Unstructured
 	found  plane.Object // in the version that it was read in
+	// elsewhere says that it is on another host than its instance, which has or had a child of this name.
+	elsewhere bool
 }
 
 // read says whether the child still is what it was when it was found.
@@ -93,8 +95,12 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 		if err := s.neighbours.RecordClaims(ctx, o.child(), o.live); err != nil {
 			return 0, err
 		}
+		spare := new(reservation.Holders).Spare
+		if o.elsewhere {
+			spare = reservation.KeepExternal
+		}
 		if o.target != v1alpha1.TargetConsumer && !engine.IsNested(o.live) {
-			if o.live, err = new(reservation.Holders).Spare(ctx, o.at, o.found, o.live); err != nil {
+			if o.live, err = spare(ctx, o.at, o.found, o.live); err != nil {
 				return 0, err
 			}
 		}
@@ -143,6 +149,9 @@ func (s sweep) factsOf(o orphanedChild) deletion.Facts {
 	if facts.Data = s.dataOf(o); engine.IsNested(o.live) { // its own children may hold data
 		facts.Data = v1alpha1.DataHeld
 	}
+	if s.isLeftByMove(o, facts.Data) {
+		facts.Cause, facts.Data = v1alpha1.CauseInstanceMoved, v1alpha1.DataHeld
+	}
 	return facts
 }
 
@@ -151,7 +160,7 @@ func (s sweep) containsChildren(o orphanedChild) bool {
 	if !engine.IsContainer(o.key()) {
 		return false
 	}
-	if o.parent != nil && slices.ContainsFunc(inventory(o.parent), func(row v1alpha1.ComposedResource) bool {
+	if o.parent != nil && !o.elsewhere && slices.ContainsFunc(inventory(o.parent), func(row v1alpha1.ComposedResource) bool {
 		return row.Name != "" && deletion.Contains(o.key(), row.Key())
 	}) {
 		return true

@@ -100,7 +100,9 @@ func (s sweep) check(ctx context.Context, c candidate) (again time.Duration, err
 	if o.parent, err = s.instanceOf(ctx, c); err != nil {
 		return 0, err
 	}
-	switch o.row = rowOf(o.parent, c); {
+	switch isMoving, err := s.place(ctx, &o); {
+	case isMoving, err != nil:
+		return 0, err
 	case c.target == "" && o.parent != nil: // the record of an instance is up to its passes
 		return 0, nil
 	case c.target == "", o.row != nil && o.row.State != v1alpha1.StateOrphaned:

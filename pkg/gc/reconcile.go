@@ -155,6 +155,13 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	if hasDeleting(left) && left.Hold == "" {
 		return resultWaiting, nil
 	}
+
+	// An instance that is ready on a new host leaves the previous one.
+	if left.Move != nil && left.Hold == "" && engine.IsReady(pruned.Instance) {
+		if moved, err := r.finishMove(ctx, pruned.Instance); moved == nil {
+			return resultWaiting, err
+		}
+	}
 	return resultSynced, nil
 }
 

@@ -24,6 +24,10 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 	if waits, err := r.awaitOthers(ctx, instance, held); waits || err != nil {
 		return resultWaiting, err
 	}
+	instance, err := r.finishMove(ctx, instance)
+	if instance == nil {
+		return resultWaiting, err
+	}
 	if held && !r.reaches(v1alpha1.TargetConsumer) {
 		left, err := r.deleteNested(ctx, instance)
 		if err != nil {

@@ -19,6 +19,9 @@ type admission struct{ *Controller }
 // Admit tries a new or changed Host, and sets its identity and status. It rejects what is wrong with the Host or its kubeconfig. What
 // may just be late, such as the Secret or the cluster, is a warning.
 func (a admission) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Host]) error {
+	if request, asks := w.Object.Annotations[v1alpha1.AnnotationMove]; asks {
+		return a.admitMove(w, request)
+	}
 	if !w.ChangesSpec() {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"go.opendefense.cloud/krop/internal/clients/hostaccess"
 	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/internal/kinds/moves"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -30,6 +31,8 @@ type Config struct {
 // Controller implements plane.Hosts. Safe for concurrent use.
 type Controller struct {
 	Config
+	// Mover must be set before Open. Its planes need the controller.
+	Mover *moves.Mover
 	// subscribers, objects and users are set before anything runs.
 	subscribers []func(v1alpha1.HostKey)
 	objects     *kinds.Objects[v1alpha1.Host]

@@ -100,7 +100,7 @@ func (u *Users) countInstances(ctx context.Context, key kinds.Key) (count int, _
 			return count, err
 		}
 		for i := range instances {
-			if engine.HostOf(&instances[i]) == key.Name && engine.HasHostChildren(&instances[i]) {
+			if engine.HostOf(&instances[i]) == key.Name && engine.HasHostChildren(&instances[i]) || isLeaving(&instances[i], key.Name) {
 				count++
 			}
 		}

@@ -1,0 +1,217 @@
+package moves
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/utils/ptr"
+
+	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/internal/api/move"
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// maxClaims bounds the reads for one StatefulSet, whose replicas a consumer may choose.
+const maxClaims = 100
+
+// child is a row with what both hosts have under its name.
+type child struct {
+	row v1alpha1.ComposedResource
+	// old is also nil if the old host can't be read.
+	old, found *unstructured.Unstructured
+}
+
+func isOnHost(row v1alpha1.ComposedResource) bool {
+	return row.Target == v1alpha1.TargetHost && row.Name != ""
+}
+
+func (c child) String() string { return c.row.Kind + " " + path.Join(c.row.Namespace, c.row.Name) }
+
+func (c child) isOnBoth() bool { return c.found != nil && c.found.GetUID() == c.row.UID }
+
+func (c child) isUnwanted() bool {
+	return c.row.State == v1alpha1.StateOrphaned || c.row.State == v1alpha1.StateDeleting
+}
+
+// holdsData is true of any managed resource: a second one would make another external object, or share the first.
+func (c child) holdsData() bool {
+	return c.row.HoldsData != v1alpha1.DataNone || c.row.State == v1alpha1.StateOrphaned || c.old != nil && reservation.IsManaged(c.old)
+}
+
+// survey returns the inventory for the new host.
+func (a *attempt) survey(ctx context.Context) (next v1alpha1.Composition, steps []move.Step, _ error) {
+	children, err := a.readChildren(ctx)
+	if err != nil {
+		return next, nil, err
+	}
+	// Newer children on the new host show that the instance had moved there before krop was restored.
+	if a.stored.Hold != "" && !slices.ContainsFunc(children, func(c child) bool {
+		return c.found != nil && deletion.CounterOn(c.found, a.request.UID) > a.stored.Counter
+	}) {
+		return next, nil, rejected("it is held after a restore of krop")
+	}
+	next = a.stored
+	next.Host, next.Hold = a.to, ""
+	if len(children) == 0 && a.stored.Move == nil || slices.ContainsFunc(children, child.isOnBoth) {
+		for _, c := range children {
+			steps = append(steps, move.Step{Object: c.String(), Arrival: move.Same, Stays: true})
+		}
+		return next, steps, nil
+	}
+	next.Move, next.Resources = &v1alpha1.Move{From: a.stored.Host, Back: a.request.Back}, slices.DeleteFunc(slices.Clone(next.Resources), isOnHost)
+	for _, c := range children {
+		more, err := a.stepsOf(ctx, c)
+		if err != nil {
+			return next, nil, err
+		}
+		if steps, next.Move.Resources = append(steps, more...), append(next.Move.Resources, c.row); !c.isUnwanted() {
+			next.Resources = append(next.Resources, a.newRow(c))
+		}
+	}
+	next.Resources = a.withFormer(next.Resources)
+	return next, steps, nil
+}
+
+func (a *attempt) readChildren(ctx context.Context) (children []child, err error) {
+	for _, row := range a.stored.Resources {
+		if !isOnHost(row) {
+			continue
+		}
+		c, object := child{row: row}, plane.Object{GVR: row.GVR(), Kind: row.Kind, Namespace: row.Namespace, Name: row.Name}
+		if c.found, err = a.find(ctx, a.to, object); err != nil {
+			return nil, rejected(fmt.Sprintf("%s can't be read on %s: %v", c, engine.DescribeHost(a.to), err))
+		}
+		if old, _ := a.find(ctx, a.stored.Host, object); old != nil && engine.IsChildOf(a.request.UID, a.key.Cluster, row, old) { // that host may be down
+			c.old, c.row.UID = old, old.GetUID()
+		}
+		children = append(children, c)
+	}
+	return children, nil
+}
+
+// find returns nil for an object that is gone or going.
+func (a *attempt) find(ctx context.Context, host string, object plane.Object) (live *unstructured.Unstructured, _ error) {
+	at, err := a.plane(ctx, host)
+	if err == nil {
+		live, _, err = at.Find(ctx, object)
+	}
+	if plane.IsGone(err) || err == nil && live.GetDeletionTimestamp() != nil {
+		return nil, nil
+	}
+	return live, err
+}
+
+// newRow has the UID of a restored object, which makes that the child with or without marks. A row without UID has lost nothing.
+func (a *attempt) newRow(c child) v1alpha1.ComposedResource {
+	row := c.row
+	row.UID, row.RequestedHash = "", ""
+	if c.found != nil && (c.holdsData() && c.row.UID != "" || engine.OwnedBy(c.found, a.request.UID, a.key.Cluster)) {
+		row.UID = c.found.GetUID()
+	}
+	return row
+}
+
+// withFormer lists again what a returning instance has left there, and no longer wants.
+func (a *attempt) withFormer(rows []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
+	if a.stored.Move == nil || a.stored.Move.From != a.to {
+		return rows
+	}
+	for _, former := range a.stored.Move.Resources {
+		if !slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.Key() == former.Key() }) {
+			rows = append(rows, former)
+		}
+	}
+	return rows
+}
+
+func (a *attempt) stepsOf(ctx context.Context, c child) ([]move.Step, error) {
+	step := move.Step{Object: c.String(), Arrival: move.Create, Stays: c.holdsData() || c.row.DeletionPolicy.Keeps()}
+	node := a.Program.NodeOf(c.row.ID, c.row.Key().GroupResource)
+	switch {
+	case c.isUnwanted(), c.row.RunResult != "" && !c.holdsData():
+		step.Arrival = move.Skip
+	case c.row.UID == "":
+	case c.row.RunHash != "" && c.row.RunResult == "" && c.old != nil && !a.request.Back:
+		return nil, rejected(c.String() + " has not finished, and would run twice")
+	case c.found != nil && c.holdsData() && a.isOfOther(c.found):
+		return nil, rejected(fmt.Sprintf("%s on %s belongs to another instance, or was retained", c, engine.DescribeHost(a.to)))
+	case node != nil && len(node.Generated) > 0 && c.old != nil && (c.found == nil || !a.request.Back):
+		if step.Arrival = move.Copy; c.found != nil && slices.ContainsFunc(node.Generated, c.differsIn) {
+			return nil, rejected(fmt.Sprintf("%s exists on %s with other generated values: delete it there", c, engine.DescribeHost(a.to)))
+		}
+	case !c.holdsData():
+	case c.row.Key().GroupResource == deletion.StatefulSets && c.old != nil:
+		step.Arrival = move.Unchecked
+		return a.withClaims(ctx, step, c.old)
+	case c.found != nil:
+		step.Arrival = move.Found
+	default:
+		step.Arrival = move.Missing
+	}
+	return []move.Step{step}, nil
+}
+
+func (a *attempt) isOfOther(found *unstructured.Unstructured) bool {
+	marks := found.GetAnnotations()
+	releasedBy := marks[v1alpha1.AnnotationReleasedBy]
+	return engine.Marked(found) && !engine.OwnedBy(found, a.request.UID, a.key.Cluster) ||
+		releasedBy != "" && releasedBy != a.key.String() || marks[v1alpha1.AnnotationRetained] != ""
+}
+
+func (c child) differsIn(key engine.GeneratedKey) bool {
+	old, _, _ := unstructured.NestedString(c.old.Object, "data", key.Name)
+	found, _, _ := unstructured.NestedString(c.found.Object, "data", key.Name)
+	return old != found
+}
+
+// withClaims adds the volume claims that a StatefulSet has on the old host. They are no children, but they have its data. If there
+// are none, the step stays as it is.
+func (a *attempt) withClaims(ctx context.Context, step move.Step, old *unstructured.Unstructured) ([]move.Step, error) {
+	var set appsv1.StatefulSet
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(old.Object, &set); err != nil {
+		return nil, err
+	}
+	steps, first := []move.Step{step}, ptr.Deref(set.Spec.Ordinals, appsv1.StatefulSetOrdinals{}).Start
+	for _, template := range set.Spec.VolumeClaimTemplates {
+		for i := range int32(maxClaims) {
+			claim := plane.Object{
+				GVR: corev1.SchemeGroupVersion.WithResource("persistentvolumeclaims"), Kind: "PersistentVolumeClaim",
+				Namespace: set.Namespace, Name: fmt.Sprintf("%s-%s-%d", template.Name, set.Name, first+i),
+			}
+			// A StatefulSet that was scaled down keeps its claims.
+			if had, err := a.find(ctx, a.stored.Host, claim); had == nil && i >= ptr.Deref(set.Spec.Replicas, 1) {
+				break
+			} else if had == nil && err == nil {
+				continue
+			}
+			arrival, err := a.arrivalOfClaim(ctx, claim)
+			if err != nil {
+				return nil, err
+			}
+			steps = append(steps, move.Step{Object: claim.Kind + " " + path.Join(claim.Namespace, claim.Name), Arrival: arrival, Stays: true})
+			steps[0].Arrival = move.Create
+		}
+	}
+	return steps, nil
+}
+
+func (a *attempt) arrivalOfClaim(ctx context.Context, claim plane.Object) (move.Arrival, error) {
+	switch found, err := a.find(ctx, a.to, claim); {
+	case apierrors.IsForbidden(err):
+		return move.Unchecked, nil
+	case found == nil:
+		return move.Missing, err
+	default:
+		return move.Found, nil
+	}
+}
