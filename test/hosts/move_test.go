@@ -58,7 +58,7 @@ func TestTheApplicationLeavesAHostThatIsThenRemoved(t *testing.T) {
 	equal(t, eu.run(t, children)+us.run(t, jobs), "")
 
 	provider.fails(t, "", "kubectl delete host retired", "1 instance")
-	t.Log(provider.run(t, "krop move rgd/applications;"+move+"--to eu"))
+	contains(t, words(provider.run(t, "krop move rgd/applications;"+move+"--to eu")), "shop retired <none> true", `is on host "eu"`)
 	equal(t, us.run(t, children)+eu.run(t, jobs), "")
 	equal(t, consumer.run(t, "kubectl get application shop -o jsonpath='{.status.state} {.status.availableReplicas}'"), "ACTIVE 2")
 	provider.run(t, setHosts+"; kubectl delete host retired", `"eu"`)
@@ -131,7 +131,6 @@ func TestAMoveTakesSecretsAlongAndLeavesData(t *testing.T) {
 	equal(t, s.field(t, us, "", "metadata.uid"), uids)
 
 	plan := provider.run(t, "%s", s.move("--to eu --dry-run"))
-	t.Log(plan)
 	provider.fails(t, "", s.move("--to eu --data-restored"), "restore these")
 	contains(t, words(plan), "default/"+s.restore(t, "all")+" restore: missing keep", "with its values keep")
 	provider.fails(t, "", s.move("--to eu"), "Confirm with --data-restored")
