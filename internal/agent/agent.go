@@ -49,6 +49,7 @@ type agent struct {
 	cluster     instance.Cluster
 	directory   *directory
 	connections *connections
+	converters  converters
 	// changed fires when anything changes that a loop of the agent depends on.
 	changed  *concurrent.Signal
 	election *leaderelection.HealthzAdaptor

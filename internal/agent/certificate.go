@@ -10,6 +10,7 @@ import (
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -40,13 +41,9 @@ func webhookPath(key []byte) string { return "/validate/" + instance.Hash(key) }
 
 // ensureWebhook fills in what the chart leaves open: the authority, the path, and a rule for each API.
 func (c *controller) ensureWebhook(ctx context.Context, apis []string) error {
-	configurations := c.typed.AdmissionregistrationV1().ValidatingWebhookConfigurations()
-	live, err := configurations.Get(ctx, api.Name, metav1.GetOptions{})
+	live, err := c.readWebhook(ctx)
 	if err != nil {
 		return err
-	}
-	if len(live.Webhooks) != 1 {
-		return fmt.Errorf("the ValidatingWebhookConfiguration %s has %d webhooks, expected one", api.Name, len(live.Webhooks))
 	}
 	wanted := live.DeepCopy()
 	webhook := &wanted.Webhooks[0]
@@ -65,9 +62,52 @@ func (c *controller) ensureWebhook(ctx context.Context, apis []string) error {
 		webhook.ClientConfig.URL = new(address.String())
 	}
 	if !equality.Semantic.DeepEqual(wanted, live) {
-		_, err = configurations.Update(ctx, wanted, metav1.UpdateOptions{FieldManager: api.Name})
+		_, err = c.typed.AdmissionregistrationV1().ValidatingWebhookConfigurations().Update(ctx, wanted, metav1.UpdateOptions{FieldManager: api.Name})
+	}
+	for _, name := range apis {
+		err = errors.Join(err, c.ensureConversion(ctx, name, webhook.ClientConfig))
 	}
 	return err
+}
+
+func (a *agent) readWebhook(ctx context.Context) (*admissionregistrationv1.ValidatingWebhookConfiguration, error) {
+	live, err := a.typed.AdmissionregistrationV1().ValidatingWebhookConfigurations().Get(ctx, api.Name, metav1.GetOptions{})
+	if err == nil && len(live.Webhooks) != 1 {
+		return nil, fmt.Errorf("the ValidatingWebhookConfiguration %s has %d webhooks, expected one", api.Name, len(live.Webhooks))
+	}
+	return live, err
+}
+
+// ensureConversion gives a definition the present address and authority. That needs neither a workspace nor a binding.
+func (c *controller) ensureConversion(ctx context.Context, name string, admission admissionregistrationv1.WebhookClientConfig) error {
+	live, err := c.converterOf(ctx, name, "")
+	if api.IsProblem(err) {
+		return nil // it is no longer the agent's
+	}
+	if err != nil || live.webhook == nil {
+		return err
+	}
+	wanted, err := conversionConfig(admission, name, live.hash)
+	if err == nil && !equality.Semantic.DeepEqual(wanted, live.webhook) {
+		_, err = c.installerOf(name).patch(ctx, live.generation, []patchOperation{set("/spec/conversion/webhook/clientConfig", wanted)})
+	}
+	return err
+}
+
+// conversionConfig leads to the server of the admission webhook.
+func conversionConfig(admission admissionregistrationv1.WebhookClientConfig, name, hash string) (*apiextensionsv1.WebhookClientConfig, error) {
+	address, err := addressOf(admission)
+	if err != nil {
+		return nil, err
+	}
+	address.Path = conversionPrefix + name + "/" + hash
+	config := &apiextensionsv1.WebhookClientConfig{CABundle: admission.CABundle}
+	if service := admission.Service; service != nil {
+		config.Service = &apiextensionsv1.ServiceReference{Namespace: service.Namespace, Name: service.Name, Port: service.Port, Path: &address.Path}
+	} else {
+		config.URL = new(address.String())
+	}
+	return config, nil
 }
 
 func addressOf(config admissionregistrationv1.WebhookClientConfig) (*url.URL, error) {

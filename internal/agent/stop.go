@@ -87,7 +87,7 @@ func (c *controller) otherLeader(ctx context.Context) (string, error) {
 }
 
 func (c *controller) stopInstances(ctx context.Context, name string) error {
-	installed, err := (&installer{definitions: c.local.objects.Resource(api.Definitions), name: name}).read(ctx)
+	installed, err := c.installerOf(name).read(ctx)
 	if installed == nil {
 		return err
 	}

@@ -70,7 +70,7 @@ type sessionKey struct {
 func newSyncer(c *controller, name string) *syncer {
 	return &syncer{
 		controller: c, name: name,
-		served: definition.Reader{Resource: schema.ParseGroupResource(name)}, installer: installer{definitions: c.local.objects.Resource(api.Definitions), name: name},
+		served: definition.Reader{Resource: schema.ParseGroupResource(name)}, installer: *c.installerOf(name),
 	}
 }
 

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"crypto/tls"
@@ -14,10 +15,12 @@ import (
 
 	admissionv1 "k8s.io/api/admission/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/klog/v2"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
@@ -39,6 +42,10 @@ func (a *agent) webhookServer() *http.Server {
 }
 
 func (a *agent) review(w http.ResponseWriter, r *http.Request) {
+	if strings.HasPrefix(r.URL.Path, conversionPrefix) {
+		a.reviewConversion(w, r)
+		return
+	}
 	key := a.directory.secretValue(certificateSecret, corev1.TLSPrivateKeyKey)
 	if key == nil || subtle.ConstantTimeCompare([]byte(r.URL.Path), []byte(webhookPath(key))) != 1 {
 		http.NotFound(w, r)
@@ -81,7 +88,7 @@ func (a *agent) admit(ctx context.Context, request *admissionv1.AdmissionRequest
 	if !route.isManaged {
 		return nil, nil
 	}
-	kind := instance.Kind{Cluster: a.cluster, Resource: resource, RemoteVersion: resource.Version, Bindings: route.bindings}
+	kind := instance.Kind{Cluster: a.cluster, Resource: resource, Bindings: route.bindings}
 	if workspace, problem := a.connections.workspaceOf(route.connection); workspace != nil {
 		kind.Workspace = workspace.objects
 	} else if kind.Problem = problem; !problem.Exists() {
@@ -92,6 +99,22 @@ func (a *agent) admit(ctx context.Context, request *admissionv1.AdmissionRequest
 	if err := errors.Join(err, oldErr); err != nil || object == nil && old == nil {
 		return nil, err
 	}
+	// The workspace is asked about what the sync will send.
+	versions, err := a.converterOf(ctx, resource.GroupResource().String(), "")
+	if err != nil {
+		return nil, err
+	}
+	if err := versions.CheckWrite(object, old); err != nil {
+		causes := field.ErrorList{field.Invalid(field.NewPath("spec"), field.OmitValueType{}, err.Error())}
+		return new(apierrors.NewInvalid(object.GroupVersionKind().GroupKind(), object.GetName(), causes).Status()), nil
+	}
+	object, err = versions.Stored(object)
+	old, oldErr = versions.Stored(old)
+	if err := errors.Join(err, oldErr); err != nil {
+		return nil, err
+	}
+	kind.RemoteVersion = cmp.Or(object, old).GroupVersionKind().Version
+	kind.Resource.Version = kind.RemoteVersion
 	return kind.Admit(ctx, instance.Request{Object: object, Old: old, DryRun: request.DryRun != nil && *request.DryRun})
 }
 

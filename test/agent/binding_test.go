@@ -74,17 +74,16 @@ func TestLongTheDefinitionFollowsTheBlueprint(t *testing.T) {
 	})
 	contains(t, s.local.prints("get", s.api()), "CLASS")
 
-	// The cluster can't convert what it has stored, so it keeps its version.
+	// Versions with the same fields need no webhook.
 	previous := "    apiVersion: v1\n    previousVersions:\n    - apiVersion: v1alpha1\n      spec: {text: string | default=\"first\", tier: string | default=\"small\", " +
 		"extra: boolean | default=false, reads: string | default=\"\", note: string, colour: string}\n"
 	must(t, bed.Apply(t.Context(), testbed.Provider, strings.NewReplacer("    apiVersion: v1alpha1\n", previous, "name: Class", "name: Rank").Replace(grown)))
-	installed := s.local.await(api.Definitions, s.api(), field(3, "metadata", "generation"))
-	contains(t, installed.Object["status"], "storedVersions:[v1alpha1]")
+	s.local.await(api.Definitions, s.api(), field(3, "metadata", "generation"), storesOnlyV1, field("None", "spec", "conversion", "strategy"))
 	must(t, s.local.edit("a", "text: two"))
 	s.local.awaitStore("a", isReady, field("two", "status", "echo"))
 
 	must(t, s.local.delete(api.Definitions, s.api()))
-	s.local.await(api.Definitions, s.api(), field([]string{"v1"}, "status", "storedVersions"))
+	s.local.await(api.Definitions, s.api(), field(1, "metadata", "generation"), storesOnlyV1)
 	s.remote.hasStore("a", field(nil, "metadata", "deletionTimestamp"))
 }
 

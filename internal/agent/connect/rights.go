@@ -48,6 +48,7 @@ func rightsOnAPI(name string) []rbacv1.PolicyRule {
 		rule(api.Definitions.GroupResource(), []string{name}, "create", "patch"),
 		rule(resource, nil, "get", "list", "watch", "patch"),
 		rule(status, nil, "update"),
+		rule(schema.GroupResource{Group: api.Definitions.Group, Resource: api.Definitions.Resource + "/status"}, []string{name}, "patch"),
 	}
 }
 

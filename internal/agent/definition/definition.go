@@ -12,7 +12,9 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	kubeversion "k8s.io/apimachinery/pkg/version"
 	"k8s.io/client-go/rest"
+	"k8s.io/klog/v2"
 	"k8s.io/kube-openapi/pkg/handler3"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
@@ -24,14 +26,30 @@ import (
 type Reader struct {
 	Resource schema.GroupResource
 
-	address string
-	last    *apiextensionsv1.CustomResourceDefinition
+	newest, installed cached
 }
 
-// Read returns a definition with one version: the installed one while the workspace serves it, since the cluster can't convert what
-// it has stored, or else the preferred one. The caller must not change it. If krop doesn't serve the API, the error is an api.Problem.
+// cached is the definition that was made from an address in OpenAPI's index.
+type cached struct {
+	address string
+	crd     *apiextensionsv1.CustomResourceDefinition
+}
+
+// Read returns a definition with all versions. The first is the current one, and is stored. An earlier release of krop publishes no
+// conversions: then it has only the installed version, while the workspace serves that.
+//
+// The caller must not change the result. If krop doesn't serve the API, the error is an api.Problem.
 func (r *Reader) Read(ctx context.Context, workspace rest.Interface, installed string) (*apiextensionsv1.CustomResourceDefinition, error) {
-	version, resource, err := r.find(ctx, workspace, installed)
+	crd, err := r.readVersion(ctx, workspace, "", &r.newest)
+	if err != nil || installed == "" || HasVersion(crd, installed) {
+		return crd, err
+	}
+	return r.readVersion(ctx, workspace, installed, &r.installed)
+}
+
+// readVersion reads the newest version if the wanted one is not served.
+func (r *Reader) readVersion(ctx context.Context, workspace rest.Interface, wanted string, last *cached) (*apiextensionsv1.CustomResourceDefinition, error) {
+	version, resource, err := r.find(ctx, workspace, wanted)
 	if err != nil {
 		return nil, err
 	}
@@ -41,8 +59,8 @@ func (r *Reader) Read(ctx context.Context, workspace rest.Interface, installed s
 		return nil, err
 	}
 	address := index.Paths["apis/"+kind.GroupVersion().String()].ServerRelativeURL
-	if r.last != nil && address == r.address && strings.Contains(address, "hash=") {
-		return r.last, nil
+	if last.crd != nil && address == last.address && strings.Contains(address, "hash=") {
+		return last.crd, nil
 	}
 	root, err := readSchema(ctx, workspace, kind, address)
 	if err != nil {
@@ -51,11 +69,20 @@ func (r *Reader) Read(ctx context.Context, workspace rest.Interface, installed s
 	if _, composed := root.Properties["status"].Properties["composition"]; !composed {
 		return nil, api.Problemf(api.ReasonNotServed, "%s is no API of krop", r.Resource)
 	}
+	versions, err := presentation.VersionsIn(root)
+	if err != nil {
+		return nil, err
+	}
 	crd, err := define(kind, resource, root)
 	if err != nil {
 		return nil, err
 	}
-	r.address, r.last = address, crd
+	if versions != nil {
+		if err := addVersions(crd, versions); err != nil {
+			klog.FromContext(ctx).Error(err, "a cluster can serve only one version of the API", "resource", r.Resource.String())
+		}
+	}
+	*last = cached{address, crd}
 	return crd, nil
 }
 
@@ -88,10 +115,9 @@ func versionsOf(groups metav1.APIGroupList, name, installed string) (versions []
 		for _, version := range group.Versions {
 			versions = append(versions, version.Version)
 		}
-		for _, first := range []string{group.PreferredVersion.Version, installed} {
-			if at := slices.Index(versions, first); at > 0 {
-				versions = slices.Insert(slices.Delete(versions, at, at+1), 0, first)
-			}
+		slices.SortFunc(versions, func(a, b string) int { return kubeversion.CompareKubeAwareVersionStrings(b, a) })
+		if at := slices.Index(versions, installed); at > 0 {
+			versions = slices.Insert(slices.Delete(versions, at, at+1), 0, installed)
 		}
 	}
 	return versions

@@ -176,6 +176,9 @@ func (p *pass) gotLocal(local *unstructured.Unstructured, err error) error {
 
 // push applies the instance in the workspace, unless it is there already.
 func (p *pass) push(ctx context.Context, memory *Memory) error {
+	if err := p.checkConverted(); err != nil {
+		return err
+	}
 	desired, last := p.desired(), p.lastReceipt()
 	wasLost := p.remote == nil && (hasHadChildren(p.local) || p.local.GetAnnotations()[api.AnnotationInstance] != "")
 	fields, exclusive, err := p.fieldsToTake(desired)
