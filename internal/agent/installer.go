@@ -109,6 +109,7 @@ func (i *installer) create(ctx context.Context, served *apiextensionsv1.CustomRe
 	if err != nil {
 		return nil, err
 	}
+	definition.SeparateVersions(complete)
 	spec, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&complete.Spec)
 	if err != nil {
 		return nil, err
@@ -130,6 +131,7 @@ func (i *installer) update(ctx context.Context, installed, served *apiextensions
 		return installed, err
 	}
 	withStoredVersions(wanted, installed)
+	definition.SeparateVersions(wanted)
 	// It needs no precondition: an API server rejects a spec that lacks a stored version.
 	updated, err := i.patch(ctx, 0, []patchOperation{set("/spec", wanted.Spec), set(hashPointer, instance.Hash(served.Spec))})
 	if err != nil {
