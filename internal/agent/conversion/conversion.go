@@ -143,6 +143,9 @@ func (c *Converter) step(in *unstructured.Unstructured, version string) *unstruc
 func (c *Converter) evaluate(in *unstructured.Unstructured, version string) (out *unstructured.Unstructured, failure error) {
 	out = in.DeepCopy()
 	out.SetGroupVersionKind(in.GroupVersionKind().GroupKind().WithVersion(version))
+	if out.Object["metadata"] == nil { // an API server requires it in the answer, even if it has sent none
+		out.Object["metadata"] = map[string]any{}
+	}
 	if c.expressions != nil && specOf(in) != nil {
 		out.Object["spec"], failure = c.expressions.Convert(in, version)
 		pruning.Prune(out.Object["spec"], c.specs[version], false)
