@@ -28,12 +28,18 @@ func parse[T any](t *testing.T, text string) (out T) {
 // convert imports a definition with a schema, and a Composition with one step.
 func convert(t *testing.T, schema, input string) (*v1alpha1.ResourceGraphDefinition, []crossplane.Note) {
 	t.Helper()
-	apis, notes := crossplane.Read([]*unstructured.Unstructured{
+	return blueprintOf(t, []*unstructured.Unstructured{
 		parse[*unstructured.Unstructured](t, `{apiVersion: apiextensions.crossplane.io/v2, kind: CompositeResourceDefinition, spec: {group: example.org,
   names: {kind: App, plural: apps}, versions: [{name: v1, schema: {openAPIV3Schema: {properties: `+schema+`}}}]}}`),
 		parse[*unstructured.Unstructured](t, `{apiVersion: apiextensions.crossplane.io/v1, kind: Composition, metadata: {name: apps}, spec: {
   compositeTypeRef: {apiVersion: example.org/v1, kind: App}, pipeline: [{step: one, functionRef: {name: one}, input: `+input+`}]}}`),
-	}, nil)
+	})
+}
+
+// blueprintOf imports objects that define one API.
+func blueprintOf(t *testing.T, objects []*unstructured.Unstructured) (*v1alpha1.ResourceGraphDefinition, []crossplane.Note) {
+	t.Helper()
+	apis, notes := crossplane.Read(objects, nil)
 	known, err := kinds.New()
 	if len(apis) != 1 || err != nil {
 		t.Fatal(notes, err)

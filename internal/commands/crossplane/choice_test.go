@@ -27,16 +27,7 @@ func withThreeCompositions(t *testing.T, more, schema string) (*v1alpha1.Resourc
   metadata: {`+metadata+`}, spec: {compositeTypeRef: {apiVersion: example.org/v1, kind: App}, pipeline: [{step: one, functionRef: {name: one},
   input: {apiVersion: pt.fn.crossplane.io/v1beta1, kind: Resources, resources: [{name: a, base: {apiVersion: v1, kind: ConfigMap}}]}}]}}`))
 	}
-	apis, notes := crossplane.Read(objects, nil)
-	known, err := kinds.New()
-	if len(apis) != 1 || err != nil {
-		t.Fatal(notes, err)
-	}
-	text, notes, err := apis[0].Blueprint(crossplane.Options{Kinds: known})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return parse[*v1alpha1.ResourceGraphDefinition](t, text), notes
+	return blueprintOf(t, objects)
 }
 
 // checkWrites creates an instance with the first spec, and updates it to the others. want is in the errors; empty if there are none.
