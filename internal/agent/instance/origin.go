@@ -59,12 +59,18 @@ func (p *pass) markOrigin(ctx context.Context, wanted *unstructured.Unstructured
 }
 
 // noteRemote lets each later backup of the local instance say which remote one is its own.
-func (p *pass) noteRemote(ctx context.Context) error {
-	if !p.ownsRemote() || p.namesRemote() {
+// It writes once for each state, so that it doesn't fight a controller that drops the annotation.
+func (p *pass) noteRemote(ctx context.Context, memory *Memory) error {
+	state := Hash([]string{string(p.remote.GetUID()), hashOf(p.remote)})
+	if p.namesRemote() || memory.noted == state {
 		return nil
 	}
 	noted := map[string]*string{api.AnnotationInstance: new(string(p.remote.GetUID()))}
-	return p.gotLocal(patch(ctx, p.locals(), p.local, metadataPatch{Annotations: noted}))
+	err := p.gotLocal(patch(ctx, p.locals(), p.local, metadataPatch{Annotations: noted, manager: counterManager}))
+	if err == nil {
+		memory.noted = state
+	}
+	return err
 }
 
 func (p *pass) namesRemote() bool {

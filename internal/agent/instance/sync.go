@@ -30,6 +30,8 @@ type Memory struct {
 	applied string
 	// counter is that of the last state that is known to have arrived.
 	counter int64
+	// noted identifies the remote instance and its state when noteRemote last wrote.
+	noted string
 	// failures counts the passes in a row that have failed for no known reason.
 	failures int
 }
@@ -125,7 +127,7 @@ func (p *pass) sync(ctx context.Context, memory *Memory) error {
 		return err
 	}
 	if err == nil {
-		err = p.noteRemote(ctx)
+		err = p.noteRemote(ctx, memory)
 	}
 	// Credentials also arrive while the newest spec is rejected or held.
 	if copyErr := p.copyDown(ctx); err == nil {
