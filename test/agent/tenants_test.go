@@ -58,6 +58,12 @@ func TestConnectingAgainTakesAwayOnlyWhatItIsAskedTo(t *testing.T) {
 	// An earlier release has left no record.
 	s.remote.prints("annotate", "clusterrole", "krop-agent:"+s.name, api.Prefix+"options-")
 	contains(t, s.reconnect("--namespaces=again"), "Warning: an earlier release", "Kept: api/"+other+".", "Added: namespace/again.")
+
+	s.local.prints("delete", "bindings.krop.opendefense.cloud", s.name)
+	deleted, err := cluster.Kubectl().Run(t.Context(), "delete", "clusterroles,clusterrolebindings,roles,rolebindings", "--all-namespaces",
+		"-l="+api.AnnotationConnection+"="+s.name, "-o=name", "--dry-run=server")
+	must(t, err)
+	contains(t, deleted.Stdout, "/krop-agent:again:"+other, "\nrolebinding.rbac.authorization.k8s.io/krop-agent:again")
 }
 
 // TestLongANamespaceWithoutRightsStopsOnlyItself has a cluster of its own, since any ClusterBinding comes with rights in all namespaces.
