@@ -15,10 +15,11 @@ const (
 	// patience is many times what an event takes on a busy machine.
 	patience = 3 * time.Minute
 
-	admin    testbed.User = "cluster"
-	resource              = "postgresclusters.services.example.org"
-	ready                 = `{.status.conditions[?(@.type=="Ready")].status}`
-	reason                = `{.status.conditions[?(@.type=="Ready")].reason}`
+	admin testbed.User = "cluster"
+
+	resource = "postgresclusters.services.example.org"
+	ready    = `{.status.conditions[?(@.type=="Ready")].status}`
+	reason   = `{.status.conditions[?(@.type=="Ready")].reason}`
 
 	previous = `    previousVersions:
     - apiVersion: v1alpha1
