@@ -210,12 +210,17 @@ func (b *binder) ask(ctx context.Context, object *unstructured.Unstructured) (*u
 // await polls a binding, which takes some seconds.
 func (b *binder) await(ctx context.Context, name string, done func(context.Context, *unstructured.Unstructured) bool) error {
 	defer progress.Step(ctx, "Waiting for the APIBinding "+name)()
+	var last *unstructured.Unstructured
 	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, max(cmp.Or(b.timeout, bindTimeout), time.Second), true, func(ctx context.Context) (bool, error) {
 		now, err := b.bindings.Get(ctx, name, metav1.GetOptions{})
-		return err == nil && done(ctx, now), err
+		if err != nil {
+			return false, err
+		}
+		last = now
+		return done(ctx, now), nil
 	})
 	if wait.Interrupted(err) {
-		return fmt.Errorf("the APIBinding %s is not ready yet: read its conditions by kubectl describe apibinding %s", name, name)
+		return fmt.Errorf("the APIBinding %s is not ready yet: read its conditions by kubectl describe apibinding %s%s", name, name, unmetConditions(last))
 	}
 	return err
 }

@@ -56,3 +56,18 @@ func TestBindSaysHowToNameAnExport(t *testing.T) {
 		}
 	}
 }
+
+func TestBindSaysWhatItHasWaitedFor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stuck := newBinding("new", exportName{Name: "new.example.org"})
+		stuck.Object["status"] = map[string]any{"conditions": []any{
+			map[string]any{"type": "APIExportValid", "status": "True"},
+			map[string]any{"type": "BindingUpToDate", "status": "False", "message": "naming conflict"},
+		}}
+		b := &binder{bindings: fake.NewSimpleDynamicClient(runtime.NewScheme(), stuck).Resource(apiBindings)}
+		err := b.await(t.Context(), "new", b.isUsable)
+		if err == nil || !strings.HasSuffix(err.Error(), "describe apibinding new\n  BindingUpToDate: \"naming conflict\"") {
+			t.Errorf("got %v", err)
+		}
+	})
+}

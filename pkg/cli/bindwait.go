@@ -1,14 +1,17 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
@@ -51,6 +54,24 @@ func isReady(object *unstructured.Unstructured) bool {
 		}
 	}
 	return meta.IsStatusConditionTrue(content.Status.Conditions, "Ready")
+}
+
+// unmetConditions has a line for each condition of a binding that is not true.
+func unmetConditions(object *unstructured.Unstructured) (lines string) {
+	var content struct {
+		Status struct {
+			Conditions []metav1.Condition `json:"conditions"`
+		} `json:"status"`
+	}
+	if object == nil || runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &content) != nil {
+		return ""
+	}
+	for _, condition := range content.Status.Conditions {
+		if condition.Status != metav1.ConditionTrue {
+			lines += fmt.Sprintf("\n  %s: %q", condition.Type, cmp.Or(condition.Message, condition.Reason))
+		}
+	}
+	return lines
 }
 
 // isServed says whether discovery has the group of a resource, and a list of it is answered. Whoever may bind an API need not be allowed to
