@@ -96,7 +96,7 @@ func (r *instanceReader) graphOf(ctx context.Context, found *resource.Info) (*gr
 	}
 	g, err := r.graphOfParent(ctx, object)
 	if errors.Is(err, errUnmarked) && r.connectionName(ctx, found.Mapping.Resource.GroupResource()) != "" {
-		return nil, fmt.Errorf("%s has no status from the agent yet: see kubectl get connections,clusterbindings,bindings -A", kindAndName(object))
+		return nil, fmt.Errorf("%s has no status from the agent yet: see %s", kindAndName(object), listAgentsObjects)
 	}
 	return g, err
 }

@@ -26,6 +26,8 @@ func (r *instanceReader) explainAgent(ctx context.Context, explanation *graph.Ex
 	if err != nil || instance.GetAnnotations()[v1alpha1.AnnotationCluster] != "" {
 		return
 	}
+	of.ForeignFields = conditionIn(instance, agent.ConditionForeignFields).Message
+	explanation.Instance = of
 	ready := readyOf(instance)
 	if isKropsReason(ready.Reason) {
 		ready = r.connectionOf(ctx, resource.GroupResource())
@@ -110,15 +112,22 @@ func (r *instanceReader) connectionName(ctx context.Context, resource schema.Gro
 }
 
 func readyOf(object *unstructured.Unstructured) metav1.Condition {
+	return conditionIn(object, v1alpha1.ConditionReady)
+}
+
+func conditionIn(object *unstructured.Unstructured, kind string) metav1.Condition {
 	var status agent.Status
 	fields, _ := object.Object["status"].(map[string]any)
 	if runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &status) == nil {
-		if ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); ready != nil {
-			return *ready
+		if found := meta.FindStatusCondition(status.Conditions, kind); found != nil {
+			return *found
 		}
 	}
 	return metav1.Condition{}
 }
+
+// listAgentsObjects has the full name of bindings, since Kubernetes has such a resource too.
+const listAgentsObjects = "kubectl get connections,clusterbindings,bindings.krop.opendefense.cloud -A"
 
 func adviseAgent(reason agent.Reason, instance metav1.Object) *graph.Advice {
 	switch reason {
@@ -127,7 +136,7 @@ func adviseAgent(reason agent.Reason, instance metav1.Object) *graph.Advice {
 	case agent.ReasonOwnedByAnother, agent.ReasonForeignObjectExists:
 		return &graph.Advice{Text: "Use another name, or take the instance over. Deleting it here leaves the one in the workspace alone."}
 	case agent.ReasonCopyFailed:
-		return &graph.Advice{Text: "The agent overwrites no object of somebody else. It tries again by itself."}
+		return &graph.Advice{Text: "The agent overwrites no object of somebody else, and none that may be newer. It continues once you have removed the cause."}
 	case agent.ReasonDeletionRejected:
 		return &graph.Advice{Text: "The deletion continues when the reason ends. To keep the instance in the workspace instead, set the annotation " +
 			agent.AnnotationDeletionPolicy + "=Orphan."}
@@ -143,7 +152,7 @@ func adviseAgent(reason agent.Reason, instance metav1.Object) *graph.Advice {
 			text = "The deletion continues when this ends. Only if the API is withdrawn for good, set the annotation " + agent.AnnotationDeletionPolicy +
 				"=Orphan on the instance. The agent then deletes nothing in the workspace.\n"
 		}
-		return &graph.Advice{Text: text + "The cluster's administrator sees more here:", Command: "kubectl get connections,clusterbindings,bindings -A"}
+		return &graph.Advice{Text: text + "The cluster's administrator sees more here:", Command: listAgentsObjects}
 	}
 }
 

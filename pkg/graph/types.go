@@ -49,6 +49,8 @@ type Instance struct {
 	Hold string `json:"hold,omitempty"`
 	// DataRecreated is the message of that condition.
 	DataRecreated string `json:"dataRecreated,omitempty"`
+	// ForeignFields is the message of that condition. Only krop why sets it, in a connected cluster.
+	ForeignFields string `json:"foreignFields,omitempty"`
 	// PipelineReason is FunctionUnavailable or PipelineFailed while the pipeline has no usable answer.
 	PipelineReason string `json:"pipelineReason,omitempty"`
 	// Revision of the blueprint that the instance has; 0 if it has none yet.

@@ -279,6 +279,9 @@ func (e *Explanation) Write(w io.Writer) error {
 			fmt.Fprintf(&b, "\n  %s\n", e.Advice.Command)
 		}
 	}
+	if e.Instance.ForeignFields != "" {
+		fmt.Fprintf(&b, "\nIt has the condition ForeignFields:\n\n  %s\n", e.Instance.ForeignFields)
+	}
 	if e.Instance.DataRecreated != "" {
 		fmt.Fprintf(&b, "\nIt has the condition DataRecreated:\n\n  %s\n", e.Instance.DataRecreated)
 	}

@@ -83,6 +83,9 @@ func TestLongARestartedAgentCatchesUpWithEvents(t *testing.T) {
 	_, why := s.local.kubectl("krop", "why", s.api()+"/new")
 	must(t, cluster.Agents[0].Start(context.Background()))
 	contains(t, why, "has no status from the agent yet")
+	_, advice, _ := strings.Cut(why.Error(), "see kubectl ")
+	advice, _, _ = strings.Cut(advice, "\n")
+	contains(t, s.local.prints(strings.Fields(advice)...), sharedAPI)
 
 	s.local.await(events, "missed") // the last by name
 	s.local.has(events, "copied", field("Untouched", "reason"), field(1, "count"))

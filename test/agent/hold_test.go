@@ -38,13 +38,19 @@ func withoutCondition(kind string) check {
 	}
 }
 
-// answer sets the annotation with which the message of a condition ends.
-func (s *scene) answer(local *unstructured.Unstructured, kind string) {
+// question is the annotation with which the message of a condition ends.
+func (s *scene) question(local *unstructured.Unstructured, kind string) (key, value string) {
 	s.t.Helper()
 	found, err := findCondition(local, kind)
 	must(s.t, err)
 	s.t.Log(found.Message)
-	key, value, _ := strings.Cut(found.Message[strings.LastIndex(found.Message, " ")+1:], "=")
+	key, value, _ = strings.Cut(found.Message[strings.LastIndex(found.Message, " ")+1:], "=")
+	return key, value
+}
+
+func (s *scene) answer(local *unstructured.Unstructured, kind string) {
+	s.t.Helper()
+	key, value := s.question(local, kind)
 	s.local.annotate(local.GetName(), key, value)
 }
 
@@ -110,7 +116,7 @@ func TestReplacingAnInstanceIsNoRestore(t *testing.T) {
 	manifest.SetFinalizers(nil)
 	must(t, unstructured.SetNestedField(manifest.Object, "two", "spec", "text"))
 	s.putBack(manifest)
-	s.local.awaitStore("a", isReady, field("two", "status", "echo"))
+	s.local.awaitStore("a", isReady, field("two", "status", "echo"), annotation(api.AnnotationInstance, s.remote.hasStore("a").GetUID()))
 }
 
 func TestACopyOfADeletedInstanceSaysThatItsDataIsGone(t *testing.T) {
@@ -141,6 +147,7 @@ func TestTheClusterOwnsTheSpec(t *testing.T) {
 	must(t, s.local.edit("b", "text: two"))
 	local := s.local.awaitStore("b", isReady, hasForeignFields, field("two", "status", "echo"))
 	s.remote.hasStore("b", field("added", "spec", "note"))
+	contains(t, s.local.why("b"), "only the workspace has spec.note", api.AnnotationConfirm)
 	s.answer(local, api.ConditionForeignFields)
 	s.remote.awaitStore("b", field(nil, "spec", "note"))
 }
