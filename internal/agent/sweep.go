@@ -25,6 +25,8 @@ type sweep struct {
 	// forbidden are the copies that the agent may not delete. It tries again when the bindings send other names than related.
 	forbidden sets.Set[types.UID]
 	related   sets.Set[api.RelatedResource]
+	// keptFor has Sent.KeptFor of the last round's copies.
+	keptFor map[types.UID]string
 }
 
 func (c *controller) startSweeps(ctx context.Context) {
@@ -50,6 +52,7 @@ func (s *sweep) round(ctx context.Context) error {
 	}
 	s.readBindings()
 	var errs []error
+	keptFor := map[types.UID]string{}
 	for _, resource := range instance.Copied {
 		copies, err := s.copiesByName(ctx, workspace, resource)
 		errs = append(errs, err)
@@ -58,12 +61,16 @@ func (s *sweep) round(ctx context.Context) error {
 			for _, copied := range named {
 				key, isMapped := s.cluster.Mapper.ToCluster(resource.GroupResource(), keyOf(copied))
 				if key.Name = name; isMapped && !present.Has(key.Namespace) {
-					sent := instance.Sent{Cluster: s.cluster, Workspace: workspace.objects, Kinds: kinds, Resource: resource, Source: key, Copy: copied}
+					sent := &instance.Sent{
+						Cluster: s.cluster, Workspace: workspace.objects, Kinds: kinds, Resource: resource, Source: key, Copy: copied, KeptFor: s.keptFor[copied.GetUID()],
+					}
 					errs = append(errs, s.dropIfObsolete(ctx, sent))
+					keptFor[copied.GetUID()] = sent.KeptFor
 				}
 			}
 		}
 	}
+	s.keptFor = keptFor
 	return errors.Join(errs...)
 }
 
@@ -125,7 +132,7 @@ func (s *sweep) namespacesWith(ctx context.Context, resource schema.GroupVersion
 	return found
 }
 
-func (s *sweep) dropIfObsolete(ctx context.Context, sent instance.Sent) error {
+func (s *sweep) dropIfObsolete(ctx context.Context, sent *instance.Sent) error {
 	if isObsolete, err := sent.IsObsolete(ctx); !isObsolete {
 		return err
 	}

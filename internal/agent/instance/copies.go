@@ -32,66 +32,6 @@ func isCredentialOfCluster(object *unstructured.Unstructured) bool {
 	return kind == string(corev1.SecretTypeServiceAccountToken) || kind == string(corev1.SecretTypeBootstrapToken)
 }
 
-// copyUp gives the workspace those objects of the instance's namespace that the binding lists. They are shared by its instances, so
-// no pass deletes one: see Sent.
-func (p *pass) copyUp(ctx context.Context, related []api.RelatedResource) error {
-	if p.local.GetNamespace() == "" {
-		return nil
-	}
-	for _, one := range related {
-		err := p.copyRelated(ctx, corev1.SchemeGroupVersion.WithResource(one.Resource), one.Name)
-		if api.IsProblem(err) || apierrors.IsForbidden(err) {
-			return api.Problemf(api.ReasonCopyFailed, "%s/%s can't be copied to the workspace: %v", one.Resource, one.Name, err)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (p *pass) copyRelated(ctx context.Context, resource schema.GroupVersionResource, name string) error {
-	remote := copies{
-		in: p.Workspace.Resource(resource).Namespace(p.remoteKey.Namespace), side: InWorkspace, observe: p.observe,
-		isOwn: p.Owns, takesBack: takesNothing,
-	}
-	source, err := p.Objects.Resource(resource).Namespace(p.local.GetNamespace()).Get(ctx, name, metav1.GetOptions{})
-	switch {
-	case plane.IsGone(err):
-		return p.checkLeftover(ctx, remote, name)
-	case err != nil, isCredentialOfCluster(source):
-		return err
-	}
-	p.observe(InCluster, source)
-	wanted := counterpart(source, Key{Namespace: p.remoteKey.Namespace, Name: name}, payload...)
-	krop.Annotate(wanted, api.AnnotationClusterUID, string(p.UID))
-	sentFor := p.RemoteResource()
-	krop.Annotate(wanted, api.AnnotationSentFor+Hash(sentFor.GroupResource().String()), sentFor.Resource+"."+sentFor.Version+"."+sentFor.Group)
-	wanted.SetLabels(merged(wanted.GetLabels(), map[string]string{api.LabelSent: "true"}))
-	if err := p.markOrigin(ctx, wanted); err != nil {
-		return err
-	}
-	return p.inNamespace(ctx, func() error { return remote.write(ctx, wanted) })
-}
-
-// checkLeftover keeps a new instance from reading what an earlier namespace of the same name has sent.
-func (p *pass) checkLeftover(ctx context.Context, remote copies, name string) error {
-	if p.remote != nil {
-		return nil
-	}
-	left, err := remote.in.Get(ctx, name, metav1.GetOptions{})
-	switch {
-	case plane.IsGone(err):
-		return nil
-	case err != nil, !p.Owns(left), originOf(left) == "":
-		return err
-	}
-	if here, err := p.ownOrigin(ctx); err != nil || here == originOf(left) {
-		return err
-	}
-	return api.Problemf(api.ReasonCopyFailed, "it doesn't exist here, and the workspace still has that of an earlier namespace of this name: create it here")
-}
-
 // copies is a place for copies. Objects there that are not the agent's are never changed.
 type copies struct {
 	in      dynamic.ResourceInterface
@@ -104,15 +44,20 @@ type copies struct {
 
 func takesNothing(context.Context, metav1.Object) (bool, error) { return false, nil }
 
-// write keeps labels and annotations that others have added.
 func (c copies) write(ctx context.Context, wanted *unstructured.Unstructured) error {
-	noteKeys(wanted)
-	live, err := c.in.Get(ctx, wanted.GetName(), metav1.GetOptions{})
-	switch {
-	case plane.IsGone(err):
-		return c.create(ctx, wanted)
-	case err != nil:
+	live, err := readIfPresent(ctx, c.in, wanted.GetName())
+	if err != nil {
 		return err
+	}
+	return c.writeOver(ctx, live, wanted)
+}
+
+// writeOver keeps labels and annotations that others have added. live is nil if there is no copy yet.
+func (c copies) writeOver(ctx context.Context, live, wanted *unstructured.Unstructured) error {
+	noteKeys(wanted)
+	switch {
+	case live == nil:
+		return c.create(ctx, wanted)
 	case !c.isOwn(live):
 		if takes, err := c.takesBack(ctx, live); !takes {
 			return cmp.Or(err, api.Problemf(api.ReasonCopyFailed, "another object of this name exists"))
@@ -187,7 +132,8 @@ func (c copies) drop(ctx context.Context, name string) error {
 }
 
 func (c copies) delete(ctx context.Context, live metav1.Object) error {
-	return c.in.Delete(ctx, live.GetName(), metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(live.GetUID()))})
+	unchanged := &metav1.Preconditions{UID: new(live.GetUID()), ResourceVersion: new(live.GetResourceVersion())}
+	return c.in.Delete(ctx, live.GetName(), metav1.DeleteOptions{Preconditions: unchanged})
 }
 
 // noteKeys records which labels and annotations come from the source, so that they can go when the source loses them.

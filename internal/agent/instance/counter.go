@@ -73,6 +73,8 @@ func (p *pass) isOlder() bool {
 	switch {
 	case last.Counter == 0:
 		return false
+	case !p.ownsRemote() && p.local.GetAnnotations()[api.AnnotationInstance] != "" && !p.namesRemote():
+		return true // its counter is that of an earlier instance of this name
 	case isStamped:
 		return local.Counter <= last.Counter && local != last
 	case !p.ownsRemote():

@@ -146,9 +146,12 @@ func (p *pass) holdToken() string { return p.token(strconv.FormatInt(p.remote.Ge
 // tokenLength is short enough to type.
 const tokenLength = 7
 
-// token identifies one question about the two instances. Its first letter keeps YAML from reading it as a number.
+// tokenOf identifies one question. Its first letter keeps YAML from reading it as a number.
+func tokenOf(about ...string) string { return "c" + Hash(about)[:tokenLength] }
+
+// token is for a question about the two instances.
 func (p *pass) token(about ...string) string {
-	return "c" + Hash(append([]string{string(p.local.GetUID()), string(p.remote.GetUID()), p.lastReceipt().annotation()}, about...))[:tokenLength]
+	return tokenOf(append([]string{string(p.local.GetUID()), string(p.remote.GetUID()), p.lastReceipt().annotation()}, about...)...)
 }
 
 func (p *pass) confirms(token string) bool {

@@ -8,6 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
@@ -30,11 +31,13 @@ type Sent struct {
 	// Source is in the cluster, and Copy in the workspace.
 	Source Key
 	Copy   metav1.Object
+	// KeptFor names the instance that has last needed the copy. IsObsolete sets it, and lists no others while that one still does.
+	KeptFor string
 }
 
 // IsObsolete says whether the source is gone, and no instance needs the copy. A source may also be absent because a backup lacks it, or
 // because a restore has not reached it yet.
-func (s Sent) IsObsolete(ctx context.Context) (bool, error) {
+func (s *Sent) IsObsolete(ctx context.Context) (bool, error) {
 	here, namespace, err := s.readOrigin(ctx, s.Source.Namespace)
 	if err != nil {
 		return false, err
@@ -47,26 +50,40 @@ func (s Sent) IsObsolete(ctx context.Context) (bool, error) {
 			return false, err
 		}
 	}
-	wentAlone := namespace != nil && namespace.GetDeletionTimestamp() == nil && slices.Contains([]origin{"", here}, originOf(s.Copy))
-	for _, kind := range s.Kinds {
-		needs := func(reader *unstructured.Unstructured) bool {
-			return !wentAlone || krop.IsProtected(reader) || !kind.isInSync(ctx, reader)
-		}
-		if found, err := s.hasReader(ctx, kind.RemoteResource(), needs); found || err != nil {
+	wentAlone := namespace != nil && namespace.GetDeletionTimestamp() == nil && slices.Contains([]origin{"", here}, originOf(s.Copy)) &&
+		sourceVersionOf(s.Copy) != sourceLost
+	needs := func(kind *Kind, reader *unstructured.Unstructured) bool {
+		return !wentAlone || krop.IsProtected(reader) || !kind.isInSync(ctx, reader)
+	}
+	if s.KeptFor != "" {
+		if reader, err := s.findReader(ctx, fields.OneTermEqualSelector(metav1.ObjectNameField, s.KeptFor).String(), needs); reader != "" || err != nil {
 			return false, err
 		}
 	}
+	s.KeptFor, err = s.findReader(ctx, "", needs)
+	return s.KeptFor == "" && err == nil, err
+}
+
+func everyReader(*Kind, *unstructured.Unstructured) bool { return true }
+
+// findReader names an instance that matches a field selector, may read the copy, and counts. All those of forgotten APIs count.
+func (s *Sent) findReader(ctx context.Context, selector string, counts func(*Kind, *unstructured.Unstructured) bool) (string, error) {
 	for _, resource := range s.forgottenAPIs() {
-		found, err := s.hasReader(ctx, resource, func(*unstructured.Unstructured) bool { return true })
-		if found || err != nil {
-			return false, err
+		if name, err := s.readerAmong(ctx, resource, selector, func(*unstructured.Unstructured) bool { return true }); name != "" || err != nil {
+			return name, err
 		}
 	}
-	return true, nil
+	for _, kind := range s.Kinds {
+		name, err := s.readerAmong(ctx, kind.RemoteResource(), selector, func(reader *unstructured.Unstructured) bool { return counts(kind, reader) })
+		if name != "" || err != nil {
+			return name, err
+		}
+	}
+	return "", nil
 }
 
 // forgottenAPIs are those that the copy was sent for, and that the cluster no longer has.
-func (s Sent) forgottenAPIs() (resources []schema.GroupVersionResource) {
+func (s *Sent) forgottenAPIs() (resources []schema.GroupVersionResource) {
 	for key, value := range s.Copy.GetAnnotations() {
 		resource, _ := schema.ParseResourceArg(value)
 		if strings.HasPrefix(key, api.AnnotationSentFor) && resource != nil &&
@@ -77,26 +94,26 @@ func (s Sent) forgottenAPIs() (resources []schema.GroupVersionResource) {
 	return resources
 }
 
-func (s Sent) hasReader(ctx context.Context, resource schema.GroupVersionResource, counts func(*unstructured.Unstructured) bool) (bool, error) {
-	options := metav1.ListOptions{Limit: readersPage, LabelSelector: "!" + krop.LabelInstanceUID}
+func (s *Sent) readerAmong(ctx context.Context, resource schema.GroupVersionResource, selector string, counts func(*unstructured.Unstructured) bool) (string, error) {
+	options := metav1.ListOptions{Limit: readersPage, LabelSelector: "!" + krop.LabelInstanceUID, FieldSelector: selector}
 	for {
 		page, err := s.Workspace.Resource(resource).Namespace(s.Copy.GetNamespace()).List(ctx, options)
 		if err != nil {
-			return false, err
+			return "", err
 		}
 		for i := range page.Items {
 			if s.mayBeReadBy(&page.Items[i]) && counts(&page.Items[i]) {
-				return true, nil
+				return page.Items[i].GetName(), nil
 			}
 		}
 		if options.Continue = page.GetContinue(); options.Continue == "" {
-			return false, nil
+			return "", nil
 		}
 	}
 }
 
 // mayBeReadBy is true in doubt: for a selector, and for a parent, which stands for its nested instances.
-func (s Sent) mayBeReadBy(remote *unstructured.Unstructured) bool {
+func (s *Sent) mayBeReadBy(remote *unstructured.Unstructured) bool {
 	composition, err := engine.CompositionOf(remote)
 	return err != nil || slices.ContainsFunc(composition.Resources, func(row krop.ComposedResource) bool { return row.Nested }) ||
 		slices.ContainsFunc(composition.References, func(row krop.ComposedReference) bool {
@@ -117,11 +134,11 @@ func (k *Kind) isInSync(ctx context.Context, remote *unstructured.Unstructured) 
 	}
 	p := k.newPass(local, ignore)
 	p.remote = remote
-	return p.ownsRemote() && hashOf(remote) == hashOf(p.desired())
+	return p.ownsRemote() && !p.isOlder() && hashOf(remote) == hashOf(p.desired())
 }
 
-// Drop deletes the copy. If the source has just come back, its readers change, and their passes send it again.
-func (s Sent) Drop(ctx context.Context) error {
+// Drop deletes the copy, unless it has changed. If the source has just come back, its readers change, and their passes send it again.
+func (s *Sent) Drop(ctx context.Context) error {
 	err := copies{in: s.Workspace.Resource(s.Resource).Namespace(s.Copy.GetNamespace())}.delete(ctx, s.Copy)
 	if plane.IsGone(err) || apierrors.IsConflict(err) {
 		return nil

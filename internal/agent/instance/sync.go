@@ -140,11 +140,16 @@ func (p *pass) send(ctx context.Context, binding *api.BindingSpec, memory *Memor
 	if err := p.checkHold(ctx); err != nil {
 		return err
 	}
+	if p.remote != nil && (!p.ownsRemote() || p.isOlder()) {
+		if err := p.eachRelated(ctx, binding, p.markLost); err != nil {
+			return err
+		}
+	}
 	// The finalizer comes first, so that no crash leaves a remote instance that nobody would delete.
 	if err := p.announce(ctx); err != nil {
 		return err
 	}
-	if err := p.copyUp(ctx, binding.RelatedResources); err != nil {
+	if err := p.eachRelated(ctx, binding, p.copyUp); err != nil {
 		return err
 	}
 	return p.push(ctx, memory)

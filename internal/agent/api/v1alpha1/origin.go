@@ -13,4 +13,6 @@ const (
 	LabelSent = Prefix + "sent"
 	// AnnotationSentFor begins one annotation of such a copy for each API that it was sent for. The value is <resource>.<version>.<group>.
 	AnnotationSentFor = Prefix + "sent-for-"
+	// AnnotationSourceVersion, on such a copy, is the resourceVersion of its source, or "lost" if a restore has taken that.
+	AnnotationSourceVersion = Prefix + "source-version"
 )

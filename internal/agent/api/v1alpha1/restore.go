@@ -6,7 +6,7 @@ const (
 	AnnotationCounter = Prefix + "counter"
 	// AnnotationSent, on an instance in the workspace, describes the last state that has arrived.
 	AnnotationSent = Prefix + "sent"
-	// AnnotationConfirm, on an instance in the cluster, allows what a condition asks about. Each value counts once, so it can stay in Git.
+	// AnnotationConfirm, on an instance or a sent object in the cluster, allows what a condition asks about. Each value counts once, so it can stay in Git.
 	AnnotationConfirm = Prefix + "confirm"
 )
 
