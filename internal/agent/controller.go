@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -75,11 +76,21 @@ func (c *controller) reconcile(ctx context.Context) error {
 		errs = append(errs, c.reportConnection(ctx, connection))
 	}
 	for _, binding := range bindings {
-		if problem, isKnown := c.problemOfBinding(binding, managed); isKnown {
-			errs = append(errs, c.setReady(ctx, resourceOf(binding), &binding.ObjectMeta, binding.Status.Status, readyUnless(problem, api.ReasonSyncing)))
+		if widensUnasked(binding, bindings) {
+			errs = append(errs, c.reportBinding(ctx, binding, unasked))
+		} else if problem, isKnown := c.problemOfBinding(binding, managed); isKnown {
+			errs = append(errs, c.reportBinding(ctx, binding, problem))
 		}
 	}
 	return errors.Join(append(errs, c.reportForgotten(ctx, bindings))...)
+}
+
+func (c *controller) reportBinding(ctx context.Context, binding api.Binding, problem api.Problem) error {
+	ready := readyUnless(problem, api.ReasonSyncing)
+	for _, listed := range binding.Spec.APIs {
+		ready.Message = cmp.Or(ready.Message, c.states.get(listed.Name).notice)
+	}
+	return c.setReady(ctx, resourceOf(binding), &binding.ObjectMeta, binding.Status.Status, ready)
 }
 
 func (c *controller) reportConnection(ctx context.Context, connection api.Connection) error {

@@ -154,8 +154,9 @@ func (d *directory) routeOf(name string) (r route) {
 		r.definition, r.connection = definition.ResourceVersion, definition.Annotations[api.AnnotationConnection]
 		r.isManaged = r.connection != ""
 	}
-	for _, binding := range d.allBindings() {
-		if binding.DeletionTimestamp != nil || !slices.Contains(binding.Spec.APIs, api.API{Name: name}) {
+	all := d.allBindings()
+	for _, binding := range all {
+		if binding.DeletionTimestamp != nil || !slices.Contains(binding.Spec.APIs, api.API{Name: name}) || widensUnasked(binding, all) {
 			continue
 		}
 		if r.connection = cmp.Or(r.connection, binding.Spec.ConnectionRef.Name); r.connection == binding.Spec.ConnectionRef.Name {

@@ -19,6 +19,7 @@ import (
 	"k8s.io/klog/v2"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/agent/conversion"
 	"go.opendefense.cloud/krop/internal/agent/definition"
 	"go.opendefense.cloud/krop/internal/agent/instance"
 	"go.opendefense.cloud/krop/internal/concurrent"
@@ -52,7 +53,7 @@ func (i *installer) migrateStorage(ctx context.Context, installed *apiextensions
 func (i *installer) retire(ctx context.Context, installed, served *apiextensionsv1.CustomResourceDefinition) (*apiextensionsv1.CustomResourceDefinition, error) {
 	var closing []patchOperation
 	for at, version := range installed.Spec.Versions {
-		if definition.HasVersion(served, version.Name) {
+		if definition.HasVersion(served, version.Name) || version.Name == conversion.ProbeVersion {
 			continue
 		}
 		if version.Storage { // of a definition that was handed over

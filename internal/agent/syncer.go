@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"k8s.io/apiextensions-apiserver/pkg/apihelpers"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,6 +38,8 @@ type syncerState struct {
 	bindings        string
 	isClusterScoped bool
 	problem         api.Problem
+	// notice says what the cluster lacks, although the API is synced.
+	notice string
 	// denied is that of the session; nil if there is none.
 	denied *board[api.Problem]
 }
@@ -134,7 +137,10 @@ func (s *syncer) reconcile(ctx context.Context, r route, in inputs) api.Problem 
 		if err == nil {
 			key.workspace, key.remoteVersion = in.workspace, versionIn(served)
 			if len(r.bindings) > 0 {
-				installed, err = s.installer.install(ctx, installed, served, r.connection)
+				installed, s.state.notice, err = s.installer.installIfReadable(ctx, installed, served, r.connection)
+			}
+			if apihelpers.HasServedCRDVersion(served, versionIn(installed)) {
+				key.remoteVersion = versionIn(installed)
 			}
 		}
 		key.problem = s.problemOf(err)

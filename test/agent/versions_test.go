@@ -123,3 +123,42 @@ func TestLongAVersionGoesWithoutTheRightOnStoredVersions(t *testing.T) {
 	s.local.applyOnServer("a", "zone: south", "new")
 	s.local.awaitStore("a", isReady, alive(local), field("one", "spec", "words"))
 }
+
+// It has a cluster of its own, whose webhook leads to a replica that starts late.
+func TestLongAVersionWaitsUntilTheClusterCanConvert(t *testing.T) {
+	const name = "closed"
+	closed, err := bed.StartCluster(t.Context(), name)
+	must(t, err)
+	must(t, closed.StartAgent(t.Context(), 1))
+	s := own(t, name)
+	s.local = side{t, closed.Admin, clientOf(t, closed.Admin), s.local.stores, name}
+	s.reconnect(s.api())
+	s.awaitBinding("True/Syncing")
+	other := s.local.in("closed-other")
+	for _, team := range []side{s.local, other} {
+		team.addNamespace()
+		must(t, team.create("a", "text: one"))
+		team.awaitStore("a", isReady)
+	}
+	local, secret := s.local.hasStore("a"), s.local.has(api.Secrets, "a-login")
+
+	must(t, s.local.delete(webhooks, api.Name))
+	old := s.moveToV1()
+	syncsAndAwaits := func(what, text string) {
+		t.Helper()
+		s.awaitBinding("True/Syncing: this cluster gets the other versions of " + s.api() + " once " + what)
+		must(t, old.edit("a", "text: "+text))
+		old.awaitStore("a", isReady, field(text, "status", "echo"))
+	}
+	syncsAndAwaits("it has the chart's", "two")
+	must(t, closed.InstallChart(t.Context()))
+	syncsAndAwaits("its API server can reach", "three")
+	must(t, other.delete(api.Namespaces, other.namespace))
+	other.awaitGone(api.Namespaces, other.namespace)
+
+	must(t, closed.StartAgent(t.Context(), 0))
+	s.local.await(api.Definitions, s.api(), storesOnlyV1)
+	contains(t, s.local.prints("get", "crd", s.api(), "-o=jsonpath=<{.spec.versions[*].name}>"), "<v1 v1alpha1>")
+	s.local.awaitStore("a", isReady, alive(local), field("three", "spec", "words"))
+	s.local.has(api.Secrets, "a-login", alive(secret))
+}

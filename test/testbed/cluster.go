@@ -62,7 +62,7 @@ func (b *Bed) StartCluster(ctx context.Context, admin User) (*Cluster, error) {
 	if err := c.startServers(ctx, first, first+1); err != nil {
 		return nil, err
 	}
-	return c, c.installChart(ctx)
+	return c, c.InstallChart(ctx)
 }
 
 func (c *Cluster) startServers(ctx context.Context, port, etcdPort int) error {
@@ -99,8 +99,8 @@ func (c *Cluster) startServers(ctx context.Context, port, etcdPort int) error {
 	return b.startServer(ctx, controllers)
 }
 
-// installChart applies what the agent needs of its chart. These templates use none of Helm's functions.
-func (c *Cluster) installChart(ctx context.Context) error {
+// InstallChart applies what the agent needs of its chart. These templates use none of Helm's functions.
+func (c *Cluster) InstallChart(ctx context.Context) error {
 	chart := filepath.Join(c.bed.options.Checkout, agentChart)
 	var manifests strings.Builder
 	manifests.WriteString("apiVersion: v1\nkind: Namespace\nmetadata: {name: " + AgentNamespace + "}\n")

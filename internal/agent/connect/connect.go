@@ -34,6 +34,8 @@ type Options struct {
 	// Name is that of the Connection and the bindings. The ServiceAccount and the roles have it in theirs.
 	Name string `json:"-"`
 	Scope
+	// AssumedSince is the value of api.AnnotationAssumedSince, until a call names some namespaces or all.
+	AssumedSince string `json:"assumedSince,omitempty"`
 	// AllAPIs lets a call that names no API add all of krop's that the workspace has bound.
 	AllAPIs bool `json:"allAPIs,omitempty"`
 	// Dropped APIs are in no binding. The cluster may still have instances of them, which the agent has to finalize.

@@ -90,7 +90,11 @@ func (o Options) addBindings(to *list) {
 		spec.APIs = append(spec.APIs, api.API{Name: name})
 	}
 	if len(o.Namespaces) == 0 {
-		to.add(krop.GroupVersion.WithKind("ClusterBinding"), &api.ClusterBinding{ObjectMeta: metav1.ObjectMeta{Name: o.Name}, Spec: spec})
+		named := metav1.ObjectMeta{Name: o.Name}
+		if o.AssumedSince != "" {
+			named.Annotations = map[string]string{api.AnnotationAssumedSince: o.AssumedSince}
+		}
+		to.add(krop.GroupVersion.WithKind("ClusterBinding"), &api.ClusterBinding{ObjectMeta: named, Spec: spec})
 	}
 	for _, namespace := range o.Namespaces {
 		to.add(krop.GroupVersion.WithKind("Binding"), &api.Binding{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: o.Name}, Spec: spec})

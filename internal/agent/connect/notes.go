@@ -21,7 +21,10 @@ func (before record) notesOn(o Options, bound []string) (notes []string, _ error
 	had, has := before.summary(), o.summary()
 	if before.isPartial {
 		had = Scope{APIs: before.APIs, Related: before.Related}.names()
-		notes = append(notes, o.warningsOfPartialRecord()...)
+		note("Warning: an earlier release has connected %s, and only its APIs and --send are known. If it had other flags, pass them once more.", []string{o.Name})
+	}
+	if o.AssumedSince != "" {
+		notes = append(notes, "Warning: the output opens the APIs to all namespaces, unless an upgraded agent finds earlier Bindings. Run the command again with --namespaces or --all-namespaces.")
 	}
 	added := without(has, had)
 	note("Kept: %s.", without(has, added))
@@ -39,14 +42,6 @@ func (before record) notesOn(o Options, bound []string) (notes []string, _ error
 		notes = append(notes, "After you have applied the output, run in the cluster:")
 	}
 	return append(notes, deletions...), err
-}
-
-func (o Options) warningsOfPartialRecord() []string {
-	warnings := []string{fmt.Sprintf("Warning: an earlier release has connected %s, and only its APIs and --send are known. If it had other flags, pass them once more.", o.Name)}
-	if len(o.Namespaces) == 0 {
-		warnings = append(warnings, "Warning: the output opens the APIs to all namespaces. If only some had them, run the command again with --namespaces.")
-	}
-	return warnings
 }
 
 // summary names the scope, and the flags that would give these options.

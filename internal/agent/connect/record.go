@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -51,7 +52,9 @@ func recordOf(role *rbacv1.ClusterRole, r Request) (record, error) {
 	for _, rule := range role.Rules {
 		known.inferFrom(rule)
 	}
-	known.isPartial = len(known.APIs) > 0
+	if known.isPartial = len(known.APIs) > 0; known.isPartial {
+		known.AssumedSince = time.Now().UTC().Format(time.RFC3339)
+	}
 	// Scripts of that release repeat their flags, so a call that could be theirs is taken at its word. Others can be asked.
 	isNewCall := r.AllAPIs != nil || len(r.Drop.names()) > 0 || len(r.Revoke) > 0
 	if known.isPartial && isNewCall && len(r.Add.Namespaces) == 0 && !r.AllNamespaces {

@@ -62,6 +62,9 @@ func (r Request) applyTo(before Options, bound []string) (Options, error) {
 	o.Readable = without(union(o.Readable, bound), o.granted())
 	o.Related = without(slices.Concat(o.Related, without(r.Add.Related, o.Related)), r.Drop.Related)
 	o.Namespaces = without(union(o.Namespaces, r.Add.Namespaces), r.Drop.Namespaces)
+	if r.AllNamespaces || len(o.Namespaces) > 0 {
+		o.AssumedSince = ""
+	}
 	if r.AllNamespaces {
 		o.Namespaces = nil
 	} else if len(o.Namespaces) == 0 && len(before.Namespaces) > 0 {

@@ -21,6 +21,10 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 )
 
+// ProbeVersion shows whether an API server reaches the webhook. It has no fields and can't be written. No client prefers it, since its
+// name sorts last.
+const ProbeVersion = "probe"
+
 // Converter is immutable, and safe for concurrent use.
 type Converter struct {
 	current string
@@ -57,6 +61,7 @@ func New(crd *apiextensionsv1.CustomResourceDefinition) (*Converter, error) {
 			return nil, fmt.Errorf("the schema of version %s: %w", version.Name, err)
 		}
 	}
+	delete(c.specs, ProbeVersion)
 	versions, err := presentation.VersionsIn(crd.Spec.Versions[0].Schema.OpenAPIV3Schema)
 	if versions != nil {
 		c.expressions, err = compile(kro.Revision, versions.Source)
@@ -70,6 +75,10 @@ func New(crd *apiextensionsv1.CustomResourceDefinition) (*Converter, error) {
 func (c *Converter) Convert(instance *unstructured.Unstructured, version string) (*unstructured.Unstructured, error) {
 	from := versionOf(instance)
 	switch {
+	case version == ProbeVersion:
+		probe := instance.DeepCopy()
+		probe.SetGroupVersionKind(instance.GroupVersionKind().GroupKind().WithVersion(version))
+		return probe, nil
 	case c.specs[from] == nil || c.specs[version] == nil:
 		return nil, fmt.Errorf("there is no conversion from version %s to %s", from, version)
 	case from == version:

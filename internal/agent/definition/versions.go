@@ -57,5 +57,9 @@ func elementsOf(in apiextensionsv1.JSONSchemaProps) []apiextensionsv1.JSONSchema
 
 // HasVersion says whether a definition has the version, served or not.
 func HasVersion(crd *apiextensionsv1.CustomResourceDefinition, name string) bool {
-	return slices.ContainsFunc(crd.Spec.Versions, func(version apiextensionsv1.CustomResourceDefinitionVersion) bool { return version.Name == name })
+	return slices.ContainsFunc(crd.Spec.Versions, named(name))
+}
+
+func named(name string) func(apiextensionsv1.CustomResourceDefinitionVersion) bool {
+	return func(version apiextensionsv1.CustomResourceDefinitionVersion) bool { return version.Name == name }
 }
