@@ -115,13 +115,17 @@ func (s *namespaceSetup) overriding(labels map[string]string) map[string]string 
 	return labels
 }
 
-// namespacesToSetUp include the instance's own, where Operations write even if no child is in it.
 func (w *work) namespacesToSetUp(plan *engine.Plan) []string {
 	if !w.request.Program.Isolates || w.setup().isEmpty() {
 		return nil
 	}
+	return w.isolatedNamespaces(plan)
+}
+
+// isolatedNamespaces include the instance's own, where Operations write even if no child is in it.
+func (w *work) isolatedNamespaces(plan *engine.Plan) []string {
 	names := sets.New(plan.HostNamespaces...)
-	names.Insert(engine.Isolation{Provider: w.request.Program.Export.Cluster, Consumer: w.request.Consumer}.Namespace(w.request.Instance.GetNamespace()))
+	names.Insert(w.request.isolation().Namespace(w.request.Instance.GetNamespace()))
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
 			names.Insert(isolatedNamespaceOf(child.Key))

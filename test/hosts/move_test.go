@@ -8,6 +8,8 @@ import (
 	"testing"
 )
 
+const labelsOf = "kubectl get namespace %s -o jsonpath={.metadata.labels}"
+
 func equal(t *testing.T, got, want string) {
 	t.Helper()
 	if got != want {
@@ -92,6 +94,7 @@ spec:
 %[3]s`, name, kind, moreResources))
 	consumer.run(t, "krop bind root:provider:%ss.example.org --timeout=2m", name)
 	consumer.apply(t, api{kind: kind}.instance(name, fmt.Sprintf(`"region": %q`, name)))
+	await(t, "credentials settings volume", func() string { return store(name).roles(t, us) })
 	return store(name)
 }
 
@@ -144,6 +147,36 @@ func TestAMoveTakesSecretsAlongAndLeavesData(t *testing.T) {
 	equal(t, s.roles(t, us), "")
 	provider.run(t, `kubectl patch rgd ledger --type=merge -p '{"spec":{"hosts":{"names":["eu"],"select":null}}}'`)
 	provider.await(t, `"ledger" deleted`, "kubectl delete host ledger")
+}
+
+func TestAConsumerCannotWriteAMove(t *testing.T) {
+	t.Parallel()
+	tents := api{"Tent", "{names: [eu, us]}", "default"}
+	tents.offer(t, consumer)
+	const (
+		status = `"status": {"composition": {"host": "us", "move": {"from": "eu"}}}`
+		place  = " -o jsonpath='[{.status.composition.host}{.status.composition.move}]'"
+	)
+	withStatus := strings.Replace(tents.instance("tent", ""), `"spec"`, status+`, "spec"`, 1)
+	contains(t, consumer.run(t, "echo '%s' | kubectl create -f -"+place, withStatus), "[eu]")
+	contains(t, consumer.run(t, `kubectl patch tent tent --type=merge -p '{"spec": {"region": "us"}, %s}'`+place, status), "[eu]")
+	consumer.fails(t, "", "kubectl patch tent tent --subresource=status --type=merge -p '{"+status+"}'")
+	server := provider.run(t, "kubectl config view --minify -o jsonpath='{.clusters[0].cluster.server}'")
+	consumer.fails(t, "", "krop move rgd/tents root:consumer/default/tent --to us --server "+server)
+	equal(t, consumer.run(t, "kubectl get tent tent"+place), "[eu]")
+}
+
+func TestAMoveLabelsANamespaceThatWasMadeByHand(t *testing.T) {
+	t.Parallel()
+	vans := api{kind: "Van", hosts: "{names: [eu, us], namespaces: Isolated}"}
+	vans.offer(t, consumer)
+	consumer.run(t, "kubectl create namespace road; echo '%s' | kubectl -n road create -f -; kubectl -n road wait --timeout=2m --for=condition=Ready van/van", vans.instance("van", ""))
+	namespace := consumer.run(t, "kubectl -n road get van van -o jsonpath='{.status.composition.resources[0].namespace}'")
+	us.run(t, "kubectl create namespace %s", namespace)
+	provider.run(t, "krop move rgd/vans root:consumer/road/van --to us --timeout=90s")
+	equal(t, us.run(t, labelsOf, namespace), eu.run(t, labelsOf, namespace))
+	contains(t, us.run(t, notes, "van"), namespace+"/van=wanted")
+	eu.hasNoNote(t, "van")
 }
 
 func TestLongAnInstanceIsDeletedWhileItMoves(t *testing.T) {

@@ -27,11 +27,10 @@ func addSetupRights(wanted map[schema.GroupResource][]string, program *engine.Pr
 			}
 		}
 	}
-	if len(program.NamespaceLabels) > 0 {
+	if len(program.NamespaceLabels)+len(program.NamespaceObjects) > 0 {
 		add(namespaces, "get", "create", "patch")
 	}
 	for _, object := range program.NamespaceObjects {
-		add(namespaces, "get", "create")
 		add(object.Key.GroupResource, "get", "create", "patch")
 	}
 }
