@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -15,9 +14,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
-
-// searchTimeout is how long a new instance waits for a host that may have its former children. A host that takes longer counts as down.
-const searchTimeout = 5 * time.Second
 
 // fleet knows a provider's Hosts and blueprints. Safe for concurrent use.
 type fleet interface {
@@ -72,77 +68,29 @@ func hostFinding(err error) finding {
 }
 
 // admitHost returns the Host of a new instance: the one with children that it takes back, or else the plan's if that is schedulable.
-func (w *work) admitHost(ctx context.Context, plan *engine.Plan) (string, error) {
+func (w *work) admitHost(ctx context.Context, plan *engine.Plan) (host string, warnings []string, _ error) {
 	program := w.request.Program
 	if plan.HostError != nil || w.takeover.record != nil {
-		return plan.Host, nil
+		return plan.Host, nil, nil
 	}
 	isOpen, err := w.composer.Fleet.IsSchedulable(ctx, program.Export.Host(plan.Host))
 	if !isOpen || len(program.Hosts) > 1 {
-		if former := w.formerHost(ctx, plan); former != "" {
-			return former, nil
+		if host, warnings = w.formerHost(ctx, plan, isOpen); host != "" {
+			return host, nil, nil
 		}
 	}
 	switch {
 	case isOpen, isMissingHost(err): // the dry runs have reported that
-		return plan.Host, nil
+		return plan.Host, warnings, nil
 	case err != nil:
-		return "", reject(w.request, []finding{hostFinding(err)})
+		return "", nil, reject(w.request, []finding{hostFinding(err)})
 	}
 	message := "all hosts of this API are unschedulable, and take no new instances: ask the provider"
 	if program.SelectsHost {
 		message = engine.DescribeHost(plan.Host) + " is unschedulable, and takes no new instances: select another one, or ask the provider"
 	}
 	cause := metav1.StatusCause{Type: metav1.CauseTypeFieldValueInvalid, Field: cmp.Or(cmp.Or(plan.HostFields...), "spec"), Message: message}
-	return "", rejection(w.request, &problem{code: http.StatusUnprocessableEntity}, []metav1.StatusCause{cause})
-}
-
-// formerHost is the one with the newest object that the instance would take back; empty if there is none.
-func (w *work) formerHost(ctx context.Context, plan *engine.Plan) (host string) {
-	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
-	defer cancel()
-	hosts, children := w.request.Program.HostKeys(), childrenToSearch(plan)
-	created := inParallel(ctx, hosts, func(ctx context.Context, on v1alpha1.HostKey) time.Time { return w.newestFormer(ctx, on, children) })
-	var newest time.Time
-	for i, at := range created {
-		if at.After(newest) || !at.IsZero() && at.Equal(newest) && hosts[i].Name == plan.Host { // two Hosts may be one cluster
-			newest, host = at, hosts[i].Name
-		}
-	}
-	return host
-}
-
-// childrenToSearch has one child of each node on the host. An isolated namespace is no sign of an instance, since it always stays.
-func childrenToSearch(plan *engine.Plan) (children []attempt) {
-	for i := range plan.Nodes {
-		node := &plan.Nodes[i]
-		isShared := node.Isolated && node.GVR.GroupResource() == namespaces
-		if node.Target == v1alpha1.TargetHost && len(node.Children) > 0 && !isShared {
-			children = append(children, attempt{node: node, child: node.Children[0]})
-		}
-	}
-	return children
-}
-
-// newestFormer is zero if the host has none of the children. So it is if the host fails, which must not keep instances off the others.
-func (w *work) newestFormer(ctx context.Context, host v1alpha1.HostKey, children []attempt) (newest time.Time) {
-	at, err := plane.On(w.composer.planes, host).For(ctx, v1alpha1.TargetHost, w.request.Program.Export, w.request.Consumer)
-	if err != nil {
-		return newest
-	}
-	for _, a := range children {
-		if a.foreign, err = at.Get(ctx, plane.Object{GVR: a.node.GVR, Namespace: a.child.Key.Namespace, Name: a.child.Key.Name}); err != nil {
-			continue
-		}
-		if engine.Marked(a.foreign) && hashOf(a.foreign) == "" { // a move has left it behind
-			continue
-		}
-		isOfKey := w.request.isNamedBy(a.foreign) || a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == w.request.instanceKey().String()
-		if created := a.foreign.GetCreationTimestamp().Time; isOfKey && !isTerminating(a.foreign) && w.isAvailable(a) && created.After(newest) {
-			newest = created
-		}
-	}
-	return newest
+	return "", nil, rejection(w.request, &problem{code: http.StatusUnprocessableEntity}, []metav1.StatusCause{cause})
 }
 
 // preflightOn checks a new instance again, on the Host that has its former children.

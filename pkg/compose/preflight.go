@@ -39,8 +39,10 @@ func (c *Composer) preflight(ctx context.Context, request Request) (*Result, err
 	if err := ctx.Err(); errors.Is(err, context.Canceled) {
 		return nil, err // nobody waits for the answer
 	}
+	var ofHost, warnings []string
 	if request.Admission && request.Before == nil && request.needsHost() {
-		switch host, err := w.admitHost(ctx, plan); {
+		var host string
+		switch host, ofHost, err = w.admitHost(ctx, plan); {
 		case err != nil:
 			return &Result{Plan: plan}, err
 		case host != plan.Host:
@@ -51,7 +53,6 @@ func (c *Composer) preflight(ctx context.Context, request Request) (*Result, err
 	if !request.Stored {
 		findings = append(findings, w.awaitedDenials(ctx, plan)...)
 	}
-	var warnings []string
 	if w.accepts(plan, findings) {
 		w.attributeToUpdate(ctx, plan)
 		var more []finding
@@ -66,7 +67,7 @@ func (c *Composer) preflight(ctx context.Context, request Request) (*Result, err
 	if err != nil {
 		return &Result{Plan: plan}, err
 	}
-	return w.admitted(ctx, plan, append(warnings, awaited...))
+	return w.admitted(ctx, plan, slices.Concat(ofHost, warnings, awaited))
 }
 
 // checkAll dry-runs the children, and returns the plan that follows from the results.

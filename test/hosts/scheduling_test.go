@@ -44,3 +44,35 @@ func TestOnlyNewInstancesAvoidAnUnschedulableHost(t *testing.T) {
 	consumer.run(t, "kubectl delete berths --all")
 	us.run(t, "kubectl delete configmaps,secrets -l krop.opendefense.cloud/blueprint=berths")
 }
+
+func TestARecreatedInstanceFindsItsVolumesOrIsWarned(t *testing.T) {
+	t.Parallel()
+	silos := api{"Silo", `{names: [eu, farm], select: "${schema.spec.region}"}`, "default"}
+	provider.apply(t, secret("farm", toSecond(t))+host("farm", "")+silos.blueprint()+`  - id: server
+    template:
+      apiVersion: apps/v1
+      kind: StatefulSet
+      metadata: {namespace: default, name: silo, labels: {app: silo}}
+      spec:
+        replicas: 0
+        selector: {matchLabels: {app: silo}}
+        template: {metadata: {labels: {app: silo}}, spec: {containers: [{name: server, image: server}]}}
+        volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]`)
+	consumer.run(t, "krop bind root:provider:silos.example.org --timeout=2m")
+	consumer.apply(t, silos.instance("grain", `"region": "farm"`))
+	claim := us.await(t, "data-silo", "kubectl get statefulsets -n default -l app=silo -o jsonpath='data-{.items[*].metadata.name}-0'")
+	us.apply(t, "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {namespace: default, name: "+claim+", labels: {app: silo}}\n"+
+		"spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}")
+	consumer.run(t, "kubectl delete silo grain")
+
+	const order = "echo '%s' | kubectl create --dry-run=server -f - -o jsonpath='[{.status.composition.host}]'"
+	contains(t, consumer.await(t, `has left objects on host "farm"`, order, silos.instance("grain", "")), "[eu]")
+	provider.apply(t, host("farm", "unschedulable: true"))
+	contains(t, consumer.run(t, order, silos.instance("grain", "")), "where it takes back", "[farm]")
+
+	provider.run(t, "kubectl delete secret farm")
+	contains(t, consumer.await(t, `host "farm" can't be read now`, order, silos.instance("corn", "")), "[eu]")
+	contains(t, silos.post(t, consumer, "grain", ""), unavailable)
+	provider.apply(t, secret("farm", toSecond(t)))
+	provider.awaitHost(t, "farm", "Connected")
+}
