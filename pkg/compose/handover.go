@@ -66,9 +66,11 @@ func (w *work) findHanded(ctx context.Context, isNew bool) error {
 	if err != nil || record == nil || !isNew && record.Composite.UID != w.takeover.identity.UID {
 		return err
 	}
+	// After a move, the inventory lists objects that the new host does not have yet, and the record's Host may be removed.
+	isElsewhere := !isNew && engine.HostOf(w.request.Instance) != record.Host
 	untaken := slices.DeleteFunc(slices.Sorted(maps.Keys(record.Objects)), func(key string) bool {
 		row := w.row(handedChild(to, record.Objects[key]))
-		return row != nil && row.UID != ""
+		return row != nil && (row.UID != "" || isElsewhere && row.Target == v1alpha1.TargetHost)
 	})
 	objects := inParallel(ctx, untaken, handedReader{work: w, record: record, to: to}.read)
 	if isNew && isSpent(objects) {
@@ -76,6 +78,9 @@ func (w *work) findHanded(ctx context.Context, isNew bool) error {
 	}
 	w.takeover.record, w.takeover.waiting = record, map[string]engine.Adoption{}
 	for _, o := range objects {
+		if isElsewhere && isMissingHost(o.err) {
+			continue
+		}
 		if o.err != nil && (isNew || !errors.Is(o.err, errHalfReleased)) { // later, the provider may give a leftover to somebody else
 			return o.err
 		}

@@ -5,13 +5,9 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/utils/ptr"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/api/move"
@@ -21,12 +17,11 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// maxClaims bounds the reads for one StatefulSet, whose replicas a consumer may choose.
-const maxClaims = 100
-
 // child is a row with what both hosts have under its name.
 type child struct {
 	row v1alpha1.ComposedResource
+	// node is nil if the revision no longer has the resource.
+	node *engine.Node
 	// old is also nil if the old host can't be read.
 	old, found *unstructured.Unstructured
 }
@@ -43,9 +38,26 @@ func (c child) isUnwanted() bool {
 	return c.row.State == v1alpha1.StateOrphaned || c.row.State == v1alpha1.StateDeleting
 }
 
+func (c child) isManaged() bool {
+	return c.node != nil && c.node.Managed || c.old != nil && reservation.IsManaged(c.old)
+}
+
+// mayKeepValues is true of a function's Secret. Functions keep a random value by observing it there, and draw another if it is missing.
+func (c child) mayKeepValues() bool {
+	return c.node != nil && c.node.Produced && c.node.Data == nil && c.row.Key().GroupResource == secrets.GroupResource()
+}
+
 // holdsData is true of any managed resource: a second one would make another external object, or share the first.
 func (c child) holdsData() bool {
-	return c.row.HoldsData != v1alpha1.DataNone || c.row.State == v1alpha1.StateOrphaned || c.old != nil && reservation.IsManaged(c.old)
+	return c.row.HoldsData != v1alpha1.DataNone || c.row.State == v1alpha1.StateOrphaned || c.isManaged() || c.mayKeepValues()
+}
+
+// formerRow marks as data what has to stay on the old host. The deletion of a ProviderConfig would wait for the managed resources there.
+func (c child) formerRow(all []child) v1alpha1.ComposedResource {
+	if c.holdsData() || strings.HasSuffix(c.row.Kind, "ProviderConfig") && slices.ContainsFunc(all, child.isManaged) {
+		c.row.HoldsData = v1alpha1.DataHeld
+	}
+	return c.row
 }
 
 // survey returns the inventory for the new host.
@@ -74,7 +86,9 @@ func (a *attempt) survey(ctx context.Context) (next v1alpha1.Composition, steps 
 		if err != nil {
 			return next, nil, err
 		}
-		if steps, next.Move.Resources = append(steps, more...), append(next.Move.Resources, c.row); !c.isUnwanted() {
+		former := c.formerRow(children)
+		more[0].Stays = former.HoldsData != v1alpha1.DataNone || former.DeletionPolicy.Keeps()
+		if steps, next.Move.Resources = append(steps, more...), append(next.Move.Resources, former); !c.isUnwanted() {
 			next.Resources = append(next.Resources, a.newRow(c))
 		}
 	}
@@ -87,7 +101,8 @@ func (a *attempt) readChildren(ctx context.Context) (children []child, err error
 		if !isOnHost(row) {
 			continue
 		}
-		c, object := child{row: row}, plane.Object{GVR: row.GVR(), Kind: row.Kind, Namespace: row.Namespace, Name: row.Name}
+		c := child{row: row, node: a.Program.NodeOf(row.ID, row.Key().GroupResource)}
+		object := plane.Object{GVR: row.GVR(), Kind: row.Kind, Namespace: row.Namespace, Name: row.Name}
 		if c.found, err = a.find(ctx, a.to, object); err != nil {
 			return nil, rejected(fmt.Sprintf("%s can't be read on %s: %v", c, engine.DescribeHost(a.to), err))
 		}
@@ -134,9 +149,9 @@ func (a *attempt) withFormer(rows []v1alpha1.ComposedResource) []v1alpha1.Compos
 	return rows
 }
 
+// stepsOf begins with the step of the child itself.
 func (a *attempt) stepsOf(ctx context.Context, c child) ([]move.Step, error) {
-	step := move.Step{Object: c.String(), Arrival: move.Create, Stays: c.holdsData() || c.row.DeletionPolicy.Keeps()}
-	node := a.Program.NodeOf(c.row.ID, c.row.Key().GroupResource)
+	step, node := move.Step{Object: c.String(), Arrival: move.Create}, c.node
 	switch {
 	case c.isUnwanted(), c.row.RunResult != "" && !c.holdsData():
 		step.Arrival = move.Skip
@@ -153,10 +168,11 @@ func (a *attempt) stepsOf(ctx context.Context, c child) ([]move.Step, error) {
 	case c.row.Key().GroupResource == deletion.StatefulSets && c.old != nil:
 		step.Arrival = move.Unchecked
 		return a.withClaims(ctx, step, c.old)
-	case c.found != nil:
-		step.Arrival = move.Found
 	default:
-		step.Arrival = move.Missing
+		if step.Arrival = move.Missing; c.found != nil {
+			step.Arrival = move.Found
+		}
+		return a.withConnectionSecret(ctx, step, c)
 	}
 	return []move.Step{step}, nil
 }
@@ -172,46 +188,4 @@ func (c child) differsIn(key engine.GeneratedKey) bool {
 	old, _, _ := unstructured.NestedString(c.old.Object, "data", key.Name)
 	found, _, _ := unstructured.NestedString(c.found.Object, "data", key.Name)
 	return old != found
-}
-
-// withClaims adds the volume claims that a StatefulSet has on the old host. They are no children, but they have its data. If there
-// are none, the step stays as it is.
-func (a *attempt) withClaims(ctx context.Context, step move.Step, old *unstructured.Unstructured) ([]move.Step, error) {
-	var set appsv1.StatefulSet
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(old.Object, &set); err != nil {
-		return nil, err
-	}
-	steps, first := []move.Step{step}, ptr.Deref(set.Spec.Ordinals, appsv1.StatefulSetOrdinals{}).Start
-	for _, template := range set.Spec.VolumeClaimTemplates {
-		for i := range int32(maxClaims) {
-			claim := plane.Object{
-				GVR: corev1.SchemeGroupVersion.WithResource("persistentvolumeclaims"), Kind: "PersistentVolumeClaim",
-				Namespace: set.Namespace, Name: fmt.Sprintf("%s-%s-%d", template.Name, set.Name, first+i),
-			}
-			// A StatefulSet that was scaled down keeps its claims.
-			if had, err := a.find(ctx, a.stored.Host, claim); had == nil && i >= ptr.Deref(set.Spec.Replicas, 1) {
-				break
-			} else if had == nil && err == nil {
-				continue
-			}
-			arrival, err := a.arrivalOfClaim(ctx, claim)
-			if err != nil {
-				return nil, err
-			}
-			steps = append(steps, move.Step{Object: claim.Kind + " " + path.Join(claim.Namespace, claim.Name), Arrival: arrival, Stays: true})
-			steps[0].Arrival = move.Create
-		}
-	}
-	return steps, nil
-}
-
-func (a *attempt) arrivalOfClaim(ctx context.Context, claim plane.Object) (move.Arrival, error) {
-	switch found, err := a.find(ctx, a.to, claim); {
-	case apierrors.IsForbidden(err):
-		return move.Unchecked, nil
-	case found == nil:
-		return move.Missing, err
-	default:
-		return move.Found, nil
-	}
 }
