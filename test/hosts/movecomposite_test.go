@@ -124,12 +124,12 @@ func TestLongAnInstanceFromCrossplaneLeavesTheHostOfItsHandover(t *testing.T) {
 	must(t, err)
 	provider.apply(t, function.Manifest("heirlooms"))
 	provider.apply(t, secret("attic", toSecond(t))+host("attic", "")+heirlooms)
-	consumer.run(t, "krop bind root:provider:heirlooms.example.org --timeout=2m")
+	consumer.run(t, "krop bind root:provider:heirlooms.example.org --timeout=2m; kubectl create namespace estate")
 	cluster := func(of actor) logicalcluster.Name {
 		return logicalcluster.Name(of.run(t, `kubectl get namespace default -o jsonpath='{.metadata.annotations.kcp\.io/cluster}'`))
 	}
 	to := v1alpha1.InstanceKey{
-		Export: v1alpha1.ExportKey{Cluster: cluster(provider), Name: "heirlooms.example.org"}, Cluster: cluster(consumer), Namespace: "default", Name: "clock",
+		Export: v1alpha1.ExportKey{Cluster: cluster(provider), Name: "heirlooms.example.org"}, Cluster: cluster(consumer), Namespace: "estate", Name: "clock",
 	}
 	record := composite.Handover{
 		Instance: to.String(), Host: "attic", Composite: v1alpha1.CompositeIdentity{Name: "clock", UID: "clock"}, Objects: map[string]composite.HandedObject{},
@@ -143,12 +143,13 @@ func TestLongAnInstanceFromCrossplaneLeavesTheHostOfItsHandover(t *testing.T) {
 	text, err := handover.MarshalJSON()
 	must(t, err)
 	provider.apply(t, string(text))
-	consumer.apply(t, api{kind: "Heirloom"}.instance("clock", `"text": "taken"`))
+	const apply = "echo '%s' | kubectl -n estate apply -f -"
+	consumer.run(t, apply, api{kind: "Heirloom"}.instance("clock", `"text": "taken"`))
 	us.await(t, "default/clock=taken", notes, "clock")
 
-	provider.run(t, `krop move rgd/heirlooms root:consumer/default/clock --to eu --timeout=90s
+	provider.run(t, `krop move rgd/heirlooms root:consumer/estate/clock --to eu --timeout=90s
 		kubectl patch rgd heirlooms --type=merge -p '{"spec":{"hosts":{"names":["eu"]}}}'; kubectl delete host attic`)
 	us.hasNoNote(t, "clock")
-	consumer.apply(t, api{kind: "Heirloom"}.instance("clock", `"text": "moved"`))
+	consumer.run(t, apply, api{kind: "Heirloom"}.instance("clock", `"text": "moved"`))
 	eu.await(t, "default/clock=moved", notes, "clock")
 }

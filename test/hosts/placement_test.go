@@ -99,7 +99,8 @@ func TestConsumersHaveTheirOwnNamespaces(t *testing.T) {
 	must(t, err)
 	var unused []string
 	for _, namespace := range report.UnusedNamespaces {
-		if strings.HasSuffix(namespace.Plane, "/us") { // other tests use namespaces of these names on other hosts
+		isOwn := namespace.Name == first || strings.HasSuffix(namespace.Name, tag)
+		if isOwn && strings.HasSuffix(namespace.Plane, "/us") { // other tests use namespaces of these names on other hosts
 			unused = append(unused, namespace.Name)
 		}
 	}
