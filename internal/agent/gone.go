@@ -14,12 +14,24 @@ import (
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 )
 
-// withdrawnAfter is how long kcp must have missed an APIExport. A shard also misses one until a cache has it.
-const withdrawnAfter = 30 * time.Second
+// goneAfter is how long an API must be absent before deletions stop waiting for it. A binding or a role may be about to be replaced,
+// and a shard misses an APIExport until a cache has it.
+const goneAfter = 30 * time.Second
 
-// isGone says whether kcp confirms that an API is unbound or withdrawn, or that the agent has lost its right to it. Discovery can't
+// absence begins when kcp first confirms it, and ends when the API works again.
+type absence struct{ since time.Time }
+
+// lasts takes the time of a confirmation.
+func (a *absence) lasts(now time.Time) bool {
+	if a.since.IsZero() {
+		a.since = now
+	}
+	return now.Sub(a.since) >= goneAfter
+}
+
+// isAbsent says whether kcp confirms that an API is unbound or withdrawn, or that the agent has lost its right to it. Discovery can't
 // tell: it also lacks the API while krop is down.
-func isGone(ctx context.Context, workspace *client, resource schema.GroupVersionResource) bool {
+func isAbsent(ctx context.Context, workspace *client, resource schema.GroupVersionResource) bool {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	// A workspace that is starting or moving forbids this too.
@@ -32,14 +44,9 @@ func isGone(ctx context.Context, workspace *client, resource schema.GroupVersion
 	}
 	var bindings struct{ Items []apiBinding }
 	body, err := workspace.raw.Get().AbsPath("/apis/apis.kcp.io/v1alpha2/apibindings").SetHeader("Accept", "application/json").DoRaw(ctx)
-	if err == nil && json.Unmarshal(body, &bindings) == nil {
-		own := slices.DeleteFunc(bindings.Items, func(b apiBinding) bool { return !b.isFor(resource.GroupResource()) })
-		if !slices.ContainsFunc(own, func(b apiBinding) bool { return b.exportMissingFor() < withdrawnAfter }) {
-			return true
-		}
-		if slices.ContainsFunc(own, func(b apiBinding) bool { return b.exportMissingFor() != 0 }) {
-			return false // kcp may forbid requests meanwhile
-		}
+	serves := func(b apiBinding) bool { return b.isFor(resource.GroupResource()) && !b.lacksExport() }
+	if err == nil && json.Unmarshal(body, &bindings) == nil && !slices.ContainsFunc(bindings.Items, serves) {
+		return true
 	}
 	_, err = workspace.metadata.Resource(resource).List(ctx, metav1.ListOptions{Limit: 1})
 	return apierrors.IsForbidden(err) && isOpen()
@@ -61,9 +68,7 @@ func (b apiBinding) isFor(resource schema.GroupResource) bool {
 	return b.Spec.Reference.Export.Name == resource.String() || slices.Contains(b.Status.BoundResources, resource)
 }
 
-func (b apiBinding) exportMissingFor() time.Duration {
-	if valid := meta.FindStatusCondition(b.Status.Conditions, "APIExportValid"); valid != nil && valid.Reason == "APIExportNotFound" {
-		return time.Since(valid.LastTransitionTime.Time)
-	}
-	return 0
+func (b apiBinding) lacksExport() bool {
+	valid := meta.FindStatusCondition(b.Status.Conditions, "APIExportValid")
+	return valid != nil && valid.Reason == "APIExportNotFound"
 }

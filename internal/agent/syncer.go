@@ -29,6 +29,7 @@ type syncer struct {
 	installer installer
 	session   *session
 	state     syncerState
+	absence   absence
 }
 
 // syncerState is what the bindings of an API report.
@@ -144,7 +145,11 @@ func (s *syncer) reconcile(ctx context.Context, r route, in inputs) api.Problem 
 			}
 		}
 		key.problem = s.problemOf(err)
-		key.isGone = key.workspace == nil && isGone(ctx, in.workspace, s.served.Resource.WithVersion(versionIn(installed)))
+		if key.workspace != nil {
+			s.absence = absence{}
+		} else {
+			key.isGone = isAbsent(ctx, in.workspace, s.served.Resource.WithVersion(versionIn(installed))) && s.absence.lasts(time.Now())
+		}
 	}
 	if installed == nil {
 		s.stopSession()

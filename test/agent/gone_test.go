@@ -31,10 +31,15 @@ func (s *scene) cleanUpAfter(takeAway func()) {
 	s.local.awaitGone(api.Definitions, s.api())
 }
 
+// It runs alone, since it binds an API again.
 func TestLongObjectsOfAnUnboundAPICanBeDeleted(t *testing.T) {
-	s := own(t, "unserved")
+	must(t, offer(t.Context(), "unserved", "stores"))
+	s := newScene(t, "unserved", "unserved")
 	s.cleanUpAfter(func() { s.remote.prints("delete", "apibinding", s.name, "--cascade=orphan") })
 	s.remote.has(api.Secrets, "a-login")
+
+	must(t, offer(t.Context(), s.name, "stores"))
+	s.local.await(api.ClusterBindings, s.name, s.listsAsForgotten(s.remote.awaitStore("a"), s.remote.awaitStore("b")))
 }
 
 func TestLongObjectsOfAWithdrawnAPICanBeDeleted(t *testing.T) {
