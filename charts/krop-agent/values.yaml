@@ -18,8 +18,8 @@ resources:
   requests: {cpu: 50m, memory: 100Mi}
   limits: {memory: 256Mi}
 
-# Leaves out the ValidatingAdmissionPolicies, which uphold protection and --cascade while no agent runs.
-skipAdmissionPolicies: false
+# Leaves out the ValidatingAdmissionPolicy that keeps a deletion's --cascade until the agent has seen it.
+skipAdmissionPolicy: false
 
 # For the Prometheus operator.
 serviceMonitor:

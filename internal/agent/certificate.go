@@ -64,6 +64,7 @@ func (c *controller) ensureWebhook(ctx context.Context, apis []string) error {
 	if !equality.Semantic.DeepEqual(wanted, live) {
 		_, err = c.typed.AdmissionregistrationV1().ValidatingWebhookConfigurations().Update(ctx, wanted, metav1.UpdateOptions{FieldManager: api.Name})
 	}
+	err = errors.Join(err, c.ensureProtection(ctx, webhook))
 	for _, name := range apis {
 		err = errors.Join(err, c.ensureConversion(ctx, name, webhook.ClientConfig))
 	}
@@ -123,7 +124,8 @@ func rulesFor(apis []string) (rules []admissionregistrationv1.RuleWithOperations
 		rules = append(rules, admissionregistrationv1.RuleWithOperations{
 			Operations: []admissionregistrationv1.OperationType{admissionregistrationv1.Create, admissionregistrationv1.Update, admissionregistrationv1.Delete},
 			Rule: admissionregistrationv1.Rule{
-				APIGroups: []string{resource.Group}, APIVersions: []string{"*"}, Resources: []string{resource.Resource}, Scope: new(admissionregistrationv1.AllScopes),
+				APIGroups: []string{resource.Group}, APIVersions: []string{"*"}, Resources: []string{resource.Resource, resource.Resource + "/" + scale},
+				Scope: new(admissionregistrationv1.AllScopes),
 			},
 		})
 	}

@@ -47,7 +47,10 @@ func (a *agent) review(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	key := a.directory.secretValue(certificateSecret, corev1.TLSPrivateKeyKey)
-	if key == nil || subtle.ConstantTimeCompare([]byte(r.URL.Path), []byte(webhookPath(key))) != 1 {
+	answer := a.answer
+	if r.URL.Path == protectionPath {
+		answer = a.answerProtected
+	} else if key == nil || subtle.ConstantTimeCompare([]byte(r.URL.Path), []byte(webhookPath(key))) != 1 {
 		http.NotFound(w, r)
 		return
 	}
@@ -58,7 +61,7 @@ func (a *agent) review(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), admissionTimeout)
 	defer cancel()
-	review.Request, review.Response = nil, a.answer(ctx, review.Request)
+	review.Request, review.Response = nil, answer(ctx, review.Request)
 	w.Header().Set("Content-Type", runtime.ContentTypeJSON)
 	if err := json.NewEncoder(w).Encode(review); err != nil {
 		klog.FromContext(ctx).V(1).Info("the API server has not waited for the webhook", "err", err)
@@ -98,6 +101,11 @@ func (a *agent) admit(ctx context.Context, request *admissionv1.AdmissionRequest
 	old, oldErr := decode(request.OldObject)
 	if err := errors.Join(err, oldErr); err != nil || object == nil && old == nil {
 		return nil, err
+	}
+	if request.SubResource == scale {
+		if object, old, err = a.scaled(ctx, resource, object); err != nil {
+			return nil, err
+		}
 	}
 	// The workspace is asked about what the sync will send.
 	versions, err := a.converterOf(ctx, resource.GroupResource().String(), "")

@@ -19,7 +19,6 @@ func (s side) deleteWith(name string, policy metav1.DeletionPropagation) {
 	must(s.t, s.of(s.stores).Delete(s.t.Context(), name, metav1.DeleteOptions{PropagationPolicy: &policy}))
 }
 
-// The cases are the rows of docs/deletion.md in which a user deletes, with the policies that change them.
 func TestDeletingMeansTheSameOnBothSides(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -93,7 +92,7 @@ func TestLongProtectionAndCascadeHoldWithoutTheAgent(t *testing.T) {
 		defer func() { must(t, cluster.Agents[0].Start(context.Background())) }()
 		for _, name := range []string{"protected", "left"} {
 			s.local.annotate(name, krop.AnnotationProtected, `"true"`)
-			contains(t, s.local.delete(s.local.stores, name), "protects it")
+			contains(t, s.local.delete(s.local.stores, name), "failed calling webhook", "/deletion-protection")
 		}
 		s.local.annotate("left", api.AnnotationDeletionPolicy, "Orphan")
 		must(t, s.local.delete(s.local.stores, "left"))
@@ -117,6 +116,7 @@ func TestLongProtectionAndCascadeHoldWithoutTheAgent(t *testing.T) {
 		s.local.await(api.ConfigMaps, "refused-orphan-settings", field(nil, "metadata", "ownerReferences"))
 		s.local.deleteWith("refused-orphan", metav1.DeletePropagationBackground)
 	}()
+	s.local.awaitStore("protected", isReady, field(nil, "metadata", "deletionTimestamp"))
 	s.local.awaitGone(s.local.stores, "orphan")
 	s.remote.has(api.Secrets, "orphan-login", alive(data))
 	s.local.await(api.Secrets, "refused-login")
@@ -144,7 +144,10 @@ func TestLongANamespaceEndsThoughItsInstancesAreUsed(t *testing.T) {
 	}
 	s.ready("neighbour", "")
 	must(t, s.remote.create("outsider", ""))
-	for name, use := range map[string]string{"audited": "reason: audit", "inside": "by: " + reference("neighbour"), "outside": "by: " + reference("outsider")} {
+	for name, use := range map[string]string{
+		"audited": "reason: audit", "inside": "by: " + reference("neighbour"),
+		"outside": "by: " + reference("outsider"), "waiting": "by: " + reference("outsider"),
+	} {
 		s.ready(name, "")
 		must(t, s.remote.in("").add(krop.GroupVersion.WithResource("usages"),
 			fmt.Sprintf("{apiVersion: %s, kind: Usage, metadata: {name: %s}, spec: {of: %s, %s}}", krop.GroupVersion, name, reference(name), use)))
@@ -155,11 +158,30 @@ func TestLongANamespaceEndsThoughItsInstancesAreUsed(t *testing.T) {
 			return nil
 		})
 	}
+	s.local.annotate("waiting", krop.AnnotationWaitForOthers, `"true"`)
 	must(t, s.local.delete(api.Namespaces, "used"))
+	s.remote.awaitStore("waiting", field(krop.SummaryDeleting, "status", "state"))
+	s.local.annotate("waiting", api.AnnotationDeletionPolicy, "Orphan")
 	s.local.awaitGone(api.Namespaces, "used")
 	s.remote.lacks(s.remote.stores, "neighbour")
 	s.remote.lacks(s.remote.stores, "inside")
 	for _, name := range []string{"audited", "outside"} {
 		s.remote.hasStore(name, field(nil, "metadata", "deletionTimestamp"), annotation(api.AnnotationClusterUID, nil))
 	}
+}
+
+// The cluster's garbage collector takes up to half a minute to learn of a kind.
+func TestLongAnInstanceGoesWithItsOwnerInTheCluster(t *testing.T) {
+	s := shared(t, "owned-in-cluster")
+	must(t, s.local.add(api.ConfigMaps, "{apiVersion: v1, kind: ConfigMap, metadata: {name: owner}}"))
+	owned := fmt.Sprintf("metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: owner, uid: %s}]}", s.local.has(api.ConfigMaps, "owner").GetUID())
+	for _, name := range []string{"protected", "a"} {
+		s.ready(name, "")
+		must(t, s.local.patch(s.local.stores, name, owned))
+	}
+	s.local.annotate("protected", krop.AnnotationProtected, `"true"`)
+	must(t, s.local.delete(api.ConfigMaps, "owner"))
+	s.local.awaitGone(s.local.stores, "a")
+	s.remote.lacks(api.Secrets, "a-login")
+	s.local.hasStore("protected", field(nil, "metadata", "deletionTimestamp"))
 }

@@ -27,7 +27,7 @@ func TestDeletionRespectsProtectionOnBothSides(t *testing.T) {
 	s.ready("a", "")
 	s.local.annotate("a", krop.AnnotationProtected, `"true"`)
 	_, err := s.local.kubectl("delete", "stshared/a")
-	contains(t, err, "Forbidden", krop.AnnotationProtected+" protects it")
+	contains(t, err, "Conflict", krop.AnnotationProtected+" protects it")
 	s.remote.awaitStore("a", annotation(krop.AnnotationProtected, "true"))
 	s.local.annotate("a", krop.AnnotationProtected, "null")
 	must(t, s.local.delete(s.local.stores, "a"))
@@ -93,4 +93,21 @@ func TestRemovingBindingDefinitionAndConnectionDeletesNothing(t *testing.T) {
 	s.local.awaitStore("kept", alive(local), condition("Ready", "False/NotConnected"))
 	s.awaitBinding("False/NotConnected")
 	s.remote.hasStore("kept", alive(remote))
+}
+
+// It runs alone, so that no other binding delays this one beyond the time for which the agent waits.
+func TestLongAnAPIThatIsNotBoundAnyMoreProvesNoAbsence(t *testing.T) {
+	must(t, offer(t.Context(), "rebound", "stores"))
+	s := newScene(t, "rebound", "rebound")
+	s.connect()
+	s.ready("a", "")
+	s.remote.prints("delete", "apibinding", s.name, "--cascade=orphan")
+	s.awaitBinding("False/NotServed")
+	must(t, s.local.delete(s.local.stores, "a"))
+	s.local.awaitStore("a", condition("Ready", "False/NotServed"), field(krop.SummaryDeleting, "status", "state"))
+
+	must(t, offer(t.Context(), s.name, "stores"))
+	s.local.awaitGone(s.local.stores, "a")
+	s.remote.lacks(s.remote.stores, "a")
+	s.remote.lacks(api.Secrets, "a-login")
 }

@@ -116,7 +116,7 @@ func (c *Cluster) InstallChart(ctx context.Context) error {
 	}
 	// No pod runs here, so the webhook has the address of a process.
 	service := fmt.Sprintf("service: {name: krop-agent, namespace: %q}", AgentNamespace)
-	local := strings.Replace(manifests.String(), service, "url: https://"+c.Agents[0].WebhookAddress, 1)
+	local := strings.ReplaceAll(manifests.String(), service, "url: https://"+c.Agents[0].WebhookAddress)
 	_, err := c.Kubectl().Apply(ctx, local, "--server-side", "--force-conflicts", "-f", filepath.Join(chart, "crds"))
 	return err
 }

@@ -1,45 +1,6 @@
-# These hold while no agent runs. The chart can't know the APIs, so they recognise an instance by the agent's finalizer.
-{{- define "agent.builtInKinds" }}
-    excludeResourceRules:
-      - apiGroups: ["", apps, autoscaling, batch, policy, apiextensions.k8s.io, apiregistration.k8s.io, admissionregistration.k8s.io,
-          certificates.k8s.io, coordination.k8s.io, discovery.k8s.io, events.k8s.io, flowcontrol.apiserver.k8s.io, networking.k8s.io,
-          node.k8s.io, rbac.authorization.k8s.io, resource.k8s.io, scheduling.k8s.io, storage.k8s.io]
-        apiVersions: ["*"]
-        resources: ["*"]
-        operations: ["*"]
-{{- end }}
-{{- if not .Values.skipAdmissionPolicies }}
-# The deletion of a CustomResourceDefinition removes its objects without admission.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata: {name: krop-agent-protection}
-spec:
-  failurePolicy: Ignore
-  matchConstraints:
-    resourceRules:
-      - {apiGroups: ["*"], apiVersions: ["*"], resources: ["*"], operations: [DELETE]}
-    {{- template "agent.builtInKinds" }}
-  matchConditions:
-    - name: protected-instance
-      expression: >-
-        oldObject != null && !has(oldObject.metadata.deletionTimestamp) &&
-        'agent.krop.opendefense.cloud/sync' in oldObject.metadata.?finalizers.orValue([]) &&
-        oldObject.metadata.?annotations[?'krop.opendefense.cloud/deletion-protection'].orValue('') == 'true'
-  validations:
-    # In both cases, the agent keeps the instance in the workspace.
-    - expression: >-
-        (has(oldObject.metadata.namespace) && has(namespaceObject.metadata.deletionTimestamp)) ||
-        ['agent.krop.opendefense.cloud/deletion-policy', 'core.kbind.io/deletion-policy'].exists(key,
-        !(oldObject.metadata.annotations[?key].orValue('') in ['', 'Delete']))
-      reason: Forbidden
-      message: "it can't be deleted: the annotation krop.opendefense.cloud/deletion-protection protects it"
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata: {name: krop-agent-protection}
-spec: {policyName: krop-agent-protection, validationActions: [Deny]}
----
+{{ if not .Values.skipAdmissionPolicy -}}
 # A finalizer is the only trace of --cascade, and the garbage collector would remove it at once. It retries after this rejection.
+# The chart can't know the APIs, so the policy recognises an instance by the agent's finalizer.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: krop-agent-cascade}
@@ -48,7 +9,13 @@ spec:
   matchConstraints:
     resourceRules:
       - {apiGroups: ["*"], apiVersions: ["*"], resources: ["*"], operations: [UPDATE]}
-    {{- template "agent.builtInKinds" }}
+    excludeResourceRules:
+      - apiGroups: ["", apps, autoscaling, batch, policy, apiextensions.k8s.io, apiregistration.k8s.io, admissionregistration.k8s.io,
+          certificates.k8s.io, coordination.k8s.io, discovery.k8s.io, events.k8s.io, flowcontrol.apiserver.k8s.io, networking.k8s.io,
+          node.k8s.io, rbac.authorization.k8s.io, resource.k8s.io, scheduling.k8s.io, storage.k8s.io]
+        apiVersions: ["*"]
+        resources: ["*"]
+        operations: ["*"]
   matchConditions:
     - name: deleted-instance
       expression: >-

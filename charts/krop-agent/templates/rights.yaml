@@ -19,7 +19,7 @@ rules:
     verbs: [get, list, watch]
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]
-    resourceNames: [krop-agent]
+    resourceNames: [krop-agent, krop-agent-protection]
     verbs: [get, update]
   # kube-system identifies the cluster. Of the others, the agent reads whether they are being deleted.
   - apiGroups: [""]

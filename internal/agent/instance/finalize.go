@@ -121,10 +121,11 @@ func (p *pass) requestDeletion(ctx context.Context) error {
 	if hasBegun && (policy != metav1.DeletePropagationOrphan || p.remote.GetAnnotations()[krop.AnnotationOrphanChildren] != "") {
 		return nil
 	}
-	if !hasBegun && (krop.IsProtected(p.local) || krop.IsProtected(p.remote)) {
+	facts := deletion.Facts{Cause: deletion.CauseRequested, Protected: !hasBegun && (krop.IsProtected(p.local) || krop.IsProtected(p.remote))}
+	if deletion.Decide(facts).Verdict == deletion.Reject {
 		return api.Problemf(api.ReasonDeletionRejected, "%s", protectedMessage)
 	}
-	return deletion.Run(deletion.Facts{Cause: deletion.CauseRequested}, func() error {
+	return deletion.Run(facts, func() error {
 		return p.remotes().Delete(ctx, p.remoteKey.Name, metav1.DeleteOptions{
 			Preconditions: metav1.NewUIDPreconditions(string(p.remote.GetUID())), PropagationPolicy: &policy,
 		})
