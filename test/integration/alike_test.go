@@ -193,7 +193,7 @@ func withoutIncidentals(content any) any {
 		value = slices.DeleteFunc(value, func(element any) bool {
 			entry, _ := element.(map[string]any)
 			return element == v1alpha1.Finalizer || entry["manager"] == "krop" || entry["subresource"] == "status" ||
-				element == agentapi.Finalizer || entry["manager"] == agentapi.Name
+				element == agentapi.Finalizer || entry["manager"] == agentapi.Name || entry["manager"] == agentapi.Name+"-counter"
 		})
 		for i := range value {
 			value[i] = withoutIncidentals(value[i])
