@@ -100,6 +100,48 @@ func TestANamespaceThatIsRestoredWithNewUIDsRecovers(t *testing.T) {
 	s.local.await(api.ConfigMaps, "a-settings", controlledBy(restored), field("two", "data", "text"))
 }
 
+func TestAHeldCopyWithANewUIDGetsItsSecretsAndTakesTheLatestManifest(t *testing.T) {
+	s := shared(t, "held-new-uid")
+	apply := func(manifest string) testbed.Output {
+		output, err := bed.Kubectl(s.local.user).Apply(t.Context(), manifest, "--namespace="+s.local.namespace)
+		must(t, err)
+		return output
+	}
+	latest := fmt.Sprintf("apiVersion: %s\nkind: Store\nmetadata: {name: a, annotations: {%s: Orphan}}\nspec: {text: two}",
+		s.local.stores.GroupVersion(), api.AnnotationDeletionPolicy)
+	backup, err := exported(s.ready("a", "text: one")).MarshalJSON()
+	must(t, err)
+	login := exported(s.local.has(api.Secrets, "a-login"))
+	apply(latest)
+	s.local.awaitStore("a", isReady)
+	remote := s.remote.hasStore("a", field("two", "spec", "text"))
+	unchanged := field(remote.GetGeneration(), "metadata", "generation")
+	s.local.replaceNamespace()
+
+	s.local.createFrom(api.Secrets, login)
+	contains(t, apply(string(backup)).Stderr, "older copy")
+	held := s.local.awaitStore("a", needsConfirmation)
+	s.local.await(api.Secrets, "a-login", controlledBy(held), password("two"))
+	must(t, s.local.delete(api.Secrets, "a-login"))
+	s.local.await(api.Secrets, "a-login", password("two"))
+
+	// An old manifest removes the backup's annotations. Neither that nor a deletion reaches the workspace.
+	apply(s.local.manifest("a", "text: one, extra: true"))
+	s.local.awaitStore("a", needsConfirmation, annotation(api.AnnotationInstance, nil))
+	must(t, s.local.delete(s.local.stores, "a"))
+	s.local.awaitGone(s.local.stores, "a")
+	s.remote.hasStore("a", alive(remote), unchanged)
+	s.local.prints("delete", "secret/a-login", "configmap/a-settings", "--ignore-not-found")
+
+	apply(string(backup))
+	s.local.awaitStore("a", needsConfirmation)
+	apply(latest)
+	s.local.awaitStore("a", isReady, annotation(api.AnnotationInstance, remote.GetUID()))
+	s.remote.hasStore("a", alive(remote), unchanged)
+	must(t, s.local.edit("a", "text: three"))
+	s.local.awaitStore("a", isReady, field("three", "status", "echo"))
+}
+
 func TestAForgottenInstanceIsListedAndTakenBack(t *testing.T) {
 	s := shared(t, "forgotten")
 	clone := exported(s.ready("known", ""))

@@ -78,6 +78,7 @@ func (p *pass) admitWrite(ctx context.Context, request Request) error {
 		}
 		return p.conflict(err)
 	}
+	p.warnOfHold(ctx)
 	apply := func() error {
 		_, err := p.remotes().Apply(ctx, desired.GetName(), desired, metav1.ApplyOptions{FieldManager: api.Name, Force: true, DryRun: dryRun})
 		return err

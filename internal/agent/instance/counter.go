@@ -46,6 +46,8 @@ type receipt struct {
 	Exclusive bool `json:"exclusive,omitempty"`
 	// Recreated says that the instance replaces a lost one, which nobody has acknowledged yet.
 	Recreated bool `json:"recreated,omitempty"`
+	// Claimed says that the owner came as an older copy, and has sent nothing yet.
+	Claimed bool `json:"claimed,omitempty"`
 }
 
 func (r receipt) encoded() string {
@@ -73,6 +75,8 @@ func (p *pass) isOlder() bool {
 	switch {
 	case last.Counter == 0:
 		return false
+	case p.ownsRemote() && p.lastReceipt().Claimed:
+		return true
 	case !p.ownsRemote() && p.local.GetAnnotations()[api.AnnotationInstance] != "" && !p.namesRemote():
 		return true // its counter is that of an earlier instance of this name
 	case isStamped:

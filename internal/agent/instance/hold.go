@@ -8,9 +8,11 @@ import (
 	"strconv"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apiserver/pkg/warning"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
@@ -47,12 +49,49 @@ func (p *pass) checkHold(ctx context.Context) error {
 	if err != nil || len(losses) == 0 {
 		return err
 	}
+	if p.isOlder() && !p.ownsRemote() {
+		if err := p.claim(ctx); err != nil {
+			return err
+		}
+		if p.ownsRemote() {
+			return p.checkHold(ctx) // an owner has more to lose
+		}
+	}
 	subject := "taking over the instance in the workspace"
 	if p.isOlder() {
 		subject = "this is an older copy of the instance, and"
 	}
 	return api.Problemf(api.ReasonNeedsConfirmation, "%s would %s. Apply its latest state. Or, to send it as it is, set the annotation %s=%s",
 		subject, someOf(losses), api.AnnotationConfirm, p.holdToken())
+}
+
+// claim makes a held copy that has passed checkOwner the owner, by marks alone. It then gets its Secrets, and no longer depends on the
+// annotations of its backup, which kubectl apply removes. If the workspace refuses the marks, the hold is still what to report.
+func (p *pass) claim(ctx context.Context) error {
+	here, err := p.ownOrigin(ctx)
+	if err != nil {
+		return err
+	}
+	last := p.lastReceipt()
+	last.Claimed, last.Exclusive = true, false
+	err = p.gotRemote(patch(ctx, p.remotes(), p.remote, metadataPatch{Annotations: map[string]*string{
+		api.AnnotationClusterUID: new(string(p.UID)), api.AnnotationObjectUID: new(string(p.local.GetUID())),
+		api.AnnotationOrigin: new(string(here)), api.AnnotationSent: new(last.encoded()),
+	}}))
+	if isRejection(err) || apierrors.IsForbidden(err) {
+		return nil
+	}
+	return err
+}
+
+// warnOfHold needs a stamp: without one, only the syncer knows the age.
+func (p *pass) warnOfHold(ctx context.Context) {
+	if _, isStamped := stampOf(p.local); !isStamped || !p.isHeld() {
+		return
+	}
+	if losses, err := p.losses(ctx); err == nil && len(losses) > 0 {
+		warning.AddWarning(ctx, "", p.local.GetName()+" is an older copy of the instance, and is not sent to the workspace: apply its latest state, or see krop why")
+	}
 }
 
 // losses says what sending the local instance would undo. It names no values, which may be secret.
