@@ -82,6 +82,7 @@ func (b *Backend) decorator(resource Keys) generic.StorageDecorator {
 		close(source.made)
 		delegator := cacher.NewCacheDelegator(source.cache, raw)
 		destroy := sync.OnceFunc(func() {
+			source.stopped.Store(true)
 			delegator.Stop()
 			source.cache.Stop()
 			stopRaw()
@@ -128,6 +129,7 @@ type cacheSource struct {
 	made     chan struct{} // closed once there is a cache, which reads before its constructor returns
 	cache    *cacher.Cacher
 	complete atomic.Bool
+	stopped  atomic.Bool
 }
 
 // IsWatchListSemanticsUnSupported makes the reflector list before it watches.

@@ -90,6 +90,10 @@ func (s *clusterStorage) Watch(ctx context.Context, key string, opts storage.Lis
 	if err != nil {
 		return nil, err
 	}
+	_, isRequest := request.RequestInfoFrom(ctx)
+	if !isRequest && s.source.stopped.Load() { // the cache would say 429, and a reflector would try it for ever
+		return nil, apierrors.NewResourceExpired("the watch cache has stopped")
+	}
 	if err := s.source.check(); err != nil {
 		return nil, err
 	}
@@ -97,7 +101,7 @@ func (s *clusterStorage) Watch(ctx context.Context, key string, opts storage.Lis
 	if err != nil {
 		return nil, invalidAsBadRequest(err)
 	}
-	if _, isRequest := request.RequestInfoFrom(ctx); isRequest {
+	if isRequest {
 		return watcher, nil
 	}
 	return watch.Filter(watcher, ownObject), nil

@@ -501,6 +501,14 @@ func TestACutOfTheWatchIsTold(t *testing.T) {
 	wantEvent(t, events, "ERROR")
 }
 
+func TestACutBetweenListAndWatchIsTold(t *testing.T) {
+	s := start(t)
+	s.main.Destroy()
+	if _, err := s.records.ListerWatcher().WatchWithContext(t.Context(), metav1.ListOptions{ResourceVersion: "1"}); !apierrors.IsResourceExpired(err) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func wantEvent(t *testing.T, events <-chan string, want string) {
 	t.Helper()
 	select {
