@@ -21,6 +21,7 @@ func TestAFunctionIsCheckedWhenItIsAppliedOrDeleted(t *testing.T) {
 	provider.run("get function stubs", "True", "Connected", function.Address())
 	provider.fails("", `patch function stubs --type=merge -p {"spec":{"address":"127.0.0.1:1"}}`, "spec.address", "immutable")
 	provider.apply(blueprint)
+	provider.run("wait --for=condition=Ready --timeout=2m rgd/stubs") // krop check looks at the Functions of published blueprints
 	provider.fails("", "delete function stubs", `blueprint "stubs"`, `revision "stubs-r1"`)
 
 	provider.run("annotate function stubs krop.opendefense.cloud/force-delete=true")
