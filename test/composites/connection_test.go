@@ -93,7 +93,7 @@ func TestConnectionSecretOfATemplateIsCopied(t *testing.T) {
 }
 
 func TestConnectionDetailsOfANestedCompositeReachItsParent(t *testing.T) {
-	provider, consumer, host := scene(t)
+	provider, consumer, host := nestingScene(t)
 	const inner, outer = "inner.connection.example.org", "outer.connection.example.org"
 	provider.offer(testdata(t, "connection-patches.yaml", "GROUP", inner, "SCOPE", "Cluster", "Login", "InnerLogin"), provider, consumer)
 	provider.offer(testdata(t, "connection-patches.yaml", "GROUP", outer, "SCOPE", "Namespaced",
@@ -140,7 +140,7 @@ stringData: {password: one}
 }
 
 func TestConnectionSecretsOfCompositesAreOnTheHost(t *testing.T) {
-	provider, consumer, host := scene(t)
+	provider, consumer, host := nestingScene(t)
 	const group, password = "host.connection.example.org", "get -o jsonpath={.data.password} secret "
 	imported, _ := provider.imported(testdata(t, "connection-host.yaml", "GROUP", group), "--target=host")
 	blueprints := strings.Split(imported, "\n---\n")

@@ -21,9 +21,14 @@ type handoverScene struct {
 	record                   composite.Handover
 }
 
+// newHandoverScene begins a nestingScene if the name ends in -nested.
 func newHandoverScene(t *testing.T, name, instanceScope string, scope v1alpha1.CompositeScope) *handoverScene {
 	s := &handoverScene{t: t, name: name, group: "sql.example.com"}
-	s.provider, s.consumer, s.host = scene(t)
+	begin := scene
+	if strings.HasSuffix(name, "-nested") {
+		begin = nestingScene
+	}
+	s.provider, s.consumer, s.host = begin(t)
 	identity, secretNamespace := v1alpha1.CompositeIdentity{Name: name, Root: name, UID: types.UID(name + "-uid")}, "namespace: default"
 	if scope == v1alpha1.CompositeNamespaced {
 		s.group, identity.Namespace, secretNamespace = "sql.m.example.com", "default", ""

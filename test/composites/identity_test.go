@@ -142,7 +142,7 @@ func TestAnInstanceThatIsAppliedAgainFindsItsDatabase(t *testing.T) {
 }
 
 func TestANestedCompositeHasItsRootsLabelsAndItsOwnSiblings(t *testing.T) {
-	provider, consumer, host := scene(t)
+	provider, consumer, host := nestingScene(t)
 	inner, outer := grantingAPI("Wing"), grantingAPI("Manor")
 	inner.scope = "Cluster"
 	outer.objects["wing"] = "apiVersion: identity.example.org/v1\nkind: Wing\nmetadata: {annotations: {KEY}}\nspec: {selector: {matchControllerRef: true}}"

@@ -3,6 +3,7 @@ package composites
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"testing"
@@ -15,6 +16,13 @@ var bed *testbed.Bed
 // The provider has the Functions go-templating and patch-and-transform. A test that disturbs a function starts its own.
 var shared = map[string]testbed.FunctionProgram{"go-templating": testbed.GoTemplating, "patch-and-transform": testbed.PatchAndTransform}
 
+// functionManifests register them in a provider's workspace.
+var functionManifests []string
+
+// atOnce is the number of parallel tests. Each publishes and binds APIs, which keeps kcp busy: more of them would not end sooner,
+// and only bring each request closer to its timeout.
+const atOnce = "4"
+
 func TestMain(m *testing.M) {
 	code, err := run(context.Background(), m)
 	if err != nil {
@@ -25,6 +33,10 @@ func TestMain(m *testing.M) {
 }
 
 func run(ctx context.Context, m *testing.M) (code int, err error) {
+	flag.Parse()
+	if err := flag.Set("test.parallel", atOnce); err != nil {
+		return 1, err
+	}
 	if bed, err = testbed.Start(ctx, testbed.Options{Workloads: true, ManagedResources: true, PlainWorkspaces: true, AuditHost: true, KropFlags: []string{"--resync=1h"}}); err != nil {
 		return 1, err
 	}
@@ -34,6 +46,7 @@ func run(ctx context.Context, m *testing.M) (code int, err error) {
 		if err != nil {
 			return 1, err
 		}
+		functionManifests = append(functionManifests, function.Manifest(name))
 		if err := bed.Apply(ctx, testbed.Provider, function.Manifest(name)); err != nil {
 			return 1, err
 		}

@@ -32,7 +32,7 @@ func TestMigrateTheSecretOfAComposite(t *testing.T) {
 }
 
 func TestMigrateTheSecretOfANestedComposite(t *testing.T) {
-	s := newMigrateScene(t, "moved-inner", "Cluster", v1alpha1.CompositeLegacyCluster)
+	s := newMigrateScene(t, "details-nested", "Cluster", v1alpha1.CompositeLegacyCluster)
 	s.editBlueprint(`"resources":[`, `"resources":[`+detailsResource("krop-details")+",", `"name":"string"`, `"name":"string","namespace":"string"`)
 	s.provider.run("krop bind --timeout=2m --name " + s.name + " " + s.provider.user.Workspace() + ":ledgers." + s.name + ".example.org")
 	ref := "writeConnectionSecretToRef: {namespace: default, name: " + s.name + "-details}"

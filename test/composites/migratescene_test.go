@@ -186,7 +186,7 @@ func (s *migrateScene) killAtEachWrite(what migrate.Crossplane) (writes int) {
 			return config
 		}
 		config := migrate.Config{Host: connect(testbed.Host), File: s.file, Apply: true, Patience: patience, Out: s.t.Output()}
-		config.REST, config.Home = connect(testbed.Provider), kcp.DefaultHome.String()
+		config.REST, config.Home = connect(s.provider.user), kcp.DefaultHome.String()
 		err := what.Run(ctx, config)
 		if kill(); file == "" {
 			must(s.t, err)

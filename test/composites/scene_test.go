@@ -31,6 +31,19 @@ func scene(t *testing.T) (provider, consumer, host terminal) {
 	return terminal{t, testbed.Provider}, newConsumer(t), terminal{t, testbed.Host}
 }
 
+// nestingScene also has a provider of its own, which can bind its APIs. For each binding, kcp relabels all Secrets and events of the
+// workspace one by one, and the shared provider has those of all tests.
+func nestingScene(t *testing.T) (provider, consumer, host terminal) {
+	_, consumer, host = scene(t)
+	provider = terminal{t, "provider-of-" + consumer.user}
+	must(t, bed.AddProvider(t.Context(), provider.user))
+	must(t, bed.AllowBinding(t.Context(), provider.user, consumer.user))
+	for _, manifest := range functionManifests {
+		must(t, bed.Apply(t.Context(), provider.user, manifest))
+	}
+	return provider, consumer, host
+}
+
 var consumerCount atomic.Int32
 
 func newConsumer(t *testing.T) terminal {
