@@ -103,10 +103,12 @@ func (w *work) remainsOn(ctx context.Context, host v1alpha1.HostKey, children []
 	return found
 }
 
+// isFormerChild is also true of retained data, so that the instance is rejected there, and doesn't start empty elsewhere.
 func (w *work) isFormerChild(a attempt) bool {
 	isLeftByMove := engine.Marked(a.foreign) && hashOf(a.foreign) == ""
 	isOfKey := w.request.isNamedBy(a.foreign) || a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == w.request.instanceKey().String()
-	return isOfKey && !isLeftByMove && !isTerminating(a.foreign) && w.isAvailable(a)
+	isRetained := a.foreign.GetAnnotations()[v1alpha1.AnnotationRetained] != ""
+	return isOfKey && !isLeftByMove && !isTerminating(a.foreign) && (isRetained || w.isAvailable(a))
 }
 
 // hasLeftClaims says whether a child is a StatefulSet whose volumes are on the host. krop's own records know that while the host is down.

@@ -149,15 +149,19 @@ func (w *work) refreshSetup(ctx context.Context, name string) error {
 	return err
 }
 
-// setUp gives a namespace its labels and objects, once for each work. It may be called in parallel.
+// setUp gives a namespace its labels and objects, once for each work. The dry run of a move checks their names. It may be called in parallel.
 func (w *work) setUp(ctx context.Context, name string) error {
-	if w.dryRun || name == "" || w.setup().isEmpty() {
+	if w.dryRun && w.move == nil || name == "" || w.setup().isEmpty() {
 		return nil
 	}
 	s := w.setup()
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if _, isDone := s.done[name]; !isDone {
+	switch _, isDone := s.done[name]; {
+	case isDone:
+	case w.dryRun:
+		return w.checkSetupNames(ctx, name)
+	default:
 		s.done[name] = w.writeSetup(ctx, name)
 	}
 	return s.done[name]

@@ -61,6 +61,34 @@ func isManagedBy(object *unstructured.Unstructured, manager string) bool {
 	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == manager })
 }
 
+func checkIsOfSetup(live *unstructured.Unstructured) error {
+	_, isOurs := live.GetAnnotations()[v1alpha1.AnnotationNamespaceSetup]
+	if engine.Marked(live) || !isOurs && !isManagedBy(live, namespaceManager) {
+		return &existsError{object: live, public: true, conflict: v1alpha1.NameReserved,
+			remedy: fmt.Sprintf("its namespace needs the provider's %s %q, but another object has that name: tell the provider", live.GetKind(), live.GetName())}
+	}
+	return nil
+}
+
+// checkSetupNames fails if something else has the name of one of the namespace's objects, such as a copy that came with restored data.
+func (w *work) checkSetupNames(ctx context.Context, namespace string) error {
+	at, err := w.plane(ctx, v1alpha1.TargetHost)
+	if err != nil {
+		return err
+	}
+	for _, object := range w.setup().objects {
+		gvr := object.Key.GroupResource.WithVersion(object.Object.GroupVersionKind().Version)
+		live, err := at.Get(ctx, plane.Object{GVR: gvr, Namespace: namespace, Name: object.Key.Name})
+		if err == nil {
+			err = checkIsOfSetup(live)
+		}
+		if err != nil && !apierrors.IsNotFound(err) {
+			return err
+		}
+	}
+	return nil
+}
+
 // writeNamespaceObject overwrites neither a child, nor what somebody else has created.
 func writeNamespaceObject(ctx context.Context, at plane.Plane, namespace string, object engine.Child) error {
 	desired, hash := engine.WithData(object.Object.DeepCopy()), engine.HashOf(object.Object)
@@ -74,16 +102,14 @@ func writeNamespaceObject(ctx context.Context, at plane.Plane, namespace string,
 		}
 		return err
 	}
-	applied, isOurs := live.GetAnnotations()[v1alpha1.AnnotationNamespaceSetup]
-	if engine.Marked(live) || !isOurs && !isManagedBy(live, namespaceManager) {
-		return &existsError{object: live, public: true, conflict: v1alpha1.NameReserved,
-			remedy: fmt.Sprintf("its namespace needs the provider's %s %q, but another object has that name: tell the provider", live.GetKind(), live.GetName())}
+	if err := checkIsOfSetup(live); err != nil {
+		return err
 	}
 	drift := engine.DriftOf(desired, live, namespaceManager)
 	if drift.Hash == "" {
 		return nil
 	}
-	if applied == hash && !drift.Taken { // the API server may only have rewritten a quantity
+	if live.GetAnnotations()[v1alpha1.AnnotationNamespaceSetup] == hash && !drift.Taken { // the API server may only have rewritten a quantity
 		answer, err := at.Apply(ctx, gvr, desired, live, plane.WriteOptions{FieldManager: namespaceManager, DryRun: true})
 		if err != nil || engine.DriftOf(desired, answer, namespaceManager).Hash == drift.Hash {
 			return err

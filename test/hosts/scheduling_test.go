@@ -76,3 +76,17 @@ func TestARecreatedInstanceFindsItsVolumesOrIsWarned(t *testing.T) {
 	provider.apply(t, secret("farm", toSecond(t)))
 	provider.awaitHost(t, "farm", "Connected")
 }
+
+func TestRetainedDataOnAnUnschedulableHostRejectsANewInstance(t *testing.T) {
+	t.Parallel()
+	crypts := api{"Crypt", "{names: [cellar, eu]}", "default"}
+	provider.apply(t, secret("cellar", toSecond(t))+host("cellar", "")+crypts.blueprint()+"    deletionPolicy: Retain")
+	consumer.run(t, "krop bind root:provider:crypts.example.org --timeout=2m")
+	consumer.apply(t, crypts.instance("wine", ""))
+	consumer.run(t, "kubectl delete crypt wine")
+	provider.apply(t, host("cellar", "unschedulable: true"))
+	consumer.fails(t, crypts.instance("wine", ""), "kubectl create -f -", "is retained")
+
+	provider.run(t, "kubectl delete rgd crypts")
+	contains(t, provider.run(t, "kubectl delete host cellar"), "before you scrap the cluster")
+}

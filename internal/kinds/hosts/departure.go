@@ -22,6 +22,9 @@ const forgetPeriod = time.Hour
 // AdmitDeletion rejects it while something needs the Host, unless an annotation says that its cluster is gone.
 func (a admission) AdmitDeletion(ctx context.Context, d *kinds.Deletion[v1alpha1.Host]) error {
 	if overridden, err := d.CheckUnused(ctx, a.users.of, "its cluster is gone for good"); overridden == "" {
+		if err == nil {
+			warning.AddWarning(ctx, "", "before you scrap the cluster, save any data that the policies Orphan and Retain have kept there: it has the annotation "+v1alpha1.AnnotationReleasedBy)
+		}
 		return err
 	}
 	warning.AddWarning(ctx, "", "instances on this Host can now be deleted without their children: whatever is still on its cluster stays there")

@@ -82,7 +82,6 @@ func (w *write) checkHosts(ctx context.Context, old *unstructured.Unstructured, 
 	if len(errs) > 0 {
 		return invalid(w.key.Name, errs)
 	}
-	w.warnOfSetup(ctx, program)
 	return nil
 }
 

@@ -84,6 +84,9 @@ func setupOf(program *engine.Program) map[string]string {
 
 // warnOfSetup tells of labels and objects that an edit drops, and of those that another blueprint has with other values.
 func (w *write) warnOfSetup(ctx context.Context, program *engine.Program) {
+	if w.Hosts == nil {
+		return
+	}
 	own := setupOf(program)
 	isShared := func(host v1alpha1.HostKey) bool { return slices.Contains(program.HostKeys(), host) }
 	for export, name := range w.Catalog.ExportsIn(program.Export.Cluster) {
