@@ -32,8 +32,9 @@ func TestTheApplicationLeavesAHostThatIsThenRemoved(t *testing.T) {
 	)
 	provider.apply(t, secret("retired", toSecond(t))+host("retired", ""))
 	provider.run(t, "kubectl apply -f examples/application/blueprint.yaml")
-	consumer.run(t, `krop bind root:provider:applications.apps.example.org --timeout=2m; kubectl apply -f examples/application/shop.yaml
-		kubectl wait --for=condition=Ready application/shop --timeout=90s`)
+	// One of kro's examples has the same plural.
+	consumer.run(t, `krop bind root:provider:applications.apps.example.org --name=shops --timeout=2m; kubectl apply -f examples/application/shop.yaml
+		kubectl wait --for=condition=Ready applications.apps.example.org/shop --timeout=90s`)
 	first := eu.run(t, children)
 	provider.fails(t, "", move+"--to retired", `spec.hosts.names lacks "retired"`)
 	provider.run(t, setHosts, `"eu","retired"`)
