@@ -158,10 +158,11 @@ func (o *moveOptions) print(instance placement, result move.Result) error {
 	return table.Flush()
 }
 
-// await outlasts failed reads, since krop may restart meanwhile.
+// await outlasts failed reads, since krop may restart meanwhile. The timeout does not cut a read short, so that a slow server still
+// says what the move waits for.
 func (o *moveOptions) await(ctx context.Context, all *placements, instance placement, to string) error {
 	last := "it has just begun"
-	err := wait.PollUntilContextTimeout(ctx, movePoll, o.timeout, true, func(ctx context.Context) (bool, error) {
+	err := wait.PollUntilContextTimeout(ctx, movePoll, o.timeout, true, func(context.Context) (bool, error) {
 		now, err := all.find(ctx, instance.name)
 		switch {
 		case errors.Is(err, errNoInstance), err == nil && now.object.GetUID() != instance.object.GetUID():
