@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"encoding/pem"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -33,6 +34,10 @@ var (
 	bin string
 )
 
+// atOnce is the number of parallel tests. Each binding makes kcp label the consumer's objects again: more tests would not end sooner,
+// and only bring each request closer to its timeout.
+const atOnce = "4"
+
 func TestMain(m *testing.M) {
 	code, err := run(m)
 	if err != nil {
@@ -43,6 +48,10 @@ func TestMain(m *testing.M) {
 }
 
 func run(m *testing.M) (code int, err error) {
+	flag.Parse()
+	if err := flag.Set("test.parallel", atOnce); err != nil {
+		return 1, err
+	}
 	ctx := context.Background()
 	var starts errgroup.Group
 	starts.Go(func() (err error) {

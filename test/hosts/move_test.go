@@ -50,7 +50,7 @@ func TestTheApplicationLeavesAHostThatIsThenRemoved(t *testing.T) {
 	equal(t, us.run(t, children), "")
 
 	provider.run(t, move+"--to retired --timeout=0")
-	consumer.run(t, `kubectl patch application shop --type=merge -p '{"spec":{"maxReplicas":7}}'`)
+	consumer.run(t, `kubectl patch applications.apps.example.org shop --type=merge -p '{"spec":{"maxReplicas":7}}'`)
 	us.await(t, "[7]", "kubectl get hpa -o jsonpath='[{.items[*].spec.maxReplicas}]'"+selected)
 	equal(t, eu.run(t, children), first)
 	deployment := us.run(t, "kubectl get deployments -o jsonpath='-n {.items[0].metadata.namespace} {.items[0].metadata.name}'"+selected)
@@ -63,7 +63,7 @@ func TestTheApplicationLeavesAHostThatIsThenRemoved(t *testing.T) {
 	provider.fails(t, "", "kubectl delete host retired", "1 instance")
 	contains(t, words(provider.run(t, "krop move rgd/applications;"+move+"--to eu")), "shop retired <none> true", `is on host "eu"`)
 	equal(t, us.run(t, children)+eu.run(t, jobs), "")
-	equal(t, consumer.run(t, "kubectl get application shop -o jsonpath='{.status.state} {.status.availableReplicas}'"), "ACTIVE 2")
+	equal(t, consumer.run(t, "kubectl get applications.apps.example.org shop -o jsonpath='{.status.state} {.status.availableReplicas}'"), "ACTIVE 2")
 	provider.run(t, setHosts+"; kubectl delete host retired", `"eu"`)
 }
 
