@@ -114,7 +114,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Composer: composer, Planes: planes, Sources: planes, Bindings: bindings, Leases: leases, Owners: collector,
 		StorageSince: storage.Since, Installation: storage.Installation, Resync: options.Resync,
 		UsageChanged: blueprints.ExportChanged, InstancesChanged: blueprints.InstancesChanged, Uses: registry.UsesOf(users.Awaited), Index: index,
-		IsPaused: catalog.IsPaused, StepTimeout: catalog.StepTimeout, IsLoading: catalog.Loading, HasLoaded: catalog.Synced, IsNamespaceEnding: namespaces.IsEnding,
+		IsPaused: catalog.IsPaused, IsLoading: catalog.Loading, HasLoaded: catalog.Synced, IsNamespaceEnding: namespaces.IsEnding,
 		Unbindings: storage.Values(unbindingsFolder), Kcp: to.publisher, CheckNamespaces: true, Stored: catalog.StoredChild,
 		Orphans: orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
 		Tracing: config.Generic.TracerProvider, Safeguards: composer, Usages: marker,

@@ -21,8 +21,7 @@ import (
 //
 // Apply changes nothing if the instance is being deleted.
 func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWriter) (*Result, error) {
-	ctx, end := c.takeTurns(Enter(ctx, PhaseApply), request)
-	defer end()
+	ctx = Enter(ctx, PhaseApply)
 	w, err := c.begin(ctx, request, false)
 	if err != nil {
 		return nil, err

@@ -15,7 +15,6 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
-	"sync/atomic"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -86,7 +85,7 @@ type Request struct {
 	// Remembered are children as an earlier call has seen them, if no event has come for them since. Without Seen, Apply does not read them,
 	// unless it has more to write than details of the status. May be nil.
 	Remembered map[v1alpha1.ObjectKey]*unstructured.Unstructured
-	// YieldsUntil is how long the calls of Preflight and Apply wait for users' writes; zero if they don't.
+	// Deprecated: YieldsUntil has no effect. The budget of each shard paces background work.
 	YieldsUntil time.Time
 	// Version returns the resourceVersion at which a child was last seen to be the instance's, by its UID; empty if that isn't known.
 	// As long as it is the same, the child can be deleted without reading it first. May be nil.
@@ -215,8 +214,6 @@ type Composer struct {
 	setups *cache.LRUExpireCache
 	// reported has a hash of the functions' last results, by the instance's UID.
 	reported *lru.Cache
-	// writes are those of users that are being composed.
-	writes *atomic.Int64
 }
 
 // New makes a composer. If consumers is nil, children in consumers' workspaces have no owner, and all claims count as accepted.
@@ -225,7 +222,7 @@ func New(planes plane.Planes, consumers Consumers) *Composer {
 	return &Composer{
 		Neighbours: deletion.NoNeighbours{}, Fleet: noFleet{}, setups: cache.NewLRUExpireCache(maxNormalized),
 		planes: planes, consumers: consumers, logged: cache.NewLRUExpireCache(maxLogged), contests: newContests(),
-		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported), writes: &atomic.Int64{},
+		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported),
 	}
 }
 
@@ -249,7 +246,6 @@ func inParallel[T, R any](ctx context.Context, items []T, do func(context.Contex
 					panicked = fmt.Errorf("%v\n%s", value, debug.Stack()) // the caller's stack would not say where
 				}
 			}()
-			defer awaitTurn(ctx)()
 			results[i] = do(ctx, item)
 			return nil
 		})

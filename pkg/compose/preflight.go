@@ -19,8 +19,6 @@ import (
 // If something is wrong, the error is one Status with all findings, and a result only has the plan. Otherwise the result's instance has
 // krop's finalizer, the inventory and the status.
 func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, error) {
-	ctx, end := c.takeTurns(ctx, request)
-	defer end()
 	return c.preflight(ctx, request)
 }
 

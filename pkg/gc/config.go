@@ -90,7 +90,7 @@ type InstanceConfig struct {
 	IsPaused func(v1alpha1.ExportKey) bool
 	// Safeguards may be nil. Then the children of paused instances keep their marks and owners.
 	Safeguards safeguards
-	// StepTimeout returns how long a step of an export's rollout may take. If it is nil, no pass yields to requests.
+	// Deprecated: StepTimeout has no effect. The budget of each shard paces background work.
 	StepTimeout func(v1alpha1.ExportKey) time.Duration
 	// IsLoading says whether the blueprint of an export is stored and not served, so that its instances are not known. May be nil.
 	IsLoading func(v1alpha1.ExportKey) bool
@@ -142,9 +142,6 @@ func (c InstanceConfig) withDefaults() InstanceConfig {
 	}
 	if c.IsPaused == nil {
 		c.IsPaused = func(v1alpha1.ExportKey) bool { return false }
-	}
-	if c.StepTimeout == nil {
-		c.StepTimeout = func(v1alpha1.ExportKey) time.Duration { return 0 }
 	}
 	if c.HasLoaded == nil {
 		c.HasLoaded = func() bool { return true }

@@ -164,9 +164,6 @@ func (l *InstanceController) Composed(key v1alpha1.InstanceKey, result *compose.
 	if kind == nil {
 		return
 	}
-	if isUsersWrite(result) {
-		l.queue.Yield()
-	}
 	if err != nil || !kind.composed(result) {
 		l.enqueue(key, event)
 	}

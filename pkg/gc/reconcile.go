@@ -44,8 +44,6 @@ type reconciler struct {
 	// why has all events of the pass, and remembered the children that none of them is about.
 	why        trigger
 	remembered seenChildren
-	// yieldsUntil is how long the pass waits for users' writes.
-	yieldsUntil time.Time
 	// throttled are the objects whose changes are answered late.
 	throttled []v1alpha1.ObjectKey
 }
@@ -231,7 +229,7 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 	if !why.background { // an event may have removed the cause of a failure
 		l.resetBackoff(key)
 	}
-	r.yieldsUntil, r.why = l.queue.YieldsUntil(key, why), l.queue.DropDelayed(key, why)
+	r.why = l.queue.DropDelayed(key, why)
 	for range maxConflicts {
 		if ended, err = r.traced(ctx); !apierrors.IsConflict(err) {
 			break
@@ -292,7 +290,7 @@ func (r *reconciler) request(instance *unstructured.Unstructured) compose.Reques
 		}
 	}
 	return compose.Request{
-		Unlisted: unlisted, Outdated: r.isOfEarlierNamespace(instance), Throttled: r.throttled, Remembered: r.remembered, YieldsUntil: r.yieldsUntil,
+		Unlisted: unlisted, Outdated: r.isOfEarlierNamespace(instance), Throttled: r.throttled, Remembered: r.remembered,
 		Program: r.Program, Unaccepted: r.Unaccepted, Previous: r.Previous, Rejected: r.Rejected, Consumer: r.key.Cluster, Instance: instance, Stored: true,
 		Seen: r.seen, Version: func(child types.UID) string { return r.controller.observed.versionOf(r.key, child) },
 		Reads: func(references []engine.Reference) {

@@ -67,7 +67,7 @@ func (l *InstanceController) resync(ctx context.Context) {
 				}
 				return isDue(i.key, resyncSlots)
 			}) {
-				l.enqueueAfter(key, kind.patientResync(), rand.N(l.slotTime()+1)) // together, they would delay all else for seconds
+				l.enqueueAfter(key, bulkResync, rand.N(l.slotTime()+1)) // together, they would delay all else for seconds
 			}
 			if slot%resyncSlots == 0 {
 				kind.checkAllBindings()
@@ -124,7 +124,7 @@ func (k *servedKind) enqueueChanged(ctx context.Context, instances map[types.UID
 	maps.DeleteFunc(changed, func(uid types.UID, _ v1alpha1.InstanceKey) bool { return k.index.hasOnly(uid, unchanged[uid]) })
 	spread := k.controller.config.Resync / time.Duration(max(1, len(instances))) * time.Duration(len(changed))
 	for _, key := range changed {
-		k.controller.enqueueAfter(key, k.patientResync(), time.Duration(resyncHash(key)%uint64(spread+1)))
+		k.controller.enqueueAfter(key, bulkResync, time.Duration(resyncHash(key)%uint64(spread+1)))
 	}
 }
 

@@ -125,7 +125,7 @@ func (k *servedKind) countedAgain(changed progress) time.Duration {
 	if k.rolloutState().State != v1alpha1.RolloutProgressing {
 		return countPause + instances*countPausePerInstance
 	}
-	if changed.isReady() && k.controller.queue.HasPatient(k.export) { // the step can neither stop nor end for this instance
+	if changed.isReady() && k.controller.queue.HasBulk(k.export) { // the step can neither stop nor end for this instance
 		return midStepPauses * (stepPause + instances*stepPausePerInstance)
 	}
 	return stepPause + instances*stepPausePerInstance

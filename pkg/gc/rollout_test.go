@@ -91,11 +91,11 @@ func TestARolloutIsCountedSoonIfItsStepMayStopOrEnd(t *testing.T) {
 		waiting trigger // of another instance
 		want    time.Duration
 	}{
-		"one of many is ready": {ready, trigger{background: true, patience: time.Minute}, midStepPauses * stepPause},
+		"one of many is ready": {ready, bulkResync, midStepPauses * stepPause},
 		"the last is ready":    {ready, event, stepPause},
 		"only a retry waits":   {ready, resync, stepPause},
-		"one has failed":       {progress{revision: 2, state: v1alpha1.SummaryError}, trigger{background: true, patience: time.Minute}, stepPause},
-		"one has rejected it":  {rejected, trigger{background: true, patience: time.Minute}, stepPause},
+		"one has failed":       {progress{revision: 2, state: v1alpha1.SummaryError}, bulkResync, stepPause},
+		"one has rejected it":  {rejected, bulkResync, stepPause},
 	} {
 		b, programs := newBed(), only(testProgram("v2"))
 		programs.SetRollout(&v1alpha1.RolloutStatus{Revision: 2, State: v1alpha1.RolloutProgressing})

@@ -98,7 +98,7 @@ func (k *servedKind) swap(programs *registry.Programs, instances Instances) {
 
 	k.watches.update.ask()
 	if before != after {
-		k.controller.enqueueAll(k.index.openedBy(before, after), k.patientResync())
+		k.controller.enqueueAll(k.index.openedBy(before, after), bulkResync)
 	}
 }
 

@@ -2,7 +2,6 @@ package gc
 
 import (
 	"slices"
-	"time"
 
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 )
@@ -16,8 +15,8 @@ type trigger struct {
 	always bool
 	// background triggers have the lower priority.
 	background bool
-	// patience is how long a background pass may yield to requests.
-	patience time.Duration
+	// bulk passes come by the hundred, and no consumer waits for them.
+	bulk bool
 	// versions of objects that have changed, the latest of each. If the last pass has observed all of them, there is nothing to
 	// reconcile.
 	versions []version
@@ -28,6 +27,8 @@ var (
 	event = trigger{always: true}
 	// resync is for everything that is not urgent: retries, a start, changes of objects that instances refer to.
 	resync = trigger{always: true, background: true}
+	// bulkResync is for rollouts and the periodic resync.
+	bulkResync = trigger{always: true, background: true, bulk: true}
 	// labelCheck only checks the labels of the stored instance.
 	labelCheck = trigger{background: true}
 )
@@ -36,7 +37,7 @@ func changed(v version) trigger { return trigger{versions: []version{v}} }
 
 // And merges two triggers into one.
 func (t trigger) And(other trigger) trigger {
-	both := trigger{always: t.always || other.always, background: t.background && other.background, patience: min(t.patience, other.patience)}
+	both := trigger{always: t.always || other.always, background: t.background && other.background, bulk: t.bulk && other.bulk}
 	if both.always {
 		return both
 	}
@@ -53,8 +54,8 @@ func (t trigger) And(other trigger) trigger {
 // IsBackground implements fairqueue.Trigger.
 func (t trigger) IsBackground() bool { return t.background }
 
-// Patience implements fairqueue.Trigger.
-func (t trigger) Patience() time.Duration { return t.patience }
+// IsBulk implements fairqueue.Trigger.
+func (t trigger) IsBulk() bool { return t.bulk }
 
 // withLatest adds a version, unless there is a later one of the same object.
 func withLatest(versions []version, added version) []version {

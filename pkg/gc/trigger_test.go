@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 )
@@ -17,9 +16,8 @@ func TestTriggersAddUp(t *testing.T) {
 	if !resync.And(one).always || !one.And(resync).always {
 		t.Error("an event during a resync is compared with what was observed")
 	}
-	patient := trigger{always: true, background: true, patience: time.Minute}
-	if patient.And(patient).patience == 0 || patient.And(resync).patience != 0 || one.And(patient).patience != 0 {
-		t.Error("a pass must yield if all of its triggers may, and only then")
+	if !bulkResync.And(bulkResync).bulk || bulkResync.And(resync).bulk || one.And(bulkResync).bulk {
+		t.Error("a pass must be bulk if all of its triggers are, and only then")
 	}
 	same := changed(version{"u", "9"}).And(changed(version{"u", "10"})).And(one)
 	if want := []version{{"u", "10"}}; same.always || !slices.Equal(same.versions, want) {

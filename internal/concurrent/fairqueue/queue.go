@@ -17,26 +17,20 @@ const eventsPerBackground = 8
 
 // Queue is the queue of instances that need a pass. It shares the workers fairly among tenants: they take turns, and each has a
 // limited number of slots. A tenant with thousands of changes delays the others by one pass at most. Events come before background
-// work, and patient work yields to requests (yield.go). Only one worker has a key at a time.
+// work. Only one worker has a key at a time.
 // Safe for concurrent use.
 //
 // client-go's workqueue can't do this: it wakes a worker when a key is added, but not when a tenant has a free slot again.
 type Queue[T Trigger[T]] struct {
 	slots Slots
 
-	mutex       sync.Mutex
-	wakeUp      *sync.Cond // there may be a key for a worker
-	closed      bool
-	entries     map[v1alpha1.InstanceKey]*queuedKey[T]
-	waiting     priorities[tenant, *queuedKey[T]] // events are urgent
-	running     map[tenant]int                    // passes
-	progress    time.Time                         // when a pass last began or ended
-	lastRequest time.Time                         // when Yield was called
-	rechecking  bool                              // a timer will wake a worker for the keys that yield
-	// yieldsUntil has the end of the patience of each export whose patient keys wait.
-	yieldsUntil map[v1alpha1.ExportKey]time.Time
-	// lastPatient has the patient pass that each export has begun last, while it runs.
-	lastPatient map[v1alpha1.ExportKey]patientPass
+	mutex    sync.Mutex
+	wakeUp   *sync.Cond // there may be a key for a worker
+	closed   bool
+	entries  map[v1alpha1.InstanceKey]*queuedKey[T]
+	waiting  priorities[tenant, *queuedKey[T]] // events are urgent
+	running  map[tenant]int                    // passes
+	progress time.Time                         // when a pass last began or ended
 }
 
 // Slots are how many passes may run at once for one tenant.
@@ -48,8 +42,8 @@ type Trigger[T any] interface {
 	And(other T) T
 	// IsBackground says whether the pass has the lower priority.
 	IsBackground() bool
-	// Patience is how long a background pass may yield to requests; zero if it may not.
-	Patience() time.Duration
+	// IsBulk says whether a background pass is one of hundreds that nobody waits for.
+	IsBulk() bool
 }
 
 // merge adds a trigger to one that may be nil.
@@ -85,10 +79,7 @@ type queuedKey[T Trigger[T]] struct {
 // New returns an empty queue.
 func New[T Trigger[T]](slots Slots) *Queue[T] {
 	registerMetrics()
-	q := &Queue[T]{
-		slots: slots, entries: map[v1alpha1.InstanceKey]*queuedKey[T]{}, running: map[tenant]int{},
-		yieldsUntil: map[v1alpha1.ExportKey]time.Time{}, lastPatient: map[v1alpha1.ExportKey]patientPass{},
-	}
+	q := &Queue[T]{slots: slots, entries: map[v1alpha1.InstanceKey]*queuedKey[T]{}, running: map[tenant]int{}}
 	q.wakeUp = sync.NewCond(&q.mutex)
 	return q
 }
@@ -171,16 +162,12 @@ func (q *Queue[T]) enqueue(e *queuedKey[T]) {
 		return
 	default:
 		q.waiting.background.remove(e, q.tenantsOf(e)...)
-		q.endYielding(e.key.Export)
 	}
 	queue := &q.waiting.background
 	if e.lane = lane; lane == noLane {
 		queue = &q.waiting.urgent
 	}
 	queue.push(e, q.tenantsOf(e)...)
-	if lane == patientLane {
-		q.limitYielding(e)
-	}
 	q.wakeUp.Signal()
 }
 
@@ -218,10 +205,6 @@ func (q *Queue[T]) next() *queuedKey[T] {
 	for _, tenant := range e.tenants {
 		q.running[tenant]++
 	}
-	if e.lane == patientLane {
-		q.lastPatient[e.key.Export] = patientPass{e.key, time.Now()}
-		q.endYielding(e.key.Export)
-	}
 	e.waits = false
 	q.progress = time.Now()
 	queueDepth.Dec()
@@ -234,7 +217,7 @@ func (q *Queue[T]) hasSlot(t tenant) bool {
 	limit := q.slots.Consumer
 	switch {
 	case t.lane != noLane:
-		return t.lane == promptLane || !q.yields(t.export)
+		return true
 	case t.background && t.consumer == "":
 		limit = q.slots.ExportInBackground
 	case t.background:
@@ -252,9 +235,6 @@ func (q *Queue[T]) Done(key v1alpha1.InstanceKey) {
 		if q.running[tenant]--; q.running[tenant] == 0 {
 			delete(q.running, tenant)
 		}
-	}
-	if q.lastPatient[key.Export].key == key {
-		delete(q.lastPatient, key.Export)
 	}
 	e.tenants = nil
 	q.progress = time.Now()

@@ -23,13 +23,7 @@ const (
 
 func (t trigger) And(other trigger) trigger { return t | other }
 func (t trigger) IsBackground() bool        { return t&event == 0 }
-
-func (t trigger) Patience() time.Duration {
-	if t == rollout {
-		return time.Minute
-	}
-	return 0
-}
+func (t trigger) IsBulk() bool              { return t == rollout }
 
 // manySlots is more than these tests have keys, where it isn't what they are about.
 var manySlots = Slots{100, 100, 100}
