@@ -95,22 +95,32 @@ func (b *Bed) kropArgs() ([]string, error) {
 	if b.options.proxied() {
 		args = append(args, "--shard-router-names="+routerName)
 	}
-	allowed, err := b.loopbackArgs()
-	return append(args, allowed...), err
+	newer, err := b.newerArgs()
+	return append(args, newer...), err
 }
 
-// loopbackArgs let krop call the test bed's servers. The binary is asked for its flags, since an older krop lacks them.
-func (b *Bed) loopbackArgs() (args []string, _ error) {
+// newerArgs are the flags that an older krop lacks. The binary is asked which of them it has.
+func (b *Bed) newerArgs() ([]string, error) {
 	help, err := exec.Command(b.options.binary(kropBinary), "serve", "--help").Output()
 	if err != nil {
 		return nil, fmt.Errorf("krop serve --help: %w", err)
 	}
-	for _, flag := range []string{"--allowed-addresses", "--allowed-plaintext-addresses"} {
-		if slices.Contains(strings.Fields(string(help)), flag) {
-			args = append(args, flag+"=127.0.0.1,::1")
-		}
+	args := []string{"--allowed-addresses=127.0.0.1,::1", "--allowed-plaintext-addresses=127.0.0.1,::1"}
+	if b.options.RedirectWatches {
+		args = append(args, "--watch-redirect="+b.watchRedirect())
 	}
-	return args, nil
+	return slices.DeleteFunc(args, func(arg string) bool {
+		flag, _, _ := strings.Cut(arg, "=")
+		return !slices.Contains(strings.Fields(string(help)), flag)
+	}), nil
+}
+
+// watchRedirect says how users reach krop.
+func (b *Bed) watchRedirect() string {
+	if b.options.proxied() {
+		return "same-origin"
+	}
+	return b.KropURL()
 }
 
 // storageArg says where krop keeps its data.

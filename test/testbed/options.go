@@ -63,6 +63,8 @@ type Options struct {
 	Faults bool
 	// EtcdMembers is the size of that etcd; one if zero.
 	EtcdMembers int
+	// RedirectWatches has krop redirect users' watches: to the front-proxy's path for krop, or else to KropURL. An older krop forwards them.
+	RedirectWatches bool
 	// KropFlags are added to those of krop serve.
 	KropFlags []string
 	// KropEnv is added to the environment of krop serve, as NAME=value.
