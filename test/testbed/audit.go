@@ -34,10 +34,12 @@ func (b *Bed) hostAuditArgs() ([]string, error) {
 }
 
 // HostRequests returns the requests of krop that the host has answered, the oldest first. It needs Options.AuditHost.
-func (b *Bed) HostRequests() ([]auditv1.Event, error) {
-	log, err := os.Open(b.layout.log(hostAuditLog))
+func (b *Bed) HostRequests() ([]auditv1.Event, error) { return b.auditedRequests(hostAuditLog) }
+
+func (b *Bed) auditedRequests(name string) ([]auditv1.Event, error) {
+	log, err := os.Open(b.layout.log(name))
 	if err != nil {
-		return nil, fmt.Errorf("open the host's audit log: %w", err)
+		return nil, fmt.Errorf("open the audit log: %w", err)
 	}
 	defer func() { _ = log.Close() }()
 	var requests []auditv1.Event
@@ -47,7 +49,7 @@ func (b *Bed) HostRequests() ([]auditv1.Event, error) {
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF): // the last line may be half written
 			return requests, nil
 		case err != nil:
-			return nil, fmt.Errorf("read the host's audit log: %w", err)
+			return nil, fmt.Errorf("read the audit log: %w", err)
 		}
 		requests = append(requests, request)
 	}

@@ -36,7 +36,11 @@ func (b *Bed) describeKCP() error {
 		}
 		args = append(args, more...)
 	}
-	b.KCP, err = b.newServer("kcp", kcpBinary, b.shardPort(), args)
+	audit, err := b.kcpAuditArgs()
+	if err != nil {
+		return err
+	}
+	b.KCP, err = b.newServer("kcp", kcpBinary, b.shardPort(), append(args, audit...))
 	if err == nil && b.volatile() {
 		b.KCP.spec.Env = append(b.KCP.spec.Env, "UNSAFE_E2E_HACK_DISABLE_ETCD_FSYNC=true")
 		b.KCP.stateless = b.options.Topology == Sharded // it would wait for the watches of proxies and other shards

@@ -53,6 +53,8 @@ type Options struct {
 	ManagedResources bool
 	// AuditHost has the host record krop's requests for Bed.HostRequests.
 	AuditHost bool
+	// AuditNamespace has kcp record krop's requests in namespaces of this name, for Bed.KCPRequests.
+	AuditNamespace string
 	// PlainWorkspaces gives the users that tests add a type of workspace without kcp's APIs for tenancy and topology. kcp needs less than
 	// half of the processor time for those. Provider, Consumer and Consumer2 always have the type universal.
 	PlainWorkspaces bool
