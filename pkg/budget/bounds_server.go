@@ -20,12 +20,21 @@ var (
 	BodyBytes = define(Bound{Name: "maxBodyBytes", Fixed: true, Of: "the memory for the bodies of concurrent requests", Unit: "bytes", Default: 128 << 20, Answer: Busy,
 		advice: tryLater,
 		Why:    "it holds about 170 of the largest instances. One workspace can use a quarter, and each body counts 64 KiB extra"})
-	WatchesPerConsumer = define(Bound{Name: "max-watches-per-consumer", Of: "the number of the workspace's watches", Default: 100, Answer: Busy,
+	WatchesPerConsumer = define(Bound{Name: "max-watches-per-consumer", Of: "the number of the workspace's forwarded watches", Default: 100, Answer: Busy,
 		advice: "Close some watches",
 		Why:    "each takes about 50 KiB, and up to 1.6 MiB while its client does not read"})
 	WatchesPerShard = define(Bound{Name: "max-watches-per-shard", Of: "the number of watches from the workspace's shard to one replica", Default: 400, Answer: Busy,
 		advice: "Close some watches",
 		Why:    "a shard of kcp v0.32 serves 600 requests at once, including these watches. A workspace gets another watch only while it has fewer than are left"})
+	DirectWatchesPerConsumer = define(Bound{Name: "max-direct-watches-per-consumer", Of: "the number of the workspace's redirected and direct watches", Default: 1000, Answer: Busy,
+		advice: "Close some watches",
+		Why:    "they cost the shard nothing, but take memory as forwarded watches do. If only --max-watches-per-consumer is set, that limit applies"})
+	DirectWatches = define(Bound{Name: "max-direct-watches", Of: "the number of redirected and direct watches on one replica", Default: 10_000, Answer: Busy,
+		advice: "Close some watches",
+		Why:    "they take about 500 MiB. A workspace gets another watch only while it has fewer than are left"})
+	RequestsPerShard = define(Bound{Name: "max-requests-per-shard", Of: "the number of requests, forwarded watches and calls of all replicas on one shard", Default: 500, Answer: Busy,
+		advice: tryLater,
+		Why:    "a shard of kcp v0.32 serves 600 requests at once, and its other users need some. Workspaces that hold the most are rejected first"})
 	CPUSeconds = define(Bound{Name: "maxCPUWait", Fixed: true, Of: "the time to wait for a free CPU", Unit: "seconds", Default: 5, Answer: Busy,
 		advice: tryLater,
 		Why:    "workspaces take turns at expensive work, and a few hundred turns fit into that time"})
