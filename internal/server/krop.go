@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 	"k8s.io/apiserver/pkg/server/healthz"
 	"k8s.io/client-go/rest"
+	"k8s.io/utils/clock"
 
 	"go.opendefense.cloud/krop/internal/admission/policy"
 	"go.opendefense.cloud/krop/internal/api/functionspec"
@@ -27,6 +28,7 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds/hosts"
 	"go.opendefense.cloud/krop/internal/kinds/moves"
 	"go.opendefense.cloud/krop/internal/storage/fence"
+	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -153,6 +155,7 @@ func (k *krop) dependencies() apiserver.Dependencies {
 		ProviderReviewer: apiserver.NewReviewer(k.providerConfig),
 		Policies:         k.policies,
 		Deletions:        k.owners,
+		Tickets:          tickets.New(k.storage.Client().Client, k.storage.Prefix(), (*leases.Leases)(k.leases), clock.RealClock{}),
 		Asked:            k.kcp.bindings.Observe,
 		Live: []healthz.HealthChecker{
 			apiserver.Ticking("loop", gc.StalledAfter, k.instances.Tick),

@@ -52,7 +52,7 @@ func (a access) check(r *http.Request) (*registry.Served, error) {
 	if err != nil {
 		return nil, err
 	}
-	if who.isShard() { // it has authorized its user
+	if who.isShard() || who.trust == trustTicket { // a shard has authorized the user
 		err = a.bound(ctx)
 	} else { // kcp answers reviews only where there is a binding
 		err = a.review(ctx, attributes)
@@ -71,6 +71,8 @@ func (a access) served(ctx context.Context, attributes authorizer.Attributes) (*
 		return served, nil
 	case !a.catalog.Synced():
 		return nil, unavailable("the blueprints are still being loaded")
+	case who.trust == trustTicket: // the replica that has issued it may be ahead
+		return nil, unavailable("the export is not served here now")
 	case !who.isShard():
 		return nil, denied(who, attributes)
 	case a.catalog.Loading(found.export):

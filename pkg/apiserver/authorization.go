@@ -62,6 +62,10 @@ func export(who *caller, found *route) (authorizer.Decision, string, error) {
 	switch {
 	case who.isShard():
 		return authorizer.DecisionAllow, "a shard, which has authorized its user", nil
+	case who.trust == trustTicket:
+		return authorizer.DecisionAllow, "a ticket for a watch that a shard has authorized", nil
+	case who.trust == trustNone: // withTicketLimits answers
+		return authorizer.DecisionAllow, "nothing is served for this ticket", nil
 	case who.trust != trustUser:
 		return authorizer.DecisionDeny, "tokens aren't accepted here", nil
 	case found.wildcard():

@@ -19,6 +19,10 @@ const (
 	trustShard
 	// trustBearer is a caller whom kcp will authenticate by the token.
 	trustBearer
+	// trustTicket has spent a ticket for exactly this watch, which a shard has authorized.
+	trustTicket
+	// trustNone has sent a ticket that was not accepted.
+	trustNone
 )
 
 // caller is an authenticated user.
@@ -27,6 +31,8 @@ type caller struct {
 	trust trust
 	// askedFor is the user whom a shard asks for; nil if it doesn't say.
 	askedFor user.Info
+	// rejection is the answer for trustNone.
+	rejection error
 }
 
 // callerOf returns nil if the user was not authenticated.

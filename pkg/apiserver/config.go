@@ -19,6 +19,10 @@ import (
 // requestTimeout is below the 60 s after which kcp's proxy gives up, so that the answer is krop's.
 const requestTimeout = 50 * time.Second
 
+// watchDrainPeriod is how long a server that stops may take to end its watches. Redirected ones all return to the shards for tickets,
+// and should not do so at once. A single replica serves nothing meanwhile.
+const watchDrainPeriod = 5 * time.Second
+
 // Config is made from Options. Files have been read and the port is open, but nothing is served yet.
 type Config struct {
 	// Generic configures the server of k8s.io/apiserver.
@@ -33,6 +37,8 @@ type Config struct {
 	Options *Options
 
 	forwarder *forwarder // nil: nothing is forwarded
+	// watchLifetime is that of redirected watches; zero for minWatch. kubectl get --watch does not resume, so it is not shorter.
+	watchLifetime time.Duration
 }
 
 // Config reads the files that the options name, and opens the port.
@@ -43,6 +49,9 @@ func (o *Options) Config() (*Config, error) {
 		return nil, err
 	}
 	configureGeneric(config.Generic, o.ExternalURL)
+	if o.WatchRedirect != "" {
+		config.Generic.ShutdownWatchTerminationGracePeriod = watchDrainPeriod
+	}
 	if err := o.Audit.ApplyTo(config.Generic); err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
 	}

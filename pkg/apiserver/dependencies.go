@@ -8,6 +8,7 @@ import (
 	"k8s.io/apiserver/pkg/server/healthz"
 
 	"go.opendefense.cloud/krop/internal/admission/policy"
+	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -37,6 +38,8 @@ type Dependencies struct {
 	Policies *policy.Enforcer
 	// Deletions may be nil. Then kcp's garbage collector deletes the objects of any instance that it doesn't find.
 	Deletions deletions
+	// Tickets may be nil. Then no watch is redirected.
+	Tickets *tickets.Store
 	// Asked is called when a shard requests objects of an export, which proves that kcp routes the export here. May be nil.
 	Asked func(export v1alpha1.ExportKey)
 	// Live are the checks of /livez. Those of /readyz are Live, Ready and the catalog's own.

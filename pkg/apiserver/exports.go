@@ -30,6 +30,8 @@ type exports struct {
 	version http.Handler
 	limits  budget.Limits
 	watches *watchCounts
+	// redirects decides which watches leave their shard.
+	redirects redirector
 
 	mu        sync.Mutex
 	documents map[v1alpha1.ExportKey]*exportDocuments

@@ -27,6 +27,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"go.opendefense.cloud/krop/internal/admission/policy"
+	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -66,6 +67,8 @@ type bed struct {
 	kcp      *fakeKcp
 	store    *kind.Store
 	policies *policy.Enforcer
+	tickets  *tickets.Store
+	stop     context.CancelFunc
 }
 
 // start starts a server that serves widgets; change may alter its options.
@@ -149,11 +152,12 @@ func configure(t *testing.T, options *apiserver.Options) *apiserver.Config {
 func (b *bed) run(t *testing.T, config *apiserver.Config) {
 	t.Helper()
 	var err error
-	b.server, err = config.New(apiserver.Dependencies{Catalog: b.catalog, Bindings: b.bindings, Reviewer: b.reviews, Policies: b.policies})
+	b.server, err = config.New(apiserver.Dependencies{Catalog: b.catalog, Bindings: b.bindings, Reviewer: b.reviews, Policies: b.policies, Tickets: b.tickets})
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
+	b.stop = cancel
 	stopped := make(chan error, 1)
 	go func() { stopped <- b.server.Run(ctx) }()
 	t.Cleanup(func() {

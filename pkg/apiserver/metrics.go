@@ -102,6 +102,15 @@ var waitingRequests = compbasemetrics.NewGaugeVec(&compbasemetrics.GaugeOpts{
 	StabilityLevel: compbasemetrics.ALPHA,
 }, []string{"slots"})
 
+// The results of watchTickets.
+const ticketIssued, ticketSpent, ticketRejected, ticketFailed = "issued", "spent", "rejected", "failed"
+
+var watchTickets = compbasemetrics.NewCounterVec(&compbasemetrics.CounterOpts{
+	Namespace: "krop", Subsystem: "apiserver", Name: "watch_tickets_total",
+	Help:           "Tickets of redirected watches: issued, spent, rejected, or failed if one could not be issued or checked.",
+	StabilityLevel: compbasemetrics.ALPHA,
+}, []string{"result"})
+
 var boundOnce sync.Once
 
 // boundMetrics makes the library replace all other values of those labels by "unexpected". It has to be called before the metrics
@@ -111,6 +120,10 @@ func boundMetrics() {
 		legacyregistry.MustRegister(waitingRequests)
 		for _, slots := range []string{readSlots, writeSlots} {
 			waitingRequests.WithLabelValues(slots) // a series that is missing looks like a krop that is
+		}
+		legacyregistry.MustRegister(watchTickets)
+		for _, result := range []string{ticketIssued, ticketSpent, ticketRejected, ticketFailed} {
+			watchTickets.WithLabelValues(result)
 		}
 		allowed := map[string]string{
 			"group":       "," + v1alpha1.GroupVersion.Group,

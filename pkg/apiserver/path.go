@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -56,6 +57,10 @@ type route struct {
 	cluster logicalcluster.Name
 	// shard is the one that asks; empty if kcp has only one.
 	shard string
+	// path is the whole path, as it was sent.
+	path string
+	// ticket is that of a redirected watch; nil if the request has none.
+	ticket *tickets.Ticket
 	// rest is the path below the logical cluster.
 	rest string
 	// rejection is the answer if the path was rejected.
@@ -173,11 +178,12 @@ func rejected(rejection *apierrors.StatusError) *route {
 	return &route{surface: surfaceRejected, rejection: rejection}
 }
 
-// withRoute is the outermost filter. It parses the path, strips the part that only krop understands, and removes bearer tokens, so
-// that no other filter sees them.
+// withRoute is the outermost filter. It parses the path, strips the part that only krop understands, and removes bearer tokens and
+// tickets, so that no other filter sees them.
 func withRoute(handler http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		found := parseRoute(r.URL.EscapedPath())
+		found.path = r.URL.EscapedPath()
 		if r.URL.Path == kcp.PingPath {
 			w.Header().Set(kcp.HeaderServedBy, service)
 		}
@@ -196,6 +202,9 @@ func withRoute(handler http.Handler) http.Handler {
 		r.Header = r.Header.Clone()
 		r.Header.Del("Authorization")
 		r.URL = strippedURL(r.URL, found)
+		if found.surface != surfaceForward { // the parameters of other virtual workspaces are their own
+			found.ticket = takeTicket(r)
+		}
 		handler.ServeHTTP(w, r)
 		if found.body != nil {
 			found.body.end(w)

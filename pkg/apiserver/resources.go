@@ -42,6 +42,9 @@ func (s *exports) serveResource(w http.ResponseWriter, r *http.Request, served *
 		r = r.WithContext(registry.AskingForChanges(r.Context()))
 	}
 	if info.Verb == "watch" {
+		if s.redirects.redirect(w, r) {
+			return
+		}
 		release, err := s.watches.acquire(r)
 		if err != nil {
 			writeStatus(w, r, err)

@@ -1,6 +1,7 @@
 package apiserver
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -25,10 +26,15 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 		version:   versionHandler(c.Generic),
 		limits:    c.Options.Limits,
 		watches:   &watchCounts{limits: c.Options.Limits, counts: map[watchSource]int{}},
+		redirects: redirector{to: c.Options.WatchRedirect, tickets: needs.Tickets},
 		documents: map[v1alpha1.ExportKey]*exportDocuments{},
 	}
 	fairness := newFairness(c.Options.Limits, needs.Catalog.Height)
-	c.Generic.BuildHandlerChainFunc = surfaces{export: fairness.limit(served), forwarder: c.forwarder}.buildHandlerChain
+	limited := withTicketLimits(fairness.limit(served), cmp.Or(c.watchLifetime, minWatch))
+	c.Generic.BuildHandlerChainFunc = surfaces{export: limited, forwarder: c.forwarder}.buildHandlerChain
+	if needs.Tickets != nil { // also without --watch-redirect, which other replicas may have
+		c.Generic.Authentication.Authenticator = ticketAuthenticator{tickets: needs.Tickets, others: c.Generic.Authentication.Authenticator}
+	}
 	generic, err := c.Generic.Complete(nil).New("krop", genericapiserver.NewEmptyDelegate())
 	if err != nil {
 		return nil, fmt.Errorf("API server: %w", err)

@@ -39,6 +39,7 @@ func (o *Options) validateServing() []error {
 		required("tls-cert-file", pair.CertFile),
 		required("tls-private-key-file", pair.KeyFile),
 		keyPair("tls-cert-file", "tls-private-key-file", pair.CertFile, pair.KeyFile),
+		validateWatchRedirect(o.WatchRedirect),
 		address("external-url", o.ExternalURL))
 }
 

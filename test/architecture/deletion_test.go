@@ -33,6 +33,7 @@ var deletesOtherThings = map[string]string{
 	"pkg/kcp/shardsofconsumers.go saveOne":                    "a record of krop's own",
 	"pkg/kcp/deniedexport.go Delete":                          "passes on a call of a plane; its callers are checked",
 	"pkg/kcp/routetrial.go end":                               "a workspace that krop has made for one binding of its own",
+	"internal/storage/tickets/tickets.go Spend":               "a record of krop's own",
 	"pkg/gc/unbindings.go forget":                             "a record of krop's own",
 	"internal/admission/reservation/sweep.go sweepOne":        "a record of krop's own",
 	"internal/deletion/orphan/store.go remove":                "a record of krop's own",

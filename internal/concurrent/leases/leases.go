@@ -35,8 +35,8 @@ const (
 	// Folders in etcd, below the prefix of the leases.
 	membersFolder, slicesFolder = "/members/", "/slices/"
 
-	// knowsShards is the value with which a replica registers. Those of earlier releases have none.
-	knowsShards = "shards"
+	// A replica registers with the value knowsTickets. Those of earlier releases have knowsShards, or none.
+	knowsShards, knowsTickets = "shards", "shards,tickets"
 )
 
 // Leases divide the consumers' clusters among replicas that share an etcd. A single replica has none: nil owns all clusters.
@@ -144,7 +144,7 @@ func (l *Leases) hold(ctx context.Context) error {
 func (l *Leases) divide(ctx context.Context, session *concurrency.Session) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	registered, err := l.client.Put(ctx, l.prefix+membersFolder+l.name, knowsShards, clientv3.WithLease(session.Lease()))
+	registered, err := l.client.Put(ctx, l.prefix+membersFolder+l.name, knowsTickets, clientv3.WithLease(session.Lease()))
 	if err != nil {
 		return fmt.Errorf("registering this replica: %w", err)
 	}
