@@ -37,13 +37,13 @@ var widgetWatch = base + consumer.String() + apis + "/namespaces/default/widgets
 type replicas struct {
 	shared  *bed
 	storage *etcd.Backend
-	// lifetime is that of redirected watches; zero for the default.
-	lifetime time.Duration
+	// change alters the replicas that are started from now on.
+	change func(*apiserver.Config)
 }
 
 func newReplicas(t *testing.T) *replicas {
 	t.Helper()
-	return &replicas{shared: prepare(t)}
+	return &replicas{shared: prepare(t), change: func(*apiserver.Config) {}}
 }
 
 // start starts another replica, with this value of --watch-redirect.
@@ -55,7 +55,7 @@ func (r *replicas) start(t *testing.T, redirect string, change ...func(*apiserve
 		alter(options)
 	}
 	config := configure(t, options)
-	config.SetWatchLifetime(r.lifetime)
+	r.change(config)
 	if r.storage == nil {
 		r.storage = backend(t)
 		r.shared.serveWidgets(t)
@@ -320,7 +320,7 @@ func TestRedirectedWatchEndsInTimeAndAtShutdown(t *testing.T) {
 	all := newReplicas(t)
 	lasting := all.start(t, "same-origin")
 	forADay := fmt.Sprint(widgetWatch, "&timeoutSeconds=", 24*60*60)
-	all.lifetime = 2 * time.Second
+	all.change = func(c *apiserver.Config) { c.SetWatchLifetime(2 * time.Second) }
 	all.start(t, "").openStream(t, nil, lasting.redirected(t, forADay)).wantCleanEnd(t)
 
 	watch := lasting.openStream(t, nil, lasting.redirected(t, forADay))
