@@ -42,7 +42,7 @@ func (i identities) authenticator() authenticator.Request {
 	var known []authenticator.Request
 	if i.proxies != nil {
 		known = append(known,
-			i.shardOrUser(i.headers(headerrequest.StaticStringSlice(i.routers))),
+			routed(i.shardOrUser(i.headers(headerrequest.StaticStringSlice(i.routers)))),
 			onlyUser(i.headers(i.proxies.AllowedClientNames)))
 		if i.nameless {
 			known = append(known, onlyUser(i.namelessProxy()))
@@ -115,6 +115,17 @@ func forUser(delegate authenticator.Request) authenticator.Request {
 			who.askedFor = named.User
 		}
 		return response, true, nil
+	})
+}
+
+// routed marks the callers that a router has named.
+func routed(delegate authenticator.Request) authenticator.Request {
+	return authenticator.RequestFunc(func(r *http.Request) (*authenticator.Response, bool, error) {
+		response, ok, err := delegate.AuthenticateRequest(r)
+		if ok {
+			callerOf(response.User).viaRouter = true
+		}
+		return response, ok, err
 	})
 }
 

@@ -31,6 +31,8 @@ type caller struct {
 	trust trust
 	// askedFor is the user whom a shard asks for; nil if it doesn't say.
 	askedFor user.Info
+	// viaRouter says that a router has named the caller.
+	viaRouter bool
 	// rejection is the answer for trustNone.
 	rejection error
 }

@@ -57,14 +57,17 @@ func (d redirector) applies(r *http.Request) bool {
 		return false
 	case r.Method != http.MethodGet || r.Header.Get("Upgrade") != "":
 		return false
-	case d.to == sameOrigin && passedOnlyShard(r): // its origin is the shard
+	case d.to == sameOrigin && !passedFrontProxy(r): // its origin is the shard
 		return false
 	}
-	return followsRedirects(r.UserAgent())
+	return followsRedirects(r.UserAgent(), d.to == sameOrigin)
 }
 
-// passedOnlyShard says that the client has bypassed the front-proxy. Each of kcp's proxies adds one address to the header.
-func passedOnlyShard(r *http.Request) bool {
-	peers := r.Header.Values("X-Forwarded-For")
-	return len(peers) == 1 && !strings.Contains(peers[0], ",")
+// passedFrontProxy says that a proxy is between the client and the shard. Each of kcp's proxies adds one address to the header.
+func passedFrontProxy(r *http.Request) bool {
+	besideShard := strings.Count(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
+	if callerFrom(r.Context()).viaRouter {
+		besideShard--
+	}
+	return besideShard > 0
 }

@@ -29,6 +29,8 @@ import (
 const (
 	clientGo  = "/v1.36.0 (linux/amd64) kubernetes/abcdef0"
 	asKubectl = "User-Agent: kubectl" + clientGo
+	// viaFrontProxy has the addresses that a front-proxy and a shard add.
+	viaFrontProxy = "X-Forwarded-For: 127.0.0.1, 127.0.0.1"
 )
 
 var widgetWatch = base + consumer.String() + apis + "/namespaces/default/widgets?labelSelector=a%21%3Db&resourceVersion=0&watch=true"
@@ -140,7 +142,7 @@ func (s stream) wantCleanEnd(t *testing.T) {
 // redirected returns where kubectl's watch is sent.
 func (b *bed) redirected(t *testing.T, path string, headers ...string) string {
 	t.Helper()
-	got := b.get(t, b.client(t, pki.Client, shard), path, append(headers, asKubectl)...)
+	got := b.get(t, b.client(t, pki.Client, shard), path, append(headers, asKubectl, viaFrontProxy)...)
 	if got.code != http.StatusTemporaryRedirect || got.body != "" {
 		t.Fatalf("got %d %s, want a redirect without a body", got.code, got.body)
 	}
@@ -187,7 +189,7 @@ func TestTicketIsGoodForOneWatchOnAnyReplica(t *testing.T) {
 		}
 	}
 
-	watch := other.openStream(t, nil, strings.Replace(location, "%21", "!", 1), asKubectl)
+	watch := other.openStream(t, nil, strings.Replace(location, "%21", "!", 1), asKubectl, viaFrontProxy)
 	watch.wantWidget(t, "first")
 	other.storeWidget(t, "second")
 	watch.wantWidget(t, "second")
@@ -234,29 +236,40 @@ func TestOnlyWatchesOfKnownClientsAreRedirected(t *testing.T) {
 	all := newReplicas(t)
 	b := all.start(t, "same-origin")
 	fromShard := b.client(t, pki.Client, shard)
-	for _, agent := range []string{rest.DefaultKubernetesUserAgent(), "kubectl.exe" + clientGo, "manager" + clientGo + "/widgets", "krop-agent"} {
-		if got := b.openStream(t, fromShard, widgetWatch, "User-Agent: "+agent, "X-Forwarded-For: 127.0.0.1, 127.0.0.1"); got.code != http.StatusTemporaryRedirect {
+	for _, agent := range []string{rest.DefaultKubernetesUserAgent(), "kubectl.exe" + clientGo, "manager" + clientGo + "/widgets", "krop-agent/same-origin", "node-fetch"} {
+		if got := b.openStream(t, fromShard, widgetWatch, "User-Agent: "+agent, viaFrontProxy); got.code != http.StatusTemporaryRedirect {
 			t.Errorf("%s: %d", agent, got.code)
 		}
 	}
 	for _, header := range []string{
-		"User-Agent: ", "User-Agent: curl/8.5.0", "User-Agent: Go-http-client/2.0", "User-Agent: krop", "User-Agent: kcp-informers",
+		"User-Agent: ", "User-Agent: curl/8.5.0", "User-Agent: Go-http-client/2.0", "User-Agent: krop", "User-Agent: krop-agent", "User-Agent: kcp-informers",
 		"User-Agent: kcp" + clientGo, "User-Agent: virtual-workspaces" + clientGo,
 		"User-Agent: renamed" + clientGo + "/apiexport-virtual-workspace", "User-Agent: renamed" + clientGo + "/kcp-virtual-resources-apiserver",
 		"Upgrade: websocket", "X-Forwarded-For: 127.0.0.1",
 	} {
-		t.Run(header, func(t *testing.T) { b.openStream(t, fromShard, widgetWatch, asKubectl, header).wantWidget(t, "first") })
+		t.Run(header, func(t *testing.T) {
+			b.openStream(t, fromShard, widgetWatch, asKubectl, viaFrontProxy, header).wantWidget(t, "first")
+		})
 	}
-	b.openStream(t, fromShard, strings.Replace(widgetWatch, consumer.String(), "*", 1), asKubectl).wantWidget(t, "first")
-	if got := b.get(t, fromShard, strings.TrimSuffix(widgetWatch, "&watch=true"), asKubectl); got.code != http.StatusOK {
+	b.openStream(t, fromShard, strings.Replace(widgetWatch, consumer.String(), "*", 1), asKubectl, viaFrontProxy).wantWidget(t, "first")
+	if got := b.get(t, fromShard, strings.TrimSuffix(widgetWatch, "&watch=true"), asKubectl, viaFrontProxy); got.code != http.StatusOK {
 		t.Errorf("a list: %d", got.code)
 	}
-	if got := b.get(t, b.client(t, pki.Client, "alice"), widgetWatch, asKubectl); got.code != http.StatusForbidden {
+	if got := b.get(t, b.client(t, pki.Client, "alice"), widgetWatch, asKubectl, viaFrontProxy); got.code != http.StatusForbidden {
 		t.Errorf("a user without rights: %d", got.code)
 	}
-	all.start(t, "").openStream(t, fromShard, widgetWatch, asKubectl).wantWidget(t, "first")
+	all.start(t, "").openStream(t, fromShard, widgetWatch, asKubectl, viaFrontProxy).wantWidget(t, "first")
 
-	location := all.start(t, "https://"+b.address+"/").redirected(t, widgetWatch, "X-Forwarded-For: 127.0.0.1")
+	fromRouter := b.client(t, pki.RequestHeader, router)
+	for header, want := range map[string]int{viaFrontProxy: http.StatusOK, viaFrontProxy + ", 127.0.0.1": http.StatusTemporaryRedirect} {
+		if got := b.openStream(t, fromRouter, widgetWatch, "X-Remote-User: "+shard, asKubectl, header); got.code != want {
+			t.Errorf("through a router, with %s: %d", header, got.code)
+		}
+	}
+
+	absolute := all.start(t, "https://"+b.address+"/")
+	absolute.openStream(t, fromShard, widgetWatch, "User-Agent: krop-agent/same-origin", viaFrontProxy).wantWidget(t, "first")
+	location := absolute.openStream(t, fromShard, widgetWatch, asKubectl).header.Get("Location")
 	if !strings.HasPrefix(location, "https://"+b.address+widgetWatch+"&ticket=") {
 		t.Errorf("redirected to %s", location)
 	}
@@ -277,8 +290,8 @@ func TestRedirectedWatchCountsForAShardOnlyIfItPassesOne(t *testing.T) {
 	t.Parallel()
 	b := newReplicas(t).start(t, "same-origin", func(o *apiserver.Options) { o.Limits = budget.Limits{budget.WatchesPerShard: 1} })
 	fromShard := b.client(t, pki.Client, shard)
-	b.openStream(t, fromShard, b.redirected(t, widgetWatch), asKubectl).wantWidget(t, "first")
-	if got := b.openStream(t, fromShard, b.redirected(t, widgetWatch), asKubectl); got.code != http.StatusTooManyRequests {
+	b.openStream(t, fromShard, b.redirected(t, widgetWatch), asKubectl, viaFrontProxy).wantWidget(t, "first")
+	if got := b.openStream(t, fromShard, b.redirected(t, widgetWatch), asKubectl, viaFrontProxy); got.code != http.StatusTooManyRequests {
 		t.Errorf("a second watch through the shard: %d", got.code)
 	}
 	for range 3 {
@@ -293,7 +306,7 @@ func TestWatchesAreNotRedirectedBesideAnEarlierRelease(t *testing.T) {
 	if err := all.storage.Values("leases/members").Put(t.Context(), "earlier", []byte("shards")); err != nil {
 		t.Fatal(err)
 	}
-	b.openStream(t, b.client(t, pki.Client, shard), widgetWatch, asKubectl).wantWidget(t, "first")
+	b.openStream(t, b.client(t, pki.Client, shard), widgetWatch, asKubectl, viaFrontProxy).wantWidget(t, "first")
 }
 
 func TestWithoutEtcdNoTicketIsIssuedOrAccepted(t *testing.T) {
@@ -312,7 +325,7 @@ func TestWithoutEtcdNoTicketIsIssuedOrAccepted(t *testing.T) {
 	if got := cutOff.get(t, nil, location); got.code != http.StatusServiceUnavailable {
 		t.Errorf("a ticket: %d %s", got.code, got.body)
 	}
-	cutOff.openStream(t, b.client(t, pki.Client, shard), widgetWatch, asKubectl).wantWidget(t, "first")
+	cutOff.openStream(t, b.client(t, pki.Client, shard), widgetWatch, asKubectl, viaFrontProxy).wantWidget(t, "first")
 }
 
 func TestRedirectedWatchEndsInTimeAndAtShutdown(t *testing.T) {
