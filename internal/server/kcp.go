@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -22,6 +23,7 @@ type connections struct {
 	publisher *kcp.Client
 	bindings  *kcp.Bindings
 	routes    *kcp.RouteMonitor
+	children  *childcache.Cache
 }
 
 // connect makes them for krop's users in kcp and on the host.
@@ -33,13 +35,15 @@ func connect(user, host *rest.Config, options *apiserver.Options) (*connections,
 		return nil, err
 	}
 	bindings := kcp.NewBindings(publisher)
+	children := childcache.New(options.ChildCacheBytes)
 	planes, err := plane.New(checkedPlanes(plane.Config{
 		Kcp: user, Host: host, HostIdentity: options.HostIdentity, HostNamespaces: options.HostNamespaces, Consumers: bindings, Limits: options.Limits,
+		Cache: children,
 	}))
 	if err != nil {
 		return nil, err
 	}
-	return &connections{planes, publisher, bindings, kcp.NewRouteMonitor(bindings)}, nil
+	return &connections{planes, publisher, bindings, kcp.NewRouteMonitor(bindings), children}, nil
 }
 
 // consumerShardsFolder is where etcd has the shard of each consumer.

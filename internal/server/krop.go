@@ -99,6 +99,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	composer := compose.New(planes, bindings)
 	composer.Events, composer.Nested, composer.Functions = recorder, catalog, pipelines
 	composer.Reservations = storage.Values(reservationsFolder)
+	composer.Cache = to.children
 	composer.Fleet = fleet{providerHosts, catalog}
 	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})
 	marker := usages.New(catalog, planes, bindings)
@@ -113,7 +114,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	})
 
 	instances := gc.NewInstanceController(checkedInstances(gc.InstanceConfig{
-		Composer: composer, Planes: planes, Sources: planes, Bindings: bindings, Leases: leases, Owners: collector,
+		Composer: composer, Planes: planes, Sources: planes, Cache: to.children, Bindings: bindings, Leases: leases, Owners: collector,
 		StorageSince: storage.Since, Installation: storage.Installation, Resync: options.Resync,
 		UsageChanged: blueprints.ExportChanged, InstancesChanged: blueprints.InstancesChanged, Uses: registry.UsesOf(users.Awaited), Index: index,
 		IsPaused: catalog.IsPaused, IsLoading: catalog.Loading, HasLoaded: catalog.Synced, IsNamespaceEnding: namespaces.IsEnding,

@@ -37,7 +37,6 @@ var (
 	_ optional.ShardRouting       = (*kcp.RouteMonitor)(nil)
 	_ optional.FunctionLister     = (*functions.Controller)(nil)
 	_ optional.BookmarkingSources = (*plane.Set)(nil)
-	_ optional.ChildLister        = (*plane.Set)(nil)
 )
 
 // mustBe panics, since no flag or stored object can cause this: every start of such a binary fails.

@@ -124,7 +124,9 @@ func (o *Options) addStorage(flags *pflag.FlagSet) {
 
 func (o *Options) addComposition(flags *pflag.FlagSet) {
 	flags.DurationVar(&o.Resync, "resync", o.Resync,
-		"How often every instance is looked at, although no event asks for it. A backstop: nothing waits for it. If an API has many ready instances, those whose children are unchanged are reconciled every sixth time.")
+		"How often every instance is looked at, although no event asks for it. A backstop: nothing waits for it. If an API has many instances, cached children are only read again every sixth time.")
+	flags.IntVar(&o.ChildCacheBytes, "child-cache-bytes", o.ChildCacheBytes,
+		"Most bytes of children that a replica keeps in memory. Others are read from their API servers. 0 turns the cache off.")
 	flags.DurationVar(&o.OrphanGracePeriod, "orphan-grace-period", o.OrphanGracePeriod,
 		"How long instances and children are kept after krop has first seen that their binding, namespace or instance is absent. Data and protected instances are kept until somebody deletes them.")
 	flags.DurationVar(&o.ProviderGracePeriod, "provider-grace-period", o.ProviderGracePeriod,

@@ -8,6 +8,7 @@ import (
 	logsapi "k8s.io/component-base/logs/api/v1"
 	_ "k8s.io/component-base/logs/json/register" // --logging-format=json
 
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
 
@@ -98,6 +99,8 @@ type Options struct {
 	Etcd              Etcd
 
 	Resync time.Duration
+	// ChildCacheBytes bounds the cache of children; 0 turns it off.
+	ChildCacheBytes int
 	// ProviderGracePeriod is how long the instances of a provider are kept whose workspace krop has lost.
 	ProviderGracePeriod time.Duration
 	// OrphanGracePeriod is how long other orphans without data are kept.
@@ -127,6 +130,7 @@ func NewOptions() *Options {
 		},
 		Etcd:                Etcd{DataDir: defaultDataDir},
 		Resync:              defaultResync,
+		ChildCacheBytes:     childcache.DefaultBytes,
 		ProviderGracePeriod: defaultGracePeriod,
 		OrphanGracePeriod:   defaultGracePeriod,
 		ComposeTimeout:      defaultComposeTimeout,

@@ -174,6 +174,9 @@ func (e Etcd) Validate() []error {
 
 func (o *Options) validateLimits() []error {
 	var problems []error
+	if o.ChildCacheBytes < 0 {
+		problems = append(problems, errors.New("--child-cache-bytes must not be negative"))
+	}
 	if o.Resync <= 0 {
 		problems = append(problems, errors.New("--resync must be positive"))
 	}

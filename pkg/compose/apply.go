@@ -26,16 +26,25 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	if err != nil {
 		return nil, err
 	}
+	w, plan, err := w.firstPlan(ctx)
+	if err != nil {
+		return nil, err
+	}
 	w.instances = optional.Or[optional.InstanceReader](statuses, nil)
-	result, err := w.applyAll(ctx, statuses)
+	result, err := w.applyAll(ctx, plan, statuses)
+	if err == nil && result.Err == nil {
+		c.Cache.Composed(request.origin(), result.Instance)
+	} else {
+		c.Cache.Forget(request.Instance.GetUID())
+	}
 	if isSuperseded(err) {
 		w.handOverCreated(ctx, statuses)
 	}
 	return result, err
 }
 
-func (w *work) applyAll(ctx context.Context, statuses StatusWriter) (_ *Result, err error) {
-	plan, stored := w.firstPlan(ctx), w.request.Instance
+func (w *work) applyAll(ctx context.Context, plan *engine.Plan, statuses StatusWriter) (_ *Result, err error) {
+	stored := w.request.Instance
 	if stored.GetDeletionTimestamp() != nil {
 		return &Result{Instance: stored.DeepCopy(), Plan: plan}, nil
 	}

@@ -24,9 +24,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/utils/lru"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -82,8 +84,11 @@ type Request struct {
 	// Seen are children as Preflight or Apply has read them a moment ago, while the caller held the instance's lock. They are not read
 	// again: if one has changed since, writing it fails with a Conflict, and then it is read. May be nil.
 	Seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
-	// Remembered are children as an earlier call has seen them, if no event has come for them since. Without Seen, Apply does not read them,
-	// unless it has more to write than details of the status. May be nil.
+	// Cached is that of the Result that Seen is from.
+	Cached sets.Set[v1alpha1.ObjectKey]
+	// Remembered has no effect.
+	//
+	// Deprecated: The composer has a cache of children.
 	Remembered map[v1alpha1.ObjectKey]*unstructured.Unstructured
 	// Deprecated: YieldsUntil has no effect. The budget of each shard paces background work.
 	YieldsUntil time.Time
@@ -102,6 +107,8 @@ type Request struct {
 
 	// host is the Host that a plan has chosen. Until then, it is the one in the instance's inventory.
 	host string
+	// isLive says that no child is taken from the cache.
+	isLive bool
 }
 
 func (r Request) instanceKey() v1alpha1.InstanceKey {
@@ -136,6 +143,8 @@ type Result struct {
 	Plan *engine.Plan
 	// Seen are the instance's children as they were last read or written, for the next request.
 	Seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
+	// Cached are those of Seen that Preflight has taken from the cache.
+	Cached sets.Set[v1alpha1.ObjectKey]
 	// Changes is what applying the instance would do to its children; nil unless the request asks for it.
 	Changes *v1alpha1.Changes
 	// Warnings are for the Warning header: failures after the instance was stored, and skipped dry runs.
@@ -202,6 +211,8 @@ type Composer struct {
 	Neighbours deletion.Neighbours
 	// Fleet knows providers' Hosts and blueprints. It must not be changed once the composer is used.
 	Fleet fleet
+	// Cache is that of the planes. If it is nil, all children are read live. It must not be changed once the composer is used.
+	Cache *childcache.Cache
 
 	planes    plane.Planes
 	consumers Consumers

@@ -10,6 +10,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // Preflight checks an instance that is about to be stored, and writes nothing. It dry-runs the children level by level, and the
@@ -30,8 +31,10 @@ func (c *Composer) preflight(ctx context.Context, request Request) (*Result, err
 	}
 	// Functions may answer with less, and an update must be told of taken names first: see rejectWrite.
 	w.stopsAtLimits = request.Admission && request.Before == nil && request.Program.Pipeline == nil
-	w.observe(planning)
-	plan := w.plan(planning)
+	w, plan, err := w.firstPlan(planning)
+	if err != nil {
+		return nil, err
+	}
 	ctx = Enter(ctx, PhasePreflight)
 	plan = w.checkAll(ctx, plan)
 	if err := ctx.Err(); errors.Is(err, context.Canceled) {
@@ -48,6 +51,11 @@ func (c *Composer) preflight(ctx context.Context, request Request) (*Result, err
 		}
 	}
 	findings := w.findings(plan)
+	isTransient := func(f finding) bool { return plane.IsTransient(f.err) }
+	if len(findings) > 0 && !slices.ContainsFunc(findings, isTransient) && ctx.Err() == nil && !w.confirm(ctx, w.cached()) { // no event takes a rejection back
+		request.Seen, request.isLive = nil, true
+		return c.Preflight(planning, request)
+	}
 	if !request.Stored {
 		findings = append(findings, w.awaitedDenials(ctx, plan)...)
 	}
@@ -175,7 +183,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 		instance.SetFinalizers(append(instance.GetFinalizers(), v1alpha1.Finalizer))
 	}
 	rows := w.describeRows(plan)
-	result := &Result{Instance: instance, Plan: plan, Seen: w.seen(), Warnings: slices.Concat(warnings, w.skippedWarnings(plan), notValidWarnings(rows))}
+	result := &Result{Instance: instance, Plan: plan, Seen: w.seen(), Cached: w.cached(), Warnings: slices.Concat(warnings, w.skippedWarnings(plan), notValidWarnings(rows))}
 	if held := w.findHold(plan); held != nil {
 		if w.request.DryRun && w.request.Changes {
 			result.Changes = onlyIfConfirmed(w.changes(ctx, plan, rows), rows)

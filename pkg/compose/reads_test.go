@@ -1,9 +1,6 @@
 package compose_test
 
 import (
-	"net/http"
-	"slices"
-	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -11,8 +8,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
-
-const manyParts = 70
 
 func withManyChildren(t *testing.T) *fixture {
 	f := newFixture(t, only(`
@@ -25,15 +20,7 @@ func withManyChildren(t *testing.T) *fixture {
 	return f
 }
 
-func TestManyChildrenTakeOneRead(t *testing.T) {
-	f := withManyChildren(t)
-	result := f.apply()
-	if calls := f.consumerProxy.Seen(); len(calls) != 1 || len(result.Seen) != manyParts {
-		t.Errorf("%d children were seen, by %v", len(result.Seen), calls)
-	}
-}
-
-func TestAChildThatAListLacksIsRead(t *testing.T) {
+func TestEachOfManyChildrenIsRepaired(t *testing.T) {
 	f := withManyChildren(t)
 	client, before := f.client.CoreV1().ConfigMaps(f.consumerNamespace), rows(t, f.store.get())["part"]
 	for i, patch := range []string{`{"metadata":{"labels":{"` + v1alpha1.LabelInstanceUID + `":null}}}`, `{"data":{"x":"drift"}}`} {
@@ -53,21 +40,5 @@ func TestAChildThatAListLacksIsRead(t *testing.T) {
 		if live.UID != row.UID || isSame != (i != 2) || live.Data["x"] != "x" || live.Labels[v1alpha1.LabelInstanceUID] == "" {
 			t.Errorf("the row %+v has become %+v, of %+v", before[i], row, live)
 		}
-	}
-}
-
-func TestChildrenAreReadIfTheirListFails(t *testing.T) {
-	f := withManyChildren(t)
-	f.consumerProxy.Fail(func(w http.ResponseWriter, r *http.Request) bool {
-		isList := strings.HasSuffix(r.URL.Path, "/configmaps")
-		if isList {
-			w.WriteHeader(http.StatusForbidden)
-		}
-		return isList
-	})
-	result, calls := f.apply(), f.consumerProxy.Seen()
-	writes := slices.ContainsFunc(calls, func(call string) bool { return !strings.HasPrefix(call, http.MethodGet) })
-	if writes || len(result.Seen) != manyParts {
-		t.Errorf("%d children were seen, by %v", len(result.Seen), calls)
 	}
 }

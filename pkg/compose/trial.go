@@ -10,14 +10,17 @@ import (
 // trial dry-runs a request in a work of its own, from the objects that this one has read. It reserves no names. If fresh is set, it uses no
 // cached answer of a function. Both results are nil if the inventory can't be read.
 func (w *work) trial(ctx context.Context, request Request, fresh bool) (*work, *engine.Plan) {
-	request.Seen, request.Names = w.seen(), nil
+	request.Seen, request.Cached, request.Names = w.seen(), nil, nil
+	for key := range w.cached() { // trials decide about holds and data
+		delete(request.Seen, key)
+	}
 	trial, err := w.composer.begin(ctx, request, true)
 	if err != nil {
 		return nil, nil
 	}
 	trial.calls.compares = fresh
 	maps.Copy(trial.references, w.references)
-	trial.observe(ctx)
+	trial.observe(ctx, 0)
 	return trial, trial.checkAll(ctx, trial.plan(ctx))
 }
 

@@ -41,6 +41,8 @@ type work struct {
 	unstored bool
 
 	children map[v1alpha1.ObjectKey]*childState
+	// readings are the children as the work has found them at its beginning.
+	readings []reading
 	// observed are the existing children. In a dry run, it also has the results of dry runs.
 	observed engine.Observed
 	// references is what the instance refers to, and unreadable why it could not be read.

@@ -179,6 +179,7 @@ func (k *servedKind) noteBinding(cause v1alpha1.Cause, instances map[types.UID]v
 	for uid, key := range instances {
 		record := k.controller.config.Orphans.Get(orphan.ID{Export: k.export, UID: uid})
 		if changed || record != nil && (cause == "" || record.Spec.Kept == v1alpha1.KeptUnproven) { // a shard may be back
+			k.controller.resume(key)
 			k.controller.enqueue(key, event)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/internal/deletion/protection"
@@ -61,6 +62,8 @@ type InstanceConfig struct {
 	Composer Composer
 	Planes   plane.Planes
 	Sources  plane.Sources
+	// Cache is the one that these three share; may be nil.
+	Cache *childcache.Cache
 	// Bindings may be nil. Then the controller never deletes an instance because its consumer's binding is gone.
 	Bindings Bindings
 	// Unbindings stores the deletions of bindings that were seen. If it is nil, a restart forgets them.

@@ -3,6 +3,8 @@ package gc
 import (
 	"fmt"
 
+	"github.com/kcp-dev/logicalcluster/v3"
+
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -47,8 +49,20 @@ func (e *Exports) Again(export v1alpha1.ExportKey) { e.instances.EnqueueAll(expo
 // Abandon says that nothing in consumers' workspaces can be deleted for the export's instances.
 func (e *Exports) Abandon(export v1alpha1.ExportKey) { e.instances.Abandon(export) }
 
+// forgetChildrenIn drops what is cached for the instances of a consumer. Its bindings decide what krop may see.
+func (l *InstanceController) forgetChildrenIn(consumer logicalcluster.Name) {
+	for _, kind := range l.allKinds() {
+		for uid := range kind.index.in(consumer) {
+			l.config.Cache.Forget(uid)
+		}
+	}
+}
+
 // Handle tells the controller what has happened to the bindings of an export.
 func (l *InstanceController) Handle(happened kcp.Event) {
+	if happened.Type == kcp.BindingChanged || happened.Type == kcp.BindingRemoved {
+		l.forgetChildrenIn(happened.Cluster)
+	}
 	switch happened.Type {
 	case kcp.BindingsListed:
 		l.BindingsListed(happened.Export)

@@ -47,8 +47,6 @@ type indexed struct {
 	children []uint64
 	// namespaceChecked says that this process has compared the instance with its namespace.
 	namespaceChecked bool
-	// keepsOrphans says that some of them are orphans, whose marks only a pass updates.
-	keepsOrphans bool
 	// references are the objects that the instance refers to, without owning them.
 	references []engine.Reference
 	// lastReferred is the time of the last pass, or the next one, for a change of such an object.
@@ -120,7 +118,6 @@ func (x *index) put(instance *unstructured.Unstructured) (key v1alpha1.InstanceK
 	i := x.ensure(key, instance.GetUID())
 	before := i.usage
 	i.children, i.host = children, host
-	i.keepsOrphans = slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.State == v1alpha1.StateOrphaned })
 	if !x.closed {
 		i.count(now.state)
 	}

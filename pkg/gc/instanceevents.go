@@ -47,7 +47,14 @@ func (e *instanceEvents) Modified(instance *unstructured.Unstructured) {
 	k.controller.config.Usages.Put(instance)
 	why := changed(versionOf(instance))
 	why.background = !k.listed.Load() // a start is no event
-	k.controller.enqueue(k.put(instance), why)
+	if why.background {
+		k.postpone(instance)
+	}
+	key := k.put(instance)
+	if !why.background {
+		k.controller.resume(key)
+	}
+	k.controller.enqueue(key, why)
 }
 
 func (e *instanceEvents) Deleted(last *unstructured.Unstructured) { e.kind.instanceDeleted(last) }

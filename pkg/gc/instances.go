@@ -23,8 +23,8 @@ type InstanceController struct {
 	config   InstanceConfig
 	queue    *fairqueue.Queue[trigger]
 	observed *observedVersions
-	// remembered has children at their observed versions.
-	remembered rememberedChildren
+	// postponed has the servedKind of each instance whose first pass waits for the cache, by its key.
+	postponed sync.Map
 	// failures is the backoff of instances whose last pass failed, and rechecks that of instances that wait until children are
 	// deleted.
 	failures, rechecks workqueue.TypedRateLimiter[v1alpha1.InstanceKey]
@@ -52,7 +52,6 @@ func NewInstanceController(config InstanceConfig) *InstanceController {
 			ExportInBackground: budget.BackgroundPassesPerExport.Default,
 		}),
 		observed:     newObservedVersions(),
-		remembered:   newRememberedChildren(),
 		failures:     workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](retryFirst, retryMost),
 		rechecks:     workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](recheckFirst, recheckMost),
 		bindingCheck: newTask(0, bindingRetry),
@@ -79,7 +78,6 @@ func (l *InstanceController) Run(ctx context.Context) {
 		workers.Go(func() { l.work(ctx) })
 	}
 	workers.Go(func() { l.resync(ctx) })
-	workers.Go(func() { l.resyncByLists(ctx) })
 	workers.Go(func() { l.config.Owners.Run(ctx) })
 	workers.Go(func() { l.config.Usages.Run(ctx) })
 	workers.Go(func() { l.bindingCheck.run(ctx, l.checkBindings) })
@@ -212,7 +210,7 @@ func (l *InstanceController) enqueueAll(instances map[types.UID]v1alpha1.Instanc
 }
 
 func (l *InstanceController) enqueueAfter(key v1alpha1.InstanceKey, why trigger, delay time.Duration) {
-	if l.config.Leases.Owns(key.Cluster) {
+	if _, waits := l.postponed.Load(key); !waits && l.config.Leases.Owns(key.Cluster) {
 		l.queue.Add(key, why, delay)
 	}
 }

@@ -21,9 +21,8 @@ var _ optional.InstanceReader = Instances(nil)
 type adapted struct {
 	bindings optional.ShardedBindings
 	kcp      optional.ShardedKcp
-	// These are nil if the part lacks them: then orphans keep their children, and the resync reads each child.
+	// expirer is nil if the composer is none: then orphans keep their children.
 	expirer expirer
-	lister  optional.ChildLister
 }
 
 func adapt(c InstanceConfig) adapted {
@@ -31,7 +30,6 @@ func adapt(c InstanceConfig) adapted {
 		bindings: sharded(c.Bindings),
 		kcp:      optional.Or[optional.ShardedKcp](c.Kcp, unshardedKcp{c.Kcp}),
 		expirer:  optional.Or[expirer](c.Composer, nil),
-		lister:   optional.Or[optional.ChildLister](c.Sources, nil),
 	}
 }
 

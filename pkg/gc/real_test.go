@@ -25,6 +25,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -138,11 +139,14 @@ func newWorld(t testing.TB) *world {
 		t.Fatal(err)
 	}
 	w := &world{t: t, proxy: planetest.NewWorkspaces(t, server.Admin)}
+	cache := childcache.New(childcache.DefaultBytes)
 	w.planes = must(plane.New(plane.Config{
-		Kcp: w.proxy.User(server.Admin), Host: server.Admin,
+		Cache: cache,
+		Kcp:   w.proxy.User(server.Admin), Host: server.Admin,
 		Consumers: planetest.Consumers(w.proxy.URL + "/services/apiexport/provider1/databases.example.org"),
 	}))(t)
 	w.composer = compose.New(w.planes, nil)
+	w.composer.Cache = cache
 	w.admin = must(dynamic.NewForConfig(server.Admin))(t)
 	w.namespace = newNamespace(t, server)
 	w.builder = &instance.Builder{
@@ -264,7 +268,7 @@ func (w *world) publish(program *engine.Program) {
 
 // controller runs a controller over the world until stop is called, or the test ends.
 func (w *world) controller(config gc.InstanceConfig) (controller *gc.InstanceController, stop func()) {
-	config.Planes, config.Sources, config.Resync = w.planes, w.planes, resync
+	config.Planes, config.Sources, config.Cache, config.Resync = w.planes, w.planes, w.composer.Cache, resync
 	if config.Composer == nil {
 		config.Composer = w.composer
 	}

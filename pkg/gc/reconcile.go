@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
@@ -41,9 +42,8 @@ type reconciler struct {
 	providerLost bool
 	// seen are the children as the pass has read them to try another revision.
 	seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
-	// why has all events of the pass, and remembered the children that none of them is about.
-	why        trigger
-	remembered seenChildren
+	// cached are those of them that were in the cache.
+	cached sets.Set[v1alpha1.ObjectKey]
 	// throttled are the objects whose changes are answered late.
 	throttled []v1alpha1.ObjectKey
 }
@@ -63,7 +63,7 @@ func (r *reconciler) traced(ctx context.Context) (ended result, err error) {
 const tracer = "go.opendefense.cloud/krop"
 
 // reconcile creates, updates and deletes the children of an instance as its blueprint says, and updates its status. If the instance
-// is being deleted, it deletes all children. Events only tell it what to read. A Conflict means that somebody else has changed
+// is being deleted, it deletes all children. A Conflict means that somebody else has changed
 // the instance meanwhile.
 func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	// Read the instance from etcd.
@@ -76,8 +76,6 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	if err != nil {
 		return "", fmt.Errorf("reading the instance: %w", err)
 	}
-	var readAt time.Time
-	r.remembered, readAt = r.controller.remembered.take(r.key, versionOf(instance), r.why)
 	r.kind.put(instance)
 	r.renewThrottled()
 
@@ -123,9 +121,6 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		return "", err
 	}
 	r.controller.observed.addChildren(r.key, applied.Seen)
-	if !r.background { // a resync would displace the active instances
-		r.controller.remembered.put(r.key, versionOf(applied.Instance), applied.Seen, readAt)
-	}
 	r.kind.index.refers(instance.GetUID(), applied.Plan.References())
 	if applied.Contested {
 		r.controller.enqueueAfter(r.key, resync, compose.ContestMemory)
@@ -229,7 +224,7 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 	if !why.background { // an event may have removed the cause of a failure
 		l.resetBackoff(key)
 	}
-	r.why = l.queue.DropDelayed(key, why)
+	l.queue.DropDelayed(key, why)
 	for range maxConflicts {
 		if ended, err = r.traced(ctx); !apierrors.IsConflict(err) {
 			break
@@ -290,7 +285,7 @@ func (r *reconciler) request(instance *unstructured.Unstructured) compose.Reques
 		}
 	}
 	return compose.Request{
-		Unlisted: unlisted, Outdated: r.isOfEarlierNamespace(instance), Throttled: r.throttled, Remembered: r.remembered,
+		Unlisted: unlisted, Outdated: r.isOfEarlierNamespace(instance), Throttled: r.throttled, Cached: r.cached,
 		Program: r.Program, Unaccepted: r.Unaccepted, Previous: r.Previous, Rejected: r.Rejected, Consumer: r.key.Cluster, Instance: instance, Stored: true,
 		Seen: r.seen, Version: func(child types.UID) string { return r.controller.observed.versionOf(r.key, child) },
 		Reads: func(references []engine.Reference) {

@@ -49,7 +49,7 @@ func (r *reconciler) tryRevision(ctx context.Context, instance *unstructured.Uns
 		return nil, nil
 	}
 	if rejected == nil {
-		r.seen = tried.Seen
+		r.seen, r.cached = tried.Seen, tried.Cached
 		r.renewPrevious(trying, kept, instance)
 		if r.Previous = r.Previous.DeepCopy(); r.Previous != nil {
 			r.Previous.Until = new(metav1.Now().Rfc3339Copy())

@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,8 +36,10 @@ type servedKind struct {
 	unconfirmed sync.Map
 	// checking says that their bindings are being read.
 	checking atomic.Bool
-	// childrenListedAt is when the resync's last list began; nil while there are too few instances for one.
-	childrenListedAt atomic.Pointer[time.Time]
+	// resumed says that no instance waits for the first lists any more.
+	resumed atomic.Bool
+	// listedChildren has each planeResource whose children were listed.
+	listedChildren sync.Map
 
 	mutex     sync.Mutex
 	programs  *registry.Programs
@@ -67,6 +68,7 @@ func (k *servedKind) start(ctx context.Context, running *sync.WaitGroup) {
 	k.ctx, k.cancel = context.WithCancel(ctx)
 	k.follow()
 	running.Go(func() { k.watches.run(k.ctx) })
+	running.Go(func() { k.resumeWhenListed(k.ctx) })
 }
 
 func (k *servedKind) stop() {
@@ -146,6 +148,7 @@ func (k *servedKind) forgetAll(instances map[types.UID]v1alpha1.InstanceKey) {
 // instanceDeleted handles the deletion of an instance. If it was a nested instance, it enqueues the parent, which may get no other
 // event if the consumer has removed its binding. If somebody has removed krop's finalizer, children may be left. They are orphans.
 func (k *servedKind) instanceDeleted(instance *unstructured.Unstructured) {
+	k.controller.config.Cache.Forget(types.UID(instance.GetLabels()[v1alpha1.LabelInstanceUID]))
 	k.controller.userDeleted(instance)
 	k.controller.dependentDeleted(instance)
 	key := registry.KeyOf(k.export, instance)
@@ -171,7 +174,7 @@ func (k *servedKind) put(instance *unstructured.Unstructured) v1alpha1.InstanceK
 func (k *servedKind) forget(uid types.UID) {
 	key, _ := k.index.find(uid)
 	k.controller.config.Owners.Forget(key.Cluster, uid)
-	k.controller.remembered.forget(key)
+	k.controller.config.Cache.Forget(uid)
 	k.controller.neighbours.forget(uid)
 	wasUnbound := k.index.isUnbound(uid)
 	k.changed(k.index.remove(uid), true, progress{})
@@ -217,6 +220,9 @@ func (k *servedKind) childChanged(of planeResource, eventType watch.EventType, c
 		why.background = true // it was listed, or krop has just created it
 	}
 	for uid, key := range k.index.parents(child) {
+		if eventType != watch.Added {
+			k.controller.resume(key)
+		}
 		k.controller.enqueueAfter(key, why, k.childPause(uid, key, of, eventType, child))
 	}
 	k.checkChild(of, eventType, child)
@@ -244,7 +250,6 @@ func (k *servedKind) composed(result *compose.Result) bool {
 		k.index.refers(result.Instance.GetUID(), result.Plan.References())
 	}
 	k.controller.observed.addChildren(key, result.Seen)
-	k.controller.remembered.put(key, versionOf(result.Instance), result.Seen, time.Now())
 	k.controller.enqueueAtTTL(key, result)
 	program, _ := k.current()
 	made := composition(result.Instance)

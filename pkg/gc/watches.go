@@ -143,6 +143,7 @@ func (w *watches) watch(ctx context.Context, of watched, selected bool, stopPrev
 	handle := func(event watch.EventType, object metav1.Object) {
 		if event == watch.Bookmark {
 			w.kind.controller.enqueueAll(w.kind.index.missingChildren(of.planeResource, present), resync)
+			w.kind.listedChildren.Store(of.planeResource, nil)
 			return
 		}
 		present.record(of.planeResource, event, object)

@@ -16,6 +16,8 @@ import (
 
 // ListChildren calls visit with the metadata of each object that Watch is about, as the API servers have it now. It reads page by
 // page. Objects may be missing even without an error, so their absence proves nothing.
+//
+// Deprecated: krop no longer calls it. Watch lists the same objects.
 func (s *Set) ListChildren(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, blueprintLabel string, gvr schema.GroupVersionResource, visit func(metav1.Object)) error {
 	scopes, err := s.scopesOf(ctx, target, export, gvr)
 	for _, scope := range scopes {

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/cache"
 
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -34,7 +35,9 @@ func (s *Set) watchHost(ctx context.Context, gvr schema.GroupVersionResource, on
 			of, objects := sharedResource{target: v1alpha1.TargetHost, workspace: s.on.Cluster, namespace: namespace, gvr: gvr}, client.Resource(gvr).Namespace(namespace)
 			running.Go(func() {
 				if onlyChildren {
-					connection.children.join(ctx, of, connection.bounded(listWatch(objects, v1alpha1.LabelBlueprint)), new(to))
+					selection := childcache.Selection{Scope: childcache.Scope{Server: connection.cacheKey(), GVR: gvr}, Namespace: namespace}
+					source := s.caching(listWatch(objects, v1alpha1.LabelBlueprint), connection.config, v1alpha1.LabelBlueprint, selection)
+					connection.children.join(ctx, of, connection.bounded(source), new(to))
 					return
 				}
 				Reflect(ctx, of.String(), connection.bounded(listWatch(objects, "")), newObjectStore(&to))

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/lru"
 
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -43,6 +45,8 @@ type Config struct {
 	Consumers Consumers
 	// Limits bound what consumers may ask of a plane, and how much is read of one.
 	Limits budget.Limits
+	// Cache gets the children that are watched, read and written. May be nil.
+	Cache *childcache.Cache
 }
 
 // Set is all planes that krop can reach. Safe for concurrent use.
@@ -60,6 +64,7 @@ type Set struct {
 	limits    budget.Limits
 	servers   *lru.Cache // base URL -> *server
 	documents *documents
+	cache     *childcache.Cache
 	children  *sharedWatches
 	lists     *listPacer
 }
@@ -80,6 +85,7 @@ func New(config Config) (*Set, error) {
 		return nil, fmt.Errorf("kcp client configuration: %w", err)
 	}
 	set := &Set{
+		cache:     config.Cache,
 		kcp:       kcp,
 		consumers: config.Consumers,
 		limits:    config.Limits,
@@ -107,7 +113,7 @@ func (s *Set) For(ctx context.Context, target v1alpha1.Target, export v1alpha1.E
 		}
 		own := *connection.server
 		own.consumer = consumer
-		return &own, nil
+		return s.cached(&own, connection.cacheKey(), ""), nil
 	}
 	config, err := s.Config(ctx, target, export, consumer)
 	if err != nil {
@@ -132,9 +138,10 @@ func (s *Set) For(ctx context.Context, target v1alpha1.Target, export v1alpha1.E
 	own := *shared.(*server) // all consumers of a plane share its slots
 	own.consumer, own.target = consumer, target
 	if target == v1alpha1.TargetConsumer {
-		return s.consumers.Complete(&own, export, consumer), nil
+		url := strings.TrimSuffix(config.Host, "/clusters/"+consumer.String())
+		return s.consumers.Complete(s.cached(&own, url, consumer), export, consumer), nil
 	}
-	return &own, nil
+	return s.cached(&own, config.Host, ""), nil
 }
 
 // Config decides where a target is, and who krop is there. No other place does. Clients other than a Plane are made from it, for

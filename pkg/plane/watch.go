@@ -12,14 +12,14 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/cache"
 
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // allConsumers is the cluster of reads over all consumers of an export.
 const allConsumers logicalcluster.Name = "*"
 
-// Watch implements Sources. It asks for metadata only, so that neither Secrets nor large specs travel
-// or stay in memory.
+// Watch implements Sources. handle gets metadata only. Whole objects only travel if the set has a cache.
 //
 // On the host and in a provider's workspace, one watch of a resource is for the children of all blueprints. In the consumers' workspaces,
 // each export only sees what it has claimed.
@@ -84,7 +84,8 @@ func (s *Set) watchConsumers(ctx context.Context, export v1alpha1.ExportKey, sel
 	}
 	to = to.serialized()
 	s.EachShard(ctx, export, func(ctx context.Context, url string, consumers metadata.Interface) {
-		source := s.lists.paced(url, export.Cluster, listWatch(consumers.Resource(gvr), selector))
+		of := childcache.Selection{Scope: childcache.Scope{Server: url, GVR: gvr}, SpansWorkspaces: true}
+		source := s.lists.paced(url, export.Cluster, s.caching(listWatch(consumers.Resource(gvr), selector), s.allConsumersAt(url), selector, of))
 		Reflect(ctx, "consumer "+gvr.String()+" at "+url, source, newObjectStore(&to))
 	})
 	return nil
@@ -100,7 +101,8 @@ func (s *Set) source(ctx context.Context, target v1alpha1.Target, export v1alpha
 	if err != nil {
 		return nil, err
 	}
-	return Movable(listWatch(client.Resource(gvr), selector)), nil
+	of := childcache.Selection{Scope: childcache.Scope{Server: config.Host, GVR: gvr}}
+	return s.caching(Movable(listWatch(client.Resource(gvr), selector)), config, selector, of), nil
 }
 
 func listWatch(objects metadata.ResourceInterface, selector string) *cache.ListWatch {

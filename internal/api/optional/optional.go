@@ -94,8 +94,3 @@ type FunctionLister interface {
 type BookmarkingSources interface {
 	WatchWithBookmarks(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, blueprintLabel string, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error
 }
-
-// ChildLister can list children.
-type ChildLister interface {
-	ListChildren(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, blueprintLabel string, gvr schema.GroupVersionResource, visit func(metav1.Object)) error
-}

@@ -111,7 +111,7 @@ type smallObjects struct{ next http.RoundTripper }
 func (t smallObjects) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(request)
 	isMany := strings.Contains(request.Header.Get("Accept"), "PartialObjectMetadata") || request.URL.Query().Has("limit") ||
-		strings.Contains(request.URL.Path, "/openapi/v3/api")
+		request.URL.Query().Has("labelSelector") || strings.Contains(request.URL.Path, "/openapi/v3/api")
 	if err == nil && !isMany {
 		response.Body = http.MaxBytesReader(nil, response.Body, maxObjectBytes)
 	}

@@ -301,7 +301,7 @@ func (w *write) preflight(ctx context.Context, instance, old *unstructured.Unstr
 	if err != nil {
 		return registry.Refused(err)
 	}
-	w.request.Seen = result.Seen
+	w.request.Seen, w.request.Cached = result.Seen, result.Cached
 	if err := w.checkUsage(ctx, result.Instance, old); err != nil {
 		return err
 	}
