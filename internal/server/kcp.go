@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -24,10 +25,15 @@ type connections struct {
 	bindings  *kcp.Bindings
 	routes    *kcp.RouteMonitor
 	children  *childcache.Cache
+	seats     *seats.Budget
 }
 
 // connect makes them for krop's users in kcp and on the host.
 func connect(user, host *rest.Config, options *apiserver.Options) (*connections, error) {
+	var publisher *kcp.Client // it knows the shards, and its own calls count too
+	shards := seats.New(options.Limits, func(cluster logicalcluster.Name) string { return publisher.LastShardOf(cluster) })
+	user = rest.CopyConfig(user)
+	user.Wrap(shards.Transport)
 	publisher, err := kcp.New(kcp.Config{
 		REST: user, ExternalURL: options.ExternalURL, VirtualWorkspacesURL: options.VirtualWorkspaces.URL, Home: logicalcluster.NewPath(options.Workspace),
 	})
@@ -39,11 +45,12 @@ func connect(user, host *rest.Config, options *apiserver.Options) (*connections,
 	planes, err := plane.New(checkedPlanes(plane.Config{
 		Kcp: user, Host: host, HostIdentity: options.HostIdentity, HostNamespaces: options.HostNamespaces, Consumers: bindings, Limits: options.Limits,
 		Cache: children,
+		Seats: shards,
 	}))
 	if err != nil {
 		return nil, err
 	}
-	return &connections{planes, publisher, bindings, kcp.NewRouteMonitor(bindings), children}, nil
+	return &connections{planes, publisher, bindings, kcp.NewRouteMonitor(bindings), children, shards}, nil
 }
 
 // consumerShardsFolder is where etcd has the shard of each consumer.

@@ -117,7 +117,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Composer: composer, Planes: planes, Sources: planes, Cache: to.children, Bindings: bindings, Leases: leases, Owners: collector,
 		StorageSince: storage.Since, Installation: storage.Installation, Resync: options.Resync,
 		UsageChanged: blueprints.ExportChanged, InstancesChanged: blueprints.InstancesChanged, Uses: registry.UsesOf(users.Awaited), Index: index,
-		IsPaused: catalog.IsPaused, IsLoading: catalog.Loading, HasLoaded: catalog.Synced, IsNamespaceEnding: namespaces.IsEnding,
+		IsPaused: catalog.IsPaused, Height: catalog.Height, IsLoading: catalog.Loading, HasLoaded: catalog.Synced, IsNamespaceEnding: namespaces.IsEnding,
 		Unbindings: storage.Values(unbindingsFolder), Kcp: to.publisher, CheckNamespaces: true, Stored: catalog.StoredChild,
 		Orphans: orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
 		Tracing: config.Generic.TracerProvider, Safeguards: composer, Usages: marker,
@@ -157,6 +157,7 @@ func (k *krop) dependencies() apiserver.Dependencies {
 		Policies:         k.policies,
 		Deletions:        k.owners,
 		Tickets:          tickets.New(k.storage.Client().Client, k.storage.Prefix(), (*leases.Leases)(k.leases), clock.RealClock{}),
+		Seats:            k.kcp.seats,
 		Asked:            k.kcp.bindings.Observe,
 		Live: []healthz.HealthChecker{
 			apiserver.Ticking("loop", gc.StalledAfter, k.instances.Tick),

@@ -58,6 +58,7 @@ func Run(ctx context.Context, kinds []Kind, options *apiserver.Options) error {
 
 // run runs the server and the controllers. If one of them ends, all others end too.
 func (k *krop) run(ctx context.Context, server *apiserver.Server, kinds []Kind) error {
+	(*leases.Leases)(k.leases).CountReplicas(k.kcp.seats.SetReplicas)
 	running, ctx := errgroup.WithContext(ctx)
 	running.Go(func() error { return server.Run(ctx) })
 	running.Go(func() error { k.reconcileInstances(ctx); return nil })

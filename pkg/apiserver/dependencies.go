@@ -8,6 +8,7 @@ import (
 	"k8s.io/apiserver/pkg/server/healthz"
 
 	"go.opendefense.cloud/krop/internal/admission/policy"
+	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -42,6 +43,8 @@ type Dependencies struct {
 	Tickets *tickets.Store
 	// Asked is called when a shard requests objects of an export, which proves that kcp routes the export here. May be nil.
 	Asked func(export v1alpha1.ExportKey)
+	// Seats is the budget of each shard. If it is nil, the server has its own, as the only replica for one shard.
+	Seats *seats.Budget
 	// Live are the checks of /livez. Those of /readyz are Live, Ready and the catalog's own.
 	Live, Ready []healthz.HealthChecker
 }

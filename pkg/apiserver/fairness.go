@@ -14,6 +14,7 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/util/flowcontrol"
 
+	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -52,6 +53,8 @@ type fairness struct {
 	// blueprints are the slots for writes of krop's own kinds. To preview a blueprint, krop makes dry runs of writes of all heights.
 	blueprints *slots
 	height     func(v1alpha1.ExportKey) int // of an export's kind; negative for krop's own kinds
+	// seats bound what running and waiting requests cost their shard. Slots bound what they cost krop.
+	seats *seats.Budget
 }
 
 // slots limit one group of requests: reads, or writes of one height. A request first needs memory for its body, and then a slot.
@@ -71,10 +74,10 @@ const (
 	writeSlots = "writes"
 )
 
-func newFairness(limits budget.Limits, height func(v1alpha1.ExportKey) int) *fairness {
+func newFairness(limits budget.Limits, height func(v1alpha1.ExportKey) int, shards *seats.Budget) *fairness {
 	reads := slots{name: readSlots, all: budget.Reads, ofCluster: budget.ReadsPerConsumer, maxWait: requestTimeout, limits: limits}
 	writes := slots{name: writeSlots, all: budget.Writes, ofCluster: budget.WritesPerConsumer, maxWait: maxWriteWait, limits: limits}
-	fair := &fairness{reads: reads.halved(0), blueprints: writes.halved(1), height: height}
+	fair := &fairness{reads: reads.halved(0), blueprints: writes.halved(1), height: height, seats: shards}
 	for times := range limits.Of(budget.Nesting) + 1 {
 		fair.writes = append(fair.writes, writes.halved(times))
 	}
@@ -101,6 +104,13 @@ func (f *fairness) limit(handler http.Handler) http.Handler {
 			handler.ServeHTTP(w, r)
 			return
 		}
+		work := f.workOf(r, info)
+		releaseSeat, err := f.admit(r, work)
+		if err != nil {
+			writeStatus(w, r, tooManyRequests(err.Error()))
+			return
+		}
+		defer releaseSeat()
 		releaseBody, rejection := of.receive(r.Context(), found)
 		if rejection != nil {
 			writeStatus(w, r, rejection)
@@ -114,14 +124,17 @@ func (f *fairness) limit(handler http.Handler) http.Handler {
 		}
 		release = sync.OnceFunc(release)
 		defer release()
+		ctx := seats.Begin(r.Context(), work)
 		if info.Verb == "watch" {
-			r = r.WithContext(flowcontrol.WithInitializationSignal(r.Context(), watchStarted(release)))
+			watching, end := withEnd(ctx)
+			defer end()
+			ctx = flowcontrol.WithInitializationSignal(watching, watchStarted(func() { release(); releaseSeat() }))
 		}
-		handler.ServeHTTP(w, r)
+		handler.ServeHTTP(w, r.WithContext(ctx))
 	})
 }
 
-// watchStarted is called once a watch has sent what there is: from then on it needs no slot.
+// watchStarted is called once a watch has sent what there is: from then on it needs no slot, and only the seat of a watch.
 type watchStarted func()
 
 // Signal implements flowcontrol.InitializationSignal.

@@ -27,6 +27,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"go.opendefense.cloud/krop/internal/admission/policy"
+	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
@@ -67,6 +68,7 @@ type bed struct {
 	kcp      *fakeKcp
 	store    *kind.Store
 	policies *policy.Enforcer
+	seats    *seats.Budget
 	tickets  *tickets.Store
 	stop     context.CancelFunc
 }
@@ -152,7 +154,7 @@ func configure(t *testing.T, options *apiserver.Options) *apiserver.Config {
 func (b *bed) run(t *testing.T, config *apiserver.Config) {
 	t.Helper()
 	var err error
-	b.server, err = config.New(apiserver.Dependencies{Catalog: b.catalog, Bindings: b.bindings, Reviewer: b.reviews, Policies: b.policies, Tickets: b.tickets})
+	b.server, err = config.New(apiserver.Dependencies{Catalog: b.catalog, Bindings: b.bindings, Reviewer: b.reviews, Policies: b.policies, Seats: b.seats, Tickets: b.tickets})
 	if err != nil {
 		t.Fatal(err)
 	}

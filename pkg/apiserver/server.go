@@ -11,12 +11,16 @@ import (
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/apiserver/pkg/server/healthz"
 
+	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // New makes the server and its health checks.
 func (c *Config) New(needs Dependencies) (*Server, error) {
+	if needs.Seats == nil {
+		needs.Seats = seats.New(c.Options.Limits, seats.OneShard)
+	}
 	served := &exports{
 		access:    access{catalog: needs.Catalog, bindings: needs.Bindings, reviewer: needs.Reviewer, providerReviewer: needs.ProviderReviewer, policies: needs.Policies},
 		views:     optional.Or[shardViews](needs.Bindings, nil),
@@ -25,11 +29,11 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 		addresses: discovery.DefaultAddresses{DefaultAddress: c.Generic.ExternalAddress},
 		version:   versionHandler(c.Generic),
 		limits:    c.Options.Limits,
-		watches:   &watchCounts{limits: c.Options.Limits, counts: map[watchSource]int{}},
+		watches:   newWatchCounts(c.Options.Limits, needs.Seats),
 		redirects: redirector{to: c.Options.WatchRedirect, tickets: needs.Tickets},
 		documents: map[v1alpha1.ExportKey]*exportDocuments{},
 	}
-	fairness := newFairness(c.Options.Limits, needs.Catalog.Height)
+	fairness := newFairness(c.Options.Limits, needs.Catalog.Height, needs.Seats)
 	limited := withTicketLimits(fairness.limit(served), cmp.Or(c.watchLifetime, minWatch))
 	c.Generic.BuildHandlerChainFunc = surfaces{export: limited, forwarder: c.forwarder}.buildHandlerChain
 	if needs.Tickets != nil { // also without --watch-redirect, which other replicas may have

@@ -16,7 +16,7 @@ import (
 
 func TestOnlySomeBodiesWaitForMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		writes := newFairness(budget.Limits{budget.BodyBytes: bodyShares * requestBytes}, nil).writes[0]
+		writes := newFairness(budget.Limits{budget.BodyBytes: bodyShares * requestBytes}, nil, nil).writes[0]
 		shard := request.WithUser(t.Context(), &caller{Info: &user.DefaultInfo{}, trust: trustShard})
 		receive := func() (func(), *apierrors.StatusError) {
 			return writes.receive(shard, &route{cluster: "consumer", body: &body{ReadCloser: http.NoBody}})
@@ -49,7 +49,7 @@ func TestOnlySomeBodiesWaitForMemory(t *testing.T) {
 func TestTheWaitOfAChildLeavesItsParentTimeForASecondTry(t *testing.T) {
 	const parentsCall = 15 * time.Second
 	synctest.Test(t, func(t *testing.T) {
-		writes, request := newFairness(budget.Limits{budget.Writes: 1}, nil).writes[0], &route{cluster: "consumer"}
+		writes, request := newFairness(budget.Limits{budget.Writes: 1}, nil, nil).writes[0], &route{cluster: "consumer"}
 		release, rejection := writes.acquire(t.Context(), request)
 		if rejection != nil {
 			t.Fatal(rejection)

@@ -4,54 +4,67 @@ import (
 	"net/http"
 	"sync"
 
+	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apiserver/pkg/endpoints/request"
+
+	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
 
-// watchCounts bounds the open watches of each cluster, and those that each shard passes on. Safe for concurrent use.
+// watchCounts bounds open watches. Those that a shard forwards hold a seat there. Direct ones only take memory. Safe for concurrent use.
 type watchCounts struct {
 	limits budget.Limits
+	seats  *seats.Budget
 
-	mutex  sync.Mutex
-	counts map[watchSource]int
+	mutex     sync.Mutex
+	direct    map[logicalcluster.Name]int
+	allDirect int
 }
 
-// watchSource is a cluster or a shard.
-type watchSource struct {
-	isShard bool
-	name    string
+func newWatchCounts(limits budget.Limits, shards *seats.Budget) *watchCounts {
+	return &watchCounts{limits: limits, seats: shards, direct: map[logicalcluster.Name]int{}}
 }
 
 // acquire counts a watch of one cluster's objects until it is released. Shards watch all of them at once.
 func (c *watchCounts) acquire(r *http.Request) (release func(), err error) {
-	found := routeFrom(r.Context())
-	if found.wildcard() {
+	switch found := routeFrom(r.Context()); {
+	case found.wildcard():
 		return func() {}, nil
+	case holdsSeat(r):
+		info, _ := request.RequestInfoFrom(r.Context()) // it has said that this is a watch
+		release, err = c.seats.Watch(found.cluster, resourceOf(info), endFrom(r.Context()))
+	default:
+		release, err = c.acquireDirect(found.cluster)
 	}
-	cluster, shard := watchSource{name: found.cluster.String()}, watchSource{isShard: true, name: found.shard}
-	sources, isPassedOn := []watchSource{cluster}, callerFrom(r.Context()).isShard()
-	if isPassedOn {
-		sources = append(sources, shard)
+	if err != nil {
+		return nil, tooManyRequests(err.Error())
 	}
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	switch own, free := c.counts[cluster], c.limits.Of(budget.WatchesPerShard)-c.counts[shard]; {
-	case own >= c.limits.Of(budget.WatchesPerConsumer):
-		return nil, tooManyRequests(c.limits.More(budget.WatchesPerConsumer).Error())
-	case isPassedOn && own >= free:
-		return nil, tooManyRequests(c.limits.Exceeded(budget.WatchesPerShard, "the last ones are kept for workspaces that have fewer watches").Error())
-	}
-	for _, source := range sources {
-		c.counts[source]++
-	}
-	return func() { c.release(sources) }, nil
+	return release, nil
 }
 
-func (c *watchCounts) release(sources []watchSource) {
+func (c *watchCounts) acquireDirect(cluster logicalcluster.Name) (release func(), err error) {
+	perConsumer := budget.DirectWatchesPerConsumer
+	if c.limits[perConsumer] == 0 && c.limits[budget.WatchesPerConsumer] > 0 { // earlier releases had only this flag
+		perConsumer = budget.WatchesPerConsumer
+	}
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	for _, source := range sources {
-		if c.counts[source]--; c.counts[source] == 0 {
-			delete(c.counts, source)
-		}
+	switch own := c.direct[cluster]; {
+	case own >= c.limits.Of(perConsumer):
+		return nil, c.limits.More(perConsumer)
+	case own >= c.limits.Of(budget.DirectWatches)-c.allDirect:
+		return nil, c.limits.Exceeded(budget.DirectWatches, "the last ones are kept for workspaces that have fewer watches")
+	}
+	c.direct[cluster]++
+	c.allDirect++
+	return func() { c.releaseDirect(cluster) }, nil
+}
+
+func (c *watchCounts) releaseDirect(cluster logicalcluster.Name) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.allDirect--
+	if c.direct[cluster]--; c.direct[cluster] == 0 {
+		delete(c.direct, cluster)
 	}
 }

@@ -91,6 +91,8 @@ type InstanceConfig struct {
 	InstancesChanged func(export v1alpha1.ExportKey, pause time.Duration)
 	// IsPaused says whether the blueprint of an export is paused. May be nil.
 	IsPaused func(v1alpha1.ExportKey) bool
+	// Height is registry.Catalog.Height. May be nil: then no kind has instances as children.
+	Height func(v1alpha1.ExportKey) int
 	// Safeguards may be nil. Then the children of paused instances keep their marks and owners.
 	Safeguards safeguards
 	// Deprecated: StepTimeout has no effect. The budget of each shard paces background work.
@@ -145,6 +147,9 @@ func (c InstanceConfig) withDefaults() InstanceConfig {
 	}
 	if c.IsPaused == nil {
 		c.IsPaused = func(v1alpha1.ExportKey) bool { return false }
+	}
+	if c.Height == nil {
+		c.Height = func(v1alpha1.ExportKey) int { return 0 }
 	}
 	if c.HasLoaded == nil {
 		c.HasLoaded = func() bool { return true }

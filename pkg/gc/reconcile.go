@@ -173,7 +173,7 @@ func (l *InstanceController) work(ctx context.Context) {
 			return
 		}
 		began := time.Now()
-		ended, err := l.process(ctx, key, why)
+		ended, err := l.process(l.withSeats(ctx, key, why), key, why)
 		l.finish(ctx, key, ended, err)
 		l.queue.Done(key)
 		observe(ended, began)

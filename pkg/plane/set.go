@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/lru"
 
+	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -47,6 +48,8 @@ type Config struct {
 	Limits budget.Limits
 	// Cache gets the children that are watched, read and written. May be nil.
 	Cache *childcache.Cache
+	// Seats paces calls to kcp. May be nil.
+	Seats *seats.Budget
 }
 
 // Set is all planes that krop can reach. Safe for concurrent use.
@@ -62,11 +65,18 @@ type Set struct {
 	hostIdentity *hostIdentity // nil unless the host is pinned
 
 	limits    budget.Limits
-	servers   *lru.Cache // base URL -> *server
+	seats     *seats.Budget
+	servers   *lru.Cache // serverKey -> *server
 	documents *documents
 	cache     *childcache.Cache
 	children  *sharedWatches
 	lists     *listPacer
+}
+
+// serverKey gives parents their own slots on a plane. Otherwise their calls could hold all, and wait for nested writes that need one.
+type serverKey struct {
+	url  string
+	rank seats.Rank
 }
 
 var (
@@ -89,6 +99,7 @@ func New(config Config) (*Set, error) {
 		kcp:       kcp,
 		consumers: config.Consumers,
 		limits:    config.Limits,
+		seats:     config.Seats,
 		servers:   lru.New(maxPlanes),
 		children:  newSharedWatches(),
 		lists:     newListPacer(),
@@ -128,16 +139,19 @@ func (s *Set) For(ctx context.Context, target v1alpha1.Target, export v1alpha1.E
 	if target == v1alpha1.TargetConsumer {
 		perConsumer = s.limits.Of(budget.CallsPerPlane) // nobody else uses it
 	}
-	shared, ok := s.servers.Get(config.Host)
+	key := serverKey{config.Host, max(seats.RankOf(ctx), seats.Write(0))}
+	shared, ok := s.servers.Get(key)
 	if !ok {
 		if shared, err = newServer(config, s.limits, perConsumer); err != nil {
 			return nil, err
 		}
-		s.servers.Add(config.Host, shared)
+		s.servers.Add(key, shared)
 	}
 	own := *shared.(*server) // all consumers of a plane share its slots
 	own.consumer, own.target = consumer, target
+	own.seats, own.workspace = s.seats, export.Cluster
 	if target == v1alpha1.TargetConsumer {
+		own.workspace = consumer
 		url := strings.TrimSuffix(config.Host, "/clusters/"+consumer.String())
 		return s.consumers.Complete(s.cached(&own, url, consumer), export, consumer), nil
 	}

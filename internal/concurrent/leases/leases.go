@@ -51,6 +51,8 @@ type Leases struct {
 	prefix string
 	name   string
 	ttl    time.Duration
+	// counted is told the number of replicas.
+	counted func(replicas int)
 
 	mutex  sync.RWMutex
 	owned  [leaseSlices]bool
@@ -62,7 +64,7 @@ type Leases struct {
 // New makes the leases of a replica. prefix is where they are kept in etcd, apart from
 // everything else; name is the replica's own, which no other one has.
 func New(client *clientv3.Client, prefix, name string) *Leases {
-	return &Leases{client: client, prefix: strings.TrimSuffix(prefix, "/"), name: name, ttl: leaseTTL}
+	return &Leases{client: client, prefix: strings.TrimSuffix(prefix, "/"), name: name, ttl: leaseTTL, counted: func(int) {}}
 }
 
 // Owns says whether this replica reconciles the cluster's instances now. For a moment two replicas may both do so:
@@ -101,6 +103,13 @@ func (l *Leases) Subscribe(gained func(owns func(logicalcluster.Name) bool)) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	l.gained = append(l.gained, gained)
+}
+
+// CountReplicas calls counted with the number of live replicas whenever it may have changed. It must be called before Run.
+func (l *Leases) CountReplicas(counted func(replicas int)) {
+	if l != nil {
+		l.counted = counted
+	}
 }
 
 // Changed is closed when this replica next gains or loses clusters.
@@ -186,6 +195,7 @@ func (l *Leases) rebalance(ctx context.Context, lease clientv3.LeaseID) error {
 	if !slices.Contains(members, l.name) {
 		return concurrency.ErrSessionExpired
 	}
+	l.counted(len(members))
 	var owned []int
 	var changes []clientv3.Txn
 	for slice := range leaseSlices {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 type replica struct {
 	*Leases
 	leave, crash func()
+	replicas     *atomic.Int64
 }
 
 func startReplica(t *testing.T, etcd *embed.Etcd, name string) *replica {
@@ -26,13 +28,16 @@ func startReplica(t *testing.T, etcd *embed.Etcd, name string) *replica {
 	client := etcdtest.Client(t, etcd)
 	leases := New(client, "/krop-leases", name)
 	leases.ttl = 2 * time.Second // the least that etcd grants
+	var replicas atomic.Int64
+	leases.CountReplicas(func(count int) { replicas.Store(int64(count)) })
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() { defer close(ended); leases.Run(ctx) }()
 	return &replica{
-		Leases: leases,
-		leave:  func() { cancel(); <-ended },
-		crash:  func() { _ = client.Close() },
+		Leases:   leases,
+		replicas: &replicas,
+		leave:    func() { cancel(); <-ended },
+		crash:    func() { _ = client.Close() },
 	}
 }
 
@@ -79,7 +84,9 @@ func TestReplicasDivideTheClusters(t *testing.T) {
 		t.Error("a replica was not told of what it gained")
 	}
 
+	eventually(t, "both count two", func() bool { return a.replicas.Load() == 2 && b.replicas.Load() == 2 })
 	b.leave()
+	eventually(t, "one is left", func() bool { return a.replicas.Load() == 1 })
 	if b.count() != 0 {
 		t.Error("a replica that has left still owns something")
 	}

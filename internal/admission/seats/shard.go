@@ -1,0 +1,133 @@
+package seats
+
+import (
+	"math"
+	"slices"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+
+	"go.opendefense.cloud/krop/pkg/budget"
+)
+
+// Seats have levels: the calls of each rank, and above them its requests. Whoever holds a seat waits only for lower levels. A level and
+// all above it stay under a ceiling, which is lower than that of the level below. So they always leave a seat to what they wait for, on
+// any replica and shard.
+
+const (
+	levels = 2 * (int(Highest) + 1)
+	// minRoom is what watches leave in any case. It gives each level its own ceiling.
+	minRoom = 50
+	// minSize is the least that a replica takes.
+	minSize = minRoom + 10
+	// An eighth under each ceiling is kept for holders that have less than fewSeats.
+	keptShare, fewSeats = 8, 2
+)
+
+// ceilingPercent is of the seats that watches leave. It ends with the writes of height 2. Each further level has one percent less.
+var ceilingPercent = [...]int{100, 96, 92, 76, 60, 50, 42, 36}
+
+func ceilingsOf(room int) (ceilings [levels]int) {
+	ceilings[0] = room
+	for level := 1; level < levels; level++ {
+		listed := min(level, len(ceilingPercent)-1)
+		ceilings[level] = min(ceilings[level-1]-1, room*(ceilingPercent[listed]-(level-listed))/100)
+	}
+	return ceilings
+}
+
+// holder is whom seats count for.
+type holder struct {
+	tenant logicalcluster.Name
+	origin Origin
+	level  int
+}
+
+type waitingCall struct {
+	holder  holder
+	granted chan struct{}
+}
+
+// shard counts this replica's seats on one shard.
+type shard struct {
+	name     string
+	size     int
+	held     map[holder]int
+	requests map[holder]int // a request may hold several seats
+	from     [levels]int    // the seats of each level and all above it
+	waiting  []*waitingCall // none of them fits
+
+	watches    map[logicalcluster.Name][]*watch
+	watchCount int
+	watchesOf  map[string]int // by resource
+
+	neighbours neighbours
+	turn       *budget.FairSemaphore // of paced calls
+}
+
+func newShard(name string, size int) *shard {
+	s := &shard{name: name, held: map[holder]int{}, watches: map[logicalcluster.Name][]*watch{}, turn: budget.NewFairSemaphore(1, 1, math.MaxInt)}
+	s.requests, s.watchesOf = map[holder]int{}, map[string]int{}
+	s.resize(size)
+	for _, use := range []string{useRequest, useWatch, useCall} {
+		rejections.WithLabelValues(name, use) // a rate needs the zero
+	}
+	return s
+}
+
+func (s *shard) resize(size int) {
+	s.size = size
+	seatLimit.WithLabelValues(s.name).Set(float64(size))
+	s.endSurplusWatches()
+	s.grant()
+}
+
+// free is how many seats a holder can get: none unless it has fewer than are left. So the largest holder is the first to get none.
+func (s *shard) free(who holder) int {
+	own, ceilings, least := s.held[who], ceilingsOf(s.size-s.watchCount), s.size
+	for level, ceiling := range ceilings[:who.level+1] {
+		free := ceiling - s.from[level]
+		if free <= 0 || own >= max(fewSeats, free-ceiling/keptShare) {
+			return 0
+		}
+		least = min(least, free)
+	}
+	return least
+}
+
+func (s *shard) fits(who holder) bool { return s.free(who) > 0 }
+
+func (s *shard) isEmpty(level int) bool {
+	return s.from[level] == 0 || level+1 < levels && s.from[level] == s.from[level+1]
+}
+
+// count changes a number, and forgets it at zero.
+func count[K comparable](numbers map[K]int, key K, by int) {
+	if numbers[key] += by; numbers[key] == 0 {
+		delete(numbers, key)
+	}
+}
+
+func (s *shard) add(who holder, seats int) {
+	count(s.held, who, seats)
+	for level := range who.level + 1 {
+		s.from[level] += seats
+	}
+	use := useCall
+	if who.level%2 == 1 {
+		use = useRequest
+	}
+	seatsUsed.WithLabelValues(s.name, use).Add(float64(seats))
+}
+
+// start gives a call a seat if it fits.
+func (s *shard) start(call *waitingCall) bool {
+	if !s.fits(call.holder) {
+		return false
+	}
+	s.add(call.holder, 1)
+	close(call.granted)
+	return true
+}
+
+// grant starts the waiting calls that fit, the oldest first.
+func (s *shard) grant() { s.waiting = slices.DeleteFunc(s.waiting, s.start) }
