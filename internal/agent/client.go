@@ -19,6 +19,10 @@ import (
 // requestTimeout is more than krop takes for a write.
 const requestTimeout = time.Minute
 
+// workspaceUserAgent tells krop that the agent follows the redirect of a watch on the same server. Older agents follow none.
+// The part before the slash is the default field manager, and must stay.
+const workspaceUserAgent = api.Name + "/same-origin"
+
 // client talks to the cluster or to a workspace.
 type client struct {
 	config  *rest.Config
@@ -33,6 +37,9 @@ func newClient(user *rest.Config, side instance.Side) (*client, error) {
 	config := rest.CopyConfig(user)
 	config.QPS, config.UserAgent, config.WarningHandlerWithContext = -1, api.Name, collectWarnings{}
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return writeTransport{next, side} })
+	if side == instance.InWorkspace {
+		config.UserAgent = workspaceUserAgent
+	}
 	watches, err := metadata.NewForConfig(config)
 	if err != nil {
 		return nil, err

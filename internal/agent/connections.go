@@ -97,7 +97,7 @@ func (c *connections) open(key connectionKey) (*client, error) {
 	if key.kubeconfig == "" {
 		return nil, fmt.Errorf("the agent's namespace %s has no Secret %s with the key %s", c.directory.namespace, secret.Name, secret.Key)
 	}
-	config, err := remote.Parse([]byte(key.kubeconfig))
+	config, err := remote.ParseWorkspace([]byte(key.kubeconfig))
 	if err != nil {
 		return nil, fmt.Errorf("the kubeconfig in the Secret %s: %w", secret.Name, err)
 	}
