@@ -19,7 +19,7 @@ import (
 )
 
 func TestCheckNamesTheFirstThingToRepair(t *testing.T) {
-	i := install(t, testbed.Options{})
+	i := install(t, testbed.Options{RedirectWatches: true})
 	t.Run("a good installation passes as in the manual", i.testGood)
 	t.Run("bad input", i.testInput)
 	t.Run("the kubeconfig", i.testKubeconfig)

@@ -119,6 +119,7 @@ func (a *attempt) run(ctx context.Context) {
 	if len(a.Providers) == 0 {
 		a.step(ctx, "provider", "", func(context.Context) Outcome { return notChecked("name a provider's workspace with --provider") })
 	}
+	a.step(ctx, "watches", "", a.checkWatches)
 	a.step(ctx, "forwarding", "", func(context.Context) Outcome {
 		return notChecked("if krop is in front of kcp's virtual workspaces, test a controller that uses them")
 	})
