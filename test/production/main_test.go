@@ -20,7 +20,7 @@ var started *testbed.Bed
 var start = sync.OnceValue(func() (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
 	defer cancel()
-	started, err = testbed.Start(ctx, testbed.Options{Topology: testbed.Sharded, SeparateVirtualWorkspaces: true, HostInKCP: true, Progress: os.Stderr})
+	started, err = testbed.Start(ctx, testbed.Options{Topology: testbed.Sharded, SeparateVirtualWorkspaces: true, HostInKCP: true, RedirectWatches: true, Progress: os.Stderr})
 	return err
 })
 
