@@ -22,6 +22,10 @@ maintenance: false
 # krop finds other shards by itself: see examples/shards.yaml.
 externalURL: ""
 
+# Where users reach krop for watches, which then occupy no shard: see docs/admin/size.md. "same-origin" if their front-proxy sends
+# /services/krop/ to krop, as with front-proxy-values.yaml. Or https://host:port of krop. If empty, shards forward all watches.
+watchRedirect: ""
+
 kcp:
   # The release of kcp's own chart in this namespace, which needs kcp-values.yaml. krop then gets its certificates from kcp's Issuers,
   # derives the addresses, and bootstraps in an init container.

@@ -20,7 +20,7 @@ const readyLine = "playground ready"
 const defaultDir = ".playground"
 
 func runCommand() *cobra.Command {
-	var options testbed.Options
+	options := testbed.Options{RedirectWatches: true}
 	var endWithParent bool
 	var with extras
 	command := &cobra.Command{

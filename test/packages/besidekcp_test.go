@@ -23,7 +23,7 @@ const (
 )
 
 func valuesForKCP(t *testing.T) string {
-	return string(contentOf(t, filepath.Join(chartFolder, "kcp-values.yaml")))
+	return string(contentOf(t, filepath.Join(chartFolder, "kcp-values.yaml"))) + string(contentOf(t, filepath.Join(chartFolder, "front-proxy-values.yaml")))
 }
 
 // TestLongInstallBesideARunningKCP follows the manual. The tenants are older than krop, and keep their access.
@@ -36,6 +36,8 @@ func TestLongInstallBesideARunningKCP(t *testing.T) {
 	s.awaitBootstrap("is its feature gate CacheAPIs on?")
 	s.helmKCP(valuesForKCP(t))
 	s.serveKrop()
+	s.eventually("{ krop check --setup --wait=0 --kubeconfig admin.kubeconfig || true; } | grep 'Map /services/krop/ to krop'")
+	s.serve("kcp-front-proxy", kcpHost+":443")
 	s.createFirstInstance()
 	s.wantControllersToFollowEndpointSlices()
 	s.backUpAndRestore()
@@ -46,7 +48,7 @@ func TestLongInstallBesideARunningKCP(t *testing.T) {
 func TestLongInstallOnAFreshCluster(t *testing.T) {
 	s := startSite(t)
 	s.helmKrop(installPage, "helm install")
-	s.helmKCP(valuesForKCP(t) + documented(t, installPage, "yaml", "additionalPathMappings"))
+	s.helmKCP(valuesForKCP(t))
 	s.startBootstrap()
 	s.serveKrop()
 	s.addTenants()
@@ -102,7 +104,7 @@ func (s *site) addTenants() {
 func (s *site) createFirstInstance() {
 	s.eventually(documented(s.T, installPage, "sh", "krop check --setup"))
 	s.sh(documented(s.T, installPage, "sh", "krop prepare"))
-	s.sh("krop check --setup --provider=root:provider --wait=2m --kubeconfig admin.kubeconfig")
+	s.sh("krop check --setup --provider=root:provider --wait=2m --kubeconfig admin.kubeconfig | grep 'OK  *krop redirects watches'")
 	s.sh(asProvider + `create -f - <<EOF
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -162,6 +162,9 @@ spec:
             {{- with $v.allowedAddresses }}
             - {{ printf "--allowed-addresses=%s" (join "," .) | quote }}
             {{- end }}
+            {{- with $v.watchRedirect }}
+            - {{ printf "--watch-redirect=%s" . | quote }}
+            {{- end }}
             {{- if gt (int $v.replicas) 1 }}
             # Together they leave a shard 100 of its 600 requests.
             - --max-watches-per-shard={{ div 500 (int $v.replicas) }}
