@@ -23,7 +23,7 @@ const baselineAim = 1.1
 // briefTurns is the number of turns that last less than a second. Their ratios vary too much for ten to decide baselineAim.
 const briefTurns = 3 * turns
 
-// yieldTime is how long rollouts yield after a user's write.
+// yieldTime is how long an older krop's rollouts yield after a user's write.
 const yieldTime = 5 * time.Second
 
 // version is one krop on a test bed of its own, with what was measured of it.
@@ -115,21 +115,6 @@ func (v *version) prepareVersion(ctx context.Context) error {
 		return err
 	}
 	return errors.Join(v.warmUp(ctx), v.calm(ctx))
-}
-
-// takeTurns gives each its turn at each step. Who goes first changes from round to round.
-func takeTurns(ctx context.Context, much size, first, second *version, steps ...func(*version, context.Context, size, int) error) error {
-	for round := range much.rounds {
-		for _, step := range steps {
-			for _, v := range []*version{first, second} {
-				if err := errors.Join(step(v, ctx, much, round), v.calm(ctx)); err != nil {
-					return err
-				}
-			}
-		}
-		first, second = second, first
-	}
-	return nil
 }
 
 func (v *version) otherCreates(ctx context.Context, much size, round int) error {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
+	"sync/atomic"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -54,6 +55,9 @@ type bench struct {
 	other        dynamic.Interface // another consumer
 	otherVirtual handWritten       // the other consumer's workspace, likewise
 	host         dynamic.Interface // the host's administrator
+
+	krop, kro *contender             // on the test bed that has kro
+	phase     atomic.Pointer[string] // what is being measured, for profiles
 
 	pieces     stock // instances of the other consumer, with five children each
 	handPieces stock // five ConfigMaps each, written by hand beside the pieces

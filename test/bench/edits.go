@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/dynamic"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -45,19 +46,25 @@ func (b *bench) editNeighbours(ctx context.Context, much size) ([]result, error)
 		return nil, err
 	}
 	fmt.Printf("one edit took %s\n", busy.creates.showMedian(elapsed))
-	return []result{busy.creates.tailAgainst(&quiet.creates, "edits-neighbours", 1.5)}, nil
+	return []result{busy.creates.wholeAgainst(&quiet.creates, "edits-neighbours", neighbourAim, p95)}, nil
 }
 
 func (b *bench) editPieces(ctx context.Context) error { return b.edit(ctx, pieces.Resource, children) }
 
-// edit changes so many resources of a blueprint, and waits until all instances have that.
-func (b *bench) edit(ctx context.Context, name string, resources int) error {
+// markResources sets data.edited to a new value in the first resources of a blueprint.
+func markResources(ctx context.Context, blueprints dynamic.ResourceInterface, name string, resources int) (value string, err error) {
+	value = fmt.Sprint(time.Now().UnixNano())
 	var changes []string
 	for resource := range resources {
-		changes = append(changes, fmt.Sprintf(`{"op":"add","path":"/spec/resources/%d/template/data/edited","value":"%d"}`, resource, time.Now().UnixNano()))
+		changes = append(changes, fmt.Sprintf(`{"op":"add","path":"/spec/resources/%d/template/data/edited","value":%q}`, resource, value))
 	}
-	_, err := b.provider.Resource(blueprint).Patch(ctx, name, types.JSONPatchType, []byte("["+strings.Join(changes, ",")+"]"), metav1.PatchOptions{})
-	if err != nil {
+	_, err = blueprints.Patch(ctx, name, types.JSONPatchType, []byte("["+strings.Join(changes, ",")+"]"), metav1.PatchOptions{})
+	return value, err
+}
+
+// edit changes so many resources of a blueprint, and waits until all instances have that.
+func (b *bench) edit(ctx context.Context, name string, resources int) error {
+	if _, err := markResources(ctx, b.provider.Resource(blueprint), name, resources); err != nil {
 		return err
 	}
 	return wait.PollUntilContextTimeout(ctx, pace, rolloutPatience, true, func(ctx context.Context) (bool, error) {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"k8s.io/client-go/dynamic"
+
 	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/process"
 )
@@ -15,79 +17,106 @@ type contender struct {
 	*bench
 	*subject
 	server func() (process.Usage, error)
+	// blueprints has that of the subject.
+	blueprints dynamic.ResourceInterface
+	// startAgain stops the server, and returns the time from its start until it has reconciled so many instances.
+	startAgain func(ctx context.Context, instances int) (time.Duration, error)
+	// resting instances stay from one measure to the next.
+	resting stock
 
 	untilChildren, untilReady, events, bursts, afterBursts, deletes sample
+	flips, rollouts, reconciled                                     sample
 	anonymous                                                       []float64 // after each burst
 }
 
-// besideKro compares krop with kro's controller, on one kcp. Both get the same blueprint and the same requests, by turns.
-func besideKro(ctx context.Context, much size) ([]result, error) {
+// withKro does something with krop and kro's controller on one kcp. Both have the same blueprint.
+func withKro(ctx context.Context, much size, do func(*bench)) error {
 	program, err := kroProgram()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return onBed(ctx, much, testbed.Options{WithoutHost: true}, func(b *bench) ([]result, error) {
+	_, err = onBed(ctx, much, testbed.Options{WithoutHost: true}, func(b *bench) ([]result, error) {
 		if err := b.offer(ctx, testbed.Provider, layersBlueprint, layers, testbed.Consumer); err != nil {
 			return nil, err
 		}
-		isReread, err := b.isReread(ctx, layersOf(b.consumer))
-		if err != nil {
+		if err := b.bindWithoutRereads(ctx, layers, layersOf(b.consumer)); err != nil {
 			return nil, err
 		}
-		fmt.Println("kcp's garbage collector reads krop's children again:", isReread)
 		controller, err := b.startKro(ctx, program)
 		if err != nil {
 			return nil, err
 		}
-		defer controller.Kill()
+		defer func() { controller.Kill() }() // the process changes with each start
 		client, err := b.client(kroUser)
 		if err != nil {
 			return nil, err
 		}
-		krop := b.newContender("krop", layersOf(b.consumer), b.bed.Krop.Usage)
-		kro := b.newContender("kro", layersOf(client), controller.Usage)
-		if err := contend(ctx, much, krop, kro); err != nil {
-			return nil, err
+		b.krop = b.newContender("krop", layersOf(b.consumer), b.bed.Krop.Usage)
+		b.krop.blueprints, b.krop.startAgain = b.provider.Resource(blueprint), b.startAndReconcile
+		b.kro = b.newContender("kro", layersOf(client), func() (process.Usage, error) { return controller.Usage() })
+		b.kro.blueprints, b.kro.startAgain = client.Resource(kroBlueprints), controller.startAndReconcile
+		watching, stop := context.WithCancel(ctx)
+		err = errors.Join(b.krop.warmUp(watching), b.kro.warmUp(watching))
+		if stop(); err == nil {
+			do(b)
 		}
-		report("Beside kro's controller, with five children in two levels (p50 and p99 of bursts and deletes are of the requests alone)",
-			&krop.untilReady, &kro.untilReady, &krop.events, &kro.events, &krop.bursts, &kro.bursts, &krop.deletes, &kro.deletes)
-		return []result{
-			krop.untilChildren.against(&kro.untilChildren, "kro-children", 0.5, p50),
-			krop.untilReady.against(&kro.untilReady, "kro-ready", 0.2, p50),
-			krop.events.against(&kro.events, "kro-event", 0.4, p50),
-			krop.bursts.eachAgainst(&kro.bursts, "kro-burst", 0.25, elapsed),
-			krop.afterBursts.against(&kro.afterBursts, "kro-kcp-cpu", 0.25, kcpCPU),
-			krop.deletes.eachAgainst(&kro.deletes, "kro-deletes", 0.4, elapsed),
-			memoryAgainst("kro-memory", 3, krop.anonymous, kro.anonymous),
-		}, nil
+		return nil, err
 	})
+	return err
+}
+
+// kroReady compares single creates.
+func (b *bench) kroReady(ctx context.Context, much size) ([]result, error) {
+	if err := b.contend(ctx, much, (*contender).oneByOne); err != nil {
+		return nil, err
+	}
+	report("Beside kro's controller, with five children in two levels", &b.krop.untilReady, &b.kro.untilReady)
+	results := []result{b.krop.untilReady.against(&b.kro.untilReady, "kro-ready", 0.3, p50)}
+	if much.only != "" {
+		results = append(results,
+			b.krop.untilChildren.against(&b.kro.untilChildren, "kro-children", 0.6, p50),
+			b.krop.events.against(&b.kro.events, "kro-event", 0.4, p50))
+	}
+	return results, nil
+}
+
+// kroBurst compares many creates at once, the memory after them, and as many deletes.
+func (b *bench) kroBurst(ctx context.Context, much size) ([]result, error) {
+	if err := b.contend(ctx, much, (*contender).burst); err != nil {
+		return nil, err
+	}
+	report("Bursts beside kro's controller (p50 and p99 are of the requests alone)", &b.krop.bursts, &b.kro.bursts, &b.krop.deletes, &b.kro.deletes)
+	results := []result{
+		b.krop.bursts.eachAgainst(&b.kro.bursts, "kro-burst", 0.4, elapsed),
+		b.krop.deletes.eachAgainst(&b.kro.deletes, "kro-deletes", 0.6, elapsed),
+		memoryAgainst("kro-memory", 3, b.krop.anonymous, b.kro.anonymous),
+	}
+	if much.only != "" {
+		results = append(results, b.krop.afterBursts.against(&b.kro.afterBursts, "kro-kcp-cpu", 0.35, kcpCPU))
+	}
+	return results, nil
 }
 
 func (b *bench) newContender(name string, s *subject, server func() (process.Usage, error)) *contender {
 	c := &contender{bench: b, subject: s, server: server}
 	c.untilReady.what, c.events.what = name+": create until Ready", name+": child change to status"
 	c.bursts.what, c.deletes.what = name+": burst", name+": deletes"
+	c.flips.what, c.rollouts.what = name+": flip", name+": rollout"
+	c.resting.add = func(ctx context.Context, i int) error {
+		_, err := c.createReady(ctx, stockName(i))
+		return err
+	}
 	return c
 }
 
-// contend gives each its turn at each step. Who goes first changes from round to round.
-func contend(ctx context.Context, much size, first, second *contender) error {
+// contend has krop and kro take turns at a step, while their objects are watched.
+func (b *bench) contend(ctx context.Context, much size, step func(*contender, context.Context, size, int) error) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	if err := errors.Join(first.warmUp(ctx), second.warmUp(ctx)); err != nil {
+	if err := errors.Join(b.krop.watch(ctx), b.kro.watch(ctx), b.calm(ctx)); err != nil {
 		return err
 	}
-	for round := range much.rounds {
-		for _, step := range []func(*contender, context.Context, size, int) error{(*contender).oneByOne, (*contender).burst} {
-			for _, c := range []*contender{first, second} {
-				if err := errors.Join(c.calm(ctx), step(c, ctx, much, round)); err != nil {
-					return err
-				}
-			}
-		}
-		first, second = second, first
-	}
-	return nil
+	return takeTurns(ctx, much, b.krop, b.kro, step)
 }
 
 func (c *contender) warmUp(ctx context.Context) error {

@@ -12,6 +12,7 @@ spec:
     status: {observed: "${a.data.?observed.orValue('')}"}
   resources:
   - id: a
+    readyWhen: ["${a.data.?health.orValue('') != 'broken'}"]
     template:
       apiVersion: v1
       kind: ConfigMap

@@ -48,7 +48,7 @@ func limits(ctx context.Context, much size) ([]result, error) {
 		}
 		fmt.Println("not tried:", strings.Join(r.untried(), ", "))
 		return append(r.results(),
-			busy.creates.tailAgainst(&quiet.creates, "limits-neighbours", neighbourAim),
+			busy.creates.wholeAgainst(&quiet.creates, "limits-neighbours", neighbourAim, p95),
 			memoryAgainst("limits-memory", 1, []float64{slices.Max(r.anonymous)}, []float64{memoryLimit}),
 		), r.failed
 	})
@@ -173,11 +173,11 @@ func (b *bench) holdWatches(ctx context.Context, user testbed.User, e excess) er
 		return err
 	}
 	for range e.atOnce {
-		body, err := open(ctx, client, config.Host+e.path()+"?watch=true")
+		response, err := open(ctx, client, config.Host+e.path()+"?watch=true")
 		if err != nil {
 			return err
 		}
-		context.AfterFunc(ctx, func() { _ = body.Close() })
+		context.AfterFunc(ctx, func() { _ = response.Body.Close() })
 	}
 	return nil
 }

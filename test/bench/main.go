@@ -6,8 +6,8 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"os/signal"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -32,6 +32,7 @@ type size struct {
 	resting            int           // instances that exist while nothing happens
 	rest               time.Duration // how long nothing happens
 	period             time.Duration // how long nothing happens to resting instances
+	age                time.Duration // of instances whose readiness flips
 	operated           int           // instances that an Operation runs for
 	compared           int           // instances of krop and of kro in a burst, and one after another
 	rounds             int           // turns of what takes long
@@ -39,6 +40,10 @@ type size struct {
 	stock, bound, wide sizes         // instances, blueprints and children of one instance at which krop is compared with itself
 	baseline           string        // the commit whose krop this one is compared with
 	confine            string        // the command that gives krop a limit of memory
+	release            string        // the commit whose start this krop's is compared with
+	profile            string        // the folder for krop's profiles; none are taken if empty
+	requests           int           // of a neighbour under load
+	flood              int           // clients that write without a pause
 	port               int           // the first of the servers'; free ones if zero
 	only               string        // the measures to take; the usual ones if empty
 }
@@ -49,8 +54,8 @@ func main() {
 	flag.IntVar(&much.burst, "burst", 200, "instances in a burst")
 	flag.IntVar(&much.clients, "clients", 16, "clients in a burst")
 	flag.IntVar(&much.changed, "changed", 500, "instances that are deleted, or whose blueprint is edited")
-	flag.IntVar(&much.watchers, "watchers", 350, "watchers of one kind")
-	flag.IntVar(&much.writes, "writes", 8, "writes a second that each watcher sees")
+	flag.IntVar(&much.watchers, "watchers", 5000, "watchers of one kind")
+	flag.IntVar(&much.writes, "writes", 8, "writes a second among the watchers, at most")
 	flag.IntVar(&much.idle, "instances", 5000, "idle instances up to which memory is measured, and with which krop is restarted")
 	flag.IntVar(&much.published, "blueprints", 500, "blueprints up to which memory is measured, and with which krop is restarted")
 	flag.IntVar(&much.restarts, "restarts", 4, "how often krop is restarted")
@@ -60,17 +65,22 @@ func main() {
 	flag.IntVar(&much.resting, "resting", 1000, "instances with five children that exist while nothing happens")
 	flag.DurationVar(&much.rest, "rest", 2*time.Minute, "how long nothing happens")
 	flag.DurationVar(&much.period, "period", gc.DefaultResync, "how long nothing happens to the resting instances; one period of the resync by default")
+	flag.DurationVar(&much.age, "age", time.Minute, "how long instances rest before their readiness flips")
 	flag.IntVar(&much.operated, "operated", 1000, "instances that an Operation runs for")
-	flag.IntVar(&much.compared, "compared", 100, "instances that krop and kro each get in a burst, and one after another")
+	flag.IntVar(&much.compared, "compared", 100, "instances that krop and kro each get in each measure, and that a rollout beside a neighbour changes")
 	flag.IntVar(&much.rounds, "rounds", 3, "turns of measures that take long")
 	flag.IntVar(&much.rate, "neighbour-rate", 4, "creates, and gets, that a neighbour sends in a second")
-	flag.Var(&much.stock, "scale-instances", "two numbers of instances with five children, for the measure of this name")
+	flag.Var(&much.stock, "scale-instances", "two numbers of instances with five children, for the measure of this name; scale-start takes the second")
 	flag.Var(&much.bound, "scale-blueprints", "two numbers of bound blueprints, for the measure of this name")
 	flag.Var(&much.wide, "scale-children", "two numbers of children of one instance, for the measure of this name")
 	flag.StringVar(&much.baseline, "baseline", "06783dd47419", "the commit whose krop this one is compared with, for the measure of this name")
 	flag.StringVar(&much.confine, "confine", "", "a command that executes its last arguments in a cgroup with 1 GiB of memory, such as \"cgexec -g memory:NAME\", for the measure limits")
+	flag.StringVar(&much.release, "release", "a99e00fc9497", "the commit whose krop this one is compared with, for the measure scale-start")
+	flag.StringVar(&much.profile, "profile", "", "a folder for krop's CPU and heap profiles; taking them costs krop some time and memory")
+	flag.IntVar(&much.requests, "neighbour-requests", 1000, "requests of a neighbour during a rollout, and during a flood; half are creates")
+	flag.IntVar(&much.flood, "flood", 100, "clients in a flood")
 	flag.IntVar(&much.port, "port", 0, "the first of the ports that servers take; free ones by default")
-	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas; by default all but scale-*: "+strings.Join(names(), ", "))
+	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas; by default "+usual+". kro is all of kro-*. There are: "+strings.Join(names(), ", "))
 	flag.Usage = func() {
 		fmt.Fprintln(flag.CommandLine.Output(), "Usage: bin/krop-bench [flags], in the checkout. docs/numbers.md describes the measures.")
 		flag.PrintDefaults()
@@ -111,23 +121,32 @@ func run(ctx context.Context, much size) error {
 	if err != nil {
 		return err
 	}
-	r := &record{before: before}
-	for _, m := range chosen {
-		if m.alone != nil {
-			r.take(ctx, m.name, func() ([]result, error) { return m.alone(ctx, much) })
-		}
+	version, err := kropVersion(ctx)
+	if err != nil {
+		return err
 	}
-	if slices.ContainsFunc(chosen, func(m measure) bool { return m.servers != nil }) {
-		r.fail(withServers(ctx, much, func(b *bench) {
-			for _, m := range chosen {
-				if m.servers != nil {
-					r.take(ctx, m.name, func() ([]result, error) { return m.servers(b, ctx, much) })
-				}
-			}
-		}))
-	}
+	fmt.Println("Measuring krop", version)
+	began := time.Now()
+	r := &record{before: before, version: version}
+	r.takeAll(ctx, much, chosen)
 	if len(r.now) > 0 {
+		fmt.Printf("\nAll results of krop %s, after %s\n", version, time.Since(began).Round(time.Second))
+		for _, result := range r.now {
+			fmt.Println(result)
+		}
 		r.fail(printChanges(ctx, r.before, r.now))
 	}
 	return errors.Join(r.failures...)
+}
+
+// kropVersion asks the binary, which may be older than the checkout.
+func kropVersion(ctx context.Context) (version string, _ error) {
+	said, err := exec.CommandContext(ctx, "bin/krop", "version").Output()
+	if err == nil {
+		_, err = fmt.Sscanf(string(said), "krop %s", &version)
+	}
+	if err != nil {
+		return "", fmt.Errorf("bin/krop version: %w", err)
+	}
+	return version, nil
 }

@@ -27,3 +27,21 @@ func TestArgumentsAreCheckedBeforeAnythingStarts(t *testing.T) {
 		}
 	}
 }
+
+func TestMeasuresAreChosenByName(t *testing.T) {
+	const kro = "kro-ready kro-burst kro-flip kro-rollout kro-start"
+	for only, want := range map[string]string{
+		"":                     kro + " load-rollout load-flood watches",
+		"bare,kro":             "bare " + kro,
+		"kro-flip,scale-start": "kro-flip scale-start",
+	} {
+		chosen, err := choose(only)
+		var got []string
+		for _, m := range chosen {
+			got = append(got, m.name)
+		}
+		if err != nil || strings.Join(got, " ") != want {
+			t.Errorf("--only=%s: got %v and %v, want %s", only, got, err, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,20 +11,38 @@ import (
 // measure is one thing to measure. Each stands for itself, so that it can be taken alone.
 type measure struct {
 	name string
-	// alone measures before the common test bed starts; servers on it. One of the two is set.
+	// alone starts what it needs; servers shares a test bed with others. One of the two is set.
 	alone   func(context.Context, size) ([]result, error)
 	servers func(*bench, context.Context, size) ([]result, error)
-	// long ones are only taken by name.
-	long bool
+	on      sharedBed
 }
 
-// measures are what is measured, in this order: the engine first, as long as nothing else runs; what is idle before there is
-// anything else; and what fills memory last.
+// sharedBed is a test bed for several measures.
+type sharedBed int
+
+const (
+	commonBed sharedBed = iota
+	kroBed
+	loadBed
+)
+
+var sharedBeds = map[sharedBed]func(context.Context, size, func(*bench)) error{commonBed: withServers, kroBed: withKro, loadBed: withNeighbour}
+
+// usual are the measures of make bench.
+const usual = "kro,load-rollout,load-flood,watches"
+
+// measures are all that there are.
 var measures = []measure{
 	{name: "compile", alone: compiles},
 	{name: "budgets", alone: budgets},
 	{name: "plans", alone: plans},
-	{name: "kro", alone: besideKro},
+	{name: "kro-ready", servers: (*bench).kroReady, on: kroBed},
+	{name: "kro-burst", servers: (*bench).kroBurst, on: kroBed},
+	{name: "kro-flip", servers: (*bench).kroFlip, on: kroBed},
+	{name: "kro-rollout", servers: (*bench).kroRollout, on: kroBed},
+	{name: "kro-start", servers: (*bench).kroStart, on: kroBed},
+	{name: "load-rollout", servers: (*bench).duringRollouts, on: loadBed},
+	{name: "load-flood", servers: (*bench).duringFlood, on: loadBed},
 	{name: "baseline", alone: besideBaseline},
 	{name: "shards", alone: shards},
 	{name: "agent", alone: agents},
@@ -32,9 +51,10 @@ var measures = []measure{
 	{name: "packages", alone: packages},
 	{name: "watches", alone: watches},
 	{name: "limits", alone: limits},
-	{name: "scale-children", alone: scaleChildren, long: true},
-	{name: "scale-blueprints", alone: scaleBlueprints, long: true},
-	{name: "scale-instances", alone: scaleInstances, long: true},
+	{name: "scale-children", alone: scaleChildren},
+	{name: "scale-blueprints", alone: scaleBlueprints},
+	{name: "scale-instances", alone: scaleInstances},
+	{name: "scale-start", alone: scaleStart},
 	{name: "idle", servers: (*bench).idling},
 	{name: "bare", servers: (*bench).bareCreates},
 	{name: "composed", servers: (*bench).composedCreates},
@@ -52,13 +72,40 @@ var measures = []measure{
 	{name: "restarts", servers: (*bench).restarts},
 }
 
-// choose is the measures of these names, or all but the long ones.
-func choose(only string) ([]measure, error) {
-	if only == "" {
-		return slices.DeleteFunc(slices.Clone(measures), func(m measure) bool { return m.long }), nil
+// takeAll takes the measures in their order, except that those of one shared test bed follow the first of them.
+func (r *record) takeAll(ctx context.Context, much size, chosen []measure) {
+	started := map[sharedBed]bool{}
+	for _, m := range chosen {
+		switch {
+		case m.alone != nil:
+			r.take(ctx, m.name, func() ([]result, error) { return m.alone(ctx, much) })
+		case !started[m.on] && ctx.Err() == nil:
+			started[m.on] = true
+			sharing := slices.DeleteFunc(slices.Clone(chosen), func(other measure) bool { return other.alone != nil || other.on != m.on })
+			r.take(ctx, "the test bed of "+m.name, func() ([]result, error) {
+				return nil, sharedBeds[m.on](ctx, much, func(b *bench) { r.takeOn(ctx, b, much, sharing) })
+			})
+		}
 	}
+}
+
+func (r *record) takeOn(ctx context.Context, b *bench, much size, chosen []measure) {
+	for _, m := range chosen {
+		r.take(ctx, m.name, func() ([]result, error) {
+			results, err := m.servers(b, ctx, much)
+			return results, b.withLogs(err)
+		})
+	}
+}
+
+// choose is the measures of these names, or the usual ones.
+func choose(only string) ([]measure, error) {
 	var chosen []measure
-	for name := range strings.SplitSeq(only, ",") {
+	for name := range strings.SplitSeq(cmp.Or(only, usual), ",") {
+		if name == "kro" {
+			chosen = append(chosen, slices.DeleteFunc(slices.Clone(measures), func(m measure) bool { return m.on != kroBed })...)
+			continue
+		}
 		at := slices.IndexFunc(measures, func(m measure) bool { return m.name == name })
 		if at < 0 {
 			return nil, fmt.Errorf("there is no measure %q: %s", name, strings.Join(names(), ", "))

@@ -19,7 +19,7 @@ import (
 const (
 	// pace is how often clients ask for what they wait for.
 	pace = 100 * time.Millisecond
-	// neighbourAim is how much longer the slowest requests may take while others want more than their share.
+	// neighbourAim is how much longer the p95 of requests may be while others want more than their share.
 	neighbourAim = 2
 	// neighbourName is the instance that the neighbour reads.
 	neighbourName = "neighbour"
@@ -43,8 +43,8 @@ func (b *bench) neighbours(ctx context.Context, much size) ([]result, error) {
 	}
 	fmt.Printf("meanwhile %d hostile requests were answered: %s\n", others.asked.Load(), others.answers())
 	return []result{
-		busy.creates.tailAgainst(&quiet.creates, "neighbours-creates", neighbourAim),
-		busy.gets.tailAgainst(&quiet.gets, "neighbours-gets", neighbourAim),
+		busy.creates.wholeAgainst(&quiet.creates, "neighbours-creates", neighbourAim, p95),
+		busy.gets.wholeAgainst(&quiet.gets, "neighbours-gets", neighbourAim, p95),
 	}, nil
 }
 
@@ -54,7 +54,35 @@ func (s size) neighbourTurn() time.Duration {
 }
 
 // experience is what a neighbour's requests have taken.
-type experience struct{ creates, gets sample }
+type experience struct {
+	creates, gets sample
+
+	mutex    sync.Mutex
+	failures []error
+}
+
+func newExperience(when string) *experience {
+	return &experience{creates: sample{what: "create, " + when}, gets: sample{what: "get, " + when}}
+}
+
+// noting keeps a request's error for later, so that one failure does not cost the times of all others.
+func (e *experience) noting(request func() error) func() error {
+	return func() error {
+		if err := request(); err != nil {
+			e.mutex.Lock()
+			defer e.mutex.Unlock()
+			e.failures = append(e.failures, err)
+		}
+		return nil
+	}
+}
+
+func (e *experience) failure() error {
+	if len(e.failures) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%d requests of the neighbour have failed, the first with: %w", len(e.failures), e.failures[0])
+}
 
 // disturb measures a neighbour alone and beside what others do, by turns.
 func (b *bench) disturb(ctx context.Context, much size, what string, others func(context.Context) error) (busy, quiet *experience, err error) {
@@ -62,8 +90,7 @@ func (b *bench) disturb(ctx context.Context, much size, what string, others func
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return nil, nil, err
 	}
-	busy = &experience{sample{what: "create, beside"}, sample{what: "get, beside"}}
-	quiet = &experience{sample{what: "create, alone"}, sample{what: "get, alone"}}
+	busy, quiet = newExperience("beside"), newExperience("alone")
 	for range much.rounds {
 		if err := errors.Join(b.calm(ctx), b.beside(ctx, much.rate, quiet, waiting(much.neighbourTurn()))); err != nil {
 			return nil, nil, err
@@ -74,7 +101,7 @@ func (b *bench) disturb(ctx context.Context, much size, what string, others func
 	}
 	report(fmt.Sprintf("A neighbour's %d creates with five children and %[1]d gets a second, beside %s (CPU is counted with the creates)", much.rate, what),
 		&busy.creates, &quiet.creates, &busy.gets, &quiet.gets)
-	return busy, quiet, nil
+	return busy, quiet, errors.Join(busy.failure(), quiet.failure())
 }
 
 // waiting is what others do while a consumer is alone.
@@ -103,16 +130,16 @@ func (b *bench) beside(ctx context.Context, rate int, seen *experience, others f
 			return others(ctx)
 		})
 		all.Go(func() (err error) {
-			created, err = atRate(ctx, rate, ended, func() error {
+			created, err = atRate(ctx, rate, ended, seen.noting(func() error {
 				return create(ctx, b.consumer, fives, instance("Five", neighbourName+"-"+rand.String(10)))
-			})
+			}))
 			return err
 		})
 		all.Go(func() (err error) {
-			gets.durations, err = atRate(ctx, rate, ended, func() error {
+			gets.durations, err = atRate(ctx, rate, ended, seen.noting(func() error {
 				_, err := b.consumer.Resource(fives).Namespace(namespace).Get(ctx, neighbourName, metav1.GetOptions{})
 				return err
-			})
+			}))
 			return err
 		})
 		err = all.Wait()

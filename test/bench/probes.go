@@ -143,15 +143,9 @@ func (s *scale) resync(ctx context.Context) (*sample, error) {
 func (s *scale) awaitPasses(ctx context.Context, atLeast int) (most int, err error) {
 	err = wait.PollUntilContextTimeout(ctx, calmTime, rolloutPatience, true, func(ctx context.Context) (done bool, err error) {
 		families, err := s.metrics(ctx, s.bed.KropURL())
-		var passes, waiting float64
-		for _, metric := range families["krop_gc_passes_total"].GetMetric() {
-			passes += metric.GetCounter().GetValue()
-		}
-		for _, metric := range families["krop_gc_queue_depth"].GetMetric() {
-			waiting += metric.GetGauge().GetValue()
-		}
-		most = max(most, int(waiting))
-		return int(passes) >= atLeast && waiting == 0, err
+		waiting := sum(families["krop_gc_queue_depth"])
+		most = max(most, waiting)
+		return sum(families["krop_gc_passes_total"]) >= atLeast && waiting == 0, err
 	})
 	return most, err
 }

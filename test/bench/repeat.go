@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -88,4 +89,22 @@ func together(from, to, clients int, do func(i int) error) ([]time.Duration, err
 	}
 	err := all.Wait() // before durations is read
 	return durations, err
+}
+
+// calmer is one side of a comparison.
+type calmer interface{ calm(context.Context) error }
+
+// takeTurns gives each its turn at each step. Who goes first changes from round to round.
+func takeTurns[S calmer](ctx context.Context, much size, first, second S, steps ...func(S, context.Context, size, int) error) error {
+	for round := range much.rounds {
+		for _, step := range steps {
+			for _, side := range []S{first, second} {
+				if err := errors.Join(step(side, ctx, much, round), side.calm(ctx)); err != nil {
+					return err
+				}
+			}
+		}
+		first, second = second, first
+	}
+	return nil
 }

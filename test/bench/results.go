@@ -22,6 +22,8 @@ type result struct {
 	Aim    float64 `json:"aim"`    // the highest ratio that is wanted
 	// Turns are the ratios of all turns. They tell a change from chance.
 	Turns []float64 `json:"turns"`
+	// Version is that of the measured krop. It ends in the commit, unless it is a release.
+	Version string `json:"version,omitempty"`
 }
 
 func newResult(name string, aim float64, krop, beside string, ratios ...float64) result {
@@ -130,6 +132,7 @@ func stored() ([]result, error) {
 type record struct {
 	before, now []result // of earlier runs, and of this one
 	failures    []error
+	version     string
 }
 
 // take takes a measure, and stores what it results in. What fails is no reason to miss the others.
@@ -141,6 +144,9 @@ func (r *record) take(ctx context.Context, name string, measure func() ([]result
 	if err != nil {
 		err = fmt.Errorf("%s: %w", name, err)
 		fmt.Println(err)
+	}
+	for i := range results {
+		results[i].Version = r.version
 	}
 	r.now = append(r.now, results...)
 	r.fail(err)

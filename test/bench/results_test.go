@@ -84,14 +84,14 @@ func TestOneSlowTurnCountsForAP99(t *testing.T) {
 
 func TestOnlyLinearResultsMayGrowWithTheSize(t *testing.T) {
 	at, p := sizes{10, 100}, probe{show: func(float64) string { return "" }}
-	if r := p.result("x", at, []float64{2}, []float64{10}); r.Ratio != 0.5 || r.Aim != 1 {
+	if r := p.result("x", at, []float64{2}, []float64{10}); r.Ratio != 0.5 || r.Aim != 1.2 {
 		t.Errorf("a probe: %s", r)
 	}
 	steady := at.label(newResult("x", steadyAim, "10", "2", 5))
 	if steady.Ratio != 5 || steady.Aim != steadyAim || steady.Krop != "10 at 100" {
 		t.Errorf("a request: %s", steady)
 	}
-	if r := at.linear(steady); r.Ratio != 0.5 || r.Aim != 1 || r.Beside != "10 times 2 at 10" {
+	if r := at.linear(steady); r.Ratio != 0.5 || r.Aim != 1.2 || r.Beside != "10 times 2 at 10" {
 		t.Errorf("a linear request: %s", r)
 	}
 }

@@ -28,6 +28,7 @@ type turn struct {
 type statistic func(turn) time.Duration
 
 func p50(t turn) time.Duration     { return t.percentile(50) }
+func p95(t turn) time.Duration     { return t.percentile(95) }
 func p99(t turn) time.Duration     { return t.percentile(99) }
 func elapsed(t turn) time.Duration { return t.elapsed }
 func kropCPU(t turn) time.Duration { return t.each(t.krop) }
@@ -89,6 +90,7 @@ func (b *bench) measure(s *sample, run func() ([]time.Duration, error)) error {
 	if err != nil {
 		return err
 	}
+	defer b.enter(s.what)()
 	began := time.Now()
 	durations, err := run()
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
+	"sync"
 	"time"
 
 	"k8s.io/client-go/dynamic"
@@ -33,7 +35,34 @@ func onBed(ctx context.Context, much size, options testbed.Options, do func(*ben
 			return nil, err
 		}
 	}
-	return do(b)
+	if much.profile != "" {
+		defer inBackground(ctx, func(ctx context.Context) { b.profile(ctx, much.profile) })()
+	}
+	results, err := do(b)
+	return results, b.withLogs(err)
+}
+
+// withLogs keeps the servers' logs if there is an error, and adds to it where.
+func (b *bench) withLogs(failure error) error {
+	if failure == nil {
+		return nil
+	}
+	kept := filepath.Join(filepath.Dir(latest), "logs", time.Now().Format("20060102-150405.000"))
+	if err := os.CopyFS(kept, os.DirFS(filepath.Dir(b.bed.Krop.LogFile()))); err != nil {
+		return errors.Join(failure, err)
+	}
+	return fmt.Errorf("%w (logs are in %s)", failure, kept)
+}
+
+// inBackground runs something until stop is called, which waits for its end.
+func inBackground(ctx context.Context, run func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { run(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 // withServers does something on a test bed with everything published and bound.

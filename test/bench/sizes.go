@@ -9,6 +9,9 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
+// linearAim leaves room for chance: with 1, what is exactly linear would miss it in half of all runs.
+const linearAim = 1.2
+
 // compareSizes takes all probes at the small size, grows the test bed, and takes them again. Requests take turns with a second test bed
 // of the small size. What fails is no reason to miss the rest.
 func compareSizes(ctx context.Context, much size, at sizes, options testbed.Options, prepare func(*bench) (*scale, error)) ([]result, error) {
@@ -47,7 +50,7 @@ func (s *scale) growTo(ctx context.Context, count int) (err error) {
 		return err
 	}
 	grown := time.Now()
-	behind, err := s.awaitPasses(ctx, 0) // the resync has yielded to the creates
+	behind, err := s.awaitPasses(ctx, 0)
 	fmt.Printf("\n%s: %d, after %s, and %s for %d passes that were left\n", s.name, count,
 		grown.Sub(began).Round(time.Second), time.Since(grown).Round(time.Second), behind)
 	return err
@@ -90,5 +93,5 @@ func (s *sizes) linear(r result) result {
 	for _, ratio := range r.Turns {
 		ratios = append(ratios, ratio/factor)
 	}
-	return newResult(r.Name, 1, r.Krop, fmt.Sprintf("%.4g times %s", factor, r.Beside), ratios...)
+	return newResult(r.Name, linearAim, r.Krop, fmt.Sprintf("%.4g times %s", factor, r.Beside), ratios...)
 }

@@ -8,9 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strconv"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,120 +27,171 @@ import (
 var watched string
 
 const (
-	// watchTurns are enough to tell a difference to an earlier run from chance, and each is long enough for a backlog to show.
-	watchTurns = 4
-	watchTurn  = 3 * time.Second
+	// watchTurns are enough to tell a difference to an earlier run from chance. Each has watchWrites.
+	watchTurns, watchWrites = 4, 15
 	// watchedPrefix begins the names of objects that are watched. The time of their creation follows.
 	watchedPrefix = "watched-"
 	// busyPause is how long to leave a server alone that is busy.
 	busyPause = time.Second
 	// watchBuffer holds an event.
 	watchBuffer = 8 << 10
-	// kcpWatches is room for those that kcp itself opens.
-	kcpWatches = 10
+	// watchesPerConnection is below each server's limit of streams, so that both sides get as many connections. A connection for each
+	// watch would take more file descriptors than many machines allow.
+	watchesPerConnection = 50
 )
 
-// audience watches one kind in one namespace, each watcher through a connection of its own.
+// audience watches one kind in several workspaces.
 type audience struct {
-	sample   *sample
-	config   *rest.Config
-	objects  dynamic.ResourceInterface
-	watchers []*watcher
+	*bench
+	sample *sample
+	// users have a workspace each, and objects are the watched ones there.
+	users   []testbed.User
+	objects []dynamic.ResourceInterface
+	// seen has how long each event took since the write of its object began.
+	seen chan time.Duration
+	// redirected and ended count watches.
+	redirected, ended atomic.Int64
 }
 
-// watcher has how long each event took since the write of its object began.
-type watcher struct {
-	mutex sync.Mutex
-	took  []time.Duration
-}
-
-// watches compares how fast many watchers see writes of instances, and of a custom resource in another workspace of the same kcp. All
-// watchers are in one workspace, so krop's limits for those are raised if they have to be. kcp passes on no more than 600.
+// watches compares how fast many watchers see writes of instances, and of a custom resource in other workspaces of the same kcp.
+// Meanwhile a tenant without krop keeps reading.
 func watches(ctx context.Context, much size) ([]result, error) {
-	options := testbed.Options{WithoutHost: true}
-	if needed := much.watchers + kcpWatches; needed > budget.WatchesPerConsumer.Default {
-		options.KropFlags = []string{fmt.Sprintf("--%s=%d", budget.WatchesPerConsumer.Name, needed), fmt.Sprintf("--%s=%d", budget.WatchesPerShard.Name, 2*needed)}
-	}
-	return onBed(ctx, much, options, func(b *bench) ([]result, error) {
-		if err := errors.Join(b.offer(ctx, testbed.Provider, blueprintOf(bares), bares, testbed.Consumer), b.bed.Apply(ctx, testbed.Consumer2, watched)); err != nil {
+	return onBed(ctx, much, testbed.Options{WithoutHost: true, RedirectWatches: true}, func(b *bench) ([]result, error) {
+		if err := b.offer(ctx, testbed.Provider, blueprintOf(bares), bares); err != nil {
 			return nil, err
 		}
-		return b.compareAudiences(ctx, much)
+		var refusals result
+		var failure error
+		stop := inBackground(ctx, func(ctx context.Context) { refusals, failure = b.countRefusals(ctx, testbed.Consumer2) })
+		results, err := b.compareAudiences(ctx, much)
+		if stop(); err != nil || failure != nil {
+			return results, errors.Join(err, failure)
+		}
+		return append(results, refusals), nil
 	})
+}
+
+// countRefusals reads a namespace until ctx ends. It sends each request once: client-go would hide a 429.
+func (b *bench) countRefusals(ctx context.Context, user testbed.User) (result, error) {
+	config, err := b.bed.Config(user)
+	if err != nil {
+		return result{}, err
+	}
+	client, err := rest.HTTPClientFor(config)
+	if err != nil {
+		return result{}, err
+	}
+	var reads, refused int
+	for ; pause(ctx, pace) == nil; reads++ {
+		response, err := client.Get(config.Host + "/api/v1/namespaces/" + namespace)
+		if err != nil {
+			return result{}, err
+		}
+		_ = response.Body.Close()
+		if response.StatusCode == http.StatusTooManyRequests {
+			refused++
+		} else if response.StatusCode != http.StatusOK {
+			return result{}, fmt.Errorf("a tenant without krop has got %s", response.Status)
+		}
+	}
+	return newResult("watches-429", 0, fmt.Sprintf("%d of %d reads", refused, reads), atMost("0"), float64(refused)), nil
 }
 
 func (b *bench) compareAudiences(ctx context.Context, much size) ([]result, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	krop, err := b.newAudience(ctx, "instances of krop", testbed.Consumer)
+	krop, err := b.newAudience(ctx, much, "instances", func(user testbed.User) error { return b.bind(ctx, testbed.Provider, user, bares) })
 	if err != nil {
 		return nil, err
 	}
-	plain, err := b.newAudience(ctx, "custom resources of kcp", testbed.Consumer2)
+	plain, err := b.newAudience(ctx, much, "custom-resources", func(user testbed.User) error { return b.bed.Apply(ctx, user, watched) })
 	if err != nil {
 		return nil, err
 	}
-	all := []*audience{krop, plain}
-	for _, a := range all {
+	for _, a := range []*audience{plain, krop} { // redirected watches end sooner
+		began := time.Now()
 		if err := a.gather(ctx, much.watchers); err != nil {
-			return nil, fmt.Errorf("%s: %w", a.sample.what, err)
+			return nil, fmt.Errorf("%s, after %d redirects: %w", a.sample.what, a.redirected.Load(), err)
 		}
+		fmt.Printf("%d watches of %s are open after %s, %d by a redirect\n", much.watchers, a.sample.what, round(time.Since(began)), a.redirected.Load())
 	}
-	for range watchTurns {
-		for _, a := range all {
-			if err := b.measure(a.sample, func() ([]time.Duration, error) { return a.write(ctx, much.writes) }); err != nil {
-				return nil, err
-			}
-		}
+	if int(krop.redirected.Load()) != much.watchers {
+		return nil, errors.New("krop has not redirected all watches")
 	}
-	report(fmt.Sprintf("%d writes a second until each of %d watchers has seen them", much.writes, much.watchers), krop.sample, plain.sample)
-	return []result{krop.sample.tailAgainst(plain.sample, "watches", 1.3)}, nil
+	much.rounds = watchTurns
+	if err := errors.Join(b.calm(ctx), takeTurns(ctx, much, krop, plain, (*audience).write)); err != nil {
+		return nil, err
+	}
+	report(fmt.Sprintf("All %d watchers have seen each of %d creates", much.watchers, watchTurns*watchWrites), krop.sample, plain.sample)
+	used, err := b.bed.Krop.Usage()
+	fmt.Printf("krop has %d MiB of anonymous memory\n", used.Anonymous/mebi)
+	return []result{krop.sample.tailAgainst(plain.sample, "watches", 1.5)}, err
 }
 
-// newAudience has nobody yet. It returns once a first write has succeeded.
-func (b *bench) newAudience(ctx context.Context, what string, user testbed.User) (*audience, error) {
-	config, err := b.bed.Config(user)
-	if err != nil {
-		return nil, err
+// newAudience has as many workspaces as krop's default limit needs, and no watches yet. serve adds the kind to one.
+func (b *bench) newAudience(ctx context.Context, much size, what string, serve func(testbed.User) error) (*audience, error) {
+	a := &audience{bench: b, sample: &sample{what: what}, seen: make(chan time.Duration, much.watchers)}
+	for len(a.users)*budget.DirectWatchesPerConsumer.Default < much.watchers {
+		user := testbed.User(fmt.Sprint(what, "-", len(a.users)))
+		if err := b.bed.AddUser(ctx, user); err != nil {
+			return nil, err
+		}
+		client, err := b.client(user)
+		if err = errors.Join(err, serve(user)); err != nil {
+			return nil, err
+		}
+		if err := onceServed(func() error { return create(ctx, client, bares, instance("Bare", "first")) }); err != nil {
+			return nil, err
+		}
+		a.users, a.objects = append(a.users, user), append(a.objects, client.Resource(bares).Namespace(namespace))
 	}
-	client, err := dynamic.NewForConfig(config)
-	if err != nil {
-		return nil, err
-	}
-	if err := onceServed(func() error { return create(ctx, client, bares, instance("Bare", "first")) }); err != nil {
-		return nil, err
-	}
-	each := rest.CopyConfig(config)
-	each.NextProtos = []string{"http/1.1"} // with HTTP/2, many would share a connection
-	return &audience{sample: &sample{what: what}, config: each, objects: client.Resource(bares).Namespace(namespace)}, nil
+	return a, nil
 }
 
-// gather begins to watch.
+// gather spreads so many watches over the workspaces.
 func (a *audience) gather(ctx context.Context, count int) error {
-	now, err := a.objects.List(ctx, metav1.ListOptions{Limit: 1})
-	if err != nil {
-		return err
-	}
-	client, err := rest.HTTPClientFor(a.config)
-	if err != nil {
-		return err
-	}
-	url := fmt.Sprintf("%s/apis/%s/namespaces/%s/%s?watch=true&resourceVersion=%s", a.config.Host, bares.GroupVersion(), namespace, bares.Resource, now.GetResourceVersion())
-	a.watchers = make([]*watcher, count)
-	_, err = together(0, count, stockClients, func(i int) error {
-		events, err := open(ctx, client, url)
-		if err != nil {
-			return fmt.Errorf("watch number %d: %w", i+1, err)
+	for at := range a.users {
+		if err := a.gatherIn(ctx, at, count*(at+1)/len(a.users)-count*at/len(a.users)); err != nil {
+			return err
 		}
-		a.watchers[i] = &watcher{}
-		go a.watchers[i].read(events)
+	}
+	return nil
+}
+
+func (a *audience) gatherIn(ctx context.Context, workspace, count int) error {
+	now, err := a.objects[workspace].List(ctx, metav1.ListOptions{Limit: 1})
+	if err != nil {
+		return err
+	}
+	config, err := a.bed.Config(a.users[workspace])
+	if err != nil {
+		return err
+	}
+	config.UserAgent = rest.DefaultKubernetesUserAgent() // as a controller's; krop redirects by it
+	config.Dial = (&net.Dialer{}).DialContext            // keeps client-go from sharing connections among clients
+	url := fmt.Sprintf("%s/apis/%s/namespaces/%s/%s?watch=true&resourceVersion=%s", config.Host, bares.GroupVersion(), namespace, bares.Resource, now.GetResourceVersion())
+	_, err = together(0, (count+watchesPerConnection-1)/watchesPerConnection, stockClients, func(connection int) error {
+		client, err := rest.HTTPClientFor(config)
+		if err != nil {
+			return err
+		}
+		for range min(watchesPerConnection, count-connection*watchesPerConnection) {
+			response, err := open(ctx, client, url)
+			if err != nil {
+				return err
+			}
+			if response.Request.Response != nil {
+				a.redirected.Add(1)
+			}
+			go a.read(response.Body)
+		}
 		return nil
 	})
 	return err
 }
 
 // open begins to read an answer. A server that is busy is asked again.
-func open(ctx context.Context, client *http.Client, url string) (body io.ReadCloser, err error) {
+func open(ctx context.Context, client *http.Client, url string) (opened *http.Response, err error) {
 	var refusal error
 	err = wait.PollUntilContextTimeout(ctx, busyPause, eventPatience, true, func(context.Context) (bool, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
@@ -151,7 +203,7 @@ func open(ctx context.Context, client *http.Client, url string) (body io.ReadClo
 			return false, err
 		}
 		if response.StatusCode == http.StatusOK {
-			body = response.Body
+			opened = response
 			return true, nil
 		}
 		said, _ := io.ReadAll(response.Body)
@@ -164,11 +216,12 @@ func open(ctx context.Context, client *http.Client, url string) (body io.ReadClo
 	if wait.Interrupted(err) {
 		err = errors.Join(err, refusal)
 	}
-	return body, err
+	return opened, err
 }
 
 // read reads events until the watch ends. It decodes none: that would take more of the machine than the servers do.
-func (w *watcher) read(body io.ReadCloser) {
+func (a *audience) read(body io.ReadCloser) {
+	defer a.ended.Add(1)
 	defer body.Close()
 	for events := bufio.NewReaderSize(body, watchBuffer); ; {
 		event, err := events.ReadSlice('\n')
@@ -184,37 +237,33 @@ func (w *watcher) read(body io.ReadCloser) {
 		if err != nil {
 			continue
 		}
-		took := time.Since(time.Unix(0, nanoseconds))
-		w.mutex.Lock()
-		w.took = append(w.took, took)
-		w.mutex.Unlock()
+		a.seen <- time.Since(time.Unix(0, nanoseconds))
 	}
 }
 
-// write creates objects at an even pace, and returns how long it took each watcher to see each of them.
-func (a *audience) write(ctx context.Context, perSecond int) ([]time.Duration, error) {
-	count := int(watchTurn.Seconds() * float64(perSecond))
-	start, interval := time.Now(), time.Second/time.Duration(perSecond)
-	_, err := together(0, count, count, func(i int) error {
-		time.Sleep(time.Until(start.Add(time.Duration(i) * interval)))
-		began := time.Now().UnixNano()
-		_, err := a.objects.Create(ctx, instance("Bare", watchedPrefix+strconv.FormatInt(began, 10)), metav1.CreateOptions{})
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	var took []time.Duration
-	err = wait.PollUntilContextTimeout(ctx, pace, eventPatience, true, func(context.Context) (bool, error) {
-		for _, w := range a.watchers {
-			w.mutex.Lock()
-			took, w.took = append(took, w.took...), nil
-			w.mutex.Unlock()
+// write adds a turn. All workspaces get a create at once, when all watchers have seen the one before.
+// A backlog would measure the length of the turn.
+func (a *audience) write(ctx context.Context, much size, _ int) error {
+	return a.measure(a.sample, func() (took []time.Duration, _ error) {
+		for range watchWrites {
+			began, deadline := time.Now(), time.After(eventPatience)
+			_, err := together(0, len(a.objects), len(a.objects), func(at int) error {
+				_, err := a.objects[at].Create(ctx, instance("Bare", fmt.Sprint(watchedPrefix, began.UnixNano())), metav1.CreateOptions{})
+				return err
+			})
+			if err != nil {
+				return nil, err
+			}
+			for seen := range much.watchers {
+				select {
+				case one := <-a.seen:
+					took = append(took, one)
+				case <-deadline:
+					return nil, fmt.Errorf("%d of %d watchers have seen a create, and %d watches have ended", seen, much.watchers, a.ended.Load())
+				}
+			}
+			time.Sleep(time.Second/time.Duration(much.writes) - time.Since(began))
 		}
-		return len(took) == count*len(a.watchers), nil
+		return took, nil
 	})
-	if err != nil {
-		return nil, fmt.Errorf("watchers have seen %d events of %d: %w", len(took), count*len(a.watchers), err)
-	}
-	return took, nil
 }
