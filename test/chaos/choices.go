@@ -20,7 +20,7 @@ var whims = []string{v1alpha1.AnnotationPaused, v1alpha1.AnnotationGraphRevision
 // moveInstance does something to an instance that there is.
 func (r *run) moveInstance(ctx context.Context, c *consumer, next planned) error {
 	now := c.get(ctx, next.key.path(firstVersion))
-	if now.outcome == rejected {
+	if now.outcome == rejected && now.code != http.StatusTooManyRequests {
 		return nil // there is none
 	}
 	if now.err != nil {

@@ -33,9 +33,14 @@ func (r *run) round(ctx context.Context, seed uint64) error {
 	watching, stop := context.WithCancel(ctx)
 	var looking sync.WaitGroup
 	looking.Go(func() { seen.watch(watching, r.planes()) })
+	followers := r.follow(watching, &looking)
 	r.mix(ctx, seed)
 	r.say("the last fault and operation are over")
+	for _, f := range followers {
+		f.relist.Store(f.moved) // a watch need not tell of instances that went with their binding or workspace
+	}
 	r.report(r.converge(ctx))
+	r.report(r.checkFollowers(ctx, followers))
 	stop()
 	looking.Wait()
 	r.report(r.check(ctx, seen))

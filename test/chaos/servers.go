@@ -20,7 +20,7 @@ func (o options) sharded() bool { return o.topology == testbed.Sharded }
 
 func (o options) bedOptions() testbed.Options {
 	bed := testbed.Options{
-		Topology: o.topology, Faults: true, Progress: o.out,
+		Topology: o.topology, Faults: true, RedirectWatches: true, Progress: o.out,
 		// What comes right does so because of events, not of a timer; and watch caches compare themselves with etcd.
 		KropFlags: []string{"--resync=1h", "--monitoring-names=" + watcher},
 		KropEnv:   []string{"KUBE_WATCHCACHE_CONSISTENCY_CHECKER=true"},
