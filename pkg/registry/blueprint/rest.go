@@ -187,7 +187,9 @@ func (w *write) finish(ctx context.Context, stored *unstructured.Unstructured) (
 	}
 	blueprint, err := decode(stored)
 	if err == nil {
-		err = w.reconciler.advance(ctx, blueprint, w.compiled)
+		publishing, cancel := beforeAnswer(ctx)
+		defer cancel()
+		err = w.reconciler.advance(publishing, blueprint, w.compiled)
 	}
 	if errors.Is(err, errPaused) {
 		return w.current(ctx, stored), nil
