@@ -97,11 +97,11 @@ func (c *completeReads) untilComplete(ctx context.Context, resource schema.Group
 	ctx, cancel := withPatience(ctx)
 	defer cancel()
 	for delay, lastPending := readBackoff.DelayFunc(), time.Now(); ; {
-		err := read()
+		err := c.attempt(ctx, resource, read)
 		switch {
 		case !errors.Is(err, plane.ErrIncomplete):
 			return err
-		case errors.Is(err, errWatchBehind) || !c.isApplied(resource):
+		case errors.Is(err, errWatchBehind) || errors.Is(err, errNewBinding) || !c.isApplied(resource):
 			c.bindings.hurry(c.export)
 			bindwait.Note(ctx)
 			lastPending = time.Now()

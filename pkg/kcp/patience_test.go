@@ -34,9 +34,9 @@ type slowKcp struct {
 func (s slowKcp) binding() *apisv1alpha2.APIBinding {
 	claim := configMaps("get")
 	if time.Now().Before(s.appliesAt) {
-		return apiBinding("consumer1", "1", accepts(claim, everything))
+		return apiBinding("consumer1", "1", claims(claim), accepts(claim, everything))
 	}
-	return apiBinding("consumer1", "2", accepts(claim, everything), synced(claim, everything))
+	return apiBinding("consumer1", "2", claims(claim), accepts(claim, everything), synced(claim, everything))
 }
 
 func (s slowKcp) List(context.Context, schema.GroupVersionResource, string, labels.Selector, int) ([]*unstructured.Unstructured, error) {

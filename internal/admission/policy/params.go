@@ -129,7 +129,9 @@ func (p paramReader) redacted(err error) error {
 	if err == nil || plane.IsGone(err) {
 		return err
 	}
-	if plane.IsTransient(err) {
+	if plane.TimedOut(err) || apierrors.IsInternalError(err) { // kcp is busy
+		p.failure = registry.TryAgain(unread)
+	} else if plane.IsTransient(err) {
 		p.failure = registry.Unavailable(unread, err)
 	}
 	return errors.New(unread)

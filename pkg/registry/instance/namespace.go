@@ -111,7 +111,7 @@ func (n *PlaneNamespaces) check(ctx context.Context, export v1alpha1.ExportKey, 
 		return "", hiddenNamespace(name, err)
 	case errors.Is(err, kcp.ErrShardDenies):
 		return "", registry.TryAgain(unseen + ": " + err.Error())
-	case apierrors.IsNotFound(err):
+	case apierrors.IsNotFound(err), apierrors.IsInternalError(err), apierrors.IsTimeout(err): // 500 for an export that is new to kcp
 		klog.FromContext(ctx).V(2).Info("namespaces aren't served yet", "export", export.String(), "cluster", consumer, "err", err)
 		return "", registry.TryAgain(unseen)
 	case err != nil:

@@ -70,6 +70,8 @@ func TestOnlyANamespaceThatIsSaidNotToExistTwiceIsMissing(t *testing.T) {
 		"not served":               {[]error{notServed}, apierrors.IsServiceUnavailable},
 		"served no more":           {[]error{absent, notServed}, apierrors.IsServiceUnavailable},
 		"the binding is not found": {[]error{apierrors.NewNotFound(schema.GroupResource{Group: "apis.kcp.io", Resource: "apibindings"}, "team")}, apierrors.IsServiceUnavailable},
+		"kcp fails":                {[]error{apierrors.NewInternalError(errors.New("API export not found"))}, apierrors.IsServiceUnavailable},
+		"kcp is busy":              {[]error{apierrors.NewTimeoutError("busy", 0)}, apierrors.IsServiceUnavailable},
 		"not claimed":              {[]error{apierrors.NewForbidden(namespaces, "team", errors.New("no claim"))}, apierrors.IsForbidden},
 	} {
 		checker := instance.NewPlaneNamespaces(&answers{list: c.answers})

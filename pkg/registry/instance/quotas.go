@@ -2,17 +2,24 @@ package instance
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -28,6 +35,9 @@ const maxQuotas = 100
 
 // sharePatience is how long a create waits for another one's read. Then it reads by itself, and learns what that one waits for.
 const sharePatience = 2 * time.Second
+
+// quotaBackoff has the pauses between reads that fail, three seconds in all. Then the client is told to try again.
+var quotaBackoff = wait.Backoff{Duration: 200 * time.Millisecond, Factor: 2, Steps: 4}
 
 // PlaneQuotas reads quotas through the consumer's plane, and remembers them for as long as namespaces. Safe for concurrent use.
 type PlaneQuotas struct {
@@ -47,8 +57,7 @@ func NewPlaneQuotas(planes plane.Planes, claims registry.AcceptedClaims) *PlaneQ
 
 // In implements Quotas.
 func (q *PlaneQuotas) In(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name, namespace string) ([]corev1.ResourceQuota, error) {
-	missing, known := q.claims.Unaccepted(export, consumer, []v1alpha1.PermissionClaim{v1alpha1.QuotaClaim})
-	if known && len(missing) > 0 {
+	if accepted, known := q.isAccepted(export, consumer); known && !accepted {
 		return nil, nil
 	}
 	key := v1alpha1.InstanceKey{Export: export, Cluster: consumer, Name: namespace}
@@ -60,15 +69,41 @@ func (q *PlaneQuotas) In(ctx context.Context, export v1alpha1.ExportKey, consume
 	if found, ok := q.known.Get(key); ok {
 		return copied(found.([]corev1.ResourceQuota)), nil
 	}
-	quotas, err := q.read(ctx, export, consumer, namespace)
-	if _, denied := plane.DeniedBy(err); denied {
-		return nil, nil
+	unread := fmt.Sprintf("the quotas of namespace %q can't be read now", namespace)
+	for backoff := quotaBackoff; ; {
+		quotas, err := q.read(ctx, export, consumer, namespace)
+		denial, denied := plane.DeniedBy(err)
+		switch accepted, _ := q.isAccepted(export, consumer); {
+		case err == nil:
+			q.known.Add(key, quotas, namespaceMemory)
+			return copied(quotas), nil
+		case denied && !accepted && denial.Resource == v1alpha1.QuotaClaim.GroupResource():
+			return nil, nil
+		case !denied && !isWorthRepeating(err):
+			return nil, registry.Unavailable(unread, err)
+		case backoff.Steps == 0 || concurrent.Sleep(ctx, backoff.Step()) != nil:
+			// Also after a timeout: kcp has just shown the namespace, so it is busy and not down.
+			klog.FromContext(ctx).Info("something a request needs is unavailable", "reason", unread, "err", err)
+			return nil, registry.TryAgain(unread)
+		}
 	}
-	if err != nil {
-		return nil, registry.Unavailable(fmt.Sprintf("the quotas of namespace %q can't be read now", namespace), err)
+}
+
+// isAccepted asks the watch of bindings about the claim on quotas. If that lacks the claim on namespaces too, which creates need, it has
+// probably not seen the binding yet.
+func (q *PlaneQuotas) isAccepted(export v1alpha1.ExportKey, consumer logicalcluster.Name) (accepted, known bool) {
+	claims := []v1alpha1.PermissionClaim{v1alpha1.QuotaClaim, {Resource: namespaceResource.Resource, Verbs: []string{"get"}}}
+	missing, known := q.claims.Unaccepted(export, consumer, claims)
+	isQuota := func(claim v1alpha1.PermissionClaim) bool { return claim.Resource == v1alpha1.QuotaClaim.Resource }
+	return known && !slices.ContainsFunc(missing, isQuota), known && len(missing) < len(claims)
+}
+
+// isWorthRepeating is false for an incomplete read, which was repeated already, and for one that was refused to lower the load.
+func isWorthRepeating(err error) bool {
+	if errors.Is(err, plane.ErrIncomplete) || apierrors.IsTooManyRequests(err) || budget.IsBusy(err) {
+		return false
 	}
-	q.known.Add(key, quotas, namespaceMemory)
-	return copied(quotas), nil
+	return plane.IsTransient(err) || plane.IsNotServed(err) || apierrors.IsInternalError(err)
 }
 
 func copied(quotas []corev1.ResourceQuota) []corev1.ResourceQuota {
