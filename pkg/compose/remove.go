@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,6 +13,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/wave"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -27,6 +29,8 @@ type remover struct {
 	spared []v1alpha1.ComposedResource
 	// holders serves the children that are deleted together; may be nil.
 	holders *holders
+	// began is when inOrder has chosen these children; may be zero.
+	began time.Time
 }
 
 // removerOfAll is for a cause that makes no difference between children with and without data.
@@ -58,7 +62,7 @@ func (r *remover) inOrder(ctx context.Context, rows, going []v1alpha1.ComposedRe
 		if len(batch) == 0 {
 			return rows, errors.Join(failures...)
 		}
-		r.holders = &holders{}
+		r.holders, r.began = &holders{}, time.Now()
 		removals := inParallel(ctx, batch, r.remove)
 		rows, going = without(rows, removals), without(going, removals)
 		for _, removal := range removals {
@@ -171,7 +175,7 @@ func (r remover) remove(ctx context.Context, row v1alpha1.ComposedResource) remo
 func (r remover) delete(ctx context.Context, row v1alpha1.ComposedResource, found located, only metav1.Preconditions) (gone bool, err error) {
 	err = deletion.Run(r.facts(row), func() (err error) {
 		if err = r.spareExternal(ctx, row, found, &only); err == nil {
-			gone, err = found.at.Delete(ctx, found.child, only)
+			gone, err = found.at.Delete(wave.Join(ctx, r.began), found.child, only)
 		}
 		return err
 	})

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"go.opendefense.cloud/krop/internal/deletion/wave"
 )
 
 // WithPinnedHost returns the same planes, but only one cluster counts as the host: the one in pins, or else the first one that
@@ -43,7 +45,7 @@ const sharedMaxAge = time.Second
 type workKey struct{}
 
 // BeginWork returns the context for composing one instance. Its writes to a host share a comparison of the host's identity that begins
-// after this call. Deletes don't.
+// after this call. Deletes only share one with their wave.
 func BeginWork(ctx context.Context) context.Context {
 	return context.WithValue(ctx, workKey{}, time.Now())
 }
@@ -92,6 +94,8 @@ func (p pinnedHost) verifyBefore(request *http.Request) error {
 		return err
 	case isWork && request.Method != http.MethodDelete:
 		return p.verify(ctx, begun)
+	case request.Method == http.MethodDelete && wave.Began(ctx).After(recently):
+		return p.verify(ctx, wave.Began(ctx))
 	default:
 		return p.verify(ctx, now)
 	}
