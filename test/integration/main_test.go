@@ -36,7 +36,7 @@ func boot(m *testing.M) (code int, err error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
 	defer cancel()
-	options := testbed.Options{Workloads: true, AuditHost: true, PlainWorkspaces: true, KropFlags: []string{"--resync=1h"}, Progress: os.Stderr}
+	options := testbed.Options{Workloads: true, AuditHost: true, AuditNamespace: countedNamespace, PlainWorkspaces: true, KropFlags: []string{"--resync=1h"}, Progress: os.Stderr}
 	if bed, err = testbed.Start(ctx, options); err != nil {
 		return 1, err
 	}
