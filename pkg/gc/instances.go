@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/lru"
 
 	"go.opendefense.cloud/krop/internal/concurrent/fairqueue"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -23,6 +24,8 @@ type InstanceController struct {
 	config   InstanceConfig
 	queue    *fairqueue.Queue[trigger]
 	observed *observedVersions
+	// tornDown has the UIDs of the last instances whose children a pass has found to be gone.
+	tornDown *lru.Cache
 	// postponed has the servedKind of each instance whose first pass waits for the cache, by its key.
 	postponed sync.Map
 	// failures is the backoff of instances whose last pass failed, and rechecks that of instances that wait until children are
@@ -52,6 +55,7 @@ func NewInstanceController(config InstanceConfig) *InstanceController {
 			ExportInBackground: budget.BackgroundPassesPerExport.Default,
 		}),
 		observed:     newObservedVersions(),
+		tornDown:     lru.New(maxTornDown),
 		failures:     workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](retryFirst, retryMost),
 		rechecks:     workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](recheckFirst, recheckMost),
 		bindingCheck: newTask(0, bindingRetry),

@@ -127,7 +127,7 @@ func (s sweep) check(ctx context.Context, c candidate) (again time.Duration, err
 	}
 }
 
-// wentWithItsInstance is true after each ordinary deletion. Reading the child spares reading all instances.
+// wentWithItsInstance is true after a deletion that another replica has finished. Reading the child spares reading all instances.
 func (s sweep) wentWithItsInstance(ctx context.Context, c candidate) bool {
 	if s.kind == nil || c.target == "" || s.Orphans.Get(c.id()) != nil {
 		return false

@@ -156,9 +156,11 @@ func (k *servedKind) instanceDeleted(instance *unstructured.Unstructured) {
 	k.forget(instance.GetUID())
 	k.checkChildrenOf(instance, nil)
 	k.controller.observed.remove(key, instance.GetUID())
+	_, isTornDown := k.controller.tornDown.Get(instance.GetUID())
+	k.controller.tornDown.Remove(instance.GetUID())
 	for _, row := range inventory(instance) {
 		k.controller.observed.remove(key, row.UID)
-		if row.Name != "" && row.UID != "" && row.Target != v1alpha1.TargetConsumer {
+		if mayBeLeft := !isTornDown || row.DeletionPolicy.Keeps(); mayBeLeft && row.Name != "" && row.UID != "" && row.Target != v1alpha1.TargetConsumer {
 			k.controller.addCandidate(k.candidateOfRow(instance, row))
 		}
 	}

@@ -17,6 +17,9 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
+// maxTornDown bounds the instances that are remembered from their last pass until their event. The sweep reads the children of others.
+const maxTornDown = 4096
+
 // teardown continues to delete the children, and removes krop's finalizer when none is left.
 func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstructured) (result, error) {
 	r.kind.index.refers(instance.GetUID(), nil)
@@ -56,6 +59,9 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 	}
 	if !held {
 		return resultFinished, nil // somebody else's finalizer holds it, as its status says
+	}
+	if len(torn.Left) == 0 { // its stored inventory still lists the children
+		r.controller.tornDown.Add(instance.GetUID(), nil)
 	}
 	if err := r.instances.Finalize(ctx, torn.Instance); err != nil {
 		return "", fmt.Errorf("removing krop's finalizer: %w", err)
