@@ -88,7 +88,8 @@ func (w *work) inputsOf(plan *engine.Plan) sets.Set[v1alpha1.ObjectKey] {
 	}
 	inputs := sets.New[v1alpha1.NodeID]()
 	for _, node := range slices.Backward(plan.Nodes) { // dependents come first
-		if w.unsettled[node.ID] && node.UpdatePolicy.Replaces() {
+		// A write may drop its dependents from the plan, and a child itself shows whether it holds data.
+		if w.isBlocked(&node) || w.unsettled[node.ID] && node.UpdatePolicy.Replaces() {
 			inputs.Insert(node.ID)
 		}
 		if w.unsettled[node.ID] || inputs.Has(node.ID) {

@@ -287,3 +287,59 @@ func TestFunctionsCopyNoCachedValue(t *testing.T) {
 		t.Errorf("got %v", f.child("configs").Data)
 	}
 }
+
+// The first plan of the new revision wants the engine. Only the one after the write of the toggle drops it.
+func TestALateSignOfDataKeepsAChildThatAWriteDrops(t *testing.T) {
+	blueprint := only(`
+  - id: toggle
+    target: provider
+    template: {apiVersion: all.label.example.org/v1, kind: Engine, metadata: {name: toggle, namespace: PROVIDER}, disks: [{label: with}]}
+  - id: engine
+    target: provider
+    includeWhen: ["${toggle.disks[0].label == 'with'}"]
+    template: {apiVersion: all.label.example.org/v1, kind: Engine, metadata: {name: engine, namespace: PROVIDER}}
+`)
+	f, _ := newOperated(t, "all", "label", "")
+	f.program, f.store.instance.Object["spec"] = f.compile(blueprint), map[string]any{}
+	f.program.Revision = 1
+	f.withLateWatch()
+	f.patchChild("engine", `{"metadata":{"finalizers":["example.org/volumes"]}}`)
+	f.program = f.compile(strings.Replace(blueprint, "label: with", "label: without", 1))
+	f.program.Revision = 2
+	f.settle()
+	_, live := f.live("engine")
+	if row := rows(t, f.store.get())["engine"][0]; row.State != v1alpha1.StateOrphaned || live.GetDeletionTimestamp() != nil {
+		t.Errorf("got %+v, deleted at %v", row, live.GetDeletionTimestamp())
+	}
+}
+
+// Another replica has grown the store, and this one's cache is as old as the backup.
+func TestCachedChildrenHideNoRestore(t *testing.T) {
+	for name, restore := range map[string]func(f lateWatch, backup *unstructured.Unstructured){
+		"at a new version": func(f lateWatch, backup *unstructured.Unstructured) {
+			f.store.put(backup)
+			f.settle()
+		},
+		"at its old version, with an update": func(f lateWatch, backup *unstructured.Unstructured) {
+			f.store.instance = backup
+			f.userWrites(map[string]any{"size": "2"})
+		},
+		"at its old version, with the late event": func(f lateWatch, backup *unstructured.Unstructured) {
+			f.store.instance = backup
+			f.settle()
+			f.catchUp()
+			f.await(func() bool { f.settle(); return f.holdToken() != "" })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t, sized, map[string]any{"size": "1", "note": "a"}).withLateWatch()
+			backup, other := f.store.get(), *f.fixture
+			other.composer = compose.New(f.set(f.providerProxy), nil)
+			grow(&other)
+			before := f.providerVersions()
+			if restore(f, backup); f.holdToken() == "" || f.providerVersions() != before {
+				t.Errorf("the hold is %q, and the children went from %s to %s", f.holdToken(), before, f.providerVersions())
+			}
+		})
+	}
+}
