@@ -32,6 +32,7 @@ var deletesOtherThings = map[string]string{
 	"internal/deletion/orphan/store.go request":               "only stores a request; a finalizer holds the object",
 	"pkg/kcp/shardsofconsumers.go saveOne":                    "a record of krop's own",
 	"pkg/kcp/deniedexport.go Delete":                          "passes on a call of a plane; its callers are checked",
+	"pkg/plane/cached.go Delete":                              "passes on a call of a plane; its callers are checked",
 	"pkg/kcp/routetrial.go end":                               "a workspace that krop has made for one binding of its own",
 	"internal/storage/tickets/tickets.go Spend":               "a record of krop's own",
 	"pkg/gc/unbindings.go forget":                             "a record of krop's own",
