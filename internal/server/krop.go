@@ -79,6 +79,11 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	if err != nil {
 		return nil, err
 	}
+	now, err := storage.Client().KV.Get(ctx, storage.Prefix()+installationKey)
+	if err != nil {
+		return nil, fmt.Errorf("reading the revision of etcd: %w", err)
+	}
+	to.children.Start(uint64(now.Header.Revision))
 	fences, leases, recorder := fencesOf(storage), leasesOf(storage), events.New(to.planes, bindings)
 	runtime := runtimeOf(options, to, leases, recorder)
 	providerHosts := hosts.New(hosts.Config{

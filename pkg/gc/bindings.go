@@ -36,9 +36,9 @@ func (l *InstanceController) BindingChanged(export v1alpha1.ExportKey, consumer 
 			if wasUnbound := kind.index.setBinding("", kind.index.in(consumer)); wasUnbound || kind.checking.Load() {
 				kind.checkBinding(consumer) // to forget its unbindings, and to correct a read that is older than the event
 			}
-			l.enqueueAll(kind.index.in(consumer), event)
+			l.enqueueUnlessPostponed(kind.index.in(consumer))
 		case program.Composes(export): // nested instances can be reached, or not any more
-			l.enqueueAll(kind.index.in(consumer), event)
+			l.enqueueUnlessPostponed(kind.index.in(consumer))
 		default: // the export may claim the kind
 			l.enqueueAll(kind.index.in(consumer), labelCheck)
 		}
@@ -179,7 +179,6 @@ func (k *servedKind) noteBinding(cause v1alpha1.Cause, instances map[types.UID]v
 	for uid, key := range instances {
 		record := k.controller.config.Orphans.Get(orphan.ID{Export: k.export, UID: uid})
 		if changed || record != nil && (cause == "" || record.Spec.Kept == v1alpha1.KeptUnproven) { // a shard may be back
-			k.controller.resume(key)
 			k.controller.enqueue(key, event)
 		}
 	}

@@ -52,8 +52,9 @@ func (e *Exports) Abandon(export v1alpha1.ExportKey) { e.instances.Abandon(expor
 // forgetChildrenIn drops what is cached for the instances of a consumer. Its bindings decide what krop may see.
 func (l *InstanceController) forgetChildrenIn(consumer logicalcluster.Name) {
 	for _, kind := range l.allKinds() {
-		for uid := range kind.index.in(consumer) {
+		for uid, key := range kind.index.in(consumer) {
 			l.config.Cache.Forget(uid)
+			l.resume(key)
 		}
 	}
 }

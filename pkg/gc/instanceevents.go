@@ -50,11 +50,7 @@ func (e *instanceEvents) Modified(instance *unstructured.Unstructured) {
 	if why.background {
 		k.postpone(instance)
 	}
-	key := k.put(instance)
-	if !why.background {
-		k.controller.resume(key)
-	}
-	k.controller.enqueue(key, why)
+	k.controller.enqueue(k.put(instance), why)
 }
 
 func (e *instanceEvents) Deleted(last *unstructured.Unstructured) { e.kind.instanceDeleted(last) }

@@ -214,7 +214,10 @@ func (l *InstanceController) enqueueAll(instances map[types.UID]v1alpha1.Instanc
 }
 
 func (l *InstanceController) enqueueAfter(key v1alpha1.InstanceKey, why trigger, delay time.Duration) {
-	if _, waits := l.postponed.Load(key); !waits && l.config.Leases.Owns(key.Cluster) {
+	if !why.background {
+		l.resume(key)
+	}
+	if !l.isPostponed(key) && l.config.Leases.Owns(key.Cluster) {
 		l.queue.Add(key, why, delay)
 	}
 }

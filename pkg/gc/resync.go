@@ -9,10 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// The resync looks at every instance once per period, in case an event was lost. Only a live read finds that, and it costs an API
-// server far more than a watch. So most of these passes use the cache if a kind has many instances.
+// The resync looks at every instance once per period, in case an event was lost. Reading each child costs an API server far
+// more than a list. So if a kind has many instances, its watches list again, and most of these passes use the cache.
 const (
 	// resyncSlots is the number of parts into which a resync divides all instances, to spread the load. With the default resync of ten
 	// minutes, there is a part every ten seconds.
@@ -46,8 +47,12 @@ func (l *InstanceController) resync(ctx context.Context) {
 			return resyncHash(key)%slots == slot%slots
 		}
 		for _, kind := range l.allKinds() {
+			hasMany := kind.index.size() >= manyInstances
+			if hasMany {
+				kind.renewLists()
+			}
 			for uid, key := range kind.index.matching(func(key v1alpha1.InstanceKey) bool { return isDue(key, resyncSlots) }) {
-				if kind.index.size() < manyInstances || isDue(key, resyncSlots*periodsPerRead) {
+				if !hasMany || isDue(key, resyncSlots*periodsPerRead) {
 					l.config.Cache.ForgetAfter(uid, l.config.Resync/2)
 				}
 				l.enqueueAfter(key, bulkResync, rand.N(l.slotTime()+1)) // together, they would delay all else for seconds
@@ -59,5 +64,15 @@ func (l *InstanceController) resync(ctx context.Context) {
 		if slot%resyncSlots == 0 {
 			l.checkRecords(allExports)
 		}
+	}
+}
+
+// renewLists has the kind's watches list once per period. Each kind is early by up to a quarter of it, so that they don't list together.
+func (k *servedKind) renewLists() {
+	config := k.controller.config
+	early := time.Duration(resyncHash(v1alpha1.InstanceKey{Export: k.export})%(resyncSlots/4)) * k.controller.slotTime()
+	program, _ := k.current()
+	for of := range k.index.sources() {
+		config.Cache.Relist(of.gvr, engine.BlueprintLabel(program.Blueprint), config.Resync-early)
 	}
 }

@@ -1,16 +1,23 @@
 package gc
 
 import (
+	"io"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/metadata"
+	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -83,6 +90,47 @@ func TestTheResyncReadsLiveAndLessOftenForManyInstances(t *testing.T) {
 	}
 }
 
+// oneChild answers each request with a list.
+type oneChild struct{}
+
+func (oneChild) RoundTrip(*http.Request) (*http.Response, error) {
+	const list = `{"metadata":{"resourceVersion":"1"},"items":[{"metadata":{"name":"a","resourceVersion":"1"}}]}`
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(list))}, nil
+}
+
+func TestNoListOfManyInstancesOutlastsAResync(t *testing.T) {
+	own := engine.BlueprintLabel(testProgram("v1").Blueprint)
+	for name, test := range map[string]struct {
+		instances int
+		blueprint string
+		lasts     bool
+	}{
+		"many instances":    {manyInstances, own, false},
+		"few instances":     {manyInstances - 1, own, true},
+		"another blueprint": {manyInstances, "other", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b, _ := startWithCache(t, test.instances)
+				client, err := rest.UnversionedRESTClientFor(metadata.ConfigFor(&rest.Config{Host: "http://127.0.0.1", Transport: oneChild{}}))
+				if err != nil {
+					t.Fatal(err)
+				}
+				of := childcache.Selection{Scope: childcache.Scope{GVR: testGVR}, Labels: labels.Set{v1alpha1.LabelBlueprint: test.blueprint}.AsSelector()}
+				if _, err := b.config.Cache.Source(of, client.Get).ListWithContext(t.Context(), metav1.ListOptions{}); err != nil {
+					t.Fatal(err)
+				}
+				for half, want := range []bool{true, test.lasts} {
+					time.Sleep(longestPeriod / 2)
+					if lasts := b.config.Cache.Get(of.Scope, childcache.Name{Name: "a"}, 0) != nil; lasts != want {
+						t.Errorf("after half %d of a period, it lasts: %v", half+1, lasts)
+					}
+				}
+			})
+		})
+	}
+}
+
 func TestAStartWaitsForTheListOfChildren(t *testing.T) {
 	of := planeResource{target: v1alpha1.TargetProvider, gvr: testGVR}
 	for name, test := range map[string]struct {
@@ -98,8 +146,8 @@ func TestAStartWaitsForTheListOfChildren(t *testing.T) {
 		"another replica's write": {func(b *bed) { b.stored.put(readyInstance("1")) }, 1, 1},
 		"a change of claims": {func(b *bed) {
 			b.Handle(kcp.Event{Type: kcp.BindingChanged, Export: testKey("c", "0").Export, Cluster: "c"})
-			b.sources.tell(of, watch.Bookmark, nil)
 		}, 3, 3},
+		"any other urgent trigger": {func(b *bed) { b.Enqueue(testKey("c", "1")) }, 1, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -222,9 +222,6 @@ func (k *servedKind) childChanged(of planeResource, eventType watch.EventType, c
 		why.background = true // it was listed, or krop has just created it
 	}
 	for uid, key := range k.index.parents(child) {
-		if eventType != watch.Added {
-			k.controller.resume(key)
-		}
 		k.controller.enqueueAfter(key, why, k.childPause(uid, key, of, eventType, child))
 	}
 	k.checkChild(of, eventType, child)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -12,7 +13,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-// After a start, the first pass of a ready instance waits for the lists that fill the cache of children. A change ends its wait.
+// After a start, the first pass of a ready instance waits for the lists that fill the cache of children. An urgent trigger ends its wait.
 const (
 	// listPatience is how long lists may take to begin. None does while a plane is down.
 	listPatience = 10 * time.Second
@@ -24,7 +25,7 @@ const (
 // postpone is called with the instances of the first list, before any child is listed.
 func (k *servedKind) postpone(instance *unstructured.Unstructured) {
 	cache, key := k.controller.config.Cache, registry.KeyOf(k.export, instance)
-	cache.Since(instance)
+	cache.Listed(instance)
 	waits := cache != nil && engine.IsReady(instance) && instance.GetDeletionTimestamp() == nil
 	if waits {
 		k.controller.postponed.Store(key, k)
@@ -38,6 +39,20 @@ func (k *servedKind) postpone(instance *unstructured.Unstructured) {
 func (l *InstanceController) resume(key v1alpha1.InstanceKey) {
 	if _, was := l.postponed.LoadAndDelete(key); was {
 		l.enqueue(key, resync)
+	}
+}
+
+func (l *InstanceController) isPostponed(key v1alpha1.InstanceKey) bool {
+	_, is := l.postponed.Load(key)
+	return is
+}
+
+// enqueueUnlessPostponed is for the events of bindings, which each start has for all consumers. forgetChildrenIn handles real changes.
+func (l *InstanceController) enqueueUnlessPostponed(instances map[types.UID]v1alpha1.InstanceKey) {
+	for _, key := range instances {
+		if !l.isPostponed(key) {
+			l.enqueue(key, event)
+		}
 	}
 }
 

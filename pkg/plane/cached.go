@@ -3,7 +3,6 @@ package plane
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -35,9 +34,6 @@ func (s *Set) cached(live Plane, server string, cluster logicalcluster.Name) Pla
 	return cachedPlane{live, s.cache, server, cluster}
 }
 
-// cacheKey is no address, since two connections to one may have other rights or expect other clusters.
-func (c *HostConnection) cacheKey() string { return fmt.Sprintf("%p", c) }
-
 func (p cachedPlane) keyOf(object Object) (childcache.Scope, childcache.Name) {
 	return childcache.Scope{Server: p.server, GVR: object.GVR}, childcache.Name{Cluster: p.cluster.String(), Namespace: object.Namespace, Name: object.Name}
 }
@@ -45,9 +41,6 @@ func (p cachedPlane) keyOf(object Object) (childcache.Scope, childcache.Name) {
 func (p cachedPlane) call(object Object, isDryRun bool, do func() (*unstructured.Unstructured, error)) (*unstructured.Unstructured, error) {
 	began := p.cache.Now()
 	answer, err := do()
-	if errors.Is(err, ErrWrongHost) {
-		p.cache.Drop(p.server)
-	}
 	if !isDryRun {
 		scope, name := p.keyOf(object)
 		p.cache.Answered(scope, name, began, answer)

@@ -2,6 +2,7 @@ package plane
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"net/http"
 
@@ -19,6 +20,8 @@ type HostConnection struct {
 	namespaces []string
 	server     *server
 	children   *sharedWatches
+	// cacheKey is no address, since two connections to one may have other rights or expect other clusters.
+	cacheKey string
 	// untrusted says that a tenant has chosen the server.
 	untrusted bool
 	// open ends with Close.
@@ -31,7 +34,7 @@ func newHostConnection(user *rest.Config, namespaces []string, limits budget.Lim
 	if err != nil {
 		return nil, fmt.Errorf("host client configuration: %w", err)
 	}
-	connection := &HostConnection{config: config, namespaces: namespaces, children: newSharedWatches()}
+	connection := &HostConnection{config: config, namespaces: namespaces, children: newSharedWatches(), cacheKey: rand.Text()}
 	if connection.server, err = newServer(config, limits, limits.Of(budget.CallsPerConsumer)); err != nil {
 		return nil, err
 	}
@@ -52,6 +55,7 @@ func (s *Set) ConnectHost(user *rest.Config, spec v1alpha1.HostSpec) (*HostConne
 		return nil, err
 	}
 	connection.untrusted = true
+	identity.cache, identity.cacheKey = s.cache, connection.cacheKey
 	return connection, nil
 }
 

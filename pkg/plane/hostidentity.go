@@ -14,6 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
+
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 )
 
 var (
@@ -51,6 +53,9 @@ type hostIdentity struct {
 	accepted string // by the administrator; may be empty
 	// ofProvider says that the identity is that of a Host, which the administrator's flag doesn't change.
 	ofProvider bool
+	// cache loses the host's children when another cluster answers, since a watch of the former one may stay open. May be nil.
+	cache    *childcache.Cache
+	cacheKey string
 
 	// passedAt is when the last comparison began, if the host has passed it. Callers for which that is recent enough wait for no other.
 	passedAt atomic.Pointer[time.Time]
@@ -82,6 +87,9 @@ func (h *hostIdentity) verify(ctx context.Context, since time.Time) error {
 	}
 	began := time.Now()
 	err := h.compare(ctx)
+	if errors.Is(err, ErrWrongHost) {
+		h.cache.Drop(h.cacheKey)
+	}
 	if err == nil {
 		h.passedAt.Store(&began)
 	} else {

@@ -26,6 +26,7 @@ func (s *Set) WithPinnedHost(pins HostPins) (*Set, error) {
 		return nil, err
 	}
 	identity.accepted = s.acceptedHost
+	identity.cache, identity.cacheKey = s.cache, pinned.host.cacheKey
 	pinned.hostIdentity = identity
 	return &pinned, nil
 }

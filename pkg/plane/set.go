@@ -124,7 +124,7 @@ func (s *Set) For(ctx context.Context, target v1alpha1.Target, export v1alpha1.E
 		}
 		own := *connection.server
 		own.consumer = consumer
-		return s.cached(&own, connection.cacheKey(), ""), nil
+		return s.cached(&own, connection.cacheKey, ""), nil
 	}
 	config, err := s.Config(ctx, target, export, consumer)
 	if err != nil {

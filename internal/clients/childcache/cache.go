@@ -14,9 +14,12 @@ import (
 
 	"github.com/klauspost/compress/s2"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/utils/lru"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 const (
@@ -53,6 +56,9 @@ type Cache struct {
 	used      list.List // of the entries with content, the last used first
 	size      int
 	instances *lru.Cache // UID -> baseline
+	// startRevision is one that krop's storage had reached before started.
+	startRevision uint64
+	started       Moment
 }
 
 // New makes a cache for so many bytes; nil if that is none.
@@ -137,16 +143,33 @@ func (c *Cache) isWatched(scope Scope, name Name, object *unstructured.Unstructu
 	return slices.ContainsFunc(c.feeds[scope], func(f *feed) bool { return f.selects(name, object) })
 }
 
-// Drop forgets all objects of a server, and has its watches list again.
+// Drop forgets all objects of a server, and has its watches list again. The cache may be nil.
 func (c *Cache) Drop(server string) {
+	if c == nil {
+		return
+	}
 	for _, f := range c.feedsWhere(func(f *feed) bool { return f.Server == server }) {
+		f.close()
+	}
+}
+
+// Relist ends the watches that cover a blueprint's children of a resource, if their last list is older than age. The next list finds what
+// no event has told. The cache may be nil.
+func (c *Cache) Relist(gvr schema.GroupVersionResource, blueprintLabel string, age time.Duration) {
+	if c == nil {
+		return
+	}
+	children := labels.Set{v1alpha1.LabelBlueprint: blueprintLabel}
+	for _, f := range c.feedsWhere(func(f *feed) bool {
+		return f.GVR == gvr && f.hasListed() && len(f.entries) > 0 && time.Since(f.listedAt) >= age && f.Labels.Matches(children)
+	}) {
 		f.close()
 	}
 }
 
 // IsListing says whether a list is about to add objects.
 func (c *Cache) IsListing() bool {
-	return len(c.feedsWhere(func(f *feed) bool { return !f.hasListed() && time.Since(f.heard) < stalledList })) > 0
+	return len(c.feedsWhere(func(f *feed) bool { return !f.hasListed() && time.Since(f.listedAt) < stalledList })) > 0
 }
 
 func (c *Cache) feedsWhere(holds func(*feed) bool) (found []*feed) {

@@ -203,3 +203,31 @@ func TestWhatEndsAHit(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEarlierListServesInstancesFromBeforeTheStart(t *testing.T) {
+	for version, want := range map[uint64]bool{7: true, 8: false, 0: false} {
+		c, instance := New(DefaultBytes), change{"instance", version, true}.object()
+		c.Start(7)
+		f := c.openFeed(t.Context(), selected)
+		change{"a", 1, true}.deliverTo(f)
+		f.listed("ConfigMap", "1")
+		isHit := func() bool { return c.Get(scope, Name{Name: "a"}, c.Since(instance)) != nil }
+		if c.Listed(instance); isHit() != want {
+			t.Errorf("an instance at %d: want a hit: %v", version, want)
+		}
+		if c.Forget(instance.GetUID()); isHit() {
+			t.Errorf("an instance at %d is not forgotten", version)
+		}
+	}
+}
+
+func TestAServerWithoutNumberedVersionsLeavesNoEntries(t *testing.T) {
+	c := New(DefaultBytes)
+	f := c.openFeed(t.Context(), selected)
+	f.listed("ConfigMap", "opaque")
+	change{"a", 0, true}.deliverTo(f)
+	change{"a", 0, false}.deliverTo(f)
+	if c.Answered(scope, Name{Name: "b"}, c.Now(), nil); len(f.entries) > 0 || c.IsListing() {
+		t.Errorf("%d entries, listing: %v", len(f.entries), c.IsListing())
+	}
+}

@@ -20,6 +20,8 @@ type Selection struct {
 	Labels    labels.Selector
 	// SpansWorkspaces says that kcp names the workspace of each object.
 	SpansWorkspaces bool
+	// OnePage asks for all objects in one answer.
+	OnePage bool
 }
 
 func (s Selection) nameOf(object metav1.Object) Name {
@@ -48,9 +50,9 @@ type feed struct {
 	entries map[Name]*entry // nil once the feed is closed
 	// position is the version up to which all changes have arrived; 0 during the list.
 	position  uint64
-	completed Moment // when the list was
+	completed Moment // when the list has ended; 0 until then
 	kind      string
-	heard     time.Time
+	listedAt  time.Time // when the list has last made progress
 }
 
 // entry outlives the eviction of its content, so that nothing older can take its place.
@@ -67,7 +69,7 @@ type entry struct {
 func (c *Cache) openFeed(ctx context.Context, of Selection) *feed {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	f := &feed{Selection: of, cache: c, began: c.Now(), entries: map[Name]*entry{}, heard: time.Now()}
+	f := &feed{Selection: of, cache: c, began: c.Now(), entries: map[Name]*entry{}, listedAt: time.Now()}
 	f.open, f.cancel = context.WithCancel(ctx)
 	context.AfterFunc(f.open, f.close)
 	c.feeds[of.Scope] = append(c.feeds[of.Scope], f)
@@ -113,14 +115,16 @@ func (f *feed) deliver(object metav1.Object, text []byte) {
 		f.cache.setContent(e, nil)
 		delete(f.entries, name)
 	}
-	if f.heard = time.Now(); f.hasListed() {
+	if f.hasListed() {
 		f.position = max(f.position, version)
+	} else {
+		f.listedAt = time.Now()
 	}
 }
 
 // The mutex is held for the following methods.
 
-func (f *feed) hasListed() bool { return f.position > 0 }
+func (f *feed) hasListed() bool { return f.completed > 0 }
 
 func (f *feed) ensure(name Name) *entry {
 	if f.entries[name] == nil {

@@ -36,6 +36,33 @@ func (c *Cache) Since(instance metav1.Object) Moment {
 	return known.since
 }
 
+// Start takes the present revision of krop's storage. It is called before any watch begins.
+func (c *Cache) Start(revision uint64) {
+	if c == nil {
+		return
+	}
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.startRevision, c.started = revision, c.Now()
+}
+
+// Listed is called for the instances in the first list of a kind. Kinds share watches, so their children may have been listed already.
+// Those count if the instance was written before the start.
+func (c *Cache) Listed(instance metav1.Object) {
+	if c == nil {
+		return
+	}
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	known := &baseline{instance.GetResourceVersion(), c.Now(), time.Now()}
+	if version := versionOf(known.resourceVersion); version != 0 && version <= c.startRevision {
+		known.since = c.started
+	}
+	if c.baselineOf(instance.GetUID()) == nil { // a request may have been first
+		c.instances.Add(instance.GetUID(), known)
+	}
+}
+
 // Composed says that this process has made all writes between two versions of an instance.
 func (c *Cache) Composed(before, after metav1.Object) {
 	if c == nil {

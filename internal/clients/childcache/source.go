@@ -21,6 +21,8 @@ import (
 )
 
 const (
+	// pageSize is that of client-go.
+	pageSize = 500
 	// pageTimeout is twice what API servers give a request.
 	pageTimeout = 2 * time.Minute
 	// overdueWatch is how long after its timeout a watch counts as hanging.
@@ -55,6 +57,9 @@ func (s *source) list(ctx context.Context, options metav1.ListOptions) (runtime.
 		s.feed = s.cache.openFeed(ctx, s.of)
 	}
 	options.ResourceVersion = "" // with any other, the list may be old, and has no pages
+	if !s.of.OnePage {
+		options.Limit = pageSize // a reflector whose first list had one page asks for none again
+	}
 	page, err := s.page(ctx, options)
 	switch {
 	case err != nil:

@@ -26,7 +26,7 @@ func (s scripted) RoundTrip(r *http.Request) (*http.Response, error) {
 		go func() { s(r.Context(), events); _ = events.CloseWithError(r.Context().Err()) }()
 		return &http.Response{StatusCode: http.StatusOK, Body: body}, nil
 	}
-	if query.Has("resourceVersion") || query.Get("labelSelector") != "child=yes" {
+	if query.Has("resourceVersion") || !query.Has("limit") || query.Get("labelSelector") != "child=yes" {
 		return nil, fmt.Errorf("a list with %v", query)
 	}
 	if query.Has("continue") {
