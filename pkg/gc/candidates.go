@@ -78,6 +78,12 @@ func (c *candidates) add(found candidate, after time.Duration) {
 	}
 }
 
+func (c *candidates) remove(gone candidate) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	delete(c.due, gone)
+}
+
 // take removes those whose time has come, and returns them by export.
 func (c *candidates) take() map[v1alpha1.ExportKey][]candidate {
 	c.mutex.Lock()

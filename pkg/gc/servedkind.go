@@ -154,16 +154,19 @@ func (k *servedKind) instanceDeleted(instance *unstructured.Unstructured) {
 	key := registry.KeyOf(k.export, instance)
 	k.controller.config.Owners.Gone(key, instance)
 	k.forget(instance.GetUID())
-	k.checkChildrenOf(instance, nil)
 	k.controller.observed.remove(key, instance.GetUID())
 	_, isTornDown := k.controller.tornDown.Get(instance.GetUID())
 	k.controller.tornDown.Remove(instance.GetUID())
 	for _, row := range inventory(instance) {
 		k.controller.observed.remove(key, row.UID)
-		if mayBeLeft := !isTornDown || row.DeletionPolicy.Keeps(); mayBeLeft && row.Name != "" && row.UID != "" && row.Target != v1alpha1.TargetConsumer {
+		switch {
+		case isTornDown && !row.DeletionPolicy.Keeps(): // its first event may have come before that of the instance
+			k.controller.candidates.remove(k.candidateOfRow(instance, row))
+		case row.Name != "" && row.UID != "" && row.Target != v1alpha1.TargetConsumer:
 			k.controller.addCandidate(k.candidateOfRow(instance, row))
 		}
 	}
+	k.checkChildrenOf(instance, nil)
 }
 
 func (k *servedKind) put(instance *unstructured.Unstructured) v1alpha1.InstanceKey {
