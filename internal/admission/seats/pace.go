@@ -17,8 +17,12 @@ const (
 	neighbourMemory = 2 * time.Second
 	// maxTurn is when a call no longer delays the next one. It probably waits for a webhook.
 	maxTurn = 50 * time.Millisecond
-	// Work is paced for a third of its time, and for maxPaced at most. So it doesn't time out, however many calls it needs.
-	maxPaced, pacedShare = 8 * time.Second, 3
+	// Work is paced for a third of its time at most. So it doesn't time out, however many calls it needs.
+	pacedShare = 3
+	// maxPacedFlood is how long a user's write is paced.
+	maxPacedFlood = 8 * time.Second
+	// maxPaced is for all other work. A pass holds a worker and its instance's lock, and the delays of nested writes add up in their parent.
+	maxPaced = time.Second
 )
 
 // neighbours are the last two tenants with an interactive request, the latest first. Two are enough to find one beside any tenant.
@@ -54,6 +58,9 @@ func (b *Budget) Pace(ctx context.Context, target logicalcluster.Name) (done fun
 	}
 	pacedCalls.WithLabelValues(s.name).Inc()
 	paced := maxPaced
+	if work.Origin == User {
+		paced = maxPacedFlood
+	}
 	if deadline, ok := ctx.Deadline(); ok {
 		paced = min(paced, deadline.Sub(work.began)/pacedShare)
 	}

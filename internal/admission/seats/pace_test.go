@@ -11,7 +11,7 @@ import (
 )
 
 func TestBulkWorkIsPacedOnlyBesideANeighbour(t *testing.T) {
-	const calls, quick, slow = 200, 10 * time.Millisecond, 10 * time.Second
+	const calls, quick, slow = 200, 4 * time.Millisecond, 10 * time.Second
 	neighbour := Work{Tenant: "a2", Interactive: true}
 	for name, test := range map[string]struct {
 		origin                   Origin
@@ -24,8 +24,10 @@ func TestBulkWorkIsPacedOnlyBesideANeighbour(t *testing.T) {
 		"who is on another shard":      {Background, 0, Work{Tenant: "b", Interactive: true}, 0, time.Hour, quick, quick},
 		"beside its own tenant":        {Background, 0, Work{Tenant: "a1", Interactive: true}, 0, time.Hour, quick, quick},
 		"beside its nested writes":     {Background, 0, Work{Tenant: "a2", Origin: Parent}, 0, time.Hour, quick, quick},
-		"with slow calls":              {Background, 0, neighbour, 0, time.Hour, slow, maxPaced + slow},
-		"with little time":             {Background, 0, neighbour, 0, 3 * time.Second, quick, time.Second + quick},
+		"with slow calls":              {Background, 0, neighbour, 0, time.Hour, slow, time.Second + slow},
+		"with little time":             {User, floodRequests + 1, neighbour, 0, 15 * time.Second, slow, 5*time.Second + slow},
+		"a slow flood":                 {User, floodRequests + 1, neighbour, 0, time.Hour, slow, 8*time.Second + slow},
+		"many nested writes":           {Parent, 3 * floodRequests, neighbour, 0, time.Hour, slow, time.Second + slow},
 		"an event":                     {Event, 0, neighbour, 0, time.Hour, quick, quick},
 		"some writes":                  {User, floodRequests, neighbour, 0, time.Hour, quick, quick},
 		"a flood":                      {User, floodRequests + 1, neighbour, 0, time.Hour, quick, calls * quick},

@@ -35,9 +35,9 @@ const (
 	Parent
 	// Kcp is one of kcp's controllers.
 	Kcp
-	// Event is a pass that answers a change.
+	// Event is a pass that somebody may wait for.
 	Event
-	// Background is any other pass.
+	// Background is a pass of a rollout or of the periodic resync.
 	Background
 )
 
