@@ -37,7 +37,7 @@ func (f *fairness) workOf(r *http.Request, info *request.RequestInfo) seats.Work
 	height := f.height(found.export)
 	work.Interactive = work.Origin == seats.User && height >= 0
 	if info.Verb != "get" {
-		work.Writes = resourceOf(info)
+		work.Writes = objectsOf(info)
 	}
 	if isUsage := height < 0 && info.Resource == "usages"; info.Verb != "get" && !isUsage { // a Usage may be a child, and has none
 		work.Rank = seats.Write(height)
@@ -45,7 +45,9 @@ func (f *fairness) workOf(r *http.Request, info *request.RequestInfo) seats.Work
 	return work
 }
 
-func resourceOf(info *request.RequestInfo) string { return info.Resource + "." + info.APIGroup }
+func objectsOf(info *request.RequestInfo) seats.Objects {
+	return seats.Objects{Group: info.APIGroup, Resource: info.Resource, Namespace: info.Namespace, Name: info.Name}
+}
 
 // admit takes the seat that the request holds on its shard, if any. release may be called more than once.
 func (f *fairness) admit(r *http.Request, work seats.Work) (release func(), err error) {

@@ -32,7 +32,7 @@ func (c *watchCounts) acquire(r *http.Request) (release func(), err error) {
 		return func() {}, nil
 	case holdsSeat(r):
 		info, _ := request.RequestInfoFrom(r.Context()) // it has said that this is a watch
-		release, err = c.seats.Watch(found.cluster, resourceOf(info), endFrom(r.Context()))
+		release, err = c.seats.Watch(found.cluster, objectsOf(info), endFrom(r.Context()))
 	default:
 		release, err = c.acquireDirect(found.cluster)
 	}

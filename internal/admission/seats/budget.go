@@ -75,7 +75,7 @@ func (b *Budget) Admit(work Work) (release func(), err error) {
 	s, who := b.shard(work.Tenant), work.requests()
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
-	seats, free := seatsOfWrite(s.watchesOf[work.Writes]*b.replicas), s.free(who)
+	seats, free := seatsOfWrite(s.watchesThatSee(work.Writes)*b.replicas), s.free(who)
 	if s.isEmpty(who.level) { // parents may wait for it, and have left only one seat
 		seats = max(1, min(seats, free))
 	}

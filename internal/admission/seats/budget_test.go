@@ -11,6 +11,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/budget"
 )
 
+var things = Objects{Resource: "things"}
+
 func tenant(i int) logicalcluster.Name { return logicalcluster.Name(fmt.Sprint("t", i)) }
 
 // fill admits requests until one is rejected.
@@ -39,7 +41,7 @@ func randomLoad(t *testing.T, b *Budget, random *rand.Rand) (held []seat) {
 		switch choice := random.IntN(10); {
 		case choice < watchShare:
 			taken.holder.level = levels
-			taken.release, _ = b.Watch(work.Tenant, "things", func() {})
+			taken.release, _ = b.Watch(work.Tenant, things, func() {})
 		case choice < 7:
 			taken.holder = work.requests()
 			taken.release, _ = b.Admit(work)
@@ -130,7 +132,7 @@ func TestANewReplicaGetsTheSeatsOfTheLargestWatchers(t *testing.T) {
 	var releases []func()
 	for i, watches := range open {
 		for range watches {
-			release, err := b.Watch(tenant(i), "things", func() { open[i]-- })
+			release, err := b.Watch(tenant(i), things, func() { open[i]-- })
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -141,14 +143,14 @@ func TestANewReplicaGetsTheSeatsOfTheLargestWatchers(t *testing.T) {
 		t.Errorf("the open watches are %v", open)
 	}
 	releases[0]() // it was ended
-	if _, err := b.Watch(tenant(9), "things", func() {}); err != nil || b.shard("").watchCount != 176 {
+	if _, err := b.Watch(tenant(9), things, func() {}); err != nil || b.shard("").watchCount != 176 {
 		t.Errorf("the first watch of a tenant: %v, and %d in all", err, b.shard("").watchCount)
 	}
-	if _, err := b.Watch(tenant(0), "things", func() {}); !budget.IsBusy(err) {
+	if _, err := b.Watch(tenant(0), things, func() {}); !budget.IsBusy(err) {
 		t.Errorf("another watch: %v", err)
 	}
 	b.SetReplicas(1)
-	if _, err := b.Watch(tenant(0), "things", func() {}); err != nil {
+	if _, err := b.Watch(tenant(0), things, func() {}); err != nil {
 		t.Errorf("after the replica has left: %v", err)
 	}
 }
@@ -157,15 +159,30 @@ func TestAWriteOfAWatchedResourceTakesSeveralSeats(t *testing.T) {
 	for watches, want := range map[int]int{0: 1, 8: 1, 25: 3, 100: 10} {
 		b := New(nil, OneShard)
 		for range watches {
-			if _, err := b.Watch("watcher", "things", func() {}); err != nil {
+			if _, err := b.Watch("watcher", things, func() {}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		admit(t, b, Work{Tenant: "writer", Rank: Write(0), Writes: "others"})
-		release := admit(t, b, Work{Tenant: "writer", Rank: Write(0), Writes: "things"})
+		admit(t, b, Work{Tenant: "writer", Rank: Write(0), Writes: Objects{Resource: "others"}})
+		release := admit(t, b, Work{Tenant: "writer", Rank: Write(0), Writes: things})
 		got := b.shard("").from[0] - 1
 		if release(); got != want || b.shard("").from[0] != 1 {
 			t.Errorf("beside %d watches it takes %d, want %d; %d stay held", watches, got, want, b.shard("").from[0])
+		}
+	}
+}
+
+func TestOnlyWatchesThatSeeAWriteAddToItsSeats(t *testing.T) {
+	for watched, want := range map[[2]string]int{{"", ""}: 10, {"a", ""}: 10, {"a", "one"}: 10, {"a", "two"}: 1, {"b", ""}: 1} {
+		b := New(nil, OneShard)
+		for range 100 {
+			if _, err := b.Watch("watcher", Objects{Resource: "things", Namespace: watched[0], Name: watched[1]}, func() {}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		admit(t, b, Work{Tenant: "writer", Rank: Write(0), Writes: Objects{Resource: "things", Namespace: "a", Name: "one"}})
+		if got := b.shard("").from[0]; got != want {
+			t.Errorf("beside watches of %q it takes %d, want %d", watched, got, want)
 		}
 	}
 }

@@ -58,7 +58,7 @@ type shard struct {
 
 	watches    map[logicalcluster.Name][]*watch
 	watchCount int
-	watchesOf  map[string]int // by resource
+	watchesOf  map[Objects]int
 
 	neighbours neighbours
 	turn       *budget.FairSemaphore // of paced calls
@@ -66,7 +66,7 @@ type shard struct {
 
 func newShard(name string, size int) *shard {
 	s := &shard{name: name, held: map[holder]int{}, watches: map[logicalcluster.Name][]*watch{}, turn: budget.NewFairSemaphore(1, 1, math.MaxInt)}
-	s.requests, s.watchesOf = map[holder]int{}, map[string]int{}
+	s.requests, s.watchesOf = map[holder]int{}, map[Objects]int{}
 	s.resize(size)
 	for _, use := range []string{useRequest, useWatch, useCall} {
 		rejections.WithLabelValues(name, use) // a rate needs the zero

@@ -11,22 +11,15 @@ import (
 // watchPercent is how many of the seats forwarded watches may hold. They keep them for many minutes.
 const watchPercent = 80
 
-// seatsOfWrite is what a shard charges for a write, as long as it runs: a seat for every ten watches of the resource, in any workspace.
-// See the mutating work estimator of API Priority and Fairness. This leaves room for the watches of kcp's own controllers.
-func seatsOfWrite(watches int) int {
-	const watchesPerSeat, most, ofKcp = 10, 10, 2
-	return min(most, (watches+ofKcp+watchesPerSeat-1)/watchesPerSeat)
-}
-
 type watch struct {
-	resource string
-	tenant   logicalcluster.Name
-	end      func()
+	objects Objects
+	tenant  logicalcluster.Name
+	end     func()
 }
 
 // Watch takes a seat for a watch that a shard has forwarded. It fails with *budget.Over. end is called if another replica needs the
 // seat. It must not block or use the budget.
-func (b *Budget) Watch(tenant logicalcluster.Name, resource string, end func()) (release func(), err error) {
+func (b *Budget) Watch(tenant logicalcluster.Name, objects Objects, end func()) (release func(), err error) {
 	const kept = "the last ones are kept for workspaces that have fewer watches"
 	s := b.shard(tenant)
 	b.mutex.Lock()
@@ -43,10 +36,10 @@ func (b *Budget) Watch(tenant logicalcluster.Name, resource string, end func()) 
 		rejections.WithLabelValues(s.name, useWatch).Inc()
 		return nil, err
 	}
-	added := &watch{resource, tenant, end}
+	added := &watch{objects, tenant, end}
 	s.watches[tenant] = append(s.watches[tenant], added)
 	s.watchCount++
-	count(s.watchesOf, resource, 1)
+	count(s.watchesOf, objects, 1)
 	seatsUsed.WithLabelValues(s.name, useWatch).Inc()
 	return b.releasing(s, func() { s.removeWatch(added) }), nil
 }
@@ -72,7 +65,7 @@ func (s *shard) removeWatch(w *watch) {
 		delete(s.watches, w.tenant)
 	}
 	s.watchCount--
-	count(s.watchesOf, w.resource, -1)
+	count(s.watchesOf, w.objects, -1)
 	seatsUsed.WithLabelValues(s.name, useWatch).Dec()
 }
 

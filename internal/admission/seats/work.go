@@ -46,8 +46,8 @@ type Work struct {
 	Tenant logicalcluster.Name
 	Rank   Rank
 	Origin Origin
-	// Writes is the resource of a write, with its group.
-	Writes string
+	// Writes is empty for a read.
+	Writes Objects
 	// Interactive says that somebody waits for this request. The bulk work of other tenants is then paced.
 	Interactive bool
 
