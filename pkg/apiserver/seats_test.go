@@ -54,8 +54,8 @@ func TestOnlyTheLargestHolderOfSeatsIsRejected(t *testing.T) {
 
 func TestSurplusWatchesEndCleanlyWhenReplicasJoin(t *testing.T) {
 	t.Parallel()
-	const watches, kept = 12, 9
-	b := startWithSeats(t, 180)
+	const watches, kept = 12, 6
+	b := startWithSeats(t, 93)
 	client, ended := b.library(t), make(chan error, watches)
 	var reading sync.WaitGroup
 	defer reading.Wait()

@@ -1,6 +1,7 @@
 package apiserver
 
 import (
+	"maps"
 	"net/http"
 	"sync"
 
@@ -22,6 +23,10 @@ type watchCounts struct {
 }
 
 func newWatchCounts(limits budget.Limits, shards *seats.Budget) *watchCounts {
+	if total := 2 * limits[budget.WatchesPerConsumer]; limits[budget.DirectWatches] == 0 && total > budget.DirectWatches.Default {
+		limits = maps.Clone(limits)
+		limits[budget.DirectWatches] = total // one workspace gets half, and earlier releases had no total
+	}
 	return &watchCounts{limits: limits, seats: shards, direct: map[logicalcluster.Name]int{}}
 }
 

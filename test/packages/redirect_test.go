@@ -30,3 +30,12 @@ func TestWatchesAreRedirectedOnlyOnRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestReplicasKeepTheirForwardedWatchesUntilRedirectsAreOn(t *testing.T) {
+	for redirect, want := range map[string]bool{"": true, "same-origin": false} {
+		args := podsOf(t, mustRender(t, with(t, "replicas", values{"replicas": int64(2), "watchRedirect": redirect})))[0].Spec.Containers[0].Args
+		if slices.Contains(args, "--max-watches-per-shard=250") != want {
+			t.Errorf("watchRedirect=%s gives %v", redirect, args)
+		}
+	}
+}

@@ -165,8 +165,8 @@ spec:
             {{- with $v.watchRedirect }}
             - {{ printf "--watch-redirect=%s" . | quote }}
             {{- end }}
-            {{- if gt (int $v.replicas) 1 }}
-            # Together they leave a shard 100 of its 600 requests.
+            {{- if and (gt (int $v.replicas) 1) (not $v.watchRedirect) }}
+            # Shards forward all watches. Together they leave a shard 100 of its 600 requests.
             - --max-watches-per-shard={{ div 500 (int $v.replicas) }}
             {{- end }}
             {{- with $v.extraArgs }}

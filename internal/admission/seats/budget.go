@@ -55,6 +55,7 @@ func (b *Budget) shard(cluster logicalcluster.Name) *shard {
 	defer b.mutex.Unlock()
 	if b.shards[name] == nil {
 		b.shards[name] = newShard(name, b.part())
+		b.shards[name].promised = promisedWatches(b.limits)
 	}
 	return b.shards[name]
 }

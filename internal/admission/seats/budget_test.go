@@ -72,7 +72,7 @@ func TestAnyLoadStaysInTheBudgetAndCanFinish(t *testing.T) {
 	for seed := range uint64(60) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random, b := rand.New(rand.NewPCG(seed, 0)), New(nil, OneShard)
-			b.SetReplicas(1 + random.IntN(10))
+			b.SetReplicas(1 + random.IntN(20))
 			held, s := randomLoad(t, b, random), b.shard("")
 			slices.SortFunc(held, func(a, b seat) int { return a.holder.level - b.holder.level })
 			for _, lowest := range held {
@@ -184,5 +184,32 @@ func TestOnlyWatchesThatSeeAWriteAddToItsSeats(t *testing.T) {
 		if got := b.shard("").from[0]; got != want {
 			t.Errorf("beside watches of %q it takes %d, want %d", watched, got, want)
 		}
+	}
+}
+
+func TestWatchesOfAllReplicas(t *testing.T) {
+	for name, test := range map[string]struct {
+		limits                   budget.Limits
+		replicas, watches, seats int
+	}{
+		"the defaults":     {nil, 4, 400, 500},
+		"eight replicas":   {nil, 8, 296, 496},
+		"sixteen replicas": {nil, 16, 96, 496},
+		"the chart's flag": {budget.Limits{budget.WatchesPerShard: 250}, 2, 500, 550},
+		"a raised flag":    {budget.Limits{budget.WatchesPerShard: 1000}, 1, 1000, 1025},
+		"a lowered flag":   {budget.Limits{budget.WatchesPerShard: 10}, 1, 10, 500},
+		"both flags":       {budget.Limits{budget.WatchesPerShard: 250, budget.RequestsPerShard: 500}, 2, 400, 500},
+	} {
+		b := New(test.limits, OneShard)
+		b.SetReplicas(test.replicas)
+		s := b.shard("")
+		for err := error(nil); err == nil; {
+			_, err = b.Watch(tenant(s.watchCount), things, func() {})
+		}
+		watches, seats := s.watchCount*test.replicas, (s.watchCount+s.free(holder{}))*test.replicas
+		if watches != test.watches || seats != test.seats {
+			t.Errorf("%s: %d watches of %d seats, want %d of %d", name, watches, seats, test.watches, test.seats)
+		}
+		finish(t, s, holder{level: levels})
 	}
 }

@@ -16,9 +16,9 @@ import (
 const (
 	levels = 2 * (int(Highest) + 1)
 	// minRoom is what watches leave in any case. It gives each level its own ceiling.
-	minRoom = 50
-	// minSize is the least that a replica takes.
-	minSize = minRoom + 10
+	minRoom = 25
+	// minSize is the least that a replica takes. Sixteen of them fit into the default budget.
+	minSize = minRoom + 6
 	// An eighth under each ceiling is kept for holders that have less than fewSeats.
 	keptShare, fewSeats = 8, 2
 )
@@ -27,10 +27,11 @@ const (
 var ceilingPercent = [...]int{100, 96, 92, 76, 60, 50, 42, 36}
 
 func ceilingsOf(room int) (ceilings [levels]int) {
+	room = max(room, minRoom)
 	ceilings[0] = room
 	for level := 1; level < levels; level++ {
 		listed := min(level, len(ceilingPercent)-1)
-		ceilings[level] = min(ceilings[level-1]-1, room*(ceilingPercent[listed]-(level-listed))/100)
+		ceilings[level] = max(levels-level, min(ceilings[level-1]-1, room*(ceilingPercent[listed]-(level-listed))/100))
 	}
 	return ceilings
 }
@@ -58,6 +59,7 @@ type shard struct {
 
 	watches    map[logicalcluster.Name][]*watch
 	watchCount int
+	promised   int // so many watches may be open, whatever the size
 	watchesOf  map[Objects]int
 
 	neighbours neighbours

@@ -44,7 +44,17 @@ func (b *Budget) Watch(tenant logicalcluster.Name, objects Objects, end func()) 
 	return b.releasing(s, func() { s.removeWatch(added) }), nil
 }
 
-func (s *shard) maxWatches() int { return min(s.size*watchPercent/100, s.size-minRoom) }
+// promisedWatches keeps --max-watches-per-shard working for administrators who have set it, and have not set the budget.
+func promisedWatches(limits budget.Limits) int {
+	if limits[budget.RequestsPerShard] > 0 {
+		return 0
+	}
+	return limits[budget.WatchesPerShard]
+}
+
+func (s *shard) maxWatches() int {
+	return max(s.promised, min(s.size*watchPercent/100, s.size-minRoom))
+}
 
 // canSpareSeat says whether admitted requests keep their reserve beside another watch.
 func (s *shard) canSpareSeat() bool {
