@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"os"
 	"sync"
@@ -31,6 +32,8 @@ const (
 	requestBytes = 64 << 10
 	// bodyShares: one workspace gets a quarter of the memory for bodies.
 	bodyShares = 4
+	// An eighth of the slots is kept for the first two requests of each cluster. Otherwise four clusters could hold them all.
+	keptSlotsShare, firstRequests = 8, 2
 )
 
 // waited is what is said of a request that has waited too long, or could not even wait.
@@ -66,6 +69,8 @@ type slots struct {
 
 	bodies  *budget.FairSemaphore // of bytes
 	running *budget.FairSemaphore
+	// A request passes one of these before it waits for running. Nobody waits for first.
+	first, further *budget.FairSemaphore
 }
 
 // The names of slots in metrics.
@@ -89,6 +94,8 @@ func (s slots) halved(times int) *slots {
 	bytes := limit(budget.BodyBytes)
 	s.bodies = budget.NewFairSemaphore(bytes, bytes/bodyShares, maxWaitingBodies)
 	s.running = budget.NewFairSemaphore(limit(s.all), limit(s.ofCluster), maxWaiting)
+	s.first = budget.NewFairSemaphore(math.MaxInt, firstRequests, 0)
+	s.further = budget.NewFairSemaphore(limit(s.all)-limit(s.all)/keptSlotsShare, limit(s.ofCluster), maxWaiting)
 	return &s
 }
 
@@ -169,7 +176,7 @@ func (s *slots) acquire(ctx context.Context, found *route) (release func(), reje
 	defer cancel()
 	waitingRequests.WithLabelValues(s.name).Inc()
 	defer waitingRequests.WithLabelValues(s.name).Dec()
-	release, err := s.running.Acquire(ctx, found.cluster.String())
+	release, err := s.take(ctx, found.cluster.String())
 	switch {
 	case errors.Is(err, budget.ErrFull):
 		return nil, s.busy(s.ofCluster)
@@ -177,6 +184,21 @@ func (s *slots) acquire(ctx context.Context, found *route) (release func(), reje
 		return nil, s.busy(s.all)
 	}
 	return release, nil
+}
+
+func (s *slots) take(ctx context.Context, cluster string) (release func(), err error) {
+	leave, err := s.first.Acquire(ctx, cluster)
+	if err != nil {
+		if leave, err = s.further.Acquire(ctx, cluster); err != nil {
+			return nil, err
+		}
+	}
+	stop, err := s.running.Acquire(ctx, cluster)
+	if err != nil {
+		leave()
+		return nil, err
+	}
+	return func() { stop(); leave() }, nil
 }
 
 // receive reads the request's body once there is memory for it. The memory is the request's until it is released.

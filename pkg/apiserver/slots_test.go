@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apiserver/pkg/authentication/user"
 	"k8s.io/apiserver/pkg/endpoints/request"
@@ -61,6 +62,32 @@ func TestTheWaitOfAChildLeavesItsParentTimeForASecondTry(t *testing.T) {
 		}
 		if waited := time.Since(began); waited == 0 || 2*waited >= parentsCall {
 			t.Errorf("it waited %s", waited)
+		}
+	})
+}
+
+func TestFloodsLeaveSlotsToASmallTenant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		writes := newFairness(nil, nil, nil).writes[0]
+		var releases []func()
+		flood := func(cluster logicalcluster.Name) (running int) {
+			for ; ; running++ {
+				release, rejection := writes.acquire(t.Context(), &route{cluster: cluster})
+				if rejection != nil {
+					return running
+				}
+				releases = append(releases, release)
+			}
+		}
+		for round := range 2 { // the second one shows that no slot was lost
+			got := [...]int{flood("a"), flood("b"), flood("c"), flood("d"), flood("e"), flood("small")}
+			if want := [...]int{50, 50, 50, 33, 2, 2}; got != want {
+				t.Errorf("round %d: %v writes run, want %v", round, got, want)
+			}
+			for _, release := range releases {
+				release()
+			}
+			releases = nil
 		}
 	})
 }
