@@ -2,6 +2,7 @@ package apiserver
 
 import (
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 
@@ -57,17 +58,24 @@ func (d redirector) applies(r *http.Request) bool {
 		return false
 	case r.Method != http.MethodGet || r.Header.Get("Upgrade") != "":
 		return false
-	case d.to == sameOrigin && !passedFrontProxy(r): // its origin is the shard
-		return false
 	}
-	return followsRedirects(r.UserAgent(), d.to == sameOrigin)
+	return d.isWithinReach(r) && followsRedirects(r.UserAgent(), d.to == sameOrigin)
 }
 
-// passedFrontProxy says that a proxy is between the client and the shard. Each of kcp's proxies adds one address to the header.
-func passedFrontProxy(r *http.Request) bool {
-	besideShard := strings.Count(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
+// isWithinReach says whether the client can reach the new address. The shard, its router and each proxy before them add their
+// caller to X-Forwarded-For.
+func (d redirector) isWithinReach(r *http.Request) bool {
+	callers := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
+	expected := 1
 	if callerFrom(r.Context()).viaRouter {
-		besideShard--
+		expected++
 	}
-	return besideShard > 0
+	if d.to == sameOrigin {
+		if expected++; len(callers) < expected { // its origin is the shard, not a front-proxy
+			return false
+		}
+	}
+	// kubectl proxy may put the workspace before each path, and its clients don't know kcp's CA.
+	hasLocalProxy := len(callers) > expected && net.ParseIP(strings.TrimSpace(callers[0])).IsLoopback()
+	return !hasLocalProxy
 }

@@ -268,10 +268,23 @@ func TestOnlyWatchesOfKnownClientsAreRedirected(t *testing.T) {
 	}
 
 	absolute := all.start(t, "https://"+b.address+"/")
-	absolute.openStream(t, fromShard, widgetWatch, "User-Agent: krop-agent/same-origin", viaFrontProxy).wantWidget(t, "first")
+	absolute.openStream(t, fromShard, widgetWatch, "User-Agent: krop-agent/same-origin").wantWidget(t, "first")
 	location := absolute.openStream(t, fromShard, widgetWatch, asKubectl).header.Get("Location")
 	if !strings.HasPrefix(location, "https://"+b.address+widgetWatch+"&ticket=") {
 		t.Errorf("redirected to %s", location)
+	}
+}
+
+func TestClientsOfKubectlProxyAreForwarded(t *testing.T) {
+	t.Parallel()
+	all := newReplicas(t)
+	for redirect, later := range map[string]string{"same-origin": ", 192.0.2.2, 192.0.2.3", "https://localhost": ", 192.0.2.2"} {
+		b := all.start(t, redirect)
+		for client, want := range map[string]int{"127.0.0.1": http.StatusOK, "::1": http.StatusOK, "192.0.2.1": http.StatusTemporaryRedirect} {
+			if got := b.openStream(t, b.client(t, pki.Client, shard), widgetWatch, asKubectl, "X-Forwarded-For: "+client+later); got.code != want {
+				t.Errorf("%s, with a proxy's client at %s: %d, want %d", redirect, client, got.code, want)
+			}
+		}
 	}
 }
 
