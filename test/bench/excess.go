@@ -130,7 +130,7 @@ func excessiveRates() []excess {
 	return []excess{
 		{bound: budget.WatchesPerConsumer, user: testbed.Consumer2, resource: greedies, atOnce: budget.WatchesPerConsumer.Default + 1},
 		withData(budget.CompilesWaiting, 100, "${schema.spec.f0}").times(budget.CompilesWaiting.Default + 5),
-		greedy(budget.WritesPerConsumer, "work", map[string]any{}).times(300),
+		greedy(budget.RequestsPerShard, "work", map[string]any{}).times(300),
 		greedy(budget.BodyBytes, "work", map[string]any{"text": letters(700 * kibi)}).times(150),
 	}
 }

@@ -22,8 +22,8 @@ const (
 	settleTime = 45 * time.Second
 )
 
-// idling measures what krop and kcp do while nothing happens, with instances and without. The resync lists children in only one of the
-// turns, so the ratios are of all turns as one.
+// idling measures what krop and kcp do while nothing happens, with instances and without. The resync reads other children in each
+// turn, so the ratios are of all turns as one.
 func (b *bench) idling(ctx context.Context, much size) ([]result, error) {
 	without, _, err := b.rest(ctx, much.rest)
 	if err != nil {
