@@ -16,22 +16,23 @@ import (
 )
 
 // callPatience is how long a call waits for a seat. Its request holds one meanwhile.
-const callPatience = 5 * time.Second
+const callPatience = 10 * time.Second
 
 // Budget has this replica's part of the seats on each shard. Safe for concurrent use.
 type Budget struct {
 	limits  budget.Limits
 	shardOf func(logicalcluster.Name) string
 
-	mutex    sync.Mutex // also guards each shard
-	replicas int
-	shards   map[string]*shard
+	mutex      sync.Mutex // also guards each shard
+	replicas   int
+	shards     map[string]*shard
+	ownWatches ownWatches
 }
 
 // New returns the budget of a single replica. shardOf names the shard of a workspace without asking a server.
 func New(limits budget.Limits, shardOf func(logicalcluster.Name) string) *Budget {
 	registerMetrics()
-	return &Budget{limits: limits, shardOf: shardOf, replicas: 1, shards: map[string]*shard{}}
+	return &Budget{limits: limits, shardOf: shardOf, replicas: 1, shards: map[string]*shard{}, ownWatches: ownWatches{}}
 }
 
 // OneShard is the shardOf for a kcp with one shard.
@@ -95,10 +96,11 @@ func (b *Budget) Admit(work Work) (release func(), err error) {
 	}), nil
 }
 
-// call waits for a seat on the shard of a workspace.
-func (b *Budget) call(ctx context.Context, target logicalcluster.Name, who holder) (release func(), err error) {
-	s, call := b.shard(target), &waitingCall{who, make(chan struct{})}
+// call waits for its seats on the shard of a workspace.
+func (b *Budget) call(ctx context.Context, target logicalcluster.Name, work Work) (release func(), err error) {
+	s, call := b.shard(target), &waitingCall{holder: work.calls(), granted: make(chan struct{})}
 	b.mutex.Lock()
+	call.seats = seatsOfWrite(len(b.ownWatches[work.Writes]) * b.replicas)
 	if !s.start(call) {
 		s.waiting = append(s.waiting, call)
 	}
@@ -115,7 +117,7 @@ func (b *Budget) call(ctx context.Context, target logicalcluster.Name, who holde
 			return nil, b.limits.Exceeded(budget.RequestsPerShard, "a call has waited for "+callPatience.String())
 		}
 	}
-	return b.releasing(s, func() { s.add(who, -1) }), nil
+	return b.releasing(s, func() { s.add(call.holder, -call.seats) }), nil
 }
 
 // giveUp is false if the call has just got a seat.

@@ -15,6 +15,8 @@ var things = Objects{Resource: "things"}
 
 func tenant(i int) logicalcluster.Name { return logicalcluster.Name(fmt.Sprint("t", i)) }
 
+func (s *shard) fits(who holder) bool { return s.free(who) > 0 }
+
 // fill admits requests until one is rejected.
 func fill(b *Budget, work Work) (releases []func()) {
 	for {
@@ -52,7 +54,7 @@ func randomLoad(t *testing.T, b *Budget, random *rand.Rand) (held []seat) {
 			}
 		case choice < 9 && s.fits(work.calls()):
 			taken.holder = work.calls()
-			taken.release, _ = b.call(t.Context(), work.Tenant, taken.holder)
+			taken.release, _ = b.call(t.Context(), work.Tenant, work)
 		case choice == 9 && len(held) > 0:
 			at := random.IntN(len(held))
 			held[at].release()

@@ -45,6 +45,7 @@ type holder struct {
 
 type waitingCall struct {
 	holder  holder
+	seats   int
 	granted chan struct{}
 }
 
@@ -96,8 +97,6 @@ func (s *shard) free(who holder) int {
 	return least
 }
 
-func (s *shard) fits(who holder) bool { return s.free(who) > 0 }
-
 func (s *shard) isEmpty(level int) bool {
 	return s.from[level] == 0 || level+1 < levels && s.from[level] == s.from[level+1]
 }
@@ -121,12 +120,14 @@ func (s *shard) add(who holder, seats int) {
 	seatsUsed.WithLabelValues(s.name, use).Add(float64(seats))
 }
 
-// start gives a call a seat if it fits.
+// start gives a call its seats if it fits. One that needs several leaves about as many to requests, which can't wait.
 func (s *shard) start(call *waitingCall) bool {
-	if !s.fits(call.holder) {
+	free := s.free(call.holder)
+	if free == 0 || free < 2*call.seats-1 && !s.isEmpty(call.holder.level) { // higher levels may have left only one seat
 		return false
 	}
-	s.add(call.holder, 1)
+	call.seats = min(call.seats, free)
+	s.add(call.holder, call.seats)
 	close(call.granted)
 	return true
 }

@@ -1,14 +1,15 @@
 package seats
 
 import (
+	"io"
 	"net/http"
 	"regexp"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 )
 
-// workspacePath finds the workspace that a call is for. Calls for all workspaces of a shard hold no seat there.
-var workspacePath = regexp.MustCompile(`/clusters/([^/]+)`)
+// callPath finds the workspace that a call is for, and its group, namespace and resource if it has them.
+var callPath = regexp.MustCompile(`/clusters/([^/]+)(?:/(?:api|apis/([^/]+))/[^/]+(?:/namespaces/([^/]+))?/([^/:]+))?`)
 
 // Transport makes each call to kcp hold a seat until its answer begins. A shard also takes back the seat of a watch then.
 func (b *Budget) Transport(next http.RoundTripper) http.RoundTripper { return &transport{b, next} }
@@ -20,11 +21,23 @@ type transport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	match := workspacePath.FindStringSubmatch(r.URL.Path)
-	if match == nil || match[1] == logicalcluster.Wildcard.String() {
+	match := callPath.FindStringSubmatch(r.URL.Path)
+	if match == nil {
 		return t.next.RoundTrip(r)
 	}
-	target := logicalcluster.Name(match[1])
+	target, resource, namespace := logicalcluster.Name(match[1]), Objects{Group: match[2], Resource: match[4]}, match[3]
+	response, err := t.send(r, target, resource)
+	query := r.URL.Query()
+	if err == nil && response.StatusCode == http.StatusOK && query.Has("watch") && namespace == "" && query.Get("fieldSelector") == "" {
+		response.Body = &watchBody{response.Body, t.budget.countOwnWatch(resource, r.URL.Path)}
+	}
+	return response, err
+}
+
+func (t *transport) send(r *http.Request, target logicalcluster.Name, resource Objects) (*http.Response, error) {
+	if target.Path() == logicalcluster.Wildcard { // kcp exempts these calls
+		return t.next.RoundTrip(r)
+	}
 	work, known := workFrom(r.Context())
 	if !known { // another controller's; requests may wait for what it reads
 		work = Work{Tenant: target, Origin: Background, Rank: Read}
@@ -32,7 +45,10 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 			work.Rank = Highest
 		}
 	}
-	release, err := t.budget.call(r.Context(), target, work.calls())
+	if work.Writes = resource; r.Method == http.MethodGet {
+		work.Writes = Objects{}
+	}
+	release, err := t.budget.call(r.Context(), target, work)
 	if err != nil {
 		if r.Body != nil {
 			_ = r.Body.Close() // the other error says more
@@ -45,3 +61,14 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // WrappedRoundTripper lets client-go find the connections.
 func (t *transport) WrappedRoundTripper() http.RoundTripper { return t.next }
+
+type watchBody struct {
+	io.ReadCloser
+	forget func()
+}
+
+// Close implements io.Closer.
+func (b *watchBody) Close() error {
+	b.forget()
+	return b.ReadCloser.Close()
+}
