@@ -29,6 +29,8 @@ import (
 const (
 	// moveTimeout leaves a workload the time to pull its images and start.
 	moveTimeout = 10 * time.Minute
+	// moveReadTimeout bounds one look at the instance. The last one may outlast --timeout, so that the error can say what is awaited.
+	moveReadTimeout = 30 * time.Second
 	// movePoll is the pause between two looks at an instance that moves.
 	movePoll = time.Second
 )
@@ -163,7 +165,9 @@ func (o *moveOptions) print(instance placement, result move.Result) error {
 func (o *moveOptions) await(ctx context.Context, all *placements, instance placement, to string) error {
 	last := "it has just begun"
 	err := wait.PollUntilContextTimeout(ctx, movePoll, o.timeout, true, func(context.Context) (bool, error) {
-		now, err := all.find(ctx, instance.name)
+		reading, cancel := context.WithTimeout(ctx, moveReadTimeout)
+		defer cancel()
+		now, err := all.find(reading, instance.name)
 		switch {
 		case errors.Is(err, errNoInstance), err == nil && now.object.GetUID() != instance.object.GetUID():
 			return false, fmt.Errorf("%s was deleted", instance.name)
