@@ -3,7 +3,6 @@ package composites
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"testing"
@@ -19,10 +18,6 @@ var shared = map[string]testbed.FunctionProgram{"go-templating": testbed.GoTempl
 // functionManifests register them in a provider's workspace.
 var functionManifests []string
 
-// atOnce is the number of parallel tests. Each publishes and binds APIs, which keeps kcp busy: more of them would not end sooner,
-// and only bring each request closer to its timeout.
-const atOnce = "4"
-
 func TestMain(m *testing.M) {
 	code, err := run(context.Background(), m)
 	if err != nil {
@@ -33,8 +28,7 @@ func TestMain(m *testing.M) {
 }
 
 func run(ctx context.Context, m *testing.M) (code int, err error) {
-	flag.Parse()
-	if err := flag.Set("test.parallel", atOnce); err != nil {
+	if err := testbed.RunFewAtOnce(); err != nil {
 		return 1, err
 	}
 	if bed, err = testbed.Start(ctx, testbed.Options{Workloads: true, ManagedResources: true, PlainWorkspaces: true, AuditHost: true, KropFlags: []string{"--resync=1h"}}); err != nil {

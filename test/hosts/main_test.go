@@ -5,11 +5,11 @@ import (
 	"crypto/tls"
 	"encoding/pem"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -34,10 +34,6 @@ var (
 	bin string
 )
 
-// atOnce is the number of parallel tests. Each binding makes kcp label the consumer's objects again: more tests would not end sooner,
-// and only bring each request closer to its timeout.
-const atOnce = "4"
-
 func TestMain(m *testing.M) {
 	code, err := run(m)
 	if err != nil {
@@ -48,8 +44,7 @@ func TestMain(m *testing.M) {
 }
 
 func run(m *testing.M) (code int, err error) {
-	flag.Parse()
-	if err := flag.Set("test.parallel", atOnce); err != nil {
+	if err := testbed.RunFewAtOnce(); err != nil {
 		return 1, err
 	}
 	ctx := context.Background()
@@ -158,5 +153,8 @@ func (a actor) try(ctx context.Context, stdin, script string) (string, error) {
 	if err != nil {
 		err = fmt.Errorf("%s: %w:\n%s", script, err, output)
 	}
-	return string(output), err
+	return othersUnavailable.ReplaceAllString(string(output), ""), err
 }
+
+// othersUnavailable is what kcp's discovery says while another test binds its API in the same workspace.
+var othersUnavailable = regexp.MustCompile(`(?m)^Warning: Some resources are temporarily unavailable: .*\n`)

@@ -63,7 +63,7 @@ func TestTheApplicationLeavesAHostThatIsThenRemoved(t *testing.T) {
 	provider.fails(t, "", "kubectl delete host retired", "1 instance")
 	contains(t, words(provider.run(t, "krop move rgd/applications;"+move+"--to eu")), "shop retired <none> true", `is on host "eu"`)
 	equal(t, us.run(t, children)+eu.run(t, jobs), "")
-	equal(t, consumer.run(t, "kubectl get applications.apps.example.org shop -o jsonpath='{.status.state} {.status.availableReplicas}' 2>/dev/null"), "ACTIVE 2")
+	equal(t, consumer.run(t, "kubectl get applications.apps.example.org shop -o jsonpath='{.status.state} {.status.availableReplicas}'"), "ACTIVE 2")
 	provider.run(t, setHosts+"; kubectl delete host retired", `"eu"`)
 }
 

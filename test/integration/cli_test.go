@@ -67,6 +67,14 @@ func TestCommandLineShowsNestedInstances(t *testing.T) {
 	amongOthers(t)
 	consumer := newGrower(t, "climbs")
 	consumer.grows("ash", "hello")
+	// If the request runs out of time for the last level, the loop writes it.
+	eventually(t, "the branch has written its leaf", func() error {
+		branch := nodeIn(t, consumer.sees("tree/ash"), "branch")
+		if branch.Graph == nil || nodeIn(t, branch.Graph, "leaf").CreatedAt == nil {
+			return errors.New("the branch is " + string(branch.State) + ": " + branch.Message)
+		}
+		return nil
+	})
 	branch := nodeIn(t, consumer.sees("tree/ash"), "branch")
 	if branch.Graph == nil {
 		t.Fatalf("the branch has no graph: %+v", branch)
