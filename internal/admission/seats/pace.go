@@ -19,11 +19,19 @@ const (
 	maxTurn = 50 * time.Millisecond
 	// Work is paced for a third of its time at most. So it doesn't time out, however many calls it needs.
 	pacedShare = 3
-	// maxPacedFlood is how long a user's write is paced.
-	maxPacedFlood = 8 * time.Second
-	// maxPaced is for all other work. A pass holds a worker and its instance's lock, and the delays of nested writes add up in their parent.
-	maxPaced = time.Second
 )
+
+// pacing says for how long work is paced at most, and whether the seat rests after each call for as long as the call took.
+func (o Origin) pacing() (longest time.Duration, rests bool) {
+	switch o {
+	case User: // with rests, the writes of a flood would run out of time together, and go on in bursts
+		return 8 * time.Second, false
+	case Background: // a pass holds a worker and its instance's lock
+		return 3 * time.Second, true
+	default: // the delays of nested writes add up in their parent
+		return time.Second, false
+	}
+}
 
 // neighbours are the last two tenants with an interactive request, the latest first. Two are enough to find one beside any tenant.
 type neighbours [2]struct {
@@ -57,10 +65,7 @@ func (b *Budget) Pace(ctx context.Context, target logicalcluster.Name) (done fun
 		return func() {}
 	}
 	pacedCalls.WithLabelValues(s.name).Inc()
-	paced := maxPaced
-	if work.Origin == User {
-		paced = maxPacedFlood
-	}
+	paced, rests := work.Origin.pacing()
 	if deadline, ok := ctx.Deadline(); ok {
 		paced = min(paced, deadline.Sub(work.began)/pacedShare)
 	}
@@ -71,7 +76,13 @@ func (b *Budget) Pace(ctx context.Context, target logicalcluster.Name) (done fun
 		return func() {}
 	}
 	turn, end := context.WithTimeout(ctx, maxTurn)
-	context.AfterFunc(turn, release)
+	began := time.Now()
+	context.AfterFunc(turn, func() {
+		if took := time.Since(began); rests {
+			time.Sleep(min(took, maxTurn-took))
+		}
+		release()
+	})
 	return end
 }
 

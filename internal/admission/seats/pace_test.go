@@ -19,12 +19,12 @@ func TestBulkWorkIsPacedOnlyBesideANeighbour(t *testing.T) {
 		other                    Work
 		ago, timeout, call, want time.Duration
 	}{
-		"a rollout beside a neighbour": {Background, 0, neighbour, 0, time.Hour, quick, calls * quick},
+		"a rollout beside a neighbour": {Background, 0, neighbour, 0, time.Hour, quick, (2*calls - 1) * quick},
 		"who has left":                 {Background, 0, neighbour, neighbourMemory, time.Hour, quick, quick},
 		"who is on another shard":      {Background, 0, Work{Tenant: "b", Interactive: true}, 0, time.Hour, quick, quick},
 		"beside its own tenant":        {Background, 0, Work{Tenant: "a1", Interactive: true}, 0, time.Hour, quick, quick},
 		"beside its nested writes":     {Background, 0, Work{Tenant: "a2", Origin: Parent}, 0, time.Hour, quick, quick},
-		"with slow calls":              {Background, 0, neighbour, 0, time.Hour, slow, time.Second + slow},
+		"with slow calls":              {Background, 0, neighbour, 0, time.Hour, slow, 3*time.Second + slow},
 		"with little time":             {User, floodRequests + 1, neighbour, 0, 15 * time.Second, slow, 5*time.Second + slow},
 		"a slow flood":                 {User, floodRequests + 1, neighbour, 0, time.Hour, slow, 8*time.Second + slow},
 		"many nested writes":           {Parent, 3 * floodRequests, neighbour, 0, time.Hour, slow, time.Second + slow},
@@ -54,6 +54,7 @@ func TestBulkWorkIsPacedOnlyBesideANeighbour(t *testing.T) {
 			if running.Wait(); time.Since(began) != test.want {
 				t.Errorf("%s: the calls take %s, want %s", name, time.Since(began), test.want)
 			}
+			time.Sleep(maxTurn) // the last rest
 		})
 	}
 }
