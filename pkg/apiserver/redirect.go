@@ -1,10 +1,14 @@
 package apiserver
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
 	"strings"
+
+	netutils "k8s.io/utils/net"
 
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 )
@@ -19,10 +23,19 @@ type redirector struct {
 }
 
 func validateWatchRedirect(value string) error {
-	if value != sameOrigin && (address("watch-redirect", value) != nil || strings.ContainsAny(value, "?#")) {
+	if value != "" && value != sameOrigin && (address("watch-redirect", value) != nil || !canBeDialed(value) || strings.ContainsAny(value, "?#")) {
 		return fmt.Errorf("--watch-redirect: %q is neither %s nor an address like https://host:port", value, sameOrigin)
 	}
 	return nil
+}
+
+func canBeDialed(address string) bool {
+	parsed, err := url.Parse(address)
+	if err != nil || parsed.Hostname() == "" {
+		return false
+	}
+	_, err = netutils.ParsePort(cmp.Or(parsed.Port(), "443"), false)
+	return err == nil
 }
 
 // redirect answers a watch with a ticket. If it returns false, it has written nothing, and the watch is to be served.

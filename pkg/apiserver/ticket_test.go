@@ -292,7 +292,7 @@ func TestWatchRedirectNeedsAnOrigin(t *testing.T) {
 	t.Parallel()
 	options := prepare(t).options(t)
 	t.Cleanup(func() { _ = options.SecureServing.Listener.Close() })
-	for _, options.WatchRedirect = range []string{"true", "http://localhost", "https://localhost/krop", "https://localhost?", "https://a@localhost"} {
+	for _, options.WatchRedirect = range []string{"true", "http://localhost", "https://localhost/krop", "https://localhost?", "https://a@localhost", "https://:1", "https://localhost:99999"} {
 		if problems := options.Validate(); len(problems) != 1 || !strings.Contains(problems[0].Error(), "--watch-redirect") {
 			t.Errorf("%s: %v", options.WatchRedirect, problems)
 		}

@@ -24,7 +24,7 @@ func TestWatchesAreRedirectedOnlyOnRequest(t *testing.T) {
 			t.Errorf("%v gives %v, want %q", c.changes, got, c.want)
 		}
 	}
-	for _, wrong := range []string{"true", "http://krop.example.org", "https://krop.example.org/path"} {
+	for _, wrong := range []string{"true", "http://krop.example.org", "https://krop.example.org/path", "https://:1", "https://localhost:abc"} {
 		if _, err := renderRelease(chartFolder, "krop", namespace, with(t, "with-kcp-chart", values{"watchRedirect": wrong})); err == nil {
 			t.Errorf("the chart accepts %q", wrong)
 		}

@@ -22,7 +22,7 @@ func (a *attempt) checkWatches(ctx context.Context) Outcome {
 	case err != nil:
 		return unable("watch blueprints", err)
 	case response.StatusCode == http.StatusOK:
-		return passed("the shard forwards your watches; krop's --watch-redirect allows more of them")
+		return passed("the shard forwards your watches; thousands need --watch-redirect, and a front-proxy if that is same-origin")
 	case response.StatusCode == http.StatusForbidden:
 		return notChecked("you may not watch blueprints in " + a.Home)
 	case response.StatusCode == http.StatusTooManyRequests:
