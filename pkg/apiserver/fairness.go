@@ -114,19 +114,19 @@ func (f *fairness) limit(handler http.Handler) http.Handler {
 		work := f.workOf(r, info)
 		releaseSeat, err := f.admit(r, work)
 		if err != nil {
-			writeStatus(w, r, tooManyRequests(err.Error()))
+			rejectAtLimit(w, r, info, tooManyRequests(err.Error()))
 			return
 		}
 		defer releaseSeat()
 		releaseBody, rejection := of.receive(r.Context(), found)
 		if rejection != nil {
-			writeStatus(w, r, rejection)
+			rejectAtLimit(w, r, info, rejection)
 			return
 		}
 		defer releaseBody()
 		release, rejection := of.acquire(r.Context(), found)
 		if rejection != nil {
-			writeStatus(w, r, rejection)
+			rejectAtLimit(w, r, info, rejection)
 			return
 		}
 		release = sync.OnceFunc(release)

@@ -47,7 +47,7 @@ func (s *exports) serveResource(w http.ResponseWriter, r *http.Request, served *
 		}
 		release, err := s.watches.acquire(r)
 		if err != nil {
-			writeStatus(w, r, err)
+			rejectAtLimit(w, r, info, err)
 			return
 		}
 		defer release()

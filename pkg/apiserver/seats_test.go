@@ -3,9 +3,13 @@ package apiserver_test
 import (
 	"io"
 	"net/http"
+	"net/http/httptest"
+	"regexp"
 	"sync"
 	"testing"
 	"time"
+
+	"k8s.io/component-base/metrics/legacyregistry"
 
 	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -49,6 +53,11 @@ func TestOnlyTheLargestHolderOfSeatsIsRejected(t *testing.T) {
 		} else if said.Code != test.want {
 			t.Errorf("%s: %d %s", name, said.Code, said.Message)
 		}
+	}
+	scraped := httptest.NewRecorder()
+	legacyregistry.Handler().ServeHTTP(scraped, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	if !regexp.MustCompile(`apiserver_request_total{code="429",.*group="krop.opendefense.cloud",.*verb="DELETE"`).Match(scraped.Body.Bytes()) {
+		t.Error("the alert KropOverloaded can't see the rejection")
 	}
 }
 

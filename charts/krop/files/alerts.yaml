@@ -55,14 +55,14 @@ groups:
         annotations:
           summary: krop puts off {{ $value | humanizePercentage }} of requests
           description: More requests arrive than krop answers at a time, in all or from one workspace.
-          action: Unless one workspace sends too much, add CPU or a replica.
+          action: Search krop's log for "rejecting requests of a workspace". Unless one workspace sends too much, add CPU or a replica.
       - alert: KropShardBudgetExhausted
         expr: sum by (shard, use) (rate(krop_shard_rejections_total[5m])) > 0.1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: krop lacks seats of the use {{ $labels.use }} on kcp's shard {{ $labels.shard }}
-          description: The workspaces that hold the most of a shard's seats get 429, so that the shard keeps serving its other users.
+          summary: krop lacks seats of the use {{ $labels.use }} on kcp's shard{{ with $labels.shard }} {{ . }}{{ end }}
+          description: The workspaces that hold the most of a shard's seats get 429, so that the shard keeps serving its other users. krop's log names them.
           action: For watches, let krop redirect them. Otherwise look for a slow webhook or function, or add a shard. More replicas do not help.
       - alert: KropWritesSlow
         expr: |
