@@ -13,6 +13,8 @@ type keeper struct {
 	name string
 	*testbed.Server
 	held atomic.Bool
+	// repair is tried after each start until it succeeds. It may be nil.
+	repair step
 }
 
 // keepPause is between looks at a server.
@@ -20,10 +22,12 @@ const keepPause = 500 * time.Millisecond
 
 // keep looks after the server until the context ends.
 func (k *keeper) keep(ctx context.Context) {
-	for sleep(ctx, keepPause) {
+	for needsRepair := false; sleep(ctx, keepPause); {
 		if !k.held.Load() && !k.running() {
 			_ = k.Start(ctx) // it is tried again, and whoever waits until it is ready says what is wrong
+			needsRepair = k.repair != nil
 		}
+		needsRepair = needsRepair && k.repair(ctx) != nil
 	}
 }
 

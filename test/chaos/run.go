@@ -88,6 +88,9 @@ func (r *run) play(ctx context.Context) error {
 	var keeping sync.WaitGroup
 	defer keeping.Wait()
 	defer stop()
+	for _, shard := range r.shards {
+		shard.repair = r.resumesSchemas(shard)
+	}
 	for _, server := range r.keepers() {
 		keeping.Go(func() { server.keep(ctx) })
 	}

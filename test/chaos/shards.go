@@ -92,6 +92,17 @@ func (r *run) bindOn(ctx context.Context, shard string, p *provider) (c *consume
 	return c, until(ctx, patience, func(ctx context.Context) error { return errors.Join(c.bindUsages(ctx), c.bind(ctx, p)) })
 }
 
+// resumesSchemas repairs a fault of kcp as its administrator would. Otherwise nobody on the shard could bind the API.
+func (r *run) resumesSchemas(shard *keeper) step {
+	return func(ctx context.Context) error {
+		resumed, err := r.bed.ResumeBoundSchemas(ctx, shard.Server)
+		if resumed > 0 {
+			r.say("%s has started with %d schemas that are not established, and is reminded of them", shard.name, resumed)
+		}
+		return err
+	}
+}
+
 // shardData are the folders of all shards' etcds.
 func (r *run) shardData() []string {
 	dirs := []string{r.bed.DataDir("kcp-etcd")}
