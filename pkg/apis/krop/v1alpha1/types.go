@@ -53,6 +53,18 @@ const (
 // Keeps says whether the child stays.
 func (p DeletionPolicy) Keeps() bool { return p == DeletionOrphan || p == DeletionRetain }
 
+// Exposure is something that consumers may see of a child outside their workspace.
+//
+// +kubebuilder:validation:Enum=messages;logs
+type Exposure string
+
+const (
+	// ExposeMessages passes on the messages that say why the child or its Pods are not ready.
+	ExposeMessages Exposure = "messages"
+	// ExposeLogs lets consumers read the logs of the child's Pods.
+	ExposeLogs Exposure = "logs"
+)
+
 // ResourceGraphDefinition is a blueprint: it describes a kind of API and the resources that every
 // instance of that kind is composed of. krop compiles it when it is applied, refuses it with all of
 // its errors if it does not compile, and publishes it as an APIExport of the same workspace.
@@ -102,6 +114,13 @@ type ResourceGraphDefinitionSpec struct {
 	// +kubebuilder:validation:Required
 	// +structType=atomic
 	Schema *Schema `json:"schema,omitempty"`
+
+	// variables name values that expressions read as ${variables.NAME}. Any string in a value may hold ${} expressions.
+	// Reading a variable means the same as writing its value in that place.
+	//
+	// +optional
+	// +mapType=atomic
+	Variables map[string]apiextensionsv1.JSON `json:"variables,omitempty"`
 
 	// resources are the objects that an instance is composed of. They may refer to each other with
 	// ${id.path} expressions, which also gives the order in which they are written.
@@ -166,6 +185,12 @@ type Schema struct {
 	// +kubebuilder:validation:Pattern=`^[A-Z][a-zA-Z0-9]{0,62}$`
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="kind is immutable"
 	Kind string `json:"kind,omitempty"`
+
+	// description tells consumers what the kind offers, in kubectl explain and in the catalogue.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=2048
+	Description string `json:"description,omitempty"`
 
 	// plural is the name of the published resource, in lower case. Immutable.
 	// The default is the English plural of kind.
@@ -353,6 +378,13 @@ type Resource struct {
 	// +listType=atomic
 	ExternalFields []string `json:"externalFields,omitempty"`
 
+	// expose says what consumers may see of the object and its Pods: messages, logs, or both. By default, they only learn why
+	// it is not ready, as a reason from a fixed list.
+	//
+	// +optional
+	// +listType=set
+	Expose []Exposure `json:"expose,omitempty"`
+
 	// template is the object to write. Any string in it may hold ${} expressions.
 	//
 	// +optional
@@ -395,6 +427,20 @@ type Resource struct {
 	//
 	// +optional
 	IncludeWhen []string `json:"includeWhen,omitempty"`
+
+	// after are the ids of resources that must exist and satisfy their readyWhen before this one is written or read, unless
+	// they are left out. They are deleted after this one.
+	//
+	// +optional
+	// +listType=atomic
+	After []string `json:"after,omitempty"`
+
+	// optional are the ids of resources that this one reads, but can do without. If includeWhen leaves one of them out, this
+	// resource stays, and reads it as none: ${cache.?metadata.name.orValue("")}.
+	//
+	// +optional
+	// +listType=atomic
+	Optional []string `json:"optional,omitempty"`
 
 	// forEach turns the resource into a collection: one object for every combination of the values.
 	// Each entry maps one variable name to a ${} expression that gives a list.
