@@ -563,6 +563,11 @@ type ResourceGraphDefinitionStatus struct {
 	// +optional
 	Consumers int64 `json:"consumers"`
 
+	// notReady says which instances are not ready, and why. It is absent while all are ready.
+	//
+	// +optional
+	NotReady *NotReadyInstances `json:"notReady,omitempty"`
+
 	// conditions include Compiled, Published, Serving, Ready, RolledOut and InstancesHealthy. Others report on hosts, shards, roles,
 	// identity and admission.
 	//
