@@ -35,6 +35,22 @@ const (
 	ReasonPlaneUnavailable = "PlaneUnavailable"
 )
 
+// Reasons of rows whose child is not ready because of a Pod: its own, or that of a nested instance. These rows have RowDetails.Cause.
+const (
+	// ReasonUnschedulable says that no node can take the Pod.
+	ReasonUnschedulable = "Unschedulable"
+	// ReasonImageNotPulled says that an image does not exist, or that the node can't get it.
+	ReasonImageNotPulled = "ImageNotPulled"
+	// ReasonCrashing says that a container ends although it should run, or ends with an error.
+	ReasonCrashing = "Crashing"
+	// ReasonOutOfMemory says that a container was killed for lack of memory.
+	ReasonOutOfMemory = "OutOfMemory"
+	// ReasonContainerNotCreated says that the node can't set a container up, for example because a Secret is missing.
+	ReasonContainerNotCreated = "ContainerNotCreated"
+	// ReasonPodsRejected says that the host does not admit the Pods of a Deployment or a ReplicaSet.
+	ReasonPodsRejected = "PodsRejected"
+)
+
 // NameConflict says what has taken a child's name.
 type NameConflict string
 
@@ -63,4 +79,9 @@ type RowDetails struct {
 	Conflict NameConflict `json:"conflict,omitempty"`
 	// logReference finds the server's answer in krop's log, if the message leaves that out.
 	LogReference string `json:"logReference,omitempty"`
+	// cause says what is wrong with a Pod of the child, in words from a fixed list.
+	Cause string `json:"cause,omitempty"`
 }
+
+// BlamesPod says whether the row's child is not ready because of a Pod. The details may be nil.
+func (d *RowDetails) BlamesPod() bool { return d != nil && d.Cause != "" }
