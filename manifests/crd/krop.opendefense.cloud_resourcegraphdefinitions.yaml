@@ -293,6 +293,14 @@ spec:
                   description: 'Resource is one node of the graph: an object that
                     krop writes, or one that it only reads.'
                   properties:
+                    after:
+                      description: |-
+                        after are the ids of resources that must exist and satisfy their readyWhen before this one is written or read, unless
+                        they are left out. They are deleted after this one.
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: atomic
                     conflictPolicy:
                       description: |-
                         conflictPolicy says what to do if the object exists already and is not this instance's:
@@ -310,6 +318,19 @@ spec:
                       - Orphan
                       - Retain
                       type: string
+                    expose:
+                      description: |-
+                        expose says what consumers may see of the object and its Pods: messages, logs, or both. By default, they only learn why
+                        it is not ready, as a reason from a fixed list.
+                      items:
+                        description: Exposure is something that consumers may see
+                          of a child outside their workspace.
+                        enum:
+                        - messages
+                        - logs
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: set
                     externalFields:
                       description: |-
                         externalFields are fields that krop sets when it creates the object, and then leaves to other controllers, such
@@ -425,6 +446,14 @@ spec:
                           pattern: ^[a-z0-9][-a-z0-9.]*$
                           type: string
                       type: object
+                    optional:
+                      description: |-
+                        optional are the ids of resources that this one reads, but can do without. If includeWhen leaves one of them out, this
+                        resource stays, and reads it as none: ${cache.?metadata.name.orValue("")}.
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: atomic
                     previousId:
                       description: previousId is an id that the resource had before
                         it was renamed. With it, the resource keeps its children.
@@ -624,6 +653,11 @@ spec:
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: set
+                  description:
+                    description: description tells consumers what the kind offers,
+                      in kubectl explain and in the catalogue.
+                    maxLength: 2048
+                    type: string
                   group:
                     default: kro.run
                     description: group is the API group of the published kind. Immutable.
@@ -970,6 +1004,14 @@ spec:
                 - fieldPath: .plural
                   message: plural is immutable
                   rule: has(self.plural) == has(oldSelf.plural)
+              variables:
+                additionalProperties:
+                  x-kubernetes-preserve-unknown-fields: true
+                description: |-
+                  variables name values that expressions read as ${variables.NAME}. Any string in a value may hold ${} expressions.
+                  Reading a variable means the same as writing its value in that place.
+                type: object
+                x-kubernetes-map-type: atomic
             required:
             - schema
             type: object
@@ -1054,6 +1096,59 @@ spec:
                 description: instances is the number of instances that exist.
                 format: int64
                 type: integer
+              notReady:
+                description: notReady says which instances are not ready, and why.
+                  It is absent while all are ready.
+                properties:
+                  count:
+                    description: count is the number of instances that are not ready,
+                      including those that are being deleted.
+                    format: int64
+                    type: integer
+                  instances:
+                    description: |-
+                      instances has at most ten of them, from as many consumers as possible. Failed ones come first, and then those that have
+                      waited longest. krop consumers --not-ready lists all.
+                    items:
+                      description: NotReadyInstance is an instance that is not ready,
+                        with the cause that its consumer sees.
+                      properties:
+                        message:
+                          description: message is that of the instance's condition
+                            Ready. A long one is cut off.
+                          type: string
+                        name:
+                          description: name of the instance.
+                          type: string
+                        namespace:
+                          description: namespace of the instance; empty if its kind
+                            is cluster-scoped.
+                          type: string
+                        reason:
+                          description: reason is that of the instance's condition
+                            Ready.
+                          type: string
+                        since:
+                          description: since is when the instance stopped being ready,
+                            or else when it was created.
+                          format: date-time
+                          type: string
+                        state:
+                          description: state is the instance's status.state, such
+                            as IN_PROGRESS, ERROR or DELETING.
+                          type: string
+                        workspace:
+                          description: workspace is the id of the consumer's workspace.
+                          type: string
+                      required:
+                      - name
+                      - workspace
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - count
+                type: object
               observedGeneration:
                 description: observedGeneration is the generation that the conditions
                   describe.
