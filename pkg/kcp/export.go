@@ -52,6 +52,9 @@ func (p *publication) ensureExport(ctx context.Context, existing *apisv1alpha2.A
 	if p.offer.Blueprint != "" {
 		metav1.SetMetaDataAnnotation(&wanted.ObjectMeta, claimscope.Annotation, p.offer.String())
 	}
+	if p.entry != nil {
+		p.entry.Annotate(&wanted.ObjectMeta)
+	}
 	if !p.isHome() && !slices.Contains(wanted.Finalizers, v1alpha1.Finalizer) {
 		wanted.Finalizers = append(wanted.Finalizers, v1alpha1.Finalizer)
 	}
@@ -76,6 +79,9 @@ func (p *publication) writeExport(ctx context.Context, wanted *apisv1alpha2.APIE
 	object.SetLabels(wanted.Labels)
 	if offer := wanted.Annotations[claimscope.Annotation]; offer != "" {
 		v1alpha1.Annotate(object, claimscope.Annotation, offer)
+	}
+	if err := copyEntry(object, wanted.Annotations, exists); err != nil {
+		return nil, fmt.Errorf("annotations of APIExport %s: %w", wanted.Name, err)
 	}
 	object.SetFinalizers(wanted.Finalizers)
 	exports := p.dynamic.Resource(apiExports.WithVersion("v1alpha2"))

@@ -18,6 +18,7 @@ import (
 type knownAPI struct {
 	identity string
 	export   v1alpha1.ExportKey // that the resource is bound from; zero if the workspace only exports it
+	source   string             // what consumers have to bind for it
 }
 
 // apis reads the resources that a workspace exports or has bound. What is bound wins: it is what the workspace itself serves
@@ -47,7 +48,7 @@ func (c *Client) apis(ctx context.Context, cluster logicalcluster.Name, claimedB
 		}
 		for _, resource := range export.Spec.Resources {
 			if export.Status.IdentityHash != "" {
-				found[schema.GroupResource{Group: resource.Group, Resource: resource.Name}] = knownAPI{identity: export.Status.IdentityHash}
+				found[schema.GroupResource{Group: resource.Group, Resource: resource.Name}] = knownAPI{identity: export.Status.IdentityHash, source: export.Name}
 			}
 		}
 	}
@@ -58,7 +59,7 @@ func (c *Client) apis(ctx context.Context, cluster logicalcluster.Name, claimedB
 	for i := range bindings.Items {
 		binding := &bindings.Items[i]
 		for _, bound := range binding.Status.BoundResources {
-			found[schema.GroupResource{Group: bound.Group, Resource: bound.Resource}] = knownAPI{bound.Schema.IdentityHash, exportOf(binding)}
+			found[schema.GroupResource{Group: bound.Group, Resource: bound.Resource}] = knownAPI{bound.Schema.IdentityHash, exportOf(binding), sourceOf(binding, cluster)}
 		}
 	}
 	return found, nil

@@ -17,6 +17,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/internal/api/listing"
 	"go.opendefense.cloud/krop/internal/api/presentation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -38,6 +39,9 @@ func (c *Client) Publish(ctx context.Context, program *engine.Program, claims []
 	}
 	p.claims = published
 	if p.offer, err = c.offerOf(ctx, program, published); err != nil {
+		return "", nil, err
+	}
+	if p.entry, err = p.entryOf(ctx, program); err != nil {
 		return "", nil, err
 	}
 	if identityHash, err = p.write(ctx); err != nil {
@@ -122,6 +126,7 @@ type publication struct {
 	kinds  []publishedKind
 	claims []v1alpha1.PermissionClaim
 	offer  claimscope.Offer // if it is zero, the export keeps the one that it has
+	entry  *listing.Entry   // likewise
 	stored bool             // by kcp, as any other kind: krop serves none of it
 	dryRun []string         // option of all writes
 

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"go.opendefense.cloud/krop/internal/api/listing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -37,7 +38,9 @@ func (c *Client) EnsureRoles(ctx context.Context, program *engine.Program) error
 	if err != nil {
 		return err
 	}
-	wanted := append([]*rbacv1.ClusterRole{v1alpha1.BinderRole(export.Name)}, v1alpha1.UserRoles(program.Resource())...)
+	binder := v1alpha1.BinderRole(export.Name)
+	metav1.SetMetaDataLabel(&binder.ObjectMeta, listing.LabelOffered, "true")
+	wanted := append([]*rbacv1.ClusterRole{binder}, v1alpha1.UserRoles(program.Resource())...)
 	for i, role := range wanted {
 		if slices.Contains(existing, role.Name) {
 			continue

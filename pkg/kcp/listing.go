@@ -1,0 +1,56 @@
+package kcp
+
+import (
+	"context"
+	"errors"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/internal/api/listing"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// entryOf describes the export for the catalogue. It reads nothing if all claims are on built-in kinds.
+func (p *publication) entryOf(ctx context.Context, program *engine.Program) (*listing.Entry, error) {
+	entry := &listing.Entry{Kind: program.CRD.Spec.Names.Kind, Needs: map[string]string{}}
+	if program.Schema != nil {
+		entry.Description = program.Schema.Description
+	}
+	var claimed []schema.GroupResource
+	for _, claim := range p.claims {
+		if claim.IdentityHash != "" {
+			claimed = append(claimed, claim.GroupResource())
+		}
+	}
+	known, err := p.client.apis(ctx, p.export.Cluster, "", claimed)
+	for _, resource := range claimed {
+		if source := known[resource].source; source != "" {
+			entry.Needs[resource.String()] = source
+		}
+	}
+	return entry, err
+}
+
+// copyEntry copies the annotations of a listing.Entry. In a patch, null removes the absent ones.
+func copyEntry(to *unstructured.Unstructured, annotations map[string]string, isPatch bool) (err error) {
+	for _, key := range listing.Annotations {
+		if value, has := annotations[key]; has {
+			err = errors.Join(err, unstructured.SetNestedField(to.Object, value, "metadata", "annotations", key))
+		} else if isPatch {
+			err = errors.Join(err, unstructured.SetNestedField(to.Object, nil, "metadata", "annotations", key))
+		}
+	}
+	return err
+}
+
+// sourceOf names the export of a binding in the cluster as listing.Entry does.
+func sourceOf(binding *apisv1alpha2.APIBinding, cluster logicalcluster.Name) string {
+	export := exportOf(binding)
+	if export.Name == "" || export.Cluster == cluster {
+		return export.Name
+	}
+	return binding.Spec.Reference.Export.Path + ":" + export.Name
+}
