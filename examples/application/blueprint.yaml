@@ -9,6 +9,7 @@ spec:
     group: apps.example.org
     apiVersion: v1alpha1
     kind: Application
+    description: A web application whose database is migrated before each new image runs.
     spec:
       image: string | required=true description="Serves on port 8080, and migrates the database if its argument is migrate"
       databaseURL: string | required=true immutable=true

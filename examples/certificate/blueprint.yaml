@@ -8,6 +8,7 @@ spec:
     group: services.example.org
     apiVersion: v1alpha1
     kind: ServerCertificate
+    description: A TLS certificate for a domain, delivered with its key in a Secret.
     spec:
       domain: string | required=true
     status:

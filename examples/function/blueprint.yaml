@@ -8,6 +8,7 @@ spec:
     group: example.org
     apiVersion: v1alpha1
     kind: Network
+    description: An address range, divided into subnets.
     spec:
       range: string | required=true immutable=true validation="isCIDR(self)" maxLength=43
       subnets: map[string]integer | description="The length of the prefix for each subnet."

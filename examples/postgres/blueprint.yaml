@@ -8,9 +8,10 @@ spec:
     group: services.example.org
     apiVersion: v1alpha1
     kind: PostgresCluster
+    description: A PostgreSQL cluster. Its address and password arrive in a Secret.
     spec:
-      instances: integer | default=1 minimum=1 maximum=5
-      size: string | default="1Gi"
+      instances: integer | default=1 minimum=1 maximum=5 description="Number of servers. One is the primary, and the others are replicas."
+      size: string | default="1Gi" description="Storage of each server, such as 10Gi."
     status:
       readyInstances: ${cluster.status.readyInstances}
       secretName: ${connection.metadata.name}

@@ -9,6 +9,7 @@ spec:
     group: example.org
     apiVersion: v1alpha1
     kind: Project
+    description: A project with a registry address and an account for deployments.
     spec:
       owner: string | required=true
       tier: string | default="small" enum="small,large"

@@ -8,6 +8,7 @@ spec:
     group: regions.example.org
     apiVersion: v1alpha1
     kind: PostgresDatabase
+    description: A PostgreSQL database in the region of your choice.
     shortNames: [pg]
     spec:
       region: string | required=true enum="eu,us"

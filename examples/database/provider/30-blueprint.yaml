@@ -10,6 +10,7 @@ spec:
     group: db.example.org
     apiVersion: v1alpha1
     kind: Database
+    description: A database with logins and backups.
     shortNames: [db]
     spec:
       size: string | default="small" enum="small,medium,large" description="How powerful the server is."

@@ -8,6 +8,7 @@ spec:
     group: cloud.example.org
     apiVersion: v1alpha1
     kind: Machine
+    description: A virtual machine in one of your VPCs.
     spec:
       vpc: string | required=true description="VPC of this namespace that the machine is connected to"
       cpus: integer | default=2 minimum=1
