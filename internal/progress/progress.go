@@ -46,7 +46,7 @@ func report(ctx context.Context, out io.Writer, step *current) {
 		case <-ticks:
 		}
 		text, elapsed := *step.Load(), time.Since(began).Round(time.Second)
-		if text != said || elapsed-saidAt >= reminder {
+		if text != "" && (text != said || elapsed-saidAt >= reminder) {
 			_, _ = fmt.Fprintf(out, "%s (%s)\n", text, elapsed)
 			said, saidAt = text, elapsed
 		}
@@ -63,6 +63,9 @@ func Step(ctx context.Context, text string) (end func()) {
 	before := step.Swap(&text)
 	return func() { step.Store(before) }
 }
+
+// Pause prints nothing until end is called, so that the user can answer a question.
+func Pause(ctx context.Context) (end func()) { return Step(ctx, "") }
 
 // Reader makes reading a step, which shows how much has been read.
 func Reader(ctx context.Context, text string, from io.Reader) io.Reader {

@@ -5,13 +5,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/clients/offerings"
 	"go.opendefense.cloud/krop/pkg/graph"
 )
 
@@ -99,14 +101,10 @@ func printYAML(out io.Writer, content any) error {
 
 // exportOf is the APIExport that an instance's kind is bound from, as krop bind takes it; empty if the user may not know.
 func (r *instanceReader) exportOf(ctx context.Context, instance graph.Instance) string {
-	list, err := r.Objects.Resource(apiBindings).List(ctx, metav1.ListOptions{})
+	client, err := offerings.New(r.config, offerings.Options{})
 	if err != nil {
 		return ""
 	}
-	for i := range list.Items {
-		if binding := bindingOf(&list.Items[i]); binding.binds(instance) {
-			return binding.export.String()
-		}
-	}
-	return ""
+	group, _, _ := strings.Cut(instance.APIVersion, "/")
+	return client.ExportOf(ctx, schema.GroupResource{Group: group, Resource: instance.Resource})
 }

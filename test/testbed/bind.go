@@ -45,7 +45,7 @@ func (b *Bed) AwaitBound(ctx context.Context, user User, name string) error {
 	return nil
 }
 
-// ShowExports lets consumers read a provider's exports, which a dry run of krop bind needs.
+// ShowExports lets consumers read a provider's exports, for krop catalog and dry runs of krop bind.
 func (b *Bed) ShowExports(ctx context.Context, provider User, consumers ...User) error {
 	for _, consumer := range consumers {
 		if err := b.applySetup(ctx, provider, provider.Workspace(), "read-exports.yaml", consumer); err != nil {

@@ -6,7 +6,7 @@ metadata:
 rules:
 - apiGroups: [apis.kcp.io]
   resources: [apiexports]
-  verbs: [get]
+  verbs: [get, list]
 - nonResourceURLs: ["/"]
   verbs: [access]
 ---

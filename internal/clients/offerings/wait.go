@@ -1,4 +1,4 @@
-package cli
+package offerings
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -13,12 +14,15 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"go.opendefense.cloud/krop/internal/progress"
 )
 
 // isUsable says whether objects of a binding's kinds can be created. kcp calls the binding Ready before that.
-func (b *binder) isUsable(ctx context.Context, object *unstructured.Unstructured) bool {
+func (c *Client) isUsable(ctx context.Context, object *unstructured.Unstructured) bool {
 	return isReady(object) &&
-		!slices.ContainsFunc(bindingOf(object).bound, func(resource schema.GroupResource) bool { return !b.isServed(ctx, resource) })
+		!slices.ContainsFunc(bindingOf(object).bound, func(api claimedAPI) bool { return !c.isServed(ctx, api.groupResource()) })
 }
 
 // claimedAPI is what a permission claim is for.
@@ -26,6 +30,10 @@ type claimedAPI struct {
 	Group        string `json:"group"`
 	Resource     string `json:"resource"`
 	IdentityHash string `json:"identityHash"`
+}
+
+func (a claimedAPI) groupResource() schema.GroupResource {
+	return schema.GroupResource{Group: a.Group, Resource: a.Resource}
 }
 
 // isReady says whether the binding is bound and kcp has applied the claims as they are answered now. It doesn't wait for a claim on another
@@ -76,16 +84,34 @@ func unmetConditions(object *unstructured.Unstructured) (lines string) {
 
 // isServed says whether discovery has the group of a resource, and a list of it is answered. Whoever may bind an API need not be allowed to
 // list its objects.
-func (b *binder) isServed(ctx context.Context, resource schema.GroupResource) bool {
+func (c *Client) isServed(ctx context.Context, resource schema.GroupResource) bool {
 	if resource.Group == "" {
 		return true // no blueprint has this group
 	}
 	group := &metav1.APIGroup{}
-	if err := b.workspace.Get().AbsPath("/apis", resource.Group).Do(ctx).Into(group); err != nil {
+	if err := c.workspace.Get().AbsPath("/apis", resource.Group).Do(ctx).Into(group); err != nil {
 		return apierrors.IsForbidden(err)
 	}
 	return slices.ContainsFunc(group.Versions, func(version metav1.GroupVersionForDiscovery) bool {
-		err := b.workspace.Get().AbsPath("/apis", version.GroupVersion, resource.Resource).Param("limit", "1").Do(ctx).Error()
+		err := c.workspace.Get().AbsPath("/apis", version.GroupVersion, resource.Resource).Param("limit", "1").Do(ctx).Error()
 		return err == nil || apierrors.IsForbidden(err) || apierrors.IsMethodNotSupported(err)
 	})
+}
+
+// await polls a binding, which takes some seconds.
+func (c *Client) await(ctx context.Context, name string, done func(context.Context, *unstructured.Unstructured) bool) error {
+	defer progress.Step(ctx, "Waiting for the APIBinding "+name)()
+	var last *unstructured.Unstructured
+	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, max(cmp.Or(c.options.Timeout, DefaultTimeout), time.Second), true, func(ctx context.Context) (bool, error) {
+		now, err := c.bindings.Get(ctx, name, metav1.GetOptions{})
+		if err != nil {
+			return false, err
+		}
+		last = now
+		return done(ctx, now), nil
+	})
+	if wait.Interrupted(err) {
+		return fmt.Errorf("the APIBinding %s is not ready yet: read its conditions by kubectl describe apibinding %s%s", name, name, unmetConditions(last))
+	}
+	return err
 }

@@ -1,4 +1,4 @@
-package cli
+package offerings
 
 import (
 	"errors"
@@ -20,8 +20,8 @@ func TestBindWaitsAMomentForKcpToKnowANewExport(t *testing.T) {
 				refusals--
 				return refusals >= 0, nil, apierrors.NewForbidden(apiBindings.GroupResource(), "new", errors.New("no permission to bind"))
 			})
-			b := &binder{bindOptions: bindOptions{dryRun: "none"}, bindings: client.Resource(apiBindings)}
-			_, err := b.create(t.Context(), newBinding("new", exportName{Path: "root:provider", Name: "new.example.org"}))
+			c := &Client{bindings: client.Resource(apiBindings)}
+			_, err := c.create(t.Context(), newBinding("new", Name{Path: "root:provider", Name: "new.example.org"}))
 			if isBound != (err == nil) || isBound == apierrors.IsForbidden(err) {
 				t.Errorf("bound should be %t: %v", isBound, err)
 			}
@@ -30,9 +30,9 @@ func TestBindWaitsAMomentForKcpToKnowANewExport(t *testing.T) {
 }
 
 func TestBindSaysWhatToDoIfTheNameIsTaken(t *testing.T) {
-	b := &binder{bindOptions: bindOptions{dryRun: "none"}, bindings: fake.NewSimpleDynamicClient(runtime.NewScheme()).Resource(apiBindings)}
-	_, first := b.create(t.Context(), newBinding("databases", exportName{Path: "root:one", Name: "databases.example.org"}))
-	_, second := b.create(t.Context(), newBinding("databases", exportName{Path: "root:two", Name: "databases.example.com"}))
+	c := &Client{bindings: fake.NewSimpleDynamicClient(runtime.NewScheme()).Resource(apiBindings)}
+	_, first := c.create(t.Context(), newBinding("databases", Name{Path: "root:one", Name: "databases.example.org"}))
+	_, second := c.create(t.Context(), newBinding("databases", Name{Path: "root:two", Name: "databases.example.com"}))
 	if first != nil || !apierrors.IsAlreadyExists(second) || !strings.Contains(second.Error(), "--name") {
 		t.Errorf("got %v, and then %v", first, second)
 	}
@@ -42,14 +42,14 @@ func TestBindSaysHowToNameAnExport(t *testing.T) {
 	absent := apierrors.NewNotFound(apiExports.GroupResource(), "forges")
 	forbidden := apierrors.NewForbidden(apiBindings.GroupResource(), "forges", errors.New("no permission to bind"))
 	for _, c := range []struct {
-		export  exportName
+		export  Name
 		err     error
 		hasHint bool
 	}{
-		{exportName{Path: "root:provider", Name: "forges"}, absent, true},
-		{exportName{Name: "forges.example.org"}, absent, true},
-		{exportName{Path: "root:provider", Name: "forges"}, forbidden, true},
-		{exportName{Path: "root:provider", Name: "forges.example.org"}, forbidden, false},
+		{Name{Path: "root:provider", Name: "forges"}, absent, true},
+		{Name{Name: "forges.example.org"}, absent, true},
+		{Name{Path: "root:provider", Name: "forges"}, forbidden, true},
+		{Name{Path: "root:provider", Name: "forges.example.org"}, forbidden, false},
 	} {
 		if err := c.export.withHint(c.err); !errors.Is(err, c.err) || strings.Contains(err.Error(), "PLURAL.GROUP") != c.hasHint {
 			t.Errorf("%s: %v", c.export, err)
@@ -59,13 +59,13 @@ func TestBindSaysHowToNameAnExport(t *testing.T) {
 
 func TestBindSaysWhatItHasWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		stuck := newBinding("new", exportName{Name: "new.example.org"})
+		stuck := newBinding("new", Name{Name: "new.example.org"})
 		stuck.Object["status"] = map[string]any{"conditions": []any{
 			map[string]any{"type": "APIExportValid", "status": "True"},
 			map[string]any{"type": "BindingUpToDate", "status": "False", "message": "naming conflict"},
 		}}
-		b := &binder{bindings: fake.NewSimpleDynamicClient(runtime.NewScheme(), stuck).Resource(apiBindings)}
-		err := b.await(t.Context(), "new", b.isUsable)
+		c := &Client{bindings: fake.NewSimpleDynamicClient(runtime.NewScheme(), stuck).Resource(apiBindings)}
+		err := c.await(t.Context(), "new", c.isUsable)
 		if err == nil || !strings.HasSuffix(err.Error(), "describe apibinding new\n  BindingUpToDate: \"naming conflict\"") {
 			t.Errorf("got %v", err)
 		}

@@ -1,4 +1,4 @@
-package cli
+package offerings
 
 import (
 	"reflect"
@@ -21,14 +21,14 @@ func TestBindChoosesTheObjectsOfAClaim(t *testing.T) {
 	}{
 		"new Secrets":                  {"secrets", both, "", nil, own},
 		"another new kind":             {"configmaps", both, "", nil, all},
-		"own for all kinds":            {"configmaps", both, claimsOwn, all, own},
-		"own is not enough":            {"secrets", neither, claimsOwn, nil, all},
-		"all on request":               {"secrets", both, claimsAll, own, all},
+		"own for all kinds":            {"configmaps", both, ClaimsOwn, all, own},
+		"own is not enough":            {"secrets", neither, ClaimsOwn, nil, all},
+		"all on request":               {"secrets", both, ClaimsAll, own, all},
 		"a wide claim stays":           {"secrets", both, "", all, all},
 		"a narrow claim stays":         {"configmaps", both, "", own, own},
 		"the API needs more":           {"secrets", neither, "", own, all},
 		"an unknown offer widens none": {"secrets", "", "", own, own},
-		"the consumer's choice stays":  {"secrets", neither, claimsOwn, chosen, chosen},
+		"the consumer's choice stays":  {"secrets", neither, ClaimsOwn, chosen, chosen},
 		"the blueprint was renamed":    {"secrets", both, "", renamed, own},
 	} {
 		asked := exportClaims{provider: "provider", offer: claimscope.OfferIn(map[string]string{claimscope.Annotation: c.offer})}

@@ -1,18 +1,17 @@
-package cli
+package offerings
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
-	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/internal/api/listing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/graph"
 )
 
 // kcp's kinds. Objects are untyped here, since kcp's versions differ in fields that don't matter for binding.
@@ -20,20 +19,19 @@ var (
 	kcpAPIs     = schema.GroupVersion{Group: "apis.kcp.io", Version: "v1alpha2"}
 	apiBindings = kcpAPIs.WithResource("apibindings")
 	apiExports  = kcpAPIs.WithResource("apiexports")
-
-	clusterRoles = rbacv1.SchemeGroupVersion.WithResource("clusterroles")
 )
 
-// exportName is an APIExport as kcp's users write it: root:provider:databases.db.example.org. Without a path, it is in the same
+// Name is an APIExport as kcp's users write it: root:provider:databases.db.example.org. Without a path, it is in the same
 // workspace.
-type exportName struct {
+type Name struct {
 	Path string `json:"path"`
 	Name string `json:"name"`
 }
 
-func parseExport(text string) (exportName, error) {
+// ParseName reads WORKSPACE:EXPORT, or EXPORT.
+func ParseName(text string) (Name, error) {
 	end := strings.LastIndex(text, ":")
-	export := exportName{Name: text[end+1:]}
+	export := Name{Name: text[end+1:]}
 	if end >= 0 {
 		export.Path = text[:end]
 	}
@@ -43,8 +41,8 @@ func parseExport(text string) (exportName, error) {
 	return export, nil
 }
 
-// String is what parseExport reads.
-func (e exportName) String() string {
+// String is what ParseName reads.
+func (e Name) String() string {
 	if e.Path == "" {
 		return e.Name
 	}
@@ -53,9 +51,9 @@ func (e exportName) String() string {
 
 // binding is what is read of an APIBinding.
 type binding struct {
-	export exportName
+	export Name
 	phase  string
-	bound  []schema.GroupResource
+	bound  []claimedAPI
 	// asked are the claims of the export, as kcp tells the consumer.
 	asked exportClaims
 }
@@ -64,7 +62,7 @@ func bindingOf(object *unstructured.Unstructured) binding {
 	var content struct {
 		Spec struct {
 			Reference struct {
-				Export exportName `json:"export"`
+				Export Name `json:"export"`
 			} `json:"reference"`
 		} `json:"spec"`
 		Status struct {
@@ -73,6 +71,9 @@ func bindingOf(object *unstructured.Unstructured) binding {
 			BoundResources []struct {
 				Group    string `json:"group"`
 				Resource string `json:"resource"`
+				Schema   struct {
+					IdentityHash string `json:"identityHash"`
+				} `json:"schema"`
 			} `json:"boundResources"`
 			ExportPermissionClaims []v1alpha1.PermissionClaim `json:"exportPermissionClaims"`
 		} `json:"status"`
@@ -81,20 +82,15 @@ func bindingOf(object *unstructured.Unstructured) binding {
 		return binding{} // of a version that isn't known: it binds nothing that is looked for
 	}
 	out := binding{export: content.Spec.Reference.Export, phase: content.Status.Phase}
-	out.asked = exportClaims{content.Status.ExportPermissionClaims, claimscope.OfferIn(object.GetAnnotations()), content.Status.Provider}
+	out.asked = exportClaims{content.Status.ExportPermissionClaims, claimscope.OfferIn(object.GetAnnotations()), content.Status.Provider, listing.In(object.GetAnnotations()).Needs}
 	for _, bound := range content.Status.BoundResources {
-		out.bound = append(out.bound, schema.GroupResource{Group: bound.Group, Resource: bound.Resource})
+		out.bound = append(out.bound, claimedAPI{bound.Group, bound.Resource, bound.Schema.IdentityHash})
 	}
 	return out
 }
 
-func (b binding) binds(instance graph.Instance) bool {
-	gv, err := schema.ParseGroupVersion(instance.APIVersion)
-	return err == nil && slices.Contains(b.bound, schema.GroupResource{Group: gv.Group, Resource: instance.Resource})
-}
-
 // newBinding is an APIBinding without claims.
-func newBinding(name string, export exportName) *unstructured.Unstructured {
+func newBinding(name string, export Name) *unstructured.Unstructured {
 	reference := map[string]any{"name": export.Name}
 	if export.Path != "" {
 		reference["path"] = export.Path
@@ -143,9 +139,4 @@ func accepted(asked []string) []any {
 		verbs = append(verbs, verb)
 	}
 	return verbs
-}
-
-func text(value any) string {
-	text, _ := value.(string)
-	return text
 }

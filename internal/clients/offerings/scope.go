@@ -1,4 +1,4 @@
-package cli
+package offerings
 
 import (
 	"context"
@@ -21,8 +21,8 @@ import (
 
 // Values of --claims.
 const (
-	claimsAll = "all"
-	claimsOwn = "own"
+	ClaimsAll = "all"
+	ClaimsOwn = "own"
 )
 
 // offerPatience is how long kcp gets to copy an export's offer to a new binding. It never does that across shards.
@@ -36,6 +36,8 @@ type exportClaims struct {
 	offer  claimscope.Offer
 	// provider is the export's logical cluster, as kcp names it.
 	provider string
+	// needs are those of listing.Entry.
+	needs map[string]string
 }
 
 func (e exportClaims) hasOffer() bool { return e.offer.Blueprint != "" && e.provider != "" }
@@ -45,7 +47,7 @@ func (e exportClaims) lacksOffer(scope string) bool {
 	createsSecrets := slices.ContainsFunc(e.claims, func(claim v1alpha1.PermissionClaim) bool {
 		return isOnSecrets(claim) && slices.Contains(claim.Verbs, "create")
 	})
-	return !e.hasOffer() && (scope == claimsOwn || scope == "" && createsSecrets)
+	return !e.hasOffer() && (scope == ClaimsOwn || scope == "" && createsSecrets)
 }
 
 func isOnSecrets(claim v1alpha1.PermissionClaim) bool {
@@ -72,11 +74,11 @@ func (s claimSelector) describe() string {
 // selector chooses the objects of a claim. before is nil if the binding has no answer to it yet.
 func (e exportClaims) selector(claim v1alpha1.PermissionClaim, before *claimSelector, scope string) claimSelector {
 	wasOwn := before != nil && claimscope.IsOwn(before.LabelSelector)
-	wantsOwn := scope == claimsOwn || scope == "" && (wasOwn || before == nil && isOnSecrets(claim))
+	wantsOwn := scope == ClaimsOwn || scope == "" && (wasOwn || before == nil && isOnSecrets(claim))
 	switch {
 	case wantsOwn && e.hasOffer() && slices.Contains(e.offer.Resources, claim.GroupResource().String()):
 		return claimSelector{LabelSelector: claimscope.Own(e.provider, e.offer.Blueprint)}
-	case scope == claimsAll, before == nil, wasOwn && e.hasOffer():
+	case scope == ClaimsAll, before == nil, wasOwn && e.hasOffer():
 		return claimSelector{MatchAll: true}
 	default:
 		return *before
@@ -118,6 +120,10 @@ func (a claimAnswers) selectorOf(api claimedAPI) *claimSelector {
 	return nil
 }
 
+func (a claimAnswers) accepted() claimAnswers {
+	return slices.DeleteFunc(slices.Clone(a), func(answer claimAnswer) bool { return answer.State != "Accepted" })
+}
+
 // reselects says whether these answers have another selector for an earlier one.
 func (a claimAnswers) reselects(earlier claimAnswer) bool {
 	selector := a.selectorOf(earlier.claimedAPI)
@@ -126,20 +132,20 @@ func (a claimAnswers) reselects(earlier claimAnswer) bool {
 
 // withdraw removes the claims that get another selector, since selectors are immutable. It waits until kcp has noticed, so that the
 // binding's status tells when the new ones are applied. krop leaves children alone while their claim is missing.
-func (b *binder) withdraw(ctx context.Context, stored, wanted *unstructured.Unstructured) (withdrawn bool, err error) {
+func (c *Client) withdraw(ctx context.Context, stored, wanted *unstructured.Unstructured) (withdrawn bool, err error) {
 	before, _ := answersOf(stored)
 	after, _ := answersOf(wanted)
-	if b.dryRun == "client" || !slices.ContainsFunc(before, after.reselects) {
+	if c.options.DryRun == DryRunClient || !slices.ContainsFunc(before, after.reselects) {
 		return false, nil
 	}
 	patch, err := json.Marshal(map[string]map[string]claimAnswers{"spec": {"permissionClaims": slices.DeleteFunc(before, after.reselects)}})
 	if err != nil {
 		return false, err
 	}
-	if _, err = b.bindings.Patch(ctx, stored.GetName(), types.MergePatchType, patch, metav1.PatchOptions{DryRun: b.dryRunOption()}); err != nil || b.dryRun != "none" {
+	if _, err = c.bindings.Patch(ctx, stored.GetName(), types.MergePatchType, patch, metav1.PatchOptions{DryRun: c.dryRunOption()}); err != nil || c.options.DryRun != "" {
 		return true, err
 	}
-	err = b.await(ctx, stored.GetName(), func(_ context.Context, now *unstructured.Unstructured) bool {
+	err = c.await(ctx, stored.GetName(), func(_ context.Context, now *unstructured.Unstructured) bool {
 		_, applied := answersOf(now)
 		return !slices.ContainsFunc(applied, after.reselects)
 	})
@@ -149,25 +155,11 @@ func (b *binder) withdraw(ctx context.Context, stored, wanted *unstructured.Unst
 	return true, nil
 }
 
-// listScopes says which objects the accepted claims cover. Scripts read the table on stdout, so this is no column of it.
-func (b *binder) listScopes(object *unstructured.Unstructured, asked exportClaims) {
-	answers, _ := answersOf(object)
-	answers = slices.DeleteFunc(answers, func(answer claimAnswer) bool { return answer.State != "Accepted" })
-	if len(answers) == 0 {
-		return
-	}
-	_, _ = fmt.Fprint(b.notes, answers.describeScopes())
-	if secrets := answers.selectorOf(claimedAPI{Resource: "secrets"}); secrets != nil && secrets.MatchAll && asked.lacksOffer(b.claims) {
-		_, _ = fmt.Fprintln(b.notes, "Warning: the claim covers all Secrets, since", errNoOffer)
-	}
-	_, _ = fmt.Fprintln(b.notes)
-}
-
 // describeScopes names Secrets and the kinds with a narrow claim. The table already lists the others.
 func (a claimAnswers) describeScopes() string {
 	var lines []string
 	for _, answer := range a {
-		resource := schema.GroupResource{Group: answer.Group, Resource: answer.Resource}.String()
+		resource := answer.groupResource().String()
 		if !answer.Selector.MatchAll || resource == "secrets" {
 			lines = append(lines, resource+": "+answer.Selector.describe())
 		}
