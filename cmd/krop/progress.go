@@ -12,6 +12,7 @@ var longCommands = map[string]string{
 	"bind":            "Binding the API",
 	"bootstrap":       "Setting up krop's workspace",
 	"check":           "Comparing the storage with kcp and the host",
+	"create":          "Creating the instance",
 	"import":          "Importing",
 	"migrate":         "Reading blueprints, instances and children",
 	"move":            "Reading the instances",

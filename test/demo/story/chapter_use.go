@@ -1,5 +1,7 @@
 package story
 
+import "context"
+
 // children is what shows the rows of an instance.
 const children = `jsonpath={range .status.composition.resources[*]}{.id}{"\t"}{.target}{"\t"}{.kind}{"\t"}{.state}{"\t"}{.waitingFor}{"\n"}{end}`
 
@@ -14,7 +16,20 @@ func using() Chapter {
 func binding() []Step {
 	return []Step{
 		{
-			Says: "In another workspace, a consumer takes the API and accepts what it writes there.",
+			Says:     "The provider offers its blueprints to a group, here to all users.",
+			As:       provider,
+			Args:     []string{"krop", "prepare", "--offer-to", "system:authenticated"},
+			Mentions: []string{"krop-offer:system:authenticated"},
+			Holds:    soon(listsOfferings),
+		},
+		{
+			Says:     "In another workspace, a consumer looks at the catalogue,",
+			As:       consumer,
+			Args:     []string{"krop", "catalog", "root:provider"},
+			Mentions: []string{"root:provider:databases.db.example.org", "secrets(own)", "A database"},
+		},
+		{
+			Says: "takes the API, and accepts what it writes there.",
 			As:   consumer,
 			Args: []string{"apply", "-f", folder + "consumer/10-binding.yaml"},
 		},
@@ -32,7 +47,19 @@ func binding() []Step {
 			Args:     []string{"explain", "databases.spec"},
 			Mentions: []string{"storage", "as a quantity", "backup"},
 		},
+		{
+			Says:     "krop create orders an instance without a file, or prints its manifest.",
+			As:       consumer,
+			Args:     []string{"krop", "create", "database", "orders", "--set", "storage=20Gi", "--dry-run=client", "-o", "yaml"},
+			Mentions: []string{"kind: Database", "storage: 20Gi"},
+		},
 	}
+}
+
+// listsOfferings holds once kcp's authorizer knows the offer.
+func listsOfferings(ctx context.Context, scene *Scene) error {
+	_, err := scene.bed.Kubectl(consumer).Run(ctx, "krop", "catalog", provider.Workspace())
+	return err
 }
 
 func firstInstance() []Step {
