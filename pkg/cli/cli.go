@@ -29,6 +29,7 @@ func AddTo(root *cobra.Command) {
 		config.Wrap(func(next http.RoundTripper) http.RoundTripper { return interruptible{next, root} })
 		return config
 	}
+	root.AddCommand(newCatalogCommand(flags), newCreateCommand(flags))
 	root.AddCommand(newTreeCommand(flags), newWhyCommand(flags), newPlanCommand(flags), newConsumersCommand(flags), newRolloutCommand(flags), newRollbackCommand(flags),
 		newOrphansCommand(flags), newBindCommand(flags), newValidateCommand(flags), newRenderCommand(), newImportCommand(), newUICommand(flags))
 	root.AddCommand(newRunCommand(flags), newMoveCommand(flags))
