@@ -1,0 +1,123 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"math"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/klog/v2"
+
+	"go.opendefense.cloud/krop/internal/concurrent"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+const (
+	// childPause keeps krop below 20 diagnoses a second on a host, also when all its workloads are down.
+	childPause = 50 * time.Millisecond
+	// surveyTTL is how long children without a selector share one list of their namespace. A slow list lasts surveyRest times as
+	// long as it took.
+	surveyTTL, surveyRest = 10 * time.Second, 20
+	// logInterval keeps a missing right from filling the log.
+	logInterval = time.Hour
+)
+
+// host diagnoses the children on one host. Consumers take turns, and the turn guards the other fields.
+type host struct {
+	turn    *budget.FairSemaphore
+	surveys *cache.Expiring
+	logged  time.Time
+}
+
+func newHost() *host {
+	return &host{turn: budget.NewFairSemaphore(1, 1, math.MaxInt), surveys: cache.NewExpiring()}
+}
+
+// survey has the failing Pods of a scope, whoever controls them.
+type survey struct {
+	failing []failingPod
+	owners  *owners
+	err     error
+}
+
+type failingPod struct {
+	link
+	causes []Cause
+}
+
+// check returns what is wrong with the child's Pods. That is not known during an outage. Without rights, nothing is wrong.
+func (h *host) check(ctx context.Context, instance Instance, child Child) (causes []Cause, known bool) {
+	release, err := h.turn.Acquire(ctx, instance.Key.Cluster.String())
+	if err != nil {
+		return nil, false
+	}
+	defer release()
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	at, err := plane.On(instance.Planes, instance.Host).For(ctx, v1alpha1.TargetHost, instance.Key.Export, instance.Key.Cluster)
+	if err != nil || concurrent.Sleep(ctx, childPause) != nil {
+		return nil, false
+	}
+	causes, err = h.causes(ctx, at, child)
+	if err == nil || ctx.Err() != nil || plane.IsTransient(err) || apierrors.IsInternalError(err) {
+		return causes, err == nil
+	}
+	h.report(ctx, instance, err)
+	return nil, true
+}
+
+func (h *host) causes(ctx context.Context, at Reader, child Child) (causes []Cause, err error) {
+	if child.rejection.Reason != "" {
+		return []Cause{child.rejection}, nil
+	}
+	s := h.survey(ctx, at, child)
+	if s.err != nil {
+		return nil, s.err
+	}
+	for _, pod := range s.failing {
+		chain, err := s.owners.chain(ctx, at, pod.link, child)
+		if err != nil {
+			return nil, err
+		}
+		if chain == nil || chain.isSuperseded() {
+			continue
+		}
+		for _, cause := range pod.causes {
+			if chain.isOutdatedFor(statefulSetKind) { // it may block the rollout that would repair it
+				cause.Summary += " with an earlier spec"
+			}
+			causes = append(causes, cause)
+		}
+	}
+	return causes, nil
+}
+
+func (h *host) survey(ctx context.Context, at Reader, child Child) *survey {
+	isShared := child.selector.Empty() && child.kind != podKind
+	if known, is := h.surveys.Get(child.namespace); is && isShared {
+		return known.(*survey)
+	}
+	s, began := &survey{owners: ownersAround(child)}, time.Now()
+	s.err = child.eachCandidate(ctx, at, func(pod *corev1.Pod) error {
+		if causes := causesOf(pod); len(causes) > 0 {
+			s.failing = append(s.failing, failingPod{linkOfPod(pod), causes})
+		}
+		return nil
+	})
+	if isShared && !errors.Is(ctx.Err(), context.Canceled) && !plane.IsTransient(s.err) {
+		h.surveys.Set(child.namespace, s, max(surveyTTL, surveyRest*time.Since(began)))
+	}
+	return s
+}
+
+func (h *host) report(ctx context.Context, instance Instance, err error) {
+	if time.Since(h.logged) > logInterval {
+		h.logged = time.Now()
+		klog.FromContext(ctx).Info("cannot diagnose Pods", "export", instance.Key.Export.String(), "host", instance.Host.Name, "err", err)
+	}
+}

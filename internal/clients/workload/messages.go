@@ -1,0 +1,68 @@
+package workload
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	kstatus "github.com/fluxcd/cli-utils/pkg/kstatus/status"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"go.opendefense.cloud/krop/internal/api/composite"
+)
+
+// maxComplaints is enough for an error, and for the controller's note that it has given up.
+const maxComplaints = 2
+
+// troubles are the conditions whose messages say what is wrong, the most telling first.
+var troubles = []kstatus.BasicCondition{
+	{Type: "Synced", Status: corev1.ConditionFalse},
+	{Type: "Ready", Status: corev1.ConditionFalse},
+	{Type: "Failed", Status: corev1.ConditionTrue},
+	{Type: "Stalled", Status: corev1.ConditionTrue},
+	{Type: "Degraded", Status: corev1.ConditionTrue},
+	{Type: "Available", Status: corev1.ConditionFalse},
+	{Type: "Ready", Status: corev1.ConditionUnknown},
+}
+
+// Complaints returns the messages in which an object says why it is not ready or not synced.
+func Complaints(object *unstructured.Unstructured) (said []string) {
+	conditions := conditionsOf(object)
+	for _, trouble := range troubles {
+		for _, c := range conditions {
+			if len(said) < maxComplaints && c.Type == trouble.Type && c.Status == trouble.Status && c.Message != "" && !slices.Contains(said, c.Message) {
+				said = append(said, c.Message)
+			}
+		}
+	}
+	return said
+}
+
+func conditionsOf(object *unstructured.Unstructured) []kstatus.BasicCondition {
+	with, err := kstatus.GetObjectWithConditions(object.Object)
+	if err != nil {
+		return nil
+	}
+	return with.Status.Conditions
+}
+
+// Hider replaces the values of the Secrets among the objects, and each line of a value, both plain and in base64. Objects may be nil.
+func Hider(objects ...*unstructured.Unstructured) *strings.Replacer {
+	values := map[string][]byte{}
+	for _, object := range objects {
+		if object == nil || object.GroupVersionKind() != corev1.SchemeGroupVersion.WithKind("Secret") {
+			continue
+		}
+		var secret corev1.Secret
+		_ = runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &secret) // an API server has validated it
+		for _, value := range secret.Data {
+			values[string(value)] = value
+			for line := range bytes.Lines(value) {
+				values[string(bytes.TrimSpace(line))] = bytes.TrimSpace(line)
+			}
+		}
+	}
+	return composite.DetailHider(values)
+}
