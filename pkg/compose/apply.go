@@ -124,9 +124,11 @@ func (w *work) conclude(ctx context.Context, plan *engine.Plan, stored *unstruct
 	}
 	result.Warnings, result.Err = w.failures(ctx, plan)
 	rows := w.describeRows(plan)
+	result.Unready = w.unready(plan, rows)
 	result.Contested = len(w.composer.contestedChildren(w.request, rows)) > 0
 	result.Instance, err = recordStatus(ctx, statuses, stored, w.status(plan, rows))
 	if err == nil {
+		w.recordCauses(rows)
 		w.request.Instance = result.Instance // for its counter
 		result.Err = cmp.Or(result.Err, w.endRuns(ctx, rows), w.markUnwritten(ctx, rows))
 	}

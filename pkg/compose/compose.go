@@ -29,6 +29,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/clients/childcache"
+	"go.opendefense.cloud/krop/internal/clients/workload"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -101,6 +102,8 @@ type Request struct {
 	Outdated bool
 	// Throttled are the objects whose changes the controller answers late, for the condition Responsive.
 	Throttled []v1alpha1.ObjectKey
+	// Causes say why the Pods of children fail. A child without an entry keeps its stored cause until it is changed.
+	Causes workload.Causes
 	// Reads is called before Apply reads objects that the instance only refers to. The caller can then watch them without missing a
 	// change. May be nil.
 	Reads func([]engine.Reference)
@@ -155,6 +158,8 @@ type Result struct {
 	Contested bool
 	// Again is when the pipeline has to run again without an event; 0 if it needn't. Only Apply sets it.
 	Again time.Duration
+	// Unready has the children for which the next request should have Causes. Only Apply sets it.
+	Unready workload.Instance
 	// Err is the first error that is worth a retry; nil if all writable children are up to date.
 	Err error
 }

@@ -151,6 +151,7 @@ func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
 		w.describeAwaited(plan, &rows[i])
 	}
 	w.describeNotValidYet(plan, rows)
+	w.diagnose(plan, rows)
 	w.request.acknowledgeLosses(rows)
 	rows = keepMessages(rows, w.stored)
 	failed := map[string]v1alpha1.ComposedResource{}

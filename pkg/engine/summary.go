@@ -185,13 +185,20 @@ const LeftOut = "; fields of status are left out: "
 // reasonsOf returns why children aren't written or ready, without duplicates. Reasons that the consumer can resolve come first,
 // and then those that block other children.
 func reasonsOf(rows []v1alpha1.ComposedResource) []string {
+	diagnosed := map[string]bool{}
+	for _, row := range rows {
+		if row.Details.BlamesPod() {
+			diagnosed[row.WaitingFor] = true
+		}
+	}
 	var claims, awaited, others []string
 	for _, row := range rows {
 		switch {
-		case (isObstacle(row.Reason) || row.Reason == v1alpha1.ReasonNotSynced) && row.Message != "":
+		case (isObstacle(row.Reason) || row.Reason == v1alpha1.ReasonNotSynced || row.Details.BlamesPod()) && row.Message != "":
 			claims = append(claims, row.Message)
 		case row.State == v1alpha1.StateUnverified:
 			others = append(others, Describe(row)+" "+NotWrittenYet)
+		case row.Reason == v1alpha1.ReasonReadyWhenFalse && diagnosed[row.WaitingFor]: // that row says the same, and why
 		case row.Message == "": // of a list that isn't whole: those that are missing say so
 		case row.WaitingFor != "" && !lacks(row):
 			awaited = append(awaited, row.Message)

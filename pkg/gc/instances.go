@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/lru"
 
+	"go.opendefense.cloud/krop/internal/clients/workload"
 	"go.opendefense.cloud/krop/internal/concurrent/fairqueue"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -37,6 +38,7 @@ type InstanceController struct {
 	// namespaces has the UIDs of those that were seen a moment ago.
 	namespaces *cache.LRUExpireCache
 	neighbours *neighbours
+	workloads  *workload.Monitor
 	began      time.Time
 
 	mutex   sync.Mutex
@@ -65,6 +67,7 @@ func NewInstanceController(config InstanceConfig) *InstanceController {
 		kinds:        map[v1alpha1.ExportKey]*servedKind{},
 	}
 	l.neighbours, l.began = newNeighbours(l), time.Now()
+	l.workloads = workload.NewMonitor(monitorLoop{l})
 	l.config.Leases.Subscribe(l.gained)
 	l.config.Orphans.Subscribe(l.checkRecord)
 	return l
@@ -110,6 +113,7 @@ func (l *InstanceController) stopWatches() {
 	}
 	l.mutex.Unlock()
 	l.watches.Wait()
+	l.workloads.Wait()
 }
 
 // Serve starts reconciling the instances of an export. If the export is already served, it replaces the programs. Running passes

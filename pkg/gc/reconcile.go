@@ -101,6 +101,7 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		return resultPaused, r.pause(ctx, instance, why)
 	}
 	if instance.GetDeletionTimestamp() != nil {
+		r.controller.workloads.Forget(r.key)
 		return r.teardown(ctx, instance)
 	}
 
@@ -126,6 +127,7 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		r.controller.enqueueAfter(r.key, resync, compose.ContestMemory)
 	}
 	r.controller.enqueueAtTTL(r.key, applied)
+	r.controller.trackWorkloads(r.key, applied)
 
 	// Prune the children that the plan no longer wants, and write the status again if that has changed it.
 	pruned, err := r.controller.config.Composer.Prune(ctx, r.request(applied.Instance), applied.Plan, r.instances)
@@ -230,6 +232,9 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 			break
 		}
 	}
+	if ended == resultPaused || r.unwanted != "" {
+		l.workloads.Forget(key)
+	}
 	if err != nil {
 		ended = resultFailed
 	}
@@ -285,7 +290,7 @@ func (r *reconciler) request(instance *unstructured.Unstructured) compose.Reques
 		}
 	}
 	return compose.Request{
-		Unlisted: unlisted, Outdated: r.isOfEarlierNamespace(instance), Throttled: r.throttled, Cached: r.cached,
+		Unlisted: unlisted, Outdated: r.isOfEarlierNamespace(instance), Throttled: r.throttled, Cached: r.cached, Causes: r.controller.workloads.Causes(r.key),
 		Program: r.Program, Unaccepted: r.Unaccepted, Previous: r.Previous, Rejected: r.Rejected, Consumer: r.key.Cluster, Instance: instance, Stored: true,
 		Seen: r.seen, Version: func(child types.UID) string { return r.controller.observed.versionOf(r.key, child) },
 		Reads: func(references []engine.Reference) {

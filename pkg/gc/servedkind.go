@@ -253,11 +253,15 @@ func (k *servedKind) composed(result *compose.Result) bool {
 	}
 	k.controller.observed.addChildren(key, result.Seen)
 	k.controller.enqueueAtTTL(key, result)
+	k.controller.trackWorkloads(key, result)
 	program, _ := k.current()
 	made := composition(result.Instance)
 	k.checkChildrenOf(result.Instance, made.Resources)
 	if result.Err != nil || result.Contested || made.GraphRevision != program.Revision || hasDeleting(made) {
 		return false // the controller prunes, moves instances to new revisions, and renews their status later
+	}
+	if len(k.controller.workloads.Causes(key)) > 0 {
+		return false // a request doesn't know them
 	}
 	k.controller.observed.add(key, versionOf(result.Instance))
 	return true

@@ -39,6 +39,8 @@ func (c Commands) advise(g *Graph, owner *Graph, node Node) *Advice {
 		return g.advisePipeline(node.Reason)
 	case why.reason == v1alpha1.ReasonClaimNotAccepted:
 		return c.acceptClaims(owner.Instance)
+	case why.BlamesPod():
+		return c.advisePod(g.Instance, owner.Instance, node)
 	case why.Conflict == v1alpha1.NameOfHiddenObject:
 		return node.inspect("See whose object it is. If it belongs to this instance, bind the API again with --claims=all. Otherwise use another name.", "describe", "")
 	case why.reason == v1alpha1.ReasonClaimNotSynced:
@@ -139,9 +141,12 @@ func (c Commands) adviseInstance(g *Graph) *Advice {
 
 // await is for objects that somebody else has to make ready.
 func (n Node) await() *Advice {
+	reportsTrouble := slices.Contains([]string{v1alpha1.ReasonNotReady, v1alpha1.ReasonNotSynced, v1alpha1.ReasonReadyWhenFalse}, n.Reason)
 	switch {
 	case n.Plane != v1alpha1.TargetConsumer && n.Health == Unhealthy:
-		return &Advice{Text: "Only the provider can repair this. Tell them the name of the object." + ownValue}
+		return &Advice{Text: "Tell the provider the name of the object." + ownValue}
+	case n.Plane != v1alpha1.TargetConsumer && (reportsTrouble || n.Plane == v1alpha1.TargetHost && !n.External):
+		return &Advice{Text: "If it takes too long, tell the provider the name of the object." + ownValue}
 	case n.Plane != v1alpha1.TargetConsumer:
 		return &Advice{Text: "Only the provider can change this. If it takes too long, tell them the name of the object." + ownValue}
 	case n.diagnosis().reason == v1alpha1.ReasonReadyWhenFalse:

@@ -129,7 +129,7 @@ func TestAdviceGoesByReasons(t *testing.T) {
 	for status, want := range map[string]string{
 		`{conditions: [{type: Ready, status: "False", message: anything}, {type: Synced, status: "False", reason: FunctionUnavailable}]}`: "The children stay as they are, and krop tries again",
 		`{composition: {resources: [{id: a, target: host, name: a, state: Failed, reason: HostGivenUp, message: anything}]}}`:             "This host will not come back",
-		`{composition: {resources: [{id: a, target: host, name: a, state: Unhealthy, message: the job has given up}]}}`:                   "Only the provider can repair this",
+		`{composition: {resources: [{id: a, target: host, name: a, state: Unhealthy, message: the job has given up}]}}`:                   "Tell the provider the name",
 	} {
 		instance := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte("{kind: App, status: "+status+"}"), instance); err != nil {

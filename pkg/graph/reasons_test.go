@@ -56,6 +56,10 @@ func TestTheWordsOfARowDoNotChangeTheAdvice(t *testing.T) {
 		`provider, state: Deleting, reason: WaitsForFinalizers`:                       "tell the provider",
 		`host, state: Applied, reason: NotReady`:                                      "But first check your instance",
 		`host, state: Unhealthy, reason: NotReady`:                                    "But first check your instance",
+		`host, state: Applied, reason: Unschedulable, details: {cause: a}`:            "choose one that fits",
+		`provider, state: Unhealthy, reason: OutOfMemory, details: {cause: a}`:        "with more memory",
+		`host, state: Applied, reason: Crashing, details: {cause: a}`:                 "If the provider exposes logs",
+		`host, state: Applied, reason: ReadyWhenFalse`:                                "If it takes too long, tell the provider",
 		// Earlier releases quote the child without a reason.
 		`consumer, state: Unhealthy`: "Correct what the object reports",
 		`consumer, state: Applied`:   "See what the object itself reports",

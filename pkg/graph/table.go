@@ -163,6 +163,8 @@ func (n Node) short() string {
 	switch {
 	case n.External && missing.MatchString(n.WaitingFor):
 		return "does not exist"
+	case n.Graph == nil && why.BlamesPod():
+		return why.Cause
 	case n.Graph == nil && own: // the line names the object already
 		return said
 	case n.WaitingFor != "":

@@ -195,7 +195,7 @@ func (n Node) rank() int {
 		return -1
 	case n.Health == Unhealthy:
 		return 0
-	case reason == v1alpha1.ReasonClaimNotAccepted:
+	case reason == v1alpha1.ReasonClaimNotAccepted, n.details.BlamesPod():
 		return 1
 	case reason == v1alpha1.ReasonDeleting, reason == v1alpha1.ReasonNotWritten, reason == v1alpha1.ReasonNotValidYet:
 		return 3
