@@ -8,8 +8,10 @@ spec:
     group: services.example.org
     apiVersion: v1alpha1
     kind: Cache
+    description: A Valkey cache. Its address and a generated password arrive in a Secret.
     spec:
-      rotation: string | default="initial"
+      memory: string | default="128Mi" pattern="^[1-9][0-9]{0,3}[MGT]i$" description="Memory of the server, such as 512Mi or 2Gi."
+      rotation: string | default="initial" description="Change it to get a new password."
     status:
       secretName: ${connection.metadata.name}
   defaultTarget: host
@@ -22,6 +24,7 @@ spec:
       kind: Secret
       metadata: {namespace: default, name: cache}
   - id: server
+    expose: [messages, logs]
     template:
       apiVersion: apps/v1
       kind: Deployment
@@ -39,6 +42,8 @@ spec:
             - name: valkey
               image: valkey/valkey:8
               args: [--requirepass, $(password)]
+              resources:
+                limits: {memory: "${schema.spec.memory}"}
               envFrom:
               - secretRef: {name: "${credentials.metadata.name}"}
   - id: service

@@ -18,5 +18,15 @@ host:
     - apiGroups: [apps]
       resources: [deployments]
       verbs: [get, list, watch, create, update, patch, delete]
+    # Optional: for the causes of failing Pods, and for resources that expose logs.
+    - apiGroups: [""]
+      resources: [pods]
+      verbs: [list]
+    - apiGroups: [apps]
+      resources: [replicasets]
+      verbs: [list]
+    - apiGroups: [""]
+      resources: [pods/log]
+      verbs: [get]
 service:
   type: LoadBalancer

@@ -27,6 +27,10 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, update, patch, delete]
+# For resources that expose logs.
+- apiGroups: [""]
+  resources: [pods/log]
+  verbs: [get]
 # For spec.hosts.namespaceObjects.
 - apiGroups: [""]
   resources: [limitranges, resourcequotas]
