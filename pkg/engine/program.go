@@ -98,6 +98,8 @@ type Node struct {
 	Managed bool
 	// Shared says that the author lets consumers have the same object.
 	Shared bool
+	// ExposesMessages and ExposesLogs say what consumers may see of the children and their Pods.
+	ExposesMessages, ExposesLogs bool
 	// StatusReads are the fields of a status that expressions may read, for a node with the update policy RunOnce.
 	StatusReads []string
 	// Data is what the author says about HoldsData; nil if nothing.

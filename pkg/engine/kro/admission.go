@@ -32,6 +32,7 @@ func (c *compilation) admit() {
 	for _, r := range c.resources {
 		c.checkNaming(r)
 		c.checkShared(r)
+		c.checkExpose(r)
 		c.checkUpdatePolicy(r)
 		c.checkOwners(r)
 		c.checkReachable(r)

@@ -267,6 +267,7 @@ func (r *resource) node() engine.Node {
 		out.Stateful = r.isStateful()
 	}
 	out.Managed, out.Shared = r.isManaged(), r.Shared
+	out.ExposesMessages, out.ExposesLogs = slices.Contains(r.Expose, v1alpha1.ExposeMessages), slices.Contains(r.Expose, v1alpha1.ExposeLogs)
 	out.Isolated, out.Namespace = r.isolated, r.literalMetadata("namespace")
 	if r.isolated && r.isNamespace() && !out.External {
 		shareNamespace(&out)

@@ -270,6 +270,7 @@ func rowDetailsSchema() apiextensionsv1.JSONSchemaProps {
 			"fields":       fields,
 			"claim":        describedString("The resource whose permission claim is not accepted."),
 			"conflict":     describedString("What has taken the name: Exists, Hidden, Releasable or Reserved."),
+			"cause":        describedString("What is wrong with a Pod of the child, in words from a fixed list."),
 			"logReference": describedString("Finds the server's answer in krop's log."),
 		},
 	}
