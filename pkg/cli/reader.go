@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	agent "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/api/variables"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/graph"
@@ -86,7 +87,7 @@ func (r *instanceReader) graphOf(ctx context.Context, found *resource.Info) (*gr
 		if err != nil {
 			return nil, err
 		}
-		return graph.OfBlueprint(blueprint, kro.Reads(blueprint.Spec.Resources))
+		return graph.OfBlueprint(blueprint, kro.Reads(variables.Expanded(&blueprint.Spec).Resources))
 	case graph.IsInstance(object):
 		return r.Graph(ctx, object, graph.Options{Resource: found.Mapping.Resource.Resource, Unfolded: r.unfolded})
 	case object.GetLabels()[agent.LabelCopyOf] != "" && metav1.GetControllerOf(object) != nil:

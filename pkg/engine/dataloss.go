@@ -28,6 +28,14 @@ func (e Edition) resource(id v1alpha1.NodeID) *v1alpha1.Resource {
 	return &e.Resources[i]
 }
 
+// expanded returns the edition in which a changed variable is a change of each resource that reads it.
+func (e Edition) expanded() Edition {
+	if e.Expanded != nil {
+		e.Resources = e.Expanded
+	}
+	return e
+}
+
 // Risk is what an edit may do to the objects of a resource.
 type Risk int
 
@@ -56,7 +64,7 @@ func DataAtRisk(before, after Edition) map[v1alpha1.NodeID]bool {
 func Risks(before, after Edition) map[v1alpha1.NodeID]Risk {
 	risks, was, is := map[v1alpha1.NodeID]Risk{}, before.transitive(), after.transitive()
 	from, to := specSchema(before.Program), specSchema(after.Program)
-	change := edit{before: before, after: after, reshaped: before.APIVersion() != after.APIVersion() || !keepsAll(from, to, sameType)}
+	change := edit{before: before.expanded(), after: after.expanded(), reshaped: before.APIVersion() != after.APIVersion() || !keepsAll(from, to, sameType)}
 	sameDefaults := keepsAll(from, to, sameDefault)
 	for i := range before.Nodes {
 		node := &before.Nodes[i]
@@ -133,8 +141,8 @@ func (e edit) risk(id v1alpha1.NodeID, had, has sets.Set[v1alpha1.NodeID]) Risk 
 	if identity, _ := json.Marshal(identityOf(is)); mayDiffer(string(identity)) {
 		return RiskReplaced
 	}
-	fulfilled := e.before.conditions(was, had) // or there would be no object
-	for condition := range e.after.conditions(is, has) {
+	fulfilled := e.before.conditions(was) // or there would be no object
+	for condition := range e.after.conditions(is) {
 		if !fulfilled.Has(condition) || mayDiffer(condition) {
 			return RiskExcluded
 		}
@@ -142,9 +150,15 @@ func (e edit) risk(id v1alpha1.NodeID, had, has sets.Set[v1alpha1.NodeID]) Risk 
 	return RiskNone
 }
 
-// conditions are all includeWhen that must hold for a resource: it is left out with any of its dependencies.
-func (e Edition) conditions(of *v1alpha1.Resource, dependencies sets.Set[v1alpha1.NodeID]) sets.Set[string] {
-	conditions := sets.New(of.IncludeWhen...)
+// conditions are all includeWhen that must hold for a resource: it is left out with any dependency that isn't dispensable.
+func (e Edition) conditions(of *v1alpha1.Resource) sets.Set[string] {
+	dependencies := sets.New(v1alpha1.NodeID(of.ID))
+	for _, node := range slices.Backward(e.Nodes) { // dependents come first
+		if dependencies.Has(node.ID) {
+			maps.Copy(dependencies, sets.New(node.DependsOn...).Delete(node.Dispensable...))
+		}
+	}
+	conditions := sets.New[string]()
 	for _, resource := range e.Resources {
 		if dependencies.Has(v1alpha1.NodeID(resource.ID)) {
 			conditions.Insert(resource.IncludeWhen...)

@@ -188,6 +188,9 @@ func TestSpecHashIsOfWhatTheSpecSays(t *testing.T) {
 	if len(base) != 16 || strings.Trim(base, "0123456789abcdef") != "" {
 		t.Errorf("%q isn't 16 hexadecimal digits", base)
 	}
+	if base != "30b29ca8e0c6efe6" {
+		t.Errorf("the hash has changed to %s: an upgrade would roll out all blueprints", base)
+	}
 	if got := SpecHash(spec(`{"b": 2, "a": 1}`, nil)); got != base {
 		t.Error("the order of keys counts")
 	}

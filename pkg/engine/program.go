@@ -28,6 +28,8 @@ type Program struct {
 	Conversion Conversion
 	// Schema is the part of the blueprint that CRD and Conversion were compiled from.
 	Schema *v1alpha1.Schema
+	// Expanded are the blueprint's resources with values in place of variables; nil if it has no variables.
+	Expanded []v1alpha1.Resource
 	// Revision is the number of the GraphRevision that the program was compiled from; 0 until there is one.
 	Revision int64
 	// Claims are what consumers have to accept for the nodes in their workspaces, without identities of APIs.
@@ -90,6 +92,8 @@ type Node struct {
 	ConflictPolicy v1alpha1.ConflictPolicy
 	DeletionPolicy v1alpha1.DeletionPolicy
 	UpdatePolicy   v1alpha1.UpdatePolicy
+	// Dispensable are those of DependsOn with which the node is not left out.
+	Dispensable []v1alpha1.NodeID
 	// Generated are the keys with random values, if the children are Secrets.
 	Generated []GeneratedKey
 	// Guarded says that the node reads a Secret on a shared plane by a name that two consumers may both arrive at.

@@ -39,7 +39,7 @@ func (c *compilation) within(path *field.Path, bound *budget.Bound, asked int) b
 // checkExpressions rejects blueprints with too many or too long expressions. A string with expressions is compiled as a whole.
 func (c *compilation) checkExpressions() bool {
 	path := field.NewPath("spec")
-	written := map[string]any{"resources": c.spec.Resources}
+	written := map[string]any{"resources": c.spec.Resources, "variables": c.spec.Variables}
 	if c.spec.Schema != nil {
 		written["schema"] = map[string]any{"status": c.spec.Schema.Status, "previousVersions": c.spec.Schema.PreviousVersions}
 	}
@@ -60,13 +60,23 @@ func (c *compilation) checkExpressions() bool {
 		return false
 	}
 	count := 0
+	check := func(at *field.Path, text string) {
+		count += strings.Count(text, "${")
+		c.within(at, budget.ExpressionBytes, len(text))
+	}
 	eachLeaf(nil, tree, func(at []fieldpath.Segment, leaf any) {
-		text, _ := leaf.(string)
-		if found := strings.Count(text, "${"); found > 0 {
-			count += found
-			c.within(below(path, at), budget.ExpressionBytes, len(text))
+		if text, _ := leaf.(string); strings.Contains(text, "${") {
+			check(below(path, at), text)
 		}
 	})
+	for _, variable := range c.variables { // once they are expanded
+		for _, text := range variable.Texts {
+			check(text.Path, text.Value)
+		}
+	}
+	if len(c.spec.Variables)+len(c.variables) > 0 {
+		check(hostsPath().Child("select"), c.hosts().Select)
+	}
 	return c.within(path, budget.Expressions, count) && len(c.errs) == 0
 }
 

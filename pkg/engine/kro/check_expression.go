@@ -116,7 +116,7 @@ func (x *checker) checkNames(e *checked) bool {
 			x.rejectExpression(e, message)
 		}
 	}
-	if e.role != "" && e.omits() {
+	if !e.mayBeInTemplate() && e.omits() {
 		x.rejectExpression(e, "omit() is only for templates")
 	}
 	return len(x.errs) == before

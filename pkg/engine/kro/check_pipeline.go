@@ -247,9 +247,8 @@ func (p *pipelineCompiler) connect(r *resource, n *node) {
 		}
 	}
 	n.Composed, n.SetsNamespace = p.isComposed(r), r.Produced.Namespace != ""
-	n.reads = n.DependsOn
-	n.DependsOn = slices.Compact(slices.Sorted(slices.Values(slices.Concat(n.reads, n.after, p.inputs))))
 	for _, id := range slices.Concat(n.after, p.inputs) {
+		n.addDispensable(id)
 		n.Reads = append(n.Reads, string(id))
 	}
 	slices.Sort(n.Reads)

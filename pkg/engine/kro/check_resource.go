@@ -27,7 +27,9 @@ func (x *checker) compileResource(r *resource) *node {
 	include := x.compileBooleans(site{resource: r, env: x.env, role: "includeWhen"}, r.IncludeWhen)
 	n.include = compiledOf(include)
 	n.ready = compiledOf(x.compileBooleans(x.readySite(r), r.ReadyWhen))
-	n.DependsOn, n.Reads = x.dependencies(r, slices.Concat(axes, fields, include))
+	reading := slices.Concat(axes, fields, include)
+	n.DependsOn, n.Reads = x.dependencies(r, reading)
+	x.compileDispensable(r, n, reading)
 	return n
 }
 

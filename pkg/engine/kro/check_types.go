@@ -22,7 +22,7 @@ func (x *checker) checkFieldType(e *checked, expected *cel.Type) {
 		return
 	}
 	if compatible, err := krocel.AreTypesStructurallyCompatible(e.output, expected, x.provider); !compatible {
-		message := fmt.Sprintf("expected %s, found %s", typeName(expected), typeName(e.output)) + e.stringHint(expected)
+		message := fmt.Sprintf("expected %s, found %s", typeName(expected), typeName(e.output)) + e.conversionHint(expected)
 		if err != nil && expected.Kind() == e.output.Kind() {
 			message += " (" + prettyTypes(err.Error()) + ")"
 		}

@@ -10,6 +10,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"go.opendefense.cloud/krop/internal/api/variables"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -60,7 +61,7 @@ func ResolveKinds(blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas, 
 func (s Stage) ResolveKinds(blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas, limits Limits) {
 	defer func() { _ = recover() }() // Compile says what there is to say
 	c := newCompilation(blueprint, schemas, limits)
-	if c.stage = s; c.checkSize() {
+	if c.stage = s; c.checkSize() && c.expandVariables() {
 		c.checkStructure()
 		c.resolveKinds()
 	}
@@ -97,6 +98,7 @@ type compilation struct {
 	limits    Limits
 	stage     Stage
 	resources []*resource
+	variables []variables.Variable
 	fields    simpleSchema
 	status    map[string]any
 	errs      field.ErrorList
@@ -134,7 +136,8 @@ func newCompilation(blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas
 // compile returns nil if there are errors. Parts with errors are treated as values of any type, so that all other errors are
 // found too.
 func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
-	if !c.checkSize() {
+	written := c.spec
+	if !c.checkSize() || !c.expandVariables() {
 		return nil
 	}
 	c.checkStructure()
@@ -149,6 +152,9 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	if err != nil {
 		c.reject(field.Invalid(field.NewPath("spec"), field.OmitValueType{}, err.Error()))
 		return nil
+	}
+	if !checker.checkVariables() {
+		return nil // each read would repeat the error
 	}
 	graph := &compiledGraph{provider: export.Cluster, limits: c.limits, nodes: make(map[v1alpha1.NodeID]*node, len(c.resources)), instance: checker.instance}
 	for _, r := range c.resources {
@@ -172,7 +178,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	return &engine.Program{
 		Blueprint: c.name,
 		Export:    export,
-		SpecHash:  engine.SpecHash(c.spec),
+		SpecHash:  engine.SpecHash(written),
 		CRD:       crd,
 		Nodes:     nodes,
 		Pipeline:  pipeline,
@@ -186,6 +192,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		DataPolicy:    c.spec.DataPolicy,
 		Conversion:    conversion,
 		Schema:        c.spec.Schema,
+		Expanded:      c.expandedResources(),
 		MetadataReads: graph.metadataReads(),
 
 		SelectsHost:      graph.host != nil,

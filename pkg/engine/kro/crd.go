@@ -1,7 +1,9 @@
 package kro
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"sync"
 
 	krov1alpha1 "github.com/kubernetes-sigs/kro/api/v1alpha1"
@@ -37,7 +39,7 @@ func (c *compilation) definition(spec, status *apiextensionsv1.JSONSchemaProps) 
 		ensureSpec(&crd.Spec.Versions[0])
 	}
 	root := crd.Spec.Versions[0].Schema.OpenAPIV3Schema
-	root.Description = crd.Spec.Names.Kind + " is composed by krop from the blueprint " + c.name + "."
+	root.Description = cmp.Or(strings.TrimSpace(s.Description), crd.Spec.Names.Kind+" is composed by krop from the blueprint "+c.name+".")
 	apiextensionsv1.SetDefaults_CustomResourceDefinition(crd)
 	apiextensionsv1.SetDefaults_CustomResourceDefinitionSpec(&crd.Spec)
 	if c.stage != Revision {

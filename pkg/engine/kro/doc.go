@@ -7,6 +7,8 @@
 // server would; origin.go finds the blueprint's field that such an error is about. A part with errors is taken for something
 // that can be anything, so that it neither hides nor causes other errors.
 //
+// variables.go replaces variables by their values first, so that nothing else has to know of them.
+//
 // What carries kro's language is kro's own: SimpleSchema, the parser, the CEL environment and its types, and the schema
 // that is inferred for the status. Tests compare the compiler with kro's builder, and the evaluation with kro's runtime.
 //

@@ -118,11 +118,11 @@ func (ev *evaluation) excluded(n *node) (bool, error) {
 	return false, undecided
 }
 
-// nodesIn returns the nodes that the expression reads.
+// nodesIn returns the nodes that the expression reads, without those that it reads as none.
 func (ev *evaluation) nodesIn(e *expression) []v1alpha1.NodeID {
 	var out []v1alpha1.NodeID
 	for _, name := range e.references {
-		if id := v1alpha1.NodeID(name); ev.graph.nodes[id] != nil {
+		if id := v1alpha1.NodeID(name); ev.graph.nodes[id] != nil && !ev.isNone(e, name) {
 			out = append(out, id)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 )
 
 // As in kro, a resource is left out with any resource that one of its expressions names, whether or not evaluation would get there.
+// The exceptions are those that it lists as optional.
 
 var _ engine.Exclusions = (*evaluation)(nil)
 
@@ -21,17 +22,24 @@ var _ engine.Exclusions = (*evaluation)(nil)
 func (ev *evaluation) ExcludesItself(id v1alpha1.NodeID) (excludes bool) {
 	n := ev.graph.nodes[id]
 	isIgnored := func(other v1alpha1.NodeID) bool { return ev.state(other).ignored }
-	if !slices.ContainsFunc(n.required(), isIgnored) {
+	if !slices.ContainsFunc(n.DependsOn, isIgnored) {
 		return isIgnored(id)
 	}
 	_ = ev.step(id, func() error { // a condition that fails asks for nothing
 		excludes = slices.ContainsFunc(n.include, func(condition *expression) bool {
 			included, err := ev.included(n, condition)
-			return !included && err == nil
+			return !included && err == nil && ev.firstNone(condition) == ""
 		})
 		return nil
 	})
 	return excludes
+}
+
+// IsNamedByExcluded implements engine.Exclusions.
+func (ev *evaluation) IsNamedByExcluded(id v1alpha1.NodeID) bool {
+	n := ev.graph.nodes[id]
+	return slices.ContainsFunc(n.axes, func(a axis) bool { return ev.firstNone(a.list) != "" }) ||
+		slices.ContainsFunc(n.template.fields, func(f templateField) bool { return isIdentity(f.path) && ev.firstNone(f.expression) != "" })
 }
 
 // guardedReads warns of resources that seem to expect that they can do without an optional one.
@@ -47,13 +55,13 @@ func (c *compilation) guardedReads(graph *compiledGraph, ordered []engine.Node) 
 		if conditions[node.ID] = all; !slices.ContainsFunc(required, addsCondition) {
 			continue
 		}
-		for name := range unguardedReads(r.Resource) {
+		for name := range unguardedReads(r.Resource).Delete(r.Optional...) {
 			maps.Copy(all, conditions[v1alpha1.NodeID(name)])
 		}
 		if i := slices.IndexFunc(required, addsCondition); i >= 0 {
 			warnings = append(warnings, engine.Warning{Field: r.path.String(), Message: c.about(r, "", fmt.Sprintf(
-				"it is left out whenever resource %q is, although it only reads that behind a condition or with ?. "+
-					"Compute the value without that resource, or repeat its includeWhen here", required[i]))})
+				"it is left out whenever resource %[1]q is, although it only reads that behind a condition or with ?. "+
+					"Add optional: [%[1]s] to this resource, or repeat that includeWhen here", required[i]))})
 		}
 		for _, id := range required {
 			maps.Copy(all, conditions[id])
@@ -70,14 +78,18 @@ func unguardedReads(r v1alpha1.Resource) sets.Set[string] {
 		return names
 	}
 	for _, source := range expressionsOf(r) {
-		parsed, issues := env.Parse(source)
-		if issues.Err() != nil {
-			continue
+		if parsed, issues := env.Parse(source); issues.Err() == nil {
+			maps.Copy(names, unguardedNames(parsed.NativeRep()))
 		}
-		for _, name := range celast.MatchDescendants(celast.NavigateAST(parsed.NativeRep()), celast.KindMatcher(celast.IdentKind)) {
-			if !isGuarded(name) {
-				names.Insert(name.AsIdent())
-			}
+	}
+	return names
+}
+
+func unguardedNames(tree *celast.AST) sets.Set[string] {
+	names := sets.New[string]()
+	for _, name := range celast.MatchDescendants(celast.NavigateAST(tree), celast.KindMatcher(celast.IdentKind)) {
+		if !isGuarded(name) {
+			names.Insert(name.AsIdent())
 		}
 	}
 	return names

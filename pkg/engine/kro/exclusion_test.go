@@ -1,6 +1,7 @@
 package kro
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -33,6 +34,13 @@ spec:
 		program, errs := Compile(blueprintFromYAML(t, []byte(text)), testExport, kindsForTest(t), Limits{})
 		if len(errs) > 0 || len(program.Warnings) != c.want {
 			t.Errorf("%+v: errors %v, warnings %v", c, errs, program.Warnings)
+		}
+		for _, warning := range program.Warnings {
+			repair := regexp.MustCompile(`optional: \[\w+\]`).FindString(warning.Message)
+			repaired := compiled(t, blueprintFromYAML(t, []byte(strings.Replace(text, "id: client", "id: client, "+repair, 1))))
+			if len(repaired.Warnings) > 0 {
+				t.Errorf("%+v with %q: %v", c, repair, repaired.Warnings)
+			}
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kubernetes-sigs/kro/pkg/cel/sentinels"
 	"github.com/kubernetes-sigs/kro/pkg/graph"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -24,6 +25,8 @@ type expression struct {
 	references []string
 	// paths are its chains of selections, which explain errors.
 	paths []path
+	// optional are the resources that it reads as none if they are left out.
+	optional []v1alpha1.NodeID
 }
 
 // newProgram makes a program of a checked expression. It is made in the environment that has no types: a program holds on
@@ -41,7 +44,7 @@ func newProgram(checked *cel.Ast) (cel.Program, error) {
 func (e *expression) eval(scope *scope) (ref.Val, error) {
 	meter := &scope.evaluation.meter
 	meter.next()
-	value, _, err := e.program.Eval(scope)
+	value, _, err := e.program.Eval(scope.withNone(e))
 	var stopped interpreter.EvalCancelledError
 	if errors.As(err, &stopped) {
 		return nil, meter.stopped

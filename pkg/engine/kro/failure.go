@@ -3,6 +3,7 @@ package kro
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/google/cel-go/common/types/ref"
@@ -14,6 +15,9 @@ import (
 
 // failed is the error of an expression that can't succeed.
 func (ev *evaluation) failed(id v1alpha1.NodeID, e *expression, err error) error {
+	if none := ev.firstNone(e); none != "" {
+		err = fmt.Errorf("%w (resource %q is left out)", err, none)
+	}
 	return &engine.ExpressionError{Node: id, Expression: e.source, Fields: e.instanceFields(ev.graph.nodes[id]), Message: ev.hideGenerated(err.Error()), Cause: err}
 }
 
@@ -27,17 +31,17 @@ func (ev *evaluation) failure(id v1alpha1.NodeID, e *expression, scope *scope, e
 		}
 		return ev.failed(id, e, err)
 	}
-	for _, named := range []bool{true, false} {
-		for _, missing := range missingValues {
-			if !named || namesKey(err, missing.key) {
-				return ev.missingError(id, e, missing)
-			}
+	for _, missing := range missingValues {
+		if namesKey(err, missing.key) {
+			return ev.missingError(id, e, missing)
 		}
 	}
-	for _, name := range e.references {
-		if _, isNode := ev.graph.nodes[v1alpha1.NodeID(name)]; isNode {
-			return &engine.Waiting{Node: v1alpha1.NodeID(name), Expression: e.source}
-		}
+	switch nodes := ev.nodesIn(e); {
+	case ev.indexesNone(e, err):
+	case len(missingValues) > 0:
+		return ev.missingError(id, e, missingValues[0])
+	case len(nodes) > 0:
+		return &engine.Waiting{Node: nodes[0], Expression: e.source}
 	}
 	return ev.failed(id, e, err)
 }
@@ -67,7 +71,7 @@ func (ev *evaluation) missingValues(e *expression, scope *scope, n *node) []*mis
 	for _, chain := range e.paths {
 		value, known := scope.raw(chain.root)
 		if !known {
-			if _, isNode := ev.graph.nodes[v1alpha1.NodeID(chain.root)]; isNode {
+			if _, isNode := ev.graph.nodes[v1alpha1.NodeID(chain.root)]; isNode && !ev.isNone(e, chain.root) {
 				out = append(out, &missingValue{path: chain, key: chain.root, at: -1})
 			}
 			continue
@@ -86,9 +90,8 @@ func (n *node) fromList(chain path) path {
 	if list == nil || len(list.paths) == 0 {
 		return chain
 	}
-	source := list.paths[0].with(step{index: -1, each: true})
-	source.steps = append(source.steps, chain.steps...)
-	return source
+	source := list.paths[0]
+	return path{root: source.root, steps: slices.Concat(source.steps, []step{{index: -1, each: true}}, chain.steps)}
 }
 
 // raw returns the value of a variable as JSON, and false if it has none.

@@ -43,8 +43,8 @@ type node struct {
 	ready    []*expression
 	axes     []axis
 	renewals []renewal
-	// reads are the nodes that the expressions of a produced node read, and after those that it waits for.
-	reads, after []v1alpha1.NodeID
+	// after are the nodes that it waits for unless they are left out.
+	after []v1alpha1.NodeID
 }
 
 // isList says whether other nodes see a list in this one.

@@ -1,6 +1,7 @@
 package kro
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -50,7 +51,7 @@ func (e *checked) syntaxHint() string {
 
 // placeholders returns the parts of a template's text that may be meant for another program.
 func (e *checked) placeholders() []string {
-	if e.role != "" {
+	if !e.mayBeInTemplate() {
 		return nil
 	}
 	return slices.DeleteFunc(insideBraces(written(e.Expression)), func(inside string) bool { return len(inside) > maxHinted || !placeholder.MatchString(inside) })
@@ -68,7 +69,7 @@ func (x *checker) nameHints(e *checked) map[string]string {
 		forWords(inside, textHint(inside))
 	}
 	for _, name := range e.names {
-		if hint := x.instanceHint(name); hint != "" {
+		if hint := cmp.Or(x.variableHint(name), x.instanceHint(name)); hint != "" {
 			hints[name] = hint
 		}
 	}
@@ -108,10 +109,10 @@ func (e *checked) overloadHint(message string) string {
 	switch {
 	case match == nil:
 		return ""
-	case match[1] == operators.Conditional && e.role == "" && slices.Contains(word.FindAllString(match[2], -1), "null"):
+	case match[1] == operators.Conditional && e.mayBeInTemplate() && slices.Contains(word.FindAllString(match[2], -1), "null"):
 		return ": to leave the field out, write omit() instead of null"
 	case match[1] != operators.Add:
-		return ""
+		return mismatchHint(match[1], match[2])
 	}
 	if other, ok := strings.CutPrefix(match[2], "(string, "); ok {
 		return concatenationHint(other)
@@ -119,7 +120,7 @@ func (e *checked) overloadHint(message string) string {
 	if other, ok := strings.CutSuffix(match[2], ", string)"); ok {
 		return concatenationHint(other)
 	}
-	return ""
+	return mismatchHint(match[1], match[2])
 }
 
 // concatenationHint is for a value of this type that is part of a text.
@@ -163,13 +164,17 @@ func literalHint(value any, schema *spec.Schema) string {
 	return ""
 }
 
-// stringHint is for an expression whose value a string field takes only after a conversion.
-func (e *checked) stringHint(expected *cel.Type) string {
-	switch e.output.Kind() {
-	case cel.IntKind, cel.UintKind, cel.DoubleKind, cel.BoolKind, cel.BytesKind:
-		if expected.Kind() == cel.StringKind {
-			return ": convert it with string(...)"
-		}
+// conversionHint is for an expression whose value a field takes only after a conversion.
+func (e *checked) conversionHint(expected *cel.Type) string {
+	is := func(t *cel.Type, kinds ...cel.Kind) bool { return slices.Contains(kinds, t.Kind()) }
+	switch {
+	case is(expected, cel.StringKind) && is(e.output, cel.ListKind, cel.MapKind, cel.StructKind):
+		return ": convert it with json.marshal(...)"
+	case is(expected, cel.StringKind) && is(e.output, cel.IntKind, cel.UintKind, cel.DoubleKind, cel.BoolKind, cel.BytesKind),
+		is(expected, cel.IntKind, cel.DoubleKind) && is(e.output, cel.IntKind, cel.UintKind, cel.DoubleKind, cel.StringKind),
+		is(expected, cel.BoolKind) && is(e.output, cel.StringKind):
+		return fmt.Sprintf(": convert it with %s(...)", typeName(expected))
+	default:
+		return ""
 	}
-	return ""
 }

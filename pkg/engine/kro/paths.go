@@ -17,6 +17,8 @@ import (
 type path struct {
 	root  string
 	steps []step
+	// ended says that an optional selection follows. What is selected after that is not below these steps.
+	ended bool
 }
 
 // step is a field, an index, or every element of a list.
@@ -27,6 +29,9 @@ type step struct {
 }
 
 func (p path) with(s step) path {
+	if p.ended {
+		return p
+	}
 	return path{root: p.root, steps: append(slices.Clone(p.steps), s)}
 }
 
@@ -158,7 +163,11 @@ func (f *pathFinder) indexed(call celast.CallExpr, local localPaths) (*path, boo
 	switch call.FunctionName() {
 	case operators.Index:
 	case operators.OptSelect, operators.OptIndex:
-		return f.chain(call.Args()[0], local)
+		operand, isChain := f.chain(call.Args()[0], local)
+		if operand != nil {
+			operand = &path{root: operand.root, steps: operand.steps, ended: true}
+		}
+		return operand, isChain
 	default:
 		return nil, false
 	}

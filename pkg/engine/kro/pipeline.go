@@ -57,15 +57,7 @@ func (ev *evaluation) Produced(id v1alpha1.NodeID, objects []*unstructured.Unstr
 	}
 }
 
-// required are the nodes without which the node is left out. A produced node also depends on what the pipeline reads, and on after.
-func (n *node) required() []v1alpha1.NodeID {
-	if n.Produced {
-		return n.reads
-	}
-	return n.DependsOn
-}
-
-// awaitAfter returns nil if all nodes that come before a produced node are available or left out.
+// awaitAfter returns nil if all nodes that come before a node are available or left out.
 func (ev *evaluation) awaitAfter(n *node) error {
 	for _, id := range n.after {
 		if ev.state(id).ignored {

@@ -27,6 +27,11 @@ func Reads(resources []v1alpha1.Resource) map[string][]string {
 		for _, expression := range expressionsOf(r) {
 			read = append(read, readsOf(env, expression, isOther)...)
 		}
+		for _, id := range r.After {
+			if isOther(id) {
+				read = append(read, id)
+			}
+		}
 		slices.Sort(read)
 		out[r.ID] = slices.Compact(read)
 	}

@@ -1,6 +1,7 @@
 package kro
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -90,6 +91,10 @@ func (ev *evaluation) fill(n *node, object *unstructured.Unstructured, scope *sc
 		value, err := ev.fieldValue(n, field, scope, shared)
 		if err != nil {
 			return err
+		}
+		// Without a namespace, a selector would search those of all consumers.
+		if text, _ := value.(string); text == "" && field.path == namespacePath && ev.firstNone(field.expression) != "" {
+			return ev.failed(n.ID, field.expression, errors.New("it gives no namespace"))
 		}
 		if err := put(object.Object, field.segments, value); err != nil {
 			return ev.failed(n.ID, field.expression, fmt.Errorf("at %s: %w", field.path, err))

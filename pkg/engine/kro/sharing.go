@@ -88,7 +88,7 @@ func (x *checker) guardReferences(compiled *compiledGraph, spec *apiextensionsv1
 // uniquePart suggests an expression for the name of a reference.
 func uniquePart(reference *engine.Node, nodes []engine.Node) string {
 	for _, n := range nodes {
-		if slices.Contains(reference.DependsOn, n.ID) && hasHashedNames(&n) && !n.Collection {
+		if slices.Contains(reference.DependsOn, n.ID) && !slices.Contains(reference.Dispensable, n.ID) && hasHashedNames(&n) && !n.Collection {
 			return fmt.Sprintf("${%s.metadata.name}, which has a hash", n.ID)
 		}
 	}
@@ -200,7 +200,7 @@ func (ev *evaluation) Expected(id v1alpha1.NodeID) (name types.NamespacedName, e
 		if s := ev.state(dependency); len(s.objects) > 0 {
 			planned.Observe(dependency, s.objects)
 		} else {
-			planned.state(dependency).value = s.value
+			planned.states[dependency] = &state{value: s.value, ignored: s.ignored}
 		}
 	}
 	err = planned.step(id, func() error {

@@ -54,7 +54,7 @@ func (c *compilation) previousVersions(crd *apiextensionsv1.CustomResourceDefini
 func (c *compilation) previousVersion(path *field.Path, previous v1alpha1.PreviousVersion, current *apiextensionsv1.CustomResourceDefinitionVersion) (*apiextensionsv1.CustomResourceDefinitionVersion, *compilation) {
 	schema := &v1alpha1.Schema{
 		Kind: c.spec.Schema.Kind, Plural: c.spec.Schema.Plural, Group: c.spec.Schema.Group, Scope: c.spec.Schema.Scope,
-		APIVersion: previous.APIVersion, Spec: previous.Spec, Types: previous.Types,
+		APIVersion: previous.APIVersion, Spec: previous.Spec, Types: previous.Types, Description: c.spec.Schema.Description,
 	}
 	if isAbsent(schema.Types) {
 		schema.Types = c.spec.Schema.Types

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/api/variables"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/compat"
@@ -46,7 +47,7 @@ func (w *write) checkCompatible(ctx context.Context, old, object *unstructured.U
 		return err
 	}
 	breaks = append(breaksOf(after, w.publishedFields(before), edited), breaks...)
-	renaming := composite.Renaming(&before.Spec, &after.Spec)
+	renaming := composite.Renaming(variables.Expanded(&before.Spec), variables.Expanded(&after.Spec))
 	if renaming != nil {
 		breaks = append(breaks, renaming)
 	}

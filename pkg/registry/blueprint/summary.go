@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/api/variables"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -188,7 +189,7 @@ func (w *write) warnOfChanges(ctx context.Context) {
 func redactFor(blueprints ...*v1alpha1.ResourceGraphDefinition) func(v1alpha1.ChildChange) v1alpha1.ChildChange {
 	written := map[string]map[string]bool{} // by resource
 	for _, blueprint := range blueprints {
-		for _, resource := range blueprint.Spec.Resources {
+		for _, resource := range variables.Expanded(&blueprint.Spec).Resources {
 			if written[resource.ID] == nil {
 				written[resource.ID] = map[string]bool{}
 			}
