@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/deletion/dataloss"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -123,11 +124,9 @@ func (p *preview) risk(instance *unstructured.Unstructured, row v1alpha1.Compose
 	return p.atRisk[p.served.Program.CurrentID(v1alpha1.NodeID(row.ID))]
 }
 
-// keeps says whether a child stays with the edit, also if its resource has to wait for a new dependency. If the edited pipeline fails,
-// the instance keeps its revision.
+// keeps says whether a child stays with the edit.
 func (p *preview) keeps(plan *engine.Plan, instance *unstructured.Unstructured, row v1alpha1.ComposedResource) bool {
-	id := p.edited.CurrentID(v1alpha1.NodeID(row.ID))
-	return plan.Wants(row.Key()) || p.risk(instance, row) == engine.RiskExcluded && plan.Includes(id) || plan.AwaitsPipeline(id, row)
+	return dataloss.Keeps(p.edited, plan, row, p.risk(instance, row))
 }
 
 // effect is what the edit does to one instance.
