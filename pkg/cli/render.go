@@ -34,10 +34,11 @@ func newRenderCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "render -f BLUEPRINT -f INSTANCE [-f OBSERVED]",
 		Short: "Print the children that a blueprint would create for an instance",
-		Long: `Print the children that a blueprint would create for an instance. The command needs no server, and writes nothing.
+		Long: `Print the children that a blueprint would create for an instance, and the instance's status. The command needs no
+server, and writes nothing.
 
 A child may wait for the status of another child, or for an object that the blueprint reads. Supply such objects in
-another file. For a child, copy it from the output and add its status.
+another file. For a child, give apiVersion, kind, namespace, name and status: krop merges that over what it renders.
 
 A blueprint with a pipeline needs its functions. Start each with --insecure, and pass its address with --function.
 The objects that they return are checked against the schemas of their kinds.
@@ -106,7 +107,7 @@ func (o renderOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 	if len(all) == 0 {
 		return errors.New("expected a blueprint and an instance of it: no object is of a kind that a blueprint here defines")
 	}
-	return o.print(out, all)
+	return o.print(out, stderr, all)
 }
 
 // rendered is an instance as it would be stored, and its plan.
@@ -114,6 +115,9 @@ type rendered struct {
 	instance *unstructured.Unstructured
 	plan     *engine.Plan
 	steps    []function.StepTrace
+	// status has the author's fields and the state. conditions are those of the author and of functions, and ownConditions krop's.
+	status                    map[string]any
+	conditions, ownConditions []engine.Condition
 }
 
 type objectSet = sets.Set[*unstructured.Unstructured]
@@ -123,19 +127,16 @@ func (in *inputs) render(ctx context.Context, functions *localFunctions) (all []
 	used := objectSet{}
 	for _, d := range in.documents {
 		b := in.blueprintFor(d.Object.GroupVersionKind())
-		if b == nil || b.program == nil {
+		if isPartial := used.Has(d.Object) && d.Object.Object["spec"] == nil; b == nil || b.program == nil || isPartial {
 			continue
 		}
 		instance, errs := b.prepare(d.Object)
 		if problems = append(problems, d.problems(errs)...); len(errs) > 0 || b.isSchema || used.Has(d.Object) {
 			continue
 		}
-		plan := planner{objects: in.others(d), used: used.Insert(d.Object), functions: functions}.plan(ctx, b.program, instance)
-		found := d.failuresOf(plan, instance)
-		if len(found) == 0 {
-			found = d.invalidProduced(b.program.Pipeline, plan, instance)
-		}
-		all, problems = append(all, rendered{instance, plan, functions.traces}), append(problems, found...)
+		files := planner{objects: in.others(d), used: used.Insert(d.Object), functions: functions}
+		r, found := d.render(ctx, &simulation{planner: files, program: b.program, instance: instance})
+		all, problems = append(all, r), append(problems, found...)
 	}
 	if errorsIn(problems) != nil {
 		return all, problems
@@ -144,13 +145,60 @@ func (in *inputs) render(ctx context.Context, functions *localFunctions) (all []
 		if !used.Has(d.Object) && isOperation(d.Object) {
 			problems = append(problems, d.warning("", fmt.Sprintf("%s is not used: to see what it would write, add --operation=%s", d.title(), d.Object.GetName())))
 		} else if !used.Has(d.Object) && !isBlueprint(d.Object) && !d.definesKind() && !isFunction(d.Object) {
-			problems = append(problems, d.warning("", fmt.Sprintf("%s is not used: no child and nothing that is read has its apiVersion, kind, namespace and name", d.title())))
+			problems = append(problems, d.warning("", d.unused()))
 		}
 	}
 	return all, problems
 }
 
-// planner plans with the objects of files.
+func (d *document) unused() string {
+	return d.title() + " is not used: no child and nothing that is read has its apiVersion, kind, namespace and name"
+}
+
+// render falls back to the given children if a pipeline fails with the rendered ones. Many functions expect that a child has a status.
+func (d *document) render(ctx context.Context, s *simulation) (rendered, []problem) {
+	r, problems := d.simulate(ctx, s)
+	if failure := r.plan.PipelineError; errorsIn(problems) == nil || s.program.Pipeline == nil || failure != nil && engine.IsUnavailable(failure) {
+		return r, problems
+	}
+	first, found := d.inspect(s, s.plan(ctx, s.program, s.instance))
+	if errorsIn(found) != nil {
+		return first, found
+	}
+	if first.plan.Answer == nil {
+		return r, problems
+	}
+	for _, p := range problems {
+		if !p.Warning {
+			found = append(found, d.warning(p.Field, "once the rendered children exist: "+p.Message))
+		}
+	}
+	return first, found
+}
+
+func (d *document) simulate(ctx context.Context, s *simulation) (rendered, []problem) {
+	plan, err := s.run(ctx)
+	r, problems := d.inspect(s, plan)
+	if err != nil {
+		problems = append(problems, d.problem("", err.Error()))
+	}
+	return r, problems
+}
+
+// inspect adds the status to a plan, and finds what is wrong with it.
+func (d *document) inspect(s *simulation, plan *engine.Plan) (rendered, []problem) {
+	r := rendered{instance: s.instance, plan: plan, steps: s.functions.traces}
+	if problems := d.failuresOf(plan, s.instance); len(problems) > 0 {
+		return r, problems
+	}
+	problems := d.invalidProduced(s.program.Pipeline, plan, s.instance)
+	if err := r.summarize(); err != nil {
+		problems = append(problems, d.problem("", "conditions: "+err.Error()))
+	}
+	return r, problems
+}
+
+// planner plans as if only the objects of files existed.
 type planner struct {
 	objects []*unstructured.Unstructured
 	// used gets those of them that are found.
@@ -188,7 +236,7 @@ func (p planner) plan(ctx context.Context, program *engine.Program, instance *un
 func (p planner) find(node *engine.NodePlan, input engine.PlanInput) {
 	for _, child := range node.Children {
 		for _, object := range p.objects {
-			if object.GroupVersionKind() == node.GVK && object.GetName() == child.Key.Name && object.GetNamespace() == child.Key.Namespace {
+			if isSameObject(object, child.Object) {
 				input.Observed[child.Key] = cmp.Or(input.Observed[child.Key], object)
 				p.used.Insert(object)
 			}
@@ -232,13 +280,19 @@ func (r rendered) addTo(text *strings.Builder, list *unstructured.UnstructuredLi
 			fmt.Fprintf(text, "---\n# %s: %s\n%s", node.ID, placeOf(plan, node), written)
 		}
 	}
-	return addOutcome(text, plan)
+	return r.outcome().addTo(text)
 }
 
-func (o renderOptions) print(out io.Writer, all []rendered) error {
+func (o renderOptions) print(out, stderr io.Writer, all []rendered) error {
 	list := &unstructured.UnstructuredList{}
 	var text strings.Builder
+	var reports []instanceReport
 	for _, r := range all {
+		if reports = append(reports, r.report()); o.output == "json" { // many scripts only read the items
+			for _, line := range r.waitingLines() {
+				warnOf(stderr, kindAndName(r.instance)+": "+line)
+			}
+		}
 		if len(all) > 1 {
 			fmt.Fprintf(&text, "---\n# %s %q\n", r.instance.GetKind(), r.instance.GetName())
 		}
@@ -246,6 +300,7 @@ func (o renderOptions) print(out io.Writer, all []rendered) error {
 			return err
 		}
 	}
+	list.Object = map[string]any{"instances": reports}
 	return o.write(out, text.String(), list)
 }
 

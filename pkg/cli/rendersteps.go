@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -94,31 +93,26 @@ func stateOf(state function.State) *unstructured.Unstructured {
 	return &unstructured.Unstructured{Object: map[string]any{"context": state.Context, "pipeline": map[string]any{"status": state.Status}}}
 }
 
-// outcome is what a pipeline gives beside children.
+// outcome is what an instance or a run has beside children.
 type outcome struct {
 	Status     map[string]any `json:"status,omitempty"`
 	Conditions []string       `json:"conditions,omitempty"`
 	Results    []string       `json:"results,omitempty"`
+	// StatusWaitsFor says why fields of the status are missing.
+	StatusWaitsFor []string `json:"statusWaitsFor,omitempty"`
 	// Outputs are those of an Operation's steps.
 	Outputs map[string]map[string]any `json:"outputs,omitempty"`
 }
 
-// addOutcome adds that as a comment, so that all objects of the output are children.
-func addOutcome(text *strings.Builder, plan *engine.Plan) error {
-	if plan.Answer == nil {
-		return nil
-	}
-	out := outcome{Status: plan.Status}
-	for _, c := range plan.Answer.Conditions {
-		out.Conditions = append(out.Conditions, strings.Join(slices.DeleteFunc([]string{c.Type + "=" + c.Status, c.Reason, c.Message}, isEmpty), ", "))
-	}
-	return out.addTo(text, plan.Answer.Results)
-}
-
-func (out outcome) addTo(text *strings.Builder, results []engine.StepResult) error {
+func (out outcome) withResults(results []engine.StepResult) outcome {
 	for _, result := range results {
 		out.Results = append(out.Results, fmt.Sprintf("step %s says %s", result.Step, result.Message))
 	}
+	return out
+}
+
+// addTo adds the outcome as a comment, so that all objects of the output are children.
+func (out outcome) addTo(text *strings.Builder) error {
 	if len(out.Status)+len(out.Conditions)+len(out.Results)+len(out.Outputs) == 0 {
 		return nil
 	}

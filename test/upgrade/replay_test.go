@@ -110,13 +110,18 @@ func (c step) replay(s shell) {
 	}
 }
 
+// corrected maps lines that a release has printed by mistake to those that take their place.
+var corrected = strings.NewReplacer(
+	"# settings: waits for record\n", "# settings: in the consumer's workspace\n", // it only reads a name, which krop render knows
+)
+
 // compare wants all released lines, in their order. There may be more, such as warnings and new fields.
 func (c step) compare(output string) error {
 	if exitLine.FindString(output) != exitLine.FindString(c.output) {
 		return fmt.Errorf("%s%shas another exit code than the release:\n%s", c, output, c.output)
 	}
 	rest := slices.Collect(strings.Lines(withQuotedLines(output)))
-	for line := range strings.Lines(withQuotedLines(c.output)) {
+	for line := range strings.Lines(withQuotedLines(corrected.Replace(c.output))) {
 		i := slices.Index(rest, line)
 		if i < 0 {
 			return fmt.Errorf("%s%slacks this line of the release:\n%s", c, output, line)
