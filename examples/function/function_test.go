@@ -15,6 +15,11 @@ import (
 // render runs krop render with the blueprint, the function, and objects on standard input.
 func render(t *testing.T, objects string) (string, error) {
 	t.Helper()
+	return krop(t, objects, "render", "-f", "blueprint.yaml", "-f", "-")
+}
+
+func krop(t *testing.T, stdin string, args ...string) (string, error) {
+	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -25,10 +30,10 @@ func render(t *testing.T, objects string) (string, error) {
 	var out strings.Builder
 	root := &cobra.Command{Use: "krop", SilenceUsage: true, SilenceErrors: true}
 	cli.AddTo(root)
-	root.SetIn(strings.NewReader(objects))
+	root.SetIn(strings.NewReader(stdin))
 	root.SetOut(&out)
 	root.SetErr(&out)
-	root.SetArgs([]string{"render", "-f", "blueprint.yaml", "-f", "-", "--function", "subnets=" + listener.Addr().String()})
+	root.SetArgs(append(args, "--function", "subnets="+listener.Addr().String()))
 	err = root.Execute()
 	return out.String(), err
 }
@@ -40,6 +45,12 @@ func office(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+func TestTheCasesPass(t *testing.T) {
+	if out, err := krop(t, "", "test", "."); err != nil {
+		t.Errorf("%v:\n%s", err, out)
+	}
 }
 
 func TestEachSubnetGetsAFreeRange(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"go.opendefense.cloud/krop/internal/commands/manifest"
 	"go.opendefense.cloud/krop/schemas"
 )
 
@@ -24,7 +25,8 @@ func newInitCommand() *cobra.Command {
 		Long: `Create the folder NAME with a small blueprint and an instance, as the start of your own API. No server is needed.
 
 NAME is a noun in the singular, and becomes the kind: web-app gives WebApp. The folder must not exist yet.
-It also gets ` + editorSchema + `, which editors with YAML support use to check and complete the blueprint.`,
+It also gets ` + editorSchema + `, which editors with YAML support use to check and complete the blueprint,
+and two cases for krop test.`,
 		Example: `  krop init web-app
 
   # In your own API group
@@ -65,14 +67,14 @@ func (s starter) writeFiles() error {
 	if err != nil {
 		return err
 	}
-	for _, file := range files {
-		if err := os.WriteFile(filepath.Join(s.Folder, file.Name), []byte(file.Text), 0o644); err != nil {
+	for _, file := range append(files[:], manifest.File{Name: editorSchema, Text: schemas.Blueprint}) {
+		path := filepath.Join(s.Folder, file.Name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(path, []byte(file.Text), 0o644); err != nil {
 			return err
 		}
 	}
-	schema := filepath.Join(s.Folder, editorSchema)
-	if err := os.Mkdir(filepath.Dir(schema), 0o755); err != nil {
-		return err
-	}
-	return os.WriteFile(schema, []byte(schemas.Blueprint), 0o644)
+	return nil
 }

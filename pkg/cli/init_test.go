@@ -27,6 +27,9 @@ func TestInitWritesFilesThatValidateWithoutAWarningAndRender(t *testing.T) {
 			if said := run("validate", "-f", name); said != valid {
 				t.Errorf("got:\n%swant:\n%s", said, valid)
 			}
+			if said := run("test", name); !strings.HasSuffix(said, "2 cases passed\n") {
+				t.Error(said)
+			}
 			if said := run("render", "-f", name); !strings.Contains(said, "size: small") || strings.Contains(strings.ToLower(said), "warning") {
 				t.Error(said)
 			}

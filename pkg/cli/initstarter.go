@@ -5,6 +5,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"path"
 	"regexp"
 	"strings"
 	"text/template"
@@ -82,11 +83,11 @@ func (s starter) compile() (*blueprint, error) {
 	return in.blueprints[0], nil
 }
 
-// files are the blueprint and the instance.
-func (s starter) files() (files [2]manifest.File, _ error) {
-	for i, name := range []string{"blueprint.yaml", "instance.yaml"} {
+// files are the blueprint, the instance and the cases.
+func (s starter) files() (files [4]manifest.File, _ error) {
+	for i, name := range []string{"blueprint.yaml", "instance.yaml", "tests/defaults.case.yaml", "tests/wrong-size.case.yaml"} {
 		var text strings.Builder
-		if err := starterTexts.ExecuteTemplate(&text, name+".tmpl", s); err != nil {
+		if err := starterTexts.ExecuteTemplate(&text, path.Base(name)+".tmpl", s); err != nil {
 			return files, err
 		}
 		files[i] = manifest.File{Name: name, Text: text.String()}

@@ -36,6 +36,7 @@ var measures = []measure{
 	{name: "compile", alone: compiles},
 	{name: "budgets", alone: budgets},
 	{name: "plans", alone: plans},
+	{name: "test-cases", alone: testCases},
 	{name: "kro-ready", servers: (*bench).kroReady, on: kroBed},
 	{name: "kro-burst", servers: (*bench).kroBurst, on: kroBed},
 	{name: "kro-flip", servers: (*bench).kroFlip, on: kroBed},

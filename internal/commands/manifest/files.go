@@ -17,7 +17,7 @@ const MaxFileBytes = 64 << 20
 type File struct{ Name, Text string }
 
 // Load reads files, folders, and - for standard input. A file that is named twice is read once. The warnings name what is left out
-// of the folders, except for hidden folders and files of other types.
+// of the folders, except for hidden folders, cases of krop test and files of other types.
 func Load(names []string, stdin io.Reader, recursive bool) (files []File, warnings []string, _ error) {
 	found, err := find(names, recursive)
 	if err != nil {
@@ -29,6 +29,7 @@ func Load(names []string, stdin io.Reader, recursive bool) (files []File, warnin
 		switch {
 		case err != nil:
 			return nil, nil, err
+		case !found.named.Has(path) && file.isCase():
 		case !found.named.Has(path) && file.isOfAnotherTool():
 			warnings = append(warnings, path+" is left out: it has no kind")
 		default:

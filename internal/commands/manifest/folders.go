@@ -19,6 +19,7 @@ var nearMiss = regexp.MustCompile(`(?i)\.(ya?ml|json)(\.txt|\s+)?$`)
 // search replaces folders by their files.
 type search struct {
 	recursive bool
+	withCases bool
 	named     sets.Set[string]
 	paths     []string
 	// entered has the real paths of folders.
@@ -89,7 +90,7 @@ func (s *search) visit(path string, entry fs.DirEntry) error {
 		s.skip(path, "it leads to nothing that can be read")
 	case !target.IsDir():
 		s.visitFile(path, target)
-	case isHidden(path):
+	case isHidden(path), !s.withCases && isCaseFolder(path):
 	case !s.recursive:
 		s.skip(path, "it is a folder. To read it, add --recursive")
 	case entry.IsDir():
@@ -165,9 +166,10 @@ func isLayout(dir string) bool {
 
 // isOfAnotherTool finds settings such as .gitlab-ci.yml and kustomization.yaml. In other files, a missing kind is a mistake.
 func (f File) isOfAnotherTool() bool {
-	if !isHidden(f.Name) && !strings.HasPrefix(filepath.Base(f.Name), "kustomization.") {
-		return false
-	}
+	return (isHidden(f.Name) || strings.HasPrefix(filepath.Base(f.Name), "kustomization.")) && f.hasNoKind()
+}
+
+func (f File) hasNoKind() bool {
 	if !strings.Contains(f.Text, "kind") { // it need not be YAML, as the ._ files of macOS
 		return true
 	}

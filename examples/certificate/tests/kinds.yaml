@@ -1,0 +1,26 @@
+# A stand-in that declares only what the blueprint reads. To test with cert-manager's definition, pass that with --schemas.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: certificates.cert-manager.io}
+spec:
+  group: cert-manager.io
+  scope: Namespaced
+  names: {kind: Certificate, plural: certificates}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    schema:
+      openAPIV3Schema:
+        type: object
+        properties:
+          spec:
+            type: object
+            x-kubernetes-preserve-unknown-fields: true
+            properties:
+              secretName: {type: string}
+          status:
+            type: object
+            x-kubernetes-preserve-unknown-fields: true
+            properties:
+              notAfter: {type: string, format: date-time}

@@ -1,0 +1,4 @@
+blueprint: ../provider
+instance: ../refused/expression-fails.yaml
+expect:
+  error: quantity(schema.spec.storage)

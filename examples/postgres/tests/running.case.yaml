@@ -1,0 +1,15 @@
+blueprint: ../blueprint.yaml
+instance: ../shop.yaml
+schemas: [kinds.yaml]
+statuses:
+  cluster: {readyInstances: 1}
+objects:
+  credentials:
+    data: {password: ZXhhbXBsZQ==}
+expect:
+  children:
+    cluster:
+      spec: {instances: 1, storage: {size: 5Gi}}
+    connection:
+      data: {password: ZXhhbXBsZQ==}
+  status: {readyInstances: 1, secretName: shop-postgres}

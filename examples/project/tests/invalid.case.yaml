@@ -1,0 +1,4 @@
+blueprint: ../blueprint.yaml
+instance: ../invalid.yaml
+expect:
+  error: "spec.owner: Required value"

@@ -1,0 +1,3 @@
+# shop.snap has the expected children and status.
+blueprint: ../blueprint.yaml
+instance: ../shop.yaml
