@@ -34,7 +34,7 @@ func AddTo(root *cobra.Command) {
 		newOrphansCommand(flags), newBindCommand(flags), newValidateCommand(flags), newRenderCommand(), newImportCommand(), newUICommand(flags))
 	root.AddCommand(newRunCommand(flags), newMoveCommand(flags))
 	root.AddCommand(newConnectCommand(flags))
-	root.AddCommand(newInitCommand(), newPackageCommand(), newUpgradeCommand(flags))
+	root.AddCommand(newInitCommand(), newTestCommand(), newPackageCommand(), newUpgradeCommand(flags))
 	switch strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") {
 	case completionName:
 		root.SetArgs(append([]string{cobra.ShellCompRequestCmd}, os.Args[1:]...))
