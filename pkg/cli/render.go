@@ -280,7 +280,7 @@ func (r rendered) addTo(text *strings.Builder, list *unstructured.UnstructuredLi
 			fmt.Fprintf(text, "---\n# %s: %s\n%s", node.ID, placeOf(plan, node), written)
 		}
 	}
-	return r.outcome().addTo(text)
+	return r.outcome().addTo(text, r.outcomeHeading())
 }
 
 func (o renderOptions) print(out, stderr io.Writer, all []rendered) error {

@@ -128,7 +128,7 @@ func (r *runRenderer) addRun(ctx context.Context, run *operationplan.Run, parsed
 		r.list.Items = append(r.list.Items, *object)
 		fmt.Fprintf(&r.text, "---\n# %q: %s %s\n%s", each.Key, strings.ToLower(string(each.Write.Action)), place, written)
 	}
-	return outcome{Outputs: answer.Outputs}.withResults(answer.Results).addTo(&r.text)
+	return outcome{Outputs: answer.Outputs}.withResults(answer.Results).addTo(&r.text, "---")
 }
 
 func (r *runRenderer) call(ctx context.Context, run *operationplan.Run) (answer function.Outcome, _ error) {

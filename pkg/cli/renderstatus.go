@@ -39,6 +39,14 @@ func (r rendered) outcome() outcome {
 	return out
 }
 
+// outcomeHeading begins a new document only for what a pipeline reports. Elsewhere, scripts expect no document without an object.
+func (r rendered) outcomeHeading() string {
+	if answer := r.plan.Answer; answer != nil && len(r.plan.Status)+len(answer.Conditions)+len(answer.Results) > 0 {
+		return "---"
+	}
+	return "# The instance has:"
+}
+
 // waiting says what each resource waits for that is not rendered.
 func (r rendered) waiting() map[v1alpha1.NodeID]string {
 	waiting := map[v1alpha1.NodeID]string{}

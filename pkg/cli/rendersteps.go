@@ -112,12 +112,12 @@ func (out outcome) withResults(results []engine.StepResult) outcome {
 }
 
 // addTo adds the outcome as a comment, so that all objects of the output are children.
-func (out outcome) addTo(text *strings.Builder) error {
+func (out outcome) addTo(text *strings.Builder, heading string) error {
 	if len(out.Status)+len(out.Conditions)+len(out.Results)+len(out.Outputs) == 0 {
 		return nil
 	}
 	written, err := yaml.Marshal(out)
-	text.WriteString("---\n")
+	text.WriteString(heading + "\n")
 	for line := range strings.Lines(string(written)) {
 		text.WriteString("# " + line)
 	}
