@@ -104,6 +104,7 @@ func (b *Bed) apiServerArgs(port, etcdPort int) ([]string, error) {
 		"--service-account-key-file=" + tokens,
 		"--service-account-signing-key-file=" + tokens,
 		"--service-cluster-ip-range=10.0.0.0/24",
+		"--kubelet-preferred-address-types=InternalIP",
 		"--endpoint-reconciler-type=none",
 	}, nil
 }

@@ -46,6 +46,8 @@ type Options struct {
 	// Workloads gives the host controllers, a scheduler and simulated nodes, and krop the rights of manifests/host/workloads.
 	// Deployments become available and Jobs complete, but no container runs.
 	Workloads bool
+	// ContainerLogs are the lines that containers of these names have logged, with Workloads. Others say that they are simulated.
+	ContainerLogs map[string]string
 	// Operators adds to Workloads what examples/certificate and examples/postgres need. cert-manager's controllers are real. Of
 	// CloudNativePG only the CRDs are: the test bed plays a Cluster's status, Secret and claims.
 	Operators bool

@@ -26,6 +26,8 @@ type ports struct {
 	krop                      int
 	// in production, kcp is the front-proxy, and these are behind it
 	shard, virtualWorkspaces, router int
+	// kubelet is any free port, since each start tells it to the nodes
+	kubelet int
 }
 
 // newPorts are PortCount ports from the first.
@@ -50,6 +52,10 @@ func (b *Bed) findPorts(first int) (err error) {
 		err = allFree(first, count)
 	}
 	b.ports = newPorts(first)
+	// Ports that were asked for are not reserved, and the playground takes some more after them.
+	for err == nil && b.options.Workloads && (b.ports.kubelet == 0 || b.ports.kubelet >= first && b.ports.kubelet < first+2*count) {
+		b.ports.kubelet, err = b.findFree(1)
+	}
 	return err
 }
 

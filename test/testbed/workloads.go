@@ -54,6 +54,12 @@ func (b *Bed) startWorkloads(ctx context.Context) error {
 	if err := addNodes(ctx, config); err != nil {
 		return err
 	}
+	if err := b.addressNodes(ctx, config); err != nil {
+		return err
+	}
+	if err := b.writePodLogs(); err != nil {
+		return err
+	}
 	probe, err := createProbeJob(ctx, config)
 	if err != nil {
 		return err
@@ -72,7 +78,7 @@ func (b *Bed) startWorkloads(ctx context.Context) error {
 	return probe.remove(ctx)
 }
 
-// workloadProcesses listen on no port. They elect no leader, or they would end when a test stops the kube-apiserver.
+// workloadProcesses listen on no port, but for kwok, which serves logs. They elect no leader, or they would end when a test stops the kube-apiserver.
 func (b *Bed) workloadProcesses(tokenKeyFile string) []process.Spec {
 	return []process.Spec{
 		{Name: controllerManagerBinary, Args: []string{
@@ -85,8 +91,11 @@ func (b *Bed) workloadProcesses(tokenKeyFile string) []process.Spec {
 		{Name: schedulerBinary, Args: []string{"--secure-port=0", "--leader-elect=false"}},
 		{
 			Name: kwokBinary,
-			Args: []string{"--config=" + b.options.binary(kwokStages), "--manage-all-nodes", "--cidr=10.244.0.1/16"},
-			Env:  []string{"KWOK_WORKDIR=" + b.layout.data(kwokBinary)}, // instead of the user's ~/.kwok
+			Args: []string{
+				"--config=" + b.options.binary(kwokStages), "--manage-all-nodes", "--cidr=10.244.0.1/16",
+				"--config=" + b.layout.config(kwokLogs), "--server-address=" + loopback(b.ports.kubelet),
+			},
+			Env: []string{"KWOK_WORKDIR=" + b.layout.data(kwokBinary)}, // instead of the user's ~/.kwok
 		},
 	}
 }
