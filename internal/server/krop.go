@@ -16,6 +16,7 @@ import (
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/clients/hostaccess"
+	"go.opendefense.cloud/krop/internal/clients/podlog"
 	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/internal/controllers/blueprintloop"
 	"go.opendefense.cloud/krop/internal/controllers/owners"
@@ -137,6 +138,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		NewStore: instanceStores(storage, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
 		Timeout: options.ComposeTimeout, Limits: options.Limits, Namespaces: namespaces, NamespaceUID: namespaces.UID,
 		Quotas: instance.NewPlaneQuotas(planes, bindings),
+		Logs:   podlog.NewReader(planes),
 		Uses:   registry.UsesOf(users.Users), Orphans: orphans.Unlisted, Owners: collector, Reads: instances.WillCompose, Composed: instances.Composed,
 	})
 	return &krop{

@@ -16,6 +16,7 @@ import (
 	"k8s.io/kube-openapi/pkg/handler3"
 	"k8s.io/kube-openapi/pkg/spec3"
 
+	"go.opendefense.cloud/krop/internal/api/logtail"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
@@ -101,9 +102,12 @@ func apiResources(served *registry.Served, of *kind.Kind) []metav1.APIResource {
 		Verbs:      verbsOf(served.Storage[gvr.Resource], of.Scope()),
 	}
 	resources := []metav1.APIResource{main}
-	if _, ok := served.Storage[gvr.Resource+"/"+statusSubresource]; ok {
+	for _, subresource := range []string{statusSubresource, logtail.Subresource} {
+		if served.Storage[gvr.Resource+"/"+subresource] == nil {
+			continue
+		}
 		resources = append(resources, metav1.APIResource{
-			Name:       gvr.Resource + "/" + statusSubresource,
+			Name:       gvr.Resource + "/" + subresource,
 			Namespaced: of.Namespaced(),
 			Group:      gvk.Group, Version: gvk.Version, Kind: gvk.Kind,
 			Verbs: metav1.Verbs{"get"},

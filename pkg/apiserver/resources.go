@@ -12,6 +12,7 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/api/logtail"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -68,6 +69,9 @@ func (s *exports) resourceHandler(ctx context.Context, served *registry.Served, 
 	}
 	if deprecated := of.Deprecated(); deprecated != "" {
 		warning.AddWarning(ctx, "", deprecated)
+	}
+	if logs, ok := storage.(logtail.Storage); ok {
+		return logHandler(logs, info), nil
 	}
 	scope := *shared
 	scope.Subresource = info.Subresource

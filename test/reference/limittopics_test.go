@@ -59,6 +59,18 @@ var topics = []topic{
 		{"pkg/apiserver", "requestTimeout", "time for a request other than a watch", "seconds", "504"},
 		{"pkg/plane", "callTimeout", "time for one call to the API server of a child", "seconds", callFails},
 	}},
+	{"Logs of an instance", "", []constant{
+		{"internal/api/logtail", "MaxLines", "number of lines of one container", "", "400"},
+		{"internal/api/logtail", "MaxBytes", "size of an answer", "bytes", "older lines are left out"},
+		{"internal/clients/podlog", "maxReadBytes", "size of the requested lines of one container", "bytes", "the container is left out"},
+		{"internal/clients/podlog", "maxChildren", "number of children", "", leftOut},
+		{"internal/clients/podlog", "maxPods", "number of Pods", "", leftOut},
+		{"internal/clients/podlog", "maxContainers", "number of containers", "", leftOut},
+		{"internal/clients/podlog", "containerTimeout", "time to read one container's log", "seconds", "the container is left out"},
+		{"internal/clients/podlog", "requestTimeout", "time to read all logs", "seconds", leftOut},
+		{"internal/clients/podlog", "maxRequests", "number of concurrent requests for logs", "", budget.Busy},
+		{"internal/clients/podlog", "maxRequestsPerConsumer", "number of the workspace's concurrent requests for logs", "", budget.Busy},
+	}},
 	{"Reconciliation", "bounds_loop.go", nil},
 	{"Commands and the agent", "", []constant{
 		{"internal/commands/manifest", "MaxFileBytes", "size of a file, or of standard input, that a command reads", "bytes", "the command fails"},

@@ -14,7 +14,9 @@ import (
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
 
+	"go.opendefense.cloud/krop/internal/api/logtail"
 	"go.opendefense.cloud/krop/internal/api/optional"
+	"go.opendefense.cloud/krop/internal/clients/podlog"
 	"go.opendefense.cloud/krop/internal/storage/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -71,6 +73,8 @@ type Builder struct {
 	Orphans func(export v1alpha1.ExportKey, consumer logicalcluster.Name) []v1alpha1.OrphanSpec
 	// Owners follows owner references. May be nil.
 	Owners Owners
+	// Logs reads those of Pods. May be nil: then instances have no subresource log.
+	Logs *podlog.Reader
 	// Fences make limits, quotas and exact names hold across replicas; nil if there can be no other replica.
 	Fences *fence.Fences
 	// Reads tells the controller that a request is about to write an instance's children, and which other objects it is about to
@@ -118,9 +122,13 @@ func (b *Builder) Build(ctx context.Context, programs *registry.Programs, presen
 
 func (r *REST) served() *registry.Served {
 	program, resource := r.programs.Current(), r.kind.GVR().Resource
+	storage := map[string]rest.Storage{resource: r, resource + "/status": registry.NewStatusREST(r)}
+	if r.config.Logs != nil {
+		storage[resource+"/"+logtail.Subresource] = logREST{r}
+	}
 	return &registry.Served{
 		Export: program.Export, Kind: r.kind, Program: program, Programs: r.programs, Records: r.records, Gate: r.gate,
-		Storage: map[string]rest.Storage{resource: r, resource + "/status": registry.NewStatusREST(r)},
+		Storage: storage,
 	}
 }
 

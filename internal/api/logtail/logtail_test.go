@@ -1,0 +1,42 @@
+package logtail
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+)
+
+func TestOptionsSurviveTheQuery(t *testing.T) {
+	for _, want := range []Options{{}, {Resource: "a", Container: "b", TailLines: MaxLines, SinceSeconds: 3, Previous: true, Timestamps: true}} {
+		if got, err := Parse(want.Query()); err != nil || got != want {
+			t.Errorf("got %+v, %v; want %+v", got, err, want)
+		}
+	}
+	if got, err := Parse(url.Values{"timeout": {"5s"}}); err != nil || got != (Options{TailLines: DefaultLines}) {
+		t.Errorf("the defaults are %+v, %v", got, err)
+	}
+}
+
+func TestBadParametersAreNamed(t *testing.T) {
+	for _, query := range []string{"tailLines=5001", "tailLines=-1", "tailLines=", "sinceSeconds=0", "previous=maybe", "follow=true", "pod=a"} {
+		name, value, _ := strings.Cut(query, "=")
+		if _, err := Parse(url.Values{name: {value}}); err == nil || !strings.Contains(err.Error(), `"`+name+`"`) {
+			t.Errorf("%s: got %v", query, err)
+		}
+	}
+}
+
+func TestControlCharactersAreSpelledOut(t *testing.T) {
+	for text, want := range map[string]string{
+		"größe\t日本 \\n\r\n":      "größe\t日本 \\n\n",
+		"\x1b[1;31mred\x1b[0m":   "red",
+		"\x1b\x1b[0m[2J":         `\x1b[2J`,
+		"\x1b]0;title\a\r\b\x00": `\x1b]0;title\a\r\b\x00`,
+		"\u009b\u202e\x7f":       `\u009b\u202e\x7f`,
+		"\x9b":                   "\ufffd",
+	} {
+		if got := Printable(text); got != want || Printable(got) != got {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
