@@ -26,7 +26,7 @@ var (
 func TestMain(m *testing.M) {
 	ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
 	var err error
-	bed, err = testbed.Start(ctx, testbed.Options{Workloads: true, Operators: true, KropFlags: []string{"--resync=1h"}})
+	bed, err = testbed.Start(ctx, testbed.Options{Workloads: true, Operators: true, ContainerLogs: containerLogs, KropFlags: []string{"--resync=1h"}})
 	cancel()
 	code := 1
 	if err == nil {
