@@ -114,6 +114,7 @@ func (b *bindOutput) createRoles(ctx context.Context, binding *unstructured.Unst
 		for i, rule := range role.Rules { // the API may get a scale later
 			role.Rules[i].Resources = append(slices.Clone(rule.Resources), api.Resource+"/scale")
 		}
+		role.Rules = append(role.Rules, logRule(api))
 		if b.dryRun == "none" {
 			role.OwnerReferences = []metav1.OwnerReference{{
 				APIVersion: binding.GetAPIVersion(), Kind: binding.GetKind(), Name: binding.GetName(), UID: binding.GetUID(),
