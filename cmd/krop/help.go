@@ -13,7 +13,7 @@ var commandsByRole = []struct {
 	role     string
 	commands []string
 }{
-	{"consumers and providers", []string{"bind", "connect", "logs", "plan", "tree", "ui", "why"}},
+	{"consumers and providers", []string{"bind", "catalog", "connect", "create", "logs", "plan", "tree", "ui", "why"}},
 	{"providers", []string{"consumers", "import", "init", "move", "orphans", "package", "prepare", "render", "rollback", "rollout", "run", "test", "upgrade", "validate"}},
 	{"administrators", []string{"agent", "backup", "bootstrap", "check", "migrate", "restore", "serve"}},
 }
