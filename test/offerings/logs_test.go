@@ -118,6 +118,14 @@ func (s shops) podOf(user testbed.User) string {
 	return s.run(testbed.Host, "get", "pods", "-l", "app="+s.name, fmt.Sprintf(`-o=jsonpath={.items[?(@.spec.containers[0].name==%q)].metadata.name}`, user))
 }
 
+// raw names the server without a workspace, which kubectl would put before the path.
+func (s shops) raw(verb, path string) []string {
+	config, err := bed.Config(testbed.Consumer)
+	must(s.T, err)
+	server, _, _ := strings.Cut(config.Host, "/clusters/")
+	return []string{verb, "--server", server, "--raw", path}
+}
+
 // path is that of the instance of testbed.Consumer.
 func (s shops) path() string {
 	cluster, err := bed.Cluster(s.Context(), testbed.Consumer)
@@ -163,18 +171,18 @@ func TestConsumersReadTheLogsOfTheirOwnPods(t *testing.T) {
 		s.fails(first, "not an instance", "krop", "logs", "namespace/default")
 	})
 	step("subresource", func(s shops) {
-		s.prints(first, "done\\x1b[2J\n", "get", "--raw", s.path()+"/log?container=setup")
-		s.fails(first, `"follow" is not supported`, "get", "--raw", s.path()+"/log?follow=true")
-		s.fails(first, "NotFound", "get", "--raw", s.path()+"-absent/log")
-		s.fails(first, "MethodNotAllowed", "delete", "--raw", s.path()+"/log")
-		s.fails(second, "Forbidden", "get", "--raw", s.path()+"/log")
+		s.prints(first, "done\\x1b[2J\n", s.raw("get", s.path()+"/log?container=setup")...)
+		s.fails(first, `"follow" is not supported`, s.raw("get", s.path()+"/log?follow=true")...)
+		s.fails(first, "NotFound", s.raw("get", s.path()+"-absent/log")...)
+		s.fails(first, "MethodNotAllowed", s.raw("delete", s.path()+"/log")...)
+		s.fails(second, "Forbidden", s.raw("get", s.path()+"/log")...)
 	})
 	step("an export's virtual workspace has no logs", func(s shops) {
 		provider, err := bed.Cluster(s.Context(), testbed.Provider)
 		must(s.T, err)
 		path := "/services/apiexport/" + provider + "/shops." + s.group() + s.path()
-		s.run(testbed.Provider, "get", "--raw", path)
-		s.fails(testbed.Provider, "NotFound", "get", "--raw", path+"/log")
+		s.run(testbed.Provider, s.raw("get", path)...)
+		s.fails(testbed.Provider, "NotFound", s.raw("get", path+"/log")...)
 	})
 	step("get on the instance is not enough", func(s shops) {
 		s.run(first, "create", "clusterrolebinding", "logs", "--clusterrole=system:kcp:workspace:access", "--user=member")
