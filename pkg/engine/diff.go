@@ -22,7 +22,7 @@ func Diff(before, after *unstructured.Unstructured) []v1alpha1.FieldChange {
 		before.SetNamespace(after.GetNamespace())
 		before.SetName(after.GetName())
 	}
-	d := differ{secret: isSecret(after)}
+	d := differ{secret: isSecret(after), blueprint: isBlueprint(after)}
 	d.maps("", Authored(before), Authored(after))
 	return d.changes
 }
@@ -50,8 +50,9 @@ func Authored(object *unstructured.Unstructured) map[string]any {
 }
 
 type differ struct {
-	secret  bool
-	changes []v1alpha1.FieldChange
+	secret    bool
+	blueprint bool
+	changes   []v1alpha1.FieldChange
 }
 
 func (d *differ) values(path string, before, after any) {
@@ -66,6 +67,9 @@ func (d *differ) values(path string, before, after any) {
 	}
 	oldList, wasList := before.([]any)
 	newList, isList := after.([]any)
+	if d.blueprint && path == resourcesPath && d.movedResources(oldList, newList) {
+		return
+	}
 	if (wasList || before == nil) && (isList || after == nil) && areObjects(oldList) && areObjects(newList) {
 		d.maps(path, byName(oldList, newList), byName(newList, oldList))
 		return

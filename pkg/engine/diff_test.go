@@ -30,6 +30,7 @@ func parse(t *testing.T, text string) *unstructured.Unstructured {
 
 func TestDiffNamesFieldsAsPeopleDo(t *testing.T) {
 	const identity = "apiVersion: v1\nkind: Thing\nmetadata: {name: a}\n"
+	const blueprint = "apiVersion: krop.opendefense.cloud/v1alpha1\nkind: ResourceGraphDefinition\nmetadata: {name: a}\nspec:\n  resources: "
 	for name, test := range map[string]struct {
 		before, after string
 		want          []string
@@ -56,6 +57,26 @@ func TestDiffNamesFieldsAsPeopleDo(t *testing.T) {
 		"lists by place": {
 			before: identity + "spec: {c: [{v: 1}]}", after: identity + "spec: {c: [{v: 2}, {v: 3}]}",
 			want: []string{"spec.c[0].v: 1 -> 2", "spec.c[1].v: -> 3"},
+		},
+		"an inserted resource": {
+			before: blueprint + "[{id: a, v: 1}, {id: b, v: 2}]", after: blueprint + "[{id: c}, {id: a, v: 1}, {id: b, v: 3}]",
+			want: []string{"spec.resources[b].v: 2 -> 3", `spec.resources[c].id: -> "c"`},
+		},
+		"a removed and a renamed resource": {
+			before: blueprint + "[{id: a}, {id: b, v: 2}]", after: blueprint + "[{id: c, previousId: b, v: 2}]",
+			want: []string{`spec.resources[a].id: "a" ->`, `spec.resources[c].id: "b" -> "c"`, `spec.resources[c].previousId: -> "b"`},
+		},
+		"reordered resources": {
+			before: blueprint + "[{id: a, v: 1}, {id: b, v: 2}]", after: blueprint + "[{id: b, v: 2}, {id: a, v: 1}]",
+			want: []string{`spec.resources[*].id: ["a","b"] -> ["b","a"]`},
+		},
+		"resources that keep their places": {
+			before: blueprint + "[{id: a, v: 1}]", after: blueprint + "[{id: a, v: 2}, {id: b}]",
+			want: []string{"spec.resources[0].v: 1 -> 2", `spec.resources[1].id: -> "b"`},
+		},
+		"ids of another kind": {
+			before: identity + "spec: {resources: [{id: a}]}", after: identity + "spec: {resources: [{id: b}, {id: a}]}",
+			want: []string{`spec.resources[0].id: "a" -> "b"`, `spec.resources[1].id: -> "a"`},
 		},
 		"lists of values": {
 			before: identity + "spec: {c: [a]}", after: identity + "spec: {c: [b, a]}",
