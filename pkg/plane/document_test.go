@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
+	"go.opendefense.cloud/krop/internal/api/crdschema"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
 
@@ -57,8 +58,8 @@ func TestAKindAtItsLimitIsResolved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if last := resolved.Properties["spec"].Properties["a"].Properties["b"]; fieldsOf(resolved) != fields || !last.Type.Contains("string") {
-		t.Errorf("got %d fields, and a last one of type %v", fieldsOf(resolved), last.Type)
+	if last := resolved.Properties["spec"].Properties["a"].Properties["b"]; crdschema.Fields(resolved) != fields || !last.Type.Contains("string") {
+		t.Errorf("got %d fields, and a last one of type %v", crdschema.Fields(resolved), last.Type)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
+	"go.opendefense.cloud/krop/internal/api/crdschema"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -213,7 +214,7 @@ func (s *Schemas) schema(ctx context.Context, gvk schema.GroupVersionKind) (*has
 	if resolved == nil {
 		return nil, &UnknownKindError{GVK: gvk, Target: s.target}
 	}
-	fields := fieldsOf(resolved)
+	fields := crdschema.Fields(resolved)
 	if err := s.documents.limits.Check(budget.KindFields, fields); err != nil {
 		return nil, err
 	}

@@ -8,15 +8,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-	"k8s.io/apiextensions-apiserver/pkg/controller/openapi/builder"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apiserver/pkg/cel/openapi/resolver"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
+	"go.opendefense.cloud/krop/internal/api/crdschema"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 )
@@ -78,27 +76,19 @@ func New() (*Set, error) {
 
 // Add adds all served versions of a definition.
 func (s *Set) Add(crd *apiextensionsv1.CustomResourceDefinition) error {
-	crd = crd.DeepCopy()
-	apiextensionsv1.SetDefaults_CustomResourceDefinitionSpec(&crd.Spec)
 	for _, version := range crd.Spec.Versions {
 		if !version.Served {
 			continue
 		}
-		document, err := builder.BuildOpenAPIV3(crd, version.Name, builder.Options{})
+		components, name, err := crdschema.Build(crd, version.Name)
 		if err != nil {
-			return fmt.Errorf("%s: %w", crd.Name, err)
+			return err
 		}
 		gvk := schema.GroupVersionKind{Group: crd.Spec.Group, Version: version.Name, Kind: crd.Spec.Names.Kind}
-		for name, definition := range document.Components.Schemas {
-			var kinds []schema.GroupVersionKind
-			if definition.Extensions.GetObject("x-kubernetes-group-version-kind", &kinds) != nil || len(kinds) != 1 || kinds[0] != gvk {
-				continue
-			}
-			s.known[gvk] = kind{
-				APIVersion: gvk.GroupVersion().String(), Kind: gvk.Kind, Resource: crd.Spec.Names.Plural,
-				Namespaced: crd.Spec.Scope == apiextensionsv1.NamespaceScoped, Schema: name, schemas: document.Components.Schemas,
-				managed: slices.Contains(crd.Spec.Names.Categories, v1alpha1.CategoryManaged),
-			}
+		s.known[gvk] = kind{
+			APIVersion: gvk.GroupVersion().String(), Kind: gvk.Kind, Resource: crd.Spec.Names.Plural,
+			Namespaced: crd.Spec.Scope == apiextensionsv1.NamespaceScoped, Schema: name, schemas: components,
+			managed: slices.Contains(crd.Spec.Names.Categories, v1alpha1.CategoryManaged),
 		}
 	}
 	return nil
@@ -113,10 +103,7 @@ func (s *Set) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (kro.
 	if !has {
 		return kro.Kind{}, &kro.KindNotFoundError{Target: target, GVK: gvk, Remedy: remedy}
 	}
-	resolved, err := resolver.PopulateRefs(func(ref string) (*spec.Schema, bool) {
-		definition, has := known.schemas[strings.TrimPrefix(ref, "#/components/schemas/")]
-		return definition, has
-	}, known.Schema)
+	resolved, err := crdschema.Resolve(known.schemas, known.Schema)
 	if err != nil {
 		return kro.Kind{}, fmt.Errorf("%s: %w", gvk, err)
 	}
