@@ -20,6 +20,7 @@ import (
 	"k8s.io/cli-runtime/pkg/printers"
 	"k8s.io/client-go/tools/pager"
 
+	"go.opendefense.cloud/krop/internal/api/notready"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -27,13 +28,19 @@ import (
 
 func newConsumersCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
 	var output string
+	var onlyNotReady bool
 	command := &cobra.Command{
 		Use:   "consumers rgd/NAME",
 		Short: "List the workspaces that have instances of a blueprint",
 		Long: `List the workspaces that have instances of a blueprint. Each row shows the revisions, states and API versions
-of a workspace's instances. You need get and list on apiexports/content.`,
-		Example: `  krop consumers rgd/databases`,
-		Args:    cobra.RangeArgs(1, 2),
+of a workspace's instances. Up to ten instances that are not ready follow on standard error, with their causes.
+
+You need get and list on apiexports/content.`,
+		Example: `  krop consumers rgd/databases
+
+  # All instances that are not ready, and why
+  krop consumers rgd/databases --not-ready`,
+		Args: cobra.RangeArgs(1, 2),
 		RunE: func(command *cobra.Command, args []string) error {
 			blueprint, err := blueprintOf(kubectl, args)
 			if err != nil {
@@ -43,12 +50,13 @@ of a workspace's instances. You need get and list on apiexports/content.`,
 			if err != nil {
 				return err
 			}
-			return printConsumers(command.OutOrStdout(), found, output)
+			return reportConsumers(command.OutOrStdout(), command.ErrOrStderr(), found, output, onlyNotReady)
 		},
 		ValidArgsFunction: completeBlueprints(kubectl),
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
 	own.StringVarP(&output, "output", "o", "", "Output format: json or yaml; text if empty.")
+	own.BoolVar(&onlyNotReady, "not-ready", false, "List all instances that are not ready. With --output, list only the workspaces that have one.")
 	describe(command, own, kubectl)
 	return command
 }
@@ -61,7 +69,8 @@ type consumer struct {
 	Revisions map[string]int `json:"revisions"`
 	States    map[string]int `json:"states"`
 	// Versions are the API versions in which users have written them.
-	Versions map[string]int `json:"versions"`
+	Versions map[string]int              `json:"versions"`
+	NotReady []v1alpha1.NotReadyInstance `json:"notReady,omitempty"`
 }
 
 // consumersOf counts the instances of each workspace, and sorts the workspaces by path.
@@ -102,6 +111,9 @@ func (c *consumer) add(instance *unstructured.Unstructured) {
 	state, _, _ := unstructured.NestedString(instance.Object, "status", "state")
 	c.States[state]++
 	c.Versions[writtenVersion(instance)]++
+	if found := notready.Of(instance); found != nil {
+		c.NotReady = append(c.NotReady, *found)
+	}
 }
 
 // writtenVersion is the API version in which somebody has last written the instance's spec.
@@ -113,6 +125,23 @@ func writtenVersion(instance *unstructured.Unstructured) string {
 		}
 	}
 	return version[strings.LastIndex(version, "/")+1:]
+}
+
+func reportConsumers(out, stderr io.Writer, consumers []*consumer, output string, onlyNotReady bool) error {
+	if onlyNotReady {
+		consumers = slices.DeleteFunc(consumers, func(each *consumer) bool { return len(each.NotReady) == 0 })
+	}
+	switch {
+	case output != "":
+		return printConsumers(out, consumers, output)
+	case !onlyNotReady:
+		return errors.Join(printConsumers(out, consumers, output), noteNotReady(stderr, consumers))
+	case len(consumers) == 0:
+		_, err := fmt.Fprintln(stderr, "All instances are ready.")
+		return err
+	default:
+		return printNotReady(out, consumers, notReadyIn(consumers))
+	}
 }
 
 func printConsumers(out io.Writer, consumers []*consumer, output string) error {

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/api/notready"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -98,11 +99,12 @@ func (x *index) openedBy(before, after *v1alpha1.RolloutStatus) map[types.UID]v1
 	return opened
 }
 
-// progress is what a rollout counts of an instance.
+// progress is what a blueprint's status says of an instance.
 type progress struct {
 	revision int64
 	rejected v1alpha1.RejectedRevision // without the message
 	state    v1alpha1.Summary
+	cause    string // a hash of why it is not ready
 }
 
 func (p progress) isReady() bool {
@@ -113,8 +115,12 @@ func progressOf(instance *unstructured.Unstructured) progress {
 	state, _, _ := unstructured.NestedString(instance.Object, "status", "state")
 	rejected, _, _ := unstructured.NestedInt64(instance.Object, "status", "composition", "rejected", "revision")
 	isTemporary, _, _ := unstructured.NestedBool(instance.Object, "status", "composition", "rejected", "temporary")
+	var cause string
+	if found := notready.Of(instance); found != nil {
+		cause = engine.HashOf(found)
+	}
 	return progress{
-		revision: engine.RevisionOf(instance), state: v1alpha1.Summary(state),
+		revision: engine.RevisionOf(instance), state: v1alpha1.Summary(state), cause: cause,
 		rejected: v1alpha1.RejectedRevision{Revision: rejected, Temporary: isTemporary},
 	}
 }

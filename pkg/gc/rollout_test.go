@@ -159,3 +159,19 @@ func TestAnInstanceIsNotJudgedByItsStatusFromAnOutage(t *testing.T) {
 		})
 	}
 }
+
+func TestAnotherCauseInTheSameStateIsReportedToTheBlueprint(t *testing.T) {
+	x := newIndex(v1alpha1.ExportKey{})
+	defer x.close()
+	for i, step := range []struct {
+		ready, message string
+		want           bool
+	}{{"False", "starting", true}, {"False", "starting", false}, {"False", "crashing", true}, {"True", "fine", true}, {"True", "still fine", false}} {
+		instance := &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{
+			"conditions": []any{map[string]any{"type": "Ready", "status": step.ready, "message": step.message}},
+		}}}
+		if _, _, got := x.put(instance); got != step.want {
+			t.Errorf("step %d is reported: %t, want %t", i, got, step.want)
+		}
+	}
+}

@@ -42,4 +42,7 @@ func TestCommandLineTakesAChildOrABlueprint(t *testing.T) {
 	wantTexts(t, provider.kubectl("krop", "consumers", "rgd/riddles", "-o", "json"), `"path": "root:puzzled"`, `"workspace": "`+consumer.cluster())
 	provider.kubectl("label", "rgd", "riddles", "counted=now") // otherwise krop counts now and then
 	eventually(t, "krop why names the failed instance", func() error { return provider.isTold("rgd/riddles", "default/hard", "krop consumers rgd/riddles") })
+	wantTexts(t, provider.kubectl("get", "rgd/riddles", "-o", "jsonpath={.status.notReady}"), `"count":1`, `"name":"hard"`, consumer.cluster(), "result")
+	wantTexts(t, provider.kubectl("krop", "consumers", "rgd/riddles", "--not-ready"), "root:puzzled", "default/hard", `resource "result"`)
+	wantTexts(t, provider.kubectl("krop", "consumers", "rgd/riddles", "--not-ready", "-o", "json"), `"name": "hard"`)
 }

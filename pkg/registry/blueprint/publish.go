@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/api/notready"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
@@ -76,6 +77,7 @@ type needs struct {
 	instances, failed int
 	example           string // of a failed instance
 	waitForFunction   bool   // some have failed only for that
+	notReady          []v1alpha1.NotReadyInstance
 	revisions         sets.Set[int64]
 	consumers         sets.Set[logicalcluster.Name]
 	// children are the resources of children in consumers' workspaces.
@@ -97,6 +99,9 @@ func needsOf(instances []unstructured.Unstructured) needs {
 				u.children.Insert(row.Key().GroupResource)
 			}
 		}
+		if found := notready.Of(instance); found != nil {
+			u.notReady = append(u.notReady, *found)
+		}
 		if engine.HasFailed(instance) {
 			u.waitForFunction = u.waitForFunction || rollout.WaitsForFunction(composition)
 			if u.failed++; u.failed == 1 {
@@ -107,9 +112,10 @@ func needsOf(instances []unstructured.Unstructured) needs {
 	return u
 }
 
-// setHealthy puts into the status how many instances there are, and whether they have failed.
+// setHealthy puts into the status how many instances there are, which are not ready, and whether they have failed.
 func (u needs) setHealthy(blueprint *v1alpha1.ResourceGraphDefinition) {
 	blueprint.Status.Instances, blueprint.Status.Consumers = int64(u.instances), int64(len(u.consumers))
+	blueprint.Status.NotReady = notready.Summarize(u.notReady)
 	if u.failed == 0 {
 		set(blueprint, v1alpha1.ConditionInstancesHealthy, metav1.ConditionTrue, v1alpha1.ReasonComplete, "no instance has failed")
 		return
