@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -145,11 +146,17 @@ func (o planOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.Wr
 		return false, err
 	}
 	plans := make([]*planned, 0, len(found))
+	var earlier []*unstructured.Unstructured
 	for _, info := range found {
+		object, _ := info.Object.(*unstructured.Unstructured)
 		plan, err := o.plan(ctx, info)
+		if why := postponed(err, object, earlier); why != "" {
+			plan, err = planPostponed(info, why, stderr)
+		}
 		if err != nil {
 			return false, err
 		}
+		earlier = append(earlier, object)
 		plans = append(plans, plan)
 		different = different || plan.isDifferent()
 	}
@@ -182,6 +189,16 @@ func (o planOptions) plan(ctx context.Context, info *resource.Info) (*planned, e
 		plan.Action, plan.Fields = v1alpha1.ActionCreate, nil // the user has just written them
 	}
 	return plan, plan.read(answer)
+}
+
+// planPostponed is the plan of a new blueprint that uses the kind of an earlier file. What an edit would do to instances stays unknown.
+func planPostponed(info *resource.Info, why string, stderr io.Writer) (*planned, error) {
+	if live, err := read(info); err != nil || live != nil {
+		return nil, cmp.Or(err, errors.New(why))
+	}
+	warnOf(stderr, why)
+	apiVersion, kind := info.Mapping.GroupVersionKind.ToAPIVersionAndKind()
+	return &planned{APIVersion: apiVersion, Kind: kind, Name: info.Name, Action: v1alpha1.ActionCreate, Blueprint: &v1alpha1.BlueprintChanges{}}, nil
 }
 
 // read takes the changes out of the answer.

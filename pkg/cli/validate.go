@@ -155,7 +155,7 @@ func (o validateOptions) checkBlueprint(ctx context.Context, in *inputs, b *blue
 	if !o.server {
 		return append(problems, in.problemsOf(b)...), nil
 	}
-	found, err := o.ask(ctx, b.document)
+	found, err := o.ask(ctx, in, b.document)
 	return append(problems, found...), err
 }
 
@@ -176,7 +176,7 @@ func (in *inputs) checkInstance(ctx context.Context, b *blueprint, d *document) 
 }
 
 // ask has krop check a blueprint as if it were applied.
-func (o validateOptions) ask(ctx context.Context, d *document) (problems []problem, err error) {
+func (o validateOptions) ask(ctx context.Context, in *inputs, d *document) (problems []problem, err error) {
 	config, err := o.kubectl.ToRESTConfig()
 	if err != nil {
 		return nil, err
@@ -185,7 +185,10 @@ func (o validateOptions) ask(ctx context.Context, d *document) (problems []probl
 	if err != nil {
 		return nil, err
 	}
-	err = tryOut(ctx, client.Resource(v1alpha1.GroupVersion.WithResource("resourcegraphdefinitions")), d.Object)
+	err = tryOut(ctx, client.Resource(v1alpha1.GroupVersion.WithResource("resourcegraphdefinitions")), withoutWaiting(d.Object))
+	if why := postponed(err, d.Object, in.appliedInTime(d)); why != "" {
+		return []problem{d.warning("", why+": validate it without --server too")}, nil
+	}
 	status := apierrors.APIStatus(nil)
 	if !errors.As(err, &status) || !apierrors.IsInvalid(err) && !apierrors.IsForbidden(err) && !apierrors.IsBadRequest(err) {
 		return nil, err
@@ -194,6 +197,9 @@ func (o validateOptions) ask(ctx context.Context, d *document) (problems []probl
 		return []problem{d.problem("", status.Status().Message)}, nil
 	}
 	for _, cause := range status.Status().Details.Causes {
+		if v1alpha1.WaitsForOthers(d.Object) {
+			cause.Message = strings.TrimSuffix(cause.Message, v1alpha1.WaitForOthersHint)
+		}
 		problems = append(problems, d.problem(cause.Field, cause.Message))
 	}
 	return problems, nil

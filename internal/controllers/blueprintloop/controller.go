@@ -90,6 +90,8 @@ type Controller struct {
 	counted conditionCounts
 	seen    map[v1alpha1.InstanceKey]string          // hash of all of a blueprint but how its rollout is
 	hosts   map[v1alpha1.InstanceKey]kindwatch.Plane // the Hosts that blueprints are compiled against
+
+	published map[v1alpha1.InstanceKey]publication
 }
 
 // New makes the controller. Run starts it.
@@ -101,6 +103,7 @@ func New(config Config) *Controller {
 		rejected: workqueue.NewTypedItemExponentialFailureRateLimiter[v1alpha1.InstanceKey](rejectedRetryFirst, resync),
 		known:    sets.New[v1alpha1.InstanceKey](), untried: sets.New[v1alpha1.InstanceKey](),
 		counted: conditionCounts{}, seen: map[v1alpha1.InstanceKey]string{}, hosts: map[v1alpha1.InstanceKey]kindwatch.Plane{},
+		published: map[v1alpha1.InstanceKey]publication{},
 	}
 }
 

@@ -36,6 +36,7 @@ func (e events) Put(blueprint Stored) {
 	e.add(e.running, blueprint.Key)
 	e.watchHost(e.running, blueprint.Key, blueprint.Object)
 	e.count(blueprint.Key, blueprint.Object)
+	e.setPublication(blueprint.Key, publicationOf(blueprint.Object))
 	e.queue.blueprints.SetUrgent(blueprint.Key, isUnfinished(blueprint.Object))
 	if e.onlyRollsOut(blueprint.Key, blueprint.Object) {
 		e.queue.toFollow.Add(blueprint.Key)
@@ -46,6 +47,7 @@ func (e events) Put(blueprint Stored) {
 
 // Gone decides nothing: the reconciler reads from etcd whether the blueprint is stored.
 func (e events) Gone(last Stored) {
+	e.setPublication(last.Key, publication{})
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
 	delete(e.seen, last.Key)
@@ -113,7 +115,7 @@ func hashWithoutRollout(blueprint *unstructured.Unstructured) string {
 	status, _, _ := unstructured.NestedMap(blueprint.Object, "status")
 	fields := map[string]any{}
 	maps.Copy(fields, status)
-	for _, own := range []string{"conditions", "rollout", "instances", "consumers"} {
+	for _, own := range []string{"conditions", "rollout", "instances", "consumers", "notReady"} {
 		delete(fields, own)
 	}
 	return engine.HashOf([]any{

@@ -20,7 +20,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-// Compiler compiles blueprints against the kinds that their workspace serves. Safe for concurrent use.
+// Compiler compiles blueprints against the kinds that their workspace serves or publishes. Safe for concurrent use.
 type Compiler struct {
 	// Schemas reads what the planes of a workspace's blueprints serve, as it is now.
 	Schemas func(ctx context.Context, workspace logicalcluster.Name) (Schemas, error)
@@ -34,6 +34,9 @@ type Compiler struct {
 	// Limits bound what one blueprint may ask for.
 	Limits kro.Limits
 
+	// stores has the other blueprints of a workspace. New sets it; without it, only planes have kinds.
+	stores *stores
+
 	once  sync.Once
 	queue *compileQueue
 }
@@ -46,6 +49,8 @@ type Compiled struct {
 	kinds []revisionKind
 	// mayLoseData are the ids that the annotation allow-data-loss has named.
 	mayLoseData []string
+	// awaits is set if the blueprint only lacks kinds that other blueprints may yet publish, and names them.
+	awaits error
 }
 
 // Compile compiles a blueprint of the workspace against the kinds that the planes serve now. If the blueprint is wrong, the error
@@ -68,12 +73,16 @@ func (c *Compiler) compileAt(ctx context.Context, stage kro.Stage, workspace log
 		return nil, err
 	}
 	if len(errs) > 0 {
-		outline := c.outline(ctx, workspace, blueprint, program.Nodes, kinds)
+		outline := c.outline(ctx, workspace, blueprint, program, kinds)
 		// Which resources no claim can reach is said as well, if it can be found out now.
 		if _, unclaimable, err := c.Claims(ctx, outline, placesIn(blueprint)); err == nil {
 			errs = append(errs, unclaimable...)
 		}
-		return &Compiled{Program: outline}, invalid(blueprint.Name, errs)
+		compiled := &Compiled{Program: outline}
+		if lacksOnlySiblings(blueprint, kinds, errs) {
+			compiled.awaits = awaited(errs)
+		}
+		return compiled, invalid(blueprint.Name, errs)
 	}
 	claims, errs, err := c.Claims(ctx, program, placesIn(blueprint))
 	if err != nil {
@@ -83,7 +92,7 @@ func (c *Compiler) compileAt(ctx context.Context, stage kro.Stage, workspace log
 		return &Compiled{Program: program}, invalid(blueprint.Name, errs)
 	}
 	program.Claims = claims
-	if err := c.addOrigins(ctx, program); err != nil {
+	if err := c.addOrigins(ctx, program, schemas); err != nil {
 		return nil, err
 	}
 	return &Compiled{Program: program, kinds: kinds.ofRevision(program), mayLoseData: blueprint.AllowedDataLoss()}, nil
@@ -97,6 +106,9 @@ func (c *Compiler) schemasOf(ctx context.Context, workspace logicalcluster.Name,
 	}
 	if ofPlanes, ok := schemas.(*planeSchemas); ok {
 		ofPlanes.planes = ofPlanes.planes.On(firstHost(workspace, blueprint))
+	}
+	if c.stores != nil {
+		return c.stores.withSiblings(ctx, schemas, workspace, blueprint), nil
 	}
 	return schemas, nil
 }
@@ -167,16 +179,18 @@ func (c *Compiler) compile(stage kro.Stage, workspace logicalcluster.Name, bluep
 
 // outline is what is known of a blueprint that doesn't compile: its resources as far as their kinds are known, and
 // which exports these are of, if that can be found out now.
-func (c *Compiler) outline(ctx context.Context, workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition, nodes []engine.Node, kinds *usedKinds) *engine.Program {
+func (c *Compiler) outline(ctx context.Context, workspace logicalcluster.Name, blueprint *v1alpha1.ResourceGraphDefinition, known *engine.Program, kinds *usedKinds) *engine.Program {
 	outline := &engine.Program{
 		Blueprint: blueprint.Name,
 		Export:    v1alpha1.ExportKey{Cluster: workspace, Name: blueprint.Status.ExportedAPI},
 		CRD:       &apiextensionsv1.CustomResourceDefinition{},
-		Nodes:     nodes,
+		Nodes:     known.Nodes,
 		Hosts:     hostNames(blueprint),
 		Kinds:     kinds.all(),
+
+		Isolates: known.Isolates, NamespaceLabels: known.NamespaceLabels, NamespaceObjects: known.NamespaceObjects,
 	}
-	if err := c.addOrigins(ctx, outline); err != nil {
+	if err := c.addOrigins(ctx, outline, kinds.planes); err != nil {
 		klog.FromContext(ctx).V(2).Info("what a blueprint that doesn't compile is composed of is not known", "blueprint", blueprint.Name, "err", err)
 	}
 	return outline
@@ -192,7 +206,7 @@ func placesIn(blueprint *v1alpha1.ResourceGraphDefinition) func(v1alpha1.NodeID)
 }
 
 // addOrigins tells the program of which exports its children's kinds are.
-func (c *Compiler) addOrigins(ctx context.Context, program *engine.Program) error {
+func (c *Compiler) addOrigins(ctx context.Context, program *engine.Program, schemas Schemas) error {
 	if c.Origins == nil {
 		return nil
 	}
@@ -201,15 +215,21 @@ func (c *Compiler) addOrigins(ctx context.Context, program *engine.Program) erro
 		return registry.Unavailable(fmt.Sprintf("what workspace %s has bound can't be read", program.Export.Cluster), err)
 	}
 	for i := range program.Nodes {
-		program.Nodes[i].Origin = origins[program.Nodes[i].ID]
+		node := &program.Nodes[i]
+		if node.Origin = origins[node.ID]; node.Origin.Name != "" || node.External || node.Target != v1alpha1.TargetConsumer {
+			continue
+		}
+		if node.Origin, err = siblingExport(schemas, node.GVK.GroupKind()); err != nil {
+			return registry.Unavailable("the blueprints of the workspace can't be read", err)
+		}
 	}
 	return nil
 }
 
 // hasOrigins says whether the program's kinds still are of the exports that they were of.
-func (c *Compiler) hasOrigins(ctx context.Context, program *engine.Program) (bool, error) {
+func (c *Compiler) hasOrigins(ctx context.Context, program *engine.Program, schemas Schemas) (bool, error) {
 	now := &engine.Program{Blueprint: program.Blueprint, Export: program.Export, CRD: program.CRD, Nodes: slices.Clone(program.Nodes)}
-	if err := c.addOrigins(ctx, now); err != nil {
+	if err := c.addOrigins(ctx, now, schemas); err != nil {
 		return false, err
 	}
 	return slices.EqualFunc(now.Nodes, program.Nodes, func(a, b engine.Node) bool { return a.Origin == b.Origin }), nil

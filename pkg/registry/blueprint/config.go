@@ -115,6 +115,9 @@ func New(config Config) (*REST, *Reconciler) {
 		config.Orphans = orphan.NewLedger()
 	}
 	shared := &stores{Config: config, adapted: adapt(config), records: registry.NewRecords(config.Export, config.Blueprints, config.Locks)}
+	if config.Compiler != nil {
+		config.Compiler.stores = shared
+	}
 	reconciler := &Reconciler{stores: shared, since: time.Now()}
 	return &REST{Store: config.Blueprints.Main, Config: config, stores: shared, reconciler: reconciler}, reconciler
 }

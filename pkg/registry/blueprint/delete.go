@@ -40,6 +40,9 @@ func (r *REST) Delete(ctx context.Context, name string, validate rest.ValidateOb
 	if closed != nil && (err != nil || w.dryRun) {
 		closed.Open()
 	}
+	if err == nil {
+		w.warnOfUsers(ctx)
+	}
 	if err != nil || gone || w.dryRun {
 		return deleted, gone, err
 	}

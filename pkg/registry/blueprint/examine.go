@@ -37,7 +37,7 @@ func stageOf(blueprint *v1alpha1.ResourceGraphDefinition, old *unstructured.Unst
 }
 
 // checkSize rejects a blueprint that is too large, and one more than the workspace may have.
-func (w *write) checkSize(stage kro.Stage, object, old *unstructured.Unstructured) error {
+func (w *write) checkSize(ctx context.Context, stage kro.Stage, object, old *unstructured.Unstructured) error {
 	limits := w.Compiler.Limits
 	if stage == kro.Admitted && registry.CheckSize(limits, budget.BlueprintBytes, old) != nil {
 		// The limits were lowered. It must still be possible to pause the blueprint, and to delete it by force.
@@ -46,11 +46,16 @@ func (w *write) checkSize(stage kro.Stage, object, old *unstructured.Unstructure
 	if err := registry.CheckSize(limits, budget.BlueprintBytes, object); err != nil || old != nil {
 		return err
 	}
-	return registry.Refused(limits.Check(budget.Blueprints, len(w.Catalog.ExportsIn(w.key.Cluster))+1))
+	stored, err := w.stores.records.ListIn(ctx, w.key.Cluster) // the catalog lacks those that wait
+	if err != nil {
+		return registry.Unavailable("the blueprints of the workspace can't be read", err)
+	}
+	return registry.Refused(limits.Check(budget.Blueprints, len(stored)+1))
 }
 
 // examine compiles the blueprint that is about to be stored, and runs all other checks. old is the stored blueprint; nil for a
-// create. It doesn't stop at the first error, so that authors learn of all errors at once.
+// create. It doesn't stop at the first error, so that authors learn of all errors at once. A blueprint that may wait passes
+// with awaits set.
 func (w *write) examine(ctx context.Context, object, old *unstructured.Unstructured, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
 	if err := w.checkFirstHost(ctx, blueprint); err != nil {
 		return nil, err
@@ -69,6 +74,11 @@ func (w *write) examine(ctx context.Context, object, old *unstructured.Unstructu
 		w.warnOfSetup(ctx, program)
 	}
 	found = append(found, w.checkHosts(ctx, old, program, at), w.checkFunctions(ctx, blueprint), CheckRights(ctx, w.Rights, program, at))
+	if compiled.awaits != nil && old == nil {
+		if found[0] = nil; !v1alpha1.WaitsForOthers(blueprint) {
+			found[0] = withWaitHint(blueprint.Name, rejected)
+		}
+	}
 	return compiled, joinRejections(blueprint.Name, found)
 }
 
@@ -76,7 +86,7 @@ func (w *write) examine(ctx context.Context, object, old *unstructured.Unstructu
 func (w *write) compile(ctx context.Context, stage kro.Stage, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
 	for {
 		compiled, err := w.Compiler.compileAt(ctx, stage, w.key.Cluster, blueprint)
-		if err == nil || compiled == nil {
+		if err == nil || compiled == nil || compiled.awaits != nil && isWaiting(blueprint) && v1alpha1.WaitsForOthers(blueprint) {
 			return compiled, err
 		}
 		if ago, recently := w.Changes.Changed(w.key.Cluster, compiled.Program.Kinds); !recently || ago > admissionPatience {
@@ -102,24 +112,25 @@ func (w *write) checkCycle(program *engine.Program, at func(v1alpha1.NodeID) *fi
 
 // checkPublishing rejects a program that can't be published: its export is another blueprint's, or krop's user lacks rights for it.
 func (w *write) checkPublishing(ctx context.Context, program *engine.Program) error {
-	if owner, known := w.Catalog.OwnerOf(program.Export); known && owner != program.Blueprint {
-		return ownedBy(owner, program)
-	}
-	if err := w.checkKindIsFree(program); err != nil {
+	if err := w.stores.checkExportIsFree(program); err != nil {
 		return err
 	}
 	return w.Publisher.Check(ctx, program)
 }
 
-// checkKindIsFree rejects a new export for a kind that the workspace serves under another plural. Nobody could bind both.
-func (w *write) checkKindIsFree(program *engine.Program) error {
-	exports := w.Catalog.ExportsIn(w.key.Cluster)
+// checkExportIsFree rejects another blueprint's export, and a new one for a kind that the workspace serves under another plural. Nobody
+// could bind both.
+func (s *stores) checkExportIsFree(program *engine.Program) error {
+	if owner, known := s.Catalog.OwnerOf(program.Export); known && owner != program.Blueprint {
+		return ownedBy(owner, program)
+	}
+	exports := s.Catalog.ExportsIn(program.Export.Cluster)
 	if _, exists := exports[program.Export]; exists {
 		return nil
 	}
 	group, kind := program.CRD.Spec.Group, program.CRD.Spec.Names.Kind
 	for export, owner := range exports {
-		other, served := w.Catalog.Lookup(export)
+		other, served := s.Catalog.Lookup(export)
 		if !served || other.Program == nil || owner == program.Blueprint {
 			continue
 		}

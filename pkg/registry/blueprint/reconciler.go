@@ -18,6 +18,7 @@ import (
 // Reconciler serves, publishes, rolls out and withdraws stored blueprints. Safe for concurrent use. It ignores the Export of keys, since all
 // blueprints are of krop's own. These are the states of a stored blueprint:
 //
+//	Waiting      It is new, and uses a kind that is not published yet. Nothing is served. Loading follows once it compiles.
 //	Loading      Its newest revision is not compiled yet. Requests for its kind are answered with 503.
 //	Serving      Its newest revision is served and published. It has the blueprint's spec, and was compiled against the
 //	             kinds that the planes serve now.
@@ -83,7 +84,14 @@ func (r *Reconciler) Reconcile(ctx context.Context, key v1alpha1.InstanceKey) (e
 
 // advance moves a stored blueprint from state to state. The caller holds its lock. A request enters here with what it has compiled;
 // otherwise compiled is nil.
-func (r *Reconciler) advance(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, compiled *Compiled) error {
+func (r *Reconciler) advance(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, compiled *Compiled) (err error) {
+	// See whether the kinds have come that a new blueprint waits for.
+	if isWaiting(blueprint) && engine.WhyPaused(blueprint) == "" && blueprint.DeletionTimestamp == nil {
+		if compiled, err = r.endWaiting(ctx, blueprint); err != nil {
+			return err
+		}
+	}
+
 	// Serve the newest stored revision. Instances need it in every state.
 	program, revisions, err := r.load(ctx, blueprint)
 	if err != nil {

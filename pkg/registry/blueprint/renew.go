@@ -49,7 +49,7 @@ func (r *Reconciler) isCurrent(ctx context.Context, blueprint *v1alpha1.Resource
 	if err != nil || !unchanged {
 		return false, err
 	}
-	return r.Compiler.hasOrigins(ctx, program)
+	return r.Compiler.hasOrigins(ctx, program, schemas)
 }
 
 // Uses says whether a change of the group's kinds on a plane may change a blueprint's program; an empty group stands for all

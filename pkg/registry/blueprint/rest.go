@@ -53,7 +53,7 @@ type write struct {
 	dryRun   bool
 	unlock   func()
 	examined bool      // examine was called
-	compiled *Compiled // set once all checks have passed; nil if the spec hasn't changed
+	compiled *Compiled // set once all checks have passed; nil if the spec hasn't changed, or the blueprint waits
 	// changes are for the answer of a dry run.
 	changes *v1alpha1.BlueprintChanges
 }
@@ -119,7 +119,7 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 		return apierrors.NewBadRequest(err.Error())
 	}
 	stage := stageOf(blueprint, old)
-	if err := w.checkSize(stage, object, old); err != nil {
+	if err := w.checkSize(ctx, stage, object, old); err != nil {
 		return err
 	}
 	if errs := rollout.Validate(blueprint.Spec.Rollout, field.NewPath("spec", "rollout")); len(errs) > 0 {
@@ -129,6 +129,9 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 	// nothing in a failing blueprint tries it again, and answers with what is wrong.
 	if stage == kro.Admitted && (isCompiled(blueprint) || changesSettings(object, old) && !releasesEdit(blueprint)) {
 		return nil
+	}
+	if isWaiting(blueprint) {
+		old = nil // nothing relies on it, and it has not passed all checks
 	}
 	w.examined = true
 	compiled, err := w.examine(ctx, object, old, blueprint)
@@ -140,14 +143,20 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 			return err
 		}
 	}
+	if !slices.Contains(object.GetFinalizers(), v1alpha1.Finalizer) {
+		object.SetFinalizers(append(object.GetFinalizers(), v1alpha1.Finalizer))
+	}
+	if compiled.awaits != nil {
+		warning.AddWarning(ctx, "", engine.Truncated(compiled.awaits.Error()))
+		w.compiled = nil // an earlier attempt of this write may have set it
+		setFailed(blueprint, v1alpha1.ConditionCompiled, v1alpha1.ReasonWaitingForKind, compiled.awaits)
+		return encodeStatus(object, blueprint)
+	}
 	w.compiled = compiled
 	for _, about := range compiled.Program.AllWarnings() {
 		warning.AddWarning(ctx, "", about.Field+": "+about.Message)
 	}
 	setCompiled(blueprint, compiled.Program, nil)
-	if !slices.Contains(object.GetFinalizers(), v1alpha1.Finalizer) {
-		object.SetFinalizers(append(object.GetFinalizers(), v1alpha1.Finalizer))
-	}
 	return encodeStatus(object, blueprint)
 }
 

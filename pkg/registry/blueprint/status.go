@@ -58,6 +58,9 @@ func (r *Reconciler) updateStatusWith(ctx context.Context, blueprint *v1alpha1.R
 		if err != nil {
 			return err
 		}
+		if isWaiting(blueprint) && !isWaiting(before) || !wasPublished(blueprint) && wasPublished(before) {
+			return errChanged // another replica is ahead, and siblings may rely on that already
+		}
 		setRollout(blueprint, next(before.Status.Rollout))
 		setKstatus(blueprint)
 		if equality.Semantic.DeepEqual(before.Status, blueprint.Status) {

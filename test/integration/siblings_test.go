@@ -1,0 +1,43 @@
+package integration
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestRelatedBlueprintsArePublishedByOneApply(t *testing.T) {
+	amongOthers(t)
+	provider, consumer, folder := newUser(t, "siblings"), newUser(t, "siblings-user"), testdata("siblings")
+	must(t, bed.PrepareProvider(t.Context(), provider.user))
+	must(t, bed.AllowBinding(t.Context(), provider.user, consumer.user))
+	kubectl := bed.Kubectl(provider.user)
+
+	wantTexts(t, provider.kubectl("krop", "validate", "--server", "-f", folder), `only once "users" is applied`, `only once "servers" is applied`)
+	mistyped := strings.Replace(readTestdata(t, "siblings/databases.yaml"), "kind: User", "kind: Usr", 1)
+	said, err := kubectl.RunWithInput(t.Context(), mistyped, "krop", "validate", "--server", "-f", "-")
+	wantTexts(t, fmt.Sprint(said.Stdout, err), "no kind Usr", "exit code 1")
+	said, err = kubectl.Run(t.Context(), "krop", "plan", "-f", folder)
+	wantTexts(t, fmt.Sprint(said.Stdout, err), "databases would be created", "users would be created", "exit code 1")
+
+	provider.kubectl("apply", "-f", folder)
+	provider.kubectl("wait", "--for=condition=Ready", "rgd", "--all", "--timeout=60s")
+
+	consumer.kubectl("krop", "bind", "root:siblings:databases.siblings.example.org")
+	must(t, bed.Apply(t.Context(), consumer.user, "apiVersion: siblings.example.org/v1\nkind: Database\nmetadata: {name: shop, namespace: default}\nspec: {server: main}"))
+	said, err = kubectl.Run(t.Context(), "krop", "consumers", "rgd/users")
+	must(t, err)
+	wantTexts(t, said.Stderr, "root:siblings-user", "default/shop", "Server default/main")
+	must(t, bed.Apply(t.Context(), consumer.user, "apiVersion: siblings.example.org/v1\nkind: Server\nmetadata: {name: main, namespace: default}\nspec: {}"))
+	consumer.kubectl("wait", "--for=jsonpath={.status.login}=shop@main.example.org", "database/shop", "--timeout=60s")
+
+	provider.kubectl("patch", "rgd/servers", "--type=merge", "-p", `{"spec":{"schema":{"spec":{"note":"string"}}}}`)
+	provider.kubectl("wait", "--for=jsonpath={.status.revision}=2", "rgd/users", "--timeout=60s")
+
+	consumer.kubectl("delete", "database/shop")
+	consumer.kubectl("delete", "server/main")
+	consumer.kubectl("delete", "apibindings", "databases", "users", "servers")
+	provider.kubectl("delete", "rgd/servers")
+	provider.kubectl("wait", "--for=condition=Compiled=False", "rgd/users", "--timeout=60s")
+	provider.kubectl("delete", "-f", folder, "--ignore-not-found")
+}
