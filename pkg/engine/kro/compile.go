@@ -43,7 +43,10 @@ func (s Stage) Compile(blueprint *v1alpha1.ResourceGraphDefinition, export v1alp
 
 // outline returns a program of the nodes whose kinds are known.
 func (c *compilation) outline() *engine.Program {
-	out := &engine.Program{Hosts: c.hosts().Names}
+	out := &engine.Program{
+		Hosts: c.hosts().Names, Isolates: c.hosts().Namespaces == v1alpha1.NamespacesIsolated,
+		NamespaceLabels: c.hosts().NamespaceLabels, NamespaceObjects: c.namespaceObjects,
+	}
 	for _, r := range c.resources {
 		if r.kind != nil {
 			out.Nodes = append(out.Nodes, r.node())
