@@ -46,7 +46,7 @@ func (w *write) checkSize(ctx context.Context, stage kro.Stage, object, old *uns
 	if err := registry.CheckSize(limits, budget.BlueprintBytes, object); err != nil || old != nil {
 		return err
 	}
-	stored, err := w.stores.records.ListIn(ctx, w.key.Cluster) // the catalog lacks those that wait
+	stored, err := w.stores.listIn(ctx, w.key.Cluster) // the catalog lacks those that wait
 	if err != nil {
 		return registry.Unavailable("the blueprints of the workspace can't be read", err)
 	}

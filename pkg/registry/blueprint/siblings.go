@@ -14,6 +14,7 @@ import (
 	"k8s.io/apiextensions-apiserver/pkg/apihelpers"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apiserver/pkg/warning"
@@ -23,6 +24,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
 // siblingSchemas adds to the consumers' plane the kinds that other blueprints of the workspace publish. A kind that the workspace
@@ -131,8 +133,16 @@ func publisherOf(kind schema.GroupKind, stored []*v1alpha1.ResourceGraphDefiniti
 	return nil
 }
 
+// listIn reads the blueprints of a workspace; from etcd while the cache is being filled.
+func (s *stores) listIn(ctx context.Context, workspace logicalcluster.Name) ([]unstructured.Unstructured, error) {
+	if stored, err := s.records.ListIn(ctx, workspace); err == nil {
+		return stored, nil
+	}
+	return s.records.ListIn(etcd.WithoutCache(ctx), workspace)
+}
+
 func (s *stores) blueprintsIn(ctx context.Context, workspace logicalcluster.Name) ([]*v1alpha1.ResourceGraphDefinition, error) {
-	stored, err := s.records.ListIn(ctx, workspace)
+	stored, err := s.listIn(ctx, workspace)
 	if err != nil {
 		return nil, fmt.Errorf("reading the workspace's blueprints: %w", err)
 	}
