@@ -11,6 +11,7 @@ func TestRelatedBlueprintsArePublishedByOneApply(t *testing.T) {
 	provider, consumer, folder := newUser(t, "siblings"), newUser(t, "siblings-user"), testdata("siblings")
 	must(t, bed.PrepareProvider(t.Context(), provider.user))
 	must(t, bed.AllowBinding(t.Context(), provider.user, consumer.user))
+	must(t, bed.ShowExports(t.Context(), provider.user, consumer.user))
 	kubectl := bed.Kubectl(provider.user)
 
 	wantTexts(t, provider.kubectl("krop", "validate", "--server", "-f", folder), `only once "users" is applied`, `only once "servers" is applied`)
@@ -23,12 +24,14 @@ func TestRelatedBlueprintsArePublishedByOneApply(t *testing.T) {
 	provider.kubectl("apply", "-f", folder)
 	provider.kubectl("wait", "--for=condition=Ready", "rgd", "--all", "--timeout=60s")
 
-	consumer.kubectl("krop", "bind", "root:siblings:databases.siblings.example.org")
-	must(t, bed.Apply(t.Context(), consumer.user, "apiVersion: siblings.example.org/v1\nkind: Database\nmetadata: {name: shop, namespace: default}\nspec: {server: main}"))
+	consumer.kubectl("krop", "bind", "root:siblings:databases.siblings.example.org", "--timeout=2m")
+	_, err = bed.Kubectl(consumer.user).Apply(t.Context(), "apiVersion: siblings.example.org/v1\nkind: Database\nmetadata: {name: shop, namespace: default}\nspec: {server: main}")
+	must(t, err)
 	said, err = kubectl.Run(t.Context(), "krop", "consumers", "rgd/users")
 	must(t, err)
 	wantTexts(t, said.Stderr, "root:siblings-user", "default/shop", "Server default/main")
-	must(t, bed.Apply(t.Context(), consumer.user, "apiVersion: siblings.example.org/v1\nkind: Server\nmetadata: {name: main, namespace: default}\nspec: {}"))
+	_, err = bed.Kubectl(consumer.user).Apply(t.Context(), "apiVersion: siblings.example.org/v1\nkind: Server\nmetadata: {name: main, namespace: default}\nspec: {}")
+	must(t, err)
 	consumer.kubectl("wait", "--for=jsonpath={.status.login}=shop@main.example.org", "database/shop", "--timeout=60s")
 
 	provider.kubectl("patch", "rgd/servers", "--type=merge", "-p", `{"spec":{"schema":{"spec":{"note":"string"}}}}`)

@@ -23,6 +23,7 @@ import (
 	"go.opendefense.cloud/krop/internal/api/sibling"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
@@ -85,11 +86,28 @@ func (s *siblingSchemas) take(publisher *v1alpha1.ResourceGraphDefinition, gvk s
 	if crd == nil || !apihelpers.HasServedCRDVersion(crd, gvk.Version) {
 		return kro.Kind{}, &kro.KindNotFoundError{Target: v1alpha1.TargetConsumer, GVK: gvk, Remedy: fmt.Sprintf("blueprint %q does not serve this version", publisher.Name)}
 	}
+	if bound, err := s.isBound(publisher, gvk.GroupVersion().WithResource(crd.Spec.Names.Plural)); err != nil {
+		return kro.Kind{}, err
+	} else if bound {
+		return kro.Kind{}, &kro.KindNotFoundError{Target: v1alpha1.TargetConsumer, GVK: gvk, Remedy: "the workspace's APIBinding for it does not serve this version now"}
+	}
 	s.taken.Insert(gvk.GroupVersion())
 	return kindIn(crd, gvk, s.stores.Compiler.Limits)
 }
 
-// kindIn describes a kind as plane.Schemas would once it is bound. With the same hash, a binding causes no new revision.
+// isBound says whether the workspace has bound a resource, although its discovery lacks the kind. That happens while kcp can't reach
+// krop, and must not cause a revision. The binding may also be to another provider.
+func (s *siblingSchemas) isBound(publisher *v1alpha1.ResourceGraphDefinition, resource schema.GroupVersionResource) (bool, error) {
+	if s.stores.Compiler.Origins == nil {
+		return false, nil
+	}
+	origins, err := s.stores.Compiler.Origins(s.ctx, &engine.Program{
+		Export: exportOf(publisher), Nodes: []engine.Node{{Target: v1alpha1.TargetProvider, GVR: resource}},
+	})
+	return len(origins) > 0, err
+}
+
+// kindIn describes a kind as plane.Schemas would once it is bound.
 func kindIn(crd *apiextensionsv1.CustomResourceDefinition, gvk schema.GroupVersionKind, limits budget.Limits) (kro.Kind, error) {
 	components, name, err := crdschema.Build(crd, gvk.Version)
 	if err != nil {

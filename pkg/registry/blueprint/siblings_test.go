@@ -1,6 +1,7 @@
 package blueprint_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -74,6 +76,21 @@ func TestABlueprintKeepsItsRevisionWhileASiblingIsGone(t *testing.T) {
 	s.create(t, strings.Replace(bolts, "size: string", "size: string, pitch: integer", 1))
 	if err := s.ensure(t); err != nil || s.served(t).Revision != 2 {
 		t.Fatalf("%v, want a revision with the new schema", err)
+	}
+}
+
+func TestASiblingDoesNotStandInForABoundKind(t *testing.T) {
+	s := start(t)
+	s.create(t, bolts)
+	s.origins = func(_ context.Context, program *engine.Program) (map[v1alpha1.NodeID]v1alpha1.ExportKey, error) {
+		origins := map[v1alpha1.NodeID]v1alpha1.ExportKey{}
+		for _, node := range program.Nodes {
+			origins[node.ID] = v1alpha1.ExportKey{Cluster: "elsewhere", Name: "bolts"}
+		}
+		return origins, nil
+	}
+	if _, err := s.tryCreate(t, withBolt); !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "APIBinding") {
+		t.Errorf("%v, want that the binding lacks the kind", err)
 	}
 }
 
