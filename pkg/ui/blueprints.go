@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/api/variables"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
@@ -158,7 +159,7 @@ func withoutGraph(revision *unstructured.Unstructured) {
 
 // draw makes the graph of a blueprint from its spec.
 func draw(blueprint *v1alpha1.ResourceGraphDefinition) (*blueprintDetails, error) {
-	g, err := graph.OfBlueprint(blueprint, kro.Reads(blueprint.Spec.Resources))
+	g, err := graph.OfBlueprint(blueprint, kro.Reads(variables.Expanded(&blueprint.Spec).Resources))
 	if err != nil {
 		return nil, err
 	}
