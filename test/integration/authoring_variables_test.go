@@ -51,7 +51,7 @@ func TestAuthoringWithVariablesAndOptionalParts(t *testing.T) {
 	t.Log("edits are checked against the instance")
 	provider.submits(strings.Replace(blueprint, "}-store", "}-room", 1), false, "spec.resources[store]", "the data of 1 instance")
 	provider.submits(strings.Replace(blueprint, "optional: [lock]", "", 1), false, "spec.resources[store]", "the data of 1 instance")
-	provider.submits(strings.Replace(blueprint, "< 10", "< 1", 1), false, "self.shelves < 1")
+	provider.submits(strings.Replace(blueprint, "< 10", "< 1", 1), false, "a large larder needs a lock", "breaks existing instances")
 	provider.submits(strings.Replace(blueprint, "A store", "A cool store", 1), true)
 	eventually(t, "kubectl explain has the new description", func() error {
 		if got, err := bed.Kubectl(consumer.user).Run(t.Context(), "explain", "larders"); err != nil || !strings.Contains(got.Stdout, "A cool store with an optional lock.") {
@@ -65,7 +65,12 @@ func TestAuthoringWithVariablesAndOptionalParts(t *testing.T) {
 	eventually(t, "the journal is a child again", func() error { return consumer.stateOf(larders, "home", "journal", "Ready") })
 	consumer.patch(configMaps, "home-store-sign", `{"metadata": {"finalizers": ["example.org/hold"]}}`)
 	consumer.delete(larders, "home")
-	eventually(t, "what nothing waits for is deleted", func() error { return consumer.missing(configMaps, "home-journal") })
+	eventually(t, "the sign is deleted first", func() error {
+		if consumer.get(configMaps, "home-store-sign").GetDeletionTimestamp() == nil {
+			return errors.New("it has no deletionTimestamp")
+		}
+		return consumer.stateOf(larders, "home", "sign", "Deleting")
+	})
 	must(t, consumer.has(configMaps, "home-store", nil, "metadata", "deletionTimestamp"))
 	consumer.patch(configMaps, "home-store-sign", `{"metadata": {"finalizers": null}}`)
 	eventually(t, "all is gone", func() error {
