@@ -61,8 +61,8 @@ func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 	amongOthers(t)
 	provider, consumer := newMarket(t, "market")
 	const ldapGroup = "cn=ops/eu,dc=example"
-	teas := provider.sells("Tea", "description: A pot of tea.", marketChild("v1", "Secret"))
-	provider.kubectl("label", "clusterrole", "teas"+marketGroup+":bind", listing.LabelOffered+"-") // as an earlier release has left it
+	jams := provider.sells("Jam", "description: A pot of jam.", marketChild("v1", "Secret"))
+	provider.kubectl("label", "clusterrole", "jams"+marketGroup+":bind", listing.LabelOffered+"-") // as an earlier release has left it
 	provider.applies("apiVersion: apis.kcp.io/v1alpha2\nkind: APIExport\nmetadata: {name: private.example.org}")
 	consumer.runsKrop(false, "--offer-to", "catalog", "root:market")
 
@@ -73,7 +73,7 @@ func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 	provider.kubectl("label", "--overwrite", "clusterrole", "buns"+marketGroup+":bind", listing.LabelOffered+"=false")
 	provider.runsKrop(true, offer.BindingName(ldapGroup)+" created", "prepare", "--offer-to", ldapGroup)
 	provider.kubectl("krop", "prepare")
-	consumer.soonRunsKrop(true, "created", "bind", teas, "--dry-run=server")
+	consumer.soonRunsKrop(true, "created", "bind", jams, "--dry-run=server")
 	consumer.soonRunsKrop(false, "no permission", "bind", buns, "--dry-run=server")
 	consumer.runsKrop(false, "no permission", "bind", "root:market:private.example.org")
 	config, err := bed.Config(provider.user)
@@ -84,13 +84,13 @@ func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 		}
 	}
 
-	want := "NAME KIND BOUND CLAIMS DESCRIPTION " + buns + " Bun false configmaps A warm bun. " + teas + " Tea false secrets(own) A pot of tea."
+	want := "NAME KIND BOUND CLAIMS DESCRIPTION " + buns + " Bun false configmaps A warm bun. " + jams + " Jam false secrets(own) A pot of jam."
 	if got := consumer.kubectl("krop", "catalog", "root:market"); strings.Join(strings.Fields(got), " ") != want {
 		t.Errorf("the catalogue is\n%s", got)
 	}
-	consumer.runsKrop(false, teas, "catalog", "root:absent", "root:market", "-o=name")
-	consumer.runsKrop(true, teas+"\tA pot of tea.\n", "__complete", "bind", "root:market:t")
-	provider.kubectl("patch", "rgd/teas", "--type=merge", `-p={"spec": {"schema": {"description": null}}}`)
+	consumer.runsKrop(false, jams, "catalog", "root:absent", "root:market", "-o=name")
+	consumer.runsKrop(true, jams+"\tA pot of jam.\n", "__complete", "bind", "root:market:j")
+	provider.kubectl("patch", "rgd/jams", "--type=merge", `-p={"spec": {"schema": {"description": null}}}`)
 	consumer.soonRunsKrop(true, `description: ""`, "catalog", "root:market", "-o=yaml")
 
 	provider.kubectl("delete", "clusterrolebinding", offer.BindingName(allUsers))
