@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	utilerrors "k8s.io/apimachinery/pkg/util/errors"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/printers"
@@ -71,15 +71,15 @@ func (o catalogOptions) run(ctx context.Context, out, notes io.Writer, workspace
 	if err != nil {
 		return err
 	}
-	all, failures := []offerings.Offering{}, error(nil)
+	all, failures := []offerings.Offering{}, []error{}
 	for _, workspace := range sets.List(sets.New(workspaces...)) {
 		found, err := client.List(ctx, workspace)
 		if err == nil && len(found) == 0 {
 			fmt.Fprintf(notes, "%s has published no blueprints.\n", workspace)
 		}
-		all, failures = append(all, found...), errors.Join(failures, err)
+		all, failures = append(all, found...), append(failures, err)
 	}
-	return errors.Join(failures, printCatalog(out, all, o.output))
+	return utilerrors.NewAggregate(append(failures, printCatalog(out, all, o.output)))
 }
 
 func printCatalog(out io.Writer, all []offerings.Offering, format string) error {

@@ -72,6 +72,9 @@ func (o createOptions) run(ctx context.Context, out, notes io.Writer, kindName, 
 	if err := checkDryRun(o.dryRun); err != nil {
 		return err
 	}
+	if kindName == "" || name == "" {
+		return errors.New("KIND and NAME must not be empty")
+	}
 	if o.timeout < 0 {
 		return fmt.Errorf("--timeout: %s is negative", o.timeout)
 	}

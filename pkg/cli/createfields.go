@@ -104,7 +104,7 @@ func schemaOfKey(of spec.Schema, key string) (spec.Schema, error) {
 	case of.Type.Contains("array"):
 		return below, fmt.Errorf("a list has no field %q; name an item, such as [0]", key)
 	case !of.Type.Contains("object"):
-		return below, fmt.Errorf(`a value of type %s has no field %q; write a dot within a key as \.`, of.Type[0], key)
+		return below, fmt.Errorf(`a value of type %s has no field %q; write \. for a dot within a key`, of.Type[0], key)
 	default:
 		return below, fmt.Errorf("unknown field %q; use one of %q", key, slices.Sorted(maps.Keys(of.Properties)))
 	}
