@@ -12,10 +12,11 @@ const sources = {
   },
 }
 
-// The bundle is two files with fixed names, since pkg/ui serves them, and writes them into exported pages.
+// The bundle's files have fixed names, since pkg/ui serves them, and writes them into exported pages.
 export default defineConfig({
   base: './',
   plugins: [sources],
+  resolve: { alias: { react: 'preact/compat', 'markdown-to-jsx/react': '/src/plaintext.ts' } },
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact', legalComments: 'none' },
   build: {
     outDir: '../pkg/ui/dist',
@@ -25,7 +26,9 @@ export default defineConfig({
     assetsInlineLimit: 0,
     license: { fileName: 'LICENSES.md' },
     rollupOptions: {
-      output: { entryFileNames: 'app.js', assetFileNames: 'app[extname]' },
+      // 'use client' means nothing without a React server.
+      onwarn: (warning, warn) => warning.code === 'MODULE_LEVEL_DIRECTIVE' || warn(warning),
+      output: { entryFileNames: 'app.js', chunkFileNames: '[name].js', assetFileNames: 'app[extname]' },
     },
   },
 })

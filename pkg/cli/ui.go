@@ -11,12 +11,15 @@ import (
 )
 
 func newUICommand(flags *genericclioptions.ConfigFlags) *cobra.Command {
-	port := 0
+	var config ui.Config
 	command := &cobra.Command{
 		Use:   "ui",
 		Short: "Show instances, blueprints and operations on a page in your browser",
 		Long: `Show the instances and blueprints of your workspace in your browser: their health, their children, and what they
-wait for. Providers also see Operations and their runs. The page updates itself, and is read-only.
+wait for. Providers also see Operations and their runs. The page updates itself.
+
+The catalogue shows what providers offer. With --allow-writes, you can bind an offering there, and order and edit
+instances in a form. Without it, the page is read-only.
 
 The command serves the page on this machine only, until you press Ctrl-C. Do not share the address: it gives
 access to the page with the rights of your kubeconfig.`,
@@ -24,7 +27,10 @@ access to the page with the rights of your kubeconfig.`,
   krop ui
 
   # List only the instances of one namespace
-  krop ui -n staging`,
+  krop ui -n staging
+
+  # Bind and order what a provider offers
+  krop ui --catalog root:provider --allow-writes`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			client, err := flags.ToRESTConfig()
@@ -35,7 +41,11 @@ access to the page with the rights of your kubeconfig.`,
 			if err != nil {
 				return err
 			}
-			server, err := ui.Listen(ui.Config{REST: client, Namespace: *flags.Namespace, Port: port, ExportOf: reader.exportOf})
+			if config.DefaultNamespace, _, err = flags.ToRawKubeConfigLoader().Namespace(); err != nil {
+				return err
+			}
+			config.REST, config.Namespace, config.ExportOf = client, *flags.Namespace, reader.exportOf
+			server, err := ui.Listen(config)
 			if err != nil {
 				return err
 			}
@@ -44,7 +54,9 @@ access to the page with the rights of your kubeconfig.`,
 		},
 	}
 	own := pflag.NewFlagSet("ui", pflag.ContinueOnError)
-	own.IntVar(&port, "port", port, "Port to listen on. 0 means a free one.")
+	own.IntVar(&config.Port, "port", 0, "Port to listen on. 0 means a free one.")
+	own.StringSliceVar(&config.Catalogs, "catalog", nil, "Providers' workspaces to list in the catalogue, beside those that you have bindings to.")
+	own.BoolVar(&config.AllowWrites, "allow-writes", false, "Let the page bind offerings, and order and edit instances.")
 	describe(command, own, flags)
 	return command
 }

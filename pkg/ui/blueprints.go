@@ -37,6 +37,8 @@ type blueprintSummary struct {
 	Message   string                 `json:"message,omitempty"`
 	Revision  int64                  `json:"revision,omitempty"`
 	CreatedAt metav1.Time            `json:"createdAt"`
+
+	NotReady *v1alpha1.NotReadyInstances `json:"notReady,omitempty"`
 }
 
 type blueprintList struct {
@@ -111,7 +113,7 @@ func convert[T any](object *unstructured.Unstructured) (*T, error) {
 func summarize(blueprint *v1alpha1.ResourceGraphDefinition) blueprintSummary {
 	out := blueprintSummary{
 		Name: blueprint.Name, Export: blueprint.Status.ExportedAPI, Revision: blueprint.Status.Revision,
-		Ready: metav1.ConditionUnknown, CreatedAt: blueprint.CreationTimestamp,
+		Ready: metav1.ConditionUnknown, CreatedAt: blueprint.CreationTimestamp, NotReady: blueprint.Status.NotReady,
 	}
 	if blueprint.Spec.Schema != nil {
 		out.Kind = blueprint.Spec.Schema.Kind

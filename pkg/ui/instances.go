@@ -137,6 +137,8 @@ func (s *Server) instance(r *http.Request, f *follower) (func(context.Context) (
 		if err != nil {
 			return nil, err
 		}
-		return explain(out, func(of graph.Instance) string { return s.exportOf(ctx, of) }), problem
+		shown := explain(out, func(of graph.Instance) string { return s.exportOf(ctx, of) })
+		shown.Overview, err = overviewOf(instance)
+		return shown, cmp.Or(problem, err)
 	}, nil
 }

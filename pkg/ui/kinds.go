@@ -1,14 +1,19 @@
 package ui
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	kubeversion "k8s.io/apimachinery/pkg/version"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/openapi"
 	"k8s.io/client-go/rest"
@@ -23,7 +28,17 @@ type kinds struct {
 
 	mu sync.Mutex
 	// known has the resources of each document, by its address, which changes with its content.
-	known map[string][]schema.GroupVersionResource
+	known map[string][]servedKind
+}
+
+// servedKind is one version of a kind.
+type servedKind struct {
+	metav1.GroupVersionResource
+	Kind        string `json:"kind"`
+	Namespaced  bool   `json:"namespaced,omitempty"`
+	Description string `json:"description,omitempty"`
+	// spec is the OpenAPI schema of that field.
+	spec json.RawMessage
 }
 
 func newKinds(config *rest.Config) (*kinds, error) {
@@ -31,18 +46,49 @@ func newKinds(config *rest.Config) (*kinds, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &kinds{discovery: client, known: map[string][]schema.GroupVersionResource{}}, nil
+	return &kinds{discovery: client, known: map[string][]servedKind{}}, nil
 }
 
 // list returns what krop serves now.
-func (k *kinds) list() ([]schema.GroupVersionResource, error) {
+func (k *kinds) list() (out []schema.GroupVersionResource, _ error) {
+	all, err := k.all()
+	for _, kind := range all {
+		out = append(out, schema.GroupVersionResource(kind.GroupVersionResource))
+	}
+	return out, err
+}
+
+// preferred returns each kind in its highest version.
+func (k *kinds) preferred() ([]servedKind, error) {
+	all, err := k.all()
+	return slices.CompactFunc(all, func(a, b servedKind) bool { return a.Group == b.Group && a.Resource == b.Resource }), err
+}
+
+var errNotServed = errors.New("krop serves no such kind in this workspace")
+
+// find takes the highest version if none is given.
+func (k *kinds) find(wanted metav1.GroupVersionResource) (servedKind, error) {
+	all, err := k.all()
+	if err != nil {
+		return servedKind{}, err
+	}
+	for _, kind := range all {
+		if kind.Group == wanted.Group && kind.Resource == wanted.Resource && kind.Version == cmp.Or(wanted.Version, kind.Version) {
+			return kind, nil
+		}
+	}
+	return servedKind{}, fmt.Errorf("%s: %w", schema.GroupVersionResource(wanted).GroupResource(), errNotServed)
+}
+
+// all is sorted by name, and has the highest version of a kind first.
+func (k *kinds) all() ([]servedKind, error) {
 	documents, err := k.discovery.OpenAPIV3().Paths()
 	if err != nil {
 		return nil, fmt.Errorf("which kinds the workspace has: %w", err)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	var out []schema.GroupVersionResource
+	out := []servedKind{}
 	for path, document := range documents {
 		version, isGroup := strings.CutPrefix(path, "apis/")
 		gv, err := schema.ParseGroupVersion(version)
@@ -58,6 +104,9 @@ func (k *kinds) list() ([]schema.GroupVersionResource, error) {
 		}
 		out = append(out, found...)
 	}
+	slices.SortFunc(out, func(a, b servedKind) int {
+		return cmp.Or(cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.Group, b.Group), kubeversion.CompareKubeAwareVersionStrings(b.Version, a.Version))
+	})
 	return out, nil
 }
 
@@ -73,7 +122,9 @@ type description struct {
 			Kinds []struct {
 				Kind string `json:"kind"`
 			} `json:"x-kubernetes-group-version-kind"`
-			Properties struct {
+			Description string `json:"description"`
+			Properties  struct {
+				Spec   json.RawMessage `json:"spec"`
 				Status struct {
 					Properties struct {
 						Composition struct {
@@ -87,7 +138,7 @@ type description struct {
 }
 
 // served returns the resources of a version whose status krop writes.
-func (k *kinds) served(gv schema.GroupVersion, document openapi.GroupVersion) ([]schema.GroupVersionResource, error) {
+func (k *kinds) served(gv schema.GroupVersion, document openapi.GroupVersion) ([]servedKind, error) {
 	raw, err := document.Schema(runtime.ContentTypeJSON)
 	if err != nil {
 		return nil, err
@@ -96,10 +147,10 @@ func (k *kinds) served(gv schema.GroupVersion, document openapi.GroupVersion) ([
 	if err := json.Unmarshal(raw, &parsed); err != nil {
 		return nil, err
 	}
-	composed := map[string]bool{}
+	composed := map[string]servedKind{}
 	for _, each := range parsed.Components.Schemas {
 		if _, is := each.Properties.Status.Properties.Composition.Properties["graphRevision"]; is && len(each.Kinds) > 0 {
-			composed[each.Kinds[0].Kind] = true
+			composed[each.Kinds[0].Kind] = servedKind{Kind: each.Kinds[0].Kind, Description: each.Description, spec: each.Properties.Spec}
 		}
 	}
 	if len(composed) == 0 {
@@ -109,10 +160,11 @@ func (k *kinds) served(gv schema.GroupVersion, document openapi.GroupVersion) ([
 	if err != nil {
 		return nil, err
 	}
-	var out []schema.GroupVersionResource
+	var out []servedKind
 	for _, resource := range resources.APIResources {
-		if composed[resource.Kind] && !strings.Contains(resource.Name, "/") {
-			out = append(out, gv.WithResource(resource.Name))
+		if kind, is := composed[resource.Kind]; is && !strings.Contains(resource.Name, "/") {
+			kind.GroupVersionResource, kind.Namespaced = metav1.GroupVersionResource(gv.WithResource(resource.Name)), resource.Namespaced
+			out = append(out, kind)
 		}
 	}
 	return out, nil

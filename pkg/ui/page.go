@@ -17,7 +17,7 @@ import (
 
 // bundle is what make ui builds from the sources in ui/.
 //
-//go:embed dist/index.html dist/app.js dist/app.css dist/LICENSES.md
+//go:embed dist/index.html dist/app.js dist/form.js dist/app.css dist/LICENSES.md
 var bundle embed.FS
 
 // dist has the bundle's files by name.
@@ -44,7 +44,7 @@ var (
 	styleMark  = []byte(`<link rel="stylesheet" crossorigin href="./app.css">`)
 )
 
-// policy lets the page load its own two files and ask its own server, and nothing else.
+// policy lets the page load its own files and ask its own server, and nothing else.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 // inside is what the page finds in itself.
@@ -57,13 +57,18 @@ type inside struct {
 	Blueprints bool `json:"blueprints,omitempty"`
 	// Operations says the same of operations, which an older krop doesn't serve.
 	Operations bool `json:"operations,omitempty"`
+	// Catalog says that the page begins with the catalogue.
+	Catalog bool `json:"catalog,omitempty"`
+	// Writes says whether the user can bind, order and edit.
+	Writes bool `json:"writes,omitempty"`
 }
 
 // explained is a graph, with why the instance is not ready, as krop why says it.
 type explained struct {
 	*graph.Graph
-	Cause  string        `json:"cause,omitempty"`
-	Advice *graph.Advice `json:"advice,omitempty"`
+	Cause    string        `json:"cause,omitempty"`
+	Advice   *graph.Advice `json:"advice,omitempty"`
+	Overview *overview     `json:"overview,omitempty"`
 }
 
 func explain(g *graph.Graph, exportOf func(graph.Instance) string) *explained {

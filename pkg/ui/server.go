@@ -27,6 +27,12 @@ type Config struct {
 	Port int
 	// ExportOf names the APIExport that an instance's kind is bound from, as krop bind takes it; empty if the user may not know.
 	ExportOf func(context.Context, graph.Instance) string
+	// Catalogs are providers' workspaces that the catalogue lists, beside those of existing bindings.
+	Catalogs []string
+	// AllowWrites lets the page bind offerings, and order and edit instances.
+	AllowWrites bool
+	// DefaultNamespace is what the form for an order begins with. Empty means default.
+	DefaultNamespace string
 }
 
 // Server serves the page on this machine.
@@ -38,6 +44,10 @@ type Server struct {
 	rest      *rest.Config
 	namespace string
 	exportOf  func(context.Context, graph.Instance) string
+
+	catalogs         []string
+	allowWrites      bool
+	defaultNamespace string
 }
 
 // Listen makes a Server that listens on the loopback interface. Call Serve next.
@@ -56,10 +66,13 @@ func Listen(config Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Server{listener: listener, token: rand.Text(), reader: client, kinds: kinds, rest: shared, namespace: config.Namespace, exportOf: config.ExportOf}, nil
+	return &Server{
+		listener: listener, token: rand.Text(), reader: client, kinds: kinds, rest: shared, namespace: config.Namespace, exportOf: config.ExportOf,
+		catalogs: config.Catalogs, allowWrites: config.AllowWrites, defaultNamespace: config.DefaultNamespace,
+	}, nil
 }
 
-// URL is the address of the page. Whoever knows it can read what the user can read.
+// URL is the address of the page. Whoever knows it can read what the user can read, and use what Config.AllowWrites allows.
 func (s *Server) URL() string {
 	return "http://" + s.listener.Addr().String() + "/" + s.token + "/"
 }
@@ -97,6 +110,14 @@ func (s *Server) handler() http.Handler {
 	} {
 		mux.HandleFunc("GET /api/"+path, func(w http.ResponseWriter, r *http.Request) { stream(w, r, view) })
 	}
+	mux.Handle("GET /api/catalog", answer(s.catalog))
+	mux.Handle("GET /api/claims", answer(s.claims))
+	if s.allowWrites {
+		mux.Handle("GET /api/form", answer(s.form))
+		mux.Handle("POST /api/bind", write(s.bind))
+		mux.Handle("POST /api/preview", write(s.preview))
+		mux.Handle("POST /api/save", write(s.save))
+	}
 	return s.guard(http.StripPrefix("/"+s.token, mux))
 }
 
@@ -106,7 +127,10 @@ func (s *Server) servePage(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadGateway)
 		return
 	}
-	text, err := page(inside{Workspace: workspaceOf(s.rest.Host), Blueprints: own[blueprintResource.Resource], Operations: own[operationResource.Resource]})
+	text, err := page(inside{
+		Workspace: workspaceOf(s.rest.Host), Blueprints: own[blueprintResource.Resource], Operations: own[operationResource.Resource],
+		Catalog: len(s.catalogs) > 0, Writes: s.allowWrites,
+	})
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return

@@ -2,10 +2,10 @@ import { useState } from 'preact/hooks'
 import { Canvas, type Card } from './canvas'
 import { Details } from './details'
 import { useLive } from './live'
-import type { Blueprint as Summary, BlueprintDetails, BlueprintList, BlueprintNode, PipelineStep, Revision } from './model'
+import type { Blueprint as Summary, BlueprintDetails, BlueprintList, BlueprintNode, NotReady, PipelineStep, Revision } from './model'
 import { Badge, Conditions, Filter, Notice, Yaml } from './parts'
 import { blueprintLink } from './route'
-import { age } from './text'
+import { age, instanceHealth } from './text'
 
 export function Blueprints() {
   const { value, problem } = useLive<BlueprintList>('blueprints')
@@ -42,8 +42,29 @@ export function Blueprints() {
   )
 }
 
-function ReadyBadge({ blueprint: { ready } }: { blueprint: Summary }) {
-  return <Badge health={ready === 'True' ? 'healthy' : ready === 'False' ? 'unhealthy' : 'progressing'} text={`Ready=${ready}`} />
+function ReadyBadge({ blueprint: { ready, notReady } }: { blueprint: Summary }) {
+  return (
+    <span class="actions">
+      <Badge health={ready === 'True' ? 'healthy' : ready === 'False' ? 'unhealthy' : 'progressing'} text={`Ready=${ready}`} />
+      {notReady && <Badge health={instanceHealth(notReady.instances?.[0]?.state)} text={`${notReady.count} ${notReady.count === 1 ? 'instance' : 'instances'} not ready`} />}
+    </span>
+  )
+}
+
+function NotReadyInstances({ blueprint, notReady: { count, instances = [] } }: { blueprint: string; notReady: NotReady }) {
+  return (
+    <ul class="conditions">
+      {instances.map(({ workspace, namespace, name, state, message, since }) => (
+        <li key={`${workspace}/${namespace}/${name}`}>
+          <b>{namespace ? `${namespace}/${name}` : name}</b> {state && <Badge health={instanceHealth(state)} text={state} />}
+          <time class="muted" title={since}>{age(since)}</time>
+          <p class="hint">{`Workspace ${workspace}`}</p>
+          <p>{message}</p>
+        </li>
+      ))}
+      {count > instances.length && <li>{count - instances.length} more: <code>{`krop consumers rgd/${blueprint} --not-ready`}</code></li>}
+    </ul>
+  )
 }
 
 export function Blueprint({ name }: { name: string }) {
@@ -69,6 +90,7 @@ export function Blueprint({ name }: { name: string }) {
           </Details>
         ) : (
           <aside class="details" aria-label="Revisions">
+            {value.blueprint.notReady && <section><h3>Instances that are not ready</h3><NotReadyInstances blueprint={name} notReady={value.blueprint.notReady} /></section>}
             <section><h3>Revisions</h3><Revisions revisions={value.revisions} /></section>
             {value.steps && <section><h3>Pipeline</h3><Steps steps={value.steps} /></section>}
             {value.conditions?.length ? <section><h3>Conditions</h3><Conditions conditions={value.conditions} /></section> : null}

@@ -3,16 +3,17 @@ import { Canvas, type Card } from './canvas'
 import { Details } from './details'
 import { useLive } from './live'
 import type { Graph, Node, ObjectDetails } from './model'
+import { Overview } from './overview'
 import { Badge, Filter, InstanceBadge, Notice } from './parts'
-import { instanceLink, instanceQuery, type InstanceAddress } from './route'
-import { note } from './text'
+import { addressLink, instanceLink, instanceQuery, type InstanceAddress } from './route'
+import { nodeHealth, note } from './text'
 
 /** An instance of the workspace, kept up to date. */
-export function Instance({ address }: { address: InstanceAddress }) {
+export function Instance({ address, writes }: { address: InstanceAddress; writes: boolean }) {
   const query = instanceQuery(address)
   const { value, problem } = useLive<Graph>(`instance?${query}`)
   if (!value) return <main><Notice>{problem ?? `Reading ${address.name} …`}</Notice></main>
-  return <GraphPage graph={value} problem={problem} query={query} />
+  return <GraphPage graph={value} problem={problem} query={query} editLink={writes ? addressLink('edit', address) : undefined} />
 }
 
 /** The instance itself, beside the ids of its nodes. */
@@ -23,9 +24,10 @@ interface Props {
   problem?: string
   /** Missing if there is no server to ask for more. */
   query?: string
+  editLink?: string
 }
 
-export function GraphPage({ graph, problem, query }: Props) {
+export function GraphPage({ graph, problem, query, editLink }: Props) {
   const [filter, setFilter] = useState('')
   const [selected, setSelected] = useState<string>()
   const { instance, nodes } = graph
@@ -47,9 +49,10 @@ export function GraphPage({ graph, problem, query }: Props) {
             YAML and events
           </button>
         )}
+        {editLink && <a class="button" href={editLink}>Edit</a>}
         <Filter value={filter} onChange={setFilter} />
         {(instance.ready !== 'True' || instance.paused || graph.advice) && (
-          <p class="why">
+          <p class={`why alert ${instance.state === 'ERROR' || nodes.some((each) => nodeHealth(each) === 'unhealthy') ? 'unhealthy' : 'progressing'}`}>
             {graph.cause ?? instance.message}
             {graph.advice && <span class="advice">{graph.advice.text} {graph.advice.command && <code>{graph.advice.command}</code>}</span>}
           </p>
@@ -67,6 +70,7 @@ export function GraphPage({ graph, problem, query }: Props) {
             <NodeSummary node={node} />
           </Details>
         )}
+        {!node && selected !== INSTANCE && graph.overview && <Overview values={graph.overview} nodes={nodes} />}
         {selected === INSTANCE && <Details title={instance.name} kind={instance.kind} onClose={close} live={details} />}
       </div>
     </main>
@@ -82,7 +86,7 @@ function toCard(node: Node): Card {
     title: node.key ? `${node.resourceId}[${node.key}]` : node.resourceId,
     name: node.name,
     note: note(node),
-    health: node.health,
+    health: nodeHealth(node),
     dashed: node.external || node.health === 'ignored',
     stack: node.collection && `${node.collection.ready}/${node.collection.total}`,
   }
@@ -91,7 +95,7 @@ function toCard(node: Node): Card {
 function NodeSummary({ node }: { node: Node }) {
   return (
     <>
-      {node.state && <p><Badge health={node.health} text={note(node)} /></p>}
+      {node.state && <p><Badge health={nodeHealth(node)} text={note(node)} /></p>}
       {node.message && <p>{node.message}</p>}
       <dl>
         {node.name && <><dt>Name</dt><dd>{node.name}</dd></>}

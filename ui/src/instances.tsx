@@ -8,7 +8,10 @@ import { age, instanceHealth } from './text'
 /** More rows than anybody reads slow the page down. The filter finds the others. */
 const MOST_ROWS = 500
 
+/** Worst first, as the rows are. */
 const STATES = ['ERROR', 'IN_PROGRESS', 'DELETING', 'ACTIVE']
+
+const rank = (instance: Instance) => STATES.indexOf(instance.state ?? 'IN_PROGRESS')
 
 export function Instances({ provider }: { provider: boolean }) {
   const { value, problem } = useLive<InstanceList>('instances')
@@ -16,7 +19,7 @@ export function Instances({ provider }: { provider: boolean }) {
   const [only, setOnly] = useState<string>()
   if (!value) return <main><Notice>{problem ?? 'Reading the workspace …'}</Notice></main>
   const found = value.instances.filter((instance) => matches(instance, filter))
-  const shown = found.filter((instance) => !only || instance.state === only)
+  const shown = found.filter((instance) => !only || instance.state === only).sort((a, b) => rank(a) - rank(b))
   return (
     <main>
       <header class="bar">
@@ -48,7 +51,7 @@ function matches(instance: Instance, filter: string): boolean {
 function nothing(list: InstanceList, filter: string, provider: boolean): string {
   if (list.instances.length) return `No instance matches ${filter ? `"${filter}"` : 'this'}.`
   if (provider) return "Instances of your blueprints are in your consumers' workspaces. The page of each blueprint counts them."
-  return 'There are no instances in this workspace yet. Bind an API and apply an object of it; it appears here.'
+  return 'There are no instances in this workspace yet. The catalogue shows what you can order.'
 }
 
 function Table({ instances }: { instances: Instance[] }) {

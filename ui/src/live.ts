@@ -6,7 +6,7 @@ export interface Live<T> {
   problem?: string
 }
 
-const LOST = 'No connection to krop ui. If it has ended, start it again and open the new address.'
+export const LOST = 'No connection to krop ui. If it has ended, start it again and open the new address.'
 
 /** Follows an address of the server, which sends the whole value again whenever it changes. */
 export function useLive<T>(address: string | undefined): Live<T> {

@@ -1,11 +1,14 @@
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Blueprint, Blueprints } from './blueprints'
+import { Catalog } from './catalog'
 import { Icon } from './icons'
 import { GraphPage, Instance } from './instance'
 import { Instances } from './instances'
+import { LOST, type Live } from './live'
 import type { Graph } from './model'
 import { Operation, Operations } from './operations'
+import { Notice } from './parts'
 import { instanceQuery, useRoute, type Route } from './route'
 import { Run } from './runs'
 import './style.css'
@@ -21,10 +24,26 @@ function useTick() {
   }, [])
 }
 
-function Page({ route, provider }: { route: Route; provider: boolean }) {
+/** The form's library is larger than the rest of the page, and exported pages do without it. */
+function LazyForm({ query, writes }: { query: string; writes: boolean }) {
+  const [{ value: loaded, problem }, setModule] = useState<Live<typeof import('./form')>>({})
+  useEffect(() => {
+    if (writes) import('./form').then((value) => setModule({ value }), () => setModule({ problem: LOST }))
+  }, [writes])
+  if (!writes) return <main><Notice>To order and edit here, start <code>krop ui --allow-writes</code>.</Notice></main>
+  return loaded ? <loaded.FormPage key={query} query={query} /> : <main><Notice>{problem}</Notice></main>
+}
+
+function Page({ route, provider, writes }: { route: Route; provider: boolean; writes: boolean }) {
   switch (route.page) {
+    case 'catalog':
+      return <Catalog writes={writes} />
+    case 'order':
+      return <LazyForm query={new URLSearchParams({ group: route.group, resource: route.resource }).toString()} writes={writes} />
+    case 'edit':
+      return <LazyForm query={instanceQuery(route.instance)} writes={writes} />
     case 'instance':
-      return <Instance key={instanceQuery(route.instance)} address={route.instance} />
+      return <Instance key={instanceQuery(route.instance)} address={route.instance} writes={writes} />
     case 'blueprints':
       return <Blueprints />
     case 'blueprint':
@@ -40,24 +59,25 @@ function Page({ route, provider }: { route: Route; provider: boolean }) {
   }
 }
 
-function App({ workspace = '', blueprints = false, operations = false }: Inside) {
+function App({ workspace = '', blueprints = false, operations = false, catalog = false, writes = false }: Inside) {
   useTick()
-  const route = useRoute(blueprints ? '#/blueprints' : '#/instances')
+  const route = useRoute(catalog ? '#/catalog' : blueprints ? '#/blueprints' : '#/instances')
   const current = (...pages: Route['page'][]) => (pages.includes(route.page) ? 'page' : undefined)
   useEffect(() => {
-    document.title = `${route.page === 'instance' ? route.instance.name : 'name' in route ? route.name : workspace} · krop`
+    document.title = `${'instance' in route ? route.instance.name : 'name' in route ? route.name : workspace} · krop`
   })
   return (
     <>
       <nav>
         <b class="mark">krop</b>
         <span class="muted workspace" title="The workspace of your kubeconfig">{workspace}</span>
-        <a href="#/instances" aria-current={current('instances', 'instance')}>Instances</a>
+        <a href="#/instances" aria-current={current('instances', 'instance', 'edit')}>Instances</a>
+        <a href="#/catalog" aria-current={current('catalog', 'order')}>Catalogue</a>
         {blueprints && <a href="#/blueprints" aria-current={current('blueprints', 'blueprint')}>Blueprints</a>}
         {operations && <a href="#/operations" aria-current={current('operations', 'operation', 'run')}>Operations</a>}
         <Theme />
       </nav>
-      <Page route={route} provider={blueprints} />
+      <Page route={route} provider={blueprints} writes={writes} />
     </>
   )
 }
@@ -91,6 +111,8 @@ interface Inside {
   workspace?: string
   blueprints?: boolean
   operations?: boolean
+  catalog?: boolean
+  writes?: boolean
 }
 
 const inside: Inside = JSON.parse(document.getElementById('inside')!.textContent!)

@@ -55,6 +55,7 @@ export interface Graph {
   cause?: string
   /** What the reader can do about it. */
   advice?: { text: string; command?: string }
+  overview?: Overview
 }
 
 export interface Condition {
@@ -101,6 +102,7 @@ export interface Blueprint {
   name: string
   kind: string
   export?: string
+  notReady?: NotReady
   ready: 'True' | 'False' | 'Unknown'
   message?: string
   revision?: number
@@ -204,4 +206,146 @@ export interface RunDetails {
   writes?: RunWrite[]
   /** The runs for single instances. */
   parts: Run[]
+}
+
+/** An instance's own values. Spec and status are YAML. */
+export interface Overview {
+  spec?: string
+  status?: string
+  conditions?: Condition[]
+}
+
+export interface NotReady {
+  count: number
+  /** The worst few. */
+  instances?: { workspace: string; namespace?: string; name: string; state?: string; message?: string; since?: string }[]
+}
+
+export interface Resource {
+  group: string
+  version: string
+  resource: string
+}
+
+/** A kind that krop serves in the workspace. */
+export interface Kind extends Resource {
+  kind: string
+  namespaced?: boolean
+  description?: string
+}
+
+export interface Claim {
+  resource: string
+  verbs: string[]
+  objects: string
+  rejected?: boolean
+  /** Every offering has it. */
+  standard?: boolean
+}
+
+export interface Offering {
+  /** As krop bind takes it. */
+  name: string
+  kind: string
+  group: string
+  resource: string
+  description?: string
+  claims: Claim[]
+  needs: string[]
+  bound: boolean
+}
+
+export interface Catalog {
+  providers: { workspace: string; offerings?: Offering[]; problem?: string }[]
+  kinds: Kind[]
+  problems?: string[]
+}
+
+export interface BindingStep {
+  export: string
+  neededBy?: string
+  needsConfirmation?: boolean
+  claims: Claim[]
+}
+
+export interface BindingPlan {
+  steps: BindingStep[]
+  warnings: string[]
+  digest: string
+}
+
+export type Json = string | number | boolean | null | Json[] | { [key: string]: Json }
+
+/** What the form reads of an OpenAPI schema. */
+export interface Schema {
+  type?: 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean'
+  description?: string
+  default?: Json
+  enum?: Json[]
+  minimum?: number
+  maximum?: number
+  exclusiveMinimum?: boolean
+  exclusiveMaximum?: boolean
+  required?: string[]
+  properties?: Record<string, Schema>
+  additionalProperties?: Schema | boolean
+  items?: Schema
+  'x-kubernetes-preserve-unknown-fields'?: boolean
+  'x-kubernetes-embedded-resource'?: boolean
+  'x-kubernetes-int-or-string'?: boolean
+}
+
+export interface Draft extends Resource {
+  metadata: { name?: string; namespace?: string }
+  spec?: Json
+  /** What an edit began with. An order has none. */
+  base?: { uid: string; generation: number }
+}
+
+export interface Form {
+  kind: Kind
+  /** That of the spec. */
+  schema?: Schema
+  draft: Draft
+  note?: string
+}
+
+export interface FieldError {
+  field?: string
+  /** The field has no value. */
+  required?: boolean
+  message: string
+}
+
+export interface FieldChange {
+  path: string
+  old?: Json
+  new?: Json
+}
+
+export interface ChildChange {
+  id: string
+  target: Plane
+  kind: string
+  name?: string
+  action: 'Create' | 'Adopt' | 'Update' | 'Replace' | 'Delete' | 'Release' | 'Wait'
+  anyway?: boolean
+  waitingFor?: string
+  message?: string
+  fields?: FieldChange[]
+  losesData?: boolean
+}
+
+/** What the server says to a draft. */
+export interface Outcome {
+  yaml: string
+  errors?: FieldError[]
+  warnings?: string[]
+  outdated?: boolean
+  saved?: boolean
+  fields?: FieldChange[]
+  children?: ChildChange[]
+  unchanged?: number
+  /** Identifies the children that would be deleted or replaced. */
+  losses?: string
 }

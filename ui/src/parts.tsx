@@ -48,6 +48,10 @@ export function Notice({ children }: { children: ComponentChildren }) {
   return <p class="notice" role="status">{children}</p>
 }
 
+export function Alert({ health = 'unhealthy', children }: { health?: Health; children: ComponentChildren }) {
+  return <p class={`alert ${health}`} role="alert">{children}</p>
+}
+
 export function Conditions({ conditions }: { conditions: Condition[] }) {
   return (
     <ul class="conditions" aria-label="Conditions">

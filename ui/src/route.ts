@@ -4,7 +4,9 @@ import type { Instance } from './model'
 /** The part of the page's address that it may change: #/instance/v1alpha1/example.org/projects/default/shop */
 export type Route =
   | { page: 'instances' }
-  | { page: 'instance'; instance: InstanceAddress }
+  | { page: 'instance' | 'edit'; instance: InstanceAddress }
+  | { page: 'catalog' }
+  | { page: 'order'; group: string; resource: string }
   | { page: 'blueprints' }
   | { page: 'operations' }
   | { page: 'blueprint' | 'operation' | 'run'; name: string }
@@ -22,19 +24,25 @@ const NO_NAMESPACE = '-'
 
 export function parse(hash: string): Route {
   const [page, ...rest] = hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent)
-  if (page === 'instance' && rest.length === 5) {
+  if ((page === 'instance' || page === 'edit') && rest.length === 5) {
     const [group, version, resource, namespace, name] = rest as [string, string, string, string, string]
     return { page, instance: { group, version, resource, namespace: namespace === NO_NAMESPACE ? '' : namespace, name } }
   }
   if ((page === 'blueprint' || page === 'operation' || page === 'run') && rest[0]) return { page, name: rest[0] }
-  return { page: page === 'blueprints' || page === 'operations' ? page : 'instances' }
+  if (page === 'order' && rest[0] && rest[1]) return { page, group: rest[0], resource: rest[1] }
+  return { page: page === 'catalog' || page === 'blueprints' || page === 'operations' ? page : 'instances' }
 }
 
-export function instanceLink({ apiVersion, resource, namespace, name }: Instance): string {
-  const [group, version] = apiVersion.split('/')
-  return '#/' + ['instance', group, version, resource, namespace || NO_NAMESPACE, name].map((part) => encodeURIComponent(part ?? '')).join('/')
+export function instanceLink({ apiVersion, resource, namespace = '', name }: Instance): string {
+  const [group = '', version = ''] = apiVersion.split('/')
+  return addressLink('instance', { group, version, resource, namespace, name })
 }
 
+export function addressLink(page: 'instance' | 'edit', { group, version, resource, namespace, name }: InstanceAddress): string {
+  return '#/' + [page, group, version, resource, namespace || NO_NAMESPACE, name].map((part) => encodeURIComponent(part ?? '')).join('/')
+}
+
+export const orderLink = (kind: { group: string; resource: string }) => `#/order/${encodeURIComponent(kind.group)}/${encodeURIComponent(kind.resource)}`
 export const blueprintLink = (name: string) => `#/blueprint/${encodeURIComponent(name)}`
 export const operationLink = (name: string) => `#/operation/${encodeURIComponent(name)}`
 export const runLink = (name: string) => `#/run/${encodeURIComponent(name)}`

@@ -1,4 +1,4 @@
-import type { Health, Instance, Node } from './model'
+import type { FieldError, Health, Instance, Node } from './model'
 
 /** Age as kubectl shows it: 45s, 12m, 3h, 8d. */
 export function age(since: string | undefined, now = Date.now()): string {
@@ -25,10 +25,31 @@ function waiting(node: Node, value: string): string {
   return field ? `Has no ${field} yet` : node.state
 }
 
+/** Why a workload is not ready, by the reason of its row. */
+const CAUSES: Record<string, string> = {
+  Unschedulable: 'Unschedulable',
+  ImageNotPulled: 'Image not pulled',
+  Crashing: 'Crashing',
+  OutOfMemory: 'Out of memory',
+  ContainerNotCreated: 'Container not created',
+  PodsRejected: 'Pods rejected',
+}
+
+const cause = (node: Node) => CAUSES[node.reason ?? '']
+
+/** A workload with a known cause needs attention, whatever its state. */
+export const nodeHealth = (node: Node): Health => (cause(node) ? 'unhealthy' : node.health)
+
+/** Kubernetes repeats the field in its message. */
+export const errorText = ({ field, message }: FieldError) => message.replace(`${field} in body `, '')
+
 /** What a card says below the name of an object. */
 export function note(node: Node): string {
+  const known = cause(node)
+  if (known) return known
   if (node.reason === 'FunctionUnavailable') return 'A function is unavailable'
   if (node.reason === 'PipelineFailed') return 'The pipeline has failed'
   if (node.waitingFor && !node.external) return waiting(node, node.waitingFor)
+  if (node.state === 'Applied' && node.health === 'progressing') return 'Applied, not ready'
   return [node.external && 'Only read', node.state || node.message].filter(Boolean).join(' · ')
 }
