@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/chromedp/cdproto/accessibility"
 	"github.com/chromedp/cdproto/dom"
+	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -95,6 +97,25 @@ func (p *Page) Text(text string) {
 	p.See("StaticText", text)
 }
 
+// Described waits until a screen reader would read a text with something, such as the error of a field.
+func (p *Page) Described(role, name, description string) {
+	p.t.Helper()
+	p.until(fmt.Sprintf("%s %q is not described by %q", role, name, description), func(all []*accessibility.Node) bool {
+		found := first(all, role, name)
+		return found != nil && strings.Contains(text(found.Description), description)
+	})
+}
+
+// Screenshot writes NAME.png into the folder $KROP_SCREENSHOTS, if that is set.
+func (p *Page) Screenshot(name string) {
+	p.t.Helper()
+	if folder := os.Getenv("KROP_SCREENSHOTS"); folder != "" {
+		image, err := chromedp.Call(p.ctx, cdppage.CaptureScreenshot, cdppage.CaptureScreenshotParams{})
+		p.must(err)
+		p.must(os.WriteFile(filepath.Join(folder, name+".png"), image.Data, 0o644))
+	}
+}
+
 // Click clicks in the middle of something, as a mouse does.
 func (p *Page) Click(role, name string) {
 	p.t.Helper()
@@ -135,6 +156,7 @@ func (p *Page) until(otherwise string, wanted func([]*accessibility.Node) bool) 
 			return
 		}
 		if time.Now().After(end) {
+			p.Screenshot("failure")
 			p.t.Fatalf("%s. The page has:\n%s", otherwise, describe(tree.Nodes))
 		}
 	}

@@ -1,11 +1,7 @@
 package integration
 
 import (
-	"bufio"
-	"os/exec"
 	"path/filepath"
-	"strings"
-	"syscall"
 	"testing"
 
 	"go.opendefense.cloud/krop/test/browser"
@@ -15,24 +11,7 @@ import (
 // openUI runs krop ui as a user does, and opens the address that it prints.
 func openUI(t *testing.T, user testbed.User, flags ...string) *browser.Page {
 	t.Helper()
-	command := exec.Command(filepath.Join(checkout, "bin", "krop"), append([]string{"ui", "--kubeconfig", bed.Kubeconfig(user)}, flags...)...)
-	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	out, err := command.StdoutPipe()
-	must(t, err)
-	must(t, command.Start())
-	t.Cleanup(func() {
-		_ = command.Process.Signal(syscall.SIGINT) // it fails if krop has ended, which Wait tells
-		if err := command.Wait(); err != nil {
-			t.Errorf("krop ui: %v", err)
-		}
-	})
-	line, err := bufio.NewReader(out).ReadString('\n')
-	must(t, err)
-	_, address, found := strings.Cut(strings.TrimSpace(line), "Open ")
-	if !found {
-		t.Fatalf("krop ui printed %q, and no address", line)
-	}
-	return browser.Open(t, address)
+	return browser.Open(t, browser.ServeUI(t, filepath.Join(checkout, "bin", "krop"), bed.Kubeconfig(user), flags...))
 }
 
 func TestPageShowsWhatAnInstanceWaitsFor(t *testing.T) {
