@@ -1,18 +1,14 @@
 package ui
 
 import (
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
-	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // overview has an instance's own values. Exported pages are made to be shared, and have none.
 type overview struct {
 	Spec string `json:"spec,omitempty"`
 	// Status has the provider's fields. The rest of the page shows krop's.
-	Status     string             `json:"status,omitempty"`
-	Conditions []metav1.Condition `json:"conditions,omitempty"`
+	Status string `json:"status,omitempty"`
 }
 
 func overviewOf(instance *unstructured.Unstructured) (_ *overview, err error) {
@@ -25,9 +21,6 @@ func overviewOf(instance *unstructured.Unstructured) (_ *overview, err error) {
 	if out.Spec, err = yamlOf(spec); err != nil {
 		return nil, err
 	}
-	if out.Status, err = yamlOf(status); err != nil {
-		return nil, err
-	}
-	out.Conditions, err = engine.StatusConditions(instance)
+	out.Status, err = yamlOf(status)
 	return out, err
 }

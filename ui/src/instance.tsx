@@ -70,7 +70,7 @@ export function GraphPage({ graph, problem, query, editLink }: Props) {
             <NodeSummary node={node} />
           </Details>
         )}
-        {!node && selected !== INSTANCE && graph.overview && <Overview values={graph.overview} nodes={nodes} />}
+        {!node && selected !== INSTANCE && graph.overview && <Overview values={graph.overview} nodes={nodes} cause={graph.cause} />}
         {selected === INSTANCE && <Details title={instance.name} kind={instance.kind} onClose={close} live={details} />}
       </div>
     </main>

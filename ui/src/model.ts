@@ -212,7 +212,6 @@ export interface RunDetails {
 export interface Overview {
   spec?: string
   status?: string
-  conditions?: Condition[]
 }
 
 export interface NotReady {

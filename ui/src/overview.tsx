@@ -1,14 +1,14 @@
 import type { Health, Node, Overview as Values } from './model'
-import { Badge, Conditions, Yaml } from './parts'
+import { Badge, Yaml } from './parts'
 import { nodeHealth, note } from './text'
 
 const WORST_FIRST: Health[] = ['unhealthy', 'progressing']
 
-/** The panel beside an instance's graph, while nothing is selected. */
-export function Overview({ values, nodes }: { values: Values; nodes: Node[] }) {
+/** The panel beside an instance's graph, while nothing is selected. It does not repeat the cause, which is above it. */
+export function Overview({ values, nodes, cause }: { values: Values; nodes: Node[]; cause?: string }) {
   const unready = WORST_FIRST.flatMap((health) => nodes.filter((node) => nodeHealth(node) === health))
   return (
-    <aside class="details" aria-label="Overview">
+    <aside class="details overview" aria-label="Overview">
       {unready.length > 0 && (
         <section>
           <h3>Not ready</h3>
@@ -16,7 +16,7 @@ export function Overview({ values, nodes }: { values: Values; nodes: Node[] }) {
             {unready.map((node) => (
               <li key={node.id}>
                 <b>{node.resourceId}</b> <Badge health={nodeHealth(node)} text={note(node)} />
-                <p>{node.message}</p>
+                {node.message && !cause?.includes(node.message) && <p>{node.message}</p>}
               </li>
             ))}
           </ul>
@@ -24,7 +24,6 @@ export function Overview({ values, nodes }: { values: Values; nodes: Node[] }) {
       )}
       {values.status && <section><h3>Status</h3><Yaml text={values.status} /></section>}
       {values.spec && <section><h3>Spec</h3><Yaml text={values.spec} /></section>}
-      {values.conditions && <section><h3>Conditions</h3><Conditions conditions={values.conditions} /></section>}
     </aside>
   )
 }
