@@ -1,17 +1,21 @@
 package kro
 
 import (
+	"slices"
+
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
+var exposures = []v1alpha1.Exposure{v1alpha1.ExposeMessages, v1alpha1.ExposeLogs}
+
 // checkExpose rejects what would have no effect.
 func (c *compilation) checkExpose(r *resource) {
 	for i, exposure := range r.Expose {
 		switch path := r.path.Child("expose").Index(i); {
-		case exposure != v1alpha1.ExposeMessages && exposure != v1alpha1.ExposeLogs:
-			c.reject(field.NotSupported(path, exposure, []v1alpha1.Exposure{v1alpha1.ExposeMessages, v1alpha1.ExposeLogs}))
+		case !slices.Contains(exposures, exposure):
+			c.reject(field.NotSupported(path, exposure, exposures))
 		case r.ExternalRef != nil:
 			c.reject(field.Forbidden(path, "an externalRef may belong to somebody else: copy what consumers need into the status"))
 		case exposure == v1alpha1.ExposeLogs && r.Target != v1alpha1.TargetHost:
