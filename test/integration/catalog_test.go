@@ -108,7 +108,6 @@ func TestBindAlsoBindsWhatAnOfferingNeeds(t *testing.T) {
 	creams := dairy.sells("Cream", "", marketChild("v1", "Secret"))
 	bakery.soonRunsKrop(true, "", "bind", creams)
 	fillings := bakery.sells("Filling", "", marketChild("market.example.org/v1", "Cream"))
-	bakery.kubectl("krop", "bind", fillings, "--timeout=2m")
 	cakes := bakery.sells("Cake", "", marketChild("market.example.org/v1", "Filling"))
 	hasBindings := func(want string) {
 		t.Helper()
