@@ -82,7 +82,9 @@ func (x *checker) compileExpression(at site, source *krocel.Expression) *checked
 		return e
 	}
 	e.parsed = parsed.NativeRep().Expr()
-	if e.chains = paths(e.parsed); !x.checkNames(e) {
+	// Released blueprints may have any name in such a key, and have to keep compiling.
+	e.chains = slices.DeleteFunc(paths(e.parsed), func(chain path) bool { return chain.inKey && x.unreadable(e, chain.root) != "" })
+	if !x.checkNames(e) {
 		return e
 	}
 	ast, issues := e.env.Check(parsed)

@@ -19,6 +19,8 @@ type path struct {
 	steps []step
 	// ended says that an optional selection follows. What is selected after that is not below these steps.
 	ended bool
+	// inKey says that it is in the key of an optional index, or of an index into a local value.
+	inKey bool
 }
 
 // step is a field, an index, or every element of a list.
@@ -164,6 +166,9 @@ func (f *pathFinder) indexed(call celast.CallExpr, local localPaths) (*path, boo
 	case operators.Index:
 	case operators.OptSelect, operators.OptIndex:
 		operand, isChain := f.chain(call.Args()[0], local)
+		if isChain {
+			f.visitKey(call.Args()[1], local)
+		}
 		if operand != nil {
 			operand = &path{root: operand.root, steps: operand.steps, ended: true}
 		}
@@ -172,10 +177,14 @@ func (f *pathFinder) indexed(call celast.CallExpr, local localPaths) (*path, boo
 		return nil, false
 	}
 	operand, isChain := f.chain(call.Args()[0], local)
-	if !isChain || operand == nil {
-		return operand, isChain
+	if !isChain {
+		return nil, false
 	}
 	index := call.Args()[1]
+	if operand == nil {
+		f.visitKey(index, local)
+		return nil, true
+	}
 	if index.Kind() != celast.LiteralKind {
 		f.visit(index, local)
 		return operand, true
@@ -190,6 +199,14 @@ func (f *pathFinder) indexed(call celast.CallExpr, local localPaths) (*path, boo
 		return operand, true
 	}
 	return &longer, true
+}
+
+func (f *pathFinder) visitKey(key celast.Expr, local localPaths) {
+	before := len(f.found)
+	f.visit(key, local)
+	for i := before; i < len(f.found); i++ {
+		f.found[i].inKey = true
+	}
 }
 
 // comprehension binds the variables of map(), filter() and so on to the elements of their list, and that of cel.bind() to its
