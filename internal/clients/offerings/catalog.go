@@ -79,7 +79,7 @@ func (c *Client) List(ctx context.Context, workspace string) ([]Offering, error)
 		return nil, err
 	}
 	list, err := exports.List(ctx, metav1.ListOptions{LabelSelector: v1alpha1.LabelBlueprint})
-	if apierrors.IsForbidden(err) {
+	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("%s does not exist, or offers nothing to you. Its provider can run krop prepare --offer-to GROUP: %w", workspace, err)
 	}
 	if err != nil {
