@@ -11,7 +11,7 @@ spec:
     description: A PostgreSQL cluster. Its address and password arrive in a Secret.
     spec:
       instances: integer | default=1 minimum=1 maximum=5 description="Number of servers. One is the primary, and the others are replicas."
-      size: string | default="1Gi" description="Storage of each server, such as 10Gi."
+      size: string | default="1Gi" pattern="^[1-9][0-9]{0,3}[MGT]i$" description="Storage of each server, such as 10Gi."
     status:
       readyInstances: ${cluster.status.readyInstances}
       secretName: ${connection.metadata.name}

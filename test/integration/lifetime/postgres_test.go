@@ -24,7 +24,7 @@ const (
 	previous = `    previousVersions:
     - apiVersion: v1alpha1
       deprecated: true
-      spec: {instances: integer | default=1 minimum=1 maximum=5, size: string | default="1Gi"}
+      spec: {instances: integer | default=1 minimum=1 maximum=5, size: 'string | default="1Gi" pattern="^[1-9][0-9]{0,3}[MGT]i$"'}
       conversion:
         toCurrent: {replicas: "${schema.spec.instances}"}
         fromCurrent: {instances: "${schema.spec.replicas}"}
