@@ -59,7 +59,7 @@ A list is written as a,b or [a, b], and an object as {name: anna}.`,
 	own.StringArrayVar(&options.set, "set", nil, "FIELD=VALUE, for one field of the spec. Can be repeated.")
 	own.StringVar(&options.dryRun, "dry-run", "none", `"none", "client" or "server": only print the instance, or have krop check it and its children without storing anything.`)
 	own.Lookup("dry-run").NoOptDefVal = "client"
-	own.BoolVar(&options.wait, "wait", false, "Wait until the instance is ready. If it stalls or the time is up, say why and fail.")
+	own.BoolVar(&options.wait, "wait", false, "Wait until the instance is ready. If it gets the condition Stalled or the time is up, say why and fail.")
 	own.DurationVar(&options.timeout, "timeout", createTimeout, "How long --wait waits. 0 means no limit.")
 	options.print.AddFlags(command)
 	own.AddFlagSet(command.Flags())

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/commands/testcase"
 	"go.opendefense.cloud/krop/internal/deletion/dataloss"
@@ -100,6 +103,7 @@ func (e *editCheck) update(ctx context.Context) (*engine.Plan, error) {
 
 func (e *editCheck) losses(plan *engine.Plan) error {
 	var errs []error
+	lost := sets.New[string]()
 	for _, row := range e.inventory.Resources {
 		risk, holds := e.risks[v1alpha1.NodeID(row.ID)], e.dataIn(row)
 		if holds == "" || risk == engine.RiskNone || dataloss.Keeps(e.edited, plan, row, risk) {
@@ -114,12 +118,14 @@ func (e *editCheck) losses(plan *engine.Plan) error {
 			e.result.Notes = append(e.result.Notes, loss+": the blueprint's annotation allows it")
 		} else {
 			errs = append(errs, errors.New(loss))
+			lost.Insert(row.ID)
 		}
 	}
 	if len(errs) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w\nkeep the resource's id, name and target, or accept the loss with the annotation %s", errors.Join(errs...), v1alpha1.AnnotationAllowDataLoss)
+	return fmt.Errorf("%w\nkeep the resource's id, name, target and includeWhen, or accept the loss with the annotation %s: %s",
+		errors.Join(errs...), v1alpha1.AnnotationAllowDataLoss, strings.Join(sets.List(lost), ","))
 }
 
 // dataIn is empty if no data goes with the child. Of a custom resource, only the live object could show that.

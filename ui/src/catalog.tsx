@@ -84,7 +84,7 @@ function Section({ title, onRemove, children }: { title: string; onRemove?: () =
 function Tile({ listed, writes, onBind }: { listed: Listed; writes: boolean; onBind: (offering: Offering) => void }) {
   const offering = 'claims' in listed ? listed : undefined
   const bound = offering?.bound ?? true
-  const claimed = offering?.claims.filter((claim) => !claim.standard).map((claim) => claim.resource)
+  const claimed = offering?.claims.filter((claim) => !claim.standard).map((claim) => (claim.own ? `its own ${claim.resource}` : claim.resource))
   const name = `${listed.kind} of ${listed.group}`
   const action = writes && !bound ? 'Bind' : 'Claims'
   return (

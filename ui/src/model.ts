@@ -237,6 +237,8 @@ export interface Claim {
   resource: string
   verbs: string[]
   objects: string
+  /** It covers only the objects that the API creates. */
+  own?: boolean
   rejected?: boolean
   /** Every offering has it. */
   standard?: boolean

@@ -80,7 +80,7 @@ func (e Name) withHint(err error) error {
 	isIncomplete := e.Path == "" || !strings.Contains(e.Name, ".")
 	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) && isIncomplete {
 		return fmt.Errorf("%w\nName the API as WORKSPACE:EXPORT, such as root:provider:databases.db.example.org. "+
-			"WORKSPACE is the path of the provider's workspace, and EXPORT is the API's PLURAL.GROUP", err)
+			"WORKSPACE is the path of the provider's workspace, and EXPORT is the API's PLURAL.GROUP. krop catalog WORKSPACE lists the names", err)
 	}
 	return err
 }

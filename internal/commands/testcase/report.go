@@ -81,7 +81,7 @@ func WriteJUnit(out io.Writer, results []Result) error {
 		name, _ := manifest.CaseStem(filepath.Base(r.Path))
 		each := junitCase{Name: name, Folder: filepath.Dir(r.Path), File: r.Path, Time: seconds(r.Duration), Notes: strings.Join(r.Notes, "\n")}
 		if r.Failure != nil {
-			each.Failure = &junitFailure{Message: r.Path + " failed", Text: r.Failure.Error()}
+			each.Failure = &junitFailure{Message: r.Path + " failed", Text: strings.Join(append([]string{r.Failure.Error()}, r.Notes...), "\n")}
 		}
 		suite.Cases, total = append(suite.Cases, each), total+r.Duration
 	}
