@@ -109,3 +109,20 @@ func TestOnlySomeOfManyWorkloadsAreDiagnosed(t *testing.T) {
 		t.Errorf("got %d", got)
 	}
 }
+
+func TestAPinnedRevisionLosesMessagesThatTheNewestWithdraws(t *testing.T) {
+	f := withServers(t, "messages", 1)
+	f.write()
+	live := f.apply().Seen[f.serverRow().Key()]
+	for _, expose := range []string{"messages", "", "messages"} {
+		request := f.request()
+		request.Program = request.Program.ForInstancesOf(withServers(t, expose, 1).request().Program)
+		request.Causes = workload.Causes{workload.VersionOf(live): crash}
+		if _, err := f.composer.Apply(t.Context(), request, f.store); err != nil {
+			t.Fatal(err)
+		}
+		if got := f.serverRow().Message; strings.Contains(got, crash.Said) != (expose != "") {
+			t.Errorf("the newest revision exposes %q, and the row says %q", expose, got)
+		}
+	}
+}

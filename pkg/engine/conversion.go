@@ -41,9 +41,9 @@ func (p *Program) APIVersion() string {
 }
 
 // ForInstancesOf is the program for instances that are in the version of the blueprint's current program. A revision of another version reads
-// converted copies of them. Its status needs no conversion: all versions have the same.
+// converted copies of them. Its status needs no conversion: all versions have the same. It exposes no more messages than the current one.
 func (p *Program) ForInstancesOf(current *Program) *Program {
-	if p.APIVersion() == current.APIVersion() {
+	if p = p.exposingAtMost(current); p.APIVersion() == current.APIVersion() {
 		return p
 	}
 	converted := *p
