@@ -140,7 +140,7 @@ func (c Commands) adviseBlueprint(blueprint Instance, cause metav1.Condition) *A
 	case v1alpha1.ReasonCompileFailed, v1alpha1.ReasonCycle:
 		return &Advice{Text: "Correct the blueprint, or the kinds that it uses:", Command: blueprint.edit()}
 	case v1alpha1.ReasonWaitingForKind:
-		return &Advice{Text: "Apply the blueprint of that kind, or correct the name:", Command: blueprint.edit()}
+		return &Advice{Text: "Apply the blueprint of that kind, and see with kubectl get rgd whether it waits too. Or correct the name:", Command: blueprint.edit()}
 	case v1alpha1.ReasonRolloutStopped:
 		return &Advice{Text: "Correct the blueprint, or return to the last revision:", Command: krop("rollback")}
 	case v1alpha1.ReasonRolloutPaused:

@@ -61,7 +61,7 @@ func (f *needFinder) follow(ctx context.Context, by Name, asked exportClaims, bi
 		need, isNamed := asked.sourceOf(resource, by)
 		switch bound := bindingFor(f.bindings, resource); {
 		case bound != nil && slices.Contains(bindingOf(bound).bound, api):
-			f.followExisting(ctx, bound)
+			f.followExisting(ctx, by, bound)
 		case bound != nil:
 			f.plan.warnOfNeed(by.String(), resource.String(), fmt.Errorf("your APIBinding %s has that kind from another export than the provider uses", bound.GetName()))
 		case !isNamed:
@@ -75,14 +75,17 @@ func (f *needFinder) follow(ctx context.Context, by Name, asked exportClaims, bi
 }
 
 // followExisting never changes the binding. What it needs in turn may be missing, as after a declined confirmation.
-func (f *needFinder) followExisting(ctx context.Context, object *unstructured.Unstructured) {
+func (f *needFinder) followExisting(ctx context.Context, by Name, object *unstructured.Unstructured) {
 	existing := bindingOf(object)
 	if f.seen.Has(existing.export) {
 		return
 	}
 	f.seen.Insert(existing.export)
-	if read, err := f.client.readExport(ctx, existing.export); err == nil { // a binding on another shard lacks the annotations
+	switch read, err := f.client.readExport(ctx, existing.export); {
+	case err == nil: // a binding on another shard lacks the annotations
 		existing.asked = read.asked
+	case apierrors.IsNotFound(err):
+		f.plan.warnOfNeed(by.String(), existing.export.String(), errors.New("its provider has withdrawn that API, so kcp grants no claim on it; tell the provider"))
 	}
 	f.follow(ctx, existing.export, existing.asked, object)
 }

@@ -19,8 +19,11 @@ func planOf(t *testing.T, exports map[string]forged, options Options) *Plan {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/", func(_ http.ResponseWriter, r *http.Request) { t.Errorf("unexpected %s %s", r.Method, r.URL) })
 	mux.HandleFunc("GET /clusters/own/apis/apis.kcp.io/v1alpha2/apibindings", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `{"kind": "APIBindingList", "items": [{"metadata": {"name": "taken"}}]}`)
+		fmt.Fprint(w, `{"kind": "APIBindingList", "items": [{"metadata": {"name": "taken"}}, {"metadata": {"name": "gone"},
+			"spec": {"reference": {"export": {"path": "root:a", "name": "gone.example.org"}}},
+			"status": {"boundResources": [{"group": "example.org", "resource": "gone", "schema": {"identityHash": "gone"}}]}}]}`)
 	})
+	mux.HandleFunc("GET /clusters/root:a/apis/apis.kcp.io/v1alpha2/apiexports/gone.example.org", http.NotFound)
 	mux.HandleFunc("GET /clusters/{path}/apis/apis.kcp.io/v1alpha2/apiexports/{name}", func(w http.ResponseWriter, r *http.Request) {
 		path, name := r.PathValue("path"), strings.TrimSuffix(r.PathValue("name"), ".example.org")
 		found, exists := exports[path+"/"+name]
@@ -71,6 +74,7 @@ func TestANeedIsBoundOnlyIfAClaimProvesIt(t *testing.T) {
 		"no path":                {forged{"nets", "root/../x?:nets.example.org"}, yes, "apps", "ask the provider"},
 		"all workspaces":         {forged{"nets", "*:nets.example.org"}, yes, "apps", "ask the provider"},
 		"no name":                {forged{"nets", "nets; id"}, yes, "apps", "ask the provider"},
+		"a withdrawn export":     {forged{"gone", "gone.example.org"}, yes, "apps", "withdrawn"},
 		"a loop":                 {forged{"loops", "loops.example.org"}, yes, "loops apps", ""},
 		"a name in use":          {forged{"taken", "taken.example.org"}, yes, "taken.example.org apps", ""},
 	} {
