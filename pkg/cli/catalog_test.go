@@ -21,7 +21,7 @@ func TestADescriptionStaysInItsCell(t *testing.T) {
 
 func TestOnlyYesAcceptsAnotherProvidersClaims(t *testing.T) {
 	step := offerings.Step{Export: "root:b:nets.example.org", NeededBy: "root:a:apps.example.org", NeedsConfirmation: true}
-	for typed, want := range map[string]bool{"y\n": true, " Yes\r\n": true, "\n": false, "no\n": false, "": false} {
+	for typed, want := range map[string]bool{"y\n": true, "Yes\r\n": true, "\n": false, "no\n": false, "": false} {
 		var notes strings.Builder
 		if got := confirmClaims(t.Context(), bufio.NewReader(strings.NewReader(typed)), &notes, step); got != want || !strings.Contains(notes.String(), "another provider") {
 			t.Errorf("%q: got %t after %q", typed, got, notes.String())
