@@ -75,7 +75,7 @@ func (a *API) name() string {
 	return cmp.Or(a.names().Plural, guessed.Resource) + "." + guessed.Group
 }
 
-// warnOfNested names the APIs that must be bound before the blueprint compiles.
+// warnOfNested names the APIs that must be published before the blueprint compiles.
 func (b *builder) warnOfNested() {
 	nested := sets.New[string]()
 	for _, gvk := range b.kinds() {
@@ -84,8 +84,8 @@ func (b *builder) warnOfNested() {
 		}
 	}
 	if len(nested) > 0 {
-		b.notePipeline("this Composition uses other blueprints: apply the output, run %s in your workspace, and apply it again. "+
-			"WORKSPACE is its path. Consumers bind these APIs too",
+		b.notePipeline("this Composition uses other blueprints: apply them first, or apply the output twice. "+
+			"If they are in another workspace, or before krop migrate, run %s in yours",
 			strings.Join(sets.List(nested), ", "))
 	}
 }
