@@ -118,8 +118,8 @@ func TestHostRightsAreThoseOfTheManifests(t *testing.T) {
 	}
 	want := all[rbacv1.ClusterRole](t, rendered{objects: objects}, "ClusterRole")[0]
 	got := all[rbacv1.ClusterRole](t, mustRender(t, examples(t)["in-front-of-kcp"]), "ClusterRole")[0]
-	if own := len(want.Rules); len(got.Rules) != own+2 || !reflect.DeepEqual(got.Rules[:own], want.Rules) {
-		t.Errorf("got %v, want %v and two from the values", got.Rules, want.Rules)
+	if own := len(want.Rules); len(got.Rules) != own+5 || !reflect.DeepEqual(got.Rules[:own], want.Rules) {
+		t.Errorf("got %v, want %v and five from the values", got.Rules, want.Rules)
 	}
 }
 
