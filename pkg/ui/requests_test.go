@@ -25,7 +25,7 @@ func TestOnlyThePageMayWrite(t *testing.T) {
 	}{
 		"the page":          {true, func(*http.Request) {}, passed},
 		"without the flag":  {false, func(*http.Request) {}, http.StatusMethodNotAllowed},
-		"without the token": {true, func(r *http.Request) { r.URL.Path = r.URL.Path[strings.Index(r.URL.Path, "/api/"):] }, http.StatusNotFound},
+		"without the token": {true, func(r *http.Request) { r.URL.Path = "/" + strings.SplitN(r.URL.Path, "/", 3)[2] }, http.StatusNotFound},
 		"without an origin": {true, func(r *http.Request) { r.Header.Del("Origin") }, http.StatusForbidden},
 		"a hidden origin":   {true, header("Origin", "null"), http.StatusForbidden},
 		"another site":      {true, header("Origin", "http://other.example.org"), http.StatusForbidden},
