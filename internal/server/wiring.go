@@ -30,6 +30,7 @@ var (
 	_ marker                      = (*compose.Composer)(nil)
 	_ shardViews                  = (*kcp.Bindings)(nil)
 	_ optional.LastingBindings    = (*kcp.Bindings)(nil)
+	_ optional.OwnerConfirmer     = (*kcp.Bindings)(nil)
 	_ optional.ShardedBindings    = (*kcp.Bindings)(nil)
 	_ optional.HoldersReader      = (*kcp.Bindings)(nil)
 	_ optional.ShardedKcp         = (*kcp.Client)(nil)

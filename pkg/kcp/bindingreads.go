@@ -11,6 +11,7 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -34,6 +35,19 @@ func (c *Client) BindingsOn(ctx context.Context, shard Shard, export v1alpha1.Ex
 		found[i] = *bindingOf(&list[i], nil)
 		found[i].Shard = shard.Name
 		c.locations.replace(found[i].Cluster, location{}, shard.Name)
+	}
+	return found, nil
+}
+
+// readBinding reads one of a workspace's bindings to the export.
+func (c *Client) readBinding(ctx context.Context, export v1alpha1.ExportKey, cluster logicalcluster.Name, name string) (*unstructured.Unstructured, error) {
+	w, err := c.consumer(ctx, export, cluster)
+	if err != nil {
+		return nil, err
+	}
+	found, err := w.dynamic.Resource(Bound()).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return nil, fmt.Errorf("reading the APIBinding %s: %w", name, err)
 	}
 	return found, nil
 }

@@ -12,11 +12,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/kcp-dev/logicalcluster/v3"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apiserver/pkg/endpoints/request"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
+	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -112,6 +114,37 @@ func TestASuccessorOwnsWhatItsPredecessorOwned(t *testing.T) {
 		t.Errorf("holders %v, known %t, want the consumer", holders, known)
 	}
 	owned("zz-successor")
+}
+
+func TestABindingThatIsBeingDeletedIsNotConfirmedAsAnOwner(t *testing.T) {
+	w := start(t)
+	program := w.program(t, "leavers", "Leaver")
+	claims := w.publishAll(t, program)
+	consumer, name := w.cluster(t, testbed.Consumer), program.Export.Name
+	bindings := w.follow(t, nil, program.Export)
+	w.bind(t, testbed.Consumer, name, claims)
+	var owners []metav1.OwnerReference
+	eventually(t, "the binding is confirmed", func() (bool, string) {
+		var err error
+		if owners, err = bindings.Owners(t.Context(), program.Export, consumer); err == nil {
+			err = bindings.ConfirmOwners(t.Context(), program.Export, consumer, owners)
+		}
+		return err == nil, errorText(err)
+	})
+	isRefused := func(when string) {
+		t.Helper()
+		if err := bindings.ConfirmOwners(t.Context(), program.Export, consumer, owners); !errors.Is(err, plane.ErrNotReachable) || plane.IsGone(err) {
+			t.Errorf("%s, the answer is %v, want that the workspace can't be reached", when, err)
+		}
+	}
+
+	w.kubectl(t, testbed.Consumer, "patch", "apibinding", name, "--type=json", `-p=[{"op": "add", "path": "/metadata/finalizers/-", "value": "example.org/slow"}]`)
+	w.kubectl(t, testbed.Consumer, "delete", "apibinding", name, "--cascade=orphan", "--wait=false")
+	isRefused("while it is being deleted")
+	w.kubectl(t, testbed.Consumer, "patch", "apibinding", name, "--type=merge", `-p={"metadata": {"finalizers": null}}`)
+	isRefused("when it is gone")
+	w.bind(t, testbed.Consumer, name, claims)
+	isRefused("when another one has its name")
 }
 
 // expect waits for an event of the type.

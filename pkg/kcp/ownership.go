@@ -2,6 +2,7 @@ package kcp
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -40,6 +41,23 @@ func (b *Ownership) Owners(ctx context.Context, export v1alpha1.ExportKey, clust
 		return nil, fmt.Errorf("%w: workspace %s: %w", plane.ErrNotReachable, cluster, err)
 	}
 	return nil, nil
+}
+
+// ConfirmOwners asks kcp whether one of the bindings that Owners has returned still exists, and is not being deleted.
+func (b *Ownership) ConfirmOwners(ctx context.Context, export v1alpha1.ExportKey, cluster logicalcluster.Name, owners []metav1.OwnerReference) error {
+	failure := errors.New("there is no APIBinding")
+	for _, owner := range owners {
+		switch found, err := b.client.readBinding(ctx, export, cluster, owner.Name); {
+		case err != nil:
+			failure = err
+		case found.GetUID() != owner.UID || found.GetDeletionTimestamp() != nil:
+			failure = fmt.Errorf("the APIBinding %s is being deleted", owner.Name)
+		default:
+			return nil
+		}
+	}
+	// The failure is only text: a binding that is not found must not count as a child that is gone.
+	return fmt.Errorf("%w: workspace %s: %s", plane.ErrNotReachable, cluster, failure.Error())
 }
 
 // lasting returns references to the workspace's bindings that aren't being deleted: the one that serves, and those that the watch

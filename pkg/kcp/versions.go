@@ -122,13 +122,9 @@ func (v version) untyped(spec *apisv1alpha2.APIExportSpec) (map[string]any, erro
 // waitsForSuccessor says whether a binding that is being deleted stays until another one takes over what it serves. kcp v0.32 has no such
 // policy, so that the type doesn't either.
 func (c *Client) waitsForSuccessor(ctx context.Context, export v1alpha1.ExportKey, binding *ConsumerBinding) (bool, error) {
-	w, err := c.consumer(ctx, export, binding.Cluster)
+	found, err := c.readBinding(ctx, export, binding.Cluster, binding.Name)
 	if err != nil {
 		return false, err
-	}
-	found, err := w.dynamic.Resource(Bound()).Get(ctx, binding.Name, metav1.GetOptions{})
-	if err != nil {
-		return false, fmt.Errorf("reading the APIBinding %s: %w", binding.Name, err)
 	}
 	policy, _, err := unstructured.NestedString(found.Object, "spec", "deletionPolicy")
 	return policy == "WaitForSuccessor", err

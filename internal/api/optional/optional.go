@@ -42,6 +42,11 @@ type Expirer[Request, Facts, Statuses, Result any] interface {
 	Expire(ctx context.Context, request Request, children []v1alpha1.ComposedResource, facts Facts, statuses Statuses) (*Result, error)
 }
 
+// OwnerConfirmer is a compose.Consumers that can check the owners that it has returned, without a cache.
+type OwnerConfirmer interface {
+	ConfirmOwners(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name, owners []metav1.OwnerReference) error
+}
+
 // LastingBindings can tell which bindings are being deleted.
 type LastingBindings interface {
 	// Lasting is Holders, and says of each whether one of its bindings is not being deleted.
