@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
@@ -57,6 +58,10 @@ func namesFor(ctx context.Context, kubectl *genericclioptions.ConfigFlags, kind,
 	if err != nil {
 		return nil
 	}
+	namespace, err := namespaceFor(kubectl, mapper, resource)
+	if err != nil {
+		return nil
+	}
 	config, err := kubectl.ToRESTConfig()
 	if err != nil {
 		return nil
@@ -65,10 +70,8 @@ func namesFor(ctx context.Context, kubectl *genericclioptions.ConfigFlags, kind,
 	if err != nil {
 		return nil
 	}
-	namespace, _, err := kubectl.ToRawKubeConfigLoader().Namespace()
-	if err != nil {
-		return nil
-	}
+	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
+	defer cancel()
 	list, err := client.Resource(resource).Namespace(namespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil
@@ -78,4 +81,18 @@ func namesFor(ctx context.Context, kubectl *genericclioptions.ConfigFlags, kind,
 		names = append(names, prefix+item.Name)
 	}
 	return names
+}
+
+// namespaceFor is the user's namespace, or none for a cluster-scoped resource.
+func namespaceFor(kubectl *genericclioptions.ConfigFlags, mapper meta.RESTMapper, resource schema.GroupVersionResource) (string, error) {
+	kind, err := mapper.KindFor(resource)
+	if err != nil {
+		return "", err
+	}
+	mapping, err := mapper.RESTMapping(kind.GroupKind(), kind.Version)
+	if err != nil || mapping.Scope.Name() == meta.RESTScopeNameRoot {
+		return "", err
+	}
+	namespace, _, err := kubectl.ToRawKubeConfigLoader().Namespace()
+	return namespace, err
 }
