@@ -61,7 +61,7 @@ func reject(request Request, findings []finding) *Rejection {
 		}
 	}
 	status := rejection(request, worst, causes)
-	if slices.ContainsFunc(findings, isOutage) {
+	if worst.code != http.StatusTooManyRequests && slices.ContainsFunc(findings, isOutage) { // a 429 always says when to come back
 		status.ErrStatus.Details.RetryAfterSeconds = 0
 	}
 	isHostGone := slices.ContainsFunc(findings, func(f finding) bool { return errors.Is(f.err, plane.ErrHostGone) })

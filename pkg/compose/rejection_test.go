@@ -16,6 +16,7 @@ import (
 	webhookerrors "k8s.io/apiserver/pkg/admission/plugin/webhook/errors"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -79,6 +80,16 @@ func TestNobodyIsMadeToWaitTenTimes(t *testing.T) {
 		if got.Code != http.StatusServiceUnavailable || got.Details.RetryAfterSeconds != 0 {
 			t.Errorf("with %v: %d, retry after %d", cause, got.Code, got.Details.RetryAfterSeconds)
 		}
+	}
+}
+
+func TestA429SaysWhenToTryAgainEvenIfAnotherCallHasTimedOut(t *testing.T) {
+	got := reject(requestOf("db"), []finding{
+		about(node("far", v1alpha1.TargetProvider, secrets), "s", budget.Limits{}.Exceeded(budget.CallsPerPlane, "")),
+		about(node("near", v1alpha1.TargetConsumer, secrets), "s", fmt.Errorf("%w: %w", plane.ErrNotReachable, context.DeadlineExceeded)),
+	}).Status()
+	if got.Code != http.StatusTooManyRequests || got.Details.RetryAfterSeconds == 0 {
+		t.Errorf("%d, retry after %d", got.Code, got.Details.RetryAfterSeconds)
 	}
 }
 
