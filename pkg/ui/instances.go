@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -22,24 +21,26 @@ type instanceList struct {
 	Problems  []string         `json:"problems,omitempty"`
 }
 
-// instances lists all instances of the workspace.
+// instances lists all instances of the workspace, each in its highest version. Like kubectl, it lists cluster-scoped ones in any namespace.
 func (s *Server) instances(_ *http.Request, f *follower) (func(context.Context) (any, error), error) {
 	followed := map[schema.GroupVersionResource]*followed{}
 	return func(ctx context.Context) (any, error) {
-		kinds, err := s.kinds.list()
+		kinds, err := s.kinds.preferred()
 		if err != nil {
 			return nil, err
 		}
-		for _, gvr := range kinds {
-			if followed[gvr] == nil {
-				followed[gvr] = f.follow(s.reader.Objects.Resource(gvr).Namespace(s.namespace), "", withoutRows)
+		for _, kind := range kinds {
+			if gvr := schema.GroupVersionResource(kind.GroupVersionResource); followed[gvr] == nil {
+				namespace := s.namespace
+				if !kind.Namespaced {
+					namespace = ""
+				}
+				followed[gvr] = f.follow(s.reader.Objects.Resource(gvr).Namespace(namespace), "", withoutRows)
 			}
 		}
 		out := instanceList{Instances: []graph.Instance{}}
-		for _, gvr := range slices.SortedFunc(maps.Keys(followed), compareResources) {
-			if !slices.Contains(kinds, gvr) {
-				continue // its API is no longer bound
-			}
+		for _, kind := range kinds {
+			gvr := schema.GroupVersionResource(kind.GroupVersionResource)
 			found, err := followed[gvr].objects(ctx)
 			if err != nil {
 				out.Problems = append(out.Problems, fmt.Sprintf("%s: %v", gvr.GroupResource(), err))
@@ -62,10 +63,6 @@ func withoutRows(instance *unstructured.Unstructured) {
 	unstructured.RemoveNestedField(instance.Object, "status", "composition", "resources")
 	unstructured.RemoveNestedField(instance.Object, "status", "composition", "references")
 	unstructured.RemoveNestedField(instance.Object, "spec")
-}
-
-func compareResources(a, b schema.GroupVersionResource) int {
-	return cmp.Compare(a.String(), b.String())
 }
 
 func compareInstances(a, b graph.Instance) int {

@@ -49,15 +49,6 @@ func newKinds(config *rest.Config) (*kinds, error) {
 	return &kinds{discovery: client, known: map[string][]servedKind{}}, nil
 }
 
-// list returns what krop serves now.
-func (k *kinds) list() (out []schema.GroupVersionResource, _ error) {
-	all, err := k.all()
-	for _, kind := range all {
-		out = append(out, schema.GroupVersionResource(kind.GroupVersionResource))
-	}
-	return out, err
-}
-
 // preferred returns each kind in its highest version.
 func (k *kinds) preferred() ([]servedKind, error) {
 	all, err := k.all()

@@ -3,7 +3,6 @@ package ui
 import (
 	"context"
 	"errors"
-	"math"
 	"net/http"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,11 +17,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-const (
-	fieldManager = "krop-ui"
-	// maxExact is the largest integer that JavaScript does not round.
-	maxExact = 1<<53 - 1
-)
+const fieldManager = "krop-ui"
 
 var errOutdated = errors.New("somebody has changed this instance since you opened the form")
 
@@ -78,18 +73,22 @@ type submission struct {
 }
 
 func (s *submission) run(ctx context.Context) error {
-	invalid := inexact(field.NewPath("spec"), s.draft.Spec)
+	invalid := checkAll(field.NewPath("spec"), s.draft.Spec, inexact)
 	if s.kind.Namespaced && s.draft.Metadata.Namespace == "" {
 		invalid = append(invalid, field.Required(field.NewPath("metadata", "namespace"), ""))
 	}
 	switch {
 	case len(invalid) > 0:
-		return apierrors.NewInvalid(schema.GroupKind{Group: s.kind.Group, Kind: s.kind.Kind}, s.draft.Metadata.Name, invalid)
+		return s.reject(invalid)
 	case s.draft.Base == nil:
 		return s.send(ctx, s.request(http.MethodPost), s.draft.manifest(s.kind, nil))
 	default:
 		return retry.RetryOnConflict(retry.DefaultRetry, func() error { return s.update(ctx) })
 	}
+}
+
+func (s *submission) reject(invalid field.ErrorList) error {
+	return apierrors.NewInvalid(schema.GroupKind{Group: s.kind.Group, Kind: s.kind.Kind}, s.draft.Metadata.Name, invalid)
 }
 
 // update replaces the spec of the stored instance, at its resourceVersion.
@@ -99,6 +98,9 @@ func (s *submission) update(ctx context.Context) (err error) {
 	}
 	if baseOf(s.before) != *s.draft.Base {
 		return errOutdated
+	}
+	if invalid := checkAll(field.NewPath("spec"), s.before.Object["spec"], unkeptKeys); len(invalid) > 0 {
+		return s.reject(invalid)
 	}
 	edited := s.before.DeepCopy()
 	if s.draft.Spec != nil {
@@ -136,25 +138,4 @@ func (s *submission) send(ctx context.Context, request *rest.Request, instance *
 	}
 	s.after = &unstructured.Unstructured{}
 	return s.after.UnmarshalJSON(body)
-}
-
-// inexact finds the numbers that the browser may have rounded.
-func inexact(path *field.Path, value any) (errs field.ErrorList) {
-	switch value := value.(type) {
-	case map[string]any:
-		for key, each := range value {
-			errs = append(errs, inexact(path.Child(key), each)...)
-		}
-	case []any:
-		for i, each := range value {
-			errs = append(errs, inexact(path.Index(i), each)...)
-		}
-	case int64:
-		return inexact(path, float64(value))
-	case float64:
-		if math.Abs(value) > maxExact {
-			return field.ErrorList{field.Forbidden(path, "a browser rounds such a large number: use kubectl")}
-		}
-	}
-	return errs
 }

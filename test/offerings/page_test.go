@@ -99,6 +99,7 @@ func TestOfferingsAreFoundBoundAndOrderedInTheBrowser(t *testing.T) {
 	v.orderSite()
 	v.editSite()
 	v.deleteArchive()
+	v.keepOddKeys()
 	v.wantAnswer("save", `{"version": "v1", "resource": "configmaps", "metadata": {"name": "a", "namespace": "default"}}`, "krop serves no such kind")
 	v.repairCache(provider)
 }
@@ -246,4 +247,17 @@ func (v visitor) deleteArchive() {
 	v.Press("button", "Save")
 	v.See("heading", "Site blog in default")
 	v.wantStored("site/blog", ".spec.archive", "false")
+}
+
+func (v visitor) keepOddKeys() {
+	for _, key := range []string{`"__proto__"`, `""`} {
+		labels := "{" + key + ": kept}"
+		kubectlAs(v.t, v.user, "patch", "site/blog", "--type=json", "-p=[{op: replace, path: /spec/labels, value: "+labels+"}]")
+		v.Press("link", "Edit")
+		v.Fill("owner", "lab"+browser.Enter)
+		v.Text("Not saved.")
+		v.Text("the form cannot keep the key " + key)
+		v.wantStored("site/blog", ".spec.labels", labels)
+		v.Press("link", "Cancel")
+	}
 }
