@@ -33,7 +33,8 @@ var newExports = map[string][]string{
 	"the released Evaluation can't get another method, and the compiler asserts that it has this one": {"engine.Exclusions"},
 	"another package needs what only the private state of a released type can do": {
 		"compose.Composer.IsCurrent", "compose.Composer.Safeguard", "engine.Plan.IsExcludedWithDependency", "gc.InstanceController.Neighbours",
-		"kcp.Client.EnsureRoute", "kcp.Client.SetOperations", "registry/etcd.Values.PutIf", "registry/instance.PlaneNamespaces.UID",
+		"kcp.Client.EnsureRoute", "kcp.Client.SetOperations", "kcp.Ownership.ConfirmOwners",
+		"registry/etcd.Values.PutIf", "registry/instance.PlaneNamespaces.UID",
 	},
 }
 
