@@ -102,7 +102,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	blueprints := blueprintloop.NewQueue(catalog)
 	users := protection.NewFinder(catalog.Instances(), bindings)
 	namespaces := instance.NewPlaneNamespaces(planes)
-	composer := compose.New(planes, bindings)
+	composer := compose.New(planes, checkedConsumers(bindings))
 	composer.Events, composer.Nested, composer.Functions = recorder, catalog, pipelines
 	composer.Reservations = storage.Values(reservationsFolder)
 	composer.Cache = to.children

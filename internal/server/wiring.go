@@ -52,6 +52,11 @@ func checkedPlanes(c plane.Config) plane.Config {
 	return c
 }
 
+func checkedConsumers(c compose.Consumers) compose.Consumers {
+	mustBe[optional.OwnerConfirmer](c)
+	return c
+}
+
 func checkedInstances(c gc.InstanceConfig) gc.InstanceConfig {
 	mustBe[expirer](c.Composer)
 	mustBe[optional.ShardedBindings](c.Bindings)

@@ -15,6 +15,7 @@ import (
 
 type wiring struct {
 	planes     plane.Config
+	consumers  compose.Consumers
 	instances  gc.InstanceConfig
 	builder    instance.Builder
 	blueprints blueprint.Config
@@ -25,6 +26,7 @@ func startsWith(change func(*wiring)) (starts bool) {
 	composer, bindings, client, planes := &compose.Composer{}, &kcp.Bindings{}, &kcp.Client{}, &plane.Set{}
 	w := &wiring{
 		planes:     plane.Config{Consumers: bindings},
+		consumers:  bindings,
 		instances:  gc.InstanceConfig{Composer: composer, Bindings: bindings, Kcp: client, Planes: planes, Sources: planes},
 		builder:    instance.Builder{Composer: composer},
 		blueprints: blueprint.Config{Publisher: client, Consumers: bindings, Routing: &kcp.RouteMonitor{}, Functions: &functions.Controller{}, Rights: planes},
@@ -33,6 +35,7 @@ func startsWith(change func(*wiring)) (starts bool) {
 	change(w)
 	defer func() { starts = recover() == nil }()
 	checkedPlanes(w.planes)
+	checkedConsumers(w.consumers)
 	checkedInstances(w.instances)
 	checkedBuilder(&w.builder)
 	checkedBlueprints(w.blueprints)
@@ -47,6 +50,7 @@ func TestAPartWithoutItsOptionalMethodsEndsTheStart(t *testing.T) {
 	for lost, change := range map[string]func(*wiring){
 		"marks of children":       func(w *wiring) { w.builder.Composer = struct{ instance.Composer }{w.builder.Composer} },
 		"the expiry of orphans":   func(w *wiring) { w.instances.Composer = struct{ gc.Composer }{w.instances.Composer} },
+		"confirmed owners":        func(w *wiring) { w.consumers = struct{ compose.Consumers }{w.consumers} },
 		"empty shards":            func(w *wiring) { w.instances.Bindings = struct{ gc.Bindings }{w.instances.Bindings} },
 		"proofs of absence":       func(w *wiring) { w.instances.Kcp = nil },
 		"absent providers":        func(w *wiring) { w.blueprints.Publisher = struct{ blueprint.Publisher }{w.blueprints.Publisher} },

@@ -28,6 +28,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/internal/clients/workload"
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -221,6 +222,7 @@ type Composer struct {
 
 	planes    plane.Planes
 	consumers Consumers
+	owners    optional.OwnerConfirmer // or nil
 	// logged are the errors that were logged in the last logInterval.
 	logged   *cache.LRUExpireCache
 	contests *contests
@@ -239,6 +241,7 @@ func New(planes plane.Planes, consumers Consumers) *Composer {
 		Neighbours: deletion.NoNeighbours{}, Fleet: noFleet{}, setups: cache.NewLRUExpireCache(maxNormalized),
 		planes: planes, consumers: consumers, logged: cache.NewLRUExpireCache(maxLogged), contests: newContests(),
 		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported),
+		owners: optional.Or[optional.OwnerConfirmer](consumers, nil),
 	}
 }
 

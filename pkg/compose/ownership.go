@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -49,12 +48,11 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 // its children when it is deleted with --cascade=orphan. That looks like drift, and if krop put the owner back, kcp would delete the
 // child. The read has to follow that of live, whose resourceVersion the write is bound to.
 func (w *work) confirmNewOwners(ctx context.Context, a attempt, live *unstructured.Unstructured) error {
-	confirmer, can := w.composer.consumers.(optional.OwnerConfirmer)
 	wanted := bindingsOf(a.child.Object)
-	if !can || w.dryRun || a.node.Target != v1alpha1.TargetConsumer || len(wanted) == 0 || len(bindingsOf(live)) > 0 {
+	if w.composer.owners == nil || w.dryRun || a.node.Target != v1alpha1.TargetConsumer || len(wanted) == 0 || len(bindingsOf(live)) > 0 {
 		return nil
 	}
-	return confirmer.ConfirmOwners(ctx, w.request.Program.Export, w.request.Consumer, wanted)
+	return w.composer.owners.ConfirmOwners(ctx, w.request.Program.Export, w.request.Consumer, wanted)
 }
 
 // isLostOwner says whether an owner is a binding that must not own the child: the child has to outlive it, or it is none of the
