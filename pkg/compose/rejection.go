@@ -41,8 +41,8 @@ func (r *Rejection) Unwrap() error { return r.StatusError }
 
 // reject makes one Status of all findings. Its code is that of the finding that takes longest to correct: first what the user has
 // to change in the instance (422), then an object that is in the way (409), then what somebody has to allow (403), then all
-// other answers of a child's API, and last what may succeed on the next try (503), since a retry only helps if nothing else is
-// wrong.
+// other answers of a child's API, and last what may succeed on the next try (429, then 503), since a retry only helps if nothing
+// else is wrong.
 func reject(request Request, findings []finding) *Rejection {
 	var worst *problem
 	isLocal := true
@@ -61,7 +61,7 @@ func reject(request Request, findings []finding) *Rejection {
 		}
 	}
 	status := rejection(request, worst, causes)
-	if worst.code != http.StatusTooManyRequests && slices.ContainsFunc(findings, isOutage) { // a 429 always says when to come back
+	if worst.code == http.StatusServiceUnavailable && slices.ContainsFunc(findings, isOutage) {
 		status.ErrStatus.Details.RetryAfterSeconds = 0
 	}
 	isHostGone := slices.ContainsFunc(findings, func(f finding) bool { return errors.Is(f.err, plane.ErrHostGone) })
@@ -101,8 +101,10 @@ func rank(code int32) int {
 		return 1
 	case http.StatusForbidden:
 		return 2
-	case http.StatusServiceUnavailable, http.StatusTooManyRequests:
+	case http.StatusTooManyRequests:
 		return 4
+	case http.StatusServiceUnavailable:
+		return 5
 	default:
 		return 3
 	}

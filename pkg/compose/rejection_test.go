@@ -84,12 +84,13 @@ func TestNobodyIsMadeToWaitTenTimes(t *testing.T) {
 }
 
 func TestA429SaysWhenToTryAgainEvenIfAnotherCallHasTimedOut(t *testing.T) {
-	got := reject(requestOf("db"), []finding{
-		about(node("far", v1alpha1.TargetProvider, secrets), "s", budget.Limits{}.Exceeded(budget.CallsPerPlane, "")),
-		about(node("near", v1alpha1.TargetConsumer, secrets), "s", fmt.Errorf("%w: %w", plane.ErrNotReachable, context.DeadlineExceeded)),
-	}).Status()
-	if got.Code != http.StatusTooManyRequests || got.Details.RetryAfterSeconds == 0 {
-		t.Errorf("%d, retry after %d", got.Code, got.Details.RetryAfterSeconds)
+	busy := about(node("far", v1alpha1.TargetProvider, secrets), "s", budget.Limits{}.Exceeded(budget.CallsPerPlane, ""))
+	late := about(node("near", v1alpha1.TargetConsumer, secrets), "s", fmt.Errorf("%w: %w", plane.ErrNotReachable, context.DeadlineExceeded))
+	for order, findings := range map[string][]finding{"busy first": {busy, late}, "late first": {late, busy}} {
+		got := reject(requestOf("db"), findings).Status()
+		if got.Code != http.StatusTooManyRequests || got.Details.RetryAfterSeconds == 0 {
+			t.Errorf("%s: %d, retry after %d", order, got.Code, got.Details.RetryAfterSeconds)
+		}
 	}
 }
 
