@@ -123,7 +123,9 @@ func (p *publication) ensureRoutedExport(ctx context.Context, existing *apisv1al
 	if err != nil || p.dryRun != nil {
 		return export, err
 	}
-	if err = p.ensureEndpoints(ctx, slice, wanted); err == nil && existing != nil && len(statusOf(slice).Endpoints) == 0 && !p.isHome() {
+	// A move is complete when the new slice has krop's endpoints. One that was interrupted may find kcp's own there.
+	isMoving := existing != nil && (before != p.slices || !equality.Semantic.DeepEqual(statusOf(slice).Endpoints, wanted))
+	if err = p.ensureEndpoints(ctx, slice, wanted); err == nil && isMoving && !p.isHome() {
 		_, err = p.delete(ctx, legacySlices.resource)
 	}
 	return export, err

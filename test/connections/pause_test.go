@@ -23,6 +23,7 @@ func TestAPausedBlueprintMovesToTheNewSlice(t *testing.T) {
 	before := offered()
 
 	krop(t, dozing, "prepare")
+	await(t, "CachedResourceEndpointSlice", reading(t, dozing, "apiexport/notes.example.org", "-o=jsonpath={.spec.resources[*].storage}"))
 	await(t, "NotFound", reading(t, dozing, legacySlices, "notes.example.org"))
 	kubectl(t, dozing, "delete", "cachedresource/krop-endpoints", "crd/"+legacySlices, "--timeout="+patience.String())
 	await(t, "note.example.org/kept", reading(t, dozing, "notes", "-o=name"))
