@@ -33,12 +33,16 @@ long-parts = $(long-first:%=%=$(LONG_TESTS)) $(long-packages:%=%=.) $(patsubst %
 # What make test runs, and how. Most tests wait for servers most of the time, so several run at once, whatever the number
 # of cores. Packages boot servers of their own: two at a time leave each of them enough of a small machine. Those that take
 # longest begin first, so that the others run beside them. Vetting is for make verify: here it would take a minute more.
-PACKAGES ?= $(filter-out $(call list,$(LONG_PACKAGES)),$(call list,./test/... ./...))
+PACKAGES ?= $(filter-out $(call list,$(LONG_PACKAGES)),$(call list,./test/integration ./test/... ./...))
 TEST_FLAGS ?= -p 2 -parallel 8 -count=1 -timeout 50m -vet=off
 
 # Packages of the product's module whose tests start no kcp and no kube-apiserver.
 UNIT_PACKAGES = $(shell go list -f '{{.ImportPath}} {{.Imports}}{{.TestImports}}{{.XTestImports}}' ./... | \
 	grep -v -e 'test/testbed[] ]' -e 'plane/planetest' | cut -d' ' -f1)
+
+# Unless PACKAGES are given, make test runs these with the race detector. The first four need a kube-apiserver, and have much of the
+# concurrent code.
+RACED_PACKAGES = $(if $(filter file,$(origin PACKAGES)),$(call import-paths,./pkg/compose ./pkg/gc ./pkg/events ./pkg/plane) $(UNIT_PACKAGES))
 
 # A file that keeps the events of go test -json, with the duration of each test.
 export REPORT ?=
@@ -134,7 +138,7 @@ test test-long: export KUBE_WATCHCACHE_CONSISTENCY_CHECKER = true
 run-tests = $(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(1))" $(if $(race),-race) $(TEST_FLAGS)
 
 test: build testbed-binaries ## Run the tests, against a real kcp and kube-apiserver where one is needed (PACKAGES=./pkg/engine/... runs some)
-	@$(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)'
+	@RACED="$(if $(race),,$(RACED_PACKAGES))" $(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)'
 
 test-long: build testbed-binaries chromium ## Run the long topologies and soak runs, LONG_JOBS=2 packages at once, and list the result and duration of each
 	@$(if $(race),hack/races.sh) hack/long.sh "$(LONG_JOBS)" "$(strip $(long-parts))" $(if $(race),-race) $(TEST_FLAGS)
