@@ -73,6 +73,7 @@ func TestConsumersWorkspaceThroughKcp(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.apply(t, testbed.Provider, claiming)
+	w.kubectl(t, testbed.Provider, "wait", "apiexport/"+export.Name, "--for=condition=IdentityValid", "--timeout="+patience.String())
 	w.apply(t, consumer, accepting)
 	w.kubectl(t, consumer, "wait", "apibinding/planes.example.org", "--for=jsonpath={.status.phase}=Bound", "--timeout="+patience.String())
 	// While kcp applies a claim, it patches ConfigMaps. That changes the resourceVersion of a new one, even if it has the claim's label.

@@ -27,7 +27,15 @@ func offerMachines() []Step {
 		{
 			Says: "The provider exports networks, an API like any other on kcp, and binds it in its own workspace too.",
 			As:   provider,
-			Args: []string{"apply", "-f", machines + "provider/10-vpc-api.yaml", "-f", machines + "provider/20-vpc-binding.yaml"},
+			Args: []string{"apply", "-f", machines + "provider/10-vpc-api.yaml"},
+		},
+		{
+			As:   provider, // kcp forbids binding an export that it has not seen yet
+			Args: []string{"wait", "--for=condition=IdentityValid", "apiexport/vpcs.network.example.org", "--timeout=60s"},
+		},
+		{
+			As:   provider,
+			Args: []string{"apply", "-f", machines + "provider/20-vpc-binding.yaml"},
 		},
 		{
 			As:    provider,
