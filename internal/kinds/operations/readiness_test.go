@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
@@ -9,20 +10,27 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
+// probed stores the result of a probe, and waits until it is in the cache, from which passes read.
 func (s *setup) probed(records *registry.Records, name string, status metav1.ConditionStatus, message string) {
-	stored, err := records.Get(s.ctx, v1alpha1.InstanceKey{Cluster: provider, Name: name})
+	key := v1alpha1.InstanceKey{Cluster: provider, Name: name}
+	stored, err := records.Get(s.ctx, key)
 	s.must(err)
 	next, err := withStatus(stored, &v1alpha1.FunctionStatus{Conditions: []metav1.Condition{
 		{Type: v1alpha1.ConditionReady, Status: status, Reason: "Probed", Message: message, LastTransitionTime: metav1.Now()},
 	}})
 	s.must(err)
-	_, err = records.Record(s.ctx, stored, next)
+	stored, err = records.Record(s.ctx, stored, next)
 	s.must(err)
+	s.must(wait.PollUntilContextTimeout(s.ctx, 10*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+		cached, err := records.GetCached(ctx, key)
+		return err == nil && cached.GetResourceVersion() == stored.GetResourceVersion(), nil
+	}))
 }
 
 func TestAnOperationIsNotReadyWithoutItsFunction(t *testing.T) {
