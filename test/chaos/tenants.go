@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -106,10 +107,17 @@ func (r *run) addConsumer(ctx context.Context, c *consumer) error {
 	})
 }
 
-// removeWorkspace deletes a user's workspace with all that is in it.
+// removeWorkspace deletes a user's workspace with all that is in it. kcp checks whether the content on another shard is gone only after
+// a fifth of the workspace's age, up to five minutes, or when the Workspace changes. So it is changed.
 func (r *run) removeWorkspace(ctx context.Context, user testbed.User) error {
+	path := "/apis/tenancy.kcp.io/v1alpha1/workspaces/" + string(user)
 	return until(ctx, patience, func(ctx context.Context) error {
-		return r.admin.delete(ctx, "/apis/tenancy.kcp.io/v1alpha1/workspaces/"+string(user))
+		err := r.admin.delete(ctx, path)
+		if err == nil {
+			return nil
+		}
+		touch := annotated("chaos.example.org/asked", time.Now().Format(time.RFC3339))
+		return errors.Join(err, r.admin.send(ctx, http.MethodPatch, path, mergePatch, touch).err)
 	})
 }
 
