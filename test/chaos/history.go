@@ -128,6 +128,9 @@ func (h *history) check(of string, folder string) (wrong []string) {
 	defer h.mu.Unlock()
 	for _, k := range keys {
 		operations := h.operations[k]
+		if fitsWithoutUnanswered(operations) {
+			continue
+		}
 		outcome, details := porcupine.CheckOperationsVerbose(register, operations, checkTimeout)
 		if outcome == porcupine.Ok {
 			continue
@@ -143,6 +146,13 @@ func (h *history) check(of string, folder string) (wrong []string) {
 		wrong = append(wrong, fmt.Sprintf(what, k, of, drawn, told(operations)))
 	}
 	return wrong
+}
+
+// fitsWithoutUnanswered tries the orders in which no request of unknown fate has had an effect. The full search tries those last, and each
+// such request at least doubles its work.
+func fitsWithoutUnanswered(operations []porcupine.Operation) bool {
+	answered := slices.DeleteFunc(slices.Clone(operations), func(o porcupine.Operation) bool { return o.Return == never })
+	return porcupine.CheckOperationsTimeout(register, answered, checkTimeout) == porcupine.Ok
 }
 
 // told is a history as text, in the order of the requests.
