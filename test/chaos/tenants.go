@@ -108,7 +108,7 @@ func (r *run) addConsumer(ctx context.Context, c *consumer) error {
 }
 
 // removeWorkspace deletes a user's workspace with all that is in it. kcp checks whether the content on another shard is gone only after
-// a fifth of the workspace's age, up to five minutes, or when the Workspace changes. So it is changed.
+// a fifth of the workspace's age, up to five minutes. Annotating the Workspace makes it check at once.
 func (r *run) removeWorkspace(ctx context.Context, user testbed.User) error {
 	path := "/apis/tenancy.kcp.io/v1alpha1/workspaces/" + string(user)
 	return until(ctx, patience, func(ctx context.Context) error {
