@@ -27,7 +27,8 @@ func TestExportIdentityThatIsLostIsReported(t *testing.T) {
 			t.Fatalf("krop why advises a deletion:\n%s", told.Stdout)
 		}
 		if failure != nil {
-			return fmt.Errorf("%w\n%s", failure, told.Stdout)
+			slice, _ := bed.Kubectl(s.provider.user).Run(t.Context(), "get", "cachedresourceendpointslice/"+loginExport, "rgd/logins", "-o=jsonpath={.items[*].status}")
+			return fmt.Errorf("%w\n%s\nthe slice and the blueprint: %s", failure, told.Stdout, slice.Stdout+slice.Stderr)
 		}
 		return err
 	})

@@ -45,7 +45,10 @@ func boot(m *testing.M) (code int, err error) {
 			err = stopped
 		}
 	}()
-	if code = m.Run(); code != 0 {
+	running, ended := context.WithCancel(context.Background())
+	go rewrites.follow(running)
+	code = m.Run()
+	if ended(); code != 0 {
 		return code, nil
 	}
 	if err := settled(context.Background()); err != nil {
