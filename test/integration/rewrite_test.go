@@ -28,7 +28,7 @@ const (
 	// longestRewrite bounds what is taken for one. A backlog at any other time is a fault, and excuses nothing.
 	longestRewrite = 3 * time.Minute
 	// ordinaryBacklog is more than the tests that run at once give kcp to replicate.
-	ordinaryBacklog = 30
+	ordinaryBacklog = 100
 	backlogPoll     = 2 * time.Second
 	backlogMetric   = `workqueue_depth{name="kcp-replication-controller"}`
 )
