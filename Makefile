@@ -34,7 +34,7 @@ long-parts = $(long-first:%=%=$(LONG_TESTS)) $(long-packages:%=%=.) $(patsubst %
 # of cores. Packages boot servers of their own: two at a time leave each of them enough of a small machine. Those that take
 # longest begin first, so that the others run beside them. Vetting is for make verify: here it would take a minute more.
 PACKAGES ?= $(filter-out $(call list,$(LONG_PACKAGES)),$(call list,./test/integration ./test/... ./...))
-TEST_FLAGS ?= -p 2 -parallel 8 -count=1 -timeout 50m -vet=off
+TEST_FLAGS ?= -p 2 -parallel 8 -count=1 -timeout 70m -vet=off
 
 # Packages of the product's module whose tests start no kcp and no kube-apiserver.
 UNIT_PACKAGES = $(shell go list -f '{{.ImportPath}} {{.Imports}}{{.TestImports}}{{.XTestImports}}' ./... | \

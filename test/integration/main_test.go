@@ -2,9 +2,11 @@ package integration
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,6 +35,11 @@ func TestMain(m *testing.M) {
 func boot(m *testing.M) (code int, err error) {
 	if checkout, err = filepath.Abs("../.."); err != nil {
 		return 1, err
+	}
+	if flag.Parse(); !strings.Contains(flag.Lookup("test.run").Value.String(), "TestLong") { // long tests mostly wait
+		if err := testbed.RunFewAtOnce(); err != nil {
+			return 1, err
+		}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
 	defer cancel()

@@ -66,7 +66,7 @@ func TestAProviderCanBeTheConsumerOfWhatItsOwnInstancesAreComposedOf(t *testing.
 	grove, err := consumer.in(groves.resource).Create(t.Context(), nestedInstance(groves, "sacred", "hello"), metav1.CreateOptions{})
 	must(t, err)
 	branch := provider.child(branches.resource, grove, "branch")
-	leaf := provider.get(leaves.resource, branch.GetName()+"-leaf")
+	leaf := provider.writtenLeaf(branch.GetName() + "-leaf")
 	must(t, fieldIs(leaf, "hello", "spec", "text"))
 
 	leafer := as(t, leaves.provider)

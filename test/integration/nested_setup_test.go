@@ -157,11 +157,28 @@ func branchOf(tree string) string { return tree + "-branch" }
 func leafOf(tree string) string   { return branchOf(tree) + "-leaf" }
 func mapOf(tree string) string    { return leafOf(tree) + "-leaf" }
 
+// writtenLeaf returns a leaf once it has its far child. If a request runs out of time for the last level, the loop writes it.
+func (a actor) writtenLeaf(name string) (leaf *unstructured.Unstructured) {
+	a.t.Helper()
+	leafer := as(a.t, leaves.provider)
+	eventually(a.t, "the leaf is written", func() (err error) {
+		if leaf, err = a.in(leaves.resource).Get(a.t.Context(), name, metav1.GetOptions{}); err != nil {
+			return err
+		}
+		far, err := leafer.children(configMaps, leaf, "far")
+		if err == nil && len(far) == 0 {
+			return fmt.Errorf("%s has no far child", name)
+		}
+		return err
+	})
+	return leaf
+}
+
 // writesToken does what a controller of the provider of leaves would do.
 func writesToken(t *testing.T, consumer actor, tree, token string) {
 	t.Helper()
 	leafer := as(t, leaves.provider)
-	far := leafer.child(configMaps, consumer.get(leaves.resource, leafOf(tree)), "far")
+	far := leafer.child(configMaps, consumer.writtenLeaf(leafOf(tree)), "far")
 	leafer.patch(configMaps, far.GetName(), fmt.Sprintf(`{"data":{"token":%q}}`, token))
 }
 
