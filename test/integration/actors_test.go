@@ -266,13 +266,13 @@ func eventually(t *testing.T, what string, check func() error) {
 }
 
 // within is nil once a check passes, or what it says when the time is up. The pauses grow, since many tests that poll would
-// take the processor from the servers that they wait for. The time in which kcp rewrites its cache doesn't count.
+// take the processor from the servers that they wait for.
 func within(patience time.Duration, check func() error) error {
-	began, rewritten := time.Now(), rewrites.took()
+	began := time.Now()
 	for {
 		err := check()
 		waited := time.Since(began)
-		if err == nil || waited-(rewrites.took()-rewritten) > patience {
+		if err == nil || waited > patience {
 			return err
 		}
 		time.Sleep(min(eventPoll+waited/8, longestPoll))

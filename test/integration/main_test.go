@@ -52,10 +52,7 @@ func boot(m *testing.M) (code int, err error) {
 			err = stopped
 		}
 	}()
-	running, ended := context.WithCancel(context.Background())
-	go rewrites.follow(running)
-	code = m.Run()
-	if ended(); code != 0 {
+	if code = m.Run(); code != 0 {
 		return code, nil
 	}
 	if err := settled(context.Background()); err != nil {
