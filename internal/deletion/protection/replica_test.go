@@ -145,7 +145,7 @@ func newReplica(t *testing.T, url string, exports ...v1alpha1.ExportKey) *replic
 	t.Cleanup(backend.Close)
 	client := backend.Client()
 	r := &replica{t: t, backend: backend, watcher: &stallingWatcher{Watcher: client.Watcher}, catalog: &registry.Catalog{Index: protection.NewIndex(backend)}}
-	client.KV, client.Watcher = countingKV{client.KV}, r.watcher
+	etcdtest.Intercept(client, countingKV{client.KV}, r.watcher)
 	r.builder = &instance.Builder{
 		NewStore: r.newStore, Catalog: r.catalog, Namespaces: &r.kcp, Locks: &registry.Locks{},
 		Uses: registry.UsesOf(protection.NewFinder(countingStorage{r.catalog.Instances()}, &r.kcp).Users),

@@ -21,34 +21,39 @@ import (
 
 // traffic counts what goes to etcd for the keys of one group.
 type traffic struct {
-	clientv3.KV
-	clientv3.Watcher
 	group          string
 	lists, watches atomic.Int64
 }
 
-func (c *traffic) Get(ctx context.Context, key string, options ...clientv3.OpOption) (*clientv3.GetResponse, error) {
-	if isRange := len(clientv3.OpGet(key, options...).RangeBytes()) > 0; isRange && strings.Contains(key, c.group) {
+// meter sits between the backend and etcd.
+type meter struct {
+	clientv3.KV
+	clientv3.Watcher
+}
+
+// counted is what the meter counts now; nil for nothing.
+var counted atomic.Pointer[traffic]
+
+func (m meter) Get(ctx context.Context, key string, options ...clientv3.OpOption) (*clientv3.GetResponse, error) {
+	isRange := len(clientv3.OpGet(key, options...).RangeBytes()) > 0
+	if c := counted.Load(); c != nil && isRange && strings.Contains(key, c.group) {
 		c.lists.Add(1)
 	}
-	return c.KV.Get(ctx, key, options...)
+	return m.KV.Get(ctx, key, options...)
 }
 
-func (c *traffic) Watch(ctx context.Context, key string, options ...clientv3.OpOption) clientv3.WatchChan {
-	if strings.Contains(key, c.group) {
+func (m meter) Watch(ctx context.Context, key string, options ...clientv3.OpOption) clientv3.WatchChan {
+	if c := counted.Load(); c != nil && strings.Contains(key, c.group) {
 		c.watches.Add(1)
 	}
-	return c.Watcher.Watch(ctx, key, options...)
+	return m.Watcher.Watch(ctx, key, options...)
 }
 
-func (c *traffic) Close() error { return c.Watcher.Close() }
-
-// count puts a counter between the backend and etcd.
+// count counts the traffic of a group until the test ends.
 func count(t *testing.T, group string) *traffic {
-	t.Helper()
-	client := backend.Client()
-	counter := &traffic{KV: client.KV, Watcher: client.Watcher, group: group}
-	client.KV, client.Watcher = counter, counter
+	counter := &traffic{group: group}
+	counted.Store(counter)
+	t.Cleanup(func() { counted.Store(nil) })
 	return counter
 }
 
@@ -103,7 +108,9 @@ func TestListsAreServedFromTheCache(t *testing.T) {
 	for i := range objects {
 		create(t, ctx, store, decoded(store.Kind, fmt.Sprintf("w%02d", i)))
 	}
-	counter.lists.Store(0)
+	if counter.lists.Swap(0) == 0 {
+		t.Fatal("the list that filled the cache was not counted")
+	}
 
 	// A consistent list sees the last write at once, although it comes from the cache.
 	for i := range objects {

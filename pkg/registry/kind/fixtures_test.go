@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/test/testbed/etcdtest"
 )
 
 const (
@@ -55,6 +56,9 @@ func runTests(m *testing.M) int {
 		return 1
 	}
 	defer backend.Close()
+	client := backend.Client()
+	metered := meter{KV: client.KV, Watcher: client.Watcher}
+	etcdtest.Intercept(client, metered, metered)
 	return m.Run()
 }
 

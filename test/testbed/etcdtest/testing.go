@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/kubernetes"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
 )
@@ -31,4 +32,12 @@ func Client(t *testing.T, etcd *embed.Etcd) *clientv3.Client {
 	}
 	t.Cleanup(func() { _ = client.Close() })
 	return client
+}
+
+// Intercept sends the calls of a backend's client through kv and watcher. Call it before the backend has a store.
+// The backend's compactor already uses the inner client, so that one is copied and not changed.
+func Intercept(client *kubernetes.Client, kv clientv3.KV, watcher clientv3.Watcher) {
+	inner := *client.Client
+	inner.KV, inner.Watcher = kv, watcher
+	client.Client = &inner
 }
