@@ -2,7 +2,6 @@ package apiserver_test
 
 import (
 	"bytes"
-	"flag"
 	"strings"
 	"sync"
 	"testing"
@@ -113,18 +112,19 @@ func (l *logBuffer) String() string {
 	return l.content.String()
 }
 
+// captureLog only uses setters that are safe while others log, as a server of an earlier test may. klog's State.Restore is not.
 func captureLog(t *testing.T, verbosity string) *logBuffer {
 	t.Helper()
-	log := &logBuffer{}
-	state := klog.CaptureState()
-	t.Cleanup(state.Restore)
-	flags := flag.NewFlagSet("", flag.ContinueOnError)
-	klog.InitFlags(flags)
-	for name, value := range map[string]string{"v": verbosity, "logtostderr": "false", "alsologtostderr": "false", "stderrthreshold": "FATAL"} {
-		if err := flags.Set(name, value); err != nil {
-			t.Fatal(err)
-		}
+	var level klog.Level // Set changes the level of the process
+	if err := level.Set(verbosity); err != nil {
+		t.Fatal(err)
 	}
+	log := &logBuffer{}
 	klog.SetOutput(log)
+	klog.LogToStderr(false)
+	t.Cleanup(func() {
+		_ = level.Set("0")
+		klog.LogToStderr(true)
+	})
 	return log
 }

@@ -189,12 +189,16 @@ func (unbound) WaitBound(ctx context.Context, _ v1alpha1.ExportKey) error {
 	return ctx.Err()
 }
 
+// reported counts errors. Its handler is added at the start, since watches read the handlers without a lock.
+var reported atomic.Int32
+
+func init() {
+	utilruntime.ErrorHandlers = append(utilruntime.ErrorHandlers, func(context.Context, error, string, ...any) { reported.Add(1) })
+}
+
 // TestWatchOfAnExportThatNobodyHasBoundIsQuiet counts what is reported as an error.
 func TestWatchOfAnExportThatNobodyHasBoundIsQuiet(t *testing.T) {
-	var reported atomic.Int32
-	before := utilruntime.ErrorHandlers
-	utilruntime.ErrorHandlers = []utilruntime.ErrorHandler{func(context.Context, error, string, ...any) { reported.Add(1) }}
-	t.Cleanup(func() { utilruntime.ErrorHandlers = before })
+	reported.Store(0)
 	set, err := plane.New(plane.Config{Kcp: server.Admin, Consumers: unbound{"https://127.0.0.1:1"}})
 	if err != nil {
 		t.Fatal(err)
