@@ -50,6 +50,7 @@ func NewReflector[T metav1.Object](name string, source *cache.ListWatch, observe
 		if err != nil {
 			informer.ReportOutage(ctx)
 		}
+		shareEqualParts(list)
 		return list, err
 	}
 	return informer.NewReflector(name, &complete, WatchBackoff(), observed[T]{observer})
