@@ -48,6 +48,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/test/testbed/etcdtest"
 )
 
 const provider logicalcluster.Name = "provider"
@@ -106,6 +107,9 @@ type setup struct {
 	answer   atomic.Pointer[func(context.Context, *fnv1.RunFunctionRequest) string]
 	mutex    sync.Mutex
 	requests []*fnv1.RunFunctionRequest
+
+	// lag keeps events from the watch cache of instances while it is locked.
+	lag sync.Mutex
 }
 
 // prepare starts no controller.
@@ -190,6 +194,7 @@ func (s *setup) openStores() {
 	backend, err := etcd.Connect(s.Context(), etcd.BackendConfig{Client: embedded.Client(), Encryption: s.encryption()})
 	s.must(err)
 	s.Cleanup(backend.Close)
+	etcdtest.Intercept(backend.Client(), backend.Client().KV, laggingWatcher{backend.Client().Watcher, &s.lag})
 	open := func(definition *apiextensionsv1.CustomResourceDefinition, err error) *kind.Store {
 		s.must(err)
 		of, err := kind.New(definition)

@@ -51,13 +51,16 @@ func (b *batch) selected(ctx context.Context) (map[types.UID]v1alpha1.RunObject,
 		return nil, err
 	}
 	instances, err := served.Records.List(ctx)
+	if err != nil {
+		return nil, err
+	}
 	selected := make(map[types.UID]v1alpha1.RunObject, len(instances))
 	for i := range instances {
 		if b.op.Instances.Matches(labels.Set(instances[i].GetLabels())) {
 			selected[instances[i].GetUID()] = instanceOf(&instances[i])
 		}
 	}
-	return selected, err
+	return selected, served.Records.AwaitCached(ctx, instances) // a new part reads its instance from the cache
 }
 
 func (b *batch) newPart(instance v1alpha1.RunObject) *storedRun {

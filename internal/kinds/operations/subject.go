@@ -76,7 +76,7 @@ func (a *attempt) currentInstance(ctx context.Context, wanted v1alpha1.RunObject
 		return nil, skip("the Operation is no longer for instances")
 	}
 	get := a.served.Records.Get
-	if a.run.object == nil { // a new part, whose instance the cache has just listed
+	if a.run.object == nil { // a new part: the cache has caught up with the list that it comes from
 		get = a.served.Records.GetCached
 	}
 	instance, err := get(ctx, instanceKeyOf(wanted))
