@@ -141,6 +141,10 @@ func TestABindingThatIsBeingDeletedIsNotConfirmedAsAnOwner(t *testing.T) {
 	w.kubectl(t, testbed.Consumer, "patch", "apibinding", name, "--type=json", `-p=[{"op": "add", "path": "/metadata/finalizers/-", "value": "example.org/slow"}]`)
 	w.kubectl(t, testbed.Consumer, "delete", "apibinding", name, "--cascade=orphan", "--wait=false")
 	isRefused("while it is being deleted")
+	eventually(t, "kcp has removed its own finalizers, which no user may", func() (bool, string) {
+		left := w.kubectl(t, testbed.Consumer, "get", "apibinding", name, "-o=jsonpath={.metadata.finalizers[*]}")
+		return left == "example.org/slow", left
+	})
 	w.kubectl(t, testbed.Consumer, "patch", "apibinding", name, "--type=merge", `-p={"metadata": {"finalizers": null}}`)
 	isRefused("when it is gone")
 	w.bind(t, testbed.Consumer, name, claims)

@@ -257,7 +257,7 @@ func (w *world) bind(t *testing.T, user testbed.User, export string, claims []v1
 	t.Helper()
 	w.apply(t, user, bindingManifest(export, claims))
 	t.Cleanup(func() {
-		_, err := w.bed.Kubectl(user).Run(context.Background(), "delete", "apibinding", export, "--ignore-not-found")
+		_, err := w.bed.Kubectl(user).Run(context.Background(), "delete", "apibinding", export, "--ignore-not-found", "--timeout="+patience.String())
 		if err != nil {
 			t.Error(err)
 		}
