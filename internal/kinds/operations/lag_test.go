@@ -5,7 +5,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
@@ -37,15 +36,12 @@ func (w laggingWatcher) Watch(ctx context.Context, key string, options ...client
 }
 
 func TestARunSkipsNoInstanceForWhatALaggingCacheSays(t *testing.T) {
-	const lag = 5 * time.Second // a list waits three seconds for the cache, and then asks etcd
 	s := start(t)
 	s.instance("alpha/changed", "", "ready: false")
 	s.create(onRequest + forAll + `when: "${object.spec.ready}"`)
-	s.lag.Lock()
-	catchUp := sync.OnceFunc(s.lag.Unlock)
-	defer catchUp()
+	s.lag.Lock() // a list waits three seconds for the cache, and then asks etcd
+	defer s.lag.Unlock()
 	s.edit("alpha/changed", true, "spec", "ready")
 	s.instance("alpha/new", "", "ready: true")
-	time.AfterFunc(lag, catchUp)
 	s.equal(s.run(anyRun).Status.Message, "succeeded for 2 instances")
 }

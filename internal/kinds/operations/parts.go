@@ -23,7 +23,7 @@ func (b *batch) partsLeft(ctx context.Context) (left []*storedRun, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	selected, err := b.selected(ctx)
+	selected, versions, err := b.selected(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -40,27 +40,29 @@ func (b *batch) partsLeft(ctx context.Context) (left []*storedRun, _ error) {
 		failed.Insert(entry.Instance.UID)
 	}
 	for _, instance := range fairOrder(slices.Collect(maps.Values(selected)), failed) {
-		left = append(left, b.newPart(instance))
+		part := b.newPart(instance)
+		part.listedVersion = versions[instance.UID]
+		left = append(left, part)
 	}
 	return left, nil
 }
 
-func (b *batch) selected(ctx context.Context) (map[types.UID]v1alpha1.RunObject, error) {
+// selected also returns the resourceVersions.
+func (b *batch) selected(ctx context.Context) (map[types.UID]v1alpha1.RunObject, map[types.UID]string, error) {
 	served, err := b.runnable(b.op.Operation)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	instances, err := served.Records.List(ctx)
-	if err != nil {
-		return nil, err
-	}
 	selected := make(map[types.UID]v1alpha1.RunObject, len(instances))
+	versions := make(map[types.UID]string, len(instances))
 	for i := range instances {
 		if b.op.Instances.Matches(labels.Set(instances[i].GetLabels())) {
 			selected[instances[i].GetUID()] = instanceOf(&instances[i])
+			versions[instances[i].GetUID()] = instances[i].GetResourceVersion()
 		}
 	}
-	return selected, served.Records.AwaitCached(ctx, instances) // a new part reads its instance from the cache
+	return selected, versions, err
 }
 
 func (b *batch) newPart(instance v1alpha1.RunObject) *storedRun {

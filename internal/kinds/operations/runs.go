@@ -33,6 +33,8 @@ type storedRun struct {
 	object *unstructured.Unstructured
 	// parentUID is set while the run is executed as a part of another.
 	parentUID types.UID
+	// listedVersion is the resourceVersion that the instance of a new part had in the list.
+	listedVersion string
 }
 
 // newRun makes a pending run that is not stored yet.

@@ -75,11 +75,7 @@ func (a *attempt) currentInstance(ctx context.Context, wanted v1alpha1.RunObject
 	if a.served == nil {
 		return nil, skip("the Operation is no longer for instances")
 	}
-	get := a.served.Records.Get
-	if a.run.object == nil { // a new part: the cache has caught up with the list that it comes from
-		get = a.served.Records.GetCached
-	}
-	instance, err := get(ctx, instanceKeyOf(wanted))
+	instance, err := a.readInstance(ctx, instanceKeyOf(wanted))
 	switch {
 	case apierrors.IsNotFound(err), err == nil && instance.GetUID() != wanted.UID:
 		return nil, skip("the instance is gone")
@@ -98,6 +94,17 @@ func (a *attempt) currentInstance(ctx context.Context, wanted v1alpha1.RunObject
 	default:
 		return nil, skipForNow("the instance is " + why)
 	}
+}
+
+// readInstance spares a new part a read of etcd, if the cache has the version that was listed. The cache may be behind the list: that
+// comes from etcd if the cache is slow or has just started.
+func (a *attempt) readInstance(ctx context.Context, key v1alpha1.InstanceKey) (*unstructured.Unstructured, error) {
+	if a.run.object == nil {
+		if cached, err := a.served.Records.GetCached(ctx, key); err == nil && cached.GetResourceVersion() == a.run.listedVersion {
+			return cached, nil
+		}
+	}
+	return a.served.Records.Get(ctx, key)
 }
 
 func instanceKeyOf(instance v1alpha1.RunObject) v1alpha1.InstanceKey {
