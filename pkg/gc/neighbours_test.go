@@ -1,0 +1,84 @@
+package gc
+
+import (
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// namespaceRow is the namespace of the other rows in the provider's workspace.
+var namespaceRow = v1alpha1.ComposedResource{ID: "space", Target: v1alpha1.TargetProvider, APIVersion: "v1", Resource: "namespaces", Name: "default"}
+
+func TestTheSweepKeepsANamespaceWhileSomethingInItStays(t *testing.T) {
+	plain, retained := row(v1alpha1.TargetProvider, "x"), dataRow("x")
+	retained.DeletionPolicy = v1alpha1.DeletionRetain
+	for name, occupy := range map[string]func(*stepped){
+		"a child of its instance": func(s *stepped) { s.store(instance("c", "a", "1", plain)) },
+		"a protected child": func(s *stepped) {
+			s.store(annotated(instance("d", "b", "2", plain), v1alpha1.AnnotationProtected, "true"))
+		},
+		"a retained child":        func(s *stepped) { s.store(instance("d", "b", "2", retained)) },
+		"data of a held instance": func(s *stepped) { s.store(heldAfterRestore(instance("d", "b", "2", dataRow("x")))) },
+		"an orphan":               func(s *stepped) { s.addChild(testGVR, dataChild("x", "absent")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStepped(t)
+			s.store(instance("c", "a", "1"))
+			occupy(s)
+			space := annotated(plainChild("default", "1"), v1alpha1.AnnotationDataBasis, string(v1alpha1.DataDeclared))
+			space.SetNamespace("")
+			s.addChild(namespacesGVR, space)
+			s.sweepNow()
+			s.wantSwept()
+			s.wantOrphan("default", v1alpha1.CauseNotInInventory, v1alpha1.KeptNotEmpty)
+		})
+	}
+}
+
+func TestANamespaceIsOccupiedByWhatAnotherInstanceHasLeftInIt(t *testing.T) {
+	retained := dataRow("x")
+	retained.DeletionPolicy = v1alpha1.DeletionRetain
+	for name, leave := range map[string]func(*stepped){
+		"an orphan with data": func(s *stepped) {
+			s.addChild(testGVR, dataChild("x", "absent"))
+			s.sweepNow()
+		},
+		"a released child that krop can't reach": func(s *stepped) {
+			s.store(instance("c", "a", "1", retained))
+			s.Abandon(testExport)
+			s.pass()
+			s.wantGone()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, owner := newStepped(t), instance("d", "b", "2", namespaceRow)
+			s.store(owner)
+			space := childOf(testKey("d", "b"), owner, namespaceRow.Key())
+			if occupied, err := s.Neighbours().IsOccupied(t.Context(), space); occupied || err != nil {
+				t.Errorf("the empty namespace is occupied: %t, %v", occupied, err)
+			}
+			leave(s)
+			if occupied, err := s.Neighbours().IsOccupied(t.Context(), space); !occupied || err != nil {
+				t.Errorf("the namespace is occupied: %t, %v", occupied, err)
+			}
+		})
+	}
+}
+
+func TestNoNamespaceCountsAsEmptyUntilAllInstancesAreLoaded(t *testing.T) {
+	for name, unload := range map[string]func(*stepped){
+		"blueprints": func(s *stepped) { s.config.HasLoaded = func() bool { return false } },
+		"instances":  func(s *stepped) { s.kind(testExport).listed.Store(false) },
+	} {
+		s, owner := newStepped(t), instance("c", "a", "1")
+		unload(s)
+		if _, err := s.Neighbours().IsOccupied(t.Context(), childOf(steppedKey, owner, namespaceRow.Key())); !apierrors.IsServiceUnavailable(err) {
+			t.Errorf("a deletion while %s are loading: %v, want 503", name, err)
+		}
+		if err := s.Neighbours().RecordRelease(t.Context(), childOf(steppedKey, owner, dataRow("x").Key())); !apierrors.IsServiceUnavailable(err) {
+			t.Errorf("a release while %s are loading: %v, want 503", name, err)
+		}
+	}
+}

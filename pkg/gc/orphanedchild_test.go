@@ -1,0 +1,172 @@
+package gc
+
+import (
+	"errors"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/watch"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// plainChild holds no data. Its UID is its name.
+func plainChild(name, instanceUID string) *unstructured.Unstructured {
+	return annotated(child(name, name, "1", "c", instanceUID), v1alpha1.AnnotationInstance, steppedKey.String())
+}
+
+func dataChild(name, instanceUID string) *unstructured.Unstructured {
+	return annotated(plainChild(name, instanceUID), v1alpha1.AnnotationHoldsData, string(v1alpha1.DataHeld))
+}
+
+func TestTheSweepKeepsSomeChildrenOfAnAbsentInstanceUntilTheyAreDeletedByName(t *testing.T) {
+	restored, nested := plainChild("x", "absent"), plainChild("x", "absent")
+	restored.SetManagedFields(nil)
+	nested.SetFinalizers([]string{v1alpha1.Finalizer})
+	nested.Object["status"] = instance("c", "x", "x").Object["status"]
+	for name, c := range map[string]struct {
+		child *unstructured.Unstructured
+		kept  v1alpha1.Kept
+	}{
+		"data":               {dataChild("x", "absent"), v1alpha1.KeptData},
+		"protected":          {annotated(plainChild("x", "absent"), v1alpha1.AnnotationInstanceProtected, "true"), v1alpha1.KeptProtected},
+		"restored from YAML": {restored, v1alpha1.KeptCopy},
+		"a nested instance":  {nested, v1alpha1.KeptData},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStepped(t)
+			s.addChild(testGVR, c.child)
+			s.sweepNow()
+			s.wantSwept()
+			s.wantOrphan("x", v1alpha1.CauseInstanceAbsent, c.kept)
+
+			s.deleteOrphan("x")
+			s.sweepNow()
+			s.wantSwept("x")
+		})
+	}
+}
+
+func TestTheSweepReleasesAChildWhosePolicyKeepsIt(t *testing.T) {
+	s := newStepped(t)
+	kept := annotated(plainChild("x", "absent"), v1alpha1.AnnotationDeletionPolicy, string(v1alpha1.DeletionRetain))
+	s.addChild(testGVR, kept)
+	s.sweepNow()
+	live, err := s.shared.Get(t.Context(), placeOf(testGVR, kept))
+	s.must(err)
+	if engine.Marked(live) || live.GetAnnotations()[v1alpha1.AnnotationRetained] == "" {
+		t.Errorf("got %v, want it to be released and retained", live)
+	}
+}
+
+func TestTheSweepDeletesNothingInAConsumersWorkspace(t *testing.T) {
+	s, object := newStepped(t), annotated(plainChild("x", "absent"), v1alpha1.AnnotationCluster, "c")
+	object.SetLabels(labels.Merge(object.GetLabels(), labels.Set{v1alpha1.LabelProviderCluster: testExport.Cluster.String()}))
+	s.shared.objects[placeOf(testGVR, object)] = object
+	s.kind(testExport).checkChild(planeResource{target: v1alpha1.TargetConsumer, gvr: testGVR}, watch.Added, object)
+	s.sweepNow()
+	s.deleteOrphan("x")
+	s.sweepNow()
+	s.wantSwept()
+	s.wantOrphan("x", v1alpha1.CauseInstanceAbsent, v1alpha1.KeptConsumer)
+}
+
+func TestTheSweepKeepsTheChildOfAnInstanceWhoseEventIsLate(t *testing.T) {
+	s := newStepped(t)
+	s.stored.put(instance("c", "a", "1", row(v1alpha1.TargetProvider, "x")))
+	s.addChild(testGVR, plainChild("x", "1"))
+	if err := s.trySweep(); !errors.Is(err, errUnconfirmed) {
+		t.Errorf("got %v, want %v", err, errUnconfirmed)
+	}
+	s.wantSwept()
+}
+
+func TestTheSweepKeepsTheChildrenOfAnAPIThatIsNotServed(t *testing.T) {
+	for _, isLoading := range []bool{true, false} {
+		s := newStepped(t)
+		s.addChild(testGVR, plainChild("x", "1"))
+		s.Stop(testExport)
+		s.config.IsLoading = func(v1alpha1.ExportKey) bool { return isLoading }
+		s.sweepNow()
+		s.wantSwept()
+	}
+}
+
+func TestTheSweepKeepsTheUnlistedChildrenOfAGuardedInstance(t *testing.T) {
+	for name, c := range map[string]struct {
+		parent *unstructured.Unstructured
+		kept   v1alpha1.Kept
+	}{
+		"held":      {heldAfterRestore(instance("c", "a", "1")), v1alpha1.KeptPaused},
+		"paused":    {annotated(instance("c", "a", "1"), v1alpha1.AnnotationPaused, "true"), v1alpha1.KeptPaused},
+		"protected": {annotated(instance("c", "a", "1"), v1alpha1.AnnotationProtected, "true"), v1alpha1.KeptProtected},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStepped(t)
+			s.store(c.parent)
+			s.addChild(testGVR, plainChild("x", "1"))
+			s.sweepNow()
+			s.wantSwept()
+			s.wantOrphan("x", v1alpha1.CauseNotInInventory, c.kept)
+		})
+	}
+}
+
+func TestTheSweepKeepsAChildThatPruningHasKept(t *testing.T) {
+	s, parent, kept := newStepped(t), instance("c", "a", "1"), row(v1alpha1.TargetProvider, "x")
+	kept.UID, kept.State, kept.Cause = "x", v1alpha1.StateOrphaned, v1alpha1.CauseInstanceChanged
+	s.must(engine.SetComposition(parent, v1alpha1.Composition{Resources: []v1alpha1.ComposedResource{kept}}))
+	s.store(parent)
+	s.addChild(testGVR, plainChild("x", "1"))
+	s.kind(testExport).checkChildrenOf(parent, inventory(parent))
+	s.sweepNow()
+	s.wantSwept()
+	s.wantOrphan("x", v1alpha1.CauseReferenceChanged, v1alpha1.KeptData)
+}
+
+func TestTheChildOfASuccessorIsNoOrphanWhileARestoredInstanceListsIt(t *testing.T) {
+	s, successor := newStepped(t), instance("c", "a", "2")
+	successor.SetCreationTimestamp(metav1.Now())
+	s.store(instance("c", "a", "1", row(v1alpha1.TargetProvider, "listed")))
+	for _, name := range []string{"listed", "unlisted"} {
+		s.addChild(testGVR, annotated(plainChild(name, "2"), v1alpha1.AnnotationCounter, deletion.CounterMark(successor, 1)))
+	}
+	s.sweepNow()
+	s.wantSwept("unlisted")
+	s.wantOrphan("listed", "", "")
+}
+
+func TestUnlistedDataOnlyGoesWithAnInstanceWhoseUserMeansIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		parent  *unstructured.Unstructured
+		unbound bool
+		want    []string
+	}{
+		"deleted":  {parent: instance("c", "a", "1"), want: []string{"disk", "protected"}},
+		"unbound":  {parent: instance("c", "a", "1"), unbound: true, want: []string{"disk"}},
+		"held":     {parent: heldAfterRestore(instance("c", "a", "1"))},
+		"retained": {parent: annotated(instance("c", "a", "1"), v1alpha1.AnnotationDataPolicy, string(v1alpha1.DeletionRetain))},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStepped(t)
+			s.store(c.parent)
+			s.addChild(testGVR, dataChild("disk", "1"))
+			s.addChild(testGVR, annotated(plainChild("protected", "1"), v1alpha1.AnnotationInstanceProtected, "true"))
+			s.sweepNow()
+			if c.unbound {
+				s.BindingDeleting(testExport, "c", "only", false)
+				s.setBound(false)
+			} else {
+				s.must(s.stored.Delete(t.Context(), steppedKey))
+			}
+			s.pass()
+			s.wantGone()
+			s.sweepNow()
+			s.wantSwept(c.want...)
+		})
+	}
+}
