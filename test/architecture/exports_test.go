@@ -18,25 +18,10 @@ import (
 )
 
 // latestRelease has all names of the earlier ones, as test/upgrade checks.
-const latestRelease = "a99e00fc"
+const latestRelease = "0ebb6d71"
 
 // newExports are the names that pkg/ has gained since then, by the reason why they can't be internal.
-var newExports = map[string][]string{
-	"the planner finds data, and composer, loop and deletion rule must judge by the same signs": {
-		"engine.DataFinding", "engine.DataFinding.IsOpen", "engine.DataFinding.Reviewed", "engine.DataInRow", "engine.IsCustom",
-		"engine.NodePlan.DataFound", "engine.Program.AllWarnings", "engine.Program.MayHoldData", "engine.Program.NodeOf", "engine.Program.ReviewData",
-	},
-	"generated keys are a field of Node, which the compiler fills and the composer reads": {
-		"engine.GeneratedKey", "engine.GeneratedKey.Placeholder",
-		"engine.Node.HideGenerated", "engine.Node.LacksGenerated", "engine.Node.PlanGenerated", "engine.Node.WithGenerated",
-	},
-	"the released Evaluation can't get another method, and the compiler asserts that it has this one": {"engine.Exclusions"},
-	"another package needs what only the private state of a released type can do": {
-		"compose.Composer.IsCurrent", "compose.Composer.Safeguard", "engine.Plan.IsExcludedWithDependency", "gc.InstanceController.Neighbours",
-		"kcp.Client.EnsureRoute", "kcp.Client.SetOperations", "kcp.Ownership.ConfirmOwners",
-		"registry/etcd.Values.PutIf", "registry/instance.PlaneNamespaces.UID",
-	},
-}
+var newExports = map[string][]string{}
 
 func TestPkgExportsNothingNew(t *testing.T) {
 	archive, err := exec.CommandContext(t.Context(), "git", "-C", "../..", "archive", "--format=zip", "-0", latestRelease+":pkg").Output()
@@ -73,7 +58,22 @@ func TestExportsAreFound(t *testing.T) {
 	}
 }
 
-// exportsIn returns the functions, types and methods that other modules can name, apart from API types.
+func TestExportedFieldsAreFound(t *testing.T) {
+	for source, want := range map[string]string{
+		`type T struct{ A, b, C int }`:                                "a.T a.T.A a.T.C",
+		`type T struct{ *sync.Mutex; List[time.Time]; hidden }`:       "a.T a.T.Mutex a.T.List",
+		`type T struct{ A []struct{ B, c int }; d struct{ E int } }`:  "a.T a.T.A a.T.A.B",
+		`type T struct{ A func(B int) }`:                              "a.T a.T.A",
+		`type t struct{ A int }; func F() { type L struct{ B int } }`: "a.F",
+	} {
+		got := exportsIn(t, fstest.MapFS{"a/a.go": {Data: []byte("package a; " + source)}})
+		if !slices.Equal(got, strings.Fields(want)) {
+			t.Errorf("%s: got %v, want %s", source, got, want)
+		}
+	}
+}
+
+// exportsIn returns the functions, types, methods and fields that other modules can name, apart from API types.
 func exportsIn(t *testing.T, pkg fs.FS) (names []string) {
 	t.Helper()
 	err := fs.WalkDir(pkg, ".", func(name string, _ fs.DirEntry, err error) error {
@@ -100,18 +100,19 @@ func exportsIn(t *testing.T, pkg fs.FS) (names []string) {
 }
 
 func exportsOf(file *ast.File) (names []string) {
-	ast.FileExports(file)
 	ast.Inspect(file, func(node ast.Node) bool {
 		switch declared := node.(type) {
 		case *ast.TypeSpec:
-			names = append(names, declared.Name.Name)
+			if name := declared.Name.Name; ast.IsExported(name) {
+				names = append(names, name)
+				names = append(names, fieldsOf(name, declared.Type)...)
+			}
 		case *ast.FuncDecl:
 			name := declared.Name.Name
 			if declared.Recv != nil {
-				receiver, _, _ := strings.Cut(strings.TrimPrefix(types.ExprString(declared.Recv.List[0].Type), "*"), "[")
-				name = receiver + "." + name
+				name = typeName(declared.Recv.List[0].Type) + "." + name
 			}
-			if ast.IsExported(name) {
+			if ast.IsExported(name) && declared.Name.IsExported() {
 				names = append(names, name)
 			}
 		case *ast.BlockStmt:
@@ -120,4 +121,33 @@ func exportsOf(file *ast.File) (names []string) {
 		return true
 	})
 	return names
+}
+
+// fieldsOf includes embedded fields, and those of nested structs that have no name.
+func fieldsOf(owner string, of ast.Expr) (names []string) {
+	ast.Inspect(of, func(node ast.Node) bool {
+		declared, isStruct := node.(*ast.StructType)
+		if !isStruct {
+			return true
+		}
+		for _, field := range declared.Fields.List {
+			if len(field.Names) == 0 && ast.IsExported(typeName(field.Type)) {
+				names = append(names, owner+"."+typeName(field.Type))
+			}
+			for _, name := range field.Names {
+				if name.IsExported() {
+					names = append(names, owner+"."+name.Name)
+					names = append(names, fieldsOf(owner+"."+name.Name, field.Type)...)
+				}
+			}
+		}
+		return false
+	})
+	return names
+}
+
+// typeName is T for *pkg.T[K].
+func typeName(of ast.Expr) string {
+	name, _, _ := strings.Cut(types.ExprString(of), "[")
+	return name[strings.LastIndexAny(name, "*.")+1:]
 }
