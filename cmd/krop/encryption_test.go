@@ -14,12 +14,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 	"k8s.io/klog/v2/ktesting"
 
 	"go.opendefense.cloud/krop/internal/server"
 	"go.opendefense.cloud/krop/internal/storage/encryption"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
@@ -136,8 +136,6 @@ func openEncrypted(t *testing.T, options apiserver.Etcd, providers ...string) (o
 	t.Cleanup(opened.Close)
 	return opened, func(text string) {
 		t.Helper()
-		succeeds(t, wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
-			return strings.Contains(logger.GetSink().(ktesting.Underlier).GetBuffer().String(), text), nil
-		}))
+		poll.Within(time.Minute).Contains(t, text, func() string { return logger.GetSink().(ktesting.Underlier).GetBuffer().String() })
 	}
 }

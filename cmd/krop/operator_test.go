@@ -22,6 +22,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"k8s.io/component-base/cli"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
@@ -75,18 +76,18 @@ func TestKropServeStartsWithTheFlagsOfKcpOperator(t *testing.T) {
 
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	defer client.CloseIdleConnections()
-	for alive := false; !alive; time.Sleep(50 * time.Millisecond) {
+	poll.Within(2*time.Minute).Passes(t, "krop is alive", func() error {
 		select {
 		case err := <-ended:
 			t.Fatalf("krop has ended: %v", err)
 		default:
 		}
 		answer, err := client.Get("https://" + address + "/livez")
-		if err == nil {
-			alive = answer.StatusCode == http.StatusOK
-			_ = answer.Body.Close()
+		if err != nil {
+			return err
 		}
-	}
+		return errors.Join(poll.Want(answer.StatusCode == http.StatusOK, answer.Status), answer.Body.Close())
+	})
 	stop()
 	if err := <-ended; err != nil {
 		t.Errorf("krop ends with: %v", err)

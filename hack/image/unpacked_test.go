@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"go.opendefense.cloud/krop/internal/testing/poll"
 )
 
 // TestLongThePlaygroundArchiveNeedsNothingElse types only what the playground and krop init print.
@@ -88,11 +90,7 @@ func (u terminal) run(script string) string {
 // await repeats a script until it succeeds.
 func (u terminal) await(script string) {
 	u.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); u.command("sh", "-ec", script).Run() != nil; time.Sleep(time.Second) {
-		if time.Now().After(deadline) {
-			u.t.Fatalf("this keeps failing:\n%s", script)
-		}
-	}
+	poll.Within(2*time.Minute).Passes(u.t, script, func() error { return u.command("sh", "-ec", script).Run() })
 }
 
 func (u terminal) startPlayground(bin string, flags []string) (banner string, stop func()) {

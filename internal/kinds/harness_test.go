@@ -13,11 +13,11 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -100,13 +100,7 @@ func (s *server) create(to string, metadata ...string) error {
 
 func (s *server) await(name, text string) {
 	s.Helper()
-	var last string
-	if wait.PollUntilContextTimeout(s.ctx, 20*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-		last = fmt.Sprint(s.storage.Get(ctx, name, &metav1.GetOptions{}))
-		return strings.Contains(last, text), nil
-	}) != nil {
-		s.Fatalf("%q is missing in: %s", text, last)
-	}
+	poll.Within(time.Minute).Contains(s.T, text, func() string { return fmt.Sprint(s.storage.Get(s.ctx, name, &metav1.GetOptions{})) })
 }
 
 func (s *server) rejects(err error, is func(error) bool) {

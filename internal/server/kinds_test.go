@@ -15,12 +15,12 @@ import (
 	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/wait"
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	cliflag "k8s.io/component-base/cli/flag"
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -229,16 +229,7 @@ func (k upgraded) create(t *testing.T, kind, name string, size int) (testbed.Out
 	return k.bed.Kubectl(testbed.Provider).RunWithInput(t.Context(), object, "create", "-f", "-", "--validate=false", "-o", "jsonpath={.metadata.annotations}")
 }
 
-func eventually(t *testing.T, try func() error) {
-	t.Helper()
-	var last error
-	if wait.PollUntilContextTimeout(t.Context(), time.Second, patience, true, func(context.Context) (bool, error) {
-		last = try()
-		return last == nil, nil
-	}) != nil {
-		t.Fatal(last)
-	}
-}
+var eventually = poll.Within(patience).Succeeds
 
 func succeeds(t *testing.T, err error) {
 	t.Helper()

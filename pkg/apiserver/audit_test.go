@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
@@ -29,13 +30,10 @@ func TestAuditSaysWhichClusterAndExport(t *testing.T) {
 	b.get(t, b.client(t, pki.Client, shard), base+consumer.String()+apis+"/namespaces/default/widgets")
 	b.get(t, nil, base+consumer.String()+apis+"/namespaces/default/widgets")
 
-	var written string
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+	written := poll.Within(10*time.Second).Contains(t, `"code":401`, func() string {
 		content, _ := os.ReadFile(log)
-		if written = string(content); strings.Contains(written, `"code":401`) {
-			break
-		}
-	}
+		return string(content)
+	})
 	for _, want := range []string{`"krop.opendefense.cloud/cluster":"consumer1"`, `"krop.opendefense.cloud/export":"provider1/widgets.example.org"`, `"username":"shard-root"`, `"code":401`} {
 		if !strings.Contains(written, want) {
 			t.Errorf("%s is missing in %s", want, written)

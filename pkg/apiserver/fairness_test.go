@@ -3,6 +3,7 @@ package apiserver_test
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/component-base/metrics/legacyregistry"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -123,13 +125,10 @@ func TestAFloodingClusterDoesNotKeepOthersOut(t *testing.T) {
 // awaitQueued returns when so many reads wait for their turn.
 func awaitQueued(t *testing.T, want int) {
 	t.Helper()
-	queued := -1
-	for deadline := time.Now().Add(patience); queued != want; time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d reads wait, want %d", queued, want)
-		}
-		queued = queuedReads(t)
-	}
+	poll.Within(patience).Succeeds(t, func() error {
+		queued := queuedReads(t)
+		return poll.Want(queued == want, fmt.Sprintf("%d reads wait, want %d", queued, want))
+	})
 }
 
 func queuedReads(t *testing.T) int {

@@ -29,6 +29,7 @@ import (
 	"go.opendefense.cloud/krop/internal/admission/policy"
 	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -172,14 +173,10 @@ func (b *bed) run(t *testing.T, config *apiserver.Config) {
 
 func (b *bed) waitUntil(t *testing.T, probe string) {
 	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for time.Now().Before(deadline) {
-		if answer, err := b.try(nil, http.MethodGet, probe); err == nil && answer.code == http.StatusOK {
-			return
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
-	t.Fatalf("%s doesn't answer", probe)
+	poll.Within(20*time.Second).Holds(t, probe+" answers", func() bool {
+		answer, err := b.try(nil, http.MethodGet, probe)
+		return err == nil && answer.code == http.StatusOK
+	})
 }
 
 // serveWidgets puts a namespaced kind with a status into the catalog.

@@ -14,13 +14,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/dynamic/dynamicinformer"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
@@ -143,21 +143,14 @@ func TestInformerFollows(t *testing.T) {
 	if _, err := widgets.Create(ctx, widget("one", "small"), metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(ctx, t, "added", func() bool { _, err := informer.Lister().ByNamespace("default").Get("one"); return err == nil })
+	poll.Within(patience).Holds(t, "added", func() bool { _, err := informer.Lister().ByNamespace("default").Get("one"); return err == nil })
 	if err := widgets.Delete(ctx, "one", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(ctx, t, "deleted", func() bool {
+	poll.Within(patience).Holds(t, "deleted", func() bool {
 		_, err := informer.Lister().ByNamespace("default").Get("one")
 		return apierrors.IsNotFound(err)
 	})
-}
-
-func waitFor(ctx context.Context, t *testing.T, what string, done func() bool) {
-	t.Helper()
-	if err := wait.PollUntilContextCancel(ctx, 5*time.Millisecond, true, func(context.Context) (bool, error) { return done(), nil }); err != nil {
-		t.Fatalf("never %s", what)
-	}
 }
 
 func TestStatusIsReadOnly(t *testing.T) {

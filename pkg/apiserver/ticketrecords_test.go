@@ -1,7 +1,6 @@
 package apiserver_test
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,8 +10,8 @@ import (
 
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
-	"k8s.io/apimachinery/pkg/util/wait"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
@@ -50,11 +49,7 @@ func TestTicketsAreRecordedNowhere(t *testing.T) {
 		"audit":   {func() string { text, _ := os.ReadFile(auditLog); return string(text) }, "system:krop:watch-ticket"},
 		"traces":  {func() string { return fmt.Sprint(tracetest.SpanStubsFromReadOnlySpans(spans.Ended())) }, "/default/widgets"},
 	} {
-		if err := wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
-			return strings.Contains(record.read(), record.has), nil
-		}); err != nil {
-			t.Errorf("%s: %s is missing", name, record.has)
-		}
+		poll.Within(time.Minute).Contains(t, record.has, record.read)
 		if strings.Contains(record.read(), ticket) {
 			t.Errorf("the ticket is in the %s", name)
 		}

@@ -10,10 +10,10 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -93,9 +93,7 @@ func (f *fixture) withLateWatch() lateWatch {
 
 func (f lateWatch) await(holds func() bool) {
 	f.Helper()
-	if err := wait.PollUntilContextTimeout(f.Context(), 10*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) { return holds(), nil }); err != nil {
-		f.Fatal(err)
-	}
+	poll.Within(time.Minute).Holds(f.T, "the watch has caught up", holds)
 }
 
 // say changes a child behind the cache.

@@ -2,7 +2,6 @@ package compose_test
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -15,10 +14,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -59,10 +58,10 @@ spec:
 	}
 	f := newFixture(t, sized, map[string]any{"metrics": true, "engine": true})
 	f.succeeds(err)
-	f.succeeds(wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
+	poll.Within(time.Minute).Succeeds(t, func() error {
 		_, err := f.client.Discovery().ServerResourcesForGroupVersion(group + "/v1")
-		return err == nil, nil
-	}))
+		return err
+	})
 	f.program = f.compile(strings.Replace(operated, "GROUP", group, 1) + more)
 	return f, client.Resource(schema.GroupVersionResource{Group: group, Version: "v1", Resource: "engines"}).Namespace(f.consumerNamespace)
 }

@@ -1,7 +1,6 @@
 package compose_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -17,11 +16,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 )
@@ -81,7 +80,8 @@ spec:
 	v.succeeds(err)
 	kind := schema.GroupVersionKind{Group: group, Version: version, Kind: "Vault"}
 	objects := client.Resource(kind.GroupVersion().WithResource("vaults"))
-	v.succeeds(wait.PollUntilContextTimeout(v.Context(), 50*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+	ctx := v.Context()
+	poll.Within(time.Minute).Succeeds(v.T, func() error {
 		known, err := v.planes.provider.Schemas(ctx, v1alpha1.TargetProvider, exportKey)
 		if err == nil {
 			_, err = known.Resolve(ctx, kind)
@@ -89,8 +89,8 @@ spec:
 		if err == nil {
 			_, err = objects.List(ctx, metav1.ListOptions{})
 		}
-		return err == nil, nil
-	}))
+		return err
+	})
 	return objects
 }
 
@@ -322,9 +322,7 @@ func TestConnectionSecretIsReservedWithoutTheRightToReadIt(t *testing.T) {
 		ObjectMeta: name, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: name.Name}, Subjects: []rbacv1.Subject{{Kind: "Group", Name: "system:authenticated"}},
 	}, metav1.CreateOptions{})
 	v.succeeds(err)
-	v.succeeds(wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
-		return !apierrors.IsForbidden(first.submit()), nil
-	}))
+	poll.Within(time.Minute).Holds(t, "the right is known", func() bool { return !apierrors.IsForbidden(first.submit()) })
 	first.manages("")
 	second.change(map[string]any{"name": "other"})
 	second.conflicts()

@@ -18,9 +18,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -580,16 +580,16 @@ func TestResultsBecomeEventsWhenTheyChange(t *testing.T) {
 	f.reconcile()
 
 	var got []string
-	err := wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-		list, err := f.client.CoreV1().Events(f.consumerNamespace).List(ctx, metav1.ListOptions{})
+	err := poll.Within(time.Minute).Until(t.Context(), func() error {
+		list, err := f.client.CoreV1().Events(f.consumerNamespace).List(t.Context(), metav1.ListOptions{})
 		if got = nil; err != nil {
-			return false, err
+			return err
 		}
 		for _, event := range list.Items {
 			got = append(got, fmt.Sprintf("%s %s %dx %s", event.Type, event.Reason, event.Count, event.Message))
 		}
 		slices.Sort(got)
-		return len(got) >= 2, nil // they are written in order
+		return poll.Want(len(got) >= 2, "events are missing") // they are written in order
 	})
 	if want := []string{`Normal FunctionResult 1x step "render": first`, `Warning Deprecated 1x step "render": second`}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("events are %q: %v", got, err)

@@ -10,10 +10,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane/planetest"
@@ -65,14 +65,14 @@ func TestSameEventsAreCountedWhereTheClaimIsAccepted(t *testing.T) {
 		recorder.Record(events.Place{Target: v1alpha1.TargetConsumer, Consumer: "accepts"}, object("seen"), happened)
 	}
 	var found []corev1.Event
-	const poll, patience = 50 * time.Millisecond, 30 * time.Second
-	err = wait.PollUntilContextTimeout(t.Context(), poll, patience, true, func(ctx context.Context) (bool, error) {
-		list, err := client.CoreV1().Events("default").List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.name=one"})
+	const patience = 30 * time.Second
+	err = poll.Within(patience).Until(t.Context(), func() error {
+		list, err := client.CoreV1().Events("default").List(t.Context(), metav1.ListOptions{FieldSelector: "involvedObject.name=one"})
 		if err != nil {
-			return false, err
+			return err
 		}
 		found = list.Items
-		return len(found) > 0 && found[0].Count == times, nil
+		return poll.Want(len(found) > 0 && found[0].Count == times, "the count differs")
 	})
 	if err != nil || len(found) != 1 || found[0].InvolvedObject.UID != "seen" || found[0].Type != corev1.EventTypeWarning {
 		t.Errorf("%v: events %+v, want one that has happened %d times", err, found, times)

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/gc"
 )
@@ -105,7 +106,7 @@ func TestContestedFieldsAreRevertedLessAndLessOften(t *testing.T) {
 	began, used := time.Now(), processorTime()
 	reverts, stop := w.fight(row)
 	time.Sleep(6 * time.Second) // the war has to last
-	within(t, 2*time.Minute, "krop keeps reverting, with growing pauses", func() bool {
+	poll.Within(2*time.Minute).Holds(t, "krop keeps reverting, with growing pauses", func() bool {
 		return reverts.Load() >= 5 && w.composer.RevertPause(created.GetUID(), child.GetUID()) >= 4*time.Second
 	})
 	changes := stop()
@@ -115,7 +116,7 @@ func TestContestedFieldsAreRevertedLessAndLessOften(t *testing.T) {
 	if most := 5 + int64(math.Log2(lasted.Seconds()+1)); reverts.Load() > most {
 		t.Errorf("%d reverts in %s, want at most %d", reverts.Load(), lasted, most)
 	}
-	within(t, 40*time.Second, "krop has the last word", func() bool { return ownerIn(w.object(row)) == "krop" })
+	poll.Within(40*time.Second).Holds(t, "krop has the last word", func() bool { return ownerIn(w.object(row)) == "krop" })
 	eventually(t, "it is ready, and Synced names the other manager", func() bool { // the status is written after the child
 		instance := w.get("db")
 		return condition(instance, "Ready") == "True" && condition(instance, "Synced") == "False" && strings.Contains(conditionMessage(instance, "Synced"), `"intruder"`)

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"go.opendefense.cloud/krop/internal/concurrent/leases"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -494,14 +495,7 @@ func (m *memory) watched() int {
 	return len(m.watchers)
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("never came true: %s", what)
-		}
-	}
-}
+var eventually = poll.Within(20 * time.Second).Holds
 
 // own gives a replica the slices of these clusters, and no others.
 func own(replica *Leases, clusters ...logicalcluster.Name) {

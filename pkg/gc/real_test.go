@@ -2,6 +2,7 @@ package gc_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -17,7 +18,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/client-go/discovery"
@@ -26,6 +26,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -106,13 +107,12 @@ func installServers(server *planetest.Server) error {
 	if err != nil {
 		return err
 	}
-	return wait.PollUntilContextTimeout(context.Background(), 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
-		_, err := discovery.ServerResourcesForGroupVersion(servers.GroupVersion().String())
-		if err != nil {
-			return false, nil
+	return poll.Within(time.Minute).Until(context.Background(), func() error {
+		if _, err := discovery.ServerResourcesForGroupVersion(servers.GroupVersion().String()); err != nil {
+			return err
 		}
 		paths, err := discovery.OpenAPIV3().Paths()
-		return err == nil && paths["apis/"+servers.GroupVersion().String()] != nil, nil
+		return errors.Join(err, poll.Want(paths["apis/"+servers.GroupVersion().String()] != nil, "OpenAPI lacks the kind"))
 	})
 }
 
@@ -408,20 +408,7 @@ func endpointOf(instance *unstructured.Unstructured) string {
 	return endpoint
 }
 
-// eventually waits far less than the resync, and the sweep's and teardown's timers are the only ones below it.
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	within(t, 20*time.Second, what, holds)
-}
-
-func within(t testing.TB, patience time.Duration, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("never came true: %s", what)
-		}
-	}
-}
+var eventually = poll.Within(20 * time.Second).Holds
 
 func (w *world) update(name string, extra bool) {
 	w.t.Helper()

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -284,17 +285,7 @@ spec:
 // eventually waits until done, and fails the test with what it last said.
 func eventually(t *testing.T, what string, done func() (bool, string)) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
-		ok, last := done()
-		if ok {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: not within %s: %s", what, patience, last)
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+	poll.Within(patience).Passes(t, what, func() error { return poll.Want(done()) })
 }
 
 // prepare prepares a provider's workspace with krop's own command.

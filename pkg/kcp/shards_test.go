@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -18,9 +19,9 @@ import (
 	corev1alpha1 "github.com/kcp-dev/sdk/apis/core/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
+	testpoll "go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -256,14 +257,12 @@ func TestAShardIsWatchedOnlyWhileItHasBindings(t *testing.T) {
 	(&shardFollower{bindingStore: b.bindingStore}).passOn(shards)
 	awaitWatches := func(want int32) {
 		t.Helper()
-		if err := wait.PollUntilContextTimeout(t.Context(), 10*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
+		testpoll.Within(time.Minute).Holds(t, fmt.Sprintf("%d watches, and no other goroutine", want), func() bool {
 			b.mu.RLock()
 			defer b.mu.RUnlock()
 			on := b.exports[testExport].shards
-			return watches.Load() == want && !on["a"].running && on["b"].running == (want == 1), nil
-		}); err != nil {
-			t.Fatalf("got %d watches, want %d and no other goroutine", watches.Load(), want)
-		}
+			return watches.Load() == want && !on["a"].running && on["b"].running == (want == 1)
+		})
 	}
 	binds := func() {
 		t.Helper()

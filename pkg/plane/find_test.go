@@ -24,7 +24,7 @@ func TestAnObjectOutlivesTheVersionThatItWasWrittenIn(t *testing.T) {
 	widget := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": group + "/v1", "kind": "Widget", "metadata": map[string]any{"namespace": ns, "name": "w"},
 	}}
-	eventually(t, func() bool { _, err := p.Create(t.Context(), old, widget, write); return err == nil })
+	eventually(t, "the kind is served", func() bool { _, err := p.Create(t.Context(), old, widget, write); return err == nil })
 
 	crd, err := crds(t).Get(t.Context(), crd.Name, metav1.GetOptions{})
 	if err != nil {
@@ -37,8 +37,8 @@ func TestAnObjectOutlivesTheVersionThatItWasWrittenIn(t *testing.T) {
 	if _, err := crds(t).Update(t.Context(), crd, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() bool { _, err := p.Get(t.Context(), at); return plane.IsNotServed(err) })
-	eventually(t, func() bool { // discovery may go on listing what is no longer served, and then proves nothing
+	eventually(t, "the old version is gone", func() bool { _, err := p.Get(t.Context(), at); return plane.IsNotServed(err) })
+	eventually(t, "the object is found", func() bool { // discovery may go on listing what is no longer served, and then proves nothing
 		live, found, err := p.Find(t.Context(), at)
 		return err == nil && live.GetName() == "w" && found.GVR.Version == "v2"
 	})
@@ -60,7 +60,7 @@ func TestAnObjectOutlivesTheVersionThatItWasWrittenIn(t *testing.T) {
 	if err := crds(t).Delete(t.Context(), crd.Name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() bool {
+	eventually(t, "the kind is gone", func() bool {
 		_, _, err := p.Find(t.Context(), at)
 		return plane.IsGone(err)
 	})

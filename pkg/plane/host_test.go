@@ -101,7 +101,7 @@ func TestKindThatWasDefinedAMomentAgoResolves(t *testing.T) {
 		t.Fatal(err)
 	}
 	createWidgetKind(t, "moment.example.org")
-	eventually(t, func() bool {
+	eventually(t, "the kind is served", func() bool {
 		_, err := kinds.ServerResourcesForGroupVersion("moment.example.org/v1")
 		return err == nil
 	})

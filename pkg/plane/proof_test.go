@@ -35,12 +35,12 @@ func TestAListWithoutResourceVersionIsIncomplete(t *testing.T) {
 	go func() {
 		_ = set.WatchAll(t.Context(), v1alpha1.TargetProvider, export, configMaps, func(watch.EventType, metav1.Object) { listed.Store(true) })
 	}()
-	eventually(t, func() bool { return lists.Load() > 2 })
+	eventually(t, "the list is repeated", func() bool { return lists.Load() > 2 })
 	if listed.Load() {
 		t.Error("a watch takes the list for complete")
 	}
 	proxy.Fail(nil)
-	eventually(t, listed.Load)
+	eventually(t, "the list is complete", listed.Load)
 }
 
 // onePin is plane.HostPins in memory.
@@ -67,7 +67,7 @@ func TestNoCallReachesAHostWithAnotherIdentity(t *testing.T) {
 	config.Host = proxy.URL + "/clusters/host"
 	set := pinnedSet(t, config, pin, "")
 	host, object := planeFor(t, set, v1alpha1.TargetHost), plane.Object{GVR: configMaps, Namespace: ns, Name: "child"}
-	eventually(t, func() bool { return set.VerifyHost(t.Context()) == nil && pin.uid != nil })
+	eventually(t, "the host is pinned", func() bool { return set.VerifyHost(t.Context()) == nil && pin.uid != nil })
 
 	proxy.Fail(func(w http.ResponseWriter, r *http.Request) bool {
 		if !strings.HasSuffix(r.URL.Path, "/kube-system") {

@@ -150,7 +150,7 @@ func TestChangedKindIsResolvedAnew(t *testing.T) {
 		}
 	}
 	crd := createWidgetKind(t, group)
-	eventually(t, has("size"))
+	eventually(t, "the kind has the field size", has("size"))
 	crd, err = crds(t).Get(t.Context(), crd.Name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -159,7 +159,7 @@ func TestChangedKindIsResolvedAnew(t *testing.T) {
 	if _, err := crds(t).Update(t.Context(), crd, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, has("colour"))
+	eventually(t, "the kind has the field colour", has("colour"))
 }
 
 // TestAKindThatChangesWhileItIsReadIsResolved has the document change after its hash was read. Like kcp, the proxy denies access to paths
@@ -183,10 +183,10 @@ func TestAKindThatChangesWhileItIsReadIsResolved(t *testing.T) {
 		return schemas.Document(gvk.GroupVersion())
 	}
 	crd := createWidgetKind(t, gvk.Group)
-	eventually(t, func() bool { return document() != "" })
+	eventually(t, "there is a document", func() bool { return document() != "" })
 	before, first := schemas, schemas.Document(gvk.GroupVersion())
 	changeWidgetKind(t, crd.Name)
-	eventually(t, func() bool { return document() != first })
+	eventually(t, "the document changes", func() bool { return document() != first })
 	if _, err := before.Resolve(t.Context(), gvk); err != nil {
 		t.Error(err)
 	}
@@ -240,7 +240,7 @@ func TestKindIsKnownByItsHashAndItsDocument(t *testing.T) {
 		t.Errorf("before there is such a kind: hash %q, document %q", hash, document)
 	}
 	crd := createWidgetKind(t, group)
-	eventually(t, func() bool { hash, document := look(); return hash != "" && document != "" })
+	eventually(t, "there is a document", func() bool { hash, document := look(); return hash != "" && document != "" })
 	firstHash, firstDocument := look()
 	if hash, document := look(); hash != firstHash || document != firstDocument {
 		t.Error("looks differ although nothing has changed")
@@ -251,10 +251,10 @@ func TestKindIsKnownByItsHashAndItsDocument(t *testing.T) {
 	if _, err := crds(t).Create(t.Context(), other, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() bool { _, document := look(); return document != firstDocument })
+	eventually(t, "the document changes", func() bool { _, document := look(); return document != firstDocument })
 	if hash, _ := look(); hash != firstHash {
 		t.Error("the kind has another hash although another kind of its group has come")
 	}
 	changeWidgetKind(t, crd.Name)
-	eventually(t, func() bool { hash, _ := look(); return hash != "" && hash != firstHash })
+	eventually(t, "the hash changes", func() bool { hash, _ := look(); return hash != "" && hash != firstHash })
 }

@@ -274,7 +274,7 @@ func TestDryRunToleratesWhatTheRealApplyRemoves(t *testing.T) {
 	}
 	one := map[string]any{"value": int64(1)}
 	var live *unstructured.Unstructured
-	eventually(t, func() bool {
+	eventually(t, "the kind is served", func() bool {
 		var err error
 		live, err = p.Create(t.Context(), gvr, widget(map[string]any{"a": one}), write)
 		return err == nil

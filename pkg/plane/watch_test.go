@@ -14,6 +14,7 @@ import (
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/planetest"
@@ -159,7 +160,7 @@ func TestWatchStartsOnceTheKindIsServed(t *testing.T) {
 	widget.SetNamespace(ns)
 	widget.SetLabels(child(ns, "w", ns, "uid-w").GetLabels())
 	p := planeFor(t, set, v1alpha1.TargetProvider)
-	eventually(t, func() bool {
+	eventually(t, "the kind is served", func() bool {
 		_, err := p.Create(t.Context(), gvr, widget, write)
 		if err != nil && !plane.IsNotServed(err) && !apierrors.IsTooManyRequests(err) {
 			t.Fatal(err)
@@ -171,15 +172,7 @@ func TestWatchStartsOnceTheKindIsServed(t *testing.T) {
 	}
 }
 
-// eventually waits for what a server does in its own time.
-func eventually(t *testing.T, holds func() bool) {
-	t.Helper()
-	for end := time.Now().Add(eventTimeout); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("did not happen in time")
-		}
-	}
-}
+var eventually = poll.Within(eventTimeout).Holds
 
 // unbound is an export that nobody has bound.
 type unbound struct{ planetest.Consumers }

@@ -58,15 +58,10 @@ func expectEvents(t *testing.T, events <-chan string, want ...string) {
 func awaitCached(t *testing.T, namespace, name string) {
 	t.Helper()
 	client := dynamic.NewForConfigOrDie(server.Admin).Resource(configMaps).Namespace(namespace)
-	for deadline := time.Now().Add(eventTimeout); ; time.Sleep(10 * time.Millisecond) {
+	eventually(t, "the cache has "+name, func() bool {
 		list, err := client.List(t.Context(), metav1.ListOptions{ResourceVersion: "0"})
-		if err == nil && slices.ContainsFunc(list.Items, func(o unstructured.Unstructured) bool { return o.GetName() == name }) {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the cache lacks %s: %v", name, err)
-		}
-	}
+		return err == nil && slices.ContainsFunc(list.Items, func(o unstructured.Unstructured) bool { return o.GetName() == name })
+	})
 }
 
 func TestWatchAllAnnouncesWhateverAnybodyWrote(t *testing.T) {

@@ -42,6 +42,7 @@ var layers = map[string]placement{
 	"internal/concurrent": {below, "everybody waits and queues"},
 	"internal/clients":    {below, "they reach other servers, whoever asks"},
 	"internal/progress":   {below, "any long task may report its steps"},
+	"internal/testing":    {below, "the tests of every layer wait in one way"},
 
 	// The foundations have released paths, and so stay in pkg/.
 	"pkg/apis":          {below, "everybody needs the API's types"},

@@ -17,13 +17,13 @@ import (
 	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"go.opendefense.cloud/krop/internal/testing/poll"
 )
 
 const (
 	// patience is for a machine that runs other tests too.
 	patience = time.Minute
-	// poll is how often a page is looked at.
-	poll = 100 * time.Millisecond
 )
 
 // Keys for Type that are no letters.
@@ -149,16 +149,16 @@ func (p *Page) find(role, name string) (found *accessibility.Node) {
 // until looks at the page until it is as wanted. A test that fails says what was there.
 func (p *Page) until(otherwise string, wanted func([]*accessibility.Node) bool) {
 	p.t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(poll) {
+	var nodes []*accessibility.Node
+	err := poll.Within(patience).Until(p.ctx, func() error {
 		tree, err := chromedp.Call(p.ctx, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
 		p.must(err)
-		if wanted(tree.Nodes) {
-			return
-		}
-		if time.Now().After(end) {
-			p.Screenshot("failure")
-			p.t.Fatalf("%s. The page has:\n%s", otherwise, describe(tree.Nodes))
-		}
+		nodes = tree.Nodes
+		return poll.Want(wanted(nodes), otherwise)
+	})
+	if err != nil {
+		p.Screenshot("failure")
+		p.t.Fatalf("%v. The page has:\n%s", err, describe(nodes))
 	}
 }
 

@@ -20,10 +20,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/keyutil"
 
 	"go.opendefense.cloud/krop/internal/clients/dialer"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -148,10 +148,10 @@ func TestAFunctionThatIsDownIsUnavailableUntilItIsBack(t *testing.T) {
 		equal(t, ProblemOf(down).Slow, false)
 	}
 	behind.Store(second)
-	succeeds(t, wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-		_, err := runner.Run(ctx, call)
-		return err == nil, nil
-	}))
+	poll.Within(time.Minute).Succeeds(t, func() error {
+		_, err := runner.Run(t.Context(), call)
+		return err
+	})
 }
 
 func TestTheTextOfAGRPCErrorIsOnlyForTheLog(t *testing.T) {
@@ -191,9 +191,9 @@ func TestAProbeReplacesADeadConnection(t *testing.T) {
 		latest.Store(new(atomic.Bool))
 		return silent{socket, latest.Load()}, err
 	}}, budget.Limits{budget.FunctionSeconds: 1})
-	answers := func(ctx context.Context) (bool, error) { return connection.Probe(ctx) == nil, nil }
-	succeeds(t, wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, answers))
+	answers := func() error { return connection.Probe(t.Context()) }
+	poll.Within(time.Minute).Succeeds(t, answers)
 	latest.Load().Store(true)
 	equal(t, ProblemOf(connection.Probe(t.Context())).Slow, true)
-	succeeds(t, wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, answers))
+	poll.Within(time.Minute).Succeeds(t, answers)
 }

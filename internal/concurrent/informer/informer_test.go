@@ -16,10 +16,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -201,11 +201,8 @@ func TestReflectKeepsNoObject(t *testing.T) {
 	first := seen.last.Load()
 	s.create("two") // no goroutine has the first event any more
 	seen.want(t, "added two")
-	err := wait.PollUntilContextTimeout(t.Context(), 10*time.Millisecond, patience, true, func(context.Context) (bool, error) {
+	poll.Within(patience).Holds(t, "the object of an event is collected", func() bool {
 		goruntime.GC()
-		return first.Value() == nil, nil
+		return first.Value() == nil
 	})
-	if err != nil {
-		t.Error("the object of an event stays in memory")
-	}
 }

@@ -86,7 +86,7 @@ func TestTheWorkOfADeleteDoesNotGrowWithOtherTenants(t *testing.T) {
 		t.Logf("%+v", done)
 		return done == want
 	}
-	eventually(t, takesThat)
+	eventually(t, "a delete takes the expected work", takesThat)
 
 	for i := range 20 {
 		tenant := logicalcluster.Name(fmt.Sprint("tenant", i))
@@ -97,7 +97,7 @@ func TestTheWorkOfADeleteDoesNotGrowWithOtherTenants(t *testing.T) {
 		}
 	}
 	r.write(clientv3.OpPut("/not-krop", "")) // the index gets no event of the newest revision
-	eventually(t, takesThat)
+	eventually(t, "a delete takes the expected work", takesThat)
 }
 
 func TestAUserCountsAsSoonAsAnotherReplicaHasStoredIt(t *testing.T) {

@@ -15,13 +15,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/util/wait"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/apiserver/pkg/warning"
 	"k8s.io/utils/ptr"
 
 	"go.opendefense.cloud/krop/internal/deletion/protection"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -47,10 +47,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func eventually(t *testing.T, holds func() bool) {
-	t.Helper()
-	must(t, wait.PollUntilContextTimeout(t.Context(), 10*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) { return holds(), nil }))
-}
+var eventually = poll.Within(time.Minute).Holds
 
 // work is what one request has read. Its context carries it.
 type work struct{ etcdReads, etcdKeys, lists, instances int }
@@ -163,7 +160,7 @@ func (r *replica) runIndex() {
 	var running sync.WaitGroup
 	running.Go(func() { r.catalog.Index.Run(r.t.Context()) })
 	r.t.Cleanup(running.Wait)
-	eventually(r.t, func() bool { _, loaded := r.catalog.Index.Cached(consumer); return loaded })
+	eventually(r.t, "the index is loaded", func() bool { _, loaded := r.catalog.Index.Cached(consumer); return loaded })
 }
 
 func (r *replica) newStore(of *kind.Kind, export v1alpha1.ExportKey) (*kind.Store, error) {

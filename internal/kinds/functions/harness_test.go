@@ -17,7 +17,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/authentication/user"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
@@ -27,6 +26,7 @@ import (
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -209,14 +209,10 @@ func (s *setup) describe(name string) string {
 // await makes the reconciler look again until the description has all parts.
 func (s *setup) await(name string, parts ...string) {
 	s.Helper()
-	var last error
-	if wait.PollUntilContextTimeout(s.ctx, 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
+	poll.Within(time.Minute).Succeeds(s.T, func() error {
 		s.controller.loops.Follow(kinds.Key(keyNamed(name)))
-		last = lacks(s.describe(name), parts...)
-		return last == nil, nil
-	}) != nil {
-		s.Fatal(last)
-	}
+		return lacks(s.describe(name), parts...)
+	})
 }
 
 func lacks(text string, parts ...string) (err error) {

@@ -26,7 +26,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/rand"
-	"k8s.io/apimachinery/pkg/util/wait"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/apiserver/pkg/storage/value"
@@ -39,6 +38,7 @@ import (
 	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/internal/storage/encryption"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -501,10 +501,11 @@ func (s *setup) states() string {
 func (s *setup) await(want string, get func() string) {
 	s.Helper()
 	var got string
-	if wait.PollUntilContextTimeout(s.ctx, 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
+	err := poll.Within(time.Minute).Until(s.ctx, func() error {
 		got = get()
-		return got == want, nil
-	}) != nil {
+		return poll.Want(got == want, got)
+	})
+	if err != nil {
 		s.Fatalf("got %q, want %q\noperation: %s\nruns: %s", got, want, asJSON(s.operation()), asJSON(s.runs()))
 	}
 }

@@ -1,7 +1,6 @@
 package operations
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"strings"
@@ -10,8 +9,8 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -27,10 +26,10 @@ func (s *setup) probed(records *registry.Records, name string, status metav1.Con
 	s.must(err)
 	stored, err = records.Record(s.ctx, stored, next)
 	s.must(err)
-	s.must(wait.PollUntilContextTimeout(s.ctx, 10*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-		cached, err := records.GetCached(ctx, key)
-		return err == nil && cached.GetResourceVersion() == stored.GetResourceVersion(), nil
-	}))
+	poll.Within(time.Minute).Holds(s.T, "the cache has the probe's result", func() bool {
+		cached, err := records.GetCached(s.ctx, key)
+		return err == nil && cached.GetResourceVersion() == stored.GetResourceVersion()
+	})
 }
 
 func TestAnOperationIsNotReadyWithoutItsFunction(t *testing.T) {

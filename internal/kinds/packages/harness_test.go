@@ -24,7 +24,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/authentication/user"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
@@ -36,6 +35,7 @@ import (
 	"go.opendefense.cloud/krop/internal/clients/artifact"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -424,9 +424,7 @@ func (s *setup) is(name string, state kinds.State) {
 
 func (s *setup) await(what string, is func() bool) {
 	s.Helper()
-	if wait.PollUntilContextTimeout(s.ctx, 20*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) { return is(), nil }) != nil {
-		s.Fatal("not reached: " + what)
-	}
+	poll.Within(time.Minute).Holds(s.T, what, is)
 }
 
 func (s *setup) contains(text string, parts ...string) {

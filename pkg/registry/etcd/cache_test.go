@@ -22,7 +22,7 @@ var clustersWithOneName = []logicalcluster.Name{"one", "one-more", "two"}
 func TestACacheThatStartsAnewHasSameNamedObjectsOfAllClusters(t *testing.T) {
 	pods := podsWithOneName(t)
 	restarted := cachedStorage(t, shared, pods)
-	waitFor(t, func() bool { return restarted.ReadinessCheck() == nil })
+	waitFor(t, "the cache is ready", func() bool { return restarted.ReadinessCheck() == nil })
 	for _, version := range []string{"", "0"} {
 		if names := clustersIn(t, restarted, version); len(names) != len(clustersWithOneName) {
 			t.Errorf("resourceVersion %q: %v are listed, expected %v", version, names, clustersWithOneName)
@@ -49,7 +49,7 @@ func TestAnIncompleteCacheAnswers503(t *testing.T) {
 	backend.client = &client
 
 	incomplete := cachedStorage(t, &backend, pods)
-	waitFor(t, func() bool { return forgetful.lists.Load() > 1 }) // it has noticed, and reads again
+	waitFor(t, "a second list", func() bool { return forgetful.lists.Load() > 1 }) // it has noticed, and reads again
 	all := WithCluster(t.Context(), Wildcard)
 	if err := incomplete.GetList(all, pods.Prefix(), storage.ListOptions{Recursive: true, Predicate: storage.Everything}, newPodList()); !apierrors.IsServiceUnavailable(err) {
 		t.Errorf("list: %v", err)
@@ -66,7 +66,7 @@ func TestAnIncompleteCacheAnswers503(t *testing.T) {
 	}
 
 	forgetful.active.Store(false)
-	waitFor(t, func() bool { return incomplete.ReadinessCheck() == nil })
+	waitFor(t, "the cache is ready", func() bool { return incomplete.ReadinessCheck() == nil })
 	if names := clustersIn(t, incomplete, "0"); len(names) != len(clustersWithOneName) {
 		t.Errorf("%v are listed, expected %v", names, clustersWithOneName)
 	}
@@ -81,7 +81,7 @@ func TestConsistentReadsOfAKindDontWaitForWrites(t *testing.T) {
 		store := cachedStorage(t, backend, Keys{
 			ExportCluster: "provider1", Namespaced: true, GroupResource: schema.GroupResource{Group: "example.com", Resource: resource},
 		})
-		waitFor(t, func() bool { return store.ReadinessCheck() == nil })
+		waitFor(t, "the cache is ready", func() bool { return store.ReadinessCheck() == nil })
 		return store
 	}
 	earlier := cacheOf("earlier")

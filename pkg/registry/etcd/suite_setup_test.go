@@ -7,7 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/api/apitesting"
@@ -25,6 +24,8 @@ import (
 	storagetesting "k8s.io/apiserver/pkg/storage/testing"
 	"k8s.io/apiserver/pkg/storage/value"
 	"k8s.io/client-go/tools/cache"
+
+	"go.opendefense.cloud/krop/internal/testing/poll"
 )
 
 // shared is one real etcd for the tests that don't start their own.
@@ -122,7 +123,7 @@ func newSuite(t *testing.T, backend *Backend, namespaced, cached bool) *suite {
 	}
 	t.Cleanup(destroy)
 	adapter.Interface = store
-	waitFor(t, func() bool { return store.ReadinessCheck() == nil })
+	waitFor(t, "the cache is ready", func() bool { return store.ReadinessCheck() == nil })
 	return s
 }
 
@@ -163,7 +164,7 @@ func (s *suite) compact(ctx context.Context, t *testing.T, resourceVersion strin
 	if err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, func() bool { return s.CompactRevision() == int64(version) })
+	waitFor(t, "etcd is compacted", func() bool { return s.CompactRevision() == int64(version) })
 }
 
 func (s *suite) increaseRV(ctx context.Context, t *testing.T) int64 {
@@ -174,14 +175,7 @@ func (s *suite) increaseRV(ctx context.Context, t *testing.T) int64 {
 	return response.Header.Revision
 }
 
-func waitFor(t *testing.T, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(startTimeout); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("waited in vain")
-		}
-	}
-}
+var waitFor = poll.Within(startTimeout).Holds
 
 // switchable is a prefix around krop's transformer that suites can exchange.
 type switchable struct {

@@ -210,7 +210,7 @@ func (s *observedStorage) Create(ctx context.Context, key string, obj, out runti
 	if err := s.suite.Create(ctx, key, obj, out, ttl); err != nil {
 		return err
 	}
-	waitFor(s.t, func() bool {
+	waitFor(s.t, "the cache has the pod", func() bool {
 		cached := &example.Pod{}
 		err := s.Get(ctx, key, storage.GetOptions{ResourceVersion: "0"}, cached)
 		return err == nil && apiequality.Semantic.DeepEqual(cached, out)

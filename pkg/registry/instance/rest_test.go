@@ -14,12 +14,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/utils/ptr"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -384,13 +384,10 @@ func (s *setup) get(t *testing.T, name string) *unstructured.Unstructured {
 // waitCached waits until the watch cache has the instance.
 func (s *setup) waitCached(t *testing.T, name string) {
 	t.Helper()
-	err := wait.PollUntilContextTimeout(s.ctx, 10*time.Millisecond, 30*time.Second, true, func(ctx context.Context) (bool, error) {
-		_, err := s.main.Store.Get(ctx, name, &metav1.GetOptions{ResourceVersion: "0"})
-		return err == nil, nil
+	poll.Within(30*time.Second).Passes(t, "the cache has "+name, func() error {
+		_, err := s.main.Store.Get(s.ctx, name, &metav1.GetOptions{ResourceVersion: "0"})
+		return err
 	})
-	if err != nil {
-		t.Fatalf("%s never came into the cache: %v", name, err)
-	}
 }
 
 func (s *setup) wantAbsent(t *testing.T, name string) {

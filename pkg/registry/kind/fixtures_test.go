@@ -18,6 +18,7 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/test/testbed/etcdtest"
 )
@@ -237,13 +238,4 @@ func revision(t *testing.T, resourceVersion string) int64 {
 	return revision
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for !holds() {
-		if time.Now().After(deadline) {
-			t.Fatalf("never: %s", what)
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
-}
+var eventually = poll.Within(patience).Holds

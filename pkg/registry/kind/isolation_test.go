@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -13,9 +14,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
@@ -41,13 +42,13 @@ func settle(t *testing.T, s *server, name string) {
 func (s *server) awaitCached(t *testing.T, name string, count int) {
 	t.Helper()
 	all := s.client(t, etcd.Wildcard, nil)
-	err := wait.PollUntilContextTimeout(t.Context(), time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
-		list, err := all.List(ctx, metav1.ListOptions{ResourceVersion: "0", FieldSelector: "metadata.name=" + name})
-		return err == nil && len(list.Items) >= count, err
+	poll.Within(time.Minute).Holds(t, fmt.Sprintf("the cache has %d objects", count), func() bool {
+		list, err := all.List(t.Context(), metav1.ListOptions{ResourceVersion: "0", FieldSelector: "metadata.name=" + name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return len(list.Items) >= count
 	})
-	if err != nil {
-		t.Fatalf("the cache doesn't get to %d objects: %v", count, err)
-	}
 }
 
 func colour(cluster logicalcluster.Name, namespace string) string {

@@ -14,9 +14,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed"
 )
@@ -24,7 +24,6 @@ import (
 const (
 	// settleTimeout is many times what the loop takes for anything on a busy machine.
 	settleTimeout = 30 * time.Second
-	settlePoll    = 50 * time.Millisecond
 )
 
 // all checks everything, and tells of all that does not hold.
@@ -41,12 +40,7 @@ func all(checks ...Check) Check {
 // soon waits for something that the loop does after the answer.
 func soon(check Check) Check {
 	return func(ctx context.Context, scene *Scene) error {
-		var last error
-		err := wait.PollUntilContextTimeout(ctx, settlePoll, settleTimeout, true, func(ctx context.Context) (bool, error) {
-			last = check(ctx, scene)
-			return last == nil, nil
-		})
-		return errors.Join(err, last)
+		return poll.Within(settleTimeout).Until(ctx, func() error { return check(ctx, scene) })
 	}
 }
 
