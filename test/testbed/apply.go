@@ -16,6 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/util/retry"
+
+	"go.opendefense.cloud/krop/internal/testing/poll"
 )
 
 // yamlBuffer is how much is read to tell YAML from JSON.
@@ -66,16 +68,15 @@ func (b *Bed) Await(ctx context.Context, user User, resource schema.GroupVersion
 	if err != nil {
 		return err
 	}
-	var last error
-	err = wait.PollUntilContextTimeout(ctx, tenantPoll, tenantTimeout, true, func(ctx context.Context) (bool, error) {
-		var object *unstructured.Unstructured
-		if object, last = client.Resource(resource).Get(ctx, name, metav1.GetOptions{}); last == nil {
-			last = check(object)
+	err = poll.Within(tenantTimeout).Until(ctx, func() error {
+		object, err := client.Resource(resource).Get(ctx, name, metav1.GetOptions{})
+		if err != nil {
+			return err
 		}
-		return last == nil, nil
+		return check(object)
 	})
 	if err != nil {
-		return fmt.Errorf("%s %s of %s: %w: %w", resource.Resource, name, user, err, last)
+		return fmt.Errorf("%s %s of %s: %w", resource.Resource, name, user, err)
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ func Start(ctx context.Context, options Options) (*Bed, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, err := open(options)
+	b, err := open(ctx, options)
 	if err != nil {
 		return nil, err
 	}
@@ -70,13 +70,14 @@ func Start(ctx context.Context, options Options) (*Bed, error) {
 }
 
 // open claims the folder and the ports, and describes the servers. Nothing runs yet.
-func open(options Options) (*Bed, error) {
+func open(ctx context.Context, options Options) (*Bed, error) {
 	dir, err := claimDir(options.Dir)
 	if err != nil {
 		return nil, err
 	}
 	b := &Bed{options: options, layout: layout(dir), keep: os.Getenv(keepVariable) != "", shards: map[string]*Shard{}, placement: usualPlacement()}
-	for _, step := range []func() error{b.claim, b.issueUsers, b.describeKCP, b.prepareFaults, b.describeKrop} {
+	claim := func() error { return b.claim(ctx) }
+	for _, step := range []func() error{claim, b.issueUsers, b.describeKCP, b.prepareFaults, b.describeKrop} {
 		if err := step(); err != nil {
 			return nil, errors.Join(err, b.Stop())
 		}
@@ -101,7 +102,7 @@ func claimDir(dir string) (string, error) {
 }
 
 // claim takes the folder and the ports. If the ports can't be had, nothing is left in a folder that was new.
-func (b *Bed) claim() error {
+func (b *Bed) claim(ctx context.Context) error {
 	fresh := b.layout.unused()
 	if err := b.layout.prepare(); err != nil {
 		return err
@@ -115,6 +116,11 @@ func (b *Bed) claim() error {
 			err = errors.Join(err, b.layout.clear())
 		}
 		return err
+	}
+	if b.options.startsPrepared() {
+		if err := b.copyPrepared(ctx); err != nil {
+			return err
+		}
 	}
 	b.pki, err = pki.Open(b.layout.data("pki"))
 	return err
@@ -185,6 +191,10 @@ func (b *Bed) Stop() error {
 	for i := len(b.servers) - 1; i >= 0; i-- {
 		if second := b.shards[SecondShard]; second != nil && b.servers[i] == second.Server {
 			b.killProxies()
+		}
+		// Nobody will read the data of a temporary folder. That krop ends in order is part of each test.
+		if b.volatile() && b.servers[i].spec.Path != b.options.binary(kropBinary) {
+			b.servers[i].Kill()
 		}
 		errs = append(errs, b.servers[i].Stop())
 	}

@@ -2,8 +2,9 @@ package testbed
 
 import "flag"
 
-// RunFewAtOnce is for the TestMain of tests that each publish and bind APIs. That keeps kcp busy: more than four of them would not end
-// sooner, and only bring each request closer to its timeout.
+// RunFewAtOnce lets four tests of a package run at once.
+//
+// Deprecated: the Makefile has one limit for all packages.
 func RunFewAtOnce() error {
 	flag.Parse()
 	return flag.Set("test.parallel", "4")

@@ -15,6 +15,8 @@ const (
 	// freeFrom and freeTo bound where free ports are looked for: above those that services are known by, and
 	// below those that Linux gives to outgoing connections, which could take one before a server does.
 	freeFrom, freeTo = 20000, 32000
+	// preparedFrom begins the ranges of ports for prepared folders, which end at freeFrom.
+	preparedFrom = 19000
 	// freeAttempts is enough to find a gap on a machine with a thousand listeners there.
 	freeAttempts = 100
 )
@@ -46,9 +48,12 @@ func (b *Bed) findPorts(first int) (err error) {
 	if b.options.Topology == Sharded {
 		count += ShardPortCount
 	}
-	if first == 0 {
+	switch {
+	case b.options.startsPrepared():
+		first, err = b.findPreparedPorts()
+	case first == 0:
 		first, err = b.findFree(count)
-	} else {
+	default:
 		err = allFree(first, count)
 	}
 	b.ports = newPorts(first)
@@ -63,11 +68,22 @@ func (b *Bed) findPorts(first int) (err error) {
 func (b *Bed) findFree(count int) (int, error) {
 	for range freeAttempts {
 		first := freeFrom + rand.IntN(freeTo-freeFrom-count)
-		if allFree(first, count) == nil && b.reserve(first, count) == nil {
+		if b.reserve(first, count) == nil && allFree(first, count) == nil {
 			return first, nil
 		}
 	}
 	return 0, fmt.Errorf("no %d consecutive free ports between %d and %d", count, freeFrom, freeTo)
+}
+
+// findPreparedPorts takes the lowest free range, which most likely has a prepared folder. It reserves before it tries the ports: the
+// server of another test bed may be about to listen there.
+func (b *Bed) findPreparedPorts() (int, error) {
+	for first := preparedFrom; first+PortCount <= freeFrom; first += PortCount {
+		if b.reserve(first, PortCount) == nil && allFree(first, PortCount) == nil {
+			return first, nil
+		}
+	}
+	return 0, fmt.Errorf("no %d consecutive free ports between %d and %d", PortCount, preparedFrom, freeFrom)
 }
 
 // reserve takes the UDP ports of these numbers, which no server needs. The servers take the TCP ports up to a minute later, and

@@ -3,6 +3,7 @@ package testbed
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -15,9 +16,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/manifests"
 )
 
@@ -190,21 +191,19 @@ func (b *Bed) awaitPath(ctx context.Context, user User, path string) error {
 		return fmt.Errorf("client of %s: %w", user, err)
 	}
 	url := b.serverURL(user) + path
-	var last string
-	err = wait.PollUntilContextTimeout(ctx, tenantPoll, tenantTimeout, true, func(ctx context.Context) (bool, error) {
+	err = poll.Within(tenantTimeout).Until(ctx, func() error {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 		if err != nil {
-			return false, err
+			return err
 		}
 		response, err := client.Do(request)
 		if err != nil {
-			return false, err
+			return err
 		}
-		last = response.Status
-		return response.StatusCode == http.StatusOK, response.Body.Close()
+		return errors.Join(poll.Want(response.StatusCode == http.StatusOK, response.Status), response.Body.Close())
 	})
 	if err != nil {
-		return fmt.Errorf("%s cannot get %s in %s (%s): %w", user, path, user.Workspace(), last, err)
+		return fmt.Errorf("%s cannot get %s in %s: %w", user, path, user.Workspace(), err)
 	}
 	return nil
 }

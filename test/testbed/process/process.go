@@ -69,6 +69,7 @@ func (p *Process) run(log *os.File, started chan<- error) {
 		return
 	}
 	p.err = p.cmd.Wait()
+	p.record()
 	close(p.exited)
 }
 

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed/process"
 )
 
@@ -53,11 +54,9 @@ func TestAChildDiesWithAParentThatIsKilled(t *testing.T) {
 	}
 	_, _ = io.Copy(io.Discard, out)
 	_ = parent.Wait()
-	for deadline := time.Now().Add(10 * time.Second); alive(child); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			_ = syscall.Kill(child, syscall.SIGKILL)
-			t.Fatal("the child has outlived its parent")
-		}
+	if err := poll.Within(10*time.Second).Until(t.Context(), func() error { return poll.Want(!alive(child), "the child has outlived its parent") }); err != nil {
+		_ = syscall.Kill(child, syscall.SIGKILL)
+		t.Fatal(err)
 	}
 }
 
