@@ -3,7 +3,6 @@ package absence
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"maps"
 	"strings"
@@ -57,8 +56,8 @@ spec:
 // newUnprepared has two empty workspaces.
 func newUnprepared(t *testing.T, name string) scene {
 	t.Helper()
-	s := scene{T: t, provider: testbed.User(name + "provider"), consumer: testbed.User(name)}
-	must(t, errors.Join(bed.AddUser(t.Context(), s.provider), bed.AddUser(t.Context(), s.consumer), bed.AllowBinding(t.Context(), s.provider, s.consumer)))
+	s := scene{T: t, provider: bed.NewConsumer(t, name+"provider")} // not prepared for krop
+	s.consumer = bed.NewConsumer(t, name, s.provider)
 	var err error
 	s.cluster, err = bed.Cluster(t.Context(), s.consumer)
 	must(t, err)
@@ -151,7 +150,7 @@ func (s scene) keepFinalizer() (stop func()) {
 	running.Start(func() {
 		wait.Until(func() {
 			_, _ = blueprints.Patch(s.Context(), "crates", types.MergePatchType, []byte(`{"metadata":{"finalizers":["krop.opendefense.cloud/registrar"]}}`), metav1.PatchOptions{})
-		}, poll, ctx.Done())
+		}, 100*time.Millisecond, ctx.Done())
 	})
 	return func() { cancel(); running.Wait() }
 }

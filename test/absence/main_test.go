@@ -2,40 +2,26 @@ package absence
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-const (
-	bootTimeout = 5 * time.Minute
-	// patience is many times what an event takes on a busy machine, and longer than krop's longest pause between two tries.
-	patience = 90 * time.Second
-	poll     = 100 * time.Millisecond
-)
+// patience is many times what an event takes on a busy machine, and longer than krop's longest pause between two tries.
+const patience = 90 * time.Second
 
-var bed *testbed.Bed
+var bed *fixture.Bed
 
 func TestMain(m *testing.M) {
-	ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
-	var err error
-	bed, err = testbed.Start(ctx, testbed.Options{HostInKCP: true, KropFlags: []string{"--resync=1h"}})
-	cancel()
-	code := 1
-	if err == nil {
-		code = m.Run()
-		err = bed.Stop()
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
+	os.Exit(fixture.Suite{
+		Options: testbed.Options{HostInKCP: true, KropFlags: []string{"--resync=1h"}},
+	}.Run(m, &bed))
 }
 
 func must(t *testing.T, err error) {
@@ -45,18 +31,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func eventually(t *testing.T, what string, check func() error) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(poll) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: %v", what, err)
-		}
-	}
-}
+var eventually = poll.Within(patience).Passes
 
 // whileDown stops krop, does something, and starts krop with more flags, which hold until the test ends.
 func whileDown(t *testing.T, do func(), flags ...string) {

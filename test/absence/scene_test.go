@@ -80,9 +80,8 @@ type scene struct {
 // newScene has the blueprint published, and not bound.
 func newScene(t *testing.T, name string) scene {
 	t.Helper()
-	s := scene{T: t, provider: testbed.User(name + "provider"), consumer: testbed.User(name)}
-	must(t, errors.Join(bed.AddUser(t.Context(), s.provider), bed.AddUser(t.Context(), s.consumer)))
-	must(t, errors.Join(bed.PrepareProvider(t.Context(), s.provider), bed.AllowBinding(t.Context(), s.provider, s.consumer)))
+	s := scene{T: t, provider: bed.NewProvider(t, name+"provider")}
+	s.consumer = bed.NewConsumer(t, name, s.provider)
 	var err error
 	s.cluster, err = bed.Cluster(t.Context(), s.consumer)
 	must(t, err)
@@ -98,7 +97,7 @@ func (s scene) bind() scene {
 
 func (s scene) bindTo(user testbed.User, resource string) {
 	s.Helper()
-	s.kubectl(user, "krop", "bind", "root:"+string(s.provider)+":"+resource+"."+crates.Group, "--name="+resource, "--timeout="+patience.String())
+	must(s.T, bed.Bind(s.Context(), user, s.provider, resource, "--name="+resource))
 }
 
 func (s scene) kubectl(user testbed.User, args ...string) string {

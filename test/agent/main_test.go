@@ -12,6 +12,8 @@ import (
 
 	"k8s.io/client-go/dynamic"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -19,7 +21,7 @@ import (
 const patience = 90 * time.Second
 
 var (
-	bed     *testbed.Bed
+	bed     *fixture.Bed
 	cluster *testbed.Cluster
 )
 
@@ -27,20 +29,13 @@ var (
 const sharedAPI = "shared"
 
 func TestMain(m *testing.M) {
-	code, err := run(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
+	os.Exit(fixture.Suite{
+		Options: testbed.Options{WithoutHost: true, KropFlags: []string{"--resync=1h"}},
+		Prepare: connectSharedAPI,
+	}.Run(m, &bed))
 }
 
-func run(m *testing.M) (code int, err error) {
-	ctx := context.Background()
-	if bed, err = testbed.Start(ctx, testbed.Options{WithoutHost: true, KropFlags: []string{"--resync=1h"}}); err != nil {
-		return 1, err
-	}
-	defer func() { err = errors.Join(err, bed.Stop()) }()
+func connectSharedAPI(ctx context.Context) (err error) {
 	var offering sync.WaitGroup
 	var offered error
 	offering.Go(func() { offered = offer(ctx, sharedAPI, "stores") })
@@ -49,15 +44,13 @@ func run(m *testing.M) (code int, err error) {
 	}
 	offering.Wait()
 	if err := errors.Join(err, offered); err != nil {
-		return 1, err
+		return err
 	}
 	if err := cluster.Connect(ctx, testbed.Consumer, sharedAPI); err != nil {
-		return 1, err
+		return err
 	}
-	if _, err := cluster.Kubectl().Run(ctx, "wait", "--for=condition=Ready", "clusterbinding/"+sharedAPI, "--timeout="+patience.String()); err != nil {
-		return 1, err
-	}
-	return m.Run(), nil
+	_, err = cluster.Kubectl().Run(ctx, "wait", "--for=condition=Ready", "clusterbinding/"+sharedAPI, "--timeout="+patience.String())
+	return err
 }
 
 func blueprint(name, file string) string {
@@ -73,11 +66,7 @@ func offer(ctx context.Context, name, file string) error {
 	if err := bed.Apply(ctx, testbed.Provider, blueprint(name, file)); err != nil {
 		return err
 	}
-	if _, err := bed.Kubectl(testbed.Provider).Run(ctx, "wait", "--for=condition=Ready", "rgd/"+name, "--timeout="+patience.String()); err != nil {
-		return err
-	}
-	_, err := bed.Kubectl(testbed.Consumer).Run(ctx, "krop", "bind", "root:provider:stores."+name+".example.org", "--name="+name, "--timeout="+patience.String())
-	return err
+	return bed.Bind(ctx, testbed.Consumer, testbed.Provider, name, "--name="+name)
 }
 
 func clientOf(t *testing.T, user testbed.User) dynamic.Interface {
@@ -89,16 +78,7 @@ func clientOf(t *testing.T, user testbed.User) dynamic.Interface {
 	return client
 }
 
-// eventually waits until the check passes.
-func eventually(t *testing.T, check func() error) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
-		if err := check(); err == nil || time.Now().After(deadline) {
-			must(t, err)
-			return
-		}
-	}
-}
+var eventually = poll.Within(patience).Succeeds
 
 func contains(t *testing.T, got any, parts ...string) {
 	t.Helper()

@@ -3,16 +3,15 @@ package composites
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -35,8 +34,7 @@ func scene(t *testing.T) (provider, consumer, host terminal) {
 // workspace one by one, and the shared provider has those of all tests.
 func nestingScene(t *testing.T) (provider, consumer, host terminal) {
 	_, consumer, host = scene(t)
-	provider = terminal{t, "provider-of-" + consumer.user}
-	must(t, bed.AddProvider(t.Context(), provider.user))
+	provider = terminal{t, bed.NewProvider(t, "nesting")}
 	must(t, bed.AllowBinding(t.Context(), provider.user, consumer.user))
 	for _, manifest := range functionManifests {
 		must(t, bed.Apply(t.Context(), provider.user, manifest))
@@ -44,14 +42,9 @@ func nestingScene(t *testing.T) (provider, consumer, host terminal) {
 	return provider, consumer, host
 }
 
-var consumerCount atomic.Int32
-
 func newConsumer(t *testing.T) terminal {
 	t.Helper()
-	user := testbed.User(fmt.Sprintf("team-%d", consumerCount.Add(1)))
-	must(t, bed.AddUser(t.Context(), user))
-	must(t, bed.AllowBinding(t.Context(), testbed.Provider, user))
-	return terminal{t, user}
+	return terminal{t, bed.NewConsumer(t, "team", testbed.Provider)}
 }
 
 func (u terminal) try(stdin, command string) (string, error) {
@@ -113,18 +106,11 @@ func (u terminal) ready(object string) {
 // offer publishes blueprints, and has consumers bind them.
 func (u terminal) offer(manifests string, consumers ...terminal) {
 	u.t.Helper()
-	applied, err := bed.Kubectl(u.user).Apply(u.t.Context(), manifests, "-o=name")
-	must(u.t, err)
-	for name := range strings.FieldsSeq(applied.Stdout) {
-		if !strings.HasPrefix(name, "resourcegraphdefinition.") {
-			continue
-		}
-		u.ready(name) // kcp forbids binding an export that it doesn't know yet
-		export := u.run("get " + name + " -o jsonpath={.status.exportedAPI}")
-		for _, consumer := range consumers {
-			consumer.run("krop bind --timeout=2m " + u.user.Workspace() + ":" + export)
-		}
+	var users []testbed.User
+	for _, consumer := range consumers {
+		users = append(users, consumer.user)
 	}
+	must(u.t, bed.Offer(u.t.Context(), u.user, manifests, users...))
 }
 
 const managedCRDs = "../../bin/" + testbed.ManagedCRDs
@@ -168,16 +154,7 @@ func read(t *testing.T, file string) string {
 	return string(content)
 }
 
-func eventually(t *testing.T, want string, get func() string) string {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	got := get()
-	for ; !strings.Contains(got, want) && time.Now().Before(deadline); got = get() {
-		time.Sleep(500 * time.Millisecond)
-	}
-	contains(t, got, want)
-	return got
-}
+var eventually = poll.Within(patience).Contains
 
 func contains(t *testing.T, got string, want ...string) {
 	t.Helper()

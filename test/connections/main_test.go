@@ -12,6 +12,8 @@ import (
 
 	"k8s.io/client-go/discovery"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -21,31 +23,20 @@ const patience = 90 * time.Second
 // rival is a second provider.
 const rival = testbed.Consumer2
 
-var bed *testbed.Bed
+var bed *fixture.Bed
 
 func TestMain(m *testing.M) {
-	code, err := run(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
+	os.Exit(fixture.Suite{
+		Options: testbed.Options{HostInKCP: true, KropFlags: []string{"--resync=1h"}},
+		Prepare: offerAll,
+	}.Run(m, &bed))
 }
 
-// run has the consumer bind the provider's vaults and readers, and the provider the rival's readers.
-func run(m *testing.M) (code int, err error) {
-	ctx := context.Background()
-	if bed, err = testbed.Start(ctx, testbed.Options{HostInKCP: true, KropFlags: []string{"--resync=1h"}}); err != nil {
-		return 1, err
-	}
-	defer func() { err = errors.Join(err, bed.Stop()) }()
-	err = errors.Join(
+// offerAll has the consumer bind the provider's vaults and readers, and the provider the rival's readers.
+func offerAll(ctx context.Context) error {
+	return errors.Join(
 		offer(ctx, testbed.Provider, testbed.Consumer, "vaults"), offer(ctx, testbed.Provider, testbed.Consumer, "readers"),
 		bed.PrepareProvider(ctx, rival), bed.AllowBinding(ctx, rival, testbed.Provider), offer(ctx, rival, testbed.Provider, "readers"))
-	if err != nil {
-		return 1, err
-	}
-	return m.Run(), nil
 }
 
 func offer(ctx context.Context, provider, consumer testbed.User, plural string) error {
@@ -53,7 +44,7 @@ func offer(ctx context.Context, provider, consumer testbed.User, plural string) 
 	if err != nil {
 		return err
 	}
-	return errors.Join(bed.Apply(ctx, provider, string(blueprint)), bed.Apply(ctx, consumer, fmt.Sprintf(`
+	return errors.Join(bed.Apply(ctx, provider, string(blueprint)), bed.ApplyBinding(ctx, consumer, fmt.Sprintf(`
 apiVersion: apis.kcp.io/v1alpha2
 kind: APIBinding
 metadata: {name: %[1]s}
@@ -132,16 +123,7 @@ func awaitLog(t *testing.T, want string) {
 	})
 }
 
-// await returns a text as soon as it contains want.
-func await(t *testing.T, want string, read func() string) string {
-	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
-		if got := read(); strings.Contains(got, want) || time.Now().After(deadline) {
-			contains(t, got, want)
-			return got
-		}
-	}
-}
+var await = poll.Within(patience).Contains
 
 func contains(t *testing.T, got, want string) {
 	t.Helper()

@@ -63,10 +63,7 @@ func (n notes) answer(template string) {
 
 func TestAFunctionThatIsDownOrStalledStopsOnlyItsOwnWrites(t *testing.T) {
 	provider, consumer, host := scene(t)
-	other := terminal{t, "other"}
-	must(t, bed.AddUser(t.Context(), other.user))
-	must(t, bed.PrepareProvider(t.Context(), other.user))
-	must(t, bed.AllowBinding(t.Context(), other.user, consumer.user))
+	other := terminal{t, bed.NewProvider(t, "other")}
 	offerNotes(other, consumer, "Ticket", uncached)
 	function := offerNotes(provider, consumer, "Slip", uncached)
 	consumer.apply(instance("Slip", "stays", "text: kept") + instance("Slip", "down", "text: a") + instance("Slip", "stalled", "text: a"))

@@ -40,7 +40,7 @@ func TestAPublicCompositionServesTwoConsumersAndSurvivesABrokenFunction(t *testi
 	consumers := []terminal{consumer, {t, testbed.Consumer2}}
 	example := filepath.Join(importBuckets(provider, host), "xr.yaml")
 	for _, consumer := range consumers {
-		must(t, bed.Bind(t.Context(), consumer.user, xrs, xrs))
+		must(t, bed.Bind(t.Context(), consumer.user, testbed.Provider, xrs))
 		consumer.run("apply -f " + example)
 	}
 	consumers[1].run(`patch xr example-xr --type=merge -p {"spec":{"location":"US"}}`)

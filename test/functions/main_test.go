@@ -2,44 +2,35 @@ package functions
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"os"
 	"testing"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-var bed *testbed.Bed
+var bed *fixture.Bed
 
 // The provider has the Functions go-templating and patch-and-transform. A test that disturbs a function starts its own.
 var shared = map[string]testbed.FunctionProgram{"go-templating": testbed.GoTemplating, "patch-and-transform": testbed.PatchAndTransform}
 
 func TestMain(m *testing.M) {
-	code, err := run(context.Background(), m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
+	os.Exit(fixture.Suite{
+		Options: testbed.Options{AuditHost: true, KropFlags: []string{"--resync=1h"}},
+		Prepare: startFunctions,
+		Settles: true,
+	}.Run(m, &bed))
 }
 
-func run(ctx context.Context, m *testing.M) (code int, err error) {
-	if bed, err = testbed.Start(ctx, testbed.Options{AuditHost: true, KropFlags: []string{"--resync=1h"}}); err != nil {
-		return 1, err
-	}
-	defer func() { err = errors.Join(err, bed.Stop()) }()
+func startFunctions(ctx context.Context) error {
 	for name, program := range shared {
 		function, err := bed.StartFunction(ctx, testbed.FunctionOptions{Program: program})
 		if err != nil {
-			return 1, err
+			return err
 		}
 		if err := bed.Apply(ctx, testbed.Provider, function.Manifest(name)); err != nil {
-			return 1, err
+			return err
 		}
 	}
-	if code = m.Run(); code == 0 {
-		_, err = bed.Settled(ctx)
-	}
-	return code, err
+	return nil
 }

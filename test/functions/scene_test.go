@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/client-go/discovery"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -81,10 +82,9 @@ func (u terminal) await(command, want string) string {
 // offer publishes a blueprint of the group example.org, and has consumers bind it.
 func (u terminal) offer(plural, manifests string, consumers ...terminal) {
 	u.t.Helper()
-	u.apply(manifests)
-	u.run("wait --for=condition=Ready --timeout=2m rgd/" + plural) // kcp forbids binding an export that it doesn't know yet
+	must(u.t, bed.Offer(u.t.Context(), u.user, manifests))
 	for _, consumer := range consumers {
-		consumer.run("krop bind --timeout=2m " + u.user.Workspace() + ":" + plural + ".example.org")
+		must(u.t, bed.Bind(u.t.Context(), consumer.user, u.user, plural))
 	}
 }
 
@@ -135,16 +135,7 @@ func read(t *testing.T, file string) string {
 	return string(content)
 }
 
-func eventually(t *testing.T, want string, get func() string) string {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	got := get()
-	for ; !strings.Contains(got, want) && time.Now().Before(deadline); got = get() {
-		time.Sleep(500 * time.Millisecond)
-	}
-	contains(t, got, want)
-	return got
-}
+var eventually = poll.Within(patience).Contains
 
 func contains(t *testing.T, got string, want ...string) {
 	t.Helper()

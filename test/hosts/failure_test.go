@@ -122,13 +122,11 @@ func TestAClusterThatIsGoneIsGivenUpByForce(t *testing.T) {
 
 func TestAProviderThatIsDeletedLeavesNothingOnItsHost(t *testing.T) {
 	t.Parallel()
-	const leaving testbed.User = "leaving"
-	must(t, bed.AddUser(t.Context(), leaving))
-	must(t, bed.PrepareProvider(t.Context(), leaving))
+	leaving := bed.NewProvider(t, "leaving")
 	must(t, bed.AllowBinding(t.Context(), leaving, testbed.Consumer2))
 	ends := api{"End", "{names: [us]}", "default"}
 	actorOf(leaving).apply(t, secret("us", toSecond(t))+host("us", "")+ends.blueprint())
-	consumer2.run(t, "krop bind root:leaving:ends.example.org --timeout=2m")
+	must(t, bed.Bind(t.Context(), testbed.Consumer2, leaving, ends.plural()))
 	consumer2.apply(t, ends.instance("end", ""))
 	cluster, err := bed.Cluster(t.Context(), leaving)
 	must(t, err)

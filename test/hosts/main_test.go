@@ -13,17 +13,17 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"go.opendefense.cloud/krop/pkg/plane/planetest"
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/manual"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
 var (
-	bed *testbed.Bed
+	bed *fixture.Bed
 	// The Host eu is the test bed's cluster, and us is second.
 	second *planetest.Server
 	// These are the administrators of workspaces and clusters.
@@ -35,42 +35,22 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	code, err := run(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
+	code := fixture.Suite{
+		Options: testbed.Options{Workloads: true, KropFlags: []string{"--resync=1h", "--provider-grace-period=5s"}},
+		Prepare: prepareHosts,
+		Settles: true,
+	}.Run(m, &bed)
+	if second != nil {
+		second.Stop()
 	}
 	os.Exit(code)
 }
 
-func run(m *testing.M) (code int, err error) {
-	if err := testbed.RunFewAtOnce(); err != nil {
-		return 1, err
-	}
-	ctx := context.Background()
-	var starts errgroup.Group
-	starts.Go(func() (err error) {
-		bed, err = testbed.Start(ctx, testbed.Options{Workloads: true, KropFlags: []string{"--resync=1h", "--provider-grace-period=5s"}})
+func prepareHosts(ctx context.Context) (err error) {
+	if second, err = planetest.Start(ctx); err != nil {
 		return err
-	})
-	starts.Go(func() (err error) { second, err = planetest.Start(ctx); return err })
-	err = starts.Wait()
-	if second != nil {
-		defer second.Stop()
 	}
-	if bed != nil {
-		defer func() { err = errors.Join(err, bed.Stop()) }()
-	}
-	if err != nil {
-		return 1, err
-	}
-	if err := errors.Join(prepare(), addHosts(ctx)); err != nil {
-		return 1, err
-	}
-	if code = m.Run(); code == 0 {
-		_, err = bed.Settled(ctx)
-	}
-	return code, err
+	return errors.Join(prepare(), addHosts(ctx))
 }
 
 func prepare() error {
@@ -142,6 +122,10 @@ func kubeconfigOfSecond(server, token string) (string, error) {
 type actor string
 
 func actorOf(user testbed.User) actor { return actor(bed.Kubeconfig(user)) }
+
+func (a actor) user() testbed.User {
+	return testbed.User(strings.TrimSuffix(filepath.Base(string(a)), ".kubeconfig"))
+}
 
 // try runs a script, and returns all that it has printed.
 func (a actor) try(ctx context.Context, stdin, script string) (string, error) {

@@ -9,6 +9,8 @@ import (
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/proxy"
 )
 
@@ -48,15 +50,7 @@ func (a actor) await(t *testing.T, want, script string, args ...any) string {
 	})
 }
 
-func await(t *testing.T, want string, read func() string) string {
-	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(500 * time.Millisecond) {
-		if got := read(); strings.Contains(got, want) || time.Now().After(deadline) {
-			contains(t, got, want)
-			return got
-		}
-	}
-}
+var await = poll.Within(patience).Contains
 
 func contains(t *testing.T, got string, want ...string) {
 	t.Helper()
@@ -154,7 +148,7 @@ func (a api) offer(t *testing.T, to ...actor) {
 	t.Helper()
 	provider.apply(t, a.blueprint())
 	for _, each := range to {
-		each.run(t, "krop bind root:provider:%s.example.org --timeout=2m", a.plural())
+		must(t, bed.Bind(t.Context(), each.user(), testbed.Provider, a.plural()))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -66,17 +67,10 @@ func theOffers(t *testing.T) actor {
 
 var offersReady = sync.OnceValue(func() error {
 	ctx := context.Background()
-	if err := bed.AddUser(ctx, offers); err != nil {
+	if err := bed.AddProvider(ctx, offers); err != nil {
 		return err
 	}
-	if err := bed.PrepareProvider(ctx, offers); err != nil {
-		return err
-	}
-	if _, err := bed.Kubectl(offers).Run(ctx, "apply", "-f", testdata("bundles.yaml")); err != nil {
-		return err
-	}
-	_, err := bed.Kubectl(offers).Run(ctx, "wait", "--for=condition=Ready", "rgd/bundles", "--timeout=30s")
-	return err
+	return bed.OfferFile(ctx, offers, testdata("bundles.yaml"))
 })
 
 // newConsumer is a workspace with its owner, who has bound the offerings unless told otherwise. It is named
@@ -91,67 +85,50 @@ func newConsumer(t *testing.T, name string) actor {
 // newProvider is another provider, who publishes the same blueprints as theOffers.
 func newProvider(t *testing.T, name string) actor {
 	t.Helper()
-	user := testbed.User(name)
-	must(t, bed.AddUser(t.Context(), user))
-	must(t, bed.PrepareProvider(t.Context(), user))
-	provider := as(t, user)
-	provider.kubectl("apply", "-f", testdata("bundles.yaml"))
-	provider.kubectl("wait", "--for=condition=Ready", "rgd/bundles", "--timeout=30s")
+	provider := as(t, bed.NewProvider(t, name))
+	provider.offersFile(testdata("bundles.yaml"))
 	return provider
 }
 
 // newConsumerOf is a workspace that has bound the offerings of another provider.
 func newConsumerOf(t *testing.T, name string, provider testbed.User) actor {
 	t.Helper()
-	user := testbed.User(name)
-	must(t, bed.AddUser(t.Context(), user))
-	must(t, bed.AllowBinding(t.Context(), provider, user))
-	binding := strings.ReplaceAll(readTestdata(t, "binding.yaml"), "root:"+string(offers), "root:"+string(provider))
-	must(t, bed.Apply(t.Context(), user, binding))
-	consumer := as(t, user)
-	consumer.awaitBinding()
+	consumer := as(t, bed.NewConsumer(t, name, provider))
+	consumer.appliesBinding(strings.ReplaceAll(readTestdata(t, "binding.yaml"), offers.Workspace(), provider.Workspace()))
 	return consumer
 }
 
 // newUser is a workspace with its owner, who may bind the offerings.
 func newUser(t *testing.T, name string) actor {
 	t.Helper()
-	theOffers(t)
-	user := testbed.User(name)
-	must(t, bed.AddUser(t.Context(), user))
-	must(t, bed.AllowBinding(t.Context(), offers, user))
-	return as(t, user)
+	return as(t, bed.NewConsumer(t, name, theOffers(t).user))
 }
 
 // bind binds the offering and waits until it is served.
 func (a actor) bind() {
 	a.t.Helper()
-	must(a.t, bed.Apply(a.t.Context(), a.user, readTestdata(a.t, "binding.yaml")))
-	a.awaitBinding()
+	a.appliesBinding(readTestdata(a.t, "binding.yaml"))
 }
 
-func (a actor) awaitBinding() {
+func (a actor) appliesBinding(manifest string, probes ...*unstructured.Unstructured) {
 	a.t.Helper()
-	must(a.t, awaitBound(a.t.Context(), a.user, "bundles"))
-	eventually(a.t, "the binding is served", func() error {
-		_, err := a.Resource(bundles).List(a.t.Context(), metav1.ListOptions{})
-		return err
-	})
+	must(a.t, bed.ApplyBinding(a.t.Context(), a.user, manifest, probes...))
 }
 
-// awaitBound waits until bindings are ready.
-func awaitBound(ctx context.Context, user testbed.User, names ...string) error {
-	for _, name := range names {
-		if err := bed.AwaitBound(ctx, user, name); err != nil {
-			return err
-		}
-	}
-	return nil
+func (a actor) offersFile(file string, to ...testbed.User) {
+	a.t.Helper()
+	must(a.t, bed.OfferFile(a.t.Context(), a.user, file, to...))
+}
+
+func (a actor) awaitPublished(blueprint string) {
+	a.t.Helper()
+	_, err := bed.Published(a.t.Context(), a.user, blueprint)
+	must(a.t, err)
 }
 
 func (a actor) awaitBound(name string) {
 	a.t.Helper()
-	must(a.t, awaitBound(a.t.Context(), a.user, name))
+	must(a.t, bed.AwaitUsable(a.t.Context(), a.user, name))
 }
 
 // kubectl runs a command that must succeed.
@@ -250,31 +227,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-const (
-	// eventTimeout is many times what an event takes to have its effect on a busy machine, and far below the resync.
-	eventTimeout = time.Minute
-	eventPoll    = 20 * time.Millisecond
-	longestPoll  = 400 * time.Millisecond
-)
+// eventTimeout is many times what an event takes to have its effect on a busy machine, and far below the resync.
+const eventTimeout = time.Minute
 
-// eventually waits until a check passes.
-func eventually(t *testing.T, what string, check func() error) {
-	t.Helper()
-	if err := within(eventTimeout, check); err != nil {
-		t.Fatalf("%s: %v", what, err)
-	}
-}
-
-// within is nil once a check passes, or what it says when the time is up. The pauses grow, since many tests that poll would
-// take the processor from the servers that they wait for.
-func within(patience time.Duration, check func() error) error {
-	began := time.Now()
-	for {
-		err := check()
-		waited := time.Since(began)
-		if err == nil || waited > patience {
-			return err
-		}
-		time.Sleep(min(eventPoll+waited/8, longestPoll))
-	}
-}
+var eventually = poll.Within(eventTimeout).Passes

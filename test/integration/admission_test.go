@@ -19,7 +19,6 @@ import (
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/test/testbed"
 )
 
 // withAdmissionWebhook starts a webhook, and returns a file of testdata with its address.
@@ -107,13 +106,13 @@ func (a actor) awaitAdmissionReason(blueprint, want string) {
 	})
 }
 
-func valveConsumer(t *testing.T, name testbed.User) actor {
+func valveConsumer(t *testing.T, name string) actor {
 	t.Helper()
-	must(t, bed.AddUser(t.Context(), name))
-	must(t, bed.AllowBinding(t.Context(), "valves", name))
-	must(t, bed.Apply(t.Context(), name, readTestdata(t, "admission/bindings.yaml")))
-	must(t, awaitBound(t.Context(), name, "composed", "ordinary"))
-	return as(t, name)
+	consumer := as(t, bed.NewConsumer(t, name, "valves"))
+	must(t, bed.Apply(t.Context(), consumer.user, readTestdata(t, "admission/bindings.yaml")))
+	consumer.awaitBound("composed")
+	consumer.awaitBound("ordinary")
+	return consumer
 }
 
 func (a actor) askValves(group, version, method, path, body string) string {
@@ -128,10 +127,8 @@ func valve(name string, replicas int, text string) string {
 }
 
 func TestTheProvidersAdmissionAppliesAsForAnOrdinaryExport(t *testing.T) {
-	amongOthers(t)
-	must(t, bed.AddUser(t.Context(), "valves"))
-	must(t, bed.PrepareProvider(t.Context(), "valves"))
-	provider := as(t, "valves")
+	t.Parallel()
+	provider := as(t, bed.NewProvider(t, "valves"))
 	must(t, bed.Apply(t.Context(), provider.user, readTestdata(t, "admission/apis.yaml")))
 	provider.kubectl("create", "configmap", "limit", "--from-literal=most=5")
 	must(t, bed.Apply(t.Context(), provider.user, withAdmissionWebhook(t, "127.0.0.1", "admission/rules.yaml")))
@@ -276,7 +273,7 @@ func TestAdmissionRulesAreNeverSkippedSilently(t *testing.T) {
 
 // The test asks as a shard of kcp v0.33 does, which names the user.
 func TestAnApplyThatCreatesNeedsTheVerbCreate(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newConsumer(t, "patching")
 	target, client := theEndpoint(t)+"/clusters/"+consumer.cluster()+admissionBundles+"/ruled", shardClient(t)
 	apply := func(user, target, body, query, want string) error {
@@ -305,7 +302,7 @@ func TestAnApplyThatCreatesNeedsTheVerbCreate(t *testing.T) {
 
 // docs/reference/differences.md says so. Once this fails, krop can pass on the warnings about children.
 func TestKcpDropsTheWarningsAboutClaimedObjects(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newConsumer(t, "child-warnings")
 	must(t, bed.Apply(t.Context(), consumer.user, readTestdata(t, "admission/children.yaml")))
 	const path, child = "/api/v1/namespaces/default/configmaps?dryRun=All", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"child"}}`

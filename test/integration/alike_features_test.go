@@ -12,7 +12,7 @@ import (
 )
 
 func TestScaleAndSelectableFieldsWorkInAllVersions(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "alike-scales")
 	provider.publishesPools("Herd", "    apiVersion: v1alpha1", "    apiVersion: v1\n    previousVersions: [{apiVersion: v1alpha1, spec: {size: integer}}]")
 	consumer.kubectl("krop", "bind", "root:offers:herds."+authoringGroup, "--roles", "--timeout=2m")
@@ -41,7 +41,7 @@ func TestScaleAndSelectableFieldsWorkInAllVersions(t *testing.T) {
 }
 
 func TestAWatchEndsBeforeItWouldLackANewField(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "alike-watches")
 	provider.publishesPools("Pond")
 	consumer.kubectl("krop", "bind", "root:offers:ponds."+authoringGroup, "--timeout=2m")
@@ -66,7 +66,7 @@ func TestAWatchEndsBeforeItWouldLackANewField(t *testing.T) {
 
 // kcp labels one namespace after the other for the claim, and the binding is Ready before it has finished.
 func TestTheFirstCreatesAfterBindingWork(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	const count = 30
 	provider, consumer := theOffers(t), newUser(t, "alike-early")
 	for i := range count {
@@ -93,7 +93,7 @@ func TestTheFirstCreatesAfterBindingWork(t *testing.T) {
 }
 
 func TestAGroupThatNoClaimCanNameIsExplained(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := newProvider(t, "alike-short")
 	kubectl := bed.Kubectl(provider.user)
 	output, err := kubectl.Apply(t.Context(), poolBlueprint(t, "Pool", authoringGroup, "t.example.org"))

@@ -28,7 +28,7 @@ import (
 
 // Two workspaces serve the kind Pool: one by a blueprint, the other by a CustomResourceDefinition with the schema that krop has published.
 func TestLongAKindOfKropAnswersLikeACustomResource(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, composed, custom := theOffers(t), newUser(t, "alike-krop"), newUser(t, "alike-crd")
 	provider.publishesPools("Pool")
 	composed.kubectl("krop", "bind", "root:offers:pools."+authoringGroup, "--timeout=2m")

@@ -11,7 +11,7 @@ import (
 
 // TestHelmInstallsUpgradesAndRemovesTheApplication does not wait for what Helm has to wait for.
 func TestHelmInstallsUpgradesAndRemovesTheApplication(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newApplicationConsumer(t, "helmedapps")
 	helmManagesApplication(t, consumer.user, consumer.application("helmed-blog"))
 }

@@ -105,9 +105,7 @@ func applicationFile(name string) string {
 func newApplicationConsumer(t *testing.T, name string) actor {
 	t.Helper()
 	provider, consumer := theOffers(t), newUser(t, name)
-	provider.kubectl("apply", "-f", applicationFile("blueprint.yaml"))
-	provider.kubectl("wait", "--for=condition=Ready", "rgd/applications", "--timeout=60s")
-	consumer.kubectl("krop", "bind", offers.Workspace()+":applications.apps.example.org")
+	provider.offersFile(applicationFile("blueprint.yaml"), consumer.user)
 	return consumer
 }
 

@@ -19,7 +19,7 @@ const consumerClusterAnnotation = "krop.opendefense.cloud/consumer-cluster"
 
 // TestAuthoringOfExpressions shows what may be written in a template, and what becomes of it.
 func TestAuthoringOfExpressions(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theAuthors(t)
 	made := consumer.makes(phrases, instance("Phrase", "spoken", map[string]any{"text": "hello", "labels": map[string]any{"example.org/a": "b"}}))
 	text := consumer.get(configMaps, "spoken")
@@ -104,7 +104,7 @@ func TestAuthoringOfExpressions(t *testing.T) {
 // TestAuthoringOfExpressionsThatFail shows where an error goes: into the answer if the instance causes it, into
 // conditions if it comes later.
 func TestAuthoringOfExpressionsThatFail(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theAuthors(t)
 	t.Run("on what the instance says", func(t *testing.T) {
 		_, err := consumer.tries(phrases, instance("Phrase", "divides", map[string]any{"count": int64(0)}))
@@ -135,7 +135,7 @@ func TestAuthoringOfExpressionsThatFail(t *testing.T) {
 
 // TestEachInstanceAppliesUnderAFieldManagerOfItsOwn looks at who manages the fields of children.
 func TestEachInstanceAppliesUnderAFieldManagerOfItsOwn(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theAuthors(t)
 	for _, name := range []string{"manages", "manages-too"} {
 		made := consumer.makes(phrases, instance("Phrase", name, map[string]any{}))
@@ -200,7 +200,7 @@ func verbatim(t *testing.T, provider, consumer actor) {
 // TestAuthoringOfEveryFunction evaluates the expressions in docs/reference/expressions.md, where each function of each library is.
 // That none is missing there is checked beside kro's environment.
 func TestAuthoringOfEveryFunction(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theAuthors(t)
 	shown, err := excerptsShown()
 	must(t, err)

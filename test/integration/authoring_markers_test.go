@@ -21,7 +21,7 @@ func list(values ...any) []any { return append([]any{}, values...) }
 
 // TestAuthoringOfMarkers shows each marker by what it makes of an instance, or what it refuses.
 func TestAuthoringOfMarkers(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theAuthors(t)
 	t.Run("required", func(t *testing.T) {
 		_, err := consumer.tries(samples, instance("Sample", "untitled", map[string]any{}))

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"go.opendefense.cloud/krop/internal/testing/poll"
 )
 
 const sprinklerCRD = `
@@ -74,10 +76,10 @@ func TestAuthoringOfPluralAndNull(t *testing.T) {
 	alone(t) // until a new CRD is established, kcp has no OpenAPI for the shared workspace
 	provider, consumer, prickles := theOffers(t), newUser(t, "cactus-keeper"), authored("prickles")
 	provider.submits(sprinklerCRD, true)
-	must(t, within(eventTimeout, func() error { // until the kind and the rights are known
+	poll.Within(eventTimeout).Succeeds(t, func() error { // until the kind and the rights are known
 		_, err := bed.Kubectl(provider.user).RunWithInput(t.Context(), cactusBlueprint, "apply", "-f", "-")
 		return err
-	}))
+	})
 	must(t, bindOfferings(t.Context(), consumer.user, "prickles"))
 	edited := func(from, to string) string { return strings.ReplaceAll(cactusBlueprint, from, to) }
 	provider.submits(edited("{zone}", "{area}"), true, "is not evaluated")
@@ -87,7 +89,7 @@ func TestAuthoringOfPluralAndNull(t *testing.T) {
 
 	waters := func(want string) {
 		t.Helper()
-		must(t, within(eventTimeout, func() error { return consumer.has(configMaps, "one", want, "data", "watering") }))
+		poll.Within(eventTimeout).Succeeds(t, func() error { return consumer.has(configMaps, "one", want, "data", "watering") })
 	}
 	_, err := consumer.in(prickles).Create(t.Context(), instance("Cactus", "one", map[string]any{}), metav1.CreateOptions{})
 	must(t, err)
@@ -97,5 +99,5 @@ func TestAuthoringOfPluralAndNull(t *testing.T) {
 	consumer.patch(prickles, "one", `{"spec":{"schedule":null}}`)
 	waters("drip never")
 	must(t, consumer.in(prickles).Delete(t.Context(), "one", metav1.DeleteOptions{}))
-	must(t, within(eventTimeout, func() error { return consumer.gone(prickles, "one") }))
+	poll.Within(eventTimeout).Succeeds(t, func() error { return consumer.gone(prickles, "one") })
 }

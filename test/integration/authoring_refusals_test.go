@@ -182,7 +182,7 @@ func elevenAxes() string {
 
 // TestAuthoringMistakesAreRefusedWhenTheyAreApplied has kubectl say what is wrong, and where.
 func TestAuthoringMistakesAreRefusedWhenTheyAreApplied(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := theOffers(t)
 	if _, err := bed.Kubectl(provider.user).Apply(t.Context(), fmt.Sprintf(faulty, "", ""), "--dry-run=server"); err != nil {
 		t.Fatalf("without a mistake it isn't accepted: %v", err)
@@ -233,7 +233,7 @@ spec:
 
 // TestMistakesOfEveryKindAreRefusedInOneAnswer has kubectl say everything at once, so that who repairs it is through.
 func TestMistakesOfEveryKindAreRefusedInOneAnswer(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := theOffers(t)
 	_, err := bed.Kubectl(provider.user).Apply(t.Context(), everyKindOfMistake)
 	var refused *testbed.CommandError

@@ -25,7 +25,7 @@ func (a actor) stateOf(resource resourceName, name, node, want string) error {
 
 // TestAuthoringOfResources shows how resources depend on each other, and when they exist.
 func TestAuthoringOfResources(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theAuthors(t)
 	made := consumer.makes(graphs, instance("Graph", "linked", map[string]any{}))
 
@@ -136,7 +136,7 @@ func neighbours(t *testing.T, consumer actor) {
 
 // TestAuthoringOfCollections shows what becomes of forEach.
 func TestAuthoringOfCollections(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theAuthors(t)
 	made := consumer.makes(graphs, instance("Graph", "many", map[string]any{
 		"regions": list("eu", "us"), "tiers": list("gold", "tin"),

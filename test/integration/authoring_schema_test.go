@@ -12,7 +12,7 @@ import (
 
 // TestAuthoringOfAKind shows what a blueprint says of the kind that consumers use.
 func TestAuthoringOfAKind(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theAuthors(t)
 	created := consumer.makes(samples, instance("Sample", "whole", map[string]any{"title": "two words", "ports": []any{map[string]any{"name": "http"}}}))
 

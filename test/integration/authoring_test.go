@@ -2,7 +2,6 @@ package integration
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,9 +12,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/manual"
 	"go.opendefense.cloud/krop/test/testbed"
 )
@@ -58,9 +57,9 @@ var authorsReady = sync.OnceValue(func() error {
 		return err
 	}
 	// it takes a moment until rights are known
-	err := wait.PollUntilContextTimeout(ctx, eventPoll, eventTimeout, true, func(ctx context.Context) (bool, error) {
+	err := poll.Within(eventTimeout).Until(ctx, func() error {
 		_, err := kubectl.Run(ctx, "auth", "can-i", "create", "customresourcedefinitions.apiextensions.k8s.io", "--as=krop")
-		return err == nil, nil
+		return err
 	})
 	if err != nil {
 		return err
@@ -75,10 +74,7 @@ var authorsReady = sync.OnceValue(func() error {
 	if _, err := kubectl.Apply(ctx, excerpt); err != nil {
 		return err
 	}
-	if err := bed.AddUser(ctx, authoring); err != nil {
-		return err
-	}
-	if err := bed.AllowBinding(ctx, offers, authoring); err != nil {
+	if err := bed.AddConsumer(ctx, authoring, offers); err != nil {
 		return err
 	}
 	return bindOfferings(ctx, authoring, "samples", "phrases", "graphs", "estates", "excerpts")
@@ -86,12 +82,8 @@ var authorsReady = sync.OnceValue(func() error {
 
 // bindOfferings binds offerings of the authoring group once they are published, accepting what each claims.
 func bindOfferings(ctx context.Context, consumer testbed.User, names ...string) error {
-	published := append([]string{"wait", "--for=condition=Ready", "--timeout=60s", "rgd"}, names...)
-	if _, err := bed.Kubectl(offers).Run(ctx, published...); err != nil {
-		return err
-	}
 	for _, name := range names {
-		binding, err := bindingOf(ctx, name)
+		binding, err := bed.Binding(ctx, offers, name)
 		if err != nil {
 			return err
 		}
@@ -99,44 +91,12 @@ func bindOfferings(ctx context.Context, consumer testbed.User, names ...string) 
 			return err
 		}
 	}
-	if err := awaitBound(ctx, consumer, names...); err != nil {
-		return err
-	}
-	client, err := dynamicClient(consumer)
-	if err != nil {
-		return err
-	}
-	return within(eventTimeout, func() error { // kcp serves the kinds a moment later
-		for _, name := range names {
-			if _, err := client.Resource(authored(name)).List(ctx, metav1.ListOptions{}); err != nil {
-				return fmt.Errorf("%s: %w", name, err)
-			}
+	for _, name := range names { // kcp takes seconds for each, but works on all at once
+		if err := bed.AwaitUsable(ctx, consumer, name); err != nil {
+			return err
 		}
-		return nil
-	})
-}
-
-// bindingOf is a binding to an offering that accepts all that the blueprint's status says it claims.
-func bindingOf(ctx context.Context, name string) (string, error) {
-	output, err := bed.Kubectl(offers).Run(ctx, "get", "rgd", name, "-o", "jsonpath={.status.permissionClaims}")
-	if err != nil {
-		return "", err
 	}
-	var claims []map[string]any
-	if err := json.Unmarshal([]byte(output.Stdout), &claims); err != nil {
-		return "", fmt.Errorf("claims of %s: %w", name, err)
-	}
-	for _, claim := range claims {
-		claim["state"], claim["selector"] = "Accepted", map[string]any{"matchAll": true}
-	}
-	binding, err := yaml.Marshal(map[string]any{
-		"apiVersion": "apis.kcp.io/v1alpha2", "kind": "APIBinding", "metadata": map[string]any{"name": name},
-		"spec": map[string]any{
-			"reference":        map[string]any{"export": map[string]any{"path": "root:offers", "name": name + "." + authoringGroup}},
-			"permissionClaims": claims,
-		},
-	})
-	return string(binding), err
+	return nil
 }
 
 // instance is one of an authoring kind. Those of cluster-scoped kinds have no namespace.

@@ -11,7 +11,7 @@ var larders = authored("larders")
 
 // TestAuthoringWithVariablesAndOptionalParts follows one instance from its creation to its deletion.
 func TestAuthoringWithVariablesAndOptionalParts(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "larderer")
 	blueprint := readTestdata(t, "larders.yaml")
 	provider.applies(blueprint)

@@ -35,10 +35,7 @@ var greedyReady = sync.OnceValue(func() error {
 	if _, err := bed.Kubectl(offers).Run(ctx, "apply", "-f", testdata("greedies.yaml")); err != nil {
 		return err
 	}
-	if err := bed.AddUser(ctx, greedy); err != nil {
-		return err
-	}
-	if err := bed.AllowBinding(ctx, offers, greedy); err != nil {
+	if err := bed.AddConsumer(ctx, greedy, offers); err != nil {
 		return err
 	}
 	return bindOfferings(ctx, greedy, "greedies")
@@ -79,7 +76,7 @@ func texts(count int) []any {
 // TestGreedyInstancesAreRefused asks for what would take minutes, or all memory. Each is refused, by its bound,
 // and nothing comes of it.
 func TestGreedyInstancesAreRefused(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theGreedy(t)
 	for name, c := range map[string]struct {
 		spec  map[string]any
@@ -116,7 +113,7 @@ func TestGreedyInstancesAreRefused(t *testing.T) {
 
 // TestKubectlShowsTheBound creates with kubectl what is too large, and looks at what a person sees.
 func TestKubectlShowsTheBound(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theGreedy(t)
 	for name, size := range map[string]int{budget.ChildBytes.Name: 400 << 10, budget.InstanceBytes.Name: 2 << 20, budget.RequestBytes.Of: 4 << 20} {
 		raw, err := json.Marshal(instance("Greedy", "shown", map[string]any{"what": "large", "text": strings.Repeat("a", size)}).Object)
@@ -130,7 +127,7 @@ func TestKubectlShowsTheBound(t *testing.T) {
 
 // TestAStatusThatDoesNotFitIsToldAndComesBack copies three times of what the instance has into its status.
 func TestAStatusThatDoesNotFitIsToldAndComesBack(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theGreedy(t)
 	created := consumer.makes(greedies, instance("Greedy", "copies", map[string]any{"what": "nothing", "text": strings.Repeat("a", 450<<10)}))
 	if _, found, _ := unstructured.NestedFieldNoCopy(created.Object, "status", "copy"); found {
@@ -150,7 +147,7 @@ func TestAStatusThatDoesNotFitIsToldAndComesBack(t *testing.T) {
 
 // TestGreedyBlueprintsAreRefused applies blueprints that nobody could compile in time.
 func TestGreedyBlueprintsAreRefused(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, _ := theGreedy(t)
 	resource := func(id string, data any) map[string]any {
 		template := map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": id}}

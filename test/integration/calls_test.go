@@ -19,7 +19,6 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/test/testbed"
 )
 
 // These tests count krop's calls for an instance with five independent children, in the audit logs of kcp and the host.
@@ -80,10 +79,8 @@ type packScene struct {
 // newPackScene returns when krop's cache follows the children.
 func newPackScene(t *testing.T, name, target string) *packScene {
 	t.Helper()
-	provider, user := testbed.User(name+"-provider"), testbed.User(name)
-	must(t, bed.AddProvider(t.Context(), provider))
-	must(t, bed.AddUser(t.Context(), user))
-	must(t, bed.AllowBinding(t.Context(), provider, user))
+	provider := bed.NewProvider(t, name+"-provider")
+	user := bed.NewConsumer(t, name, provider)
 	must(t, bed.Apply(t.Context(), user, packNamespace))
 	consumer := as(t, user)
 	s := &packScene{
@@ -96,10 +93,8 @@ func newPackScene(t *testing.T, name, target string) *packScene {
 		s.children, s.requests = theHost(t).Resource(configMaps).Namespace(countedNamespace), bed.HostRequests
 	}
 	s.publish("first")
-	s.provider.kubectl("wait", "--for=condition=Ready", "rgd/packs", "--timeout=2m")
-	must(t, bed.Apply(t.Context(), user, fmt.Sprintf(packBinding, provider.Workspace())))
-	consumer.awaitBound("packs")
-	consumer.kubectl("wait", "--for=jsonpath={.status.appliedPermissionClaims[0].resource}", "apibindings.apis.kcp.io/packs", "--timeout=2m")
+	s.provider.awaitPublished("packs")
+	consumer.appliesBinding(fmt.Sprintf(packBinding, provider.Workspace()))
 
 	first := s.create("warm")
 	eventually(t, "the cache is warm", func() error {
@@ -208,7 +203,7 @@ func (s *packScene) took(step string, pack *unstructured.Unstructured, want call
 }
 
 func TestCallsForFiveChildren(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	s := newPackScene(t, "calls", "consumer")
 	pack := s.create("counted")
 	s.took("create", pack, callCounts{"dry run": 5, "create": 5})

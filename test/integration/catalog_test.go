@@ -2,7 +2,6 @@ package integration
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"go.opendefense.cloud/krop/internal/api/listing"
 	"go.opendefense.cloud/krop/internal/clients/offerings"
 	"go.opendefense.cloud/krop/internal/commands/offer"
-	"go.opendefense.cloud/krop/test/testbed"
 )
 
 const (
@@ -20,10 +18,9 @@ const (
 )
 
 // newMarket is a prepared provider, and the owner of another workspace, who has no right in the provider's.
-func newMarket(t *testing.T, name testbed.User) (provider, consumer actor) {
+func newMarket(t *testing.T, name string) (provider, consumer actor) {
 	t.Helper()
-	must(t, errors.Join(bed.AddUser(t.Context(), name), bed.PrepareProvider(t.Context(), name), bed.AddUser(t.Context(), name+"-user")))
-	return as(t, name), as(t, name+"-user")
+	return as(t, bed.NewProvider(t, name)), as(t, bed.NewConsumer(t, name+"-user"))
 }
 
 // sells publishes a kind, and returns its name for krop bind. schema and resources are in YAML's flow style.
@@ -37,7 +34,7 @@ metadata: {name: %s}
 spec: {schema: {group: market.example.org, apiVersion: v1, kind: %s, %s}, resources: [%s]}`, plural, kind, schema, resources))
 		return err
 	})
-	a.kubectl("wait", "--for=condition=Ready", "rgd/"+plural, "--timeout=2m")
+	a.awaitPublished(plural)
 	return a.user.Workspace() + ":" + plural + marketGroup
 }
 
@@ -58,7 +55,7 @@ func (a actor) soonRunsKrop(succeeds bool, want string, args ...string) {
 }
 
 func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := newMarket(t, "market")
 	const ldapGroup = "cn=ops/eu,dc=example"
 	jams := provider.sells("Jam", "description: A pot of jam.", marketChild("v1", "Secret"))
@@ -98,10 +95,9 @@ func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 }
 
 func TestBindAlsoBindsWhatAnOfferingNeeds(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	bakery, consumer := newMarket(t, "bakery")
-	must(t, bed.AddUser(t.Context(), "dairy"))
-	dairy := as(t, "dairy")
+	dairy := as(t, bed.NewConsumer(t, "dairy"))
 	for _, provider := range []actor{dairy, bakery} {
 		provider.kubectl("krop", "prepare", "--offer-to", allUsers)
 	}
@@ -146,7 +142,7 @@ func TestBindAlsoBindsWhatAnOfferingNeeds(t *testing.T) {
 }
 
 func TestCreateOrdersAnInstanceAndSaysWhyItWaits(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "diner")
 	soups := provider.sells("Soup", `spec: {recipe: string, bowls: "integer | maximum=9", extras: {herbs: "[]string"}}`,
 		`{id: recipe, externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.spec.recipe}"}}}`)

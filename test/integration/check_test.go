@@ -37,7 +37,7 @@ func (a actor) publish(name, kind string, resources ...any) {
 	must(a.t, unstructured.SetNestedField(blueprint.Object, authoringGroup, "spec", "schema", "group"))
 	_, err := a.Resource(blueprints).Create(a.t.Context(), blueprint, metav1.CreateOptions{})
 	must(a.t, err)
-	a.kubectl("wait", "--for=condition=Ready", "rgd/"+name, "--timeout=30s")
+	a.awaitPublished(name)
 }
 
 // damage is done behind krop's back, and each piece of it is one finding.

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -52,7 +53,7 @@ spec:
 `
 
 func TestChildrenAreWhatTheBlueprintSays(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer, badges := theOffers(t), newUser(t, "badge-holder"), authored("badges")
 	accounts := corev1.SchemeGroupVersion.WithResource("serviceaccounts")
 	provider.submits(badgeBlueprint, true, "the reference to the instance is left out")
@@ -98,5 +99,5 @@ func TestChildrenAreWhatTheBlueprintSays(t *testing.T) {
 		t.Errorf("the labels are %v: kubectl apply --prune deletes what is part of a set and not in its files", labels)
 	}
 	must(t, consumer.in(badges).Delete(t.Context(), "badge", metav1.DeleteOptions{}))
-	must(t, within(eventTimeout, func() error { return consumer.gone(badges, "badge") }))
+	poll.Within(eventTimeout).Succeeds(t, func() error { return consumer.gone(badges, "badge") })
 }

@@ -73,7 +73,7 @@ func TestCommandsShowAndDeleteAnOrphan(t *testing.T) {
 }
 
 func TestCheckNamesHostChildrenOfALostStorage(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	host := theHost(t)
 	host.kubectl("create", "configmap", "of-a-lost-storage")
 	defer host.delete(configMaps, "of-a-lost-storage")

@@ -44,7 +44,7 @@ func (a actor) isTold(instance string, names ...string) error {
 }
 
 func TestCommandLineShowsWhatAnInstanceWaitsFor(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newConsumer(t, "looks")
 	consumer.create(bundle("waits", map[string]any{"parts": []any{"a", "b"}}))
 	seen := consumer.sees("bundle/waits")
@@ -64,7 +64,7 @@ func TestCommandLineShowsWhatAnInstanceWaitsFor(t *testing.T) {
 }
 
 func TestCommandLineShowsNestedInstances(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newGrower(t, "climbs")
 	consumer.grows("ash", "hello")
 	// If the request runs out of time for the last level, the loop writes it.
@@ -88,11 +88,11 @@ func TestCommandLineShowsNestedInstances(t *testing.T) {
 
 // The command that krop why names resolves what it speaks of.
 func TestCommandLineBindsAnAPIAndNamesWhatIsNotAccepted(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newUser(t, "binds")
 	const export = "root:offers:bundles.test.example.org"
 	t.Log("\n" + consumer.kubectl("krop", "bind", export))
-	consumer.awaitBinding()
+	consumer.awaitBound("bundles")
 	consumer.create(bundle("kept", nil))
 	consumer.kubectl("krop", "bind", export, "--reject", "secrets")
 	eventually(t, "krop why names the claim", func() error {
@@ -108,7 +108,7 @@ func TestCommandLineBindsAnAPIAndNamesWhatIsNotAccepted(t *testing.T) {
 }
 
 func TestCommandLineNamesTheChildThatFails(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "fails")
 	provider.publish("frails", "Frail", configMapOn(v1alpha1.TargetProvider), map[string]any{"id": "named", "template": map[string]any{
 		"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": "${provider.data.name}"},

@@ -8,7 +8,7 @@ import (
 )
 
 func TestCommandLineTakesAChildOrABlueprint(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "puzzled")
 	provider.publish("riddles", "Riddle", configMapOn(v1alpha1.TargetProvider),
 		map[string]any{"id": "input", "externalRef": map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": "given"}}},

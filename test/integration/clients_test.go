@@ -42,7 +42,7 @@ func (e *events) saw(kind, name string) error {
 }
 
 func TestInformerOfClientGoWorksUnmodified(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "informs")
 	consumer.create(bundle("before", nil))
 
@@ -72,7 +72,7 @@ func TestInformerOfClientGoWorksUnmodified(t *testing.T) {
 }
 
 func TestWatchGoesOnFromAResourceVersion(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "watches")
 	list, err := consumer.in(bundles).List(t.Context(), metav1.ListOptions{})
 	must(t, err)
@@ -94,7 +94,7 @@ func TestWatchGoesOnFromAResourceVersion(t *testing.T) {
 }
 
 func TestListComesInPages(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "pages")
 	for i := range 5 {
 		consumer.create(bundle(fmt.Sprintf("b%d", i), nil))
@@ -114,7 +114,7 @@ func TestListComesInPages(t *testing.T) {
 }
 
 func TestMetadataClientSeesInstances(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "metadata")
 	created := consumer.create(bundle("meta", nil))
 	config, err := bed.Config(consumer.user)
@@ -129,7 +129,7 @@ func TestMetadataClientSeesInstances(t *testing.T) {
 }
 
 func TestStaleUpdateConflicts(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "stale")
 	created := consumer.create(bundle("stale", nil))
 	consumer.patch(bundles, "stale", `{"spec":{"text":"newer"}}`)
@@ -142,7 +142,7 @@ func TestStaleUpdateConflicts(t *testing.T) {
 }
 
 func TestUsersCannotWriteStatusOrForgeMarks(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "forges")
 	consumer.create(bundle("honest", nil))
 	_, err := consumer.in(bundles).Patch(t.Context(), "honest", types.MergePatchType,
@@ -158,7 +158,7 @@ func TestUsersCannotWriteStatusOrForgeMarks(t *testing.T) {
 }
 
 func TestUnknownFieldsAreRefusedWhenAskedFor(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "strict")
 	odd := bundle("odd", map[string]any{"txet": "x"})
 	_, err := consumer.in(bundles).Create(t.Context(), odd, metav1.CreateOptions{FieldValidation: metav1.FieldValidationStrict})
@@ -171,7 +171,7 @@ func TestUnknownFieldsAreRefusedWhenAskedFor(t *testing.T) {
 }
 
 func TestDryRunAnswersWithTheStatusItWouldHaveAndWritesNothing(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "dryrun")
 	answer, err := consumer.in(bundles).Create(t.Context(), bundle("unreal", nil), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 	must(t, err)
@@ -187,7 +187,7 @@ func TestDryRunAnswersWithTheStatusItWouldHaveAndWritesNothing(t *testing.T) {
 // TestManyWritersOfOneInstanceAgree has writers change one instance at once: all writes count, and the children
 // end up as the last one wants them.
 func TestManyWritersOfOneInstanceAgree(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "writers")
 	consumer.create(bundle("busy", nil))
 	const writers, writes = 4, 5

@@ -3,7 +3,7 @@ package integration
 import "testing"
 
 func TestNamesCompleteWhateverTheScopeOfTheirKind(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "typist")
 	const rule = `{id: rule, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.metadata.name}", namespace: default}}}`
 	consumer.kubectl("krop", "bind", provider.sells("Realm", `scope: Cluster, spec: {motto: string}`, rule), "--timeout=2m")

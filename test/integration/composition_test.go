@@ -13,7 +13,7 @@ import (
 )
 
 func TestCreateReturnsWithChildrenOnBothPlanes(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "creates")
 	created := consumer.create(bundle("first", map[string]any{"text": "hi", "parts": []any{"a", "b"}}))
 
@@ -34,7 +34,7 @@ func TestCreateReturnsWithChildrenOnBothPlanes(t *testing.T) {
 }
 
 func TestChildrenAreMarkedAndOwned(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "marks")
 	created := consumer.create(bundle("marked", nil))
 	near := consumer.get(configMaps, "marked")
@@ -57,7 +57,7 @@ func TestChildrenAreMarkedAndOwned(t *testing.T) {
 }
 
 func TestValueOfAControllerCrossesPlanesByWatch(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "crossing")
 	created := consumer.create(bundle("crossing", nil))
 	must(t, consumer.missing(configMaps, "crossing-relay"))
@@ -80,7 +80,7 @@ func TestValueOfAControllerCrossesPlanesByWatch(t *testing.T) {
 }
 
 func TestDriftIsRepairedByEvent(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "drifts")
 	created := consumer.create(bundle("steady", map[string]any{"text": "as told", "labels": map[string]any{"k": "v"}}))
 	far := provider.child(configMaps, created, "far").GetName()
@@ -105,7 +105,7 @@ func TestDriftIsRepairedByEvent(t *testing.T) {
 }
 
 func TestKeyThatIsNoLongerRenderedDisappears(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "keys")
 	created := consumer.create(bundle("keyed", map[string]any{"labels": map[string]any{"keep": "1", "drop": "1"}}))
 	farMap := provider.child(configMaps, created, "farMap").GetName()
@@ -119,7 +119,7 @@ func TestKeyThatIsNoLongerRenderedDisappears(t *testing.T) {
 }
 
 func TestFieldOfSomebodyElseIsLeftAlone(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "shares")
 	created := consumer.create(bundle("shared", nil))
 	far := provider.child(configMaps, created, "far").GetName()
@@ -133,7 +133,7 @@ func TestFieldOfSomebodyElseIsLeftAlone(t *testing.T) {
 }
 
 func TestRefusalByQuotaAtTheSecondLevelLeavesNothing(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "quota")
 	quota := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "v1", "kind": "ResourceQuota",
@@ -156,7 +156,7 @@ func TestRefusalByQuotaAtTheSecondLevelLeavesNothing(t *testing.T) {
 }
 
 func TestObjectOfSomebodyElseIsNotTakenOver(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "conflict")
 	theirs := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "v1", "kind": "ConfigMap",
@@ -173,7 +173,7 @@ func TestObjectOfSomebodyElseIsNotTakenOver(t *testing.T) {
 }
 
 func TestRefusedUpdateLeavesEverythingAsItWas(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "updates")
 	created := consumer.create(bundle("stable", map[string]any{"text": "before"}))
 	far := provider.child(configMaps, created, "far").GetName()
@@ -190,10 +190,10 @@ func TestRefusedUpdateLeavesEverythingAsItWas(t *testing.T) {
 // TestEditOfABlueprintReachesInstances edits a blueprint of its own: instances converge to it, and what it no
 // longer has is pruned.
 func TestEditOfABlueprintReachesInstances(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "edits")
 	publishNote(provider, "before")
-	bindNote(consumer)
+	consumer.appliesBinding(noteBinding)
 	note := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "edit.example.org/v1alpha1", "kind": "Note",
 		"metadata": map[string]any{"name": "n"}, "spec": map[string]any{"text": "x"},

@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -18,8 +17,7 @@ type plainly struct {
 
 func newPlainly(t *testing.T, name string) plainly {
 	t.Helper()
-	provider, consumer := testbed.User(name+"provider"), testbed.User(name)
-	must(t, errors.Join(bed.AddUser(t.Context(), provider), bed.AddUser(t.Context(), consumer), bed.PrepareProvider(t.Context(), provider)))
+	provider, consumer := bed.NewProvider(t, name+"provider"), bed.NewConsumer(t, name)
 	return plainly{t, as(t, provider), as(t, consumer), as(t, testbed.Host)}
 }
 
@@ -46,7 +44,6 @@ func (p plainly) offer(kind, resources string) (warnings string) {
 		warnings, err = p.edit(kind, resources)
 		return err
 	})
-	p.provider.kubectl("wait", "--for=condition=Ready", "rgd", p.layer(kind).resource.Resource, "--timeout=60s")
 	must(p.T, bindLayer(p.Context(), p.consumer.user, p.layer(kind)))
 	return warnings
 }
@@ -70,7 +67,7 @@ func (a actor) prints(want string, args ...string) {
 }
 
 func TestANamespaceStaysWhileAnotherInstanceKeepsSomethingInIt(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	p := newPlainly(t, "rooms")
 	const room = `{id: near, template: {apiVersion: v1, kind: Namespace, metadata: {name: "${schema.spec.place}"}}},
     {id: far, target: host, naming: {exact: true}, template: {apiVersion: v1, kind: Namespace, metadata: {name: "${schema.spec.place}"}}}`
@@ -94,7 +91,7 @@ func TestANamespaceStaysWhileAnotherInstanceKeepsSomethingInIt(t *testing.T) {
 }
 
 func TestAParentKeepsTheNamespaceInWhichANestedInstanceHasRetainedData(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	p := newPlainly(t, "cellars")
 	p.offer("Jar", `{id: jam, target: host, deletionPolicy: Retain, template: {apiVersion: v1, kind: Secret, metadata: {namespace: "${schema.spec.place}", name: jam}}}`)
 	must(t, bindLayer(t.Context(), p.provider.user, p.layer("Jar")))
@@ -108,7 +105,7 @@ func TestAParentKeepsTheNamespaceInWhichANestedInstanceHasRetainedData(t *testin
 }
 
 func TestTheClaimsThatAStatefulSetLeavesAreOrphans(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	p := newPlainly(t, "barns")
 	const barn = `{id: store, target: host, template: {apiVersion: apps/v1, kind: StatefulSet, metadata: {namespace: default, name: barn}, spec: {
     selector: {matchLabels: {app: barn}}, template: {metadata: {labels: {app: barn}}, spec: {containers: [{name: db, image: db}]}},
@@ -138,7 +135,7 @@ func TestTheClaimsThatAStatefulSetLeavesAreOrphans(t *testing.T) {
 }
 
 func TestAnEditThatDropsACustomResourceWarnsOrIsRejectedForItsFinalizer(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	p := newPlainly(t, "motors")
 	must(t, bed.Apply(t.Context(), p.provider.user, `
 apiVersion: apiextensions.k8s.io/v1

@@ -27,12 +27,9 @@ const (
 func TestLongCrashAtEveryMoment(t *testing.T) {
 	alone(t)
 	provider := theOffers(t)
-	provider.kubectl("apply", "-f", testdata("pairs.yaml"))
-	provider.kubectl("wait", "--for=condition=Ready", "rgd/pairs", "--timeout=30s")
+	provider.offersFile(testdata("pairs.yaml"))
 	consumer := newUser(t, "moments")
-	_, err := bed.Kubectl(consumer.user).Apply(t.Context(), readTestdata(t, "pairs-binding.yaml"))
-	must(t, err)
-	consumer.awaitBound("pairs")
+	consumer.appliesBinding(readTestdata(t, "pairs-binding.yaml"))
 	killer := startKiller(t)
 
 	t.Run("create", func(t *testing.T) {

@@ -9,8 +9,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
-	"go.opendefense.cloud/krop/test/testbed"
 )
 
 var volumes = bundles.GroupVersion().WithResource("volumes")
@@ -27,13 +25,9 @@ func volume(name, policy string) *unstructured.Unstructured {
 // newVolumes is a provider of volumes, and a consumer.
 func newVolumes(t *testing.T, name string) (provider, consumer actor) {
 	t.Helper()
-	user, of := testbed.User(name), layer{testbed.User(name + "provider"), volumes, "Volume"}
-	must(t, bed.AddUser(t.Context(), of.provider))
-	must(t, bed.AddUser(t.Context(), user))
-	must(t, bed.PrepareProvider(t.Context(), of.provider))
+	user, of := bed.NewConsumer(t, name), layer{bed.NewProvider(t, name+"provider"), volumes, "Volume"}
 	provider = as(t, of.provider)
-	provider.kubectl("apply", "-f", testdata("volumes.yaml"))
-	provider.kubectl("wait", "--for=condition=Ready", "rgd/volumes", "--timeout=30s")
+	provider.offersFile(testdata("volumes.yaml"))
 	must(t, bindLayer(t.Context(), user, of))
 	return provider, as(t, user)
 }
@@ -57,7 +51,7 @@ func (a actor) makesVolume(name, policy string) *unstructured.Unstructured {
 }
 
 func TestTheConsumerChoosesWhatHappensToData(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := newVolumes(t, "data")
 
 	// Delete is the default. A choice counts as soon as it is made, and needs no other change.
@@ -91,7 +85,7 @@ func TestTheConsumerChoosesWhatHappensToData(t *testing.T) {
 }
 
 func TestRetainedDataOutlivesTheBinding(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := newVolumes(t, "unbounddata")
 	kept := consumer.makesVolume("kept", "Retain")
 	consumer.makesVolume("deleted", "")
@@ -111,7 +105,7 @@ func TestRetainedDataOutlivesTheBinding(t *testing.T) {
 
 // TestAnInstanceGetsItsRetainedDataBack when its blueprint returns to the earlier name.
 func TestAnInstanceGetsItsRetainedDataBack(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := newVolumes(t, "databack")
 	kept := consumer.makesVolume("kept", "Retain")
 	near, far := consumer.get(configMaps, "kept-near").GetUID(), provider.child(configMaps, kept, "far").GetUID()
@@ -137,7 +131,7 @@ func TestAnInstanceGetsItsRetainedDataBack(t *testing.T) {
 }
 
 func TestAChoiceThatTheProviderDoesNotAllowIsRejected(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newConsumer(t, "choices")
 	chooses := bundle("chooses", nil)
 	chooses.SetAnnotations(map[string]string{"krop.opendefense.cloud/data-policy": "Retain"})

@@ -12,7 +12,7 @@ import (
 )
 
 func TestDeleteWaitsForChildrenInReverseOrder(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "reverse")
 	consumer.create(bundle("held", nil))
 	// sealed depends on near: it goes first, and holds what it depends on
@@ -43,7 +43,7 @@ func TestDeleteWaitsForChildrenInReverseOrder(t *testing.T) {
 }
 
 func TestNamespaceDeletionTakesInstancesAndTheirChildrenAlong(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "namespaces")
 	inTeam := newInstanceIn(t, consumer, "team", "doomed")
 	provider.child(configMaps, inTeam, "far")
@@ -58,7 +58,7 @@ func TestNamespaceDeletionTakesInstancesAndTheirChildrenAlong(t *testing.T) {
 }
 
 func TestInstanceIsRefusedInNamespaceThatIsNotThere(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "nowhere")
 	lost := bundle("lost", nil)
 	lost.SetNamespace("nowhere")
@@ -70,7 +70,7 @@ func TestInstanceIsRefusedInNamespaceThatIsNotThere(t *testing.T) {
 
 // TestClaimOnNamespacesIsNeededToCreate and not to change what was created while it was accepted.
 func TestClaimOnNamespacesIsNeededToCreate(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "unseen")
 	consumer.create(bundle("before", nil))
 	const rejection = `[{"op":"test","path":"/spec/permissionClaims/2/resource","value":"namespaces"},{"op":"replace","path":"/spec/permissionClaims/2/state","value":"Rejected"}]`
@@ -90,7 +90,7 @@ func TestClaimOnNamespacesIsNeededToCreate(t *testing.T) {
 
 // TestInstanceAdoptsWhatItsPredecessorLeftBehind is what applying the same file again after an orphaning deletion does.
 func TestInstanceAdoptsWhatItsPredecessorLeftBehind(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "adopts")
 	consumer.create(bundle("kept", map[string]any{"labels": map[string]any{"old": "1"}}))
 	left := consumer.get(configMaps, "kept-map").GetUID()
@@ -105,7 +105,7 @@ func TestInstanceAdoptsWhatItsPredecessorLeftBehind(t *testing.T) {
 }
 
 func TestInstanceIsRefusedInTerminatingNamespace(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "terminating")
 	held := newInstanceIn(t, consumer, "ending", "held")
 	sealed, err := consumer.Resource(secrets).Namespace("ending").List(t.Context(), nodeSelector(held, "sealed"))
@@ -134,7 +134,7 @@ func TestInstanceIsRefusedInTerminatingNamespace(t *testing.T) {
 }
 
 func TestDeleteCollectionDeletesWhatIsSelected(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "collections")
 	var doomed []*unstructured.Unstructured
 	for _, name := range []string{"one", "two"} {
@@ -160,7 +160,7 @@ func TestDeleteCollectionDeletesWhatIsSelected(t *testing.T) {
 }
 
 func TestUnbindReclaimsChildrenAtTheProvider(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "unbinds")
 	created := consumer.create(bundle("left", nil))
 	provider.child(configMaps, created, "far")
@@ -196,7 +196,7 @@ func (a actor) bindAgain(name string) {
 }
 
 func TestASuccessorOfABindingTakesOverInstancesAndChildren(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "successors")
 	kept := consumer.create(bundle("kept", nil))
 	near, far := consumer.get(configMaps, "kept"), provider.child(configMaps, kept, "far")
@@ -209,7 +209,7 @@ func TestASuccessorOfABindingTakesOverInstancesAndChildren(t *testing.T) {
 		return nil
 	})
 	must(t, consumer.Resource(bindings).Delete(t.Context(), "bundles", metav1.DeleteOptions{}))
-	must(t, awaitBound(t.Context(), consumer.user, "successor"))
+	consumer.awaitBound("successor")
 	eventually(t, "the successor alone owns the child", func() error {
 		return consumer.ownsByBinding(consumer.get(configMaps, "kept"), "successor")
 	})
@@ -222,7 +222,7 @@ func TestASuccessorOfABindingTakesOverInstancesAndChildren(t *testing.T) {
 // TestABindingIsReplacedAtOnce deletes the old binding as docs/consumers/bind-an-api.md says, before krop can have made the new one an owner of the
 // children. Without orphaning, kcp would delete most of them.
 func TestABindingIsReplacedAtOnce(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	theOffers(t)
 	consumer := newConsumer(t, "replaces")
 	const count = 20
@@ -234,7 +234,7 @@ func TestABindingIsReplacedAtOnce(t *testing.T) {
 	}
 	consumer.bindAgain("successor")
 	consumer.kubectl("delete", "apibinding", "bundles", "--cascade=orphan", "--timeout=60s")
-	must(t, awaitBound(t.Context(), consumer.user, "successor"))
+	consumer.awaitBound("successor")
 	for name, uid := range before {
 		eventually(t, "the successor owns the child", func() error {
 			return consumer.ownsByBinding(consumer.get(configMaps, name), "successor")

@@ -14,7 +14,7 @@ const frontProxy = "kcp-front-proxy"
 
 // TestUsersComeDirectlyOnceTheConsumerAcceptsTheClaim asks krop itself, as somebody who doesn't come through kcp.
 func TestUsersComeDirectlyOnceTheConsumerAcceptsTheClaim(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newConsumer(t, "direct") // its binding is Ready without the claim
 	consumer.create(bundle("reached", nil))
 	target := theEndpoint(t) + "/clusters/" + consumer.cluster() + "/apis/test.example.org/v1alpha1/namespaces/default/bundles/reached"

@@ -48,7 +48,7 @@ func (a actor) makesOwn(kind, name string) *unstructured.Unstructured {
 }
 
 func TestAnEditCanNotDeleteDataByANewDependency(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "cellarer")
 	provider.submits(editOf("Cellar", "", mapResource("id: volume, holdsData: true", "volume", "wine")), true)
 	must(t, bindOfferings(t.Context(), consumer.user, "cellars"))
@@ -62,7 +62,7 @@ func TestAnEditCanNotDeleteDataByANewDependency(t *testing.T) {
 }
 
 func TestARenamedResourceKeepsItsChildren(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer, sheds := theOffers(t), newUser(t, "renamer"), authored("sheds")
 	// Each plane has a resource whose id is the prefix and a digit.
 	edit := func(id, previous string, more ...string) string {
@@ -122,7 +122,7 @@ func TestARenamedResourceKeepsItsChildren(t *testing.T) {
 }
 
 func TestARenameWithoutPreviousIDGivesAWarning(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	edit := func(id string) string {
 		return editOf("Attic", "", mapResource("id: "+id+"Near", "near", ""), mapResource("target: host, id: "+id+"Plain", "plain", ""),
 			mapResource("target: host, holdsData: true, deletionPolicy: Retain, id: "+id+"Kept", "kept", ""))

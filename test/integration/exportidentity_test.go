@@ -9,7 +9,7 @@ import (
 )
 
 func TestExportIdentityThatIsLostIsReported(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	s := newLoginScene(t, "identity-lost")
 	s.bind(ownSecrets)
 	must(t, s.order("app"))

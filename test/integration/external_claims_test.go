@@ -27,7 +27,7 @@ const (
 // TestChildrenOfASelectionStayWhileItsClaimComesAndGoes has kcp answer lists that lack objects which are there: after
 // a claim was accepted again, it shows them one by one.
 func TestChildrenOfASelectionStayWhileItsClaimComesAndGoes(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := theOffers(t)
 	provider.kubectl("apply", "-f", testdata("mirrors.yaml"))
 	consumer := newUser(t, "flickers")
@@ -49,9 +49,9 @@ func TestChildrenOfASelectionStayWhileItsClaimComesAndGoes(t *testing.T) {
 	})
 	before := made()
 
-	rejected, err := rejecting(t.Context(), "mirrors", "secrets")
+	rejected, err := bed.Binding(t.Context(), offers, "mirrors", "secrets")
 	must(t, err)
-	accepted, err := bindingOf(t.Context(), "mirrors")
+	accepted, err := bed.Binding(t.Context(), offers, "mirrors")
 	must(t, err)
 	for round := range claimRounds {
 		consumer.applies(rejected)

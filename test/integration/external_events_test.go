@@ -34,10 +34,7 @@ var readersReady = sync.OnceValue(func() error {
 		return err
 	}
 	for _, consumer := range []testbed.User{reads, readsToo} {
-		if err := bed.AddUser(ctx, consumer); err != nil {
-			return err
-		}
-		if err := bed.AllowBinding(ctx, offers, consumer); err != nil {
+		if err := bed.AddConsumer(ctx, consumer, offers); err != nil {
 			return err
 		}
 		if err := bindOfferings(ctx, consumer, "readers"); err != nil {
@@ -74,7 +71,7 @@ func (a actor) awaitsReady(name, want string) {
 
 // TestWhatAnInstanceReadsByNameIsFollowed runs with the resync at an hour: each step is the effect of an event.
 func TestWhatAnInstanceReadsByNameIsFollowed(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer, _ := theReaders(t)
 	consumer.makes(readers, instance("Reader", "follows", map[string]any{"settings": "follows", "prices": "follows"}))
 	must(t, consumer.has(configMaps, "follows-plain", "follows", "data", "for"))
@@ -99,7 +96,7 @@ func TestWhatAnInstanceReadsByNameIsFollowed(t *testing.T) {
 }
 
 func TestWhatIsReadOnTheHostIsFollowed(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer, _ := theReaders(t)
 	host := as(t, testbed.Host)
 	consumer.makes(readers, instance("Reader", "hosted", map[string]any{"settings": "none", "image": "hosted"}))
@@ -130,7 +127,7 @@ func isUntouched(t *testing.T, object *unstructured.Unstructured) {
 
 // TestWhatIsReadGoesAndNothingIsPruned deletes what a child is made of: the child stays as it is, as do all others.
 func TestWhatIsReadGoesAndNothingIsPruned(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer, _ := theReaders(t)
 	provider.writes(configMaps, "ConfigMap", "loses", nil, map[string]any{"price": "10"})
 	consumer.writes(configMaps, "ConfigMap", "loses", nil, map[string]any{"value": "v1"})
@@ -161,7 +158,7 @@ func TestWhatIsReadGoesAndNothingIsPruned(t *testing.T) {
 }
 
 func TestWhatASelectorPicksIsFollowed(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer, _ := theReaders(t)
 	consumer.makes(readers, instance("Reader", "selects", map[string]any{"settings": "none", "tier": "gold"}))
 	listed := func(keys string) {
@@ -188,7 +185,7 @@ func TestWhatASelectorPicksIsFollowed(t *testing.T) {
 
 // TestAChainOfInstancesFollowsItsFirstLink has an instance read the child of another, which reads too.
 func TestAChainOfInstancesFollowsItsFirstLink(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer, _ := theReaders(t)
 	consumer.makes(readers, instance("Reader", "second", map[string]any{"settings": "first-valued"}))
 	consumer.makes(readers, instance("Reader", "first", map[string]any{"settings": "links"}))
@@ -200,7 +197,7 @@ func TestAChainOfInstancesFollowsItsFirstLink(t *testing.T) {
 
 // TestConsumersReadTheirOwn has two consumers read what has one name in both workspaces.
 func TestConsumersReadTheirOwn(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, here, there := theReaders(t)
 	for _, consumer := range []actor{here, there} {
 		consumer.makes(readers, instance("Reader", "twin", map[string]any{"settings": "twin"}))

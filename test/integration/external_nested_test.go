@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"go.opendefense.cloud/krop/test/testbed"
 )
 
 // gazes are instances that read a leaf. Their provider is one who has bound leaves already.
@@ -14,10 +12,9 @@ var gazes = layer{branches.provider, nestedResource("gazes"), "Gaze"}
 
 // TestAnInstanceThatAnotherReadsIsFollowed has krop serve what is read, too: nobody's admission marks it for kcp.
 func TestAnInstanceThatAnotherReadsIsFollowed(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	must(t, gazesReady())
-	user := testbed.User("gazes")
-	must(t, bed.AddUser(t.Context(), user))
+	user := bed.NewConsumer(t, "gazes")
 	for _, l := range []layer{leaves, gazes} {
 		must(t, bindLayer(t.Context(), user, l))
 	}

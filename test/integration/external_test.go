@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -33,7 +32,7 @@ func (a actor) applies(manifest string) {
 
 // TestWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly is about requests: each step is seen in what kubectl has applied.
 func TestWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer, _ := theReaders(t)
 	consumer.applies(reader("waits", map[string]any{"settings": "waits", "prices": "waits"}))
 	must(t, consumer.has(configMaps, "waits-plain", "waits", "data", "for"))
@@ -62,7 +61,7 @@ func TestWhatIsMissingIsNamedAndHoldsBackItsDependentsOnly(t *testing.T) {
 
 // TestASelectionOfTheProvidersIsAList has it grow and shrink, and one of its objects keep the others waiting.
 func TestASelectionOfTheProvidersIsAList(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer, _ := theReaders(t)
 	onShelf := map[string]string{"shelf": "top"}
 	provider.writes(configMaps, "ConfigMap", "chair", onShelf, map[string]any{"state": "sold"})
@@ -87,7 +86,7 @@ func TestASelectionOfTheProvidersIsAList(t *testing.T) {
 
 // TestWhatIsOnlyReadStaysAsItIs compares all that is stored of it, from before there was an instance until after it is gone.
 func TestWhatIsOnlyReadStaysAsItIs(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer, _ := theReaders(t)
 	consumer.writes(configMaps, "ConfigMap", "stays", nil, map[string]any{"value": "v1"})
 	consumer.writes(secrets, "Secret", "stays", map[string]string{"tier": "stays"}, map[string]any{"key": encoded("secret")})
@@ -131,7 +130,7 @@ func stored(t *testing.T, objects ...*unstructured.Unstructured) string {
 // TestWhatIsOnlyReadIsClaimedForReading has one consumer accept the claim as it is, like all others in these tests, and
 // one reject it.
 func TestWhatIsOnlyReadIsClaimedForReading(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, _, _ := theReaders(t)
 	blueprint, err := provider.Resource(blueprints).Get(t.Context(), "readers", metav1.GetOptions{})
 	must(t, err)
@@ -145,7 +144,7 @@ func TestWhatIsOnlyReadIsClaimedForReading(t *testing.T) {
 	}
 
 	rejects := newUser(t, "rejectsreads")
-	binding, err := rejecting(t.Context(), "readers", "secrets")
+	binding, err := bed.Binding(t.Context(), offers, "readers", "secrets")
 	must(t, err)
 	rejects.applies(binding)
 	rejects.awaitBound("readers")
@@ -157,30 +156,4 @@ func TestWhatIsOnlyReadIsClaimedForReading(t *testing.T) {
 		}
 		return nil
 	})
-}
-
-// rejecting is a binding to an offering that accepts all claims but one.
-func rejecting(ctx context.Context, name, resource string) (string, error) {
-	text, err := bindingOf(ctx, name)
-	if err != nil {
-		return "", err
-	}
-	var binding unstructured.Unstructured
-	if err := yaml.Unmarshal([]byte(text), &binding.Object); err != nil {
-		return "", err
-	}
-	claims, _, err := unstructured.NestedSlice(binding.Object, "spec", "permissionClaims")
-	if err != nil {
-		return "", err
-	}
-	for _, claim := range claims {
-		if fields := claim.(map[string]any); fields["resource"] == resource {
-			fields["state"] = "Rejected"
-		}
-	}
-	if err := unstructured.SetNestedSlice(binding.Object, claims, "spec", "permissionClaims"); err != nil {
-		return "", err
-	}
-	raw, err := yaml.Marshal(binding.Object)
-	return string(raw), err
 }

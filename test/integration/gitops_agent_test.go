@@ -8,7 +8,7 @@ import (
 
 // The tests of Helm and Flux, and the comparison with a custom resource, share one cluster.
 func TestLongAnInstanceMeansTheSameInACluster(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	cluster := newCluster(t, "same-cluster")
 	t.Run("GitOps", func(t *testing.T) { gitopsThroughAgent(t, cluster) })
 	t.Run("Application", func(t *testing.T) {
@@ -20,10 +20,8 @@ func TestLongAnInstanceMeansTheSameInACluster(t *testing.T) {
 }
 
 func gitopsThroughAgent(t *testing.T, cluster *testbed.Cluster) {
-	const consumer testbed.User = "gitops-connected"
 	must(t, gitopsReady())
-	must(t, bed.AddUser(t.Context(), consumer))
-	must(t, bed.AllowBinding(t.Context(), gitopsProvider, consumer))
+	consumer := bed.NewConsumer(t, "gitops-connected", gitopsProvider)
 	must(t, gitopsBind(consumer, "nets", "teams", "apps", "sites"))
 	connectCluster(t, cluster, consumer)
 	for space, run := range map[string]func(*testing.T, gitopsScene){

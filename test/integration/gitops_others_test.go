@@ -10,7 +10,7 @@ import (
 )
 
 func TestGitOpsAnInstanceWaitsForTheNamespaceOfAnother(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsAnInstanceWaitsForTheNamespaceOfAnother(t, newGitopsScene(t, gitopsConsumer, "order"))
 }
 
@@ -24,7 +24,7 @@ func gitopsAnInstanceWaitsForTheNamespaceOfAnother(t *testing.T, s gitopsScene) 
 }
 
 func TestGitOpsOneCommitCorrectsAnObjectAndAddsItsReader(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsOneCommitCorrectsAnObjectAndAddsItsReader(t, newGitopsScene(t, gitopsConsumer, "stale"))
 }
 
@@ -40,7 +40,7 @@ func gitopsOneCommitCorrectsAnObjectAndAddsItsReader(t *testing.T, s gitopsScene
 }
 
 func TestGitOpsARenamedInstanceWaitsForTheNameOfItsChild(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsARenamedInstanceWaitsForTheNameOfItsChild(t, newGitopsScene(t, gitopsConsumer, "renamed"))
 }
 
@@ -63,7 +63,7 @@ func gitopsARenamedInstanceWaitsForTheNameOfItsChild(t *testing.T, s gitopsScene
 }
 
 func TestGitOpsForceDeletesNoDataForANameThatIsTaken(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsForceDeletesNoDataForANameThatIsTaken(t, newGitopsScene(t, gitopsConsumer, "force"))
 }
 
@@ -83,7 +83,7 @@ func gitopsForceDeletesNoDataForANameThatIsTaken(t *testing.T, s gitopsScene) {
 }
 
 func TestGitOpsASetIsDeletedInAnyOrder(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsASetIsDeletedInAnyOrder(t, newGitopsScene(t, gitopsConsumer, "sets"))
 }
 
@@ -98,7 +98,7 @@ func gitopsASetIsDeletedInAnyOrder(t *testing.T, s gitopsScene) {
 }
 
 func TestGitOpsADroppedInstanceKeepsItsChildrenWhileItIsUsed(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsADroppedInstanceKeepsItsChildrenWhileItIsUsed(t, newGitopsScene(t, gitopsConsumer, "dropped"))
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 func TestGitOpsHelmUpgradesAndRollsBackAnInstance(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsHelmUpgradesAndRollsBackAnInstance(t, newGitopsScene(t, gitopsConsumer, "plain"))
 }
 
@@ -32,7 +32,7 @@ func gitopsHelmUpgradesAndRollsBackAnInstance(t *testing.T, s gitopsScene) {
 }
 
 func TestGitOpsANewInstanceIsNeverTakenForReady(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsANewInstanceIsNeverTakenForReady(t, newGitopsScene(t, gitopsConsumer, "unready"))
 }
 
@@ -53,7 +53,7 @@ func gitopsANewInstanceIsNeverTakenForReady(t *testing.T, s gitopsScene) {
 }
 
 func TestGitOpsToolsWaitForAPausedChange(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsToolsWaitForAPausedChange(t, newGitopsScene(t, gitopsConsumer, "paused"))
 }
 
@@ -78,7 +78,7 @@ func gitopsToolsWaitForAPausedChange(t *testing.T, s gitopsScene) {
 }
 
 func TestGitOpsFluxFailsEarlyForAFailedInstance(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsFluxFailsEarlyForAFailedInstance(t, newGitopsScene(t, gitopsConsumer, "failed"))
 }
 
@@ -111,14 +111,12 @@ spec:
 }
 
 func TestGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	p := newGitopsScene(t, gitopsProvider, "rollout")
 	good, broken := gitopsBlueprint("", "schema.spec.text"), gitopsBlueprint("", "string(int(schema.spec.text))")
 	must(t, p.helm.Install(t.Context(), helm.ChartOf(good)))
 	// With each binding, kcp relabels all ConfigMaps of the workspace. Other tests would take that for a write of krop.
-	const consumer testbed.User = "gitops-rollout"
-	must(t, bed.AddUser(t.Context(), consumer))
-	must(t, bed.AllowBinding(t.Context(), gitopsProvider, consumer))
+	consumer := bed.NewConsumer(t, "gitops-rollout", gitopsProvider)
 	must(t, gitopsBind(consumer, "cards"))
 	c := newGitopsScene(t, consumer, "rollout")
 	card := c.instance("Card", "one", "text: hello")
@@ -160,7 +158,7 @@ func TestGitOpsToolsFollowTheRolloutOfABlueprint(t *testing.T) {
 }
 
 func TestGitOpsReplacingAnInstanceCausesNoWarning(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	gitopsReplacingAnInstanceCausesNoWarning(t, newGitopsScene(t, gitopsConsumer, "replaced"))
 }
 

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 	ctrlclient "sigs.k8s.io/controller-runtime/pkg/client"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/integration/internal/helm"
 	"go.opendefense.cloud/krop/test/testbed"
@@ -33,10 +34,8 @@ const (
 var gitopsReady = sync.OnceValue(func() error {
 	ctx := context.Background()
 	for _, step := range []func() error{
-		func() error { return bed.AddUser(ctx, gitopsProvider) },
-		func() error { return bed.AddUser(ctx, gitopsConsumer) },
-		func() error { return bed.PrepareProvider(ctx, gitopsProvider) },
-		func() error { return bed.AllowBinding(ctx, gitopsProvider, gitopsConsumer) },
+		func() error { return bed.AddProvider(ctx, gitopsProvider) },
+		func() error { return bed.AddConsumer(ctx, gitopsConsumer, gitopsProvider) },
 		func() error { return gitopsRetry(gitopsProvider, "apply", "-f", testdata("gitops/nets.yaml")) },
 		func() error { return gitopsBind(gitopsProvider, "nets") },
 		func() error { return gitopsRetry(gitopsProvider, "apply", "-f", testdata("gitops/readers.yaml")) },
@@ -50,7 +49,7 @@ var gitopsReady = sync.OnceValue(func() error {
 })
 
 func gitopsRetry(user testbed.User, args ...string) error {
-	return within(eventTimeout, func() error {
+	return poll.Within(eventTimeout).Until(context.Background(), func() error {
 		_, err := bed.Kubectl(user).Run(context.Background(), args...)
 		return err
 	})
@@ -58,7 +57,7 @@ func gitopsRetry(user testbed.User, args ...string) error {
 
 func gitopsBind(user testbed.User, plurals ...string) error {
 	for _, plural := range plurals {
-		if err := gitopsRetry(user, "krop", "bind", gitopsProvider.Workspace()+":"+plural+".gitops.example.org"); err != nil {
+		if err := bed.Bind(context.Background(), user, gitopsProvider, plural); err != nil {
 			return err
 		}
 	}

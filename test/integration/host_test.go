@@ -10,11 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/test/testbed"
 )
 
 func TestHostHasItsChildrenWhenCreateReturns(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer, host := theRigs(t), newRigger(t, "hosted"), theHost(t)
 	created := consumer.createRig("first", map[string]any{"text": "hi"})
 	far := host.child(configMaps, created, "far")
@@ -36,7 +35,7 @@ func TestHostHasItsChildrenWhenCreateReturns(t *testing.T) {
 }
 
 func TestValueFromTheHostArrivesByWatch(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer, host := newRigger(t, "fromhost"), theHost(t)
 	created := consumer.createRig("crossing", nil)
 	far := host.child(configMaps, created, "far").GetName()
@@ -53,7 +52,7 @@ func TestValueFromTheHostArrivesByWatch(t *testing.T) {
 }
 
 func TestDriftOnTheHostIsRepairedByEvent(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer, host := newRigger(t, "hostdrift"), theHost(t)
 	created := consumer.createRig("steady", map[string]any{"text": "as told"})
 	far, sealed := host.child(configMaps, created, "far").GetName(), host.child(secrets, created, "sealed").GetName()
@@ -75,7 +74,7 @@ func TestDriftOnTheHostIsRepairedByEvent(t *testing.T) {
 }
 
 func TestWhatIsNoLongerWantedOnTheHostGoes(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer, host := newRigger(t, "hostprune"), theHost(t)
 	created := consumer.createRig("less", map[string]any{"labels": map[string]any{"keep": "1", "drop": "1"}})
 	farMap, account := host.child(configMaps, created, "farMap").GetName(), host.child(serviceAccounts, created, "account").GetName()
@@ -86,7 +85,7 @@ func TestWhatIsNoLongerWantedOnTheHostGoes(t *testing.T) {
 }
 
 func TestDeletionOnTheHostIsInReverseOrder(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer, host := newRigger(t, "hostdelete"), theHost(t)
 	created := consumer.createRig("leaving", nil)
 	far, sealed := host.child(configMaps, created, "far").GetName(), host.child(secrets, created, "sealed").GetName()
@@ -111,7 +110,7 @@ func TestDeletionOnTheHostIsInReverseOrder(t *testing.T) {
 
 // TestNamesOnTheHostDoNotCollide has four instances of one name: of two consumers, in two namespaces each.
 func TestNamesOnTheHostDoNotCollide(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	host := theHost(t)
 	names := map[string]string{}
 	var all []*unstructured.Unstructured
@@ -138,7 +137,7 @@ func TestNamesOnTheHostDoNotCollide(t *testing.T) {
 }
 
 func TestObjectOfSomebodyElseOnTheHostIsNotTakenOver(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer, host := newRigger(t, "hostconflict"), theHost(t)
 	created := consumer.createRig("taken", nil)
 	name := host.child(configMaps, created, "far").GetName()
@@ -167,7 +166,7 @@ func TestObjectOfSomebodyElseOnTheHostIsNotTakenOver(t *testing.T) {
 }
 
 func TestBlueprintIsRefusedWhereKropMayNotComposeOnTheHost(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := theOffers(t)
 	role := map[string]any{"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": map[string]any{"name": "any"}}
 	_, err := provider.Resource(blueprints).Create(t.Context(), onHost("hostgrabs", "HostGrab", role), metav1.CreateOptions{})
@@ -182,7 +181,7 @@ func TestBlueprintIsRefusedWhereKropMayNotComposeOnTheHost(t *testing.T) {
 }
 
 func TestNamespaceOfAHostChildMustBeGiven(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := theOffers(t)
 	homeless := hostConfigMap()
 	homeless["metadata"] = map[string]any{"name": "any"}
@@ -194,7 +193,7 @@ func TestNamespaceOfAHostChildMustBeGiven(t *testing.T) {
 
 // TestNewKindOfTheHostCanBeUsedAtOnce applies a CRD, waits for what kubectl can wait for, and uses it.
 func TestNewKindOfTheHostCanBeUsedAtOnce(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, host := theOffers(t), theHost(t)
 	for _, name := range []string{"10-vm-crd.yaml", "20-krop-rights.yaml"} {
 		host.kubectl("apply", "-f", checkout+"/examples/vm/host/"+name)
@@ -210,7 +209,7 @@ func TestNewKindOfTheHostCanBeUsedAtOnce(t *testing.T) {
 }
 
 func TestUnbindReclaimsChildrenOnTheHost(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer, host := newRigger(t, "hostunbinds"), theHost(t)
 	created := consumer.createRig("left", nil)
 	consumer.kubectl("delete", "apibinding", "rigs")
@@ -220,11 +219,9 @@ func TestUnbindReclaimsChildrenOnTheHost(t *testing.T) {
 // TestProvidersWithOneNameShareTheHost: another provider publishes a blueprint of the same name and kind, and
 // takes it away again by force.
 func TestProvidersWithOneNameShareTheHost(t *testing.T) {
-	amongOthers(t)
-	const others testbed.User = "otheroffers"
+	t.Parallel()
+	others := bed.NewProvider(t, "otheroffers")
 	theirs, mine, host := newUser(t, "theirs"), newRigger(t, "mine"), theHost(t)
-	must(t, bed.AddUser(t.Context(), others))
-	must(t, bed.PrepareProvider(t.Context(), others))
 	must(t, publishRigs(t.Context(), others))
 	must(t, bed.AllowBinding(t.Context(), others, theirs.user))
 	theirs.bindRigs(others)
@@ -241,7 +238,7 @@ func TestProvidersWithOneNameShareTheHost(t *testing.T) {
 
 // TestOrphansOnTheHostAreSweptIfTheyAreThisKrops makes objects as krop would have for an instance that is gone.
 func TestOrphansOnTheHostAreSweptIfTheyAreThisKrops(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer, host := newRigger(t, "hostorphans"), theHost(t)
 	like := host.child(configMaps, consumer.createRig("pattern", nil), "far")
 	orphan := func(name string, change func(labels map[string]string)) {

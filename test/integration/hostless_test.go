@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed"
 )
@@ -61,15 +62,15 @@ func TestHostThatIsDown(t *testing.T) {
 	must(t, bed.Host.Start(t.Context()))
 	up = true
 	consumer.createRig("after", nil)
-	must(t, within(hostReturns, func() error {
+	poll.Within(hostReturns).Succeeds(t, func() error {
 		r := row(consumer.get(rigs, "before"), "far")
 		if r["state"] != "Ready" {
 			return fmt.Errorf("row: %v", r)
 		}
 		return nil
-	}))
+	})
 	host.patch(configMaps, far, `{"data":{"token":"again"}}`)
-	must(t, within(hostReturns, func() error { return consumer.has(rigs, "before", "again", "status", "token") }))
+	poll.Within(hostReturns).Succeeds(t, func() error { return consumer.has(rigs, "before", "again", "status", "token") })
 }
 
 // TestHostThatHangsDoesNotHoldUpLabels has the loop and a request wait for the host meanwhile.

@@ -103,7 +103,7 @@ func TestLowerLimitsStopNeitherRevisionsNorDeletes(t *testing.T) {
 }
 
 func TestAnotherTenantCanNotVoidAUsage(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newConsumer(t, "unvoided")
 	consumer.declaresUse("by: {apiVersion: " + authoringGroup + "/v1alpha1, kind: Namesake, resourceRef: {namespace: default, name: app}}")
 	consumer.isProtected(bundles, "used", "says Usage needed")

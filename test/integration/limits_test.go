@@ -31,7 +31,7 @@ func wantForbidden(t *testing.T, err error, text string) {
 }
 
 func TestABlueprintLimitsWhatAConsumerMayHave(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := newVolumes(t, "limited")
 	limit := func(limits string) {
 		t.Helper()
@@ -79,7 +79,7 @@ func TestABlueprintLimitsWhatAConsumerMayHave(t *testing.T) {
 
 // TestLimitsDoNotKeepInstancesFromARevision that has more children, neither those that follow nor those whose users choose it.
 func TestLimitsDoNotKeepInstancesFromARevision(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	o := newOffering(t, "Barge", "barges", newUser(t, "bargees"))
 	o.fill(t, 2)
 	o.provider.kubectl("patch", "rgd", "barges", "--type=merge", "-p", `{"spec":{"limits":{"children":{"consumer":2}}}}`)
@@ -95,7 +95,7 @@ func TestLimitsDoNotKeepInstancesFromARevision(t *testing.T) {
 }
 
 func TestAResourceQuotaCountsInstances(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := newVolumes(t, "quotas")
 	quota := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "v1", "kind": "ResourceQuota", "metadata": map[string]any{"name": "few"},

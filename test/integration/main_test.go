@@ -2,63 +2,30 @@ package integration
 
 import (
 	"context"
-	"flag"
-	"fmt"
+	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
-	"time"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-// bootTimeout is for kcp, the host and krop on a busy machine with two cores.
-const bootTimeout = 5 * time.Minute
-
 // bed is what all tests of the package run in, but those that say otherwise.
-var bed *testbed.Bed
+var bed *fixture.Bed
 
 // checkout is the root of the repository.
 var checkout string
 
 func TestMain(m *testing.M) {
-	code, err := boot(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
-}
-
-// boot runs the tests in a test bed and ends it.
-func boot(m *testing.M) (code int, err error) {
-	if checkout, err = filepath.Abs("../.."); err != nil {
-		return 1, err
-	}
-	if flag.Parse(); !strings.Contains(flag.Lookup("test.run").Value.String(), "TestLong") { // long tests mostly wait
-		if err := testbed.RunFewAtOnce(); err != nil {
-			return 1, err
-		}
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
-	defer cancel()
-	options := testbed.Options{Workloads: true, AuditHost: true, AuditNamespace: countedNamespace, PlainWorkspaces: true, KropFlags: []string{"--resync=1h"}, Progress: os.Stderr}
-	if bed, err = testbed.Start(ctx, options); err != nil {
-		return 1, err
-	}
-	defer func() {
-		if stopped := bed.Stop(); err == nil {
-			err = stopped
-		}
-	}()
-	if code = m.Run(); code != 0 {
-		return code, nil
-	}
-	if err := settled(context.Background()); err != nil {
-		return 1, err
-	}
-	return 0, idle()
+	os.Exit(fixture.Suite{
+		Options: testbed.Options{Workloads: true, AuditHost: true, AuditNamespace: countedNamespace, PlainWorkspaces: true, KropFlags: []string{"--resync=1h"}},
+		Prepare: func(context.Context) (err error) {
+			checkout, err = filepath.Abs("../..")
+			return err
+		},
+		Check: func(ctx context.Context) error { return errors.Join(settled(ctx), idle()) },
+	}.Run(m, &bed))
 }
 
 // settled waits until krop check finds nothing, and says what still differs after a while.
@@ -72,7 +39,7 @@ func settled(ctx context.Context) error {
 // unsettled is set once a test has left something behind. Later tests are not checked: they would fail for its sake.
 var unsettled bool
 
-// alone is for tests that stop or disturb a server, or that need everything else to be quiet. They don't call amongOthers, so
+// alone is for tests that stop or disturb a server, or that need everything else to be quiet. They don't call t.Parallel, so
 // Go runs them one after another, before all others. krop check runs after each of them, and once after all others.
 func alone(t *testing.T) {
 	t.Helper()

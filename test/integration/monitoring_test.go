@@ -16,7 +16,7 @@ import (
 // TestMetricsOfAlertsAndDashboardExist compares all queries of the chart with what krop shows once it has been used. Metrics
 // that exist only after a failure belong in a test that fails something.
 func TestMetricsOfAlertsAndDashboardExist(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newConsumer(t, "measured")
 	consumer.makes(bundles, bundle("measured", map[string]any{"text": "any"}))
 	queries, err := monitoring.Queries(checkout)

@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -15,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/test/testbed"
 )
 
 const (
@@ -41,11 +39,10 @@ type loginScene struct {
 	provider, consumer actor
 }
 
-func newLoginScene(t *testing.T, name testbed.User) loginScene {
+func newLoginScene(t *testing.T, name string) loginScene {
 	t.Helper()
-	ctx, user := t.Context(), name+"-user"
-	must(t, errors.Join(bed.AddUser(ctx, name), bed.PrepareProvider(ctx, name), bed.AddUser(ctx, user), bed.AllowBinding(ctx, name, user)))
-	s := loginScene{t, as(t, name), as(t, user)}
+	provider := bed.NewProvider(t, name)
+	s := loginScene{t, as(t, provider), as(t, bed.NewConsumer(t, name+"-user", provider))}
 	s.provider.applies(loginBlueprint)
 	s.awaitBlueprint("True Complete")
 	s.consumer.kubectl("create", "secret", "generic", "private", "--from-literal=note=mine")
@@ -112,7 +109,7 @@ func (s loginScene) keeps(resource schema.GroupVersionResource, object *unstruct
 }
 
 func TestNarrowClaimHidesOtherSecrets(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	s := newLoginScene(t, "narrow-hides")
 	s.consumer.runsKrop(false, loginExport+":bind", s.bindCommand("--dry-run=client")[1:]...)
 	s.bind(ownSecrets)
@@ -148,7 +145,7 @@ func TestNarrowClaimHidesOtherSecrets(t *testing.T) {
 }
 
 func TestNarrowClaimIsShownFirstAndChangedInPlace(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	s := newLoginScene(t, "narrow-changes")
 	s.provider.kubectl("create", "clusterrolebinding", "binder", "--clusterrole="+loginExport+":bind", "--user="+string(s.consumer.user))
 	s.awaitOutput(s.consumer, ownSecrets, s.bindCommand("--dry-run=client")...)
@@ -176,7 +173,7 @@ func TestNarrowClaimIsShownFirstAndChangedInPlace(t *testing.T) {
 }
 
 func TestNarrowClaimHoldsBackARevisionThatReads(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	s := newLoginScene(t, "narrow-reads")
 	s.bind(ownSecrets)
 	must(t, s.order("app"))
@@ -199,7 +196,7 @@ func TestNarrowClaimHoldsBackARevisionThatReads(t *testing.T) {
 }
 
 func TestNarrowClaimIsNotEnoughForAnOperation(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	s := newLoginScene(t, "narrow-runs")
 	s.bind(ownSecrets)
 	must(t, s.order("app"))

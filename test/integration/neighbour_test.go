@@ -73,23 +73,13 @@ func (n *neighbour) hasToo(ctx context.Context, resource resourceName, instance 
 // moveIn makes a workspace of the neighbour's, and binds offerings there.
 func moveIn(user testbed.User, bind func(context.Context, testbed.User) error) (dynamic.Interface, error) {
 	ctx := context.Background()
-	if err := bed.AddUser(ctx, user); err != nil {
-		return nil, err
-	}
-	if err := bed.AllowBinding(ctx, offers, user); err != nil {
+	if err := bed.AddConsumer(ctx, user, offers); err != nil {
 		return nil, err
 	}
 	if err := bind(ctx, user); err != nil {
 		return nil, err
 	}
-	client, err := dynamicClient(user)
-	if err != nil {
-		return nil, err
-	}
-	return client, within(eventTimeout, func() error { // kcp makes it a moment after the workspace
-		_, err := client.Resource(namespaces).Get(ctx, namespace, metav1.GetOptions{})
-		return err
-	})
+	return dynamicClient(user)
 }
 
 func bindBundles(ctx context.Context, user testbed.User) error {
@@ -97,10 +87,7 @@ func bindBundles(ctx context.Context, user testbed.User) error {
 	if err != nil {
 		return err
 	}
-	if err := bed.Apply(ctx, user, string(binding)); err != nil {
-		return err
-	}
-	return awaitBound(ctx, user, "bundles")
+	return bed.ApplyBinding(ctx, user, string(binding))
 }
 
 // unharmed says which of the neighbour's instances is not what it was. krop check looks at their children.

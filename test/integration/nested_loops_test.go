@@ -12,7 +12,7 @@ import (
 // TestALoopOfBlueprintsIsRefusedWhereItCloses edits blueprints so that each would be composed of itself, over
 // others or at once, in the consumer's workspace or in the provider's.
 func TestALoopOfBlueprintsIsRefusedWhereItCloses(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	must(t, nestedReady())
 	for _, provider := range []layer{leaves, trees} { // who edits needs to see what trees are
 		must(t, bindLayer(t.Context(), provider.provider, trees))
@@ -50,7 +50,7 @@ func TestALoopOfBlueprintsIsRefusedWhereItCloses(t *testing.T) {
 var groves = layer{trees.provider, nestedResource("groves"), "Grove"}
 
 func TestAProviderCanBeTheConsumerOfWhatItsOwnInstancesAreComposedOf(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	must(t, nestedReady())
 	provider := as(t, groves.provider)
 	must(t, bindLayer(t.Context(), groves.provider, leaves)) // which branches there are composed of

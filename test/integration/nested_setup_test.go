@@ -2,7 +2,6 @@ package integration
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"sync"
@@ -40,12 +39,7 @@ var nestedReady = sync.OnceValue(func() error {
 	layers := []layer{leaves, branches, trees}
 	preparing, ctx := errgroup.WithContext(context.Background())
 	for _, l := range layers {
-		preparing.Go(func() error {
-			if err := bed.AddUser(ctx, l.provider); err != nil {
-				return err
-			}
-			return bed.PrepareProvider(ctx, l.provider)
-		})
+		preparing.Go(func() error { return bed.AddProvider(ctx, l.provider) })
 	}
 	if err := preparing.Wait(); err != nil {
 		return err
@@ -62,17 +56,12 @@ var nestedReady = sync.OnceValue(func() error {
 })
 
 func publishLayer(ctx context.Context, l layer, below *layer) error {
-	kubectl := bed.Kubectl(l.provider)
 	if below != nil {
 		if err := bindLayer(ctx, l.provider, *below); err != nil {
 			return err
 		}
 	}
-	if _, err := kubectl.Run(ctx, "apply", "-f", testdata("nested/"+l.resource.Resource+".yaml")); err != nil {
-		return err
-	}
-	_, err := kubectl.Run(ctx, "wait", "--for=condition=Published", "rgd/"+l.resource.Resource, "--timeout=60s")
-	return err
+	return bed.OfferFile(ctx, l.provider, testdata("nested/"+l.resource.Resource+".yaml"))
 }
 
 // bindLayer binds a layer's export for somebody, accepting all that it claims but the resources named.
@@ -80,54 +69,22 @@ func bindLayer(ctx context.Context, user testbed.User, l layer, rejected ...stri
 	if err := bed.AllowBinding(ctx, l.provider, user); err != nil {
 		return err
 	}
-	manifest, err := layerBinding(ctx, l, rejected)
+	manifest, err := bed.Binding(ctx, l.provider, l.resource.Resource, rejected...)
 	if err != nil {
 		return err
 	}
-	if err := bed.Apply(ctx, user, manifest); err != nil {
+	if err := bed.ApplyBinding(ctx, user, manifest); err != nil {
 		return err
 	}
-	if err := awaitBound(ctx, user, l.resource.Resource); err != nil {
-		return err
-	}
-	_, err = bed.Kubectl(user).Run(ctx, "get", l.export())
+	_, err = bed.Kubectl(user).Run(ctx, "get", l.export()) // renews the discovery that kubectl has cached
 	return err
-}
-
-// layerBinding is a binding to what the blueprint's status says that consumers are asked for.
-func layerBinding(ctx context.Context, l layer, rejected []string) (string, error) {
-	said, err := bed.Kubectl(l.provider).Run(ctx, "get", "rgd", l.resource.Resource, "-o", "jsonpath={.status.permissionClaims}")
-	if err != nil {
-		return "", err
-	}
-	var claims []map[string]any
-	if err := json.Unmarshal([]byte(said.Stdout), &claims); err != nil {
-		return "", fmt.Errorf("claims of %s: %w", l.export(), err)
-	}
-	for _, claim := range claims {
-		claim["selector"], claim["state"] = map[string]any{"matchAll": true}, "Accepted"
-		for _, resource := range rejected {
-			if claim["resource"] == resource {
-				claim["state"] = "Rejected"
-			}
-		}
-	}
-	manifest, err := json.Marshal(map[string]any{
-		"apiVersion": "apis.kcp.io/v1alpha2", "kind": "APIBinding", "metadata": map[string]any{"name": l.resource.Resource},
-		"spec": map[string]any{
-			"reference":        map[string]any{"export": map[string]any{"path": l.provider.Workspace(), "name": l.export()}},
-			"permissionClaims": claims,
-		},
-	})
-	return string(manifest), err
 }
 
 // newGrower is a consumer who has bound all three layers.
 func newGrower(t *testing.T, name string) actor {
 	t.Helper()
 	must(t, nestedReady())
-	user := testbed.User(name)
-	must(t, bed.AddUser(t.Context(), user))
+	user := bed.NewConsumer(t, name)
 	for _, l := range []layer{leaves, branches, trees} {
 		must(t, bindLayer(t.Context(), user, l))
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func TestNestedInstancesAreComposedAcrossThreeProviders(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newGrower(t, "grows")
 	consumer.grows("oak", "hello")
 	must(t, consumer.has(branches.resource, branchOf("oak"), "hello", "spec", "text"))
@@ -70,7 +70,7 @@ func (a actor) versions(tree string) [3]string {
 }
 
 func TestWhatADeepChildRefusesIsTheAnswerToTheUser(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newGrower(t, "refused")
 	_, err := consumer.in(trees.resource).Create(t.Context(), nestedInstance(trees, "long", strings.Repeat("x", 21)), metav1.CreateOptions{})
 	var status apierrors.APIStatus
@@ -93,7 +93,7 @@ func TestWhatADeepChildRefusesIsTheAnswerToTheUser(t *testing.T) {
 }
 
 func TestDriftInTheMiddleOfNestedInstancesIsRepaired(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newGrower(t, "grown")
 	consumer.grows("elm", "right")
 	consumer.patch(branches.resource, branchOf("elm"), `{"spec":{"text":"wrong"}}`)
@@ -115,7 +115,7 @@ func TestDriftInTheMiddleOfNestedInstancesIsRepaired(t *testing.T) {
 }
 
 func TestNestedInstancesAreDeletedFromTheBottom(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newGrower(t, "falls")
 	consumer.grows("ash", "hello")
 	consumer.patch(configMaps, mapOf("ash"), `{"metadata":{"finalizers":["example.org/hold"]}}`)
@@ -142,7 +142,7 @@ func TestNestedInstancesAreDeletedFromTheBottom(t *testing.T) {
 }
 
 func TestAClaimOnANestedKindIsAskedForByNameAndMayBeAcceptedLater(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newGrower(t, "hesitates")
 	must(t, bindLayer(t.Context(), consumer.user, trees, "branches"))
 	plant := func() error {
@@ -180,7 +180,7 @@ func TestAClaimOnANestedKindIsAskedForByNameAndMayBeAcceptedLater(t *testing.T) 
 }
 
 func TestNestedInstancesGoWhenTheOuterKindIsUnbound(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newGrower(t, "uproots")
 	consumer.grows("yew", "hello")
 	leaf := consumer.get(leaves.resource, leafOf("yew"))

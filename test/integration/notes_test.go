@@ -3,7 +3,6 @@ package integration
 import (
 	"fmt"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
@@ -45,18 +44,5 @@ spec:
 // publishNote publishes an offering with one child, called after its node.
 func publishNote(provider actor, node string) {
 	provider.t.Helper()
-	_, err := bed.Kubectl(provider.user).Apply(provider.t.Context(), fmt.Sprintf(noteBlueprint, node))
-	must(provider.t, err)
-	provider.kubectl("wait", "--for=condition=Ready", "rgd/notes", "--timeout=30s")
-}
-
-func bindNote(consumer actor) {
-	consumer.t.Helper()
-	_, err := bed.Kubectl(consumer.user).Apply(consumer.t.Context(), noteBinding)
-	must(consumer.t, err)
-	consumer.awaitBound("notes")
-	eventually(consumer.t, "the binding is served", func() error {
-		_, err := consumer.in(notes).List(consumer.t.Context(), metav1.ListOptions{})
-		return err
-	})
+	must(provider.t, bed.Offer(provider.t.Context(), provider.user, fmt.Sprintf(noteBlueprint, node)))
 }

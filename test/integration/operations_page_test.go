@@ -41,7 +41,7 @@ func reporting(provider actor) string {
 }
 
 func TestPageShowsOperationsAndTheirRuns(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	const markup = "<b>nettles</b>"
 	c := newChore(t, "weeding")
 	c.lastStep = reporting(c.provider)
@@ -92,7 +92,7 @@ subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: apprentice}]
 `
 
 func TestPageShowsPipelinesToWhoeverMayNotReadOperations(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	must(t, gardensReady())
 	must(t, bed.Apply(t.Context(), gardener, blueprintReader))
 	eventually(t, "kcp knows the role", func() error {

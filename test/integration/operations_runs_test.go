@@ -12,7 +12,7 @@ import (
 )
 
 func TestAnOperationRunsForTheInstancesOfAllConsumers(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	c := newChore(t, "watering")
 	c.plant(c.east, "fern")
 	c.plant(c.west, "fern", "ivy")
@@ -32,7 +32,7 @@ func TestAnOperationRunsForTheInstancesOfAllConsumers(t *testing.T) {
 }
 
 func TestLongAnOperationStopsAfterTooManyFailures(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	c := newChore(t, "pruning")
 	c.plant(c.east, "rose", "thistle")
 	c.plant(c.west, "rose", "tulip")
@@ -48,7 +48,7 @@ func TestLongAnOperationStopsAfterTooManyFailures(t *testing.T) {
 }
 
 func TestLongAWriteThatFailsItsDryRunKeepsAllOthersBack(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	c := newChore(t, "repotting")
 	c.plant(c.east, "palm")
 	const writes = "writes: [{target: consumer, apiVersion: v1, kind: ConfigMap}, {target: host, apiVersion: v1, kind: Secret, namespace: default}]"
@@ -68,7 +68,7 @@ func TestLongAWriteThatFailsItsDryRunKeepsAllOthersBack(t *testing.T) {
 }
 
 func TestLongConcurrentRunsFollowThePolicy(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	const running, succeeded = v1alpha1.RunRunning, v1alpha1.RunSucceeded
 	for policy, states := range map[string][]v1alpha1.RunState{
 		"Allow": {running, running}, "Forbid": {running, v1alpha1.RunPending}, "Replace": {v1alpha1.RunCancelled, running},
@@ -125,7 +125,7 @@ func followPage(t *testing.T, path string, provider, consumer testbed.User) stri
 }
 
 func TestLongTheGuideToOperationsWorks(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	const provider, consumer = "choresprovider", "choresconsumer"
 	must(t, addGardeners(t.Context(), provider, consumer))
 	followPage(t, "examples/database/README.md", provider, consumer)
@@ -149,7 +149,7 @@ func TestLongTheGuideToOperationsWorks(t *testing.T) {
 }
 
 func TestAStuckJobIsNoticedAndDelaysNoOtherInstance(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	c := newChore(t, "mulching")
 	c.plant(c.east, "bramble")
 	c.plant(c.west, "clover")

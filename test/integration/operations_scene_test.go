@@ -38,11 +38,11 @@ func addGardeners(ctx context.Context, provider testbed.User, consumers ...testb
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(bed.AddUser(ctx, provider), bed.PrepareProvider(ctx, provider), bed.Apply(ctx, provider, function.Manifest("go-templating"))); err != nil {
+	if err := errors.Join(bed.AddProvider(ctx, provider), bed.Apply(ctx, provider, function.Manifest("go-templating"))); err != nil {
 		return err
 	}
 	for _, consumer := range consumers {
-		if err := errors.Join(bed.AddUser(ctx, consumer), bed.AllowBinding(ctx, provider, consumer)); err != nil {
+		if err := bed.AddConsumer(ctx, consumer, provider); err != nil {
 			return err
 		}
 	}
@@ -54,20 +54,7 @@ var gardensReady = sync.OnceValue(func() error {
 	if err := addGardeners(ctx, gardener, eastGarden, westGarden); err != nil {
 		return err
 	}
-	bind := []string{"krop", "bind", gardener.Workspace() + ":" + plants.GroupResource().String(), "--timeout=2m"}
-	for _, step := range []struct {
-		user testbed.User
-		args []string
-	}{
-		{gardener, []string{"apply", "-f", testdata("plants.yaml")}},
-		{gardener, []string{"wait", "--for=condition=Ready", "rgd/plants", "--timeout=2m"}},
-		{eastGarden, bind}, {westGarden, bind},
-	} {
-		if _, err := bed.Kubectl(step.user).Run(ctx, step.args...); err != nil {
-			return err
-		}
-	}
-	return nil
+	return bed.OfferFile(ctx, gardener, testdata("plants.yaml"), eastGarden, westGarden)
 })
 
 // chore is the Operation of one test, with those who see it.

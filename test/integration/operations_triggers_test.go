@@ -52,7 +52,7 @@ func (c chore) suspend() {
 }
 
 func TestLongAnOperationWithoutATriggerRunsOnce(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	c := newChore(t, "digging")
 	c.define(choreNote("first"), writesNotes)
 	c.awaitRuns(v1alpha1.RunSucceeded)
@@ -64,7 +64,7 @@ func TestLongAnOperationWithoutATriggerRunsOnce(t *testing.T) {
 }
 
 func TestAScheduleTrimsItsHistoryAndLeavesData(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	c := newChore(t, "harvest")
 	c.define(choreNote("{{ $run.name }}")+choreObject("scratch", "v1", "Secret", "{{ $run.name }}", ""),
 		everyTwoSeconds, "timeZone: Asia/Kolkata", "successfulRunsHistoryLimit: 1",
@@ -91,7 +91,7 @@ func TestAScheduleTrimsItsHistoryAndLeavesData(t *testing.T) {
 }
 
 func TestLongOnlyAChangeOfTheValueStartsARun(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	c := newChore(t, "measuring")
 	c.plant(c.east, "oak")
 	c.define(choreNote(nameAndSize), forPlants, onSize, writesNotes)
@@ -115,7 +115,7 @@ func TestLongOnlyAChangeOfTheValueStartsARun(t *testing.T) {
 }
 
 func TestLongAChangeOfAWatchedObjectStartsARun(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	c := newChore(t, "sheltering")
 	c.provider.kubectl("create", "configmap", "weather", "--from-literal=sky=clear")
 	c.define(choreNote("{{ $object.data.sky }}"), "watch: {apiVersion: v1, kind: ConfigMap, namespace: default, name: weather}",
@@ -129,7 +129,7 @@ func TestLongAChangeOfAWatchedObjectStartsARun(t *testing.T) {
 }
 
 func TestLongAChangeDuringARunIsNotLost(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	c := newChore(t, "staking")
 	c.plant(c.east, "bean")
 	c.define(heldJob(nameAndSize), forPlants, onSize, writesJobs)
@@ -146,7 +146,7 @@ func TestLongAChangeDuringARunIsNotLost(t *testing.T) {
 }
 
 func TestLongAnOperationThatTriggersItselfIsSlowedDown(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	c := newChore(t, "fertilizing")
 	c.plant(c.east, "bamboo")
 	c.define(`

@@ -86,7 +86,7 @@ func (a actor) awaitCollector() {
 }
 
 func TestOwnerReferencesFollowThePolicyOfADeletion(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	user := newConsumer(t, "cascades").user
 	for _, kinds := range [][2]schema.GroupVersionResource{{configMaps, bundles}, {bundles, bundles}, {bundles, configMaps}} {
 		for _, policy := range []metav1.DeletionPropagation{metav1.DeletePropagationBackground, metav1.DeletePropagationForeground, metav1.DeletePropagationOrphan} {
@@ -113,7 +113,7 @@ func TestOwnerReferencesFollowThePolicyOfADeletion(t *testing.T) {
 }
 
 func TestOwnerReferencesWaitForFinalizersAndPausesButNotInACycle(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	a := newConsumer(t, "foreground")
 	top := a.createOwned(bundles, "top")
 	a.createOwned(configMaps, "held", top)
@@ -156,7 +156,7 @@ func (a actor) applyOwned(object *unstructured.Unstructured) string {
 }
 
 func TestOwnerReferencesThatKropCanNotFollowGetAWarningAndDeleteNothing(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	a := newConsumer(t, "unfollowed")
 	a.awaitCollector()
 	owner := a.createOwned(configMaps, "owner")
@@ -224,7 +224,7 @@ func TestOwnerReferencesAfterARestartOnlyDeleteForWhatWasSeen(t *testing.T) {
 
 // kcp leaves an object alone while it doesn't know the kind of one owner. So only krop can have removed the other reference.
 func TestOwnerReferencesToADeletedInstanceDoNotWaitForKcp(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	a := newConsumer(t, "sweptowners")
 	unknown := bundle("unknown", nil)
 	unknown.SetKind("NeverServed")
@@ -236,7 +236,7 @@ func TestOwnerReferencesToADeletedInstanceDoNotWaitForKcp(t *testing.T) {
 }
 
 func TestOwnerReferencesCrossAPIsAndLeaveNestedInstancesToTheirParent(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	a := newGrower(t, "nestedowners")
 	a.grows("oak", "text")
 	owner := a.nests(leaves, namespace, "owner", "text")
@@ -262,7 +262,7 @@ func (a actor) addOwner(resource schema.GroupVersionResource, name string, owner
 }
 
 func TestOwnerReferencesToChildrenGetAWarningAndDeleteNothing(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	a := newGrower(t, "childowners")
 	a.grows("oak", "text")
 	owners := map[string]*unstructured.Unstructured{"of-nested": a.get(branches.resource, branchOf("oak")), "of-map": a.get(configMaps, mapOf("oak"))}
@@ -285,7 +285,7 @@ func TestOwnerReferencesToChildrenGetAWarningAndDeleteNothing(t *testing.T) {
 }
 
 func TestOwnerReferencesWaitForTheUsersOfTheOwnerUnlessItOwnsThem(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	a := newGazer(t, "usedowners")
 	owner := a.nests(leaves, namespace, "owner", "text")
 	a.nests(gazes, namespace, "stranger", "owner")
@@ -303,7 +303,7 @@ func TestOwnerReferencesWaitForTheUsersOfTheOwnerUnlessItOwnsThem(t *testing.T) 
 }
 
 func TestOwnerReferencesDoNotWaitForWhatAChildOfTheOwnerUses(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	a := newGrower(t, "heldowners")
 	a.kubectl("krop", "bind", "root:krop:usages.krop.opendefense.cloud")
 	owner := a.grows("oak", "text")

@@ -20,12 +20,7 @@ func newOwner(t *testing.T, name string) actor {
 	t.Helper()
 	consumer := newUser(t, name)
 	binding := strings.NewReplacer("rigs.host.", "owneds.owned.", "rigs", "owneds").Replace(rigBinding)
-	must(t, bed.Apply(t.Context(), consumer.user, fmt.Sprintf(binding, offers)))
-	must(t, awaitBound(t.Context(), consumer.user, "owneds"))
-	eventually(t, "the binding is served, and its claim works", func() error {
-		_, err := consumer.in(owneds).Create(t.Context(), owned("probe", "probe-"+name), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
-		return err
-	})
+	consumer.appliesBinding(fmt.Sprintf(binding, offers), owned("probe", "probe-"+name))
 	return consumer
 }
 
@@ -40,8 +35,7 @@ func owned(name, server string) *unstructured.Unstructured {
 func TestWhatOthersOwnStaysTheirs(t *testing.T) {
 	alone(t)
 	provider, host := theOffers(t), as(t, testbed.Host)
-	provider.kubectl("apply", "-f", testdata("owned.yaml"))
-	provider.kubectl("wait", "--for=condition=Ready", "rgd/owned", "--timeout=30s")
+	provider.offersFile(testdata("owned.yaml"))
 	host.kubectl("create", "configmap", "legacy", "--from-literal=level=9")
 	first, second := newOwner(t, "owner-a"), newOwner(t, "owner-b")
 

@@ -79,7 +79,7 @@ func TestAPausedInstanceIsLeftAsItIsAndCatchesUp(t *testing.T) {
 }
 
 func TestAnInstanceThatIsCreatedPausedGetsItsChildrenLater(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "pausedfirst")
 	paused := bundle("first", nil)
 	paused.SetAnnotations(map[string]string{"kro.run/reconcile": "Suspended"})
@@ -94,7 +94,7 @@ func TestAnInstanceThatIsCreatedPausedGetsItsChildrenLater(t *testing.T) {
 
 // TestAPauseEndsWithWhatTheInstanceIsIn has nobody left who could end it.
 func TestAPauseEndsWithWhatTheInstanceIsIn(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "pauseends")
 	inTeam := newInstanceIn(t, consumer, "team", "paused")
 	consumer.kubectl("annotate", "bundle", "paused", "-n", "team", "crossplane.io/paused=true")
@@ -111,7 +111,7 @@ func TestAPauseEndsWithWhatTheInstanceIsIn(t *testing.T) {
 
 // TestAPausedBlueprintIsNotRolledOut neither to the export nor to instances.
 func TestAPausedBlueprintIsNotRolledOut(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	theOffers(t)
 	provider := newProvider(t, "brakes")
 	consumer := newConsumerOf(t, "brakesuser", provider.user)

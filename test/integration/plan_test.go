@@ -45,7 +45,7 @@ func (a actor) changes(instance *unstructured.Unstructured, wantCode int) map[st
 }
 
 func TestPlanShowsWhatApplyingWouldDo(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newUser(t, "plans")
 	child := func(id, kind, field, value string) map[string]any {
 		return map[string]any{"id": id, "template": map[string]any{

@@ -59,7 +59,7 @@ func wantTexts(t *testing.T, in string, texts ...string) {
 }
 
 func TestADryRunOfABlueprintSaysWhatItDoesToInstances(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := newVolumes(t, "previews")
 	consumer.makesVolume("one", "")
 	consumer.makesVolume("two", "")
@@ -87,7 +87,7 @@ func TestADryRunOfABlueprintSaysWhatItDoesToInstances(t *testing.T) {
 }
 
 func TestAnEditThatDeletesDataHasToBeAcknowledged(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := newVolumes(t, "losses")
 	consumer.makesVolume("kept", "")
 	consumer.makesVolume("retained", "Retain") // which loses nothing

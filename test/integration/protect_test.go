@@ -11,6 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/internal/testing/poll"
 )
 
 // isProtected checks that an object can't be deleted, not even as a dry run, and that the answer has all reasons.
@@ -34,7 +36,7 @@ func (a actor) isProtected(resource schema.GroupVersionResource, name string, re
 
 // TestAProtectedInstanceCanNotBeDeleted by name or with others. That of the same name in another workspace can.
 func TestAProtectedInstanceCanNotBeDeleted(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	theOffers(t)
 	consumer, other := newConsumer(t, "protects"), newConsumer(t, "unprotected")
 	for _, actor := range []actor{consumer, other} {
@@ -56,7 +58,7 @@ func TestAProtectedInstanceCanNotBeDeleted(t *testing.T) {
 }
 
 func TestAProtectedInstanceGoesWithItsNamespaceAndOutlivesItsBinding(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "protectedends")
 	inTeam := newInstanceIn(t, consumer, "team", "precious")
 	left := consumer.create(bundle("precious", nil))
@@ -77,12 +79,7 @@ var gazesReady = sync.OnceValue(func() error {
 	if err := nestedReady(); err != nil {
 		return err
 	}
-	kubectl := bed.Kubectl(gazes.provider)
-	if _, err := kubectl.Run(context.Background(), "apply", "-f", testdata("nested/gazes.yaml")); err != nil {
-		return err
-	}
-	_, err := kubectl.Run(context.Background(), "wait", "--for=condition=Published", "rgd/gazes", "--timeout=60s")
-	return err
+	return publishLayer(context.Background(), gazes, nil)
 })
 
 // newGazer is a consumer who has bound gazes and all that they may read.
@@ -137,7 +134,7 @@ func TestAnInstanceThatAnotherUsesCanNotBeDeleted(t *testing.T) {
 
 // TestAProtectedPartProtectsTheWhole has a leaf that is part of a tree, and another one that somebody uses.
 func TestAProtectedPartProtectsTheWhole(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newGazer(t, "parts")
 	consumer.grows("oak", "text")
 	consumer.grows("elm", "text")
@@ -153,7 +150,7 @@ func TestAProtectedPartProtectsTheWhole(t *testing.T) {
 
 // TestWhatIsUsedGoesAfterItsUsers holds the user by a finalizer while their namespace is being deleted.
 func TestWhatIsUsedGoesAfterItsUsers(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newGazer(t, "order")
 	made := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": "team"}}}
 	_, err := consumer.Resource(namespaces).Create(t.Context(), made, metav1.CreateOptions{})
@@ -175,7 +172,7 @@ func TestWhatIsUsedGoesAfterItsUsers(t *testing.T) {
 
 // TestANewRevisionLeavesAProtectedChild that it no longer has, until the protection ends.
 func TestANewRevisionLeavesAProtectedChild(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer, provider := newGrower(t, "twigs"), as(t, branches.provider)
 	const blueprint = `{apiVersion: krop.opendefense.cloud/v1alpha1, kind: ResourceGraphDefinition,
   metadata: {name: twigs, annotations: {krop.opendefense.cloud/allow-data-loss: leaf}},
@@ -204,7 +201,7 @@ func TestANewRevisionLeavesAProtectedChild(t *testing.T) {
 
 // TestADeclaredUseProtectsAnInstance by another object, and for a reason alone.
 func TestADeclaredUseProtectsAnInstance(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "declares")
 	consumer.kubectl("krop", "bind", "root:krop:usages.krop.opendefense.cloud")
 	used := consumer.create(bundle("used", nil))
@@ -226,7 +223,7 @@ func TestADeclaredUseProtectsAnInstance(t *testing.T) {
 
 // TestNothingHoldsAWorkspaceOrABlueprintForEver deletes what protected, paused and used instances are in.
 func TestNothingHoldsAWorkspaceOrABlueprintForEver(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	theOffers(t)
 	provider := newProvider(t, "forces")
 	consumer, leaver := newConsumerOf(t, "forced", provider.user), newGazer(t, "leaver")
@@ -259,7 +256,7 @@ func TestNothingHoldsAWorkspaceOrABlueprintForEver(t *testing.T) {
 		}
 		return consumer.missing(configMaps, "paused")
 	})
-	must(t, within(workspaceEnds, leaver.hasNoWorkspace))
+	poll.Within(workspaceEnds).Succeeds(t, leaver.hasNoWorkspace)
 	if nothingOf(leaf, as(t, leaves.provider)) != nil { // kcp has deleted the binding before the namespace
 		as(t, leaves.provider).deletesOrphan(".spec.instance.uid", string(leaf.GetUID()))
 	}

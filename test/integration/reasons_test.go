@@ -12,7 +12,7 @@ import (
 )
 
 func TestAnInstanceWaitsForANameThatIsTakenTwoLevelsBelow(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newGrower(t, "crowded")
 	eventually(t, "kcp has applied the claims of all three bindings", func() error {
 		_, err := consumer.in(trees.resource).Create(t.Context(), nestedInstance(trees, "ash", "hello"), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
@@ -37,7 +37,7 @@ func TestAnInstanceWaitsForANameThatIsTakenTwoLevelsBelow(t *testing.T) {
 }
 
 func TestThePlanOfABlueprintOfKroNamesTheImport(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "kro.yaml")
 	must(t, os.WriteFile(file, []byte("apiVersion: kro.run/v1alpha1\nkind: ResourceGraphDefinition\nmetadata: {name: apps}\n"), 0o600))
 	_, err := bed.Kubectl(theOffers(t).user).Run(t.Context(), "krop", "plan", "-f", file)

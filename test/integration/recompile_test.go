@@ -36,7 +36,7 @@ func TestKindsOfABlueprintComeChangeAndGo(t *testing.T) {
 	provider.kubectl("apply", "-f", testdata("recompile/kind.yaml"))
 	provider.kubectl("wait", "--for=condition=Established", "crd/"+partsDefinition)
 	eventually(t, "the blueprint is accepted, once its kind is there", func() error { return m.apply() })
-	provider.kubectl("wait", "--for=condition=Ready", "rgd/machines", "--timeout=30s")
+	provider.awaitPublished("machines")
 	m.bind()
 	before := m.create("before", false)
 	eventually(t, "the instance has all of its children", func() error { return m.ready("before") })
@@ -170,12 +170,7 @@ func asJSON(t *testing.T, text string) string {
 
 func (m *machinery) bind() {
 	m.t.Helper()
-	m.consumer.kubectl("apply", "-f", testdata("recompile/binding.yaml"))
-	m.consumer.awaitBound("machines")
-	eventually(m.t, "the binding is served", func() error {
-		_, err := m.consumer.Resource(machines).List(m.t.Context(), metav1.ListOptions{})
-		return err
-	})
+	m.consumer.appliesBinding(readTestdata(m.t, "recompile/binding.yaml"))
 }
 
 func (m *machinery) create(name string, bare bool) *unstructured.Unstructured {

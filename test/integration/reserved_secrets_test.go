@@ -22,7 +22,7 @@ spec:
 `
 
 func TestSecondConsumerDoesNotGetTheSecretOfTheFirst(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, first, second := theOffers(t), newUser(t, "keyholder"), newUser(t, "namesake-of-keyholder")
 	provider.submits(keypairs, true, "${order.metadata.name}", "shared: true")
 	must(t, bindOfferings(t.Context(), first.user, "keypairs"))

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -18,8 +19,7 @@ func TestLongEndlessChangesAreNamedAndNotLostAndTheInstanceRecovers(t *testing.T
 	alone(t) // a kcp that is busy with other tests takes the changes too slowly for them to count as endless
 	meters := schema.GroupVersionResource{Group: "restless.example.org", Version: "v1alpha1", Resource: "meters"}
 	provider, a := theOffers(t), newUser(t, "restless")
-	provider.kubectl("apply", "-f", testdata("restless.yaml"))
-	provider.kubectl("wait", "--for=condition=Ready", "rgd/meters", "--timeout=60s")
+	provider.offersFile(testdata("restless.yaml"))
 	provider.createOwned(configMaps, "of-another-tenant")
 	provider.patch(configMaps, "of-another-tenant", `{"metadata":{"labels":{"restless":"true"}}}`)
 	a.createOwned(configMaps, "read")
@@ -43,14 +43,14 @@ func TestLongEndlessChangesAreNamedAndNotLostAndTheInstanceRecovers(t *testing.T
 		a.patch(configMaps, "read", patch)
 		provider.patch(configMaps, "of-another-tenant", patch)
 	}
-	must(t, within(3*eventTimeout, func() error {
+	poll.Within(3*eventTimeout).Succeeds(t, func() error {
 		tick()
 		const names = ": ConfigMap default/child, ConfigMap default/read, the provider's ConfigMap"
 		if got := responsive(); got == nil || got.Status != metav1.ConditionFalse || !strings.HasSuffix(got.Message, names) {
 			return fmt.Errorf("after %d changes the condition is %v", ticks, got)
 		}
 		return nil
-	}))
+	})
 
 	const more = 10
 	versions := map[string]bool{}
@@ -62,7 +62,7 @@ func TestLongEndlessChangesAreNamedAndNotLostAndTheInstanceRecovers(t *testing.T
 		t.Errorf("%d more changes have led to %d versions of the instance", more, len(versions))
 	}
 	eventually(t, "the last changes arrive, and the condition goes", func() error {
-		time.Sleep(10 * eventPoll)
+		time.Sleep(200 * time.Millisecond)
 		if got := responsive(); got != nil {
 			return errors.New(got.Message)
 		}

@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -55,7 +57,7 @@ spec:
 	}
 	output, err := bed.Kubectl(a.user).Apply(a.t.Context(), text)
 	must(a.t, err)
-	a.kubectl("wait", "--for=condition=Ready", "rgd/crates", "--timeout=30s")
+	a.awaitPublished("crates")
 	return output.Stderr
 }
 
@@ -66,13 +68,7 @@ func (a actor) acceptCrates(resources ...string) {
 	for _, resource := range resources {
 		binding += fmt.Sprintf("  - {group: \"\", resource: %s, verbs: [\"*\"], state: Accepted, selector: {matchAll: true}}\n", resource)
 	}
-	_, err := bed.Kubectl(a.user).Apply(a.t.Context(), binding)
-	must(a.t, err)
-	a.awaitBound("crates")
-	eventually(a.t, "the binding is served", func() error {
-		_, err := a.Resource(crates).List(a.t.Context(), metav1.ListOptions{})
-		return err
-	})
+	a.appliesBinding(binding)
 }
 
 func (a actor) revisionOf(name string, want int64) error {
@@ -88,7 +84,7 @@ func (a actor) revisionOf(name string, want int64) error {
 
 // TestInstancesFollowTheirBlueprintAsFarAsConsumersLetThem adds a kind of children, takes it back, and drops the last one.
 func TestInstancesFollowTheirBlueprintAsFarAsConsumersLetThem(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := theOffers(t)
 	provider.publishCrates("ConfigMap")
 	tenants := map[testbed.User]actor{}
@@ -195,7 +191,7 @@ const (
 
 // idle waits until krop is idle.
 func idle() error {
-	return within(idleWithin, func() error {
+	return poll.Within(idleWithin).Until(context.Background(), func() error {
 		before, err := bed.Krop.Usage()
 		if err != nil {
 			return err

@@ -45,11 +45,7 @@ func theRigs(t *testing.T) actor {
 var rigsReady = sync.OnceValue(func() error { return publishRigs(context.Background(), offers) })
 
 func publishRigs(ctx context.Context, provider testbed.User) error {
-	if _, err := bed.Kubectl(provider).Run(ctx, "apply", "-f", testdata("rigs.yaml")); err != nil {
-		return err
-	}
-	_, err := bed.Kubectl(provider).Run(ctx, "wait", "--for=condition=Ready", "rgd/rigs", "--timeout=30s")
-	return err
+	return bed.OfferFile(ctx, provider, testdata("rigs.yaml"))
 }
 
 // newRigger is a consumer who has bound the offering.
@@ -73,15 +69,7 @@ func newRigProvider(t *testing.T, name, consumerName string) (provider, consumer
 
 func (a actor) bindRigs(provider testbed.User) {
 	a.t.Helper()
-	must(a.t, bed.Apply(a.t.Context(), a.user, fmt.Sprintf(rigBinding, provider)))
-	must(a.t, awaitBound(a.t.Context(), a.user, "rigs"))
-	eventually(a.t, "the binding is served, and its claim works", func() error {
-		if _, err := a.in(rigs).List(a.t.Context(), metav1.ListOptions{}); err != nil {
-			return err
-		}
-		_, err := a.in(rigs).Create(a.t.Context(), rig("probe", nil), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
-		return err
-	})
+	a.appliesBinding(fmt.Sprintf(rigBinding, provider), rig("probe", nil))
 }
 
 // theHost is the operator of the host.

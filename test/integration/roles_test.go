@@ -10,7 +10,7 @@ import (
 
 // Neither the provider nor the consumer writes a ClusterRole.
 func TestRolesLetConsumersBindAnAPIAndMembersUseIt(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := theOffers(t)
 	must(t, bed.Apply(t.Context(), offers, `
 apiVersion: rbac.authorization.k8s.io/v1

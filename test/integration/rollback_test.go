@@ -28,7 +28,7 @@ spec:
 
 // TestAfterARollbackABlueprintIsWhatIsApplied also if the revision had parts that the next file doesn't have.
 func TestAfterARollbackABlueprintIsWhatIsApplied(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := theOffers(t)
 	for name, args := range map[string][]string{"hulls": nil, "hatches": {"--server-side", "--force-conflicts"}} {
 		t.Run(strings.Join(append([]string{"apply"}, args...), " "), func(t *testing.T) {

@@ -159,7 +159,7 @@ func (o *offering) versions(t *testing.T) map[string]string {
 
 // TestABrokenEditStopsAtOneInstance has 20 instances. The edit makes them unready, or is rejected by the children's API server.
 func TestABrokenEditStopsAtOneInstance(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	o := newOffering(t, "Sled", "sleds", newUser(t, "sledders"))
 	o.fill(t, 20)
 	before := o.versions(t)
@@ -232,7 +232,7 @@ func (o *offering) staysBehind(t *testing.T, moved string) {
 
 // TestAnObjectInOneInstancesWayDoesNotKeepTheOthersFromARevision skips that instance.
 func TestAnObjectInOneInstancesWayDoesNotKeepTheOthersFromARevision(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	o := newOffering(t, "Skiff", "skiffs", newUser(t, "skippers"))
 	o.fill(t, 4)
 	o.consumer.kubectl("create", "configmap", "skiffs-02-more")
@@ -244,7 +244,7 @@ func TestAnObjectInOneInstancesWayDoesNotKeepTheOthersFromARevision(t *testing.T
 
 // TestAFewHealthyInstancesFollowAtOnce also goes back, pauses, and goes on.
 func TestAFewHealthyInstancesFollowAtOnce(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	o := newOffering(t, "Raft", "rafts", newUser(t, "rafters"))
 	o.fill(t, 3)
 	began := time.Now()
@@ -279,7 +279,7 @@ func field(object *unstructured.Unstructured, path ...string) any {
 
 // TestUsersChooseTheRevisionOfTheirInstances has them go forwards and backwards, with both strategies.
 func TestUsersChooseTheRevisionOfTheirInstances(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	o := newOffering(t, "Boat", "boats", newUser(t, "boaters"))
 	o.fill(t, 2)
 	const manual = "{strategy: Manual}"
@@ -393,7 +393,7 @@ func (o *offering) waitsWith(t *testing.T, revision int64, count int) {
 
 // TestARolloutGoesOnWithoutAConsumerWhoseInstancesFail has one whose instances are never ready with the new revision.
 func TestARolloutGoesOnWithoutAConsumerWhoseInstancesFail(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	o := newOffering(t, "Kayak", "kayaks", newUser(t, "kayakers"))
 	failing := *o
 	failing.consumer = newUser(t, "sinkers")

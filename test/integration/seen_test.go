@@ -17,7 +17,7 @@ import (
 
 // TestDescribeTellsWhatHappenedToChildren works without the optional claim on events first.
 func TestDescribeTellsWhatHappenedToChildren(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "describes")
 	consumer.create(bundle("seen", nil))
 	consumer.acceptEvents()
@@ -44,7 +44,7 @@ func TestDescribeTellsWhatHappenedToChildren(t *testing.T) {
 }
 
 func TestDescribeTellsWhyChildrenAreMissing(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "lacks")
 	consumer.create(bundle("lacking", nil))
 	consumer.acceptEvents()
@@ -80,7 +80,7 @@ func (a actor) acceptEvents() {
 }
 
 func TestDescribeTellsWhatHappenedToABlueprint(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	eventually(t, "it was published", func() error { return theOffers(t).describes("rgd", "bundles", "Published", "consumers can bind") })
 }
 
@@ -97,7 +97,7 @@ func (a actor) describes(kind, name, reason, message string) error {
 }
 
 func TestMetricsTellWhatWasDone(t *testing.T) {
-	amongOthers(t)
+	alone(t) // other tests would raise the counters too
 	_, consumer := theOffers(t), newConsumer(t, "measures")
 	before := scrape(t)
 	consumer.create(bundle("counted", nil))

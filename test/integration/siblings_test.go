@@ -7,10 +7,9 @@ import (
 )
 
 func TestRelatedBlueprintsArePublishedByOneApply(t *testing.T) {
-	amongOthers(t)
-	provider, consumer, folder := newUser(t, "siblings"), newUser(t, "siblings-user"), testdata("siblings")
-	must(t, bed.PrepareProvider(t.Context(), provider.user))
-	must(t, bed.AllowBinding(t.Context(), provider.user, consumer.user))
+	t.Parallel()
+	provider, folder := as(t, bed.NewProvider(t, "siblings")), testdata("siblings")
+	consumer := as(t, bed.NewConsumer(t, "siblings-user", provider.user))
 	must(t, bed.ShowExports(t.Context(), provider.user, consumer.user))
 	kubectl := bed.Kubectl(provider.user)
 

@@ -24,7 +24,7 @@ import (
 const shard = "kcp-shard"
 
 func TestConsumersDoNotSeeEachOther(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, one, two := theOffers(t), newConsumer(t, "apart-one"), newConsumer(t, "apart-two")
 	watcher, err := two.in(bundles).Watch(t.Context(), metav1.ListOptions{})
 	must(t, err)
@@ -56,7 +56,7 @@ func TestConsumersDoNotSeeEachOther(t *testing.T) {
 }
 
 func TestConsumerCannotReachTheWorkspaceOfAnother(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	one, two := newConsumer(t, "reach-one"), newConsumer(t, "reach-two")
 	one.create(bundle("private", nil))
 	config, err := bed.Config(two.user)
@@ -71,7 +71,7 @@ func TestConsumerCannotReachTheWorkspaceOfAnother(t *testing.T) {
 }
 
 func TestUnboundConsumerIsNotServed(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	stranger := newUser(t, "stranger")
 	_, err := stranger.in(bundles).List(t.Context(), metav1.ListOptions{})
 	if !apierrors.IsNotFound(err) {
@@ -85,7 +85,7 @@ func TestUnboundConsumerIsNotServed(t *testing.T) {
 }
 
 func TestKropBelievesOnlyTheShard(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	consumer := newConsumer(t, "believes")
 	consumer.create(bundle("guarded", nil))
 	target := theEndpoint(t) + "/clusters/" + consumer.cluster() + "/apis/test.example.org/v1alpha1/namespaces/default/bundles/guarded"
@@ -110,7 +110,7 @@ func TestKropBelievesOnlyTheShard(t *testing.T) {
 }
 
 func TestPathsCannotLeaveTheirCluster(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	one, two := newConsumer(t, "paths-one"), newConsumer(t, "paths-two")
 	one.create(bundle("secret", map[string]any{"text": "of one"}))
 	base := theEndpoint(t) + "/clusters/"
@@ -134,13 +134,12 @@ func TestPathsCannotLeaveTheirCluster(t *testing.T) {
 
 // TestExportsAreApart has a second provider with an offering of its own: it gets at nothing of the first one's.
 func TestExportsAreApart(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	first, consumer := theOffers(t), newConsumer(t, "exports")
 	consumer.create(bundle("of-first", nil))
 	rival := newUser(t, "rival")
 	must(t, bed.PrepareProvider(t.Context(), rival.user))
-	rival.kubectl("apply", "-f", testdata("bundles.yaml"))
-	rival.kubectl("wait", "--for=condition=Ready", "rgd/bundles", "--timeout=30s")
+	rival.offersFile(testdata("bundles.yaml"))
 
 	// same group, kind and export name, another workspace: the consumer has not bound it
 	theirs := strings.Replace(theEndpoint(t), first.cluster(), rival.cluster(), 1)

@@ -15,7 +15,7 @@ func openUI(t *testing.T, user testbed.User, flags ...string) *browser.Page {
 }
 
 func TestPageShowsWhatAnInstanceWaitsFor(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "pictures")
 	page := openUI(t, consumer.user)
 	page.Text("There are no instances in this workspace yet.")
@@ -44,7 +44,7 @@ func TestPageShowsWhatAnInstanceWaitsFor(t *testing.T) {
 }
 
 func TestPageShowsBlueprintsAndTheirRevisions(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "counted")
 	consumer.create(bundle("one", nil))
 	page := openUI(t, provider.user)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -31,7 +32,7 @@ func childless(name, kind string, resources ...any) *unstructured.Unstructured {
 }
 
 func TestPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := theOffers(t)
 	_, err := provider.Resource(blueprints).Create(t.Context(), childless("keepsakes", "Keepsake"), metav1.CreateOptions{})
 	must(t, err)
@@ -65,7 +66,7 @@ func TestPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
 }
 
 func TestBlueprintIsRefusedWhereKropMayNotComposeItsKinds(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider := theOffers(t)
 	role := map[string]any{"id": "role", "target": "provider", "template": map[string]any{
 		"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": map[string]any{"name": "any"},
@@ -111,7 +112,7 @@ func TestProviderWhoDeletesItsWorkspace(t *testing.T) {
 	provider.deleteWorkspace()
 	must(t, bed.Krop.Start(t.Context()))
 
-	must(t, within(workspaceEnds, provider.hasNoWorkspace))
+	poll.Within(workspaceEnds).Succeeds(t, provider.hasNoWorkspace)
 	must(t, host.missing(configMaps, far))
 	if err := consumer.has(configMaps, "one", "hello", "data", "text"); err != nil {
 		t.Errorf("what the consumer has is the consumer's to delete: %v", err)
@@ -129,12 +130,12 @@ func TestProviderThatKropHasLost(t *testing.T) {
 
 	provider.kubectl("delete", "clusterrolebinding", "krop-publisher")
 	provider.deleteWorkspace()
-	must(t, within(workspaceEnds, func() error {
+	poll.Within(workspaceEnds).Succeeds(t, func() error {
 		for _, export := range []string{"rigs.host.example.org", "bundles.test.example.org"} {
 			_, _ = provider.Resource(exports).Patch(t.Context(), export, mergePatch, []byte(`{"metadata":{"finalizers":null}}`), metav1.PatchOptions{})
 		}
 		return provider.hasNoWorkspace()
-	}))
+	})
 	must(t, host.has(configMaps, far, "hello", "data", "text")) // it may be a mistake
 
 	must(t, bed.Krop.Stop())
@@ -143,6 +144,6 @@ func TestProviderThatKropHasLost(t *testing.T) {
 		must(t, bed.Krop.Stop())
 		must(t, bed.Krop.Start(t.Context()))
 	}()
-	must(t, within(workspaceEnds, func() error { return host.missing(configMaps, far) }))
+	poll.Within(workspaceEnds).Succeeds(t, func() error { return host.missing(configMaps, far) })
 	consumer.kubectl("delete", "apibinding", "rigs", "bundles")
 }

@@ -83,7 +83,7 @@ func (v vaults) publish(provider actor, text string) {
 	provider.t.Helper()
 	_, err := bed.Kubectl(provider.user).Apply(provider.t.Context(), v.in(text))
 	must(provider.t, err)
-	provider.kubectl("wait", "--for=condition=Ready", "rgd/"+v.group, "--timeout=30s")
+	provider.awaitPublished(v.group)
 }
 
 // bind binds the API, and accepts the claims on these resources.
@@ -101,13 +101,7 @@ spec:
 	for _, resource := range resources {
 		binding += fmt.Sprintf("  - {group: \"\", resource: %s, verbs: [\"*\"], state: Accepted, selector: {matchAll: true}}\n", resource)
 	}
-	_, err := bed.Kubectl(consumer.user).Apply(consumer.t.Context(), binding)
-	must(consumer.t, err)
-	consumer.awaitBound(v.group)
-	eventually(consumer.t, "the binding is served", func() error {
-		_, err := consumer.Resource(v.v1alpha1).List(consumer.t.Context(), metav1.ListOptions{})
-		return err
-	})
+	consumer.appliesBinding(binding)
 }
 
 func vault(gvr schema.GroupVersionResource, name string, spec map[string]any) *unstructured.Unstructured {
@@ -118,7 +112,7 @@ func vault(gvr schema.GroupVersionResource, name string, spec map[string]any) *u
 
 // TestAnAPIMovesForwardWhileClientsUseIt moves an API from v1alpha1 to v1beta1 while clients write, and uses both versions afterwards.
 func TestAnAPIMovesForwardWhileClientsUseIt(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, consumer, v := theOffers(t), newUser(t, "moving"), vaultsOf("moving")
 	v.publish(provider, vaultsV1alpha1)
 	v.bind(consumer, "configmaps")
@@ -233,7 +227,7 @@ func (a actor) seesInBoth(v vaults) {
 
 // TestAnInstanceThatKeepsItsRevisionIsReadInTheVersionOfThat has a consumer who doesn't accept a claim that the new version needs.
 func TestAnInstanceThatKeepsItsRevisionIsReadInTheVersionOfThat(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	provider, slow, v := theOffers(t), newUser(t, "keeping"), vaultsOf("keeping")
 	v.publish(provider, vaultsV1alpha1)
 	v.bind(slow, "configmaps")

@@ -25,7 +25,7 @@ func editedBackup(t *testing.T, backup string, removed ...string) string {
 }
 
 func TestABackupByKubectlIsRestoredHereAndInAnotherWorkspace(t *testing.T) {
-	amongOthers(t)
+	t.Parallel()
 	here, there := newConsumer(t, "backedup"), newConsumer(t, "restoredto")
 	here.createOwned(bundles, "x")
 	here.patch(configMaps, "x", `{"data":{"mine":"kept"}}`)

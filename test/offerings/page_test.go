@@ -77,11 +77,9 @@ func (v visitor) bindAndOpenForm(kind string) {
 // The steps share a browser and two workspaces, which take longer to start than the steps to run. None uses the mouse.
 func TestOfferingsAreFoundBoundAndOrderedInTheBrowser(t *testing.T) {
 	t.Parallel()
-	const provider, consumer = testbed.User("platform"), testbed.User("team")
-	must(t, bed.AddProvider(t.Context(), provider))
+	provider := bed.NewProvider(t, "platform")
 	kubectlAs(t, provider, "apply", "-f=../../examples/postgres/blueprint.yaml", "-f=../../examples/cache/blueprint.yaml", "-f=testdata/sites.yaml")
-	must(t, bed.AddUser(t.Context(), consumer))
-	must(t, bed.AllowBinding(t.Context(), provider, consumer))
+	consumer := bed.NewConsumer(t, "team", provider)
 	must(t, bed.ShowExports(t.Context(), provider, consumer))
 	kubectlAs(t, provider, "wait", "--for=condition=Ready", "rgd", "--all", "--timeout="+patience.String())
 

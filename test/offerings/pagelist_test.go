@@ -8,17 +8,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"go.opendefense.cloud/krop/test/testbed"
 )
 
 func TestThePageListsEachInstanceOnceWhateverItsVersionsAndScope(t *testing.T) {
 	t.Parallel()
-	const provider, consumer = testbed.User("atlas"), testbed.User("surveyor")
-	must(t, bed.AddProvider(t.Context(), provider))
+	provider := bed.NewProvider(t, "atlas")
 	kubectlAs(t, provider, "apply", "-f=testdata/listed.yaml")
-	must(t, bed.AddUser(t.Context(), consumer))
-	must(t, bed.AllowBinding(t.Context(), provider, consumer))
+	consumer := bed.NewConsumer(t, "surveyor", provider)
 	kubectlAs(t, provider, "wait", "--for=condition=Ready", "rgd", "--all", "--timeout="+patience.String())
 	for _, resource := range []string{"regions", "towns"} {
 		kubectlAs(t, consumer, "krop", "bind", provider.Workspace()+":"+resource+".listed.example.org", "--timeout="+patience.String())

@@ -77,9 +77,8 @@ func (s scene) offer(e example, edits ...string) (warnings string) {
 	s.Helper()
 	warnings, err := s.publish(e, edits...)
 	must(s.T, err)
-	s.kubectl(testbed.Provider, "wait", "--for=condition=Ready", "rgd/"+s.blueprint(e))
 	for _, user := range consumers {
-		s.kubectl(user, "krop", "bind", testbed.Provider.Workspace()+":"+e.resource+"."+s.group(), "--name="+s.blueprint(e))
+		must(s.T, bed.Bind(s.Context(), user, testbed.Provider, s.blueprint(e), "--name="+s.blueprint(e)))
 	}
 	return warnings
 }

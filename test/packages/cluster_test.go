@@ -23,6 +23,8 @@ const namespace = "krop-system"
 type cluster struct {
 	client dynamic.Interface
 	kinds  meta.RESTMapper
+	// dryRun lets examples with the same names share the cluster.
+	dryRun []string
 }
 
 func startCluster(t *testing.T) cluster {
@@ -40,7 +42,7 @@ func startCluster(t *testing.T) cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := cluster{client, restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(served))}
+	c := cluster{client: client, kinds: restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(served))}
 	home := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Namespace"}}
 	home.SetName(namespace)
 	home.SetLabels(map[string]string{"pod-security.kubernetes.io/enforce": "restricted"})
@@ -62,18 +64,24 @@ func (c cluster) create(t *testing.T, object *unstructured.Unstructured) error {
 	if mapping.Scope.Name() == meta.RESTScopeNameNamespace {
 		into = c.client.Resource(mapping.Resource).Namespace(namespace)
 	}
-	_, err = into.Create(t.Context(), object, metav1.CreateOptions{FieldValidation: metav1.FieldValidationStrict})
+	_, err = into.Create(t.Context(), object, metav1.CreateOptions{FieldValidation: metav1.FieldValidationStrict, DryRun: c.dryRun})
 	return err
 }
 
-// TestClusterAcceptsTheChart creates all objects of each example, and the pods that its controllers would create.
+// TestClusterAcceptsTheChart submits all objects of each example, and the pods that its controllers would create.
 func TestClusterAcceptsTheChart(t *testing.T) {
+	c := startCluster(t)
+	c.dryRun = []string{metav1.DryRunAll}
 	for name, chosen := range examples(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := startCluster(t)
-			chart := mustRender(t, chosen)
+			chart, seen := mustRender(t, chosen), map[string]bool{}
 			for _, object := range chart.objects {
+				key := object.GetKind() + " " + object.GetName()
+				if seen[key] {
+					t.Errorf("the chart has %s twice", key)
+				}
+				seen[key] = true
 				if group := object.GroupVersionKind().Group; group == "cert-manager.io" || group == "monitoring.coreos.com" {
 					continue // TestObjectsOfOperatorsAreValid
 				}

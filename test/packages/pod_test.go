@@ -16,13 +16,13 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
+
+	"go.opendefense.cloud/krop/internal/testing/poll"
 )
 
 const (
 	// startTimeout is far above the seconds that a start takes, for a busy machine.
 	startTimeout = 2 * time.Minute
-	probePeriod  = 100 * time.Millisecond
 )
 
 // testPod runs the container of the chart's Deployment from the unpacked image, with its Secrets, and asks what a kubelet asks.
@@ -47,13 +47,10 @@ func (c container) testPod(t *testing.T) {
 		}
 	}()
 	_, port, _ := bytes.Cut([]byte(run.Args[len(run.Args)-1]), []byte("="))
-	err := wait.PollUntilContextTimeout(t.Context(), probePeriod, startTimeout, true, func(ctx context.Context) (bool, error) {
-		code, _ := probe(ctx, run.LivenessProbe, string(port))
-		return code == http.StatusOK, nil
+	poll.Within(startTimeout).Holds(t, "krop is alive", func() bool {
+		code, _ := probe(t.Context(), run.LivenessProbe, string(port))
+		return code == http.StatusOK
 	})
-	if err != nil {
-		t.Fatalf("krop isn't alive: %v", err)
-	}
 	code, answer := probe(t.Context(), run.ReadinessProbe, string(port))
 	if code != http.StatusInternalServerError || !bytes.Contains(answer, []byte("[+]storage ok")) || !bytes.Contains(answer, []byte("[-]catalog failed")) {
 		t.Errorf("without kcp, the readiness probe gets %d: %s", code, answer)

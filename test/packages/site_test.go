@@ -2,7 +2,6 @@ package packages
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http/httptest"
@@ -15,12 +14,12 @@ import (
 
 	"helm.sh/helm/v4/pkg/strvals"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/manual"
 	"go.opendefense.cloud/krop/test/testbed/process"
 )
@@ -83,13 +82,7 @@ func (s *site) startCluster() {
 
 func (s *site) await(what string, done func() error) {
 	s.Helper()
-	var last error
-	if wait.PollUntilContextTimeout(s.Context(), time.Second, sitePatience, true, func(context.Context) (bool, error) {
-		last = done()
-		return last == nil, nil
-	}) != nil {
-		s.Fatalf("waiting for %s: %v", what, last)
-	}
+	poll.Within(sitePatience).Passes(s, "waiting for "+what, done)
 }
 
 func (s *site) try(script string) (string, error) {

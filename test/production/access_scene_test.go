@@ -1,8 +1,6 @@
 package production
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -10,8 +8,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/wait"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -24,11 +23,8 @@ const (
 	unboundWorkspace    testbed.User = "access-unbound"
 )
 
-const (
-	// servedTimeout is many times the seconds that kcp takes to serve what is bound.
-	servedTimeout = time.Minute
-	servedPoll    = 200 * time.Millisecond
-)
+// servedTimeout is many times the seconds that the shards take to learn of each other's objects.
+const servedTimeout = time.Minute
 
 const owner = `
 apiVersion: rbac.authorization.k8s.io/v1
@@ -41,7 +37,7 @@ subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: access-consum
 const note = `{"apiVersion": "access.example.org/v1alpha1", "kind": "Note", "metadata": {"name": "same", "namespace": "default"}}`
 
 // setUp makes workspaces and the objects that are asked for. Both providers and both consumers call theirs alike.
-func setUp(t *testing.T, bed *testbed.Bed) map[object]target {
+func setUp(t *testing.T, bed *fixture.Bed) map[object]target {
 	t.Helper()
 	must(t, together(
 		func() error { return publish(t, bed, providerUser) },
@@ -71,39 +67,33 @@ func together(steps ...func() error) error {
 }
 
 // publish makes a provider with two blueprints.
-func publish(t *testing.T, bed *testbed.Bed, user testbed.User) error {
-	if err := bed.AddUser(t.Context(), user); err != nil {
+func publish(t *testing.T, bed *fixture.Bed, user testbed.User) error {
+	if err := bed.AddProvider(t.Context(), user); err != nil {
 		return err
 	}
-	if err := bed.PrepareProvider(t.Context(), user); err != nil {
-		return err
-	}
-	return run(t, bed, user,
-		"apply -f testdata/provider.yaml",
-		"wait --for=condition=Ready rgd/notes rgd/drafts --timeout=60s")
+	return bed.OfferFile(t.Context(), user, "testdata/provider.yaml")
 }
 
 // use has a consumer bind the first provider's export and make an instance.
-func use(t *testing.T, bed *testbed.Bed, user testbed.User) error {
-	if err := run(t, bed, user,
-		"apply -f testdata/consumer.yaml",
-		"wait --for=condition=Ready apibinding/notes --timeout=60s"); err != nil {
+func use(t *testing.T, bed *fixture.Bed, user testbed.User) error {
+	if err := run(t, bed, user, "apply -f testdata/consumer.yaml"); err != nil {
 		return err
 	}
-	// kcp serves the kind, and grants the claims, a moment later
-	var last error
-	err := wait.PollUntilContextTimeout(t.Context(), servedPoll, servedTimeout, true, func(ctx context.Context) (bool, error) {
-		_, last = bed.Kubectl(user).Apply(ctx, note)
-		return last == nil, nil
+	if err := bed.AwaitUsable(t.Context(), user, "notes"); err != nil {
+		return err
+	}
+	err := poll.Within(servedTimeout).Until(t.Context(), func() error {
+		_, err := bed.Kubectl(user).Apply(t.Context(), note)
+		return err
 	})
 	if err != nil {
-		return fmt.Errorf("%s can't create an instance: %w", user, errors.Join(last, err))
+		return fmt.Errorf("%s can't create an instance: %w", user, err)
 	}
 	return run(t, bed, user, "wait --for=condition=Ready note/same --timeout=60s")
 }
 
 // run runs kubectl commands until one fails.
-func run(t *testing.T, bed *testbed.Bed, user testbed.User, commands ...string) error {
+func run(t *testing.T, bed *fixture.Bed, user testbed.User, commands ...string) error {
 	for _, command := range commands {
 		if _, err := bed.Kubectl(user).Run(t.Context(), strings.Fields(command)...); err != nil {
 			return err
@@ -113,7 +103,7 @@ func run(t *testing.T, bed *testbed.Bed, user testbed.User, commands ...string) 
 }
 
 // targets are the objects in the table.
-func targets(t *testing.T, bed *testbed.Bed) map[object]target {
+func targets(t *testing.T, bed *fixture.Bed) map[object]target {
 	t.Helper()
 	notes := target{
 		export:     clusterOf(t, bed, providerUser) + "/notes.access.example.org",
@@ -141,26 +131,26 @@ func targets(t *testing.T, bed *testbed.Bed) map[object]target {
 }
 
 // homeExport is krop's own, which has blueprints and their revisions.
-func homeExport(t *testing.T, bed *testbed.Bed) string {
+func homeExport(t *testing.T, bed *fixture.Bed) string {
 	t.Helper()
 	return kubectl(t, bed, testbed.Admin, "get", "workspace", "krop", "-o", "jsonpath={.spec.cluster}") + "/krop.opendefense.cloud"
 }
 
-func clusterOf(t *testing.T, bed *testbed.Bed, user testbed.User) string {
+func clusterOf(t *testing.T, bed *fixture.Bed, user testbed.User) string {
 	t.Helper()
 	cluster, err := bed.Cluster(t.Context(), user)
 	must(t, err)
 	return cluster
 }
 
-func read(t *testing.T, bed *testbed.Bed, user testbed.User, name string) *unstructured.Unstructured {
+func read(t *testing.T, bed *fixture.Bed, user testbed.User, name string) *unstructured.Unstructured {
 	t.Helper()
 	found := &unstructured.Unstructured{}
 	must(t, found.UnmarshalJSON([]byte(kubectl(t, bed, user, "get", name, "-o", "json"))))
 	return found
 }
 
-func kubectl(t *testing.T, bed *testbed.Bed, user testbed.User, args ...string) string {
+func kubectl(t *testing.T, bed *fixture.Bed, user testbed.User, args ...string) string {
 	t.Helper()
 	output, err := bed.Kubectl(user).Run(t.Context(), args...)
 	must(t, err)

@@ -13,6 +13,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
@@ -112,7 +113,7 @@ func (c client) send(t *testing.T, request *http.Request) answer {
 }
 
 // addressOf is what comes before the path of an object.
-func addressOf(t *testing.T, bed *testbed.Bed, way way, at target) string {
+func addressOf(t *testing.T, bed *fixture.Bed, way way, at target) string {
 	t.Helper()
 	config, err := bed.Config(testbed.Admin)
 	must(t, err)
@@ -142,7 +143,7 @@ var certificates = map[caller]struct {
 	hostUser:        {pki.HostClient, pki.Identity{Name: "host-admin", Groups: []string{"system:masters"}}},
 }
 
-func newClient(t *testing.T, bed *testbed.Bed, who caller) client {
+func newClient(t *testing.T, bed *fixture.Bed, who caller) client {
 	t.Helper()
 	ca, err := os.ReadFile(bed.PKI().CAFile(pki.Serving))
 	must(t, err)

@@ -6,26 +6,21 @@ import (
 	"os"
 	"sync"
 	"testing"
-	"time"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-// bootTimeout is for seven servers on a busy machine with two cores.
-const bootTimeout = 5 * time.Minute
-
 // started is the test bed, nil if no test has needed one.
-var started *testbed.Bed
+var started *fixture.Bed
 
 var start = sync.OnceValue(func() (err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
-	defer cancel()
-	started, err = testbed.Start(ctx, testbed.Options{Topology: testbed.Sharded, SeparateVirtualWorkspaces: true, HostInKCP: true, RedirectWatches: true, Progress: os.Stderr})
+	started, err = fixture.Boot(context.Background(), testbed.Options{Topology: testbed.Sharded, SeparateVirtualWorkspaces: true, HostInKCP: true, RedirectWatches: true, Progress: os.Stderr})
 	return err
 })
 
 // theBed is the test bed of all tests.
-func theBed(t *testing.T) *testbed.Bed {
+func theBed(t *testing.T) *fixture.Bed {
 	t.Helper()
 	must(t, start())
 	return started

@@ -11,7 +11,7 @@ import (
 func TestStoryInProduction(t *testing.T) {
 	checkout, err := filepath.Abs("../..")
 	must(t, err)
-	scene, err := story.NewScene(theBed(t), checkout)
+	scene, err := story.NewScene(theBed(t).Bed, checkout)
 	must(t, err)
 	must(t, story.Play(t.Context(), scene, story.Log(t.Logf), story.Chapters()...))
 }

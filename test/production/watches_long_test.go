@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -31,7 +32,7 @@ func TestLongOtherClientsWatchThroughTheFrontProxy(t *testing.T) {
 
 // TestLongClientsWatchAtKropsAddress has the topology of the playground.
 func TestLongClientsWatchAtKropsAddress(t *testing.T) {
-	bed, err := testbed.Start(t.Context(), testbed.Options{WithoutHost: true, RedirectWatches: true})
+	bed, err := fixture.Boot(t.Context(), testbed.Options{WithoutHost: true, RedirectWatches: true})
 	must(t, err)
 	t.Cleanup(func() { must(t, bed.Stop()) })
 	s := newWatchScene(t, bed, "watch")

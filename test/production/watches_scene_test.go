@@ -16,13 +16,14 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/rand"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
@@ -34,13 +35,13 @@ var pings = schema.GroupVersionResource{Group: "watches.example.org", Version: "
 
 // watchScene is a consumer who has bound pings. Its tests read krop's counters, so they run one at a time.
 type watchScene struct {
-	bed                *testbed.Bed
+	bed                *fixture.Bed
 	provider, consumer testbed.User
 }
 
-func newWatchScene(t *testing.T, bed *testbed.Bed, name testbed.User) watchScene {
+func newWatchScene(t *testing.T, bed *fixture.Bed, name string) watchScene {
 	t.Helper()
-	s := watchScene{bed: bed, provider: name + "-provider", consumer: name + "-consumer"}
+	s := watchScene{bed: bed, provider: bed.NewName(name + "-provider"), consumer: bed.NewName(name + "-consumer")}
 	must(t, together(
 		func() error { return bed.AddUserOn(t.Context(), s.provider, testbed.SecondShard) },
 		func() error { return bed.AddUser(t.Context(), s.consumer) },
@@ -48,11 +49,7 @@ func newWatchScene(t *testing.T, bed *testbed.Bed, name testbed.User) watchScene
 	must(t, bed.AllowBinding(t.Context(), s.provider, s.consumer))
 	must(t, bed.PrepareProvider(t.Context(), s.provider))
 	// The shards learn of each other's objects in the background.
-	eventually(t, func() error { return run(t, bed, s.provider, "apply -f testdata/pings.yaml") })
-	must(t, run(t, bed, s.provider, "wait --for=condition=Ready rgd/pings --timeout=3m"))
-	eventually(t, func() error {
-		return run(t, bed, s.consumer, "krop bind "+s.provider.Workspace()+":"+pings.GroupResource().String())
-	})
+	eventually(t, func() error { return bed.OfferFile(t.Context(), s.provider, "testdata/pings.yaml", s.consumer) })
 	eventually(t, func() error { return s.apply(t, s.consumer, ping("first")) })
 	return s
 }
@@ -66,15 +63,7 @@ func ping(name string) string {
 	return fmt.Sprintf("apiVersion: %s\nkind: Ping\nmetadata: {name: %s, namespace: default}\nspec: {}\n", pings.GroupVersion(), name)
 }
 
-func eventually(t *testing.T, check func() error) {
-	t.Helper()
-	var last error
-	err := wait.PollUntilContextTimeout(t.Context(), servedPoll, watchPatience, true, func(context.Context) (bool, error) {
-		last = check()
-		return last == nil, nil
-	})
-	must(t, errors.Join(err, last))
-}
+var eventually = poll.Within(watchPatience).Succeeds
 
 func patient(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), watchPatience)

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"go.opendefense.cloud/krop/internal/commands/setupcheck"
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/process"
 )
@@ -60,13 +60,13 @@ func (i installation) krop(t *testing.T, name string, flags ...string) (_ testbe
 func (i installation) await(t *testing.T, fits func(*setupcheck.Report) bool, flags []string) *setupcheck.Report {
 	t.Helper()
 	var report *setupcheck.Report
-	err := wait.PollUntilContextTimeout(t.Context(), time.Second, patience, true, func(context.Context) (bool, error) {
+	err := poll.Within(patience).Until(t.Context(), func() error {
 		output, code := i.krop(t, "check", append([]string{"--setup", "--wait=0", "-o=json"}, flags...)...)
 		report = &setupcheck.Report{}
 		if err := json.Unmarshal([]byte(output.Stdout), report); err != nil || code > 1 || (code == 0) != (report.Failure() == nil) {
 			t.Fatalf("exit code %d with %+v", code, output)
 		}
-		return fits(report), nil
+		return poll.Want(fits(report), "the report differs")
 	})
 	t.Logf("\n%s", report)
 	must(t, err)

@@ -1,15 +1,12 @@
 package setup
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
-
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/process"
 )
@@ -17,7 +14,7 @@ import (
 func TestLongChecksExplainMissingBlueprints(t *testing.T) {
 	i := install(t, testbed.Options{})
 	i.applyExample(t, "blueprint.yaml", testbed.Provider)
-	eventually(t, func() bool {
+	eventually(t, "krop bind succeeds", func() bool {
 		got, code := i.krop(t, "bind", "root:provider:projects.example.org", "--kubeconfig="+i.Kubeconfig(testbed.Consumer))
 		t.Log(got)
 		return code == 0
@@ -34,13 +31,13 @@ func TestLongChecksExplainMissingBlueprints(t *testing.T) {
 
 	i.kubectl(t, "root", "delete", "workspace", "krop", "--timeout="+patience.String())
 	i.Krop.Kill()
-	eventually(t, func() bool { // kcp's index may still have the deleted workspace
+	eventually(t, "krop bootstrap succeeds", func() bool { // kcp's index may still have the deleted workspace
 		got, code := i.krop(t, "bootstrap", "--external-url="+i.KropURL())
 		t.Log(got)
 		return code == 0
 	})
 	must(t, i.Krop.Start(t.Context()))
-	eventually(t, func() bool {
+	eventually(t, "krop's log says it", func() bool {
 		log, err := os.ReadFile(i.Krop.LogFile())
 		must(t, err)
 		return strings.Contains(string(log), "earlier workspace of krop")
@@ -62,7 +59,7 @@ func TestLongChecksExplainMissingBlueprints(t *testing.T) {
 // namesCause wants krop check to begin with the cause, and to advise no deletion.
 func (i installation) namesCause(t *testing.T, cause string, flags ...string) {
 	t.Helper()
-	eventually(t, func() bool {
+	eventually(t, "krop check reports it", func() bool {
 		report, err := i.Check(t.Context(), append(flags, "--wait=0")...)
 		t.Log(report, err)
 		return err == nil && len(report.Differences) > 1 && strings.Contains(report.Differences[0].Message, cause) &&
@@ -81,7 +78,7 @@ func (i installation) applyExample(t *testing.T, name string, user testbed.User)
 
 func (i installation) awaitKubectl(t *testing.T, user testbed.User, args ...string) (stdout string) {
 	t.Helper()
-	eventually(t, func() bool {
+	eventually(t, "kubectl succeeds", func() bool {
 		output, err := i.Kubectl(user).Run(t.Context(), args...)
 		stdout = output.Stdout
 		t.Log(stdout, err)
@@ -90,7 +87,4 @@ func (i installation) awaitKubectl(t *testing.T, user testbed.User, args ...stri
 	return stdout
 }
 
-func eventually(t *testing.T, holds func() bool) {
-	t.Helper()
-	must(t, wait.PollUntilContextTimeout(t.Context(), time.Second, patience, true, func(context.Context) (bool, error) { return holds(), nil }))
-}
+var eventually = poll.Within(patience).Holds

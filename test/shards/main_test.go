@@ -2,21 +2,18 @@ package shards
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"os"
 	"testing"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
 const (
 	root, beta = testbed.RootShard, testbed.SecondShard
-	// bootTimeout is for seven servers on a busy machine with two cores.
-	bootTimeout = 5 * time.Minute
 	// grace is so short that krop deletes within a test what it wrongly takes for absent.
 	grace   = time.Second
 	example = "../../examples/project/"
@@ -25,7 +22,7 @@ const (
 	monitor = "monitor"
 )
 
-var bed *testbed.Bed
+var bed *fixture.Bed
 
 // Both providers offer projects, which hold no data.
 const providerOnRoot, providerOnBeta testbed.User = "provider-on-root", testbed.Provider
@@ -49,31 +46,20 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	code, err := boot(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
+	os.Exit(fixture.Suite{
+		Options: testbed.Options{
+			Topology: testbed.Sharded, Faults: true, WithoutHost: true, Progress: os.Stderr,
+			KropFlags: []string{"--resync=1h", "--monitoring-names=" + monitor, "--orphan-grace-period=" + grace.String(), "--provider-grace-period=" + grace.String()},
+		},
+		Prepare: offerOnBothShards,
+	}.Run(m, &bed))
 }
 
-func boot(m *testing.M) (code int, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), bootTimeout)
-	defer cancel()
-	if bed, err = testbed.Start(ctx, testbed.Options{
-		Topology: testbed.Sharded, Faults: true, WithoutHost: true, Progress: os.Stderr,
-		KropFlags: []string{"--resync=1h", "--monitoring-names=" + monitor, "--orphan-grace-period=" + grace.String(), "--provider-grace-period=" + grace.String()},
-	}); err != nil {
-		return 1, err
-	}
-	defer func() { err = errors.Join(err, bed.Stop()) }()
+func offerOnBothShards(ctx context.Context) error {
 	all, ctx := errgroup.WithContext(ctx)
 	all.Go(func() error { return offer(ctx, providerOnRoot, root, rootOfRoot, betaOfRoot) })
 	all.Go(func() error { return offer(ctx, providerOnBeta, beta, rootOfBeta, betaOfBeta) })
-	if err := all.Wait(); err != nil {
-		return 1, err
-	}
-	return m.Run(), nil
+	return all.Wait()
 }
 
 // offer makes a provider of projects on a shard, and its consumers.
@@ -81,14 +67,11 @@ func offer(ctx context.Context, provider testbed.User, shard string, consumers .
 	if err := bed.AddUserOn(ctx, provider, shard); err != nil {
 		return err
 	}
-	for _, args := range [][]string{
-		{"krop", "prepare"},
-		{"apply", "-f", example + "blueprint.yaml"},
-		{"wait", "rgd/projects", "--for=condition=Ready", "--timeout=" + patience.String()},
-	} {
-		if _, err := bed.Kubectl(provider).Run(ctx, args...); err != nil {
-			return err
-		}
+	if _, err := bed.Kubectl(provider).Run(ctx, "krop", "prepare"); err != nil {
+		return err
+	}
+	if err := bed.OfferFile(ctx, provider, example+"blueprint.yaml"); err != nil {
+		return err
 	}
 	all, ctx := errgroup.WithContext(ctx)
 	for _, c := range consumers {

@@ -9,13 +9,13 @@ import (
 
 	"k8s.io/client-go/dynamic"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
 const (
 	// patience is many times what an event takes on a busy machine, and longer than krop's longest pause between two tries.
 	patience = 90 * time.Second
-	poll     = 250 * time.Millisecond
 )
 
 // scene is a test on the shared test bed.
@@ -63,11 +63,7 @@ func (s scene) must(err error) {
 }
 
 func patiently(check func() error) error {
-	for deadline := time.Now().Add(patience); ; time.Sleep(poll) {
-		if err := check(); err == nil || time.Now().After(deadline) {
-			return err
-		}
-	}
+	return poll.Within(patience).Until(context.Background(), check)
 }
 
 func (s scene) eventually(check func() error) {

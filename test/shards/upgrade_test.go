@@ -33,7 +33,7 @@ func TestBlueprintsKeepTheirAddressWhileAnEarlierReplicaRuns(t *testing.T) {
 	s.inKropsWorkspace("patch", "cachedresourceendpointslice", kcp.HomeExport, "--subresource=status", "--type=merge", `-p={"status":{"endpoints":null}}`)
 	s.kubectl(testbed.Admin, "krop", "bootstrap", "--external-url="+bed.Shard(root).VirtualWorkspaceURL())
 	s.restartKrop()
-	for end := time.Now().Add(5 * time.Second); time.Now().Before(end); time.Sleep(poll) {
+	for end := time.Now().Add(5 * time.Second); time.Now().Before(end); time.Sleep(250 * time.Millisecond) {
 		if got := addresses(); strings.Contains(got, withName) {
 			t.Fatalf("the earlier replica would answer 404 at %s", got)
 		}

@@ -31,7 +31,7 @@ func newReader(t *testing.T, name testbed.User) reader {
 		"bin":                              bin,
 		".playground/data/registry":        filepath.Dir(r.registry.EnvFile()),
 		".playground/provider.kubeconfig":  bed.Kubeconfig(testbed.Provider),
-		".playground/provider2.kubeconfig": bed.Kubeconfig(name),
+		".playground/provider2.kubeconfig": bed.Kubeconfig(r.user),
 		".playground/consumer.kubeconfig":  bed.Kubeconfig(testbed.Consumer),
 	} {
 		must(t, os.Symlink(target, filepath.Join(r.folder, link)))
@@ -41,7 +41,7 @@ func newReader(t *testing.T, name testbed.User) reader {
 
 	r.page, err = manual.Read("docs/providers/ship-a-package.md")
 	must(t, err)
-	r.page.Text = strings.ReplaceAll(r.page.Text, "root:provider2", name.Workspace())
+	r.page.Text = strings.ReplaceAll(r.page.Text, "root:provider2", r.user.Workspace())
 	return r
 }
 

@@ -29,7 +29,7 @@ type provider struct {
 
 func newProvider(t *testing.T, name testbed.User) provider {
 	t.Helper()
-	must(t, bed.AddProvider(t.Context(), name))
+	name = bed.NewProvider(t, string(name))
 	return provider{shell: shell{t: t, user: name, folder: t.TempDir()}, consumer: testbed.Consumer}.withRegistry(string(name))
 }
 
@@ -37,9 +37,7 @@ func newProvider(t *testing.T, name testbed.User) provider {
 // whenever another test binds an API there that claims them.
 func (p provider) withOwnConsumer() provider {
 	p.t.Helper()
-	p.consumer = p.user + "consumer"
-	must(p.t, bed.AddUser(p.t.Context(), p.consumer))
-	must(p.t, bed.AllowBinding(p.t.Context(), p.user, p.consumer))
+	p.consumer = bed.NewConsumer(p.t, string(p.user)+"consumer", p.user)
 	return p
 }
 

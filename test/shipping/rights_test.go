@@ -8,6 +8,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/transport"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
@@ -40,9 +41,10 @@ func TestLongAPackageDoesOnlyWhatItsAuthorMayDo(t *testing.T) {
 	apply := func(code int, want string) {
 		t.Helper()
 		var a answer
-		eventually(func() bool {
+		poll.Within(patience).Succeeds(t, func() error {
 			a = p.submitTo(intern, p.spec("shop ^1"))
-			return a.code == code && strings.Contains(a.body, want) || a.code/100 == 2
+			isWanted := a.code == code && strings.Contains(a.body, want)
+			return poll.Want(isWanted || a.code/100 == 2, a.body)
 		})
 		a.is(t, code, want)
 	}

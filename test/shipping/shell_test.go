@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -46,22 +47,15 @@ func (s shell) run(script string, want ...string) string {
 // await repeats commands until they print a text.
 func (s shell) await(script, want string) string {
 	s.t.Helper()
-	var output string
-	eventually(func() bool {
-		output, _ = s.try(script)
-		return strings.Contains(output, want)
+	output := eventually(s.t, want, func() string {
+		output, _ := s.try(script)
+		return output
 	})
 	s.t.Logf("%s$ %s\n%s", s.user, script, output)
-	contains(s.t, output, want)
 	return output
 }
 
-// eventually returns when something is done, or the patience is over.
-func eventually(isDone func() bool) {
-	for deadline := time.Now().Add(patience); !isDone() && time.Now().Before(deadline); {
-		time.Sleep(500 * time.Millisecond)
-	}
-}
+var eventually = poll.Within(patience).Contains
 
 func (s shell) as(user testbed.User) shell {
 	s.user = user

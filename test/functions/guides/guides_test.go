@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -66,15 +66,13 @@ func followFunctions(r reader) {
 	const page = "providers/write-a-function.md"
 	words := strings.Fields(r.block(page, "go run")) // go run PACKAGE ... ADDRESS
 	r.start(r.goRun(words[2], filepath.Join(r.t.TempDir(), "function"), words[3:]...))
-	for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+	poll.Within(patience).Succeeds(r.t, func() error {
 		connection, err := net.Dial("tcp", words[len(words)-1])
-		if err == nil {
-			must(r.t, connection.Close())
-			break
-		} else if time.Now().After(deadline) {
-			r.t.Fatal(err)
+		if err != nil {
+			return err
 		}
-	}
+		return connection.Close()
+	})
 	contains(r.t, r.types("provider", r.block(page, "krop render")), "10.0.0.128/25")
 	contains(r.t, r.types("provider", r.block(page, "provider.kubeconfig"), r.block(page, "consumer.kubeconfig")), "network/office", "ACTIVE", "printers", "staff")
 	contains(r.t, r.types("consumer", "! "+r.block(page, "guests")), r.find(page, "text", "guests"))

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/integration/internal/helm"
 	"go.opendefense.cloud/krop/test/testbed"
 )
@@ -150,12 +151,7 @@ func (s scene) await(want, path, kind, name string) {
 
 func (s scene) eventually(check func() error) {
 	s.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(time.Second) {
-		if err := check(); err == nil || time.Now().After(deadline) {
-			s.must(err)
-			return
-		}
-	}
+	poll.Within(patience).Succeeds(s.T, check)
 }
 
 func (s scene) must(err error) {
