@@ -1,4 +1,4 @@
-# krop's commands. They need Go, make, git and a C compiler; tests of the page also need Chromium, and make verify Node and shellcheck.
+# krop's commands. They need Go, make, git and a C compiler; make test-e2e also needs Chromium, and make verify Node and shellcheck.
 
 .DEFAULT_GOAL := help
 .SUFFIXES:
@@ -12,16 +12,23 @@ topology = $(if $(TOPOLOGY),--topology="$(TOPOLOGY)")
 
 MODULE := go.opendefense.cloud/krop
 
+# Every build has the flags of hack/goflags. The caller's own come last, and so decide.
+common-flags := $(shell grep '^-' hack/goflags)
+export GOFLAGS := $(common-flags) $(filter-out $(common-flags),$(shell go env GOFLAGS))
+
 # ./... ends at a nested module. A pattern of import paths covers all modules of go.work.
 import-paths = $(patsubst ./%,$(MODULE)/%,$(patsubst %/,%,$(1)))
 list = $(shell go list -e -find $(call import-paths,$(1)))
 
-# Long topologies and soak runs, for make test-long. make test leaves them out, unless PACKAGES names them.
+# with-tests lists the folders that have a test whose name begins so.
+with-tests = $(sort $(addprefix ./,$(dir $(shell git grep --untracked -l '^func $(1)' -- '*_test.go'))))
+
+# Long topologies and soak runs, for make test-long.
 LONG_PACKAGES ?= ./test/shards ./test/chaos ./test/connections ./test/images
 
 # Tests of other packages that only make test-long runs.
 LONG_TESTS := ^TestLong
-LONG_TESTS_IN ?= $(sort $(addprefix ./,$(dir $(shell git grep -l '^func TestLong' -- '*_test.go'))))
+LONG_TESTS_IN ?= $(call with-tests,TestLong)
 
 # make test-long runs so many packages at once. Those with many tests begin first, so that no core is idle at the end.
 LONG_JOBS ?= 2
@@ -30,22 +37,34 @@ long-others = $(filter-out $(long-packages),$(call import-paths,$(LONG_TESTS_IN)
 long-first = $(filter %/integration %/absence %/agent %/upgrade,$(long-others))
 long-parts = $(long-first:%=%=$(LONG_TESTS)) $(long-packages:%=%=.) $(patsubst %,%=$(LONG_TESTS),$(filter-out $(long-first),$(long-others)))
 
-# What make test runs, and how. Most tests wait for servers most of the time, so several run at once, whatever the number
-# of cores. Packages boot servers of their own: two at a time leave each of them enough of a small machine. Those that take
-# longest begin first, so that the others run beside them. Vetting is for make verify: here it would take a minute more.
-PACKAGES ?= $(filter-out $(call list,$(LONG_PACKAGES)),$(call list,./test/integration ./test/... ./...))
-TEST_FLAGS ?= -p 2 -parallel 8 -count=1 -timeout 70m -vet=off
+# The packages of make test-e2e. Those that take longest begin first, so that the others run beside them.
+E2E_PACKAGES ?= $(addprefix ./test/,integration/... composites hosts upgrade agent absence production offerings tutorials functions/... \
+	shipping setup packages testbed registries crossplane browser monitoring) ./hack/image
+
+# Tests of other packages that only make test-e2e runs.
+E2E_TESTS := ^TestEndToEnd
+E2E_TESTS_IN ?= $(call with-tests,TestEndToEnd)
+
+# make test runs all other packages, so a new one is never left out. It runs the end-to-end tests too of those that PACKAGES names.
+PACKAGES ?= $(filter-out $(call list,$(E2E_PACKAGES) $(LONG_PACKAGES)),$(call list,./pkg/... ./...))
+packages-are-named := $(filter-out file,$(origin PACKAGES))
+needs-all-servers = $(and $(packages-are-named),$(filter $(call list,$(E2E_PACKAGES) $(E2E_TESTS_IN) $(LONG_PACKAGES)),$(call list,$(PACKAGES))))
+
+# The one limit on parallel tests: so many packages at once, with so many tests each. Tests mostly wait for servers, so it does not
+# follow the number of cores. More would bring each request closer to its timeout. Vetting is for make verify.
+TEST_FLAGS ?= -p 3 -parallel 4 -timeout 70m -vet=off
 
 # Packages of the product's module whose tests start no kcp and no kube-apiserver.
 UNIT_PACKAGES = $(shell go list -f '{{.ImportPath}} {{.Imports}}{{.TestImports}}{{.XTestImports}}' ./... | \
-	grep -v -e 'test/testbed[] ]' -e 'plane/planetest' | cut -d' ' -f1)
-
-# Unless PACKAGES are given, make test runs these with the race detector. The first four need a kube-apiserver, and have much of the
-# concurrent code.
-RACED_PACKAGES = $(if $(filter file,$(origin PACKAGES)),$(call import-paths,./pkg/compose ./pkg/gc ./pkg/events ./pkg/plane) $(UNIT_PACKAGES))
+	grep -v -e 'test/testbed[] ]' -e 'plane/planetest' -e 'internal/fixture' | cut -d' ' -f1)
 
 # A file that keeps the events of go test -json, with the duration of each test.
 export REPORT ?=
+
+# A folder for the counters of the product's coverage, in tests and in krop's own processes. make test-coverage sets it.
+export COVERAGE ?=
+cover-flags = $(if $(COVERAGE),$(cover-product))
+cover-product := -covermode=atomic -coverpkg=$(MODULE)/cmd/krop,$(MODULE)/internal/...,$(MODULE)/pkg/... $(filter -tags=%,$(common-flags)),coverage
 
 # How long make fuzz runs each fuzzer. FUZZ selects some, by a pattern for the name or the file.
 FUZZ_TIME ?= 5m
@@ -57,18 +76,19 @@ race = $(filter 1,$(RACE))
 MINUTES ?= 5
 
 # Go's compiler spends a fifth of its time on collecting garbage. Its processes are short, and may use memory instead.
-build kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries verify-vet: export GOGC = off
-build kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries verify-vet: export GOMEMLIMIT = 2GiB
+compiling := build demo-binaries apiserver-binary kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries verify-vet
+$(compiling): export GOGC = off
+$(compiling): export GOMEMLIMIT = 2GiB
 
 # hack/site has no Go of ours, but its node_modules have some.
 SOURCES := cmd examples $(filter-out hack/site %.sh %.mod %.sum,$(wildcard hack/*)) internal manifests pkg schemas test
 
-# The tests of test/upgrade that make verify runs, and that make test therefore leaves out.
+# The tests of test/upgrade that make verify runs, and that make test-e2e therefore leaves out.
 PROMISES := ^TestPromised
 
 ##@ Try it
 
-demo: build kcp-binaries playground-binary ## Start a real kcp and krop, play the story of a provider and its consumers, stop everything
+demo: build demo-binaries playground-binary ## Start a real kcp and krop, play the story of a provider and its consumers, stop everything
 	@hack/progress.sh "Compiling the demo" go build -o bin/krop-demo ./test/demo
 	@exec bin/krop-demo
 
@@ -81,7 +101,7 @@ playground-clean: ## Forget the data of the playground
 ##@ Build
 
 build: ## Build bin/krop, and link it as a plugin of kubectl
-	@hack/progress.sh "Compiling krop" go build $(if $(race),-race) -ldflags="-X go.opendefense.cloud/krop/pkg/version.stamp=$$(hack/stamp.sh)" -o bin/krop ./cmd/krop
+	@hack/progress.sh "Compiling krop" go build $(if $(race),-race) $(cover-flags) -ldflags="-X go.opendefense.cloud/krop/pkg/version.stamp=$$(hack/stamp.sh)" -o bin/krop ./cmd/krop
 	@ln -sf krop bin/kubectl-krop
 	@ln -sf krop bin/kubectl_complete-krop
 
@@ -110,11 +130,17 @@ release: ## Build archives, a playground archive for this platform, checksums, t
 	@hack/progress.sh "Compiling the release tool" go build -o bin/krop-release ./hack/image
 	@bin/krop-release --release --output=bin/release --platforms="$(PLATFORMS)" --url="$(RELEASE_URL)"
 
-kcp-binaries: ## Put kcp and kubectl into bin/; they are compiled once per machine, which takes minutes
+demo-binaries:
 	@hack/testbed-binaries.sh bin kcp
 
-host-binaries: ## Put the host cluster there: Kubernetes' API server, controllers and scheduler, and kwok for nodes
+apiserver-binary:
 	@hack/testbed-binaries.sh bin kube
+
+kcp-binaries: ## Put kcp, its proxies and kubectl into bin/; they are compiled once per machine, which takes minutes
+	@hack/testbed-binaries.sh bin kcp kcp-proxies
+
+host-binaries: ## Put the host cluster there: Kubernetes' API server, controllers and scheduler, and kwok for nodes
+	@hack/testbed-binaries.sh bin kube kube-workloads
 
 function-binaries: ## Put two public composition functions there: function-go-templating and function-patch-and-transform
 	@hack/testbed-binaries.sh bin functions
@@ -134,11 +160,21 @@ kro-binary: ## Put kro's controller there, which only benchmarks need
 ##@ Check
 
 # kube-apiserver's check that watch caches and etcd agree, which panics if they don't.
-test test-long: export KUBE_WATCHCACHE_CONSISTENCY_CHECKER = true
-run-tests = $(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(1))" $(if $(race),-race) $(TEST_FLAGS)
+test test-e2e test-long test-faults: export KUBE_WATCHCACHE_CONSISTENCY_CHECKER = true
+run-tests = $(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(1))" $(if $(race),-race) $(cover-flags) $(TEST_FLAGS)
 
-test: build testbed-binaries ## Run the tests, against a real kcp and kube-apiserver where one is needed (PACKAGES=./pkg/engine/... runs some)
-	@RACED="$(if $(race),,$(RACED_PACKAGES))" $(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)'
+test: build demo-binaries apiserver-binary $(if $(needs-all-servers),testbed-binaries) ## Run the tests of all packages, and krop's main job on a real kcp; PACKAGES=./pkg/engine/... runs some, RACE=1 looks for data races
+	@$(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)$(if $(packages-are-named),,|$(E2E_TESTS))'
+
+test-e2e: build testbed-binaries ## Run each feature, crashes, restores, upgrades, access and the page, on all servers
+	@REPORT=$(REPORT:%=%.others) $(call run-tests,$(E2E_TESTS_IN)) -run '$(E2E_TESTS)'
+	@$(call run-tests,$(call list,$(E2E_PACKAGES))) -skip '$(PROMISES)|$(LONG_TESTS)'
+
+test-faults: build demo-binaries apiserver-binary ## Plant each fault of hack/faults, and check that its test fails; ONLY= selects some, by a pattern for the name
+	@go run ./hack/faults --only="$(ONLY)"
+
+test-coverage: ## Run make test and make test-e2e, and write what they cover of the product to bin/coverage.txt; BEFORE=FILE lists what only that profile covers
+	@hack/coverage.sh $(BEFORE)
 
 test-long: build testbed-binaries chromium ## Run the long topologies and soak runs, LONG_JOBS=2 packages at once, and list the result and duration of each
 	@$(if $(race),hack/races.sh) hack/long.sh "$(LONG_JOBS)" "$(strip $(long-parts))" $(if $(race),-race) $(TEST_FLAGS)
@@ -230,6 +266,7 @@ help: ## List these commands
 		/^##@ / {printf "\n%s\n", substr($$0, 5)} \
 		/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-.PHONY: kro-binary demo playground playground-binary playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update \
+.PHONY: demo-binaries apiserver-binary test-e2e test-faults test-coverage \
+	kro-binary demo playground playground-binary playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update \
 	docs docs-preview verify-links verify-docs verify-lint verify-scripts verify-ui verify-modules update-modules \
 	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated verify-reference update-reference help

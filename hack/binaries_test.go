@@ -82,7 +82,7 @@ func (b builder) checkout(t *testing.T) string {
 		}
 		write(t, filepath.Join(dir, component, "build.sh"), fakeBuild, 0o700)
 	}
-	for _, script := range []string{"testbed-binaries.sh", "progress.sh"} {
+	for _, script := range []string{"testbed-binaries.sh", "progress.sh", "goflags"} {
 		write(t, filepath.Join(dir, script), read(t, script), 0o700)
 	}
 	return dir

@@ -22,7 +22,7 @@ var outsideWorkspace = []string{"hack/functions", "hack/kcp", "hack/kcp/codegen-
 // Who imports a package of krop inherits its requirements.
 func TestProductRequiresOnlyWhatItContains(t *testing.T) {
 	contained := wordsOf(t, "go", "list", "-deps", "-f", "{{with .Module}}{{.Path}}{{end}}", "./cmd/krop")
-	for _, required := range requirementsOf(t, ".") {
+	for _, required := range moduleIn(t, ".").Require {
 		if name := required.Mod.Path; !required.Indirect && !slices.Contains(contained, name) && !slices.Contains(forUnitTests, name) {
 			t.Errorf("go.mod requires %s, which krop does not contain: use it in one of the other modules of go.work", name)
 		}
@@ -40,13 +40,37 @@ func TestProductNeedsNoWorkspace(t *testing.T) {
 func TestModulesRequireTheSameVersions(t *testing.T) {
 	versions := map[string]string{}
 	for _, dir := range workspace(t) {
-		for _, required := range requirementsOf(t, dir) {
+		for _, required := range moduleIn(t, dir).Require {
 			if other, found := versions[required.Mod.Path]; found && other != required.Mod.Version {
 				t.Errorf("%s/go.mod requires %s, and another module %s", dir, required.Mod, other)
 			}
 			versions[required.Mod.Path] = required.Mod.Version
 		}
 	}
+}
+
+// One other version below client-go makes Go compile all of Kubernetes' libraries again.
+func TestTheTestBedsProgramsShareKropsLibraries(t *testing.T) {
+	ours := versionsOf(t, ".")
+	for _, dir := range []string{"hack/kube", "hack/operators", "hack/registry", "hack/kro"} {
+		for name, version := range versionsOf(t, dir) {
+			if want, isShared := ours[name]; isShared && version != want {
+				t.Errorf("%s/go.mod has %s %s: require or replace it with krop's %s", dir, name, version, want)
+			}
+		}
+	}
+}
+
+func versionsOf(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	file, versions := moduleIn(t, dir), map[string]string{}
+	for _, required := range file.Require {
+		versions[required.Mod.Path] = required.Mod.Version
+	}
+	for _, replaced := range file.Replace {
+		versions[replaced.Old.Path] = replaced.New.Version
+	}
+	return versions
 }
 
 func TestEveryModuleIsInTheWorkspace(t *testing.T) {
@@ -70,14 +94,14 @@ func workspace(t *testing.T) (dirs []string) {
 	return dirs
 }
 
-func requirementsOf(t *testing.T, dir string) []*modfile.Require {
+func moduleIn(t *testing.T, dir string) *modfile.File {
 	t.Helper()
 	name := path.Join("..", dir, "go.mod")
 	file, err := modfile.Parse(name, []byte(read(t, name)), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return file.Require
+	return file
 }
 
 // wordsOf runs a program at the root of the checkout, without the workspace.

@@ -1,39 +1,49 @@
 #!/usr/bin/env bash
-# Runs tests, each of them once. If CI is set, a skipped test fails the run, unless hack/skips lists it.
-# usage: [REPORT=FILE] [RACED=PACKAGES] test.sh PACKAGES [FLAG...]
-#   REPORT  keeps the events of go test -json
-#   RACED   run with the race detector, before the other packages
+# Runs tests, and retries none. If CI is set, no result comes from Go's test cache, and a skipped test fails the run, unless
+# hack/skips lists it.
+# usage: [REPORT=FILE] [COVERAGE=FOLDER] test.sh PACKAGES [FLAG...]
+#   REPORT    keeps the events of go test -json, and prints the servers that each package has started
+#   COVERAGE  takes the counters of the tests, and of the programs that they start
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 read -ra packages <<<"${1:?no package is selected}"
-read -ra raced <<<"${RACED-}"
-unset RACED # tests may run this script
 flags=("${@:2}")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 report=${REPORT:-$work/report}
+export KROP_TEST_SERVERS=$work/servers
 : >"$report"
-
-imports=$(go list -f '{{.TestImports}}{{.XTestImports}}' "${packages[@]}")
-[[ $imports != */krop/test/browser* ]] || hack/chromium.sh
-
-plain=()
-for package in "${packages[@]}"; do
-  [[ " ${raced[*]-} " == *" $package "* ]] || plain+=("$package")
-done
-
-status=0
-gotestsum=(hack/tool.sh gotestsum --format standard-quiet --jsonfile "$work/events" --)
+: >"$KROP_TEST_SERVERS"
 
 # tool.sh tunes the garbage collector for the compiler. Tests run with Go's defaults.
+launcher='env -u GOGC -u GOMEMLIMIT'
+if [ -n "${COVERAGE-}" ]; then
+  launcher+=" 'GOCOVERDIR=$COVERAGE'"
+  flags+=(-args "-test.gocoverdir=$COVERAGE")
+fi
+
+# Go's cache knows the files and variables that a test has read, but nothing of other programs. Tests with these imports start some.
+starts_programs=' (os/exec|[^ ]*/(go/packages|planetest|test/(testbed|testbed/process|browser|internal/fixture))) '
+cached=() fresh=()
+go list -f '{{.ImportPath}} {{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}' "${packages[@]}" >"$work/imports"
+while read -r package imports; do
+  if [[ -n ${CI-} || " $imports " =~ $starts_programs ]]; then fresh+=("$package"); else cached+=("$package"); fi
+done <"$work/imports"
+[ -s "$work/imports" ] || { echo "no package matches ${packages[*]}" >&2 && exit 1; }
+if grep -q /krop/test/browser "$work/imports"; then hack/chromium.sh; fi
+
+status=0
 run() {
   : >"$work/events"
-  "$@" -exec 'env -u GOGC -u GOMEMLIMIT' ${flags[@]+"${flags[@]}"} || status=$?
+  hack/tool.sh gotestsum --format standard-quiet --jsonfile "$work/events" -- "$@" -exec "$launcher" ${flags[@]+"${flags[@]}"} || status=$?
   cat "$work/events" >>"$report"
 }
+[ -z "${cached[*]-}" ] || run "${cached[@]}"
+[ -z "${fresh[*]-}" ] || run "${fresh[@]}" -count=1
 
-[ -z "${raced[*]-}" ] || run hack/races.sh "${gotestsum[@]}" "${raced[@]}" -race
-[ -z "${plain[*]-}" ] || run "${gotestsum[@]}" "${plain[@]}"
+[ -z "${REPORT-}${CI-}" ] || awk -F '\t' -v root="$PWD/" '
+  {key = sprintf("%-30s %-30s", substr($1, length(root) + 1), $2); starts[key]++; seconds[key] += $3}
+  END {for (key in starts) printf "%s starts: %3d  CPU seconds: %4.0f\n", key, starts[key], seconds[key]}' "$KROP_TEST_SERVERS" | sort
 [ "$status" -eq 0 ] || exit "$status"
 [ -z "${CI-}" ] || go run ./hack/skips <"$report"

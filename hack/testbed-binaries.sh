@@ -3,24 +3,26 @@
 # kept outside the checkout, in ${KROP_CACHE:-${XDG_CACHE_HOME:-~/.cache}/krop}, so that a fresh clone need not compile
 # them again.
 # usage: testbed-binaries.sh BIN COMPONENT...
-#   kcp        kcp, kcp-front-proxy, virtual-workspaces and kubectl
-#   kube       kube-apiserver, kube-controller-manager, kube-scheduler, and kwok with its stages
-#   functions  function-go-templating and function-patch-and-transform, with their modules
-#   registry   an OCI registry
-#   operators  cert-manager's controllers, a stand-in for CloudNativePG and a Crossplane provider, with their CRDs
-#   kro        kro's controller and its CRDs, for the benchmarks
+#   kcp             kcp and kubectl
+#   kcp-proxies     kcp-front-proxy and virtual-workspaces
+#   kube            kube-apiserver
+#   kube-workloads  kube-controller-manager, kube-scheduler, and kwok with its stages
+#   functions       function-go-templating and function-patch-and-transform, with their modules
+#   registry        an OCI registry
+#   operators       cert-manager's controllers, a stand-in for CloudNativePG and a Crossplane provider, with their CRDs
+#   kro             kro's controller and its CRDs, for the benchmarks
 set -euo pipefail
+hack=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export GOWORK=off # the components have their own versions of libraries
-# The binaries are kept for all checkouts, so they get no flag that changes what they do.
-GOFLAGS=$(grep -o -e '-gcflags=all=-dwarf=false' <<<"${GOFLAGS-}" || true)
+# The binaries are kept for all checkouts, so they get none of the caller's flags.
+GOFLAGS=$(grep -v '^#' "$hack/goflags")
 export GOFLAGS
 
-hack=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${KROP_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/krop}
 mkdir -p "$cache"
 cache=$(cd "$cache" && pwd)
 
-# key prints a hash of all that decides what the binaries of a component are: its module files, its build
+# key prints a hash of all that decides what the binaries of a module are: its files, its build
 # script, and the compiler with its target.
 key() {
   (
@@ -44,9 +46,10 @@ lock() {
 }
 
 # provide links the binaries of a component into the folder, and builds them first if they aren't kept yet.
+# A component's name begins with the folder of its module.
 provide() {
   local component=$1 what=$2 kept
-  kept=$cache/$component-$(key "$component")
+  kept=$cache/$component-$(key "${component%-*}")
   if [ ! -d "$kept" ]; then
     lock
   fi
@@ -59,7 +62,7 @@ provide() {
 # build compiles into a folder of its own and renames it when all is done: whoever finds the kept folder
 # finds it whole, and a build that was interrupted leaves nothing that looks done.
 build() {
-  local component=$1 what=$2 kept=$3 began=$SECONDS
+  local component=$1 module=${1%-*} what=$2 kept=$3 began=$SECONDS
   out=$(mktemp -d "$kept.XXXXXX")
   trap 'rm -rf "$out"' EXIT
   cat >&2 <<MESSAGE
@@ -67,7 +70,7 @@ Building $what
   They are compiled from Go modules, since krop's test bed downloads nothing else. On 2 cores with an empty
   build cache that takes minutes, once: the result is kept in $kept
 MESSAGE
-  "$hack/progress.sh" "Compiling $component" "$hack/$component/build.sh" "$cache/source-$(basename "$kept")" "$out"
+  "$hack/progress.sh" "Compiling $component" "$hack/$module/build.sh" "$cache/source-$module-${kept##*-}" "$out" "$component"
   chmod 755 "$out"
   [ -d "$kept" ] || mv "$out" "$kept" # it is there when somebody else was faster
   echo "Built in $((SECONDS - began)) s." >&2
@@ -78,12 +81,14 @@ shift
 mkdir -p "$bin"
 for component; do
   case $component in
-    kcp) provide kcp 'kcp v0.32.3 (kcp, kcp-front-proxy, virtual-workspaces) and kubectl: about 7 minutes.' ;;
-    kube) provide kube 'Kubernetes v1.36.3 (kube-apiserver, kube-controller-manager, kube-scheduler) and kwok v0.8.0: about 6 minutes.' ;;
-    functions) provide functions 'function-go-templating v0.13.3 and function-patch-and-transform v0.11.3, with Go 1.27: about 3 minutes.' ;;
-    registry) provide registry 'the OCI registry of CNCF distribution v3.1.1: under a minute after krop.' ;;
-    operators) provide operators "cert-manager's controllers v1.20.0 and a provider on crossplane-runtime v2.4.3, with the CRDs of CloudNativePG v1.30.2: about a minute after krop." ;;
-    kro) provide kro "kro's controller v0.9.4: about a minute after krop." ;;
+    kcp) provide kcp 'kcp v0.32.3 and kubectl.' ;;
+    kcp-proxies) provide kcp-proxies 'kcp-front-proxy and virtual-workspaces v0.32.3.' ;;
+    kube) provide kube 'kube-apiserver v1.36.3.' ;;
+    kube-workloads) provide kube-workloads 'kube-controller-manager and kube-scheduler v1.36.3, and kwok v0.8.0.' ;;
+    functions) provide functions 'function-go-templating v0.13.3 and function-patch-and-transform v0.11.3, with Go 1.27.' ;;
+    registry) provide registry 'the OCI registry of CNCF distribution v3.1.1.' ;;
+    operators) provide operators "cert-manager's controllers v1.20.0 and a provider on crossplane-runtime v2.4.3, with the CRDs of CloudNativePG v1.30.2." ;;
+    kro) provide kro "kro's controller v0.9.4." ;;
     *) echo "there is no component $component" >&2; exit 1 ;;
   esac
 done

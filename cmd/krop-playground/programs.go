@@ -8,8 +8,8 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-// kubernetes stands for all programs of a cluster, which are built together.
-const kubernetes = "kube-apiserver"
+// kubernetes stands for all programs of a cluster. kube-apiserver does not: make test builds it alone.
+const kubernetes = "kube-controller-manager"
 
 func inBin(options testbed.Options, program string) string {
 	return filepath.Join(options.Checkout, "bin", program)

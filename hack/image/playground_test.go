@@ -12,7 +12,7 @@ import (
 	"testing/fstest"
 )
 
-// The programs are those that make test has built. krop stands for the launcher.
+// The programs are those that make test-e2e has built. krop stands for the launcher.
 func TestThePlaygroundHasItsFilesAndTheLicencesOfEachProgram(t *testing.T) {
 	t.Chdir("../..")
 	krop := binary{file: "bin/krop"}

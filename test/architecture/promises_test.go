@@ -13,6 +13,7 @@ import (
 // promiseTests show what docs/reliability.md, docs/reference/access.md and the guides promise. Every change has to pass them: make one faster,
 // or name another that shows the same, but don't move it to make test-long.
 var promiseTests = []struct{ about, folder, name string }{
+	{"the main job", "internal/mainjob", "TestAnAPIFromPublishingToDeletion"},
 	{"a kill", "integration", "TestKillLosesNothingAndLeavesNothing"},
 	{"two replicas", "integration", "TestTwoKropsOnOneEtcd"},
 	{"a scheduled run", "integration", "TestAScheduleTrimsItsHistoryAndLeavesData"},
@@ -28,32 +29,78 @@ var promiseTests = []struct{ about, folder, name string }{
 }
 
 func TestCIRunsATestOfEachPromise(t *testing.T) {
-	if !anyFileHas(t, "../../.ci/run", "\nmake test\n") {
-		t.Error(".ci/run does not run all of make test")
+	if !anyFileHas(t, "../../.ci/run", "\nmake test RACE=1\nmake test-e2e\n") || !anyFileHas(t, "../../.ci/run", "\nmake verify\n") {
+		t.Error(".ci/run does not run all of make test with the race detector, make test-e2e and make verify")
 	}
-	selected, skipped := selectionOfMakeTest(t)
+	inCI := selectionsOf(t, "test", "test-e2e")
 	for _, test := range promiseTests {
 		if !anyFileHas(t, "../"+test.folder+"/*_test.go", "\nfunc "+test.name+"(") {
 			t.Errorf("test/%s lacks %s, the test of %s", test.folder, test.name, test.about)
 		}
-		if !slices.Contains(selected, "go.opendefense.cloud/krop/test/"+test.folder) || skipped.MatchString(test.name) {
-			t.Errorf("make test leaves out %s, the test of %s", test.name, test.about)
+		if inCI.runs(module+"/test/"+test.folder, test.name) == 0 {
+			t.Errorf("CI leaves out %s, the test of %s", test.name, test.about)
 		}
 	}
 }
 
-// selectionOfMakeTest returns the packages that a plain make test runs, and the tests that it skips.
-func selectionOfMakeTest(t *testing.T) ([]string, *regexp.Regexp) {
-	t.Helper()
-	command := exec.CommandContext(t.Context(), "make", "-C", "../..", "--dry-run", "test")
-	// The make that runs this test may have a selection of its own.
-	command.Env = slices.DeleteFunc(os.Environ(), regexp.MustCompile(`^(MAKEFLAGS|(LONG_)?PACKAGES|TEST_FLAGS)=`).MatchString)
-	output, err := command.CombinedOutput()
-	found := regexp.MustCompile(`hack/test.sh "(.*)" .* -skip '(.*)'.*`).FindStringSubmatch(string(output))
-	if err != nil || found == nil || strings.Contains(found[0], " -run") {
-		t.Fatalf("want a call of hack/test.sh with -skip and without -run: %v\n%s", err, output)
+func TestEachTestIsInExactlyOneLayer(t *testing.T) {
+	long := []string{module + "/test/shards", module + "/test/chaos", module + "/test/connections", module + "/test/images"}
+	inCI, declared := selectionsOf(t, "test", "test-e2e"), regexp.MustCompile(`(?m)^func (Test\w+)\(\w+ \*testing\.T\)`)
+	for path, unit := range load(t) {
+		for _, file := range unit.testFiles {
+			source, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, match := range declared.FindAllStringSubmatch(string(source), -1) {
+				name := match[1]
+				isVerified := path == module+"/test/upgrade" && strings.HasPrefix(name, "TestPromised")
+				if isVerified || under(path, long) || strings.HasPrefix(name, "TestLong") {
+					continue
+				}
+				if runs := inCI.runs(path, name); runs != 1 {
+					t.Errorf("CI runs %s of %s %d times", name, path, runs)
+				}
+			}
+		}
 	}
-	return strings.Fields(found[1]), regexp.MustCompile(found[2])
+}
+
+// selection is a call of hack/test.sh. It runs or skips the tests that match its pattern.
+type selection struct {
+	packages []string
+	pattern  *regexp.Regexp
+	skips    bool
+}
+
+type selections []selection
+
+func (all selections) runs(path, test string) (count int) {
+	for _, s := range all {
+		if slices.Contains(s.packages, path) && s.pattern.MatchString(test) != s.skips {
+			count++
+		}
+	}
+	return count
+}
+
+// selectionsOf asks make what some targets run by default.
+func selectionsOf(t *testing.T, targets ...string) (found selections) {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), "make", append([]string{"-C", "../..", "--dry-run"}, targets...)...)
+	// The make that runs this test may have a selection of its own.
+	command.Env = slices.DeleteFunc(os.Environ(), regexp.MustCompile(`^(MAKEFLAGS|\w*PACKAGES|\w*TESTS_IN|TEST_FLAGS)=`).MatchString)
+	output, err := command.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	for _, call := range regexp.MustCompile(`(?m)hack/test.sh "(.*)"(.*) -(skip|run) '(.*)'$`).FindAllStringSubmatch(string(output), -1) {
+		if strings.Contains(call[2], " -run") || strings.Contains(call[2], " -skip") {
+			t.Fatalf("want one selection of tests in: %s", call[0])
+		}
+		found = append(found, selection{strings.Fields(call[1]), regexp.MustCompile(call[4]), call[3] == "skip"})
+	}
+	return found
 }
 
 func anyFileHas(t *testing.T, pattern, text string) bool {

@@ -47,7 +47,7 @@ func (s *scene) probe(client function.Endpoint, address string) error {
 	return connection.Probe(s.t.Context())
 }
 
-func TestARenewalRollsThePodsAndEachClientFitsEachPod(t *testing.T) {
+func TestEndToEndARenewalRollsThePodsAndEachClientFitsEachPod(t *testing.T) {
 	s := newScene(t)
 	// It was deployed so long ago that the renewal is due.
 	_, err := s.site().ensureSecret(t.Context(), time.Now().Add(renewBefore-validity))

@@ -11,7 +11,7 @@ import (
 )
 
 // A function package is an image whose entry point is the program. It gets no arguments, so the pod has to fit its defaults.
-func TestThePodFitsTheDefaultsOfCrossplanesFunctions(t *testing.T) {
+func TestEndToEndThePodFitsTheDefaultsOfCrossplanesFunctions(t *testing.T) {
 	container := (&site{function: &v1alpha1.Function{}}).container()
 	if len(container.Command)+len(container.Args) > 0 || container.Env[0].Value != container.VolumeMounts[0].MountPath {
 		t.Errorf("the container is %+v", container)
