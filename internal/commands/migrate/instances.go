@@ -108,8 +108,10 @@ func (m *migration) removeInstance(ctx context.Context, a *api, i *instance) err
 	case live.GetDeletionTimestamp() != nil && slices.Equal(live.GetFinalizers(), []string{metav1.FinalizerOrphanDependents}):
 		return errStillThere
 	case live.GetResourceVersion() != i.Object.GetResourceVersion():
+		before := *i
 		a.merge([]*unstructured.Unstructured{live})
 		if err := m.save(); err != nil {
+			*i = before // otherwise the next attempt would take this version for saved
 			return err
 		}
 	}
