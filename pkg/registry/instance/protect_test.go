@@ -1,0 +1,162 @@
+package instance_test
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
+	"k8s.io/apiserver/pkg/registry/rest"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/storage/fence"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/registry/instance"
+	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/test/testbed/etcdtest"
+)
+
+// marking is a composer that passes marks on to children.
+type marking struct {
+	*scripted
+	isRestored bool
+	marked     []*unstructured.Unstructured
+	// exactName is that of each instance's only child; empty for no child.
+	exactName string
+}
+
+func exactNode() engine.Node {
+	node := engine.Node{ID: "login", Target: v1alpha1.TargetProvider, GVR: corev1.SchemeGroupVersion.WithResource("secrets")}
+	node.Naming.Exact = true
+	return node
+}
+
+func (m *marking) Preflight(ctx context.Context, request compose.Request) (*compose.Result, error) {
+	result, err := m.scripted.Preflight(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	result.Plan = &engine.Plan{}
+	if m.exactName == "" {
+		return result, nil
+	}
+	row := v1alpha1.ComposedResource{ID: "login", Target: v1alpha1.TargetProvider, APIVersion: "v1", Resource: "secrets", Name: m.exactName}
+	result.Plan.Nodes = []engine.NodePlan{{Node: new(exactNode()), Children: []engine.Child{{Key: row.Key()}}}}
+	return result, engine.SetComposition(result.Instance, v1alpha1.Composition{Resources: []v1alpha1.ComposedResource{row}})
+}
+
+func (m *marking) IsCurrent(context.Context, compose.Request) bool { return !m.isRestored }
+
+func (m *marking) Mark(_ context.Context, request compose.Request) error {
+	m.marked = append(m.marked, request.Instance)
+	return nil
+}
+
+// guarded has instances that store their whole status, and accept the annotations which guard data.
+type guarded struct {
+	setup
+	catalog      registry.Catalog
+	marks        marking
+	namespaceUID types.UID
+}
+
+func startGuarded(t *testing.T) *guarded {
+	t.Helper()
+	return startReplica(t, etcdtest.URL(etcdtest.Run(t)), func(*instance.Builder) {})
+}
+
+func startReplica(t *testing.T, etcdURL string, configure func(*instance.Builder)) *guarded {
+	t.Helper()
+	backend, err := etcd.Connect(t.Context(), etcd.BackendConfig{Client: etcd.ClientConfig{Endpoints: []string{etcdURL}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(backend.Close)
+	g := &guarded{marks: marking{scripted: &scripted{}}, namespaceUID: "first"}
+	builder := &instance.Builder{
+		NewStore: func(k *kind.Kind, export v1alpha1.ExportKey) (*kind.Store, error) {
+			allowed := []string{v1alpha1.AnnotationProtected, v1alpha1.AnnotationDataPolicy, v1alpha1.AnnotationTakeBack}
+			return kind.NewStore(k, kind.StoreOptions{Backend: backend, ExportCluster: export.Cluster, Allowed: allowed})
+		},
+		NamespaceUID: func(context.Context, v1alpha1.InstanceKey) (types.UID, error) { return g.namespaceUID, nil },
+		Composer:     &g.marks, Namespaces: anyNamespace{}, Locks: &registry.Locks{}, Timeout: time.Minute,
+		Catalog: &g.catalog, Fences: fence.Install(backend.Client(), backend.Prefix()),
+	}
+	configure(builder)
+	program := &engine.Program{Blueprint: "widgets", Export: export, CRD: definition(), DataPolicy: &v1alpha1.DataPolicy{Default: v1alpha1.DeletionRetain}}
+	program.Nodes = []engine.Node{exactNode()}
+	program.CRD.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["status"] = apiextensionsv1.JSONSchemaProps{Type: "object", XPreserveUnknownFields: new(true)}
+	served, err := builder.Build(t.Context(), registry.NewPrograms(program, nil, nil), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(served.Records.Destroy)
+	g.catalog.Set(served)
+	g.marks.records, g.main = served.Records, served.Storage["widgets"].(*instance.REST)
+	g.ctx = genericapirequest.WithNamespace(etcd.WithCluster(t.Context(), consumer), namespace)
+	return g
+}
+
+func TestAWriteInALaterNamespaceOfTheSameNameNeedsTakeBack(t *testing.T) {
+	g := startGuarded(t)
+	earlier := g.create(t, "one")
+	g.namespaceUID = "second"
+	if _, err := g.update(earlier, "spec", "large"); !apierrors.IsAlreadyExists(err) || !strings.Contains(err.Error(), v1alpha1.AnnotationTakeBack+"=second") {
+		t.Fatalf("got %v, want AlreadyExists with the annotation to set", err)
+	}
+	v1alpha1.Annotate(earlier, v1alpha1.AnnotationTakeBack, "second")
+	if taken, err := g.update(earlier, "spec", "large"); err != nil || deletion.NamespaceOf(taken) != "second" {
+		t.Errorf("got %v, %v, want it in the second namespace", taken, err)
+	}
+}
+
+func TestANewProtectionReachesTheChildrenBeforeTheAnswerAndHidesNoRestore(t *testing.T) {
+	g := startGuarded(t)
+	for name, wantCounter := range map[string]int64{"current": 1, "restored": 0} {
+		g.marks.isRestored, g.marks.marked = name == "restored", nil
+		protected := g.create(t, name)
+		v1alpha1.Annotate(protected, v1alpha1.AnnotationProtected, "true")
+		stored, err := g.put(protected)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(g.marks.marked) != 1 || !v1alpha1.IsProtected(g.marks.marked[0]) {
+			t.Errorf("%s: children were marked for %v", name, g.marks.marked)
+		}
+		if got := deletion.CounterOf(stored); got != wantCounter {
+			t.Errorf("%s: the counter is %d, want %d", name, got, wantCounter)
+		}
+	}
+}
+
+func TestAConsumerCannotChooseToDeleteDataThatTheProviderRetains(t *testing.T) {
+	g := startGuarded(t)
+	chosen := g.create(t, "one")
+	v1alpha1.Annotate(chosen, v1alpha1.AnnotationDataPolicy, string(v1alpha1.DeletionDelete))
+	if _, err := g.put(chosen); !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "the provider allows [Retain]") {
+		t.Errorf("got %v, want 422 with the allowed policies", err)
+	}
+}
+
+func TestTheOrphanDependentsOfOldClientsKeepsChildrenToo(t *testing.T) {
+	s, options := start(t), &metav1.DeleteOptions{}
+	s.create(t, "one")
+	if err := json.Unmarshal([]byte(`{"orphanDependents": true}`), options); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := s.main.Delete(s.ctx, "one", rest.ValidateAllObjectFunc, options); err != nil || !isOrphaning(s.get(t, "one")) {
+		t.Errorf("got %v, and the annotations %v", err, s.get(t, "one").GetAnnotations())
+	}
+}
