@@ -1,0 +1,127 @@
+- name: deletion-protected-instance
+  breaks: 'docs/deletion.md: nothing is deleted if the user deletes a protected instance'
+  file: internal/deletion/protection/obstacles.go
+  replace: ', Protected: v1alpha1.IsProtected(p.Instance)}'
+  with: '}'
+  package: internal/deletion/protection
+  test: TestAProtectedInstanceIsNotDeletedByItselfOrWithItsParent
+
+- name: deletion-absence-deletes-data
+  breaks: 'docs/deletion.md: data is deleted only on request'
+  file: internal/deletion/rule.go
+  replace: 'case f.Data != v1alpha1.DataNone:'
+  with: 'case f.Data != v1alpha1.DataNone && !f.Expired:'
+  package: internal/deletion
+  test: TestEachCauseHasItsRowOfTheTable
+
+- name: deletion-reverse-order
+  breaks: 'docs/deletion.md: children are deleted in reverse dependency order'
+  file: pkg/compose/teardown.go
+  replace: 'rows, rows, engine.TeardownWave)'
+  with: 'rows, rows, slices.Clone)'
+  package: pkg/compose
+  test: TestTeardownGoesInReverseAndAwaitsEachWave
+
+- name: deletion-held-instance
+  breaks: 'docs/deletion.md: deleting an instance that is held after a restore keeps its data'
+  file: pkg/compose/teardown.go
+  replace: 'request.Outdated || composition.Hold != ""'
+  with: 'request.Outdated'
+  package: pkg/compose
+  test: TestARestoredInstanceNeitherChangesNorDeletesNewerData
+
+- name: deletion-allow-data-loss
+  breaks: 'docs/deletion.md: a revision deletes data only if allow-data-loss names it'
+  file: pkg/compose/causes.go
+  replace: 'program.AllowDataLoss[row.ID] > max(w.revision, 1)'
+  with: 'len(program.AllowDataLoss) > 0'
+  package: pkg/compose
+  test: TestARevisionOnlyDeletesDataThatAllowDataLossHasNamedSinceTheLastOne
+
+- name: deletion-nested-cause
+  breaks: 'docs/deletion.md: a nested instance inherits the cause of a change'
+  file: pkg/compose/causes.go
+  replace: 'passed == v1alpha1.CauseRevisionChanged || passed'
+  with: 'passed'
+  package: pkg/compose
+  test: TestAnUpdateByItsParentDeletesDataOfANestedInstanceOnlyForAUser
+
+- name: deletion-retained-data
+  breaks: 'docs/deletion.md: data with the policy Retain is not taken back until somebody allows it'
+  file: pkg/compose/takeback.go
+  replace: '!a.isReplaced() && !w.isRetainedByUnbinding(a.foreign)'
+  with: '!a.isReplaced()'
+  package: pkg/compose
+  test: TestRetainedDataThatHasOutlivedItsBindingIsOnlyTakenBackOnRequest
+
+- name: deletion-binding-cascade-orphan
+  breaks: 'docs/deletion.md: all children stay if an APIBinding is deleted with --cascade=orphan'
+  file: pkg/gc/bindings.go
+  replace: 'seen.cause = v1alpha1.CauseBindingOrphaned'
+  with: 'seen.cause = v1alpha1.CauseBindingDeleted'
+  package: pkg/gc
+  test: TestABindingThatIsDeletedWithCascadeOrphanKeepsItsInstances
+
+- name: deletion-failed-read
+  breaks: 'docs/deletion.md: krop deletes nothing if a read fails'
+  file: pkg/gc/absence.go
+  replace: "holders, known := config.Bindings.Holders(ctx, r.key.Export)\n\t\tconfirmed = known && "
+  with: "holders, _ := config.Bindings.Holders(ctx, r.key.Export)\n\t\tconfirmed = "
+  package: pkg/gc
+  test: TestKcpIsAskedAgainBeforeAnOrphanLosesAnything
+
+- name: deletion-shared-namespace
+  breaks: 'docs/deletion.md: a Namespace stays while it contains a child that any instance keeps'
+  file: pkg/gc/neighbours.go
+  replace: 'isProtected || row.DeletionPolicy.Keeps() ||'
+  with: 'isProtected ||'
+  package: pkg/gc
+  test: TestTheSweepKeepsANamespaceWhileSomethingInItStays
+
+- name: deletion-earlier-namespace
+  breaks: 'docs/deletion.md: a new namespace of the same name does not get the instances of the earlier one'
+  file: pkg/registry/instance/namespace.go
+  replace: 'return deletion.SetNamespace(instance, present)'
+  with: 'return nil'
+  package: pkg/registry/instance
+  test: TestAWriteInALaterNamespaceOfTheSameNameNeedsTakeBack
+
+- name: deletion-second-owner
+  breaks: 'docs/deletion.md: an object with a second owner stays'
+  file: internal/controllers/owners/claimed.go
+  replace: 'case len(others) > 0, p.policy'
+  with: 'case p.policy'
+  package: internal/controllers/owners
+  test: TestAnOwnedObjectOnlyGoesUnchangedAndWithItsLastOwner
+
+- name: deletion-absent-owner
+  breaks: '2a70519a: kcp does not collect the objects of an absent instance'
+  file: pkg/apiserver/collector.go
+  replace: 'strings.HasSuffix(r.UserAgent()'
+  with: 'strings.HasPrefix(r.UserAgent()'
+  package: pkg/apiserver
+  test: TestKcpsCollectorOnlyLearnsOfOwnersThatWereSeenBeingDeleted
+
+- name: deletion-orphaned-child-owned-again
+  breaks: 'e661a840: a child is never given back to a binding that has orphaned it'
+  file: pkg/compose/ownership.go
+  replace: 'return w.composer.owners.ConfirmOwners(ctx, w.request.Program.Export, w.request.Consumer, wanted)'
+  with: 'return nil'
+  package: pkg/compose
+  test: TestABindingThatHasOrphanedAChildDoesNotOwnItAgain
+
+- name: deletion-cached-sign-of-data
+  breaks: '8238ca38: a child is read live before a write can drop it, since a finalizer makes it count as data'
+  file: pkg/compose/cached.go
+  replace: 'w.isBlocked(&node) || w.unsettled'
+  with: 'w.unsettled'
+  package: pkg/compose
+  test: TestALateSignOfDataKeepsAChildThatAWriteDrops
+
+- name: deletion-successors-children
+  breaks: '06bb3b3b: a child that a restored instance waits for is no orphan'
+  file: pkg/gc/restored.go
+  replace: 's.kind == nil || o.parent != nil'
+  with: 's.kind == nil || o.parent == nil'
+  package: pkg/gc
+  test: TestTheChildOfASuccessorIsNoOrphanWhileARestoredInstanceListsIt

@@ -1,0 +1,79 @@
+- name: security-shard-names
+  breaks: 'docs/security.md: with --shard-names, the group system:masters has no meaning'
+  file: pkg/apiserver/authentication.go
+  replace: 'return i.shards.Has(named.GetName())'
+  with: 'return i.shards.Has(named.GetName()) || slices.Contains(named.GetGroups(), user.SystemPrivilegedGroup)'
+  package: pkg/apiserver
+  test: TestTrust
+
+- name: security-direct-user
+  breaks: 'docs/security.md: the rights of a user who calls krop directly are checked in the workspace'
+  file: pkg/apiserver/access.go
+  replace: 'who.isShard() || who.trust == trustTicket'
+  with: 'who.trust != trustNone'
+  package: pkg/apiserver
+  test: TestTrust
+
+- name: security-ticket-for-one-request
+  breaks: 'docs/security.md: a watch ticket is good only for the same method, path and query'
+  file: pkg/apiserver/ticket.go
+  replace: 'r.Method, routeFrom(r.Context()).path,'
+  with: 'r.Method, r.URL.Path,'
+  package: pkg/apiserver
+  test: TestTicketIsGoodForOneWatchOnAnyReplica
+
+- name: security-other-providers-children
+  breaks: "docs/security.md: on a host, an externalRef does not find other providers' children"
+  file: pkg/compose/references.go
+  replace: 'l.node.Reference.Target == v1alpha1.TargetHost {'
+  with: 'l.node.Reference.Target == v1alpha1.TargetProvider {'
+  package: pkg/compose
+  test: TestAnExternalRefFindsNoChildOfAnotherProviderOnTheHost
+
+- name: security-allowed-addresses
+  breaks: 'docs/security.md: krop calls only the allowed addresses for a provider'
+  file: internal/clients/dialer/dialer.go
+  replace: 'err != nil || !c.allow(to.Addr())'
+  with: 'err != nil && !c.allow(to.Addr())'
+  package: internal/clients/dialer
+  test: TestClientsStayWithinTheListAndTheirBound
+
+- name: security-logs
+  breaks: "docs/security.md: the Pods of exposed logs are found from the UIDs in the instance's status"
+  file: internal/clients/podlog/sources.go
+  replace: 'child.GetUID() != row.UID || !engine'
+  with: '!engine'
+  package: internal/clients/podlog
+  test: TestOnlyTheInstancesOwnContainersAreRead
+
+- name: security-connection-details
+  breaks: 'docs/security.md: functions get a Secret only if the child that names it is its controller, by UID'
+  file: pkg/engine/connectiondetails.go
+  replace: 'controller != nil && controller.UID == child.GetUID()'
+  with: 'controller != nil'
+  package: pkg/engine/kro
+  test: TestConnectionDetailsNeedTheChildAsController
+
+- name: security-authors-rights
+  breaks: "docs/security.md: in the provider's workspace, a blueprint can do only what its author may do"
+  file: pkg/registry/blueprint/rights.go
+  replace: 'AuthorFrom(ctx), neededRights(d.program, v1alpha1.TargetProvider)'
+  with: 'AuthorFrom(ctx), neededRights(d.program, v1alpha1.TargetHost)'
+  package: pkg/registry/blueprint
+  test: TestAnAuthorNeedsRightsOnlyForWhatIsReadOrWrittenInTheProvidersWorkspace
+
+- name: security-page-writes
+  breaks: "docs/security.md: a write of krop ui must be JSON from the page's own origin"
+  file: pkg/ui/requests.go
+  replace: 'r.Host || r.Header.Get("Content-Type")'
+  with: 'r.Host && r.Header.Get("Content-Type")'
+  package: pkg/ui
+  test: TestOnlyThePageMayWrite
+
+- name: security-leftover-secret
+  breaks: 'bfc58128: a leftover Secret is only for the instance that it names'
+  file: internal/admission/reservation/leftover.go
+  replace: 'return &user{Seen: e.live.GetUID()}'
+  with: 'return nil'
+  package: pkg/compose
+  test: TestALeftoverSecretWithoutAReservationIsOnlyForTheInstanceThatItNames
