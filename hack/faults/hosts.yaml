@@ -1,0 +1,15 @@
+- name: hosts-missing-is-gone
+  breaks: "docs/deletion.md: what is absent may be in a newer backup, so krop keeps tracking its children"
+  file: internal/kinds/hosts/departure.go
+  replace: "return plane.ErrNoSuchHost"
+  with: "return plane.ErrHostGone"
+  package: internal/kinds/hosts
+  test: TestAHostThatIsOnlyMissingIsNotGivenUp
+
+- name: hosts-move-loses-password
+  breaks: "1f9dd670: a move treats a function's Secret as data, which stays on the old host"
+  file: internal/kinds/moves/survey.go
+  replace: "c.isManaged() || c.mayKeepValues()"
+  with: "c.isManaged()"
+  package: internal/kinds/moves
+  test: TestDataWithoutAMarkStaysOnTheOldHost
