@@ -2,6 +2,7 @@ package operations
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -39,6 +40,10 @@ func TestARunSkipsNoInstanceForWhatALaggingCacheSays(t *testing.T) {
 	s := start(t)
 	s.instance("alpha/changed", "", "ready: false")
 	s.create(onRequest + forAll + `when: "${object.spec.ready}"`)
+	s.await("<nil>", func() string { // the cache has to have the old version
+		_, err := s.instances.GetCached(s.ctx, s.instanceKey("alpha/changed"))
+		return fmt.Sprint(err)
+	})
 	s.lag.Lock() // a list waits three seconds for the cache, and then asks etcd
 	defer s.lag.Unlock()
 	s.edit("alpha/changed", true, "spec", "ready")
