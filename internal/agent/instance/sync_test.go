@@ -166,3 +166,24 @@ func TestTheCopyOfAnEarlierInstanceIsHeldWhateverItsCounter(t *testing.T) {
 		s.remote.has(stores, "a", "one")
 	}
 }
+
+func TestAnAdoptionThatWouldRemoveAnItemIsHeld(t *testing.T) {
+	s := synced(t)
+	s.binding.ConflictPolicy = api.ConflictAdopt
+	s.local.patch(stores, "a", "spec: {disks: [{name: first}, {name: second}]}")
+	s.sync("")
+	s.local.lose()
+	s.local.addStore("a", "one")
+	s.local.patch(stores, "a", "spec: {disks: [{name: first}]}")
+	if message := s.sync(api.ReasonNeedsConfirmation); !strings.Contains(message, `would remove spec.disks[name="second"]`) {
+		t.Error(message)
+	}
+}
+
+func TestABackupWithoutACounterIsHeldForItsOlderStatus(t *testing.T) {
+	s := synced(t)
+	s.remote.patch(stores, "a", "status: {composition: {counter: 2}}", "status")
+	s.local.patch(stores, "a", "{metadata: {annotations: null}, spec: {text: earlier}}")
+	s.sync(api.ReasonNeedsConfirmation)
+	s.remote.has(stores, "a", "one")
+}
