@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -25,16 +26,45 @@ const maxExampleRuns = 20
 
 // crossplaneImport is krop import for the files of Crossplane.
 type crossplaneImport struct {
-	in       *inputs
-	examples []*document
-	apis     []*crossplane.API
-	options  crossplane.Options
-	packages *xpkgs
+	conversion conversion
+	in         *inputs
+	examples   []*document
+	apis       []importedAPI
+	options    crossplane.Options
+	packages   *xpkgs
 	// composites asks for the composite kind of each claim.
 	composites bool
 	// produces are the kinds of --produces.
 	produces []schema.GroupVersionKind
 }
+
+// conversion has the steps that --legacy changes.
+type conversion interface {
+	// read and addComposites set the APIs of the import.
+	read() []crossplane.Note
+	addComposites()
+	operations() ([]string, []crossplane.Note, error)
+	// builtInFunctions get no Function in the output.
+	builtInFunctions() []string
+	unused() []problem
+	decisions(result *draft) []problem
+}
+
+// importedAPI is a crossplane.API or a crossplane.LegacyAPI.
+type importedAPI interface {
+	GVK() schema.GroupVersionKind
+	Blueprint(options crossplane.Options) (string, []crossplane.Note, error)
+	StandIns(options crossplane.Options) []*apiextensionsv1.CustomResourceDefinition
+	Instance(composite *unstructured.Unstructured) *unstructured.Unstructured
+	Produces(gvk schema.GroupVersionKind, namespace, key string)
+	Requires(function string, gvk schema.GroupVersionKind)
+	Returned(example *unstructured.Unstructured, key string, returned *unstructured.Unstructured)
+	Reports(status map[string]any)
+	Ran()
+}
+
+// currentConversion makes blueprints that run by Crossplane's rules.
+type currentConversion struct{ *crossplaneImport }
 
 // draft is the blueprints, from all that is known so far.
 type draft struct {
@@ -52,12 +82,16 @@ func objectsOf(documents []*document) (objects []*unstructured.Unstructured) {
 }
 
 func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples []*document, out, stderr io.Writer) error {
-	apis, notes := crossplane.Read(objectsOf(in.documents), objectsOf(slices.Concat(examples, in.documents)))
-	c := &crossplaneImport{in: in, examples: examples, apis: apis, packages: o.packages, composites: o.composites}
+	c := &crossplaneImport{in: in, examples: examples, packages: o.packages, composites: o.composites}
+	c.conversion = currentConversion{c}
+	if o.legacy {
+		c.conversion = legacyConversion{c}
+	}
 	c.options = crossplane.Options{Target: v1alpha1.Target(o.target), Kinds: in.kinds, Composites: sets.New[schema.GroupKind]()}
 	for _, b := range in.blueprints {
 		c.options.Composites.Insert(b.defines())
 	}
+	notes := c.conversion.read()
 	if err := c.learnKinds(o.produces); err != nil {
 		return err
 	}
@@ -65,7 +99,7 @@ func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples 
 	if err != nil {
 		return err
 	}
-	problems = slices.Concat(in.ignored(), c.problemsOf(append(notes, result.notes...)), problems, c.unused(), c.packages.notes())
+	problems = slices.Concat(in.ignored(), c.problemsOf(append(notes, result.notes...)), problems, c.conversion.unused(), c.packages.notes())
 	stubs, missing, err := c.functionsOf(ctx, result)
 	if err != nil {
 		return err
@@ -73,7 +107,7 @@ func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples 
 	if _, err := io.WriteString(out, result.text+stubs); err != nil {
 		return err
 	}
-	problems = slices.Concat(problems, c.decisions(result), missing)
+	problems = slices.Concat(problems, c.conversion.decisions(result), missing)
 	report(stderr, problems)
 	if result.text == "" {
 		return cmp.Or(errorsIn(problems), errNothingToImport)
@@ -102,21 +136,41 @@ func (c *crossplaneImport) learnKinds(produces []string) error {
 	return nil
 }
 
+func (c currentConversion) read() []crossplane.Note {
+	apis, notes := crossplane.Read(objectsOf(c.in.documents), objectsOf(slices.Concat(c.examples, c.in.documents)))
+	c.setAPIs(apis)
+	return notes
+}
+
 // addComposites is repeated, since an example can show that a function returns a composite.
-func (c *crossplaneImport) addComposites() {
-	c.apis = crossplane.WithComposites(c.apis, func(kind schema.GroupKind) bool {
+func (c currentConversion) addComposites() {
+	c.setAPIs(crossplane.WithComposites(c.options.APIs, func(kind schema.GroupKind) bool {
 		return c.composites || slices.ContainsFunc(slices.Concat(c.examples, c.in.documents), func(d *document) bool {
 			return d.Object.GroupVersionKind().GroupKind() == kind
 		})
-	})
-	c.options.APIs = c.apis
-	for _, api := range c.apis {
-		c.options.Composites.Insert(api.GVK().GroupKind())
+	}))
+}
+
+func (c currentConversion) setAPIs(apis []*crossplane.API) {
+	c.options.APIs, c.apis = apis, nil
+	for _, api := range apis {
+		c.addAPI(api)
 	}
 }
 
+func (c *crossplaneImport) addAPI(api importedAPI) {
+	c.apis = append(c.apis, api)
+	c.options.Composites.Insert(api.GVK().GroupKind())
+}
+
+func (c currentConversion) operations() ([]string, []crossplane.Note, error) {
+	return crossplane.Operations(objectsOf(c.in.documents), crossplane.OperationOptions{Options: c.options, Produces: c.produces})
+}
+
+func (currentConversion) builtInFunctions() []string { return []string{v1alpha1.FunctionAutoReady} }
+
 func (c *crossplaneImport) draft() (*draft, error) {
-	c.addComposites()
+	c.conversion.addComposites()
 	var texts []string
 	result := &draft{compiled: &inputs{}}
 	known, err := kinds.New()
@@ -133,7 +187,7 @@ func (c *crossplaneImport) draft() (*draft, error) {
 			_ = known.Add(standIn) // the compiler says what is wrong with such a kind
 		}
 	}
-	operations, notes, err := crossplane.Operations(objectsOf(c.in.documents), crossplane.OperationOptions{Options: c.options, Produces: c.produces})
+	operations, notes, err := c.conversion.operations()
 	if err != nil {
 		return nil, err
 	}
@@ -178,14 +232,14 @@ func (c *crossplaneImport) runExamples(ctx context.Context, addresses functionAd
 	}
 }
 
-func isInstanceOf(api *crossplane.API, d *document) bool {
+func isInstanceOf(api importedAPI, d *document) bool {
 	return d.Object.GroupVersionKind().GroupKind() == api.GVK().GroupKind() && d.Object.GetAnnotations()[v1alpha1.AnnotationProducedKey] == ""
 }
 
 // example is a composite resource with its API and the blueprint of that.
 type example struct {
 	*document
-	api       *crossplane.API
+	api       importedAPI
 	blueprint *blueprint
 }
 
@@ -239,7 +293,7 @@ func (c *crossplaneImport) problemsOf(notes []crossplane.Note) (problems []probl
 }
 
 // unused warns of the objects that are neither converted nor examples.
-func (c *crossplaneImport) unused() (warnings []problem) {
+func (c currentConversion) unused() (warnings []problem) {
 	for _, d := range c.in.documents {
 		if !crossplane.Converts(d.Object) && !d.definesKind() && !c.options.Composites.Has(d.Object.GroupVersionKind().GroupKind()) {
 			advice := cmp.Or(crossplane.Advice(d.Object), "krop import does not know this kind. Check its spelling, or apply it where your Compositions need it")
@@ -250,7 +304,7 @@ func (c *crossplaneImport) unused() (warnings []problem) {
 }
 
 // decisions are the errors of the blueprints, and the kinds that are left to define or to bind.
-func (c *crossplaneImport) decisions(result *draft) (problems []problem) {
+func (c currentConversion) decisions(result *draft) (problems []problem) {
 	guessed := sets.New[schema.GroupVersionKind]()
 	for _, d := range result.compiled.documents {
 		if isOperation(d.Object) {
@@ -276,7 +330,7 @@ func (c *crossplaneImport) decisions(result *draft) (problems []problem) {
 
 // functionsOf returns the Functions that the blueprints call, and a warning for each that is only a comment.
 func (c *crossplaneImport) functionsOf(ctx context.Context, result *draft) (text string, warnings []problem, err error) {
-	seen := sets.New(v1alpha1.FunctionAutoReady)
+	seen := sets.New(c.conversion.builtInFunctions()...)
 	for _, d := range result.compiled.documents {
 		at := "spec.pipeline.steps"
 		if isOperation(d.Object) {

@@ -93,12 +93,18 @@ func (a *API) Reports(fields map[string]any) {
 
 // Instance is a copy of a composite resource that the blueprint accepts.
 func (a *API) Instance(composite *unstructured.Unstructured) *unstructured.Unstructured {
+	instance, spec := copyWithSpec(composite)
+	a.dropForeignMachinery(spec)
+	return instance
+}
+
+// copyWithSpec returns a copy and its spec, which it adds if there is none.
+func copyWithSpec(composite *unstructured.Unstructured) (*unstructured.Unstructured, map[string]any) {
 	instance := composite.DeepCopy()
 	spec, isObject := instance.Object["spec"].(map[string]any)
 	if !isObject {
 		spec = map[string]any{}
 		instance.Object["spec"] = spec
 	}
-	a.dropForeignMachinery(spec)
-	return instance
+	return instance, spec
 }

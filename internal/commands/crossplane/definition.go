@@ -75,22 +75,28 @@ func readDefinition(object *unstructured.Unstructured) (*definition, *Note) {
 func guessDefinition(c *composition, examples []*unstructured.Unstructured) *definition {
 	d, gvk := &definition{object: c.object, guessed: true}, c.Spec.CompositeTypeRef.gvk()
 	d.Spec.Group, d.Spec.Names.Kind = gvk.Group, gvk.Kind
-	var spec openAPI
 	for _, example := range examples {
 		fields, _ := example.Object["spec"].(map[string]any)
-		widen(&spec, fields)
 		if example.GetNamespace() != "" {
 			d.Spec.Scope = string(v1alpha1.ScopeNamespaced)
 		} else if fields["crossplane"] != nil {
 			d.Spec.Scope = cmp.Or(d.Spec.Scope, string(v1alpha1.ScopeCluster))
 		}
 	}
-	for _, name := range machinery {
+	d.Spec.Versions = []version{{Name: gvk.Version}}
+	d.Spec.Versions[0].Schema.Root.Properties = map[string]openAPI{"spec": guessSpec(examples, machinery)}
+	return d
+}
+
+func guessSpec(examples []*unstructured.Unstructured, leftOut []string) (spec openAPI) {
+	for _, example := range examples {
+		_, fields := copyWithSpec(example)
+		widen(&spec, fields)
+	}
+	for _, name := range leftOut {
 		delete(spec.Properties, name)
 	}
-	d.Spec.Versions = []version{{Name: gvk.Version}}
-	d.Spec.Versions[0].Schema.Root.Properties = map[string]openAPI{"spec": spec}
-	return d
+	return spec
 }
 
 func (d *definition) kind() schema.GroupKind {

@@ -36,11 +36,21 @@ type Note struct {
 
 // Read returns an API for each kind that the Compositions among the objects implement. Examples are composite resources. They
 // stand in for a definition that is missing.
-func Read(objects, examples []*unstructured.Unstructured) (apis []*API, notes []Note) {
+func Read(objects, examples []*unstructured.Unstructured) ([]*API, []Note) {
+	return reader{readDefinition, readComposition}.read(objects, examples)
+}
+
+// reader decodes the fields that a conversion knows.
+type reader struct {
+	definition  func(object *unstructured.Unstructured) (*definition, *Note)
+	composition func(object *unstructured.Unstructured, all []*unstructured.Unstructured) (*composition, *Note)
+}
+
+func (r reader) read(objects, examples []*unstructured.Unstructured) (apis []*API, notes []Note) {
 	var kinds []schema.GroupKind
 	compositions := map[schema.GroupKind][]*composition{}
 	for _, object := range ofKind(objects, compositionKind) {
-		c, problem := readComposition(object, objects)
+		c, problem := r.composition(object, objects)
 		if problem != nil {
 			notes = append(notes, *problem)
 			continue
@@ -53,7 +63,7 @@ func Read(objects, examples []*unstructured.Unstructured) (apis []*API, notes []
 	}
 	definitions := map[schema.GroupKind]*definition{}
 	for _, object := range ofKind(objects, definitionKind) {
-		d, problem := readDefinition(object)
+		d, problem := r.definition(object)
 		switch {
 		case problem != nil:
 			notes = append(notes, *problem)

@@ -54,11 +54,15 @@ func isOfProvider(gvk schema.GroupVersionKind) bool {
 
 // StandIns are definitions that allow any content, for the kinds of the blueprint that the options don't know. With them, the rest of
 // the blueprint can be compiled and run.
-func (a *API) StandIns(options Options) (standIns []*apiextensionsv1.CustomResourceDefinition) {
+func (a *API) StandIns(options Options) []*apiextensionsv1.CustomResourceDefinition {
+	return standInsFor(a.kinds(), a.guessNamespaced, options)
+}
+
+func standInsFor(kinds []schema.GroupVersionKind, isNamespaced func(schema.GroupVersionKind) bool, options Options) (standIns []*apiextensionsv1.CustomResourceDefinition) {
 	anything := openAPI{Type: "object", XPreserveUnknownFields: new(true)}
 	root := anything
 	root.Properties = map[string]openAPI{"spec": anything, "status": anything}
-	for _, gvk := range a.kinds() {
+	for _, gvk := range kinds {
 		if _, err := options.Kinds.Resolve(v1alpha1.TargetHost, gvk); err == nil || options.Composites.Has(gvk.GroupKind()) {
 			continue
 		}
@@ -69,7 +73,7 @@ func (a *API) StandIns(options Options) (standIns []*apiextensionsv1.CustomResou
 				Name: gvk.Version, Served: true, Storage: true, Schema: &apiextensionsv1.CustomResourceValidation{OpenAPIV3Schema: &root},
 			}},
 		}
-		if a.guessNamespaced(gvk) {
+		if isNamespaced(gvk) {
 			spec.Scope = apiextensionsv1.NamespaceScoped
 		}
 		standIns = append(standIns, &apiextensionsv1.CustomResourceDefinition{ObjectMeta: metav1.ObjectMeta{Name: resource.GroupResource().String()}, Spec: spec})

@@ -60,6 +60,9 @@ func (w *write) checkCompatible(ctx context.Context, old, object *unstructured.U
 		return err
 	case renaming != nil && use.instances > 0: // the annotation may be left from an edit of the schema, and is no consent to lose data
 		renaming.Detail += fmt.Sprintf(" (%s): undo this change, or publish it as a new blueprint with another group or kind", use)
+		if composite.Of(&before.Spec) == nil {
+			renaming.Detail += ". If it comes from krop import, run that with --legacy"
+		}
 		return invalid(before.Name, field.ErrorList{renaming})
 	case object.GetAnnotations()[v1alpha1.AnnotationAllowBreaking] == "true":
 		warning.AddWarning(ctx, "", allowed(breaks, use.String()))
