@@ -260,6 +260,9 @@ func (k *servedKind) composed(result *compose.Result) bool {
 	if result.Err != nil || result.Contested || made.GraphRevision != program.Revision || hasDeleting(made) {
 		return false // the controller prunes, moves instances to new revisions, and renews their status later
 	}
+	if made.Move != nil {
+		return false // an edit may have made it ready, and only the controller clears the previous host
+	}
 	if len(k.controller.workloads.Causes(key)) > 0 {
 		return false // a request doesn't know them
 	}
