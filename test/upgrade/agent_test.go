@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -25,15 +26,15 @@ const (
 `
 )
 
-// TestLongAnUpgradedAgentKeepsWhatItFinds: the last release has connected one namespace, to an API that has got a new version since.
+// TestLongAnUpgradedAgentKeepsWhatItFinds: release a99e00fc has connected one namespace, to an API that has got a new version since.
 // The agent, krop, the chart and the connection are upgraded one after the other.
 func TestLongAnUpgradedAgentKeepsWhatItFinds(t *testing.T) {
 	t.Parallel()
-	older := replaceable(t, latest)
+	older := replaceable(t, format5)
 	chart := chartIn(older) + "-agent"
-	must(t, os.CopyFS(chart, os.DirFS(chartIn(checkoutOf(t, latest))+"-agent")))
+	must(t, os.CopyFS(chart, os.DirFS(chartIn(checkoutOf(t, format5))+"-agent")))
 	must(t, os.WriteFile(filepath.Join(chart, "templates", "policies.yaml"), []byte("# That release has none.\n"), 0o600))
-	bed := boot(t, testbed.Options{Checkout: older, WithoutHost: true})
+	bed := fixture.Start(t, testbed.Options{Checkout: older, WithoutHost: true})
 	cluster, err := bed.StartCluster(t.Context(), clusterAdmin)
 	must(t, err)
 	must(t, cluster.StartAgent(t.Context(), 0))

@@ -24,15 +24,21 @@ func chartIn(dir string) string { return filepath.Join(dir, "charts", "krop") }
 func TestPromisedChartValues(t *testing.T) {
 	t.Parallel()
 	forEach(t, releases, func(t *testing.T, release string) {
-		wantNone(t, brokenValues(t, chartIn(checkoutOf(t, release)), chartIn(checkout)))
+		before := copyOf(t, chartIn(checkoutOf(t, release)))
+		if formats[release] >= formats[format6] {
+			must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/chart")))
+		}
+		wantNone(t, brokenValues(t, before, chartIn(checkout)))
 	})
 }
 
 func TestPromisedValuesOfTheAgentsChart(t *testing.T) {
 	t.Parallel()
-	before := copyOf(t, chartIn(checkoutOf(t, latest))+"-agent")
-	must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/agent")))
-	wantNone(t, brokenValues(t, before, chartIn(checkout)+"-agent"))
+	forEach(t, laterReleases, func(t *testing.T, release string) {
+		before := copyOf(t, chartIn(checkoutOf(t, release))+"-agent")
+		must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/agent")))
+		wantNone(t, brokenValues(t, before, chartIn(checkout)+"-agent"))
+	})
 }
 
 func TestBrokenChartValuesAreNoticed(t *testing.T) {
@@ -152,6 +158,10 @@ func samplesOf(t *testing.T, prefix string, schema jsonSchema) map[string][]any 
 				must(t, json.Unmarshal(raw.Raw, &choice))
 				found[path] = append(found[path], choice)
 			}
+		case path == "kcp.release", path == "kcp.fullname": // they become a part of an address
+			found[path] = []any{"sample"}
+		case len(field.AnyOf) > 0:
+			found[path] = valueSamples[field.AnyOf[0].Type]
 		default:
 			found[path] = valueSamples[field.Type]
 		}

@@ -14,6 +14,7 @@ import (
 
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -62,13 +63,14 @@ func keepsItsUIDs(t *testing.T, version string) {
 	}
 	replace(t, older, checkout)
 	intact()
+	// The changelog says that graphRevision has replaced this field of the oldest version.
+	delete(before.project.Properties["status"].Properties["composition"].Properties, "revision")
+	stillAnswers(t, bed, before)
 	setUpAgain(t, bed)
 	replace(t, older, checkoutOf(t, version))
 	refusesNewerData(t, bed)
 	replace(t, older, checkout)
 	intact()
-	// The changelog says that graphRevision has replaced this field of the oldest version.
-	delete(before.project.Properties["status"].Properties["composition"].Properties, "revision")
 	stillServes(t, bed, before)
 	if version == oldest { // going back would break promises of each kind
 		wantNoticed(t, observe(t, bed).brokenBy(before), "/graphrevisions answers", "discovery of graphrevisions lists watch",
@@ -81,7 +83,7 @@ func keepsItsUIDs(t *testing.T, version string) {
 }
 
 // fill creates a Project, and Disks of the same name in two workspaces. It returns their identities.
-func fill(t *testing.T, bed *testbed.Bed) map[string]string {
+func fill(t *testing.T, bed *fixture.Bed) map[string]string {
 	t.Helper()
 	kubectl(t, bed, testbed.Provider, "apply", "-f", "testdata/disks.yaml")
 	create := func(consumer testbed.User, file string) {
@@ -96,10 +98,16 @@ func fill(t *testing.T, bed *testbed.Bed) map[string]string {
 	return identities(t, bed)
 }
 
-func setUpAgain(t *testing.T, bed *testbed.Bed) {
+// setUpWorkspaces takes the steps of the administrator and the provider with the krop of a checkout.
+func setUpWorkspaces(t *testing.T, bed *fixture.Bed, dir string) {
 	t.Helper()
-	run(t, kropIn(checkout), "bootstrap", "--kubeconfig="+bed.Kubeconfig(testbed.Admin), "--external-url="+bed.KropURL())
-	run(t, kropIn(checkout), "prepare", "--kubeconfig="+bed.Kubeconfig(testbed.Provider))
+	run(t, kropIn(dir), "bootstrap", "--kubeconfig="+bed.Kubeconfig(testbed.Admin), "--external-url="+bed.KropURL())
+	run(t, kropIn(dir), "prepare", "--kubeconfig="+bed.Kubeconfig(testbed.Provider))
+}
+
+func setUpAgain(t *testing.T, bed *fixture.Bed) {
+	t.Helper()
+	setUpWorkspaces(t, bed, checkout)
 	kubectl(t, bed, testbed.Host, "apply", "-f", filepath.Join(checkout, manifests.HostFolder))
 	for _, export := range []string{"projects.example.org", "disks.example.org"} {
 		kubectl(t, bed, testbed.Provider, "wait", "cachedresourceendpointslice/"+export, "--for=jsonpath={.status.endpoints[0].url}")
@@ -107,7 +115,7 @@ func setUpAgain(t *testing.T, bed *testbed.Bed) {
 	}
 }
 
-func refusesNewerData(t *testing.T, bed *testbed.Bed) {
+func refusesNewerData(t *testing.T, bed *fixture.Bed) {
 	t.Helper()
 	must(t, bed.Krop.Stop())
 	if err := bed.Krop.Start(t.Context()); err == nil || !strings.Contains(err.Error(), "start the newer krop again") {
@@ -118,7 +126,7 @@ func refusesNewerData(t *testing.T, bed *testbed.Bed) {
 // objects are by workspace, resource and name.
 type objects map[string]*unstructured.Unstructured
 
-func list(t *testing.T, bed *testbed.Bed, user testbed.User, selector string, resources ...schema.GroupVersionResource) objects {
+func list(t *testing.T, bed *fixture.Bed, user testbed.User, selector string, resources ...schema.GroupVersionResource) objects {
 	t.Helper()
 	found := objects{}
 	for _, resource := range resources {
@@ -132,7 +140,7 @@ func list(t *testing.T, bed *testbed.Bed, user testbed.User, selector string, re
 }
 
 // identities are the UIDs of blueprints and instances, with their spec and state, and those of exports, with their hash.
-func identities(t *testing.T, bed *testbed.Bed) map[string]string {
+func identities(t *testing.T, bed *fixture.Bed) map[string]string {
 	t.Helper()
 	stored := list(t, bed, testbed.Provider, "", blueprints)
 	maps.Copy(stored, list(t, bed, testbed.Consumer, "", projects, disks))
@@ -150,11 +158,16 @@ func identities(t *testing.T, bed *testbed.Bed) map[string]string {
 }
 
 // children are those of all instances, on all planes.
-func children(t *testing.T, bed *testbed.Bed) objects {
+func children(t *testing.T, bed *fixture.Bed) objects {
+	t.Helper()
+	return childrenIn(t, bed, testbed.Consumer, testbed.Consumer2, testbed.Provider, testbed.Host)
+}
+
+func childrenIn(t *testing.T, bed *fixture.Bed, users ...testbed.User) objects {
 	t.Helper()
 	found := objects{}
-	for _, user := range []testbed.User{testbed.Consumer, testbed.Consumer2, testbed.Provider, testbed.Host} {
-		maps.Copy(found, list(t, bed, user, v1alpha1.LabelInstanceUID, configMaps, serviceAccounts))
+	for _, user := range users {
+		maps.Copy(found, list(t, bed, user, v1alpha1.LabelInstanceUID, configMaps, secrets, serviceAccounts))
 	}
 	return found
 }

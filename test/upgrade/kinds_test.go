@@ -15,6 +15,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/storage/storageformat"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -22,34 +23,74 @@ import (
 // orphaned. After the upgrade each object has all that it had, and each of them still does its job.
 func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
 	t.Parallel()
-	older := replaceable(t, latest)
-	bed := start(t, testbed.Options{Checkout: older, HostInKCP: true, KropFlags: onLoopback})
+	s, older := startWithServices(t, latest)
+	fillFormat6(s) // first, since its restart resets the metrics
+	opensWhole(s, older, releasedData{release: latest, plurals: []string{"vaults", "signs"}, settle: awaitOnlyTheHold, expect: expectRecountedDisks})
+	format6Holds(s)
+	settled(t, s.bed)
+}
+
+func TestDataOfFormat5OpensWhole(t *testing.T) {
+	t.Parallel()
+	s, older := startWithServices(t, format5)
+	opensWhole(s, older, releasedData{release: format5, settle: func(shell) { settled(t, s.bed) }, expect: expectRecompiledTeams})
+}
+
+// startWithServices starts a release with a registry, the Function counter and the Host eu.
+func startWithServices(t *testing.T, release string) (_ shell, older string) {
+	t.Helper()
+	older = replaceable(t, release)
+	bed := start(t, testbed.Options{Checkout: older, HostInKCP: true})
 	s := shell{t: t, bed: bed, env: []string{"HOST=" + bed.Kubeconfig(testbed.Host)}}
 	s = s.withServices(`{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "census"}}`)
+	s.run(testbed.Provider, `
+		sed "s/ADDRESS/$FUNCTION/" testdata/services.yaml | kubectl apply -f -
+		testdata/hosts.sh eu="$HOST"
+		kubectl wait --for=condition=Ready --timeout=60s function/counter`)
+	return s, older
+}
+
+// releasedData is what sets the data of one release apart.
+type releasedData struct {
+	release string
+	// plurals are those of the instances that only this release has.
+	plurals []string
+	// settle waits until krop has nothing left to do.
+	settle func(shell)
+	// expect checks what the upgrade may change, and updates what was stored to match.
+	expect func(s shell, stored objects)
+}
+
+func opensWhole(s shell, older string, data releasedData) {
+	t, bed := s.t, s.bed
 	fill(t, bed)
 	fillEveryKind(s)
 	fillEveryState(s)
 	awaitCounts(s)
-	settled(t, bed)
-	stored, composed, served := everything(t, bed), children(t, bed), observe(t, bed)
+	if data.release == format5 {
+		s.await(testbed.Provider, "kubectl get rgd/disks -o jsonpath='<{.status.rollout.instances[*].ready}>'", "<2>")
+	}
+	data.settle(s)
+	stored, composed, served := data.everything(t, bed), children(t, bed), observe(t, bed)
 
 	replace(t, older, checkout)
 	restart(t, bed)
+	stillAnswers(t, bed, served)
 	setUpAgain(t, bed)
-	if storageformat.Current > latestFormat {
-		replace(t, older, checkoutOf(t, latest))
+	if storageformat.Current > formats[data.release] {
+		replace(t, older, checkoutOf(t, data.release))
 		refusesNewerData(t, bed)
 		replace(t, older, checkout)
 		restart(t, bed)
 	}
-	settled(t, bed)
-	expectRecompiledTeams(s, stored)
-	eventually(t, func() error { return stored.keptBy(everything(t, bed)) })
-	// The children of the Project with a Usage become protected.
+	data.settle(s)
+	data.expect(s, stored)
+	eventually(t, func() error { return stored.keptBy(data.everything(t, bed)) })
+	// The children of the Project with a Usage are protected. Format 5 has not marked them so.
 	s.await(testbed.Consumer, "kubectl get configmap/shop-settings -o yaml", v1alpha1.AnnotationInstanceProtected+`: "true"`)
 	others := objects{}
 	for name, child := range composed {
-		if !strings.HasPrefix(child.GetName(), "shop-") {
+		if data.release != format5 || !strings.HasPrefix(child.GetName(), "shop-") {
 			others[name] = child
 		}
 	}
@@ -58,13 +99,20 @@ func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
 	everyStateHolds(s)
 	everyKindWorks(s)
 	stillServes(t, bed, served)
-	settled(t, bed)
+	data.settle(s)
 	after := children(t, bed)
 	for name, was := range composed {
 		if is := after[name]; is == nil || is.GetUID() != was.GetUID() {
 			t.Errorf("%s was deleted", name)
 		}
 	}
+}
+
+// expectRecountedDisks leaves out how many Disks are ready. The orphan keeps the readiness of its last pass, which races with the unbinding.
+func expectRecountedDisks(_ shell, stored objects) {
+	blueprint := stored["provider/resourcegraphdefinitions/disks"].Object
+	unstructured.RemoveNestedField(blueprint, "status", "rollout", "instances")
+	unstructured.RemoveNestedField(blueprint, "status", "notReady")
 }
 
 // expectRecompiledTeams checks the one revision that the upgrade makes, and updates what was stored to match. Teams nest Projects, whose
@@ -89,9 +137,6 @@ func expectRecompiledTeams(s shell, stored objects) {
 func fillEveryKind(s shell) {
 	s.t.Helper()
 	s.run(testbed.Provider, `
-		kubectl create secret generic eu --from-file=kubeconfig="$HOST"
-		sed "s/ADDRESS/$FUNCTION/" testdata/services.yaml | kubectl apply -f -
-		kubectl wait --for=condition=Ready --timeout=60s host/eu function/counter
 		krop bind root:provider:projects.example.org --timeout=60s
 		for version in 1.0.0 1.1.0; do
 			sed "s/VERSION/$version/" testdata/teams.yaml | krop package push "$REGISTRY/teams" -f - --schemas testdata/projects.yaml
@@ -128,7 +173,7 @@ func fillEveryState(s shell) {
 func awaitCounts(s shell) {
 	s.t.Helper()
 	s.await(testbed.Provider, "kubectl get rgd disks projects teams -o jsonpath='{.items[*].status.instances}'", "2 4 3")
-	s.await(testbed.Provider, "kubectl get rgd disks projects -o jsonpath='{.items[*].status.rollout.instances[*].ready}'", "2 4")
+	s.await(testbed.Provider, "kubectl get rgd/projects -o jsonpath='<{.status.rollout.instances[*].ready}>'", "<4>")
 }
 
 func everyStateHolds(s shell) {
@@ -159,10 +204,13 @@ func everyKindWorks(s shell) {
 }
 
 // everything is all instances, and all objects of the release's own kinds. It fails if a kind has none.
-func everything(t *testing.T, bed *testbed.Bed) objects {
+func (d releasedData) everything(t *testing.T, bed *fixture.Bed) objects {
 	t.Helper()
 	found := list(t, bed, testbed.Consumer, "", projects, disks, projects.GroupVersion().WithResource("teams"))
-	files, err := filepath.Glob(filepath.Join(checkoutOf(t, latest), "manifests", "crd", "*.yaml"))
+	for _, plural := range d.plurals {
+		maps.Copy(found, list(t, bed, testbed.Consumer, "", projects.GroupVersion().WithResource(plural)))
+	}
+	files, err := filepath.Glob(filepath.Join(checkoutOf(t, d.release), "manifests", "crd", "*.yaml"))
 	must(t, err)
 	for _, file := range files {
 		user, plural := testbed.Provider, decoded[apiextensionsv1.CustomResourceDefinition](t, file).Spec.Names.Plural

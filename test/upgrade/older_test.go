@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -16,13 +17,21 @@ const (
 	baseline = "06783dd47419"
 	// oldest is the first commit whose data krop opens.
 	oldest = "0dddb9ce303a"
-	// latest is the last release, and latestFormat that of its data.
-	latest       = "a99e00fc"
-	latestFormat = 5
+	// format5 and format6 are the first releases that write these storage formats.
+	format5 = "a99e00fc"
+	format6 = "0ebb6d71"
+	// latest is the last release.
+	latest = format6
 )
 
-// releases are the commits whose promises hold.
-var releases = []string{baseline, latest}
+// releases are the commits whose promises hold, from the oldest on.
+var releases = []string{baseline, format5, format6}
+
+// formats are those of the data of the releases.
+var formats = map[string]int{baseline: 2, format5: 5, format6: 6}
+
+// laterReleases have the agent, and all of krop's kinds.
+var laterReleases = releases[1:]
 
 // forEach runs a test for several versions at once.
 func forEach(t *testing.T, versions []string, test func(t *testing.T, version string)) {
@@ -33,15 +42,6 @@ func forEach(t *testing.T, versions []string, test func(t *testing.T, version st
 			test(t, version)
 		})
 	}
-}
-
-// olderVersion is the newest tag before this commit, or latest until there is one.
-func olderVersion() string {
-	version, err := exec.Command("git", "describe", "--tags", "--abbrev=0", "--match=v*", "HEAD^").Output()
-	if err != nil {
-		return latest
-	}
-	return strings.TrimSpace(string(version))
 }
 
 // checkoutOf has the sources of a version, and its krop. All tests share it. A clone without the version fails the test.
@@ -67,7 +67,7 @@ func replace(t *testing.T, older, other string) {
 	must(t, os.Symlink(kropIn(other), kropIn(older)))
 }
 
-func restart(t *testing.T, bed *testbed.Bed) {
+func restart(t *testing.T, bed *fixture.Bed) {
 	t.Helper()
 	must(t, bed.Krop.Stop())
 	must(t, bed.Krop.Start(t.Context()))

@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -20,47 +22,78 @@ var record = flag.Bool("record", false, "write to testdata/commands what the lat
 // recordingPause lets the release finish its work before a command that only reads is recorded.
 const recordingPause = 2 * time.Second
 
+// The prompts of a transcript say how a command runs. With "USER$ COMMAND", it runs once.
+const (
+	// repeated runs until it fits.
+	repeated = "~"
+	// applied runs once, and prints manifests that users pipe to kubectl.
+	applied = "|"
+)
+
 // TestPromisedDocumentedCommands replays testdata/commands/RELEASE.txt with the examples of that release, and with this checkout's krop
-// and manifests. "USER$ COMMAND" runs once, and "USER~ COMMAND" until it fits. The indented lines below it are what a release has printed.
+// and manifests. The indented lines below a command are what a release has printed. The later releases share a test bed, in their order.
 func TestPromisedDocumentedCommands(t *testing.T) {
 	t.Parallel()
-	forEach(t, releases, func(t *testing.T, release string) {
-		file := filepath.Join("testdata", "commands", release+".txt")
-		transcript, err := os.ReadFile(file)
-		must(t, err)
-		s := readerOf(t, release)
-		if *record {
-			recorded := entry.ReplaceAllStringFunc(string(transcript), func(text string) string { return stepOf(text).record(s, release) })
-			must(t, os.WriteFile(file, []byte(recorded), 0o600))
-			return
-		}
-		entries := entry.FindAllString(string(transcript), -1)
-		if len(entries) == 0 {
-			t.Fatalf("%s has no commands", file)
-		}
-		for _, text := range entries {
-			stepOf(text).replay(s)
-		}
-	})
+	for _, shared := range [][]string{{baseline}, laterReleases} {
+		t.Run(strings.Join(shared, "-"), func(t *testing.T) {
+			t.Parallel()
+			r := newReader(t)
+			for _, release := range shared {
+				r.follow(release)
+			}
+		})
+	}
 }
 
-// readerOf is the shell of somebody who follows the documentation of a release.
-func readerOf(t *testing.T, release string) shell {
+// reader is somebody who follows the documentation of releases.
+type reader struct {
+	shell
+	// clusters are the ids of the workspaces.
+	clusters []string
+}
+
+func (r reader) follow(release string) {
+	examples, file := filepath.Join(r.dir, "examples"), filepath.Join("testdata", "commands", release+".txt")
+	must(r.t, os.RemoveAll(examples))
+	must(r.t, os.CopyFS(examples, os.DirFS(filepath.Join(checkoutOf(r.t, release), "examples"))))
+	transcript, err := os.ReadFile(file)
+	must(r.t, err)
+	if *record {
+		recorded := entry.ReplaceAllStringFunc(string(transcript), func(text string) string { return stepOf(text).record(r, release) })
+		must(r.t, os.WriteFile(file, []byte(recorded), 0o600))
+		return
+	}
+	entries := entry.FindAllString(string(transcript), -1)
+	if len(entries) == 0 {
+		r.t.Fatalf("%s has no commands", file)
+	}
+	for _, text := range entries {
+		stepOf(text).replay(r)
+	}
+}
+
+func newReader(t *testing.T) (r reader) {
 	t.Helper()
 	options := testbed.Options{WithoutHost: true}
 	if *record {
-		options.Checkout, options.KropFlags = replaceable(t, latest), onLoopback
+		options.Checkout = replaceable(t, latest)
 	}
-	s := shell{t: t, bed: boot(t, options), dir: t.TempDir()}
-	must(t, os.CopyFS(filepath.Join(s.dir, "examples"), os.DirFS(filepath.Join(checkoutOf(t, release), "examples"))))
+	s := shell{t: t, bed: fixture.Start(t, options), dir: t.TempDir()}
 	must(t, os.Symlink(filepath.Join(checkout, "manifests"), filepath.Join(s.dir, "manifests")))
 	must(t, os.Symlink(filepath.Join(checkout, "test", "upgrade", "testdata"), filepath.Join(s.dir, "testdata")))
 	s.env = []string{"DATA=" + s.bed.DataDir("krop"), "KROP_URL=" + s.bed.KropURL()}
+	for _, user := range []testbed.User{testbed.Provider, testbed.Consumer, testbed.Consumer2} {
+		cluster, err := s.bed.Cluster(t.Context(), user)
+		must(t, err)
+		r.clusters = append(r.clusters, cluster)
+		s.env = append(s.env, strings.ToUpper(string(user))+"="+s.bed.Kubeconfig(user))
+	}
 	// The function stands in for that of the nightly backup.
-	return s.withServices(`{"apiVersion": "infra.example.org/v1", "kind": "DatabaseBackup", "metadata": {"name": "orders"}, "spec": {"server": "orders", "keepDays": 7}}`)
+	r.shell = s.withServices(`{"apiVersion": "infra.example.org/v1", "kind": "DatabaseBackup", "metadata": {"name": "orders"}, "spec": {"server": "orders", "keepDays": 7}}`)
+	return r
 }
 
-var entry = regexp.MustCompile(`(?m)^(\w+)([$~]) (.*)\n((?:    .*\n)*)`)
+var entry = regexp.MustCompile(`(?m)^(\w+)([$~|]) (.*)\n((?:  [ +-] .*\n)*)`)
 
 // step is a command of a transcript.
 type step struct {
@@ -76,52 +109,61 @@ func stepOf(text string) step {
 func (c step) String() string { return string(c.user) + c.prompt + " " + c.command + "\n" }
 
 // run prints CLUSTER for the ids of workspaces.
-func (c step) run(s shell) (string, int) {
-	output, code := s.try(c.user, c.command)
-	for _, user := range []testbed.User{testbed.Provider, testbed.Consumer, testbed.Consumer2} {
-		cluster, err := s.bed.Cluster(s.t.Context(), user)
-		must(s.t, err)
+func (c step) run(r reader) (string, int) {
+	separator := "\n"
+	if c.prompt == applied {
+		separator += endOfManifests + "\n"
+	}
+	output, code := r.trySeparated(c.user, c.command, separator)
+	for _, cluster := range r.clusters {
 		output = strings.ReplaceAll(output, cluster, "CLUSTER")
 	}
 	return output, code
 }
 
 // record takes the output of the latest release, unless the command fails there and works in the release that has documented it.
-func (c step) record(s shell, release string) string {
-	if c.prompt == "~" {
+// Manifests are always those of the latter, and are recorded only once, so that no difference is accepted unseen.
+func (c step) record(r reader, release string) string {
+	documented := reader{r.withKropOf(checkoutOf(r.t, release)), r.clusters}
+	switch c.prompt {
+	case applied:
+		return c.String() + cmp.Or(c.output, transcribed(c.run(documented)))
+	case repeated:
 		time.Sleep(recordingPause)
 	}
-	output, code := c.run(s)
+	output, code := c.run(r)
 	if code != 0 && release != latest {
-		if earlier, itsCode := c.run(s.withKropOf(checkoutOf(s.t, release))); itsCode == 0 {
+		if earlier, itsCode := c.run(documented); itsCode == 0 {
 			output, code = earlier, 0
 		}
 	}
 	return c.String() + transcribed(output, code)
 }
 
-func (c step) replay(s shell) {
-	s.t.Helper()
-	check := func() error { return c.compare(transcribed(c.run(s))) }
-	if c.prompt == "~" {
-		eventually(s.t, check)
+func (c step) replay(r reader) {
+	r.t.Helper()
+	check := func() error { return c.compare(transcribed(c.run(r))) }
+	if c.prompt == repeated {
+		eventually(r.t, check)
 	} else if err := check(); err != nil {
-		s.t.Error(err)
+		r.t.Error(err)
 	}
 }
 
-// corrected maps lines that a release has printed by mistake to those that take their place.
-var corrected = strings.NewReplacer(
-	"# settings: waits for record\n", "# settings: in the consumer's workspace\n", // it only reads a name, which krop render knows
-)
-
-// compare wants all released lines, in their order. There may be more, such as warnings and new fields.
 func (c step) compare(output string) error {
 	if exitLine.FindString(output) != exitLine.FindString(c.output) {
 		return fmt.Errorf("%s%shas another exit code than the release:\n%s", c, output, c.output)
 	}
-	rest := slices.Collect(strings.Lines(withQuotedLines(output)))
-	for line := range strings.Lines(withQuotedLines(corrected.Replace(c.output))) {
+	if c.prompt == applied {
+		return c.compareManifests(output)
+	}
+	return c.compareLines(c.output, output)
+}
+
+// compareLines wants all released lines, in their order. There may be more, such as warnings and new fields.
+func (c step) compareLines(released, output string) error {
+	rest := slices.Collect(strings.Lines(output))
+	for line := range strings.Lines(released) {
 		i := slices.Index(rest, line)
 		if i < 0 {
 			return fmt.Errorf("%s%slacks this line of the release:\n%s", c, output, line)
@@ -155,6 +197,7 @@ var masks = []struct {
 	{regexp.MustCompile(`(?m)^(Waiting for .*|Rolling out .*|\S+: (Pending|Running)\b.*|.* \((\d+[ms])+\))$`), ""}, // progress
 	{regexp.MustCompile(`\d{4}-\d\d-\d\d(T[\d:.]+Z)?`), "TIME"},
 	{regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`), "UID"},
+	{regexp.MustCompile(`[\w+/=.-]{200,}`), "CREDENTIAL"},
 	{regexp.MustCompile(`sha256:[0-9a-f]+`), "DIGEST"},
 	{regexp.MustCompile(`(127\.0\.0\.1|localhost):\d+`), "ADDRESS"},
 	{regexp.MustCompile(`-([a-z2-7]{13}|[0-9a-f]{12,16})\b`), "-HASH"},

@@ -19,28 +19,41 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
 // releasedMetrics is how many metrics a release shows with one instance. Some only show once they have counted something:
 // TestDataOfTheLatestReleaseOpensWhole compares those of functions, operations and packages.
-var releasedMetrics = map[string]int{baseline: 15, latest: 24}
+var releasedMetrics = map[string]int{baseline: 15, format5: 24, format6: 34}
 
-// TestOlderDataKeepsItsUIDs shows that this comparison can fail.
+// One test bed goes through all releases. TestOlderDataKeepsItsUIDs shows that this comparison can fail.
 func TestPromisedRoutesMetricsAndInstanceFields(t *testing.T) {
 	t.Parallel()
-	forEach(t, releases, servesAsBefore)
-}
-
-func servesAsBefore(t *testing.T, release string) {
-	older := replaceable(t, release)
+	older := replaceable(t, baseline)
 	bed := start(t, testbed.Options{Checkout: older, WithoutHost: true})
 	kubectl(t, bed, testbed.Consumer, "apply", "-f", "testdata/project.yaml")
-	var before served
+	promised := []served{observeRelease(t, bed, baseline)}
+	for _, release := range laterReleases {
+		replace(t, older, checkoutOf(t, release))
+		restart(t, bed)
+		setUpWorkspaces(t, bed, older)
+		kubectl(t, bed, testbed.Consumer, "patch", "project/shop", "--type=merge", fmt.Sprintf(`--patch={"spec":{"owner":%q}}`, release))
+		promised = append(promised, observeRelease(t, bed, release))
+	}
+	replace(t, older, checkout)
+	restart(t, bed)
+	for _, before := range promised {
+		stillServes(t, bed, before)
+	}
+}
+
+func observeRelease(t *testing.T, bed *fixture.Bed, release string) (before served) {
+	t.Helper()
 	eventually(t, func() error {
 		if before = observe(t, bed); before.metrics != releasedMetrics[release] {
-			return fmt.Errorf("the release shows %d metrics, want %d", before.metrics, releasedMetrics[release])
+			return fmt.Errorf("%s shows %d metrics, want %d", release, before.metrics, releasedMetrics[release])
 		}
 		if delete(before.failed, "/readyz/exports"); len(before.failed) > 0 {
 			return fmt.Errorf("the release does not answer, so these routes would not be compared: %v", before.failed)
@@ -48,9 +61,7 @@ func servesAsBefore(t *testing.T, release string) {
 		return nil
 	})
 	t.Log(strings.Join(sets.List(before.facts), "\n"))
-	replace(t, older, checkout)
-	restart(t, bed)
-	stillServes(t, bed, before)
+	return before
 }
 
 // served is what clients see of a krop that runs, and that has the Project "shop".
@@ -68,9 +79,22 @@ func (s served) brokenBy(after served) []string {
 }
 
 // stillServes uses krop, so that its metrics show, and compares it with an older one.
-func stillServes(t *testing.T, bed *testbed.Bed, before served) {
+func stillServes(t *testing.T, bed *fixture.Bed, before served) {
 	t.Helper()
 	kubectl(t, bed, testbed.Consumer, "patch", "project/shop", "--type=merge", `--patch={"spec":{"tier":"large"}}`)
+	awaitServed(t, bed, before)
+}
+
+// stillAnswers is stillServes without the write, and so without metrics.
+func stillAnswers(t *testing.T, bed *fixture.Bed, before served) {
+	t.Helper()
+	isMetric := func(fact string) bool { return strings.HasPrefix(fact, "krop_") }
+	before.facts = sets.New(slices.DeleteFunc(before.facts.UnsortedList(), isMetric)...)
+	awaitServed(t, bed, before)
+}
+
+func awaitServed(t *testing.T, bed *fixture.Bed, before served) {
+	t.Helper()
 	eventually(t, func() error {
 		if broken := before.brokenBy(observe(t, bed)); len(broken) > 0 {
 			return errors.New("this breaks users of an older krop:\n" + strings.Join(broken, "\n"))
@@ -87,7 +111,7 @@ type observer struct {
 	url    string
 }
 
-func observe(t *testing.T, bed *testbed.Bed) served {
+func observe(t *testing.T, bed *fixture.Bed) served {
 	t.Helper()
 	o := &observer{served: served{facts: sets.New[string](), failed: map[string]string{}}, t: t, client: clientNamed(t, bed, "kcp-shard"), url: bed.KropURL()}
 	provider, err := bed.Cluster(t.Context(), testbed.Provider)
@@ -106,7 +130,7 @@ func observe(t *testing.T, bed *testbed.Bed) served {
 	return o.served
 }
 
-func clientNamed(t *testing.T, bed *testbed.Bed, name string) *http.Client {
+func clientNamed(t *testing.T, bed *fixture.Bed, name string) *http.Client {
 	t.Helper()
 	pair, err := bed.PKI().Client(pki.Client, pki.Identity{Name: name})
 	must(t, err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -20,7 +21,7 @@ const scriptTimeout = 3 * time.Minute
 // shell runs scripts as the users of a test bed.
 type shell struct {
 	t   *testing.T
-	bed *testbed.Bed
+	bed *fixture.Bed
 	dir string
 	env []string
 }
@@ -34,9 +35,6 @@ func (s shell) withServices(object string) shell {
 	return s
 }
 
-// onLoopback lets an older krop call these.
-var onLoopback = []string{"--allowed-addresses=127.0.0.1,::1", "--allowed-plaintext-addresses=127.0.0.1,::1"}
-
 // withKropOf takes the command krop from a checkout.
 func (s shell) withKropOf(dir string) shell {
 	path := []string{filepath.Join(dir, "bin"), filepath.Join(checkout, "bin"), os.Getenv("PATH")}
@@ -47,6 +45,11 @@ func (s shell) withKropOf(dir string) shell {
 // try returns stdout followed by stderr, and the exit code.
 func (s shell) try(user testbed.User, script string) (string, int) {
 	s.t.Helper()
+	return s.trySeparated(user, script, "\n")
+}
+
+func (s shell) trySeparated(user testbed.User, script, separator string) (string, int) {
+	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), scriptTimeout)
 	defer cancel()
 	var stdout, stderr strings.Builder
@@ -56,14 +59,16 @@ func (s shell) try(user testbed.User, script string) (string, int) {
 	if err := command.Run(); command.ProcessState == nil {
 		s.t.Fatal(err)
 	}
-	return strings.TrimSpace(stdout.String() + "\n" + stderr.String()), command.ProcessState.ExitCode()
+	return strings.TrimSpace(stdout.String() + separator + stderr.String()), command.ProcessState.ExitCode()
 }
 
-func (s shell) run(user testbed.User, script string) {
+func (s shell) run(user testbed.User, script string) string {
 	s.t.Helper()
-	if output, code := s.try(user, script); code != 0 {
+	output, code := s.try(user, script)
+	if code != 0 {
 		s.t.Fatalf("%s$ %s\n%s\nexit code %d", user, script, output, code)
 	}
+	return output
 }
 
 // await repeats a script until it succeeds and prints a text.

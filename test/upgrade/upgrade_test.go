@@ -17,12 +17,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
 const (
-	// bootTimeout is for all servers on a busy machine with two cores.
-	bootTimeout = 5 * time.Minute
 	// idle instances are there before the upgrade, and nobody touches them.
 	idle = 10
 	// writers keep several requests on their way at any moment.
@@ -33,26 +33,26 @@ var (
 	checkout, _     = filepath.Abs("../..")
 	projects        = schema.GroupVersionResource{Group: "example.org", Version: "v1alpha1", Resource: "projects"}
 	configMaps      = schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}
+	secrets         = schema.GroupVersionResource{Version: "v1", Resource: "secrets"}
 	serviceAccounts = schema.GroupVersionResource{Version: "v1", Resource: "serviceaccounts"}
 )
 
 // TestUpgradeUnderLoad: two replicas of an older version are replaced, one after the other. No write is refused, but for those that
 // resent explains, nothing is lost, and children of instances that nobody touches only get their marks.
-func TestUpgradeUnderLoad(t *testing.T) { upgradeUnderLoad(t, olderVersion()) }
+func TestUpgradeUnderLoad(t *testing.T) { forEach(t, laterReleases, upgradeUnderLoad) }
 
 func TestLongUpgradeOfTheBaselineUnderLoad(t *testing.T) { upgradeUnderLoad(t, baseline) }
 
 func upgradeUnderLoad(t *testing.T, version string) {
-	t.Logf("upgrading from %s", version)
 	older := replaceable(t, version)
-	bed := start(t, testbed.Options{Checkout: older, Faults: true})
+	bed := start(t, testbed.Options{Checkout: older, Faults: true, WithoutHost: true})
 	consumer := client(t, bed, testbed.Consumer)
 	for i := range idle {
 		_, err := consumer.Resource(projects).Namespace("default").Create(t.Context(), project(fmt.Sprintf("idle-%d", i)), metav1.CreateOptions{})
 		must(t, err)
 	}
 	settled(t, bed)
-	before := children(t, bed)
+	before := childrenIn(t, bed, testbed.Consumer, testbed.Provider)
 	if len(before) != 3*idle {
 		t.Fatalf("%d instances have %d children, want 3 each", idle, len(before))
 	}
@@ -72,39 +72,29 @@ func upgradeUnderLoad(t *testing.T, version string) {
 
 	settled(t, bed) // krop check finds each instance's children
 	load.check(t)
-	sameChildren(t, before, children(t, bed))
-}
-
-func boot(t *testing.T, options testbed.Options) *testbed.Bed {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
-	defer cancel()
-	bed, err := testbed.Start(ctx, options)
-	must(t, err)
-	t.Cleanup(func() { must(t, bed.Stop()) })
-	return bed
+	sameChildren(t, before, childrenIn(t, bed, testbed.Consumer, testbed.Provider))
 }
 
 // start starts an older krop, and offers Projects to the consumer.
-func start(t *testing.T, options testbed.Options) *testbed.Bed {
+func start(t *testing.T, options testbed.Options) *fixture.Bed {
 	t.Helper()
-	bed := boot(t, options)
+	bed := fixture.Start(t, options)
 	kubectl(t, bed, testbed.Provider, "apply", "-f", "testdata/projects.yaml")
 	bind(t, bed, testbed.Consumer, "projects")
 	return bed
 }
 
-// bind binds the API of one of the provider's blueprints.
-func bind(t *testing.T, bed *testbed.Bed, consumer testbed.User, plural string) {
+// bind binds the API of one of the provider's blueprints. The oldest version has no krop bind.
+func bind(t *testing.T, bed *fixture.Bed, consumer testbed.User, plural string) {
 	t.Helper()
-	kubectl(t, bed, testbed.Provider, "wait", "--for=condition=Ready", "--timeout=60s", "rgd/"+plural)
+	_, err := bed.Published(t.Context(), testbed.Provider, plural)
+	must(t, err)
 	kubectl(t, bed, consumer, "apply", "-f", "testdata/"+plural+"-binding.yaml")
-	kubectl(t, bed, consumer, "wait", "--for=condition=Ready", "--timeout=60s", "apibinding/"+plural)
-	kubectl(t, bed, consumer, "get", plural)
+	must(t, bed.AwaitUsable(t.Context(), consumer, plural))
 }
 
 // kubectl tries until it succeeds, since kcp takes a moment to serve a kind that was just bound.
-func kubectl(t *testing.T, bed *testbed.Bed, user testbed.User, args ...string) {
+func kubectl(t *testing.T, bed *fixture.Bed, user testbed.User, args ...string) {
 	t.Helper()
 	eventually(t, func() error {
 		_, err := bed.Kubectl(user).Run(t.Context(), args...)
@@ -112,22 +102,15 @@ func kubectl(t *testing.T, bed *testbed.Bed, user testbed.User, args ...string) 
 	})
 }
 
-func eventually(t *testing.T, check func() error) {
-	t.Helper()
-	err := check()
-	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); err = check() {
-		time.Sleep(250 * time.Millisecond)
-	}
-	must(t, err)
-}
+var eventually = poll.Within(time.Minute).Succeeds
 
-func settled(t *testing.T, bed *testbed.Bed) {
+func settled(t *testing.T, bed *fixture.Bed) {
 	t.Helper()
 	_, err := bed.Settled(t.Context())
 	must(t, err)
 }
 
-func client(t *testing.T, bed *testbed.Bed, user testbed.User) dynamic.Interface {
+func client(t *testing.T, bed *fixture.Bed, user testbed.User) dynamic.Interface {
 	t.Helper()
 	config, err := bed.Config(user)
 	must(t, err)
@@ -216,10 +199,8 @@ func (l *load) await(t *testing.T) {
 		return len(l.owners)
 	}
 	enough := count() + 2*writers
-	for deadline := time.Now().Add(time.Minute); count() < enough; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("writers are stuck; refused: %v", l.refused)
-		}
+	if err := poll.Within(time.Minute).Until(t.Context(), func() error { return poll.Want(count() >= enough, "writers are stuck") }); err != nil {
+		t.Fatalf("%v; refused: %v", err, l.refused)
 	}
 }
 
