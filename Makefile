@@ -46,13 +46,14 @@ E2E_TESTS := ^TestEndToEnd
 E2E_TESTS_IN ?= $(call with-tests,TestEndToEnd)
 
 # make test runs all other packages, so a new one is never left out. It runs the end-to-end tests too of those that PACKAGES names.
-PACKAGES ?= $(filter-out $(call list,$(E2E_PACKAGES) $(LONG_PACKAGES)),$(call list,./pkg/... ./...))
+PACKAGES ?= $(filter-out $(call list,$(E2E_PACKAGES) $(LONG_PACKAGES)),$(call list,./test/internal/... ./pkg/... ./...))
 packages-are-named := $(filter-out file,$(origin PACKAGES))
 needs-all-servers = $(and $(packages-are-named),$(filter $(call list,$(E2E_PACKAGES) $(E2E_TESTS_IN) $(LONG_PACKAGES)),$(call list,$(PACKAGES))))
 
 # The one limit on parallel tests: so many packages at once, with so many tests each. Tests mostly wait for servers, so it does not
-# follow the number of cores. More would bring each request closer to its timeout. Vetting is for make verify.
-TEST_FLAGS ?= -p 3 -parallel 4 -timeout 70m -vet=off
+# follow the number of cores. A third test bed overloads two cores, but few packages of make test have one. Vetting is for make verify.
+packages-at-once := 2
+TEST_FLAGS ?= -p $(packages-at-once) -parallel 4 -timeout 70m -vet=off
 
 # Packages of the product's module whose tests start no kcp and no kube-apiserver.
 UNIT_PACKAGES = $(shell go list -f '{{.ImportPath}} {{.Imports}}{{.TestImports}}{{.XTestImports}}' ./... | \
@@ -163,6 +164,7 @@ kro-binary: ## Put kro's controller there, which only benchmarks need
 test test-e2e test-long test-faults: export KUBE_WATCHCACHE_CONSISTENCY_CHECKER = true
 run-tests = $(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(1))" $(if $(race),-race) $(cover-flags) $(TEST_FLAGS)
 
+test: packages-at-once = $(if $(race)$(packages-are-named),2,3)
 test: build demo-binaries apiserver-binary $(if $(needs-all-servers),testbed-binaries) ## Run the tests of all packages, and krop's main job on a real kcp; PACKAGES=./pkg/engine/... runs some, RACE=1 looks for data races
 	@$(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)$(if $(packages-are-named),,|$(E2E_TESTS))'
 

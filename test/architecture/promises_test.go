@@ -22,6 +22,7 @@ var promiseTests = []struct{ about, folder, name string }{
 	{"an absent binding", "absence", "TestWhatGoesWhileKropIsDownIsOnlyAbsent"},
 	{"an upgrade", "upgrade", "TestUpgradeUnderLoad"},
 	{"older data", "upgrade", "TestOlderDataKeepsItsUIDs"},
+	{"data of format 5", "upgrade", "TestDataOfFormat5OpensWhole"},
 	{"data of every kind", "upgrade", "TestDataOfTheLatestReleaseOpensWhole"},
 	{"access", "production", "TestWhoMayDoWhat"},
 	{"a package's upgrade", "shipping", "TestNeitherAnUpgradeNorARemovalTakesABlueprintWithInstances"},

@@ -42,7 +42,8 @@ func (b *Bed) copyPrepared(ctx context.Context) error {
 	return nil
 }
 
-// preparedFolder is in the checkout's bin/. Its name changes with kcp, and with the sources that set it up.
+// preparedFolder is in the checkout's bin/, hidden from go list, which fails if a folder goes while it looks.
+// Its name changes with kcp, and with the sources that set it up.
 func (b *Bed) preparedFolder() (layout, error) {
 	checkout, err := process.Checkout()
 	if err != nil {
@@ -62,7 +63,7 @@ func (b *Bed) preparedFolder() (layout, error) {
 		hash.Write(content)
 		return err
 	})
-	return layout(filepath.Join(checkout, "bin", "prepared", fmt.Sprint(b.ports.kcp), fmt.Sprintf("%.8x", hash.Sum(nil)))), err
+	return layout(filepath.Join(checkout, "bin", ".prepared", fmt.Sprint(b.ports.kcp), fmt.Sprintf("%.8x", hash.Sum(nil)))), err
 }
 
 // prepare replaces what was prepared for these ports. It renames the folder last, so that an interrupted start leaves nothing that looks done.

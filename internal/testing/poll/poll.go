@@ -22,7 +22,8 @@ const (
 	longestIdlePause = 400 * time.Millisecond
 	// pausePerCheck keeps a check that starts a program below a quarter of a core.
 	pausePerCheck = 3
-	longestPause  = time.Second
+	// longestPause is reached when a busy machine takes a second to start a program.
+	longestPause = 3 * time.Second
 )
 
 // Within is how long to wait. It should be many times what a busy machine needs.
