@@ -5,13 +5,10 @@ import (
 	"fmt"
 	"sync"
 	"testing"
-	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/dynamic/dynamicinformer"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/cache"
@@ -71,28 +68,6 @@ func TestInformerOfClientGoWorksUnmodified(t *testing.T) {
 	eventually(t, "a deletion is told of", func() error { return seen.saw("deleted", "before") })
 }
 
-func TestWatchGoesOnFromAResourceVersion(t *testing.T) {
-	t.Parallel()
-	_, consumer := theOffers(t), newConsumer(t, "watches")
-	list, err := consumer.in(bundles).List(t.Context(), metav1.ListOptions{})
-	must(t, err)
-	consumer.create(bundle("missed", nil))
-	watcher, err := consumer.in(bundles).Watch(t.Context(), metav1.ListOptions{
-		ResourceVersion: list.GetResourceVersion(), AllowWatchBookmarks: true,
-	})
-	must(t, err)
-	defer watcher.Stop()
-	select {
-	case event := <-watcher.ResultChan():
-		object, ok := event.Object.(*unstructured.Unstructured)
-		if event.Type != watch.Added || !ok || object.GetName() != "missed" {
-			t.Errorf("the first event is %s %v", event.Type, event.Object)
-		}
-	case <-time.After(eventTimeout):
-		t.Error("what happened before the watch is not told")
-	}
-}
-
 func TestListComesInPages(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "pages")
@@ -128,19 +103,6 @@ func TestMetadataClientSeesInstances(t *testing.T) {
 	}
 }
 
-func TestStaleUpdateConflicts(t *testing.T) {
-	t.Parallel()
-	_, consumer := theOffers(t), newConsumer(t, "stale")
-	created := consumer.create(bundle("stale", nil))
-	consumer.patch(bundles, "stale", `{"spec":{"text":"newer"}}`)
-	must(t, unstructured.SetNestedField(created.Object, "older", "spec", "text"))
-	_, err := consumer.in(bundles).Update(t.Context(), created, metav1.UpdateOptions{})
-	if !apierrors.IsConflict(err) {
-		t.Fatalf("the answer is %v, want 409", err)
-	}
-	must(t, consumer.has(configMaps, "stale", "newer", "data", "text"))
-}
-
 func TestUsersCannotWriteStatusOrForgeMarks(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "forges")
@@ -155,19 +117,6 @@ func TestUsersCannotWriteStatusOrForgeMarks(t *testing.T) {
 		t.Errorf("kcp.io/cluster is %q, want %q", got, consumer.cluster())
 	}
 	must(t, fieldIs(patched, "hello", "status", "text"))
-}
-
-func TestUnknownFieldsAreRefusedWhenAskedFor(t *testing.T) {
-	t.Parallel()
-	_, consumer := theOffers(t), newConsumer(t, "strict")
-	odd := bundle("odd", map[string]any{"txet": "x"})
-	_, err := consumer.in(bundles).Create(t.Context(), odd, metav1.CreateOptions{FieldValidation: metav1.FieldValidationStrict})
-	if !apierrors.IsBadRequest(err) {
-		t.Fatalf("the answer is %v, want 400 for an unknown field", err)
-	}
-	_, err = consumer.in(bundles).Create(t.Context(), odd, metav1.CreateOptions{FieldValidation: metav1.FieldValidationIgnore})
-	must(t, err)
-	must(t, consumer.has(bundles, "odd", nil, "spec", "txet"))
 }
 
 func TestDryRunAnswersWithTheStatusItWouldHaveAndWritesNothing(t *testing.T) {

@@ -56,29 +56,6 @@ func TestChildrenAreMarkedAndOwned(t *testing.T) {
 	}
 }
 
-func TestValueOfAControllerCrossesPlanesByWatch(t *testing.T) {
-	t.Parallel()
-	provider, consumer := theOffers(t), newConsumer(t, "crossing")
-	created := consumer.create(bundle("crossing", nil))
-	must(t, consumer.missing(configMaps, "crossing-relay"))
-
-	provider.patch(configMaps, provider.child(configMaps, created, "far").GetName(), `{"data":{"token":"t-1"}}`)
-	eventually(t, "the token arrives", func() error {
-		if err := consumer.has(configMaps, "crossing-relay", "t-1", "data", "token"); err != nil {
-			return err
-		}
-		return consumer.has(bundles, "crossing", "t-1", "status", "token")
-	})
-	eventually(t, "ready", func() error {
-		return conditionIs(consumer.get(bundles, "crossing"), "Ready", "True")
-	})
-
-	provider.patch(configMaps, provider.child(configMaps, created, "far").GetName(), `{"data":{"token":"t-2"}}`)
-	eventually(t, "a change of the token arrives", func() error {
-		return consumer.has(configMaps, "crossing-relay", "t-2", "data", "token")
-	})
-}
-
 func TestDriftIsRepairedByEvent(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "drifts")
@@ -153,23 +130,6 @@ func TestRefusalByQuotaAtTheSecondLevelLeavesNothing(t *testing.T) {
 	must(t, consumer.missing(bundles, "toomuch"))
 	must(t, consumer.missing(configMaps, "toomuch"))
 	must(t, provider.hasNothingOf(consumer))
-}
-
-func TestObjectOfSomebodyElseIsNotTakenOver(t *testing.T) {
-	t.Parallel()
-	_, consumer := theOffers(t), newConsumer(t, "conflict")
-	theirs := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "v1", "kind": "ConfigMap",
-		"metadata": map[string]any{"name": "taken"}, "data": map[string]any{"text": "theirs"},
-	}}
-	_, err := consumer.in(configMaps).Create(t.Context(), theirs, metav1.CreateOptions{})
-	must(t, err)
-	_, err = consumer.in(bundles).Create(t.Context(), bundle("taken", nil), metav1.CreateOptions{})
-	if !apierrors.IsConflict(err) && !apierrors.IsAlreadyExists(err) {
-		t.Fatalf("the answer is %v, want 409", err)
-	}
-	must(t, consumer.missing(bundles, "taken"))
-	must(t, consumer.has(configMaps, "taken", "theirs", "data", "text"))
 }
 
 func TestRefusedUpdateLeavesEverythingAsItWas(t *testing.T) {

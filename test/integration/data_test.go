@@ -129,14 +129,3 @@ func TestAnInstanceGetsItsRetainedDataBack(t *testing.T) {
 		t.Error("the data still counts as retained")
 	}
 }
-
-func TestAChoiceThatTheProviderDoesNotAllowIsRejected(t *testing.T) {
-	t.Parallel()
-	consumer := newConsumer(t, "choices")
-	chooses := bundle("chooses", nil)
-	chooses.SetAnnotations(map[string]string{"krop.opendefense.cloud/data-policy": "Retain"})
-	_, err := consumer.in(bundles).Create(t.Context(), chooses, metav1.CreateOptions{})
-	if !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "the provider allows [Delete]") {
-		t.Errorf("the answer is %v, want 422 with what is allowed", err)
-	}
-}

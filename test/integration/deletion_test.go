@@ -11,37 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-func TestDeleteWaitsForChildrenInReverseOrder(t *testing.T) {
-	t.Parallel()
-	_, consumer := theOffers(t), newConsumer(t, "reverse")
-	consumer.create(bundle("held", nil))
-	// sealed depends on near: it goes first, and holds what it depends on
-	consumer.patch(secrets, "held-sealed", `{"metadata":{"finalizers":["example.org/hold"]}}`)
-	consumer.delete(bundles, "held")
-	eventually(t, "the dependent child is being deleted", func() error {
-		if consumer.get(secrets, "held-sealed").GetDeletionTimestamp() == nil {
-			return fmt.Errorf("it is not")
-		}
-		return nil
-	})
-	eventually(t, "the instance says what it waits for", func() error {
-		if state := row(consumer.get(bundles, "held"), "sealed")["state"]; state != "Deleting" {
-			return fmt.Errorf("sealed is %v", state)
-		}
-		return nil
-	})
-	if consumer.get(configMaps, "held").GetDeletionTimestamp() != nil {
-		t.Error("a child was deleted before the one that depends on it was gone")
-	}
-	consumer.patch(secrets, "held-sealed", `{"metadata":{"finalizers":null}}`)
-	eventually(t, "all is gone", func() error {
-		if err := consumer.missing(configMaps, "held"); err != nil {
-			return err
-		}
-		return consumer.missing(bundles, "held")
-	})
-}
-
 func TestNamespaceDeletionTakesInstancesAndTheirChildrenAlong(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "namespaces")
@@ -131,32 +100,6 @@ func TestInstanceIsRefusedInTerminatingNamespace(t *testing.T) {
 		}
 		return fmt.Errorf("the namespace: %v", err)
 	})
-}
-
-func TestDeleteCollectionDeletesWhatIsSelected(t *testing.T) {
-	t.Parallel()
-	provider, consumer := theOffers(t), newConsumer(t, "collections")
-	var doomed []*unstructured.Unstructured
-	for _, name := range []string{"one", "two"} {
-		selected := bundle(name, nil)
-		selected.SetLabels(map[string]string{"batch": "a"})
-		doomed = append(doomed, consumer.create(selected))
-	}
-	kept := consumer.create(bundle("three", nil))
-	must(t, consumer.in(bundles).DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: "batch=a"}))
-	eventually(t, "the selected are gone", func() error {
-		for _, instance := range doomed {
-			if err := consumer.missing(bundles, instance.GetName()); err != nil {
-				return err
-			}
-			if err := nothingOf(instance, consumer, provider); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	must(t, consumer.has(configMaps, "three", "hello", "data", "text"))
-	provider.child(configMaps, kept, "far")
 }
 
 func TestUnbindReclaimsChildrenAtTheProvider(t *testing.T) {

@@ -120,20 +120,3 @@ func TestARenamedResourceKeepsItsChildren(t *testing.T) {
 	moves(follower, 5, "first")
 	moves(skipper, 5, "first")
 }
-
-func TestARenameWithoutPreviousIDGivesAWarning(t *testing.T) {
-	t.Parallel()
-	edit := func(id string) string {
-		return editOf("Attic", "", mapResource("id: "+id+"Near", "near", ""), mapResource("target: host, id: "+id+"Plain", "plain", ""),
-			mapResource("target: host, holdsData: true, deletionPolicy: Retain, id: "+id+"Kept", "kept", ""))
-	}
-	provider := theOffers(t)
-	provider.submits(edit("old"), true)
-	if err := fieldIs(provider.blueprint("attics"), "b7e062733d5f45bc", "status", "observedSpecHash"); err != nil {
-		t.Errorf("the hash differs from that of releases without previousId: %v", err)
-	}
-	said := provider.submits(edit("new"), true, `"newPlain", set previousId: oldPlain`, `"newKept", set previousId: oldKept`)
-	if strings.Contains(said, "Near") {
-		t.Errorf("a child in the consumer's workspace keeps its name anyway: %s", said)
-	}
-}

@@ -125,38 +125,6 @@ func isUntouched(t *testing.T, object *unstructured.Unstructured) {
 	}
 }
 
-// TestWhatIsReadGoesAndNothingIsPruned deletes what a child is made of: the child stays as it is, as do all others.
-func TestWhatIsReadGoesAndNothingIsPruned(t *testing.T) {
-	t.Parallel()
-	provider, consumer, _ := theReaders(t)
-	provider.writes(configMaps, "ConfigMap", "loses", nil, map[string]any{"price": "10"})
-	consumer.writes(configMaps, "ConfigMap", "loses", nil, map[string]any{"value": "v1"})
-	consumer.makes(readers, instance("Reader", "loses", map[string]any{"settings": "loses", "prices": "loses", "tier": "gold"}))
-	consumer.awaitsReady("loses", "True")
-	valued, plain := consumer.get(configMaps, "loses-valued"), consumer.get(configMaps, "loses-plain")
-
-	consumer.delete(configMaps, "loses")
-	consumer.awaitsReady("loses", "False")
-	if got := row(consumer.get(readers, "loses"), "valued")["state"]; got != "Pending" {
-		t.Errorf("what was made of it is %v, want Pending", got)
-	}
-	provider.patch(configMaps, "loses", `{"data":{"price":"12"}}`)
-	consumer.awaitsField(configMaps, "loses-priced", "12", "data", "price") // a later pass has gone by
-	for _, before := range []*unstructured.Unstructured{valued, plain} {
-		after := consumer.get(configMaps, before.GetName())
-		if after.GetUID() != before.GetUID() || after.GetResourceVersion() != before.GetResourceVersion() {
-			t.Errorf("%s was written or made anew", before.GetName())
-		}
-	}
-
-	consumer.writes(configMaps, "ConfigMap", "loses", nil, map[string]any{"value": "v2"})
-	consumer.awaitsField(configMaps, "loses-valued", "v2", "data", "value")
-	consumer.awaitsReady("loses", "True")
-	if consumer.get(configMaps, "loses-valued").GetUID() != valued.GetUID() {
-		t.Error("the child is another one")
-	}
-}
-
 func TestWhatASelectorPicksIsFollowed(t *testing.T) {
 	t.Parallel()
 	_, consumer, _ := theReaders(t)

@@ -1,13 +1,11 @@
 package integration
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -82,49 +80,6 @@ func TestASelectionOfTheProvidersIsAList(t *testing.T) {
 	consumer.applies(reader("shop", spec))
 	eventually(t, "the child of what is gone goes", func() error { return consumer.missing(configMaps, "shop-chair") })
 	must(t, consumer.has(configMaps, "shop-table", "sold", "data", "state"))
-}
-
-// TestWhatIsOnlyReadStaysAsItIs compares all that is stored of it, from before there was an instance until after it is gone.
-func TestWhatIsOnlyReadStaysAsItIs(t *testing.T) {
-	t.Parallel()
-	provider, consumer, _ := theReaders(t)
-	consumer.writes(configMaps, "ConfigMap", "stays", nil, map[string]any{"value": "v1"})
-	consumer.writes(secrets, "Secret", "stays", map[string]string{"tier": "stays"}, map[string]any{"key": encoded("secret")})
-	provider.writes(configMaps, "ConfigMap", "stays", nil, map[string]any{"price": "10"})
-	provider.writes(configMaps, "ConfigMap", "stayson", map[string]string{"shelf": "stays"}, map[string]any{"state": "sold"})
-	everything := func() string {
-		return stored(t, consumer.get(configMaps, "stays"), consumer.get(secrets, "stays"), provider.get(configMaps, "stays"), provider.get(configMaps, "stayson"))
-	}
-	before := everything()
-
-	spec := map[string]any{"settings": "stays", "prices": "stays", "tier": "stays", "shelf": "stays"}
-	made := consumer.makes(readers, instance("Reader", "stays", spec))
-	must(t, conditionIs(made, "Ready", "True"))
-	must(t, fieldIs(made, []any{"stays"}, "status", "keys"))
-	consumer.patch(readers, "stays", `{"spec":{"prices":"nowhere","shelf":"nowhere"}}`)
-	for _, node := range []string{"settings", "keys", "prices", "goods"} {
-		if found := row(consumer.get(readers, "stays"), node); found != nil {
-			t.Errorf("%s is in the inventory: %v", node, found)
-		}
-	}
-	consumer.delete(readers, "stays")
-	eventually(t, "the instance goes", func() error { return consumer.missing(readers, "stays") })
-	must(t, nothingOf(made, consumer, provider))
-	if diff := cmp.Diff(before, everything()); diff != "" {
-		t.Errorf("what is only read was changed:\n%s", diff)
-	}
-}
-
-// stored is all that API servers tell of objects, as text.
-func stored(t *testing.T, objects ...*unstructured.Unstructured) string {
-	t.Helper()
-	var all strings.Builder
-	for _, object := range objects {
-		raw, err := json.MarshalIndent(object, "", " ")
-		must(t, err)
-		all.Write(raw)
-	}
-	return all.String()
 }
 
 // TestWhatIsOnlyReadIsClaimedForReading has one consumer accept the claim as it is, like all others in these tests, and

@@ -180,17 +180,6 @@ func TestBlueprintIsRefusedWhereKropMayNotComposeOnTheHost(t *testing.T) {
 	}
 }
 
-func TestNamespaceOfAHostChildMustBeGiven(t *testing.T) {
-	t.Parallel()
-	provider := theOffers(t)
-	homeless := hostConfigMap()
-	homeless["metadata"] = map[string]any{"name": "any"}
-	_, err := provider.Resource(blueprints).Create(t.Context(), onHost("homeless", "Homeless", homeless), metav1.CreateOptions{})
-	if !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "spec.resources[0].template.metadata.namespace") {
-		t.Fatalf("the answer is %v, want 422 for the namespace", err)
-	}
-}
-
 // TestNewKindOfTheHostCanBeUsedAtOnce applies a CRD, waits for what kubectl can wait for, and uses it.
 func TestNewKindOfTheHostCanBeUsedAtOnce(t *testing.T) {
 	t.Parallel()

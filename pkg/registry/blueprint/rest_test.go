@@ -407,7 +407,7 @@ func (configMaps) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (
 	text := spec.Schema{SchemaProps: spec.SchemaProps{Type: spec.StringOrArray{"string"}}}
 	object := &spec.Schema{SchemaProps: spec.SchemaProps{Type: spec.StringOrArray{"object"}, Properties: map[string]spec.Schema{
 		"apiVersion": text, "kind": text,
-		"metadata": {SchemaProps: spec.SchemaProps{Type: spec.StringOrArray{"object"}, Properties: map[string]spec.Schema{"name": text}}},
+		"metadata": {SchemaProps: spec.SchemaProps{Type: spec.StringOrArray{"object"}, Properties: map[string]spec.Schema{"name": text, "namespace": text}}},
 		"data": {SchemaProps: spec.SchemaProps{Type: spec.StringOrArray{"object"},
 			AdditionalProperties: &spec.SchemaOrBool{Allows: true, Schema: &text}}},
 	}}}
