@@ -125,3 +125,35 @@
   with: 's.kind == nil || o.parent == nil'
   package: pkg/gc
   test: TestTheChildOfASuccessorIsNoOrphanWhileARestoredInstanceListsIt
+
+- name: deletion-side-effect
+  breaks: 'docs/deletion.md: data stays if the user switches off another resource that the child reads'
+  file: internal/deletion/rule.go
+  replace: 'f.Data != v1alpha1.DataNone && !f.Policy.Keeps()'
+  with: 'f.Cause == v1alpha1.CauseRevisionChanged && f.Data != v1alpha1.DataNone && !f.Policy.Keeps()'
+  package: internal/deletion
+  test: TestEachCauseHasItsRowOfTheTable
+
+- name: deletion-wrong-host
+  breaks: 'docs/deletion.md: krop deletes nothing if a read comes from the wrong host'
+  file: pkg/plane/hostidentity.go
+  replace: 'err != nil || uid == h.pinned {'
+  with: 'err != nil || uid != "" {'
+  package: pkg/plane
+  test: TestNoCallReachesAHostWithAnotherIdentity
+
+- name: deletion-statefulset-volumes
+  breaks: 'docs/deletion.md: the volume claims of a deleted StatefulSet become orphans that stay'
+  file: pkg/gc/claims.go
+  replace: 'Cause: v1alpha1.CauseStatefulSetDeleted'
+  with: 'Cause: v1alpha1.CauseInstanceDeleted'
+  package: pkg/gc
+  test: TestTheVolumesOfAStatefulSetAreOnlyDeletedByName
+
+- name: deletion-lost-data
+  breaks: 'docs/deletion.md: only the value from its message clears the condition DataRecreated'
+  file: pkg/compose/losses.go
+  replace: 'DataLoss] == token'
+  with: 'DataLoss] != ""'
+  package: pkg/compose
+  test: TestRecreatedDataIsAConditionUntilThatLossIsAcknowledged

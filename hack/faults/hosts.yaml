@@ -13,3 +13,11 @@
   with: "c.isManaged()"
   package: internal/kinds/moves
   test: TestDataWithoutAMarkStaysOnTheOldHost
+
+- name: hosts-move-never-finishes
+  breaks: "75c211f4: a move finishes when an edit makes the instance ready"
+  file: pkg/gc/servedkind.go
+  replace: "if made.Move != nil {"
+  with: "if false {"
+  package: pkg/gc
+  test: TestARequestDuringAMoveIsFollowedByAPass

@@ -77,3 +77,35 @@
   with: 'return nil'
   package: pkg/compose
   test: TestALeftoverSecretWithoutAReservationIsOnlyForTheInstanceThatItNames
+
+- name: security-narrow-claim
+  breaks: 'docs/security.md: krop bind limits a claim to the Secrets of the blueprint'
+  file: internal/clients/offerings/scope.go
+  replace: '(wasOwn || before == nil && isOnSecrets(claim))'
+  with: 'wasOwn'
+  package: internal/clients/offerings
+  test: TestBindChoosesTheObjectsOfAClaim
+
+- name: security-forged-need
+  breaks: 'docs/security.md: krop bind binds a needed export only if it serves the claimed kind with the claimed identity'
+  file: internal/clients/offerings/needs.go
+  replace: '!slices.Contains(read.serves, api)'
+  with: 'len(read.serves) == 0'
+  package: internal/clients/offerings
+  test: TestANeedIsBoundOnlyIfAClaimProvesIt
+
+- name: security-encryption
+  breaks: 'docs/security.md: encryption at rest covers instances and blueprints, also in backups'
+  file: pkg/registry/etcd/encryption.go
+  replace: 'return b.encryption.TransformerForResource(resource)'
+  with: 'return identity.NewEncryptCheckTransformer()'
+  package: cmd/krop
+  test: TestEncryptionLeavesNoPlainTextInBackups
+
+- name: security-audit
+  breaks: 'docs/security.md: each audit event names the workspace and the API'
+  file: pkg/apiserver/access.go
+  replace: ', auditCluster, found.cluster.String())'
+  with: ')'
+  package: pkg/apiserver
+  test: TestAuditSaysWhichClusterAndExport
