@@ -18,7 +18,7 @@ import (
 const archiveFolder = "krop"
 
 // manual is what an archive has of the checkout: the docs of its version, and what they link to.
-var manual = []string{"CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "charts", "docs", "examples", "schemas"}
+var manual = []string{"CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "charts", "docs", "examples", "schemas", "hack/README.md", "test/README.md"}
 
 // release writes the files that are published.
 type release struct {
