@@ -42,19 +42,17 @@ func (b *Bed) copyPrepared(ctx context.Context) error {
 	return nil
 }
 
-// preparedFolder is in the checkout's bin/, hidden from go list, which fails if a folder goes while it looks.
-// Its name changes with kcp, and with the sources that set it up.
+// preparedFolder is beside kcp's binary, which all checkouts of a machine share. Its name changes with the sources that set kcp up.
 func (b *Bed) preparedFolder() (layout, error) {
 	checkout, err := process.Checkout()
 	if err != nil {
 		return "", err
 	}
-	kcp, err := os.Stat(b.options.binary(kcpBinary))
+	kcp, err := filepath.EvalSymlinks(b.options.binary(kcpBinary))
 	if err != nil {
 		return "", err
 	}
 	hash, sources := sha256.New(), os.DirFS(filepath.Join(checkout, "test", "testbed"))
-	fmt.Fprintln(hash, kcp.Size(), kcp.ModTime().UnixNano())
 	err = fs.WalkDir(sources, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
@@ -63,7 +61,7 @@ func (b *Bed) preparedFolder() (layout, error) {
 		hash.Write(content)
 		return err
 	})
-	return layout(filepath.Join(checkout, "bin", ".prepared", fmt.Sprint(b.ports.kcp), fmt.Sprintf("%.8x", hash.Sum(nil)))), err
+	return layout(filepath.Join(filepath.Dir(kcp), ".prepared", fmt.Sprint(b.ports.kcp), fmt.Sprintf("%.8x", hash.Sum(nil)))), err
 }
 
 // prepare replaces what was prepared for these ports. It renames the folder last, so that an interrupted start leaves nothing that looks done.
