@@ -48,6 +48,7 @@ E2E_TESTS_IN ?= $(call with-tests,TestEndToEnd)
 # make test runs all other packages, so a new one is never left out. It runs the end-to-end tests too of those that PACKAGES names.
 PACKAGES ?= $(filter-out $(call list,$(E2E_PACKAGES) $(LONG_PACKAGES)),$(call list,./test/internal/... ./pkg/... ./...))
 packages-are-named := $(filter-out file,$(origin PACKAGES))
+needs-servers = $(if $(packages-are-named),$(filter-out $(UNIT_PACKAGES),$(call list,$(PACKAGES))),yes)
 needs-all-servers = $(and $(packages-are-named),$(filter $(call list,$(E2E_PACKAGES) $(E2E_TESTS_IN) $(LONG_PACKAGES)),$(call list,$(PACKAGES))))
 
 # The one limit on parallel tests: so many packages at once, with so many tests each. Tests mostly wait for servers, so it does not
@@ -165,7 +166,7 @@ test test-e2e test-long test-faults: export KUBE_WATCHCACHE_CONSISTENCY_CHECKER 
 run-tests = $(if $(race),hack/races.sh) hack/test.sh "$(call import-paths,$(1))" $(if $(race),-race) $(cover-flags) $(TEST_FLAGS)
 
 test: packages-at-once = $(if $(race)$(packages-are-named),2,3)
-test: build demo-binaries apiserver-binary $(if $(needs-all-servers),testbed-binaries) ## Run the tests of all packages, and krop's main job on a real kcp; PACKAGES=./pkg/engine/... runs some, RACE=1 looks for data races
+test: $(if $(needs-servers),build demo-binaries apiserver-binary) $(if $(needs-all-servers),build testbed-binaries) ## Run the tests of all packages, and krop's main job on a real kcp; PACKAGES=./pkg/engine/... runs some, RACE=1 looks for data races
 	@$(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)$(if $(packages-are-named),,|$(E2E_TESTS))'
 
 test-e2e: build testbed-binaries ## Run each feature, crashes, restores, upgrades, access and the page, on all servers
@@ -266,7 +267,7 @@ update-reference: ## Generate them; after a change of pkg/apis, run update-gener
 help: ## List these commands
 	@awk 'BEGIN {FS = ":.*## "} \
 		/^##@ / {printf "\n%s\n", substr($$0, 5)} \
-		/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+		/^[a-z0-9-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: demo-binaries apiserver-binary test-e2e test-faults test-coverage \
 	kro-binary demo playground playground-binary playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update \

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -56,6 +57,28 @@ func TestAnUnfinishedBuildIsNotKept(t *testing.T) {
 	kept, err := filepath.Glob(filepath.Join(b.cache, "kcp-*"))
 	if err != nil || len(kept) != 1 {
 		t.Errorf("kept %v, error %v", kept, err)
+	}
+}
+
+func TestOnlyResultsThatDependOnNoProgramComeFromTheCache(t *testing.T) {
+	for _, c := range []struct {
+		folder, ci string
+		isCached   bool
+	}{{"./internal/testing/poll", "", true}, {"./internal/testing/poll", "true", false}, {"./test/testbed/process", "", false}} {
+		var output []byte
+		for range 2 {
+			command := exec.CommandContext(t.Context(), "./test.sh", c.folder, "-vet=off", "-run=^$")
+			// The flags of this run, such as -shuffle, may turn off the cache.
+			flags := regexp.MustCompile(`(?m)^-.*`).FindString(read(t, "goflags"))
+			command.Env = append(os.Environ(), "CI="+c.ci, "REPORT=", "COVERAGE=", "GOFLAGS="+flags)
+			var err error
+			if output, err = command.CombinedOutput(); err != nil {
+				t.Fatalf("%v: %s", err, output)
+			}
+		}
+		if strings.Contains(string(output), "(cached)") != c.isCached {
+			t.Errorf("%+v: the second run prints: %s", c, output)
+		}
 	}
 }
 

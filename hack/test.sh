@@ -16,12 +16,9 @@ export KROP_TEST_SERVERS=$work/servers
 : >"$report"
 : >"$KROP_TEST_SERVERS"
 
-# tool.sh tunes the garbage collector for the compiler. Tests run with Go's defaults.
-launcher='env -u GOGC -u GOMEMLIMIT'
-if [ -n "${COVERAGE-}" ]; then
-  launcher+=" 'GOCOVERDIR=$COVERAGE'"
-  flags+=(-args "-test.gocoverdir=$COVERAGE")
-fi
+# tool.sh tunes the garbage collector, but tests run with Go's defaults. The flag -exec would turn off the test cache.
+go_test=(env -u GOGC -u GOMEMLIMIT go test -json -toolexec 'env GOGC=400 GOMEMLIMIT=6GiB')
+[ -z "${COVERAGE-}" ] || flags+=(-exec "env 'GOCOVERDIR=$COVERAGE'" -args "-test.gocoverdir=$COVERAGE")
 
 # Go's cache knows the files and variables that a test has read, but nothing of other programs. Tests with these imports start some.
 starts_programs=' (os/exec|[^ ]*/(go/packages|planetest|test/(testbed|testbed/process|browser|internal/fixture))) '
@@ -36,14 +33,16 @@ if grep -q /krop/test/browser "$work/imports"; then hack/chromium.sh; fi
 status=0
 run() {
   : >"$work/events"
-  hack/tool.sh gotestsum --format standard-quiet --jsonfile "$work/events" -- "$@" -exec "$launcher" ${flags[@]+"${flags[@]}"} || status=$?
+  hack/tool.sh gotestsum --format standard-quiet --jsonfile "$work/events" --raw-command --ignore-non-json-output-lines -- \
+    "${go_test[@]}" "$@" ${flags[@]+"${flags[@]}"} || status=$?
   cat "$work/events" >>"$report"
 }
 [ -z "${cached[*]-}" ] || run "${cached[@]}"
 [ -z "${fresh[*]-}" ] || run "${fresh[@]}" -count=1
 
 [ -z "${REPORT-}${CI-}" ] || awk -F '\t' -v root="$PWD/" '
-  {key = sprintf("%-30s %-30s", substr($1, length(root) + 1), $2); starts[key]++; seconds[key] += $3}
+  index($1, root) == 1 {$1 = substr($1, length(root) + 1)}
+  {key = sprintf("%-30s %-30s", $1, $2); starts[key]++; seconds[key] += $3}
   END {for (key in starts) printf "%s starts: %3d  CPU seconds: %4.0f\n", key, starts[key], seconds[key]}' "$KROP_TEST_SERVERS" | sort
 [ "$status" -eq 0 ] || exit "$status"
 [ -z "${CI-}" ] || go run ./hack/skips <"$report"

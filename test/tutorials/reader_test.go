@@ -120,6 +120,7 @@ func (r *reader) run(line string) string {
 	command.Dir, command.WaitDelay = r.dir, time.Minute
 	command.Env = []string{
 		"HOME=" + r.home, "PATH=" + filepath.Join(r.dir, "bin") + ":" + os.Getenv("PATH"),
+		"GOCOVERDIR=" + os.Getenv("GOCOVERDIR"), // for make test-coverage
 		// No lesson has this user, so one that forgets to choose its own fails.
 		"KUBECONFIG=" + filepath.Join(r.dir, ".playground", "consumer2.kubeconfig"),
 	}
