@@ -96,7 +96,7 @@ func readLegacyComposition(object *unstructured.Unstructured, _ []*unstructured.
 	case len(c.Spec.Pipeline) == 0:
 		return nil, fatal(object, "spec.pipeline", "expected at least one step")
 	}
-	c.object, c.unknown = object, append(removed, unknown...)
+	c.object, c.unknown = object, slices.Concat(removed, unknown)
 	return c, nil
 }
 
