@@ -154,6 +154,6 @@
   breaks: 'docs/deletion.md: only the value from its message clears the condition DataRecreated'
   file: pkg/compose/losses.go
   replace: 'DataLoss] == token'
-  with: 'DataLoss] != ""'
+  with: 'DataLoss] != "" && token != ""'
   package: pkg/compose
   test: TestRecreatedDataIsAConditionUntilThatLossIsAcknowledged
