@@ -133,16 +133,16 @@ release: ## Build archives, a playground archive for this platform, checksums, t
 	@bin/krop-release --release --output=bin/release --platforms="$(PLATFORMS)" --url="$(RELEASE_URL)"
 
 demo-binaries:
-	@hack/testbed-binaries.sh bin kcp
+	@hack/testbed-binaries.sh bin kcp-alone
 
 apiserver-binary:
-	@hack/testbed-binaries.sh bin kube
+	@hack/testbed-binaries.sh bin kube-apiserver
 
 kcp-binaries: ## Put kcp, its proxies and kubectl into bin/; they are compiled once per machine, which takes minutes
-	@hack/testbed-binaries.sh bin kcp kcp-proxies
+	@hack/testbed-binaries.sh bin kcp
 
 host-binaries: ## Put the host cluster there: Kubernetes' API server, controllers and scheduler, and kwok for nodes
-	@hack/testbed-binaries.sh bin kube kube-workloads
+	@hack/testbed-binaries.sh bin kube
 
 function-binaries: ## Put two public composition functions there: function-go-templating and function-patch-and-transform
 	@hack/testbed-binaries.sh bin functions

@@ -25,8 +25,8 @@ func TestBinariesAreBuiltOncePerMachine(t *testing.T) {
 	first, second := b.checkout(t), b.checkout(t)
 	b.mustProvide(t, first)
 	b.mustProvide(t, second)
-	if got := b.builds(t); got != 2 { // one of kcp, one of kube
-		t.Errorf("%d builds, want 2", got)
+	if got := b.builds(t); got != 4 { // two parts each of kcp and kube
+		t.Errorf("%d builds, want 4", got)
 	}
 	if got := read(t, filepath.Join(second, "bin", "kcp")); got != "whole\n" {
 		t.Errorf("bin/kcp holds %q", got)
@@ -39,8 +39,8 @@ func TestBinariesAreBuiltAgainWhenTheirModulesChange(t *testing.T) {
 	b.mustProvide(t, checkout)
 	write(t, filepath.Join(checkout, "kcp", "go.sum"), "another sum\n", 0o600)
 	b.mustProvide(t, checkout)
-	if got := b.builds(t); got != 3 {
-		t.Errorf("%d builds, want 3: both, then kcp again", got)
+	if got := b.builds(t); got != 6 {
+		t.Errorf("%d builds, want 6: all four parts, then those of kcp again", got)
 	}
 }
 
@@ -55,7 +55,7 @@ func TestAnUnfinishedBuildIsNotKept(t *testing.T) {
 		t.Errorf("bin/kcp holds %q", got)
 	}
 	kept, err := filepath.Glob(filepath.Join(b.cache, "kcp-*"))
-	if err != nil || len(kept) != 1 {
+	if err != nil || len(kept) != 2 {
 		t.Errorf("kept %v, error %v", kept, err)
 	}
 }

@@ -3,10 +3,10 @@
 # kept outside the checkout, in ${KROP_CACHE:-${XDG_CACHE_HOME:-~/.cache}/krop}, so that a fresh clone need not compile
 # them again.
 # usage: testbed-binaries.sh BIN COMPONENT...
-#   kcp             kcp and kubectl
-#   kcp-proxies     kcp-front-proxy and virtual-workspaces
-#   kube            kube-apiserver
-#   kube-workloads  kube-controller-manager, kube-scheduler, and kwok with its stages
+#   kcp             kcp, kcp-front-proxy, virtual-workspaces and kubectl
+#   kcp-alone       only kcp and kubectl
+#   kube            kube-apiserver, kube-controller-manager, kube-scheduler, and kwok with its stages
+#   kube-apiserver  only that
 #   functions       function-go-templating and function-patch-and-transform, with their modules
 #   registry        an OCI registry
 #   operators       cert-manager's controllers, a stand-in for CloudNativePG and a Crossplane provider, with their CRDs
@@ -81,14 +81,16 @@ shift
 mkdir -p "$bin"
 for component; do
   case $component in
-    kcp) provide kcp 'kcp v0.32.3 and kubectl.' ;;
-    kcp-proxies) provide kcp-proxies 'kcp-front-proxy and virtual-workspaces v0.32.3.' ;;
-    kube) provide kube 'kube-apiserver v1.36.3.' ;;
-    kube-workloads) provide kube-workloads 'kube-controller-manager and kube-scheduler v1.36.3, and kwok v0.8.0.' ;;
+    kcp | kcp-alone) provide kcp 'kcp v0.32.3 and kubectl.' ;;
+    kube | kube-apiserver) provide kube 'kube-apiserver v1.36.3.' ;;
     functions) provide functions 'function-go-templating v0.13.3 and function-patch-and-transform v0.11.3, with Go 1.27.' ;;
     registry) provide registry 'the OCI registry of CNCF distribution v3.1.1.' ;;
     operators) provide operators "cert-manager's controllers v1.20.0 and a provider on crossplane-runtime v2.4.3, with the CRDs of CloudNativePG v1.30.2." ;;
     kro) provide kro "kro's controller v0.9.4." ;;
     *) echo "there is no component $component" >&2; exit 1 ;;
+  esac
+  case $component in
+    kcp) provide kcp-proxies 'kcp-front-proxy and virtual-workspaces v0.32.3.' ;;
+    kube) provide kube-workloads 'kube-controller-manager and kube-scheduler v1.36.3, and kwok v0.8.0.' ;;
   esac
 done
