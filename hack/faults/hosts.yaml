@@ -21,3 +21,11 @@
   with: "if false {"
   package: pkg/gc
   test: TestARequestDuringAMoveIsFollowedByAPass
+
+- name: hosts-move-onto-newer-data
+  breaks: "docs/deletion.md: an instance from a backup changes no child that is newer"
+  file: internal/kinds/moves/mover.go
+  replace: "case deletion.IsHeld(checked.Instance):"
+  with: "case deletion.IsHeld(a.instance):"
+  package: internal/kinds/moves
+  test: TestARestoredInstanceDoesNotMoveOntoItsNewerData

@@ -86,8 +86,8 @@ func (s *scene) Connection(_ context.Context, key v1alpha1.HostKey) (*plane.Host
 func (s *scene) Await(context.Context, v1alpha1.HostKey) *plane.HostConnection { return nil }
 
 func (c *cluster) ServeHTTP(w http.ResponseWriter, request *http.Request) {
-	if request.Method != http.MethodGet {
-		c.Errorf("a survey has sent %s %s", request.Method, request.URL)
+	if request.Method != http.MethodGet && !request.URL.Query().Has("dryRun") {
+		c.Errorf("the check of a move has sent %s %s", request.Method, request.URL)
 	}
 	name := path.Base(request.URL.Path)
 	answer, _ := c.answers.LoadOrStore(name, apierrors.NewNotFound(schema.GroupResource{}, name))
@@ -144,7 +144,7 @@ func (s *scene) plans(want ...string) v1alpha1.Composition {
 	return next
 }
 
-// rejects needs the move to end before its dry run: the scene has no composer.
+// rejects needs the move to end before it is stored, and before its dry run unless the scene has a blueprint.
 func (s *scene) rejects(why string) {
 	s.Helper()
 	defer func() {
