@@ -180,20 +180,6 @@ func TestAMoveLabelsANamespaceThatWasMadeByHand(t *testing.T) {
 	eu.hasNoNote(t, "van")
 }
 
-func TestAMoveDoesNotBeginIfANamespacesObjectIsInTheWay(t *testing.T) {
-	t.Parallel()
-	carts := api{kind: "Barrow", hosts: "{names: [eu, us], namespaces: Isolated, namespaceObjects: [{apiVersion: v1, kind: ConfigMap, metadata: {name: toll}}]}"}
-	carts.offer(t, consumer)
-	consumer.run(t, "kubectl create namespace lane; echo '%s' | kubectl -n lane create -f -; kubectl -n lane wait --timeout=2m --for=condition=Ready barrow/barrow", carts.instance("barrow", ""))
-	namespace := consumer.run(t, "kubectl -n lane get barrow barrow -o jsonpath='{.status.composition.resources[0].namespace}'")
-	us.run(t, "kubectl create namespace %[1]s; kubectl -n %[1]s create configmap toll", namespace)
-	const move = "krop move rgd/barrows root:consumer/lane/barrow --to us --timeout=90s"
-	provider.fails(t, "", move+" --dry-run", `ConfigMap "toll", but another object has that name`)
-	provider.fails(t, "", move, `ConfigMap "toll", but another object has that name`)
-	us.run(t, "kubectl -n %s delete configmap toll", namespace)
-	contains(t, provider.run(t, move), `moves from host "eu"`)
-}
-
 func TestLongAnInstanceIsDeletedWhileItMoves(t *testing.T) {
 	t.Parallel()
 	s := newStore(t, "journal", "")

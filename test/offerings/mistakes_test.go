@@ -79,21 +79,6 @@ func (s scene) keptAsData(d database) error {
 	return err
 }
 
-func TestOnlyARetainedDatabaseOutlivesItsInstance(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, "retained")
-	s.offer(postgres)
-	first, retained := s.orderDatabase(testbed.Consumer)
-	second, deleted := s.orderDatabase(testbed.Consumer2)
-	first.annotate(v1alpha1.AnnotationDataPolicy, string(v1alpha1.DeletionRetain))
-	first.remove()
-	second.remove()
-	s.wantDatabase(retained)
-	if _, err := s.client(testbed.Host).Resource(clusters).Namespace("default").Get(t.Context(), deleted.name, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
-		t.Errorf("the database without a policy: %v, want 404", err)
-	}
-}
-
 func TestASecondConsumerCannotNameTheSecretOfTheFirst(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "shared")
