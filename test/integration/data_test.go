@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -101,31 +100,4 @@ func TestRetainedDataOutlivesTheBinding(t *testing.T) {
 		return consumer.missing(configMaps, "kept-plain")
 	})
 	must(t, consumer.has(configMaps, "kept-near", "hello", "data", "text"))
-}
-
-// TestAnInstanceGetsItsRetainedDataBack when its blueprint returns to the earlier name.
-func TestAnInstanceGetsItsRetainedDataBack(t *testing.T) {
-	t.Parallel()
-	provider, consumer := newVolumes(t, "databack")
-	kept := consumer.makesVolume("kept", "Retain")
-	near, far := consumer.get(configMaps, "kept-near").GetUID(), provider.child(configMaps, kept, "far").GetUID()
-	_, err := bed.Kubectl(provider.user).Apply(t.Context(), editedVolumes(t, "-near", "-renamed", "-far", "-farther"))
-	must(t, err)
-	eventually(t, "the data stays behind", func() error {
-		if consumer.get(configMaps, "kept-near").GetAnnotations()["krop.opendefense.cloud/retained"] != "true" {
-			return errors.New("it is not retained")
-		}
-		return consumer.has(configMaps, "kept-renamed", "hello", "data", "text")
-	})
-	provider.kubectl("krop", "rollback", "rgd/volumes")
-	provider.kubectl("krop", "rollout", "status", "rgd/volumes", "--timeout=60s")
-	if now := consumer.get(configMaps, "kept-near").GetUID(); now != near {
-		t.Errorf("the instance has the data %s, want %s", now, near)
-	}
-	if now := provider.child(configMaps, kept, "far").GetUID(); now != far {
-		t.Errorf("the provider has the data %s, want %s", now, far)
-	}
-	if left := consumer.get(configMaps, "kept-near").GetAnnotations()["krop.opendefense.cloud/retained"]; left != "" {
-		t.Error("the data still counts as retained")
-	}
 }

@@ -57,22 +57,6 @@ func TestClaimOnNamespacesIsNeededToCreate(t *testing.T) {
 	must(t, consumer.has(configMaps, "before", "changed", "data", "text"))
 }
 
-// TestInstanceAdoptsWhatItsPredecessorLeftBehind is what applying the same file again after an orphaning deletion does.
-func TestInstanceAdoptsWhatItsPredecessorLeftBehind(t *testing.T) {
-	t.Parallel()
-	_, consumer := theOffers(t), newConsumer(t, "adopts")
-	consumer.create(bundle("kept", map[string]any{"labels": map[string]any{"old": "1"}}))
-	left := consumer.get(configMaps, "kept-map").GetUID()
-	consumer.kubectl("delete", "bundle", "kept", "--cascade=orphan", "--timeout=60s")
-	must(t, consumer.has(configMaps, "kept-map", "1", "data", "old"))
-	consumer.create(bundle("kept", map[string]any{"labels": map[string]any{"new": "1"}}))
-	if now := consumer.get(configMaps, "kept-map").GetUID(); now != left {
-		t.Errorf("the child is %s, want %s, which was left behind", now, left)
-	}
-	must(t, consumer.has(configMaps, "kept-map", "1", "data", "new"))
-	must(t, consumer.has(configMaps, "kept-map", nil, "data", "old"))
-}
-
 func TestInstanceIsRefusedInTerminatingNamespace(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "terminating")

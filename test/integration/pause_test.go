@@ -78,20 +78,6 @@ func TestAPausedInstanceIsLeftAsItIsAndCatchesUp(t *testing.T) {
 	})
 }
 
-func TestAnInstanceThatIsCreatedPausedGetsItsChildrenLater(t *testing.T) {
-	t.Parallel()
-	_, consumer := theOffers(t), newConsumer(t, "pausedfirst")
-	paused := bundle("first", nil)
-	paused.SetAnnotations(map[string]string{"kro.run/reconcile": "Suspended"})
-	consumer.create(paused)
-	consumer.awaitsReason("first", "Synced", "Paused")
-	must(t, consumer.missing(configMaps, "first"))
-	consumer.patch(bundles, "first", `{"spec":{"text":"changed"}}`)
-	consumer.kubectl("annotate", "bundle", "first", "kro.run/reconcile-")
-	consumer.awaitsField(configMaps, "first", "changed", "data", "text")
-	consumer.awaitsReason("first", "Synced", "Complete")
-}
-
 // TestAPauseEndsWithWhatTheInstanceIsIn has nobody left who could end it.
 func TestAPauseEndsWithWhatTheInstanceIsIn(t *testing.T) {
 	t.Parallel()

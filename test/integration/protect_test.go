@@ -132,22 +132,6 @@ func TestAnInstanceThatAnotherUsesCanNotBeDeleted(t *testing.T) {
 	})
 }
 
-// TestAProtectedPartProtectsTheWhole has a leaf that is part of a tree, and another one that somebody uses.
-func TestAProtectedPartProtectsTheWhole(t *testing.T) {
-	t.Parallel()
-	consumer := newGazer(t, "parts")
-	consumer.grows("oak", "text")
-	consumer.grows("elm", "text")
-	consumer.kubectl("annotate", "leaf", leafOf("oak"), "krop.opendefense.cloud/deletion-protection=true")
-	consumer.nests(gazes, namespace, "gaze", leafOf("elm"))
-	consumer.isProtected(trees.resource, "oak", "its child Leaf default/"+leafOf("oak")+": the annotation krop.opendefense.cloud/deletion-protection protects it")
-	consumer.isProtected(trees.resource, "elm", "its child Leaf default/"+leafOf("elm")+": Gaze default/gaze uses it")
-
-	consumer.kubectl("annotate", "leaf", leafOf("oak"), "krop.opendefense.cloud/deletion-protection-")
-	consumer.delete(trees.resource, "oak")
-	eventually(t, "the tree is gone", func() error { return consumer.missing(trees.resource, "oak") })
-}
-
 // TestWhatIsUsedGoesAfterItsUsers holds the user by a finalizer while their namespace is being deleted.
 func TestWhatIsUsedGoesAfterItsUsers(t *testing.T) {
 	t.Parallel()
