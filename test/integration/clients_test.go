@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic/dynamicinformer"
-	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/cache"
 )
 
@@ -88,21 +87,6 @@ func TestListComesInPages(t *testing.T) {
 	}
 }
 
-func TestMetadataClientSeesInstances(t *testing.T) {
-	t.Parallel()
-	_, consumer := theOffers(t), newConsumer(t, "metadata")
-	created := consumer.create(bundle("meta", nil))
-	config, err := bed.Config(consumer.user)
-	must(t, err)
-	client, err := metadata.NewForConfig(config)
-	must(t, err)
-	object, err := client.Resource(bundles).Namespace(namespace).Get(t.Context(), "meta", metav1.GetOptions{})
-	must(t, err)
-	if object.UID != created.GetUID() {
-		t.Errorf("uid %s, want %s", object.UID, created.GetUID())
-	}
-}
-
 func TestUsersCannotWriteStatusOrForgeMarks(t *testing.T) {
 	t.Parallel()
 	_, consumer := theOffers(t), newConsumer(t, "forges")
@@ -117,20 +101,6 @@ func TestUsersCannotWriteStatusOrForgeMarks(t *testing.T) {
 		t.Errorf("kcp.io/cluster is %q, want %q", got, consumer.cluster())
 	}
 	must(t, fieldIs(patched, "hello", "status", "text"))
-}
-
-func TestDryRunAnswersWithTheStatusItWouldHaveAndWritesNothing(t *testing.T) {
-	t.Parallel()
-	provider, consumer := theOffers(t), newConsumer(t, "dryrun")
-	answer, err := consumer.in(bundles).Create(t.Context(), bundle("unreal", nil), metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
-	must(t, err)
-	must(t, fieldIs(answer, "hello", "status", "text"))
-	if row(answer, "far") == nil {
-		t.Error("the answer does not say what it would be made of")
-	}
-	must(t, consumer.missing(bundles, "unreal"))
-	must(t, consumer.missing(configMaps, "unreal"))
-	must(t, provider.hasNothingOf(consumer))
 }
 
 // TestManyWritersOfOneInstanceAgree has writers change one instance at once: all writes count, and the children

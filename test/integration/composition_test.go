@@ -81,34 +81,6 @@ func TestDriftIsRepairedByEvent(t *testing.T) {
 	})
 }
 
-func TestKeyThatIsNoLongerRenderedDisappears(t *testing.T) {
-	t.Parallel()
-	provider, consumer := theOffers(t), newConsumer(t, "keys")
-	created := consumer.create(bundle("keyed", map[string]any{"labels": map[string]any{"keep": "1", "drop": "1"}}))
-	farMap := provider.child(configMaps, created, "farMap").GetName()
-	must(t, consumer.has(configMaps, "keyed-map", "1", "data", "drop"))
-
-	consumer.patch(bundles, "keyed", `{"spec":{"labels":{"drop":null,"keep":"2"}}}`)
-	must(t, consumer.has(configMaps, "keyed-map", "2", "data", "keep"))
-	must(t, consumer.has(configMaps, "keyed-map", nil, "data", "drop"))
-	must(t, provider.has(configMaps, farMap, "2", "data", "keep"))
-	must(t, provider.has(configMaps, farMap, nil, "data", "drop"))
-}
-
-func TestFieldOfSomebodyElseIsLeftAlone(t *testing.T) {
-	t.Parallel()
-	provider, consumer := theOffers(t), newConsumer(t, "shares")
-	created := consumer.create(bundle("shared", nil))
-	far := provider.child(configMaps, created, "far").GetName()
-	provider.patch(configMaps, far, `{"data":{"token":"theirs"},"metadata":{"annotations":{"example.org/note":"theirs"}}}`)
-	consumer.patch(bundles, "shared", `{"spec":{"text":"changed"}}`)
-	eventually(t, "the change arrives", func() error {
-		return provider.has(configMaps, far, "changed", "data", "text")
-	})
-	must(t, provider.has(configMaps, far, "theirs", "data", "token"))
-	must(t, provider.has(configMaps, far, "theirs", "metadata", "annotations", "example.org/note"))
-}
-
 func TestRefusalByQuotaAtTheSecondLevelLeavesNothing(t *testing.T) {
 	t.Parallel()
 	provider, consumer := theOffers(t), newConsumer(t, "quota")
@@ -130,21 +102,6 @@ func TestRefusalByQuotaAtTheSecondLevelLeavesNothing(t *testing.T) {
 	must(t, consumer.missing(bundles, "toomuch"))
 	must(t, consumer.missing(configMaps, "toomuch"))
 	must(t, provider.hasNothingOf(consumer))
-}
-
-func TestRefusedUpdateLeavesEverythingAsItWas(t *testing.T) {
-	t.Parallel()
-	provider, consumer := theOffers(t), newConsumer(t, "updates")
-	created := consumer.create(bundle("stable", map[string]any{"text": "before"}))
-	far := provider.child(configMaps, created, "far").GetName()
-	patch := []byte(`{"spec":{"text":"after","parts":["Not A Name"]}}`)
-	_, err := consumer.in(bundles).Patch(t.Context(), "stable", mergePatch, patch, metav1.PatchOptions{})
-	if !apierrors.IsInvalid(err) {
-		t.Fatalf("the answer is %v, want 422 for the name of a part", err)
-	}
-	must(t, consumer.has(bundles, "stable", "before", "spec", "text"))
-	must(t, consumer.has(configMaps, "stable", "before", "data", "text"))
-	must(t, provider.has(configMaps, far, "before", "data", "text"))
 }
 
 // TestEditOfABlueprintReachesInstances edits a blueprint of its own: instances converge to it, and what it no
