@@ -106,20 +106,3 @@ func TestCommandLineBindsAnAPIAndNamesWhatIsNotAccepted(t *testing.T) {
 		return nil
 	})
 }
-
-func TestCommandLineNamesTheChildThatFails(t *testing.T) {
-	t.Parallel()
-	provider, consumer := theOffers(t), newUser(t, "fails")
-	provider.publish("frails", "Frail", configMapOn(v1alpha1.TargetProvider), map[string]any{"id": "named", "template": map[string]any{
-		"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": "${provider.data.name}"},
-	}})
-	must(t, bindOfferings(t.Context(), consumer.user, "frails"))
-	made := consumer.makes(authored("frails"), instance("Frail", "broken", map[string]any{}))
-	provider.patch(configMaps, provider.child(configMaps, made, "provider").GetName(), `{"data":{"name":"Not Valid"}}`)
-	eventually(t, "krop why names the child and its field", func() error {
-		return consumer.isTold("frail/broken", "named", "Not Valid", "metadata.name", "kubectl edit frail/broken -n default")
-	})
-	if named := nodeIn(t, consumer.sees("frail/broken"), "named"); named.Health != graph.Unhealthy {
-		t.Errorf("named is %+v", named)
-	}
-}

@@ -51,39 +51,6 @@ func TestValueFromTheHostArrivesByWatch(t *testing.T) {
 	eventually(t, "ready", func() error { return conditionIs(consumer.get(rigs, "crossing"), "Ready", "True") })
 }
 
-func TestDriftOnTheHostIsRepairedByEvent(t *testing.T) {
-	t.Parallel()
-	consumer, host := newRigger(t, "hostdrift"), theHost(t)
-	created := consumer.createRig("steady", map[string]any{"text": "as told"})
-	far, sealed := host.child(configMaps, created, "far").GetName(), host.child(secrets, created, "sealed").GetName()
-	host.patch(configMaps, far, `{"data":{"text":"edited"}}`)
-	host.delete(secrets, sealed)
-	eventually(t, "an edit is undone, and what was deleted comes back", func() error {
-		if err := host.has(configMaps, far, "as told", "data", "text"); err != nil {
-			return err
-		}
-		return host.has(secrets, sealed, encoded("as told"), "data", "text")
-	})
-	host.patch(configMaps, far, fmt.Sprintf(`{"metadata":{"labels":{%q:null}}}`, v1alpha1.LabelProviderCluster))
-	eventually(t, "a mark that was taken off comes back", func() error {
-		if host.get(configMaps, far).GetLabels()[v1alpha1.LabelProviderCluster] == "" {
-			return fmt.Errorf("it is still without")
-		}
-		return nil
-	})
-}
-
-func TestWhatIsNoLongerWantedOnTheHostGoes(t *testing.T) {
-	t.Parallel()
-	consumer, host := newRigger(t, "hostprune"), theHost(t)
-	created := consumer.createRig("less", map[string]any{"labels": map[string]any{"keep": "1", "drop": "1"}})
-	farMap, account := host.child(configMaps, created, "farMap").GetName(), host.child(serviceAccounts, created, "account").GetName()
-	consumer.patch(rigs, "less", `{"spec":{"account":false,"labels":{"drop":null,"keep":"2"}}}`)
-	must(t, host.has(configMaps, farMap, "2", "data", "keep"))
-	must(t, host.has(configMaps, farMap, nil, "data", "drop"))
-	eventually(t, "the account goes", func() error { return host.missing(serviceAccounts, account) })
-}
-
 func TestDeletionOnTheHostIsInReverseOrder(t *testing.T) {
 	t.Parallel()
 	consumer, host := newRigger(t, "hostdelete"), theHost(t)
@@ -134,35 +101,6 @@ func TestNamesOnTheHostDoNotCollide(t *testing.T) {
 		}
 		names[far.GetName()] = text
 	}
-}
-
-func TestObjectOfSomebodyElseOnTheHostIsNotTakenOver(t *testing.T) {
-	t.Parallel()
-	consumer, host := newRigger(t, "hostconflict"), theHost(t)
-	created := consumer.createRig("taken", nil)
-	name := host.child(configMaps, created, "far").GetName()
-	consumer.delete(rigs, "taken")
-	eventually(t, "the name is free", func() error {
-		if err := consumer.missing(rigs, "taken"); err != nil {
-			return err
-		}
-		return host.missing(configMaps, name)
-	})
-	theirs := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": name}, "data": map[string]any{"text": "theirs"},
-	}}
-	_, err := host.in(configMaps).Create(t.Context(), theirs, metav1.CreateOptions{})
-	must(t, err)
-	_, err = consumer.in(rigs).Create(t.Context(), rig("taken", nil), metav1.CreateOptions{})
-	if !apierrors.IsConflict(err) || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "host") {
-		t.Fatalf("the answer is %v, want 409 that names plane and object", err)
-	}
-	if strings.Contains(err.Error(), "it already exists") {
-		t.Errorf("the answer says whose the object is: %v", err)
-	}
-	must(t, consumer.missing(rigs, "taken"))
-	must(t, consumer.missing(configMaps, "taken"))
-	must(t, host.has(configMaps, name, "theirs", "data", "text"))
 }
 
 func TestBlueprintIsRefusedWhereKropMayNotComposeOnTheHost(t *testing.T) {

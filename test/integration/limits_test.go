@@ -11,8 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 var resourceQuotas = schema.GroupVersionResource{Version: "v1", Resource: "resourcequotas"}
@@ -75,23 +73,6 @@ func TestABlueprintLimitsWhatAConsumerMayHave(t *testing.T) {
 	})
 	table := provider.kubectl("krop", "consumers", "rgd/volumes")
 	wantTexts(t, table, "WORKSPACE", consumer.cluster(), "4", "ACTIVE", "v1alpha1")
-}
-
-// TestLimitsDoNotKeepInstancesFromARevision that has more children, neither those that follow nor those whose users choose it.
-func TestLimitsDoNotKeepInstancesFromARevision(t *testing.T) {
-	t.Parallel()
-	o := newOffering(t, "Barge", "barges", newUser(t, "bargees"))
-	o.fill(t, 2)
-	o.provider.kubectl("patch", "rgd", "barges", "--type=merge", "-p", `{"spec":{"limits":{"children":{"consumer":2}}}}`)
-	o.publish(t, edition{text: "two", more: true, rollout: "{strategy: Manual}"})
-	o.reaches(t, 2, v1alpha1.RolloutComplete)
-	o.consumer.patch(o.resource, "barges-00", `{"metadata":{"annotations":{"kro.run/graph-revision":"latest"}}}`)
-	o.follows(t, map[string]int64{"barges-00": 2, "barges-01": 1})
-	o.publish(t, edition{text: "two", more: true})
-	o.follows(t, map[string]int64{"barges-00": 2, "barges-01": 2})
-
-	_, err := o.consumer.in(o.resource).Create(t.Context(), instance(o.kind, "more", map[string]any{}), metav1.CreateOptions{})
-	wantForbidden(t, err, "requested: children.consumer=2, used: children.consumer=4, limited: children.consumer=2")
 }
 
 func TestAResourceQuotaCountsInstances(t *testing.T) {

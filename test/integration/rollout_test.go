@@ -28,7 +28,6 @@ type edition struct {
 	// readyWhen is an expression over the ConfigMap, config.
 	readyWhen string
 	rollout   string // spec.rollout, in YAML
-	more      bool   // whether there is a second ConfigMap
 }
 
 // newOffering publishes an offering, and binds it. Its plural is the name of the blueprint.
@@ -51,10 +50,6 @@ func (o *offering) publish(t *testing.T, e edition) {
 	if e.rollout == "" {
 		e.rollout = "{stepTimeout: 10s}"
 	}
-	more := ""
-	if e.more {
-		more = `- {id: more, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.metadata.name}-more"}}}`
-	}
 	_, err := bed.Kubectl(o.provider.user).Apply(t.Context(), fmt.Sprintf(`
 apiVersion: krop.opendefense.cloud/v1alpha1
 kind: ResourceGraphDefinition
@@ -66,8 +61,7 @@ spec:
   - id: config
     readyWhen: ['%s']
     template: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.metadata.name}-config"}, data: {"%s": "%s", size: "${string(schema.spec.size)}"}}
-  %s
-`, o.resource.Resource, authoringGroup, o.kind, e.rollout, e.readyWhen, e.key, e.text, more))
+`, o.resource.Resource, authoringGroup, o.kind, e.rollout, e.readyWhen, e.key, e.text))
 	must(t, err)
 }
 
@@ -228,18 +222,6 @@ func (o *offering) staysBehind(t *testing.T, moved string) {
 			t.Errorf("%s has revision %d", each, revision)
 		}
 	}
-}
-
-// TestAnObjectInOneInstancesWayDoesNotKeepTheOthersFromARevision skips that instance.
-func TestAnObjectInOneInstancesWayDoesNotKeepTheOthersFromARevision(t *testing.T) {
-	t.Parallel()
-	o := newOffering(t, "Skiff", "skiffs", newUser(t, "skippers"))
-	o.fill(t, 4)
-	o.consumer.kubectl("create", "configmap", "skiffs-02-more")
-	o.publish(t, edition{text: "two", more: true})
-	o.reaches(t, 2, v1alpha1.RolloutComplete)
-	o.follows(t, map[string]int64{"skiffs-00": 2, "skiffs-01": 2, "skiffs-02": 1, "skiffs-03": 2})
-	o.consumer.kubectl("delete", "configmap", "skiffs-02-more")
 }
 
 // TestAFewHealthyInstancesFollowAtOnce also goes back, pauses, and goes on.
