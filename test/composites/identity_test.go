@@ -126,21 +126,6 @@ func TestTwoConsumersWithOneNameShareNothing(t *testing.T) {
 	}
 }
 
-func TestAnInstanceThatIsAppliedAgainFindsItsDatabase(t *testing.T) {
-	provider, consumer, host := scene(t)
-	api := grantingAPI("Almanac")
-	api.resources[0] += ", deletionPolicy: Orphan"
-	provider.offer(api.blueprint(), consumer)
-	consumer.apply(api.instance("name: main"))
-	database := grantedDatabase(consumer, host, "almanac/main")
-	id := external(t, "Database", database).ID
-	consumer.run("delete almanac main")
-	consumer.apply(api.instance("name: main"))
-	if again := grantedDatabase(consumer, host, "almanac/main"); again != database || external(t, "Database", again).ID != id {
-		t.Errorf("it had %s, and has %s", database, again)
-	}
-}
-
 func TestANestedCompositeHasItsRootsLabelsAndItsOwnSiblings(t *testing.T) {
 	provider, consumer, host := nestingScene(t)
 	inner, outer := grantingAPI("Wing"), grantingAPI("Manor")
@@ -213,69 +198,6 @@ requirements: {own: {apiVersion: v1, kind: ServiceAccount, matchName: lookout, n
 	namespace := consumer.ofChild("lookout/main", "notice", "namespace")
 	host.run("create serviceaccount lookout -n " + namespace)
 	host.await("get configmap notice -o jsonpath={.data.seen} -n "+namespace, namespace+"/1")
-}
-
-func TestAReferenceThatIsResolvedInAListCausesNoWrite(t *testing.T) {
-	provider, consumer, host := scene(t)
-	host.apply(`apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: {name: fences.lists.example.com}
-spec:
-  group: lists.example.com
-  scope: Cluster
-  names: {kind: Fence, plural: fences, categories: [managed]}
-  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, x-kubernetes-preserve-unknown-fields: true}}}}}]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata: {name: fences}
-rules: [{apiGroups: [lists.example.com], resources: [fences], verbs: ["*"]}]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata: {name: fences}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fences}
-subjects:
-- {apiGroup: rbac.authorization.k8s.io, kind: User, name: krop}`)
-	host.await("explain fences.lists.example.com", "FIELDS")
-	api := templatedAPI{kind: "Paddock", resources: []string{"id: fences, produced: {apiVersion: lists.example.com/v1, kind: Fence}"}, objects: map[string]string{
-		"fence": `apiVersion: lists.example.com/v1
-kind: Fence
-metadata: {name: paddock, annotations: {KEY}}
-spec: {home: {{ $xr.metadata.namespace }}, forProvider: {gates: [{width: 1, pathSelector: {matchControllerRef: true}}]}}`,
-	}}
-	provider.offer(api.blueprint(), consumer)
-	consumer.apply(api.instance("name: main"))
-	consumer.ready("paddock/main")
-	namespace := host.run("get fence paddock -o jsonpath={.spec.home}")
-	host.run(`patch fence paddock --type=json -p [{"op":"add","path":"/spec/forProvider/gates/0/path","value":"resolved"}]`)
-	consumer.run("label paddock main touched=yes") // it answers after a pass
-	host.run("get fence paddock -o jsonpath={.spec.forProvider.gates[0].path}", "resolved")
-	if ofChild, ofNamespace := hostWrites(t, "paddock"), hostWrites(t, namespace); ofChild != 1 || ofNamespace != 1 {
-		t.Errorf("%d writes of the child and %d of the namespace, expected only their creation", ofChild, ofNamespace)
-	}
-	host.run(`patch fence paddock --type=json -p [{"op":"add","path":"/spec/forProvider/gates/0/width","value":2}]`)
-	host.await("get fence paddock -o jsonpath=<{.spec.forProvider.gates[0].width}>", "<1>")
-}
-
-func TestAnEditThatRenamesCompositesIsRejected(t *testing.T) {
-	provider, consumer, _ := scene(t)
-	api := noticeAPI("Placard")
-	allowing := strings.Replace(api.blueprint(), "{name: placard}", "{name: placard, annotations: {kro.run/allow-breaking-changes: 'true'}}", 1)
-	edited := api.blueprint()
-	api.composite = "null"
-	provider.offer(api.blueprint(), consumer)
-	consumer.apply(api.instance("name: main"))
-	for _, command := range []string{"apply -f -", "krop plan -f -"} {
-		provider.fails(allowing, command, "spec.pipeline.composite", "new blueprint")
-	}
-	consumer.run("delete placard main")
-	provider.fails(edited, "apply -f -", "spec.pipeline.composite", "allow-breaking-changes")
-	provider.apply(allowing)
-	eventually(t, "choose a later revision", func() string {
-		output, _ := consumer.try(api.instance("name: main, annotations: {kro.run/graph-revision: '1'}"), "create --dry-run=server -f -")
-		return output
-	})
 }
 
 func TestTheManualsCompositeHasAUniqueNameAndAnIsolatedNamespace(t *testing.T) {

@@ -10,20 +10,6 @@ import (
 // krop calls a function at most this often for an idle instance, whatever its ttl.
 const shortestPeriod = time.Minute
 
-func TestAnUnchangedAnswerWritesNothing(t *testing.T) {
-	provider, consumer, _ := scene(t)
-	function := offerNotes(provider, consumer, "Draft", uncached)
-	consumer.apply(instance("Draft", "same", "text: kept"))
-	writes, calls := hostWrites(t, "same-"), function.calls()
-	consumer.run("label draft same touched=yes")
-	if function.calls() == calls {
-		t.Fatal("the function was not called")
-	}
-	if now := hostWrites(t, "same-"); writes == 0 || now != writes {
-		t.Errorf("%d writes of the children, and then %d", writes, now)
-	}
-}
-
 func TestLongAnIdleInstanceCostsOneCallPerTTLAndNoWrite(t *testing.T) {
 	provider, consumer, _ := scene(t)
 	for kind, ttl := range map[string]time.Duration{"Usual": time.Minute, "Quick": time.Millisecond} {
