@@ -157,3 +157,11 @@
   with: 'DataLoss] != "" && token != ""'
   package: pkg/compose
   test: TestRecreatedDataIsAConditionUntilThatLossIsAcknowledged
+
+- name: deletion-unknown-earlier-plan
+  breaks: "docs/deletion.md: an update deletes only the data that it drops itself"
+  file: pkg/compose/causes.go
+  replace: "earlier == nil || isUnavailable(earlier)"
+  with: "earlier == nil"
+  package: pkg/compose
+  test: TestAnUpdateDeletesNoDataIfTheFunctionFailsForTheEarlierSpec

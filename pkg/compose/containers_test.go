@@ -87,3 +87,23 @@ type onlyNested struct{ instance *unstructured.Unstructured }
 func (o onlyNested) StoredChild(_ context.Context, key v1alpha1.InstanceKey, _ v1alpha1.ComposedResource) (v1alpha1.InstanceKey, *unstructured.Unstructured, error) {
 	return key, o.instance, nil
 }
+
+func TestANamespaceIsNotReplacedAroundOtherChildren(t *testing.T) {
+	f := newFixture(t, only(`
+  - id: house
+    updatePolicy: RunOnce
+    template: {apiVersion: v1, kind: Namespace, metadata: {name: CONSUMER-house, labels: {run: "${schema.spec.value}"}}}
+  - id: data
+    holdsData: true
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: data, namespace: "${house.metadata.name}"}}`), map[string]any{"value": "one"})
+	f.write()
+	if err := f.update(map[string]any{"value": "two"}); err == nil || !strings.Contains(err.Error(), "it contains other children") {
+		t.Errorf("the update: %v", err)
+	}
+	f.change(map[string]any{"value": "two"}) // past Preflight
+	f.reconcile()
+	house, err := f.client.CoreV1().Namespaces().Get(t.Context(), f.consumerNamespace+"-house", metav1.GetOptions{})
+	if err != nil || house.DeletionTimestamp != nil {
+		t.Errorf("the namespace is deleted: %v, %v", house, err)
+	}
+}

@@ -211,6 +211,27 @@ func TestHandoverIsSpentWhenItsObjectsAreDeleted(t *testing.T) {
 	}
 }
 
+func TestHandoverTakesNoOtherObjectOfTheSameName(t *testing.T) {
+	for name, c := range map[string]struct {
+		composite string
+		isTaken   bool
+	}{"of another composite": {"db-y8", false}, "from a backup of the host": {"db-x7", true}} {
+		t.Run(name, func(t *testing.T) {
+			m := newMove(t, "a", "b")
+			handed := m.record.Objects["b"]
+			handed.UID = "earlier"
+			m.record.Objects["b"] = handed
+			m.hand(m.record)
+			m.patch("b", `{"metadata":{"labels":{"`+v1alpha1.LabelComposite+`":"`+c.composite+`"}}}`)
+			before := m.old("b").ResourceVersion
+			m.create()
+			if after := m.old("b"); (after.ResourceVersion != before) != c.isTaken {
+				t.Errorf("want it taken: %t, got %v", c.isTaken, after)
+			}
+		})
+	}
+}
+
 func TestHandoverKeepsWhatThePipelineDoesNotReturn(t *testing.T) {
 	m := newMove(t, "a")
 	if warnings := m.create(); len(warnings) != 1 || !strings.HasSuffix(warnings[0], ": b") {

@@ -284,6 +284,21 @@ func TestAnUpdateIsNotBlamedForAFunctionThatHasChangedSinceItsCachedAnswer(t *te
 	}
 }
 
+func TestAnUpdateDeletesNoDataIfTheFunctionFailsForTheEarlierSpec(t *testing.T) {
+	f, fn := newPipeline(t, produced, "a", "data-1")
+	f.write()
+	fn.answer = func(call *engine.Call) (*engine.Answer, error) {
+		answer, err := byNames(call)
+		if _, isEarlier := answer.Objects["data-1"]; isEarlier {
+			return nil, &engine.UnavailableError{Step: "render", Message: "no answer", Cause: io.EOF}
+		}
+		return answer, err
+	}
+	f.succeeds(f.update(names("a")))
+	f.reconcile()
+	f.expectOrphaned("volumes", v1alpha1.CauseReferenceChanged)
+}
+
 func TestAChildIsObservedUnderANewKeyBeforeItIsWritten(t *testing.T) {
 	f, fn := newPipeline(t, produced)
 	key := "data-old"

@@ -2,10 +2,12 @@ package compose_test
 
 import (
 	"testing"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -15,13 +17,12 @@ func TestOnlyARetainedCustomResourceOutlivesItsInstance(t *testing.T) {
 			f, engines := newOperated(t, "all", "storageClassName", "")
 			f.write()
 			before, err := engines.Get(t.Context(), "engine", metav1.GetOptions{})
-			if f.succeeds(err); retained {
+			f.succeeds(err)
+			if retained {
 				f.annotateInstance(v1alpha1.AnnotationDataPolicy, string(v1alpha1.DeletionRetain))
 				f.userWrites(nil)
 			}
-			for !f.teardown() {
-				f.succeeds(t.Context().Err())
-			}
+			poll.Within(time.Minute).Holds(t, "the teardown is done", f.teardown)
 			switch after, err := engines.Get(t.Context(), "engine", metav1.GetOptions{}); {
 			case !retained && !apierrors.IsNotFound(err):
 				t.Errorf("got %v, want 404", err)

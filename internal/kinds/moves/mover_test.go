@@ -35,27 +35,27 @@ func (configMaps) Resolve(_ v1alpha1.Target, kind schema.GroupVersionKind) (kro.
 	return kro.Kind{GVR: kind.GroupVersion().WithResource("configmaps"), Namespaced: true, Schema: object}, nil
 }
 
-// withBlueprint lets a move reach its dry run. With a size, the instance has a volume on the old host, whose name is returned.
-func (s *scene) withBlueprint(size string) (volume string) {
+// withBlueprint lets a move reach its dry run. It returns the child that a resource has on the old host, if it has one.
+func (s *scene) withBlueprint(text, size string, resource v1alpha1.NodeID, data v1alpha1.DataMark) (child v1alpha1.ObjectKey) {
 	var blueprint v1alpha1.ResourceGraphDefinition
-	must(s.T, yaml.UnmarshalStrict([]byte(storeBlueprint), &blueprint))
+	must(s.T, yaml.UnmarshalStrict([]byte(text), &blueprint))
 	program, errs := kro.Compile(&blueprint, s.key.Export, configMaps{}, kro.Limits{})
 	must(s.T, errs.ToAggregate())
-	instance := fmt.Appendf(nil, "{apiVersion: example.org/v1alpha1, kind: Store, metadata: {name: a, uid: instance}, spec: {size: %q}}", size)
-	must(s.T, yaml.Unmarshal(instance, s.instance))
-	for _, child := range program.Plan(s.instance, s.key.Cluster, nil, nil).Node("volume").Children {
-		volume = child.Key.Name
-		row, _ := s.child("ConfigMap", volume, v1alpha1.DataHeld, "")
-		row.ID = "volume"
+	const instance = "{apiVersion: example.org/v1alpha1, kind: Store, metadata: {namespace: team, name: a, uid: instance}, spec: {size: %q}}"
+	must(s.T, yaml.Unmarshal(fmt.Appendf(nil, instance, size), s.instance))
+	for _, planned := range program.Plan(s.instance, s.key.Cluster, nil, nil).Node(resource).Children {
+		child = planned.Key
+		row, _ := s.child("ConfigMap", child.Name, data, "")
+		row.ID, row.Namespace = string(resource), child.Namespace
 	}
 	s.Program, s.Composer = program, compose.New(s.Planes, nil)
-	return volume
+	return child
 }
 
 // No pass has held the instance, since its old host has no newer child.
 func TestARestoredInstanceDoesNotMoveOntoItsNewerData(t *testing.T) {
 	s := newScene(t)
-	volume := s.withBlueprint("1")
+	volume := s.withBlueprint(storeBlueprint, "1", "volume", v1alpha1.DataHeld).Name
 	s.stored.Counter, s.dryRun = 2, true
 	restore := func(counter string) {
 		s.next.add("ConfigMap", volume, restored+", annotations: {"+v1alpha1.AnnotationCounter+": "+counter+"}", `data: {size: "3"}`)
@@ -70,7 +70,7 @@ func TestARestoredInstanceDoesNotMoveOntoItsNewerData(t *testing.T) {
 // Without a child there, its next pass would place it on one of the blueprint's Hosts.
 func TestAnInstanceWithoutChildrenDoesNotTurnBackToTheAdministratorsHost(t *testing.T) {
 	s := newScene(t)
-	s.withBlueprint("")
+	s.withBlueprint(storeBlueprint, "", "volume", v1alpha1.DataHeld)
 	s.stored.Move, s.request.Back, s.to, s.dryRun = &v1alpha1.Move{}, true, "", true
 	s.rejects("no child that would keep it")
 }

@@ -4,11 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"sigs.k8s.io/yaml"
-
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/compose"
-	"go.opendefense.cloud/krop/pkg/engine/kro"
 )
 
 const withNamespaceObject = `
@@ -24,15 +20,7 @@ spec:
 
 func TestAMoveDoesNotBeginIfANamespacesObjectIsInTheWay(t *testing.T) {
 	s := newScene(t)
-	var blueprint v1alpha1.ResourceGraphDefinition
-	must(t, yaml.UnmarshalStrict([]byte(withNamespaceObject), &blueprint))
-	program, errs := kro.Compile(&blueprint, s.key.Export, configMaps{}, kro.Limits{})
-	must(t, errs.ToAggregate())
-	must(t, yaml.Unmarshal([]byte("{apiVersion: example.org/v1alpha1, kind: Store, metadata: {namespace: team, name: a, uid: instance}, spec: {}}"), s.instance))
-	note := program.Plan(s.instance, s.key.Cluster, nil, nil).Node("note").Children[0].Key
-	row, _ := s.child("ConfigMap", note.Name, v1alpha1.DataNone, "")
-	row.ID, row.Namespace = "note", note.Namespace
-	s.Program, s.Composer = program, compose.New(s.Planes, nil)
+	note := s.withBlueprint(withNamespaceObject, "", "note", v1alpha1.DataNone)
 	s.next.add("Namespace", note.Namespace, "uid: namespace", "")
 	s.next.add("ConfigMap", "configmaps", "uid: created", "") // the answer to the dry run of a create
 
@@ -46,7 +34,8 @@ func TestAMoveDoesNotBeginIfANamespacesObjectIsInTheWay(t *testing.T) {
 	s.next.answers.Delete("rules")
 	s.dryRun = true
 	result, err := s.begin(t.Context())
-	if must(t, err); result.From != oldHost || result.To != newHost {
+	must(t, err)
+	if result.From != oldHost || result.To != newHost {
 		t.Errorf("without the object, the result is %+v", result)
 	}
 }
