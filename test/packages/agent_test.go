@@ -44,6 +44,9 @@ func TestClusterAcceptsTheAgentsChart(t *testing.T) {
 		}
 	}
 	must(t, c.createPod(t, podsOf(t, chart)[0]))
+
+	t.Run("a protected instance is not deleted without the agent", c.checkProtectionFailsClosed)
+	t.Run("--cascade is not forgotten without the agent", c.checkCascadeStays)
 }
 
 func TestTheAgentsObjectsFitTogether(t *testing.T) {
