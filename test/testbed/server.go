@@ -59,6 +59,8 @@ func (s *Server) Start(ctx context.Context, with ...StartOption) error {
 }
 
 // Uptime is the time since Start last succeeded.
+//
+// Deprecated: test beds live briefly, so no test has to wait for what kcp does every ten minutes.
 func (s *Server) Uptime() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
