@@ -64,7 +64,12 @@ func TestOnlyResultsThatDependOnNoProgramComeFromTheCache(t *testing.T) {
 	for _, c := range []struct {
 		folder, ci string
 		isCached   bool
-	}{{"./internal/testing/poll", "", true}, {"./internal/testing/poll", "true", false}, {"./test/testbed/process", "", false}} {
+	}{
+		{"./internal/testing/poll", "", true},
+		{"./internal/testing/poll", "true", false},
+		{"./test/testbed/process", "", false},
+		{"./test/internal/mainjob", "", false}, // only through other packages
+	} {
 		var output []byte
 		for range 2 {
 			command := exec.CommandContext(t.Context(), "./test.sh", c.folder, "-vet=off", "-run=^$")

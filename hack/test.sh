@@ -20,15 +20,19 @@ export KROP_TEST_SERVERS=$work/servers
 go_test=(env -u GOGC -u GOMEMLIMIT go test -json -toolexec 'env GOGC=400 GOMEMLIMIT=6GiB')
 [ -z "${COVERAGE-}" ] || flags+=(-exec "env 'GOCOVERDIR=$COVERAGE'" -args "-test.gocoverdir=$COVERAGE")
 
-# Go's cache knows the files and variables that a test has read, but nothing of other programs. Tests with these imports start some.
-starts_programs=' (os/exec|[^ ]*/(go/packages|planetest|test/(testbed|testbed/process|browser|internal/fixture))) '
-cached=() fresh=()
-go list -f '{{.ImportPath}} {{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}' "${packages[@]}" >"$work/imports"
-while read -r package imports; do
-  if [[ -n ${CI-} || " $imports " =~ $starts_programs ]]; then fresh+=("$package"); else cached+=("$package"); fi
-done <"$work/imports"
+go list -deps -test -f '{{if and .Module .Module.Main}}{{.ImportPath}},{{join .Imports ","}}{{end}}' "${packages[@]}" >"$work/imports"
 [ -s "$work/imports" ] || { echo "no package matches ${packages[*]}" >&2 && exit 1; }
 if grep -q /krop/test/browser "$work/imports"; then hack/chromium.sh; fi
+
+# Go's cache knows the files and variables that a test has read, but nothing of other programs. A test may start some if any of krop's
+# packages in it can. go list prints a package after its imports, and calls the test of x "x.test".
+awk -F , '
+  BEGIN {starts["os/exec"]; starts["golang.org/x/tools/go/packages"]}
+  {for (i = 2; i <= NF; i++) if ($i in starts) {starts[$1]; print $1; break}}' "$work/imports" >"$work/starts-programs"
+cached=() fresh=()
+for package in $(go list -find "${packages[@]}"); do
+  if [ -n "${CI-}" ] || grep -qxF "$package.test" "$work/starts-programs"; then fresh+=("$package"); else cached+=("$package"); fi
+done
 
 status=0
 run() {
@@ -38,7 +42,8 @@ run() {
   cat "$work/events" >>"$report"
 }
 [ -z "${cached[*]-}" ] || run "${cached[@]}"
-[ -z "${fresh[*]-}" ] || run "${fresh[@]}" -count=1
+# A -count of the caller's comes later, and so decides.
+[ -z "${fresh[*]-}" ] || GOFLAGS="-count=1 $(go env GOFLAGS)" run "${fresh[@]}"
 
 [ -z "${REPORT-}${CI-}" ] || awk -F '\t' -v root="$PWD/" '
   index($1, root) == 1 {$1 = substr($1, length(root) + 1)}
