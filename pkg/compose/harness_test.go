@@ -122,22 +122,28 @@ func (f *fixture) namespace(prefix string) string {
 	return created.Name
 }
 
-// schemas adapts planes to the compiler.
+// describer is one set for all tests, since a set parses each OpenAPI document once. All planes are the same server.
+var describer = sync.OnceValues(func() (*plane.Set, error) {
+	return plane.New(plane.Config{Kcp: server.Admin, Host: server.Admin, Consumers: planetest.Consumers(server.Admin.Host)})
+})
+
+// schemas adapts the server's present kinds to the compiler.
 type schemas struct {
-	ctx     context.Context
-	planes  *split
-	targets map[v1alpha1.Target]*plane.Schemas
+	ctx   context.Context
+	known *plane.Schemas
 }
 
-func (s schemas) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (kro.Kind, error) {
-	if s.targets[target] == nil {
-		known, err := s.planes.provider.Schemas(s.ctx, target, exportKey)
-		if err != nil {
-			return kro.Kind{}, err
-		}
-		s.targets[target] = known
-	}
-	found, err := s.targets[target].Resolve(s.ctx, gvk)
+func (f *fixture) schemas() schemas {
+	f.Helper()
+	set, err := describer()
+	f.succeeds(err)
+	known, err := set.Schemas(f.Context(), v1alpha1.TargetHost, exportKey)
+	f.succeeds(err)
+	return schemas{f.Context(), known}
+}
+
+func (s schemas) Resolve(_ v1alpha1.Target, gvk schema.GroupVersionKind) (kro.Kind, error) {
+	found, err := s.known.Resolve(s.ctx, gvk)
 	if err != nil {
 		return kro.Kind{}, err
 	}
@@ -152,7 +158,7 @@ func (f *fixture) compile(text string) *engine.Program {
 		f.Fatal(err)
 	}
 	blueprint.Name = "databases-" + f.consumerNamespace
-	program, errs := kro.Compile(&blueprint, exportKey, schemas{f.Context(), f.planes, map[v1alpha1.Target]*plane.Schemas{}}, kro.Limits{})
+	program, errs := kro.Compile(&blueprint, exportKey, f.schemas(), kro.Limits{})
 	if len(errs) > 0 {
 		f.Fatal(errs.ToAggregate())
 	}
