@@ -45,7 +45,7 @@ func TestLongUpgradeOfTheBaselineUnderLoad(t *testing.T) { upgradeUnderLoad(t, b
 
 func upgradeUnderLoad(t *testing.T, version string) {
 	older := replaceable(t, version)
-	bed := start(t, testbed.Options{Checkout: older, Faults: true, WithoutHost: true})
+	bed := start(t, testbed.Options{Checkout: older, Faults: true})
 	consumer := client(t, bed, testbed.Consumer)
 	for i := range idle {
 		_, err := consumer.Resource(projects).Namespace("default").Create(t.Context(), project(fmt.Sprintf("idle-%d", i)), metav1.CreateOptions{})
