@@ -51,8 +51,8 @@ var mistakes = []struct {
 	},
 	{
 		name:   "status of an unknown field",
-		schema: `    status: {text: "${schema.spec.nmae}"}`,
-		field:  "spec.schema.status.text", words: []string{"nmae"},
+		schema: `    status: {text: "${schema.spec.nickname}"}`,
+		field:  "spec.schema.status.text", words: []string{"nickname"},
 	},
 	{
 		name:   "column of an unknown field",
