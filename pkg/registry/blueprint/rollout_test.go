@@ -91,3 +91,35 @@ func TestARolloutMovesOnWithoutAskingKcp(t *testing.T) {
 	}
 	wantReady(v1alpha1.ReasonComplete)
 }
+
+func TestTheRolloutOfAPausedBlueprintWritesNothing(t *testing.T) {
+	for paused, wantsWrite := range map[string]bool{"true": false, "false": true} {
+		t.Run("paused="+paused, func(t *testing.T) {
+			s := start(t)
+			s.create(t, sized)
+			s.mustEdit(t, "{name: widgets}", `{name: widgets, annotations: {`+v1alpha1.AnnotationPaused+`: "`+paused+`"}}`)
+			// The edit raises the generation, which also stops a rollout until it is reconciled.
+			if err := s.ensure(t); err != nil {
+				t.Fatal(err)
+			}
+			instances := s.addInstance(t)
+			stored, err := instances.List(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			broken := stored[0].DeepCopy()
+			broken.Object["status"] = object(t, `{kind: Widget, status: {state: IN_PROGRESS, conditions: [
+				{type: Ready, status: "False", reason: NotReady, message: crashing, lastTransitionTime: "2026-01-01T00:00:00Z"}]}}`).Object["status"]
+			if _, err := instances.Record(t.Context(), &stored[0], broken); err != nil {
+				t.Fatal(err)
+			}
+			before := s.get(t).ResourceVersion
+			if err := s.reconciler.RollOut(t.Context(), key); err != nil {
+				t.Fatal(err)
+			}
+			if wrote := s.get(t).ResourceVersion != before; wrote != wantsWrite {
+				t.Errorf("the status was written: %t, want %t", wrote, wantsWrite)
+			}
+		})
+	}
+}
