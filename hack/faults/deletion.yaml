@@ -161,7 +161,23 @@
 - name: deletion-unknown-earlier-plan
   breaks: "docs/deletion.md: an update deletes only the data that it drops itself"
   file: pkg/compose/causes.go
-  replace: "earlier == nil || isUnavailable(earlier)"
-  with: "earlier == nil"
+  replace: "Before: earlier.DemandFor(row)"
+  with: "Before: fate.Wanted"
   package: pkg/compose
   test: TestAnUpdateDeletesNoDataIfTheFunctionFailsForTheEarlierSpec
+
+- name: deletion-wait-is-request
+  breaks: "docs/deletion.md: waiting is no request"
+  file: internal/deletion/fate/intent.go
+  replace: "case [2]Demand{Wanted, Dropped}:"
+  with: "case [2]Demand{Wanted, Dropped}, [2]Demand{Wanted, Undecided}:"
+  package: internal/deletion/fate
+  test: TestARequestNeedsTwoDecidedPlans
+
+- name: deletion-sibling-ends-presumption
+  breaks: "docs/deletion.md: Retain keeps an undeclared custom resource, whatever its siblings are"
+  file: internal/deletion/fate/class.go
+  replace: "hasData && knownkinds"
+  with: "hasData || knownkinds"
+  package: internal/deletion/fate
+  test: TestClasses

@@ -9,8 +9,8 @@
 - name: hosts-move-loses-password
   breaks: "1f9dd670: a move treats a function's Secret as data, which stays on the old host"
   file: internal/kinds/moves/survey.go
-  replace: "c.isManaged() || c.mayKeepValues()"
-  with: "c.isManaged()"
+  replace: "MayKeepValues: c.mayKeepValues()"
+  with: "MayKeepValues: false"
   package: internal/kinds/moves
   test: TestDataWithoutAMarkStaysOnTheOldHost
 

@@ -1,17 +1,34 @@
 package deletion
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
+
+// With returns the facts with the data and the policy of a child.
+func (f Facts) With(class fate.Class) Facts {
+	f.Data, f.Policy = class.Mark, class.Policy
+	return f
+}
+
+// Confirmed returns the facts about a row's child once the object is read, which may show more than the row.
+func (f Facts) Confirmed(row v1alpha1.ComposedResource, live *unstructured.Unstructured) Facts {
+	class := fate.Listed(row, nil, live).Class()
+	if f.Outdated {
+		f.Protected, class = IsProtected(live), class.IfOutdated(live)
+	}
+	class.Mark = fate.Most(class.Mark, f.Data) // that includes the children of a nested instance
+	return f.With(class)
+}
 
 // ErrNotLoaded says that an instance may be stored under a blueprint that krop can't serve.
 var ErrNotLoaded = errors.New("the blueprint of the nested instance is not loaded")
@@ -36,16 +53,17 @@ func (s Stored) OfInstance(ctx context.Context, key v1alpha1.InstanceKey, instan
 	return facts, err
 }
 
-// OfRow returns the cause, the data and the policy of a child. A nested instance holds what its own children hold.
-func (s Stored) OfRow(ctx context.Context, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource) (Facts, error) {
-	facts := Facts{Cause: row.Cause, Data: v1alpha1.DataNone, Policy: row.DeletionPolicy}
+// OfRow adds the data and the policy of a child to the facts, and its cause if they have none. A nested instance holds what its own children hold.
+func (s Stored) OfRow(ctx context.Context, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource, facts Facts) (Facts, error) {
+	facts.Cause = cmp.Or(facts.Cause, row.Cause)
+	facts = facts.With(fate.Listed(row, nil, nil).Class())
 	err := s.addRow(ctx, &facts, parent, row, 0)
 	return facts, err
 }
 
 func (s Stored) addInstance(ctx context.Context, to *Facts, key v1alpha1.InstanceKey, instance *unstructured.Unstructured, depth int) error {
 	composition, err := engine.CompositionOf(instance)
-	to.Protected = to.Protected || hasOwnProtection(instance)
+	to.Protected = to.Protected || fate.HasOwnProtection(instance)
 	for _, row := range composition.Resources {
 		if row.Name != "" && err == nil {
 			err = s.addRow(ctx, to, key, row, depth)
@@ -55,7 +73,7 @@ func (s Stored) addInstance(ctx context.Context, to *Facts, key v1alpha1.Instanc
 }
 
 func (s Stored) addRow(ctx context.Context, to *Facts, parent v1alpha1.InstanceKey, row v1alpha1.ComposedResource, depth int) error {
-	to.Data = MostData(to.Data, engine.DataInRow(row).Reviewed(row.Key().GroupResource, nil, nil).Mark)
+	to.Data = fate.Most(to.Data, fate.Listed(row, nil, nil).Class().Mark)
 	if s == nil || !row.Nested || row.DeletionPolicy.Keeps() {
 		return nil
 	}
@@ -113,30 +131,4 @@ func OfChild(child metav1.Object) Facts {
 }
 
 // IsProtected says whether an object is a protected instance, or part of one.
-func IsProtected(object metav1.Object) bool {
-	return hasOwnProtection(object) || object.GetAnnotations()[v1alpha1.AnnotationInstanceProtected] == "true"
-}
-
-func hasOwnProtection(instance metav1.Object) bool {
-	return v1alpha1.IsProtected(instance) || instance.GetAnnotations()[v1alpha1.AnnotationProtectedByUsage] == "true"
-}
-
-// MostData is the mark of something that contains both. A missing or unknown mark counts as data.
-func MostData(a, b v1alpha1.DataMark) v1alpha1.DataMark {
-	most := v1alpha1.DataNone
-	for _, mark := range []v1alpha1.DataMark{a, b} {
-		switch mark {
-		case v1alpha1.DataNone:
-		case v1alpha1.DataAssumed:
-			most = mark
-		default:
-			return v1alpha1.DataHeld
-		}
-	}
-	return most
-}
-
-// Contains says whether deleting one object also deletes the other.
-func Contains(outer, inner v1alpha1.ObjectKey) bool {
-	return slices.Contains(engine.Containers(inner), outer)
-}
+func IsProtected(object metav1.Object) bool { return fate.IsProtected(object) }

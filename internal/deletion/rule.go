@@ -7,6 +7,7 @@ package deletion
 import (
 	"fmt"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -15,7 +16,7 @@ const (
 	// CauseRequested says that a user asks for the deletion of an instance.
 	CauseRequested v1alpha1.Cause = "Requested"
 	// CauseSuperseded says that a replica has just created the child for an instance that was changed or deleted meanwhile.
-	CauseSuperseded v1alpha1.Cause = "Superseded"
+	CauseSuperseded = fate.CauseSuperseded
 	// CauseOwnerDeleted says that krop has seen the last of an object's owners being deleted, and not with the policy Orphan.
 	CauseOwnerDeleted v1alpha1.Cause = "OwnerDeleted"
 )

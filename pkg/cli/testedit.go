@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/commands/testcase"
 	"go.opendefense.cloud/krop/internal/deletion/dataloss"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -109,9 +109,14 @@ func (e *editCheck) losses(plan *engine.Plan) error {
 		if holds == "" || risk == engine.RiskNone || dataloss.Keeps(e.edited, plan, row, risk) {
 			continue
 		}
-		verb := "deletes"
+		verb := "delete"
+		if row.DeletionPolicy.Keeps() {
+			verb = "release"
+		}
 		if plan.Demands()(row) == engine.Undecided {
-			verb = "may delete"
+			verb = "may " + verb
+		} else {
+			verb += "s"
 		}
 		loss := fmt.Sprintf("resource %q: the edit %s %s %q, which %s", row.ID, verb, row.Kind, row.Name, holds)
 		if e.current.typed.MayLoseData(row.ID) {
@@ -134,8 +139,8 @@ func (e *editCheck) dataIn(row v1alpha1.ComposedResource) string {
 		return "holds data"
 	}
 	node := e.edited.NodeOf(row.ID, row.Key().GroupResource)
-	isUndeclared := slices.Contains([]v1alpha1.DataBasis{v1alpha1.DataDetected, v1alpha1.DataPresumed}, row.DataBasis) && (node == nil || node.Data == nil)
-	if isUndeclared && !row.DeletionPolicy.Keeps() {
+	isDeclaredNow := node != nil && node.Data != nil
+	if fate.IsUndeclared(row) && !isDeclaredNow {
 		return "has no holdsData and may hold data"
 	}
 	return ""

@@ -1,7 +1,6 @@
 package compose
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -22,22 +22,20 @@ func (w *work) attributeToRevision(plan *engine.Plan) {
 	if !w.movesRevision() {
 		return
 	}
-	isPreview := w.request.DryRun && program.Revision == 0 // the edit is only stored if it may delete the data
-	demand := plan.Demands()
-	for i := range w.rows {
-		row := &w.rows[i]
-		isAnnotated := program.AllowDataLoss[row.ID] > max(w.revision, 1)
-		switch isAllowed := isPreview || isAnnotated; {
-		case row.Name == "", isLeaving(*row):
-		case demand(*row) == engine.Wanted:
-			if isAllowed && row.Nested || isAnnotated && mayReplaceData(plan, *row) {
-				row.RequestedHash = plannedHash(plan, *row)
-			}
-		case isAllowed:
-			row.Cause = v1alpha1.CauseDataLossAllowed
-		default:
-			row.Cause = v1alpha1.CauseRevisionChanged
+	for i, row := range w.rows {
+		if row.Name == "" {
+			continue
 		}
+		revision := fate.Revision{
+			After:          plan.DemandFor(row),
+			Allowed:        program.AllowDataLoss[row.ID] > max(w.revision, 1),
+			Preview:        w.request.DryRun && program.Revision == 0,
+			MayReplaceData: mayReplaceData(plan, row),
+		}
+		if row.Nested || revision.MayReplaceData {
+			revision.HashAfter = plannedHash(plan, row)
+		}
+		fate.AfterRevision(&w.rows[i], revision)
 	}
 }
 
@@ -53,54 +51,60 @@ func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 	if w.request.Before == nil {
 		return
 	}
-	after, cause := plan.Demands(), w.request.causeOfUpdate()
-	if !slices.ContainsFunc(w.rows, func(row v1alpha1.ComposedResource) bool {
-		return row.Name != "" && (row.Nested || mayReplaceData(plan, row) || after(row) != engine.Wanted)
-	}) {
+	if !slices.ContainsFunc(w.rows, func(row v1alpha1.ComposedResource) bool { return row.Name != "" && mayLoseData(plan, row) }) {
 		return
 	}
 	earlier := w.planBefore(ctx)
-	if earlier == nil || isUnavailable(earlier) { // then data stays, as if nobody had asked
+	if earlier == nil { // then data stays, as if nobody had asked
 		return
 	}
-	before := earlier.Demands()
-	for i := range w.rows {
-		row := &w.rows[i]
-		switch live := w.child(row.Key()).live; {
-		case row.Name == "", row.State == v1alpha1.StateOrphaned:
-		case after(*row) < before(*row):
-			row.Cause = cause
-		case (row.Nested || mayReplaceData(plan, *row) && w.child(row.Key()).replaces) && live != nil && cause == v1alpha1.CauseInstanceChanged &&
-			plannedHash(earlier, *row) == cmp.Or(row.RequestedHash, hashOf(live)):
-			row.RequestedHash = plannedHash(plan, *row)
+	for i, row := range w.rows {
+		if row.Name == "" || !mayLoseData(plan, row) {
+			continue
 		}
+		state := w.child(row.Key())
+		update := fate.Update{
+			By: w.request.causeOfUpdate(), Before: earlier.DemandFor(row), After: plan.DemandFor(row),
+			Destructive: row.Nested || state.replaces, HashBefore: plannedHash(earlier, row), HashAfter: plannedHash(plan, row),
+		}
+		if state.live != nil {
+			update.HashLive = hashOf(state.live)
+		}
+		fate.AfterUpdate(&w.rows[i], update)
 	}
 	w.attributeToDependencies(plan)
 }
 
-// attributeToDependencies takes the user's request off the children that only leave with something that they read. That may show after the
-// update is stored.
+// mayLoseData says whether following the plan may delete the row's child, or something that belongs to it.
+func mayLoseData(plan *engine.Plan, row v1alpha1.ComposedResource) bool {
+	return row.Nested || mayReplaceData(plan, row) || plan.DemandFor(row) != fate.Wanted
+}
+
+// attributeToDependencies finds the children that only leave with something that they read. That may show after the update is stored.
 func (w *work) attributeToDependencies(plan *engine.Plan) {
-	for i := range w.rows {
-		if row := &w.rows[i]; row.Cause == v1alpha1.CauseInstanceChanged && !isLeaving(*row) && plan.IsExcludedWithDependency(v1alpha1.NodeID(row.ID)) {
-			row.Cause = v1alpha1.CauseDependencyExcluded
+	for i, row := range w.rows {
+		if row.Cause != "" && plan.IsExcludedWithDependency(v1alpha1.NodeID(row.ID)) {
+			fate.AsSideEffect(&w.rows[i])
 		}
 	}
 }
 
-// sideEffects is one warning about the children that an update makes orphans of, if there are any.
-func (w *work) sideEffects(rows []v1alpha1.ComposedResource) []string {
-	var kept []string
+// sideEffects warns of the children that an update makes orphans of.
+func (w *work) sideEffects(rows []v1alpha1.ComposedResource) (warnings []string) {
+	kept := map[v1alpha1.Cause][]string{}
 	for _, row := range rows {
-		if row.State == v1alpha1.StateOrphaned && row.Cause == v1alpha1.CauseDependencyExcluded && !isLeaving(*w.row(row.Key())) {
-			kept = append(kept, engine.Describe(row))
+		if row.State == v1alpha1.StateOrphaned && !isLeaving(*w.row(row.Key())) {
+			kept[row.Cause] = append(kept[row.Cause], engine.Describe(row))
 		}
 	}
-	if len(kept) == 0 {
-		return nil
+	warn := func(cause v1alpha1.Cause, text string) {
+		if children := kept[cause]; len(children) > 0 {
+			warnings = append(warnings, text+": "+engine.Truncated(strings.Join(children, ", ")))
+		}
 	}
-	return []string{"the change switches off a resource that children with data read. They are kept as orphans, and are not updated until you undo it: " +
-		engine.Truncated(strings.Join(kept, ", "))}
+	warn(v1alpha1.CauseDependencyExcluded, "the change switches off a resource that children with data read. They are kept as orphans, and are not updated until you undo it")
+	warn(v1alpha1.CauseReferenceChanged, "children with data leave the instance, and krop can't tell that this change asks for it. They are kept as orphans")
+	return warnings
 }
 
 // causeOfUpdate is that of the parent, if this updates a nested instance without anybody having asked for it.
@@ -115,15 +119,12 @@ func (r Request) causeOfUpdate() v1alpha1.Cause {
 // withCause is the update of a nested instance with the annotation that says why it is made.
 func (w *work) withCause(a attempt) *unstructured.Unstructured {
 	cause := v1alpha1.CauseReferenceChanged
-	switch {
-	case a.row.RequestedHash == a.hash():
-		cause = v1alpha1.CauseInstanceChanged
-	case w.movesRevision(), w.request.causeOfUpdate() == v1alpha1.CauseRevisionChanged,
-		w.request.Before != nil && engine.RevisionOf(w.request.Before) != w.request.Program.Revision:
+	hasOtherRevision := w.request.Before != nil && engine.RevisionOf(w.request.Before) != w.request.Program.Revision
+	if w.movesRevision() || hasOtherRevision || w.request.causeOfUpdate() == v1alpha1.CauseRevisionChanged {
 		cause = v1alpha1.CauseRevisionChanged
 	}
 	update := a.child.Object.DeepCopy()
-	v1alpha1.Annotate(update, v1alpha1.AnnotationCause, string(cause))
+	v1alpha1.Annotate(update, v1alpha1.AnnotationCause, string(fate.CauseOfWrite(a.row, a.hash(), cause)))
 	return update
 }
 
@@ -150,22 +151,16 @@ func (w *work) planBefore(ctx context.Context) *engine.Plan {
 	return plan
 }
 
-// causeOf says why the plan no longer has the row's child.
-func causeOf(plan *engine.Plan, row v1alpha1.ComposedResource) v1alpha1.Cause {
-	if plan.Node(v1alpha1.NodeID(row.ID)) == nil {
-		return cmp.Or(row.Cause, v1alpha1.CauseRevisionChanged)
-	}
-	return cmp.Or(row.Cause, v1alpha1.CauseReferenceChanged)
+// dropped is the row of a child that the plan no longer has, with its cause.
+func dropped(plan *engine.Plan, row v1alpha1.ComposedResource) v1alpha1.ComposedResource {
+	fate.Drop(&row, plan.Node(v1alpha1.NodeID(row.ID)) != nil)
+	return row
 }
 
-// isLeaving says whether an earlier plan has dropped the row's child.
-func isLeaving(row v1alpha1.ComposedResource) bool {
-	return row.State == v1alpha1.StateDeleting || row.State == v1alpha1.StateOrphaned
-}
+func isLeaving(row v1alpha1.ComposedResource) bool { return fate.IsLeaving(row) }
 
 // decided is the row of a child that the plan has dropped, in the state that the rule gives it.
 func decided(row v1alpha1.ComposedResource, facts deletion.Facts) v1alpha1.ComposedResource {
-	row.Cause = facts.Cause
 	switch {
 	case !deletion.Decide(facts).Removes():
 		row.State, row.WaitingFor = v1alpha1.StateOrphaned, ""
@@ -195,9 +190,6 @@ func CopyCauses(paused, checked *unstructured.Unstructured) error {
 func copyCauses(to, from []v1alpha1.ComposedResource) {
 	found := byChild(from)
 	for i, row := range to {
-		to[i].RequestedHash = found[childOf(row)].RequestedHash
-		if cause := found[childOf(row)].Cause; cause == "" || cause == v1alpha1.CauseInstanceChanged || cause == v1alpha1.CauseDependencyExcluded {
-			to[i].Cause = cause
-		}
+		fate.Postpone(&to[i], found[childOf(row)])
 	}
 }

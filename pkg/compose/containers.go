@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -18,31 +19,7 @@ func contents(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResour
 	if !engine.IsContainer(outer) {
 		return nil
 	}
-	return slices.DeleteFunc(named(inventory), func(inner v1alpha1.ComposedResource) bool { return !deletion.Contains(outer, inner.Key()) })
-}
-
-// keepContainers keeps the containers of children that are released, now or before. A released child has no row any more, so that of
-// its container remembers it.
-func keepContainers(rows, leaving []v1alpha1.ComposedResource) {
-	isKept := func(inner v1alpha1.ComposedResource) bool { return inner.DeletionPolicy.Keeps() }
-	for i := range rows {
-		row := &rows[i]
-		if row.HoldsReleased = row.HoldsReleased || slices.ContainsFunc(contents(*row, leaving), isKept); row.HoldsReleased && !isKept(*row) {
-			row.DeletionPolicy = v1alpha1.DeletionOrphan
-		}
-	}
-}
-
-// keepPlannedContainers does the same in a plan, so that marks and owners follow.
-func (w *work) keepPlannedContainers(plan *engine.Plan) {
-	for _, row := range w.rows {
-		if !row.HoldsReleased {
-			continue
-		}
-		if node := plan.Node(v1alpha1.NodeID(row.ID)); node != nil && !node.DeletionPolicy.Keeps() {
-			node.DeletionPolicy = v1alpha1.DeletionOrphan
-		}
-	}
+	return slices.DeleteFunc(named(inventory), func(inner v1alpha1.ComposedResource) bool { return !fate.Contains(outer, inner.Key()) })
 }
 
 // noteContents adds to the facts about containers whether something in them stays: another child, one that the inventory lacks, or a
@@ -59,7 +36,7 @@ func (c *Composer) noteContents(ctx context.Context, request Request, inventory 
 		if err != nil {
 			return fmt.Errorf("reading nested instances: %w", err)
 		}
-		facts.NotEmpty = slices.ContainsFunc(append(keys, request.Unlisted...), func(inner v1alpha1.ObjectKey) bool { return deletion.Contains(key, inner) })
+		facts.NotEmpty = slices.ContainsFunc(append(keys, request.Unlisted...), func(inner v1alpha1.ObjectKey) bool { return fate.Contains(key, inner) })
 		if !facts.NotEmpty && deletion.Decide(facts).Verdict == deletion.Delete {
 			if facts.NotEmpty, err = c.Neighbours.IsOccupied(ctx, request.childAt(key)); err != nil {
 				return err

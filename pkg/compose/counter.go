@@ -87,7 +87,7 @@ func (w *work) recordCounter(ctx context.Context, counter int64, stored *unstruc
 // IsCurrent says whether all children of a stored instance could be read, and none is newer than it. The caller needs no lock.
 func (c *Composer) IsCurrent(ctx context.Context, request Request) bool {
 	composition, err := engine.CompositionOf(request.Instance)
-	r := remover{composer: c, request: request, facts: func(v1alpha1.ComposedResource) deletion.Facts { return deletion.Facts{} }}
+	r := remover{composer: c, request: request}
 	return err == nil && composition.Hold == "" &&
 		!slices.Contains(inParallel(ctx, named(composition.Resources), func(ctx context.Context, row v1alpha1.ComposedResource) bool {
 			found, err := r.find(ctx, row)

@@ -77,7 +77,7 @@ func TestASideEffectKeepsCustomResourcesWithASignOfData(t *testing.T) {
 		"a storage class":              {field: "storageClassName", kept: true},
 		"a finalizer that has gone":    {finalizer: true, kept: true},
 		"protected":                    {protected: true, kept: true},
-		"protected, with other data":   {protected: true, more: otherData},
+		"protected, with other data":   {protected: true, more: otherData, kept: true},
 		"the author says no":           {category: "managed", finalizer: true, protected: true, more: "    holdsData: false"},
 		"its own condition is off too": {category: "managed", requested: true},
 	} {

@@ -202,16 +202,6 @@ func (r remover) holdAtTeardown(ctx context.Context, rows []v1alpha1.ComposedRes
 	return r.request.holdToken(newest)
 }
 
-// leaves says whether a child has to stay as it is, since the request to remove it is outdated.
-func (r remover) leaves(row v1alpha1.ComposedResource, live *unstructured.Unstructured) bool {
-	facts, own := r.facts(row), deletion.OfChild(live)
-	facts.Outdated, facts.Protected = r.request.Outdated || r.request.isOlderThan(live), own.Protected
-	if facts.Data = deletion.MostData(row.HoldsData, own.Data); own.Policy.Keeps() && !facts.Policy.Keeps() {
-		facts.Data = v1alpha1.DataHeld
-	}
-	return facts.Outdated && !deletion.Decide(facts).Removes()
-}
-
 // isReleased says whether krop has let go of a child. An inventory from a backup may still list it.
 func isReleased(live metav1.Object) bool {
 	return live.GetAnnotations()[v1alpha1.AnnotationReleasedBy] != "" && live.GetLabels()[v1alpha1.LabelInstanceUID] == ""

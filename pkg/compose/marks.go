@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -21,9 +22,9 @@ import (
 // marksOf returns the annotations by which a row's child describes itself. They are no part of its hash. A namespace holds the data
 // of the children in it.
 func (r Request) marksOf(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource) map[string]string {
-	data := deletion.MostData(v1alpha1.DataNone, row.HoldsData)
+	data := fate.Most(row.HoldsData)
 	for _, inner := range contents(row, inventory) {
-		data = deletion.MostData(data, inner.HoldsData)
+		data = fate.Most(data, inner.HoldsData)
 	}
 	marks := map[string]string{
 		v1alpha1.AnnotationInstance:          r.instanceKey().String(),
@@ -41,16 +42,16 @@ func (r Request) marksOf(row v1alpha1.ComposedResource, inventory []v1alpha1.Com
 func (w *work) setMarks(plan *engine.Plan) {
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
+		class := fate.Class{Data: fate.Data(node.DataFound()), Policy: node.DeletionPolicy}
 		for _, child := range node.Children {
 			annotations := child.Object.GetAnnotations()
 			for _, key := range append([]string{v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained, v1alpha1.AnnotationBindings, v1alpha1.AnnotationDataBasis}, unplannedMarks...) {
 				delete(annotations, key)
 			}
 			delete(annotations, v1alpha1.AnnotationProtectedByUsage)
-			maps.Copy(annotations, w.request.marksOf(v1alpha1.ComposedResource{
-				Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name,
-				HoldsData: node.DataFound().Mark, DataBasis: node.DataFound().Basis, DeletionPolicy: node.DeletionPolicy,
-			}, w.rows))
+			row := v1alpha1.ComposedResource{Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name}
+			class.ForObject(child.Observed, false).PutInto(&row)
+			maps.Copy(annotations, w.request.marksOf(row, w.rows))
 			if node.Target == v1alpha1.TargetConsumer && node.DeletionPolicy == v1alpha1.DeletionRetain && len(w.owners) > 0 {
 				annotations[v1alpha1.AnnotationBindings] = strings.Join(w.bindingUIDs(), ",")
 			}
@@ -103,10 +104,23 @@ func (r Request) remarked(row v1alpha1.ComposedResource, inventory []v1alpha1.Co
 	if losesOwner {
 		out.SetOwnerReferences(slices.DeleteFunc(out.GetOwnerReferences(), engine.IsBinding))
 	}
+	if !fate.InRow(row).MayHaveOwner() {
+		disownBySiblings(out, inventory)
+	}
 	if isOutdated {
 		return out
 	}
 	return r.withCounter(out, live, deletion.CounterOf(r.Instance))
+}
+
+// disownBySiblings removes the owners of a child that krop may delete, since a garbage collector would delete the child with them.
+func disownBySiblings(child *unstructured.Unstructured, inventory []v1alpha1.ComposedResource) {
+	mayBeDeleted := func(owner metav1.OwnerReference) bool {
+		return slices.ContainsFunc(inventory, func(row v1alpha1.ComposedResource) bool { return row.UID == owner.UID && !row.DeletionPolicy.Keeps() })
+	}
+	if owners := child.GetOwnerReferences(); slices.ContainsFunc(owners, mayBeDeleted) {
+		child.SetOwnerReferences(slices.DeleteFunc(owners, mayBeDeleted))
+	}
 }
 
 // Mark updates the marks and the owners of an instance's children, and nothing else. So a new protection or data policy holds as

@@ -1,7 +1,6 @@
 package compose
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -23,15 +23,15 @@ func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan
 	if err != nil {
 		return nil, err
 	}
-	stale := engine.Stale(plan, composition.Resources)
-	if len(stale) == 0 || composition.Hold != "" {
+	if len(engine.Stale(plan, composition.Resources)) == 0 || composition.Hold != "" {
 		return &Result{Instance: request.Instance.DeepCopy(), Plan: plan}, nil
 	}
 	ctx = Enter(ctx, PhaseDelete)
-	keepContainers(composition.Resources, stale)
-	keepContainers(stale, stale)
+	request.Program.ReviewData(request.Instance, composition.Resources, nil)
+	fate.NoteReleases(composition.Resources, engine.Stale(plan, composition.Resources))
+	stale := engine.Stale(plan, composition.Resources)
 	for i := range stale {
-		stale[i].Cause = causeOf(plan, stale[i])
+		stale[i] = dropped(plan, stale[i])
 	}
 	r, err := c.removerOf(ctx, request, stale, composition.Resources, deletion.Facts{})
 	if err != nil {
@@ -69,7 +69,7 @@ func (c *Composer) Expire(ctx context.Context, request Request, children []v1alp
 	}
 	going, _ := r.split(children)
 	for i := range going {
-		going[i].Cause = "" // it ends with the absence
+		fate.EndCause(&going[i]) // it ends with the absence
 	}
 	composition.Resources = replaced(composition.Resources, going)
 	stored, err := recordComposition(ctx, statuses, request.Instance, composition)
@@ -86,22 +86,20 @@ func (c *Composer) Expire(ctx context.Context, request Request, children []v1alp
 func (c *Composer) removerOf(ctx context.Context, request Request, children, inventory []v1alpha1.ComposedResource, shared deletion.Facts) (remover, error) {
 	known := make(map[v1alpha1.ObjectKey]deletion.Facts, len(children))
 	for _, row := range children {
-		own, err := c.stored().OfRow(ctx, request.instanceKey(), row)
+		facts, err := c.stored().OfRow(ctx, request.instanceKey(), row, shared)
 		if err != nil {
 			return remover{}, fmt.Errorf("reading nested instance %s: %w", row.Name, err)
 		}
-		facts := shared
-		facts.Cause, facts.Data, facts.Policy = cmp.Or(shared.Cause, own.Cause), own.Data, own.Policy
 		known[row.Key()] = facts
 	}
 	err := c.noteContents(ctx, request, inventory, known)
-	return remover{composer: c, request: request, facts: func(row v1alpha1.ComposedResource) deletion.Facts { return known[row.Key()] }}, err
+	return remover{composer: c, request: request, inventory: inventory, known: known}, err
 }
 
 // split gives rows the states that the rule has for them.
 func (r remover) split(rows []v1alpha1.ComposedResource) (going, staying []v1alpha1.ComposedResource) {
 	for _, row := range rows {
-		if row = decided(row, r.facts(row)); row.State == v1alpha1.StateOrphaned {
+		if row = decided(row, r.facts(row, nil)); row.State == v1alpha1.StateOrphaned {
 			staying = append(staying, row)
 		} else {
 			going = append(going, row)

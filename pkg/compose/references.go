@@ -33,7 +33,6 @@ func (w *work) plan(ctx context.Context) *engine.Plan {
 	plan := w.readAndPlan(ctx)
 	w.request.Program.ReviewData(w.request.Instance, w.rows, w.observed)
 	w.attributeToDependencies(plan)
-	w.keepPlannedContainers(plan)
 	w.setOwners(plan)
 	w.setMarks(plan)
 	w.protectSetup(plan)

@@ -13,6 +13,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/internal/deletion/wave"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -21,10 +22,13 @@ import (
 
 // remover deletes children. Unlike work, it needs no plan.
 type remover struct {
-	composer *Composer
-	request  Request
-	// facts returns what the rule needs to know of a child.
-	facts func(v1alpha1.ComposedResource) deletion.Facts
+	composer  *Composer
+	request   Request
+	inventory []v1alpha1.ComposedResource
+	// known has the facts that removerOf has gathered, with the contents of containers and nested instances.
+	known map[v1alpha1.ObjectKey]deletion.Facts
+	// cause is that of all other children. It must make no difference between those with and without data.
+	cause v1alpha1.Cause
 	// spared are the children that inOrder has taken out of the inventory, and has left as they are.
 	spared []v1alpha1.ComposedResource
 	// holders serves the children that are deleted together; may be nil.
@@ -33,11 +37,17 @@ type remover struct {
 	began time.Time
 }
 
-// removerOfAll is for a cause that makes no difference between children with and without data.
-func (c *Composer) removerOfAll(request Request, cause v1alpha1.Cause) *remover {
-	return &remover{composer: c, request: request, facts: func(row v1alpha1.ComposedResource) deletion.Facts {
-		return deletion.Facts{Cause: cause, Policy: row.DeletionPolicy}
-	}}
+// facts are what the rule needs to know of a child. live is nil until the object is read.
+func (r remover) facts(row v1alpha1.ComposedResource, live *unstructured.Unstructured) deletion.Facts {
+	facts, isKnown := r.known[row.Key()]
+	if !isKnown {
+		facts = deletion.Facts{Cause: r.cause}.With(fate.InRow(row))
+	}
+	if live == nil {
+		return facts
+	}
+	facts.Outdated = r.request.Outdated || r.request.isOlderThan(live)
+	return facts.Confirmed(row, live)
 }
 
 // removal is what has become of a child that is to be deleted.
@@ -117,7 +127,7 @@ func (r remover) find(ctx context.Context, row v1alpha1.ComposedResource) (found
 	switch {
 	case err == nil && r.request.owns(row, found.live):
 		return found, nil
-	case errors.Is(err, plane.ErrHostGone) && deletion.Decide(r.facts(row)).Removes():
+	case errors.Is(err, plane.ErrHostGone) && deletion.Decide(r.facts(row, nil)).Removes():
 		logger(ctx, r.request).Info("child is left on a host that was given up", "host", r.request.hostKey().Name, "child", childName(row.Key()))
 		return located{}, nil
 	case err == nil, plane.IsGone(err), r.composer.stored().IsGone(ctx, r.request.instanceKey(), row):
@@ -139,12 +149,15 @@ func (r remover) remove(ctx context.Context, row v1alpha1.ComposedResource) remo
 	if err == nil {
 		found.live, err = EndRun(ctx, found.at, found.child.GVR, found.live)
 	}
-	switch live := found.live; {
+	facts := r.facts(row, found.live)
+	switch live, decided := found.live, deletion.Decide(facts); {
 	case live == nil, isReleased(live):
-	case r.leaves(row, live):
+	case !decided.Removes() && isTerminating(live) && !facts.Outdated: // it is too late to keep it
+		return r.waitsFor(row, live)
+	case !decided.Removes():
 		row.UID = live.GetUID()
 		return removal{row: row, gone: true, spared: true}
-	case deletion.Decide(r.facts(row)).Verdict == deletion.Release:
+	case decided.Verdict == deletion.Release:
 		err = r.release(ctx, row, found)
 	case isTerminating(live):
 		return r.waitsFor(row, live)
@@ -154,7 +167,7 @@ func (r remover) remove(ctx context.Context, row v1alpha1.ComposedResource) remo
 		} else if stays {
 			break
 		}
-		gone, failure := r.delete(ctx, row, found, metav1.Preconditions{UID: new(live.GetUID())})
+		gone, failure := r.delete(ctx, row, facts, found, metav1.Preconditions{UID: new(live.GetUID())})
 		if failure != nil && !apierrors.IsNotFound(failure) {
 			return r.failed(ctx, row, failure)
 		}
@@ -172,8 +185,8 @@ func (r remover) remove(ctx context.Context, row v1alpha1.ComposedResource) remo
 	return removal{row: row, gone: true}
 }
 
-func (r remover) delete(ctx context.Context, row v1alpha1.ComposedResource, found located, only metav1.Preconditions) (gone bool, err error) {
-	err = deletion.Run(r.facts(row), func() (err error) {
+func (r remover) delete(ctx context.Context, row v1alpha1.ComposedResource, facts deletion.Facts, found located, only metav1.Preconditions) (gone bool, err error) {
+	err = deletion.Run(facts, func() (err error) {
 		if err = r.spareExternal(ctx, row, found, &only); err == nil {
 			gone, err = found.at.Delete(wave.Join(ctx, r.began), found.child, only)
 		}
@@ -196,7 +209,7 @@ func (r remover) deleteUnread(ctx context.Context, row v1alpha1.ComposedResource
 	if version == "" || err != nil || r.mayBeManaged(row) {
 		return false
 	}
-	gone, _ := r.delete(ctx, row, found, metav1.Preconditions{UID: &row.UID, ResourceVersion: &version})
+	gone, _ := r.delete(ctx, row, r.facts(row, nil), found, metav1.Preconditions{UID: &row.UID, ResourceVersion: &version})
 	return gone
 }
 
@@ -209,6 +222,7 @@ func (r remover) release(ctx context.Context, row v1alpha1.ComposedResource, fou
 		counter++
 	}
 	kept := engine.Released(r.request.withCounter(found.live, nil, counter), r.request.instanceKey(), uid, row.DeletionPolicy)
+	disownBySiblings(kept, r.inventory)
 	_, err := found.at.Update(ctx, found.child.GVR, kept, plane.WriteOptions{FieldManager: engine.FieldManager(uid)})
 	if err == nil {
 		r.composer.changed(ctx, r.request, nodeOf(row), row.Key(), released)

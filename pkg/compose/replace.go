@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -52,7 +53,7 @@ func (w *work) replace(ctx context.Context, at plane.Plane, a attempt, live *uns
 		return nil, err
 	}
 	child := located{at: at, live: live, child: plane.Object{GVR: a.node.GVR, Namespace: live.GetNamespace(), Name: live.GetName()}}
-	_, err = r.delete(ctx, a.row, child, metav1.Preconditions{UID: new(live.GetUID()), ResourceVersion: new(live.GetResourceVersion())})
+	_, err = r.delete(ctx, a.row, r.facts(a.row, nil), child, metav1.Preconditions{UID: new(live.GetUID()), ResourceVersion: new(live.GetResourceVersion())})
 	return nil, cmp.Or(err, errReplaced)
 }
 
@@ -74,17 +75,13 @@ func (w *work) checkSuccessor(ctx context.Context, at plane.Plane, a attempt) er
 // replacer returns the remover of a child that is to be replaced, or an error if the rule keeps it. A change that nobody has
 // asked for counts as one of the revision, which deletes the least.
 func (w *work) replacer(ctx context.Context, node *engine.NodePlan, row v1alpha1.ComposedResource, live *unstructured.Unstructured, hash string) (remover, error) {
-	cause := v1alpha1.CauseRevisionChanged
-	if row.RequestedHash == hash {
-		cause = v1alpha1.CauseInstanceChanged
-	}
-	row.HoldsData = deletion.MostData(deletion.MostData(row.HoldsData, engine.DataMarkOf(node.Node)), cmp.Or(deletion.OfChild(live).Data, v1alpha1.DataNone))
-	row.DeletionPolicy = node.DeletionPolicy
+	cause := fate.CauseOfWrite(row, hash, v1alpha1.CauseRevisionChanged)
+	fate.OfReplaced(fate.Listed(row, node.Declared(), live), node.DeletionPolicy).PutInto(&row)
 	r, err := w.composer.removerOf(ctx, w.request, []v1alpha1.ComposedResource{row}, w.rows, deletion.Facts{Cause: cause})
 	if err != nil {
 		return r, err
 	}
-	switch decided := deletion.Decide(r.facts(row)); {
+	switch decided := deletion.Decide(r.facts(row, nil)); {
 	case decided.Verdict == deletion.Delete:
 		return r, nil
 	case decided.Verdict == deletion.Release:
@@ -114,7 +111,7 @@ func (w *work) checkReplacements(ctx context.Context, plan *engine.Plan) (findin
 			switch r, err := w.replacer(ctx, node, *row, state.live, hashOf(child.Object)); {
 			case err != nil:
 				findings = append(findings, finding{node: node, key: child.Key, err: err})
-			case r.facts(*row).Data != v1alpha1.DataNone:
+			case r.facts(*row, nil).Data != v1alpha1.DataNone:
 				warnings = append(warnings, fmt.Sprintf("%s is replaced, which deletes its data", describe(node, child.Key)))
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -97,7 +98,7 @@ func addRows(ctx context.Context, statuses StatusWriter, instance *unstructured.
 		})
 		switch {
 		case i < 0:
-			row.Cause = deletion.CauseSuperseded
+			fate.Supersede(&row)
 			composition.Resources = append(composition.Resources, row)
 		case isTerminating(instance) || isLeaving(composition.Resources[i]):
 			composition.Resources[i].UID = row.UID
@@ -111,6 +112,7 @@ func (w *work) removeCreated(ctx context.Context, created []v1alpha1.ComposedRes
 	for i := range created {
 		created[i].UID = "" // so that the labels count: the other replica may have released the child
 	}
-	_, err := w.composer.removerOfAll(w.request, deletion.CauseSuperseded).inOrder(ctx, created, created, slices.Clone)
+	r := remover{composer: w.composer, request: w.request, inventory: w.rows, cause: deletion.CauseSuperseded}
+	_, err := r.inOrder(ctx, created, created, slices.Clone)
 	return err
 }

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -43,6 +43,9 @@ func (w *work) safeguarded(row v1alpha1.ComposedResource, live *unstructured.Uns
 	if equality.Semantic.DeepEqual(out.Object["metadata"], live.Object["metadata"]) {
 		return nil
 	}
+	if !fate.InRow(row).MayHaveOwner() {
+		disownBySiblings(out, w.rows)
+	}
 	return out
 }
 
@@ -63,7 +66,7 @@ func saferMarks(has, wanted map[string]string) map[string]string {
 	const data, protected, policy = v1alpha1.AnnotationHoldsData, v1alpha1.AnnotationInstanceProtected, v1alpha1.AnnotationDeletionPolicy
 	marks := maps.Clone(wanted)
 	maps.Copy(marks, has)
-	marks[data] = string(deletion.MostData(v1alpha1.DataMark(marks[data]), v1alpha1.DataMark(wanted[data])))
+	marks[data] = string(fate.Most(v1alpha1.DataMark(marks[data]), v1alpha1.DataMark(wanted[data])))
 	if wanted[protected] == "true" {
 		marks[protected] = "true"
 	}

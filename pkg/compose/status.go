@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -171,13 +172,14 @@ func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 	key := row.Key()
 	state, observed := w.child(key), w.observed[key]
 	if row.RequestedHash != "" && state.live != nil && row.RequestedHash == hashOf(state.live) {
-		row.RequestedHash = ""
+		fate.EndRequest(row)
 	}
 	planned := row.Reason
 	switch {
 	case row.State == v1alpha1.StateOrphaned:
 	case row.State == v1alpha1.StateDeleting: // Prune also looks at what the child contains
-		*row = decided(*row, deletion.Facts{Cause: causeOf(plan, *row), Data: row.HoldsData, Policy: row.DeletionPolicy})
+		*row = dropped(plan, *row)
+		*row = decided(*row, deletion.Facts{Cause: row.Cause}.With(fate.InRow(*row)))
 	case errors.Is(state.err, context.Canceled): // nothing is wrong with the child: there was no time for it
 	case errors.Is(state.err, errOvertaken):
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""

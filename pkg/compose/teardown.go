@@ -5,8 +5,10 @@ import (
 	"context"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -24,22 +26,13 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 		return false, nil, err
 	}
 	rows := named(composition.Resources)
-	request.Program.ReviewData(request.Instance, rows, nil)
-	switch {
-	case !slices.Contains(request.Instance.GetFinalizers(), v1alpha1.Finalizer):
+	if !slices.Contains(request.Instance.GetFinalizers(), v1alpha1.Finalizer) {
 		rows = nil // krop took its finalizer off when the children were gone
-	case request.Instance.GetAnnotations()[v1alpha1.AnnotationOrphanChildren] != "":
-		// Who deletes an instance decides about their own workspace only. On other planes, a child that stayed would belong to
-		// nobody and be in the way of the next instance of that name.
-		for i := range rows {
-			if rows[i].Target == v1alpha1.TargetConsumer && !rows[i].DeletionPolicy.Keeps() {
-				rows[i].DeletionPolicy = v1alpha1.DeletionOrphan
-			}
-		}
 	}
-	keepContainers(rows, rows)
+	request.Program.ReviewData(asDeleted(request.Instance), rows, nil)
+	fate.NoteReleases(rows, rows)
 	ctx = Enter(ctx, PhaseDelete)
-	r := c.removerOfAll(request, v1alpha1.CauseInstanceDeleted)
+	r := remover{composer: c, request: request, inventory: rows, cause: v1alpha1.CauseInstanceDeleted}
 	if composition.Hold == "" {
 		if composition.Hold = r.holdAtTeardown(ctx, rows); composition.Hold != "" {
 			if request.Instance, err = recordComposition(ctx, statuses, request.Instance, composition); err != nil {
@@ -61,6 +54,16 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 		return false, nil, err
 	}
 	return len(left) == 0, &Result{Instance: recorded, Left: r.spared, Err: failure}, nil
+}
+
+// asDeleted is for callers of Teardown that have not stored the deletion.
+func asDeleted(instance *unstructured.Unstructured) *unstructured.Unstructured {
+	if isTerminating(instance) {
+		return instance
+	}
+	deleted := instance.DeepCopy()
+	deleted.SetDeletionTimestamp(new(metav1.Now()))
+	return deleted
 }
 
 // MarkDeleting gives an instance whose deletion is about to be stored the status that goes with it. It asks no plane.

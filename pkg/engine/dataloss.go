@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -213,15 +214,17 @@ func sameDefault(was, is *apiextensionsv1.JSONSchemaProps) bool {
 	return is == nil || equality.Semantic.DeepEqual(was.Default, is.Default)
 }
 
-// DataOf returns the children in an inventory that hold data and that krop would delete if the instance no longer wanted them. The
-// rows and the programs say which resources hold data.
+// DataOf returns the children in an inventory whose data the instance would lose if it no longer wanted them, even if a policy keeps the
+// objects. The rows and the programs say which resources hold data.
 func DataOf(rows []v1alpha1.ComposedResource, programs ...*Program) []v1alpha1.ComposedResource {
 	return slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool {
-		holds := row.HoldsData == v1alpha1.DataHeld && row.DataBasis != v1alpha1.DataPresumed || slices.ContainsFunc(programs, func(program *Program) bool {
-			node := program.node(v1alpha1.NodeID(row.ID))
-			return node != nil && node.GVR.GroupResource() == row.Key().GroupResource && HoldsData(node)
-		})
-		return !holds || row.UID == "" || row.State == v1alpha1.StateDeleting || row.State == v1alpha1.StateOrphaned || row.DeletionPolicy.Keeps()
+		var resources []fate.Resource
+		for _, program := range programs {
+			if resource := program.declaredFor(row); resource != nil {
+				resources = append(resources, *resource)
+			}
+		}
+		return !fate.NeedsConsent(row, resources...)
 	})
 }
 

@@ -72,12 +72,12 @@ func TestDataIsAtRiskIfAnEditMayChangeWhichObjectsThereAre(t *testing.T) {
 	}
 }
 
-func TestOnlyExistingChildrenThatWouldBeDeletedHaveDataToLose(t *testing.T) {
+func TestExistingChildrenHaveDataToLoseWhateverTheirPolicy(t *testing.T) {
 	row := v1alpha1.ComposedResource{ID: "volume", APIVersion: "v1", Resource: "configmaps", Name: "v", UID: "1", State: v1alpha1.StateReady}
 	rows := []v1alpha1.ComposedResource{row, row, row, row, row}
 	rows[1].UID, rows[2].State, rows[3].DeletionPolicy, rows[4].ID = "", v1alpha1.StateDeleting, v1alpha1.DeletionRetain, "other"
 	program := &engine.Program{Nodes: []engine.Node{{ID: "volume", Data: ptr.To(true), GVR: schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}}}}
-	if got := engine.DataOf(rows, &engine.Program{}, program); len(got) != 1 || got[0].ID != "volume" {
-		t.Errorf("got %+v, want the first", got)
+	if got := engine.DataOf(rows, &engine.Program{}, program); len(got) != 2 || got[0].ID != "volume" || !got[1].DeletionPolicy.Keeps() {
+		t.Errorf("got %+v, want the first and the retained one", got)
 	}
 }

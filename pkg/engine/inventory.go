@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -60,8 +61,10 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 	for _, child := range node.Children {
 		row := p.childRow(node, child)
 		before := known[child.Key]
-		row.UID, row.Creation, row.HoldsReleased = before.UID, before.Creation, before.HoldsReleased
-		row.Nested, row.RequestedHash, row.LostUID, row.Occupied = before.Nested, before.RequestedHash, before.LostUID, before.Occupied
+		row.UID, row.Creation = before.UID, before.Creation
+		row.Nested, row.LostUID, row.Occupied = before.Nested, before.LostUID, before.Occupied
+		fate.Carry(&row, before)
+		node.class().ForObject(child.Observed, before.Borrowed).PutInto(&row)
 		if child.Observed == nil {
 			setReason(&row, v1alpha1.ReasonNotWritten, notWritten(row))
 		} else {
@@ -80,8 +83,7 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 // childRow is what is known of the child's node, with the child's name.
 func (p *Plan) childRow(node *NodePlan, child Child) v1alpha1.ComposedResource {
 	row := p.row(node)
-	data := node.DataFound()
-	row.Namespace, row.Name, row.HoldsData, row.DataBasis = child.Key.Namespace, child.Key.Name, data.Mark, data.Basis
+	row.Namespace, row.Name = child.Key.Namespace, child.Key.Name
 	row.ProducedKey = child.ProducedKey
 	return row
 }
@@ -134,6 +136,9 @@ func (p *Plan) earlierRows(previous []v1alpha1.ComposedResource, wanted map[v1al
 		case stale(p, row, wanted):
 			row = deleting(row)
 		case node != nil:
+			if row.Cause != "" && p.DemandFor(row) == fate.Wanted {
+				fate.EndCause(&row)
+			}
 			current := p.row(node)
 			if successor := node.unwritten(); successor >= 0 && current.Message == "" {
 				setReason(&current, v1alpha1.ReasonNotWritten, notWritten(p.childRow(node, node.Children[successor])))
@@ -167,15 +172,15 @@ func deleting(row v1alpha1.ComposedResource) v1alpha1.ComposedResource {
 // row is what is known of the node itself.
 func (p *Plan) row(n *NodePlan) v1alpha1.ComposedResource {
 	row := v1alpha1.ComposedResource{
-		ID:             string(n.ID),
-		Target:         n.Target,
-		APIVersion:     n.GVK.GroupVersion().String(),
-		Kind:           n.GVK.Kind,
-		Resource:       n.GVR.Resource,
-		State:          v1alpha1.StatePending,
-		DeletionPolicy: n.DeletionPolicy,
-		Wave:           n.Level,
+		ID:         string(n.ID),
+		Target:     n.Target,
+		APIVersion: n.GVK.GroupVersion().String(),
+		Kind:       n.GVK.Kind,
+		Resource:   n.GVR.Resource,
+		State:      v1alpha1.StatePending,
+		Wave:       n.Level,
 	}
+	n.class().PutInto(&row)
 	switch n.Outcome {
 	case Ignored:
 		row.State = v1alpha1.StateIgnored

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -54,9 +55,10 @@ func (p *planner) keepsOwner(node *NodePlan, child v1alpha1.ObjectKey, owner met
 		return false, fmt.Errorf("its owner, resource %q, is on another plane or in another namespace", from.ID)
 	case found.GetName() != owner.Name || found.GetKind() != owner.Kind:
 		return false, fmt.Errorf("an owner reference has the UID of resource %q, but not its kind and name: use ${%s.metadata.name}", from.ID, from.ID)
+	case node.UpdatePolicy.Replaces(): // it must not change for a finalizer
+		return node.MayBeOwnedBy(from.Node), nil
 	default:
-		// A child that is replaced when it changes must not change for a finalizer.
-		return node.MayBeOwnedBy(from.Node) && (node.UpdatePolicy.Replaces() || !p.showsData(node.Node, child)), nil
+		return node.MayBeOwnedBy(from.Node) && fate.Classify(p.safeguards, p.plannedChild(node, child))[0].MayHaveOwner(), nil
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -21,7 +22,9 @@ func (p *Program) openQuestions() []Warning {
 func (p *Program) dataQuestion() string {
 	var open []string
 	for _, node := range p.Nodes {
-		if node.mayBePresumedData() && !HoldsData(&node) && !node.DeletionPolicy.Keeps() && node.Target != v1alpha1.TargetConsumer {
+		isAsked := node.mayShowData() && node.Target != v1alpha1.TargetConsumer
+		isAnswered := HoldsData(&node) || node.DeletionPolicy.Keeps() || node.UpdatePolicy.Replaces() || knownkinds.HoldsNoData(node.GVK)
+		if isAsked && !isAnswered {
 			open = append(open, node.idAndKind())
 		}
 	}

@@ -2,7 +2,9 @@ package engine
 
 import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
@@ -64,6 +66,9 @@ type Plan struct {
 	lacksDetails string
 	// incomplete are the produced nodes and their dependents, while the answer may lack objects that a later one has.
 	incomplete map[v1alpha1.NodeID]bool
+	// wanted and awaited are the caches of DemandFor.
+	wanted  map[v1alpha1.ObjectKey]bool
+	awaited map[v1alpha1.NodeID]sets.Set[v1alpha1.ObjectKey]
 }
 
 // NodePlan is the plan for one node.
@@ -94,8 +99,7 @@ type NodePlan struct {
 	// Ready is set when all children are observed and every readyWhen holds.
 	Ready bool
 
-	// data is set if the objects or the instance say more than the blueprint.
-	data   DataFinding
+	data   fate.Data
 	traits optional.Traits
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
@@ -42,7 +43,7 @@ func (p *Program) PlanWith(instance *unstructured.Unstructured, consumer logical
 func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalcluster.Name, input PlanInput, override error) (*Plan, *production) {
 	plan := &Plan{Nodes: make([]NodePlan, len(p.Nodes)), observed: input.Observed}
 	for i := range p.Nodes {
-		plan.Nodes[i].Node, plan.Nodes[i].DeletionPolicy = &p.Nodes[i], p.deletionPolicy(&p.Nodes[i], instance)
+		plan.Nodes[i].Node = &p.Nodes[i]
 		plan.Nodes[i].traits = p.traitsOf(p.Nodes[i].ID)
 	}
 	plan.evaluation = p.Graph.Start(withConsumer(instance, consumer))
@@ -60,6 +61,7 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 		identities: make(map[v1alpha1.ObjectKey]v1alpha1.NodeID),
 		limits:     p.Limits,
 		nodes:      plan.Nodes,
+		safeguards: p.safeguardsOf(instance),
 	}
 	if evaluation, ok := plan.evaluation.(optional.SelfNaming[Node]); ok {
 		evaluation.NameWith(planner.naming.final)
@@ -68,14 +70,16 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 		planner.production = &production{Pipeline: p.Pipeline, planner: planner, evaluation: evaluation, plan: plan, input: input, override: override}
 	}
 	for i := range plan.Nodes {
+		planner.classifyNode(&plan.Nodes[i])
+	}
+	for i := range plan.Nodes {
 		planner.visit(&plan.Nodes[i])
 	}
 	if planner.production != nil {
 		planner.production.finish()
 	}
 	planner.listGuarded()
-	planner.findData()
-	plan.keepNamespaces()
+	planner.classifyChildren()
 	plan.Status, plan.StatusWaiting, plan.StatusError = plan.evaluation.Status()
 	return plan, planner.production
 }
@@ -122,6 +126,7 @@ type planner struct {
 	host       string
 	hostError  *ExpressionError
 	naming     naming
+	safeguards fate.Instance
 	observed   Observed
 	read       ReadResults
 	identities map[v1alpha1.ObjectKey]v1alpha1.NodeID

@@ -256,7 +256,9 @@ func (r *production) dropsAll() bool {
 		return false
 	}
 	for child, row := range r.storedRows() {
-		isAsked := isLeaving(row) || row.Cause == v1alpha1.CauseInstanceChanged || row.Cause == v1alpha1.CauseDataLossAllowed ||
+		// An update that has made the child wait explains the answer too, although its data stays.
+		followsUpdate := row.Cause == v1alpha1.CauseInstanceChanged || row.Cause == v1alpha1.CauseReferenceChanged
+		isAsked := isLeaving(row) || followsUpdate || row.Cause == v1alpha1.CauseDataLossAllowed ||
 			program.AllowDataLoss[row.ID] > max(RevisionOf(r.naming.instance), 1)
 		if row.ProducedKey == "" || r.isLegacy() && composite.IsConnectionKey(row.ProducedKey) || r.input.Observed[child] == nil || isAsked {
 			continue

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -175,8 +176,7 @@ func (r *reconciler) keep(ctx context.Context, instance *unstructured.Unstructur
 
 func (r *reconciler) expire(ctx context.Context, instance *unstructured.Unstructured, facts deletion.Facts) (*unstructured.Unstructured, error) {
 	children := slices.DeleteFunc(inventory(instance), func(row v1alpha1.ComposedResource) bool {
-		facts.Data = row.HoldsData
-		return row.Name == "" || !r.reaches(row.Target) || !deletion.Decide(facts).Removes()
+		return row.Name == "" || !r.reaches(row.Target) || !deletion.Decide(facts.With(fate.InRow(row))).Removes()
 	})
 	composer := r.controller.config.adapted.expirer
 	if composer == nil || len(children) == 0 {

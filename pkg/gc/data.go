@@ -1,6 +1,7 @@
 package gc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -39,8 +41,8 @@ func (r *reconciler) reviewWithData(ctx context.Context, instance *unstructured.
 func (r *reconciler) recordData(ctx context.Context, instance *unstructured.Unstructured, observed engine.Observed) (*unstructured.Unstructured, error) {
 	reviewed := composition(instance)
 	before := slices.Clone(reviewed.Resources)
-	r.programs.Current().ReviewData(instance, reviewed.Resources, observed)
-	if slices.EqualFunc(before, reviewed.Resources, func(a, b v1alpha1.ComposedResource) bool { return engine.DataInRow(a) == engine.DataInRow(b) }) {
+	r.ownProgram(ctx, instance).ReviewData(instance, reviewed.Resources, observed)
+	if slices.EqualFunc(before, reviewed.Resources, func(a, b v1alpha1.ComposedResource) bool { return fate.InRow(a) == fate.InRow(b) }) {
 		return instance, nil
 	}
 	next := instance.DeepCopy()
@@ -69,16 +71,25 @@ func (r *reconciler) readUndeclared(ctx context.Context, instance *unstructured.
 	return observed, nil
 }
 
-// dataOf says whether a child holds data that no inventory lists.
-func (s sweep) dataOf(o orphanedChild) v1alpha1.DataMark {
-	resource := o.key().GroupResource
+// classOf is for a child that no inventory lists.
+func (s sweep) classOf(o orphanedChild) fate.Class {
 	var node *engine.Node
 	if s.kind != nil {
 		program, _ := s.kind.current()
-		node = program.NodeOf(o.live.GetLabels()[v1alpha1.LabelNode], resource)
+		node = program.NodeOf(o.live.GetLabels()[v1alpha1.LabelNode], o.key().GroupResource)
 	}
-	marked := engine.DataFinding{Mark: deletion.OfChild(o.live).Data, Basis: v1alpha1.DataBasis(o.live.GetAnnotations()[v1alpha1.AnnotationDataBasis])}
-	return marked.Reviewed(resource, node, o.live).Mark
+	return fate.OfUnlisted(o.key(), node.Declared(), o.live, engine.IsNested(o.live))
+}
+
+// ownProgram is the instance's revision, which has the policies of its children. If that can't be loaded, the current one stands in, so
+// that a deletion can finish. It never makes a row keep less.
+func (r *reconciler) ownProgram(ctx context.Context, instance *unstructured.Unstructured) *engine.Program {
+	current := r.programs.Current()
+	if engine.RevisionOf(instance) == current.Revision {
+		return current
+	}
+	choice, _ := r.programs.For(ctx, instance, false)
+	return cmp.Or(choice.Program, current)
 }
 
 // checkLeft asks the sweep for a look at the children that a composer has taken out of the inventory. They have had no event.

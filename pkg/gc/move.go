@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -72,34 +72,16 @@ func (r *reconciler) readFormer(ctx context.Context, instance *unstructured.Unst
 	return former, nil
 }
 
-// holdsData is true of any managed resource, since its external object is still in use.
-func (o orphanedChild) holdsData() bool {
-	return deletion.MostData(o.row.HoldsData, deletion.OfChild(o.live).Data) != v1alpha1.DataNone ||
-		o.row.State == v1alpha1.StateOrphaned || o.row.HoldsReleased || reservation.IsManaged(o.live)
-}
-
-// formerRows is an inventory of the previous host. The owners of data count as data, since it would be deleted with them.
-func formerRows(former []orphanedChild) (rows []v1alpha1.ComposedResource) {
-	for _, o := range former {
-		row := *o.row
-		row.UID, row.State = o.uid, v1alpha1.StateApplied
-		rows = append(rows, row)
-	}
-	kept := map[int]bool{}
-	var keep func(int)
-	keep = func(i int) {
-		kept[i], rows[i].HoldsData = true, v1alpha1.DataHeld
-		owners := former[i].live.GetOwnerReferences()
-		for j := range rows {
-			if !kept[j] && slices.ContainsFunc(owners, func(owner metav1.OwnerReference) bool { return owner.UID == rows[j].UID }) {
-				keep(j)
-			}
-		}
-	}
+// formerRows is an inventory of the previous host.
+func formerRows(former []orphanedChild) []v1alpha1.ComposedResource {
+	children := make([]fate.Moving, len(former))
 	for i, o := range former {
-		if o.holdsData() {
-			keep(i)
-		}
+		children[i] = fate.Moving{Row: *o.row, Live: o.live, Managed: reservation.IsManaged(o.live)}
+		children[i].Row.UID = o.uid
+	}
+	rows := fate.LeftBehind(children)
+	for i := range rows {
+		rows[i].State = v1alpha1.StateApplied
 	}
 	return rows
 }

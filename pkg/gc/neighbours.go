@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -190,7 +191,9 @@ func (n *neighbours) keepContainer(ctx context.Context, key v1alpha1.InstanceKey
 	}
 	next, made := owner.DeepCopy(), composition(owner)
 	for i, row := range made.Resources {
-		made.Resources[i].HoldsReleased = row.HoldsReleased || childOf(key, owner, row.Key()).Place() == container
+		if childOf(key, owner, row.Key()).Place() == container {
+			fate.NoteRelease(&made.Resources[i])
+		}
 	}
 	if err := engine.SetComposition(next, made); err != nil {
 		return err

@@ -18,6 +18,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -132,10 +133,11 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 }
 
 func (s sweep) factsOf(o orphanedChild) deletion.Facts {
-	facts := deletion.OfChild(o.live)
+	facts := deletion.Facts{Protected: deletion.IsProtected(o.live)}
 	facts.Cause, facts.BlueprintPaused, facts.NotEmpty = v1alpha1.CauseInstanceAbsent, s.IsPaused(o.export), s.containsChildren(o)
 	if o.row != nil { // Prune has decided that it stays
-		facts.Cause, facts.Data, facts.Policy = o.row.Cause, v1alpha1.DataHeld, v1alpha1.DeletionDelete
+		facts = facts.With(fate.OfOrphaned(o.live))
+		facts.Cause = o.row.Cause
 		if deletion.Decide(facts).Removes() {
 			facts.Cause = v1alpha1.CauseReferenceChanged
 		}
@@ -146,13 +148,11 @@ func (s sweep) factsOf(o orphanedChild) deletion.Facts {
 		facts.Cause, facts.InstancePaused = v1alpha1.CauseNotInInventory, v1alpha1.PausedBy(o.parent) != "" || deletion.IsHeld(o.parent)
 		facts.Protected = facts.Protected || deletion.IsProtected(o.parent)
 	}
-	if facts.Data = s.dataOf(o); engine.IsNested(o.live) { // its own children may hold data
-		facts.Data = v1alpha1.DataHeld
+	class := s.classOf(o)
+	if s.isLeftByMove(o, class.Mark) {
+		facts.Cause, class = v1alpha1.CauseInstanceMoved, class.IfMoved()
 	}
-	if s.isLeftByMove(o, facts.Data) {
-		facts.Cause, facts.Data = v1alpha1.CauseInstanceMoved, v1alpha1.DataHeld
-	}
-	return facts
+	return facts.With(class)
 }
 
 // containsChildren says whether other orphans, or children of the same instance, would be deleted together with this one.
@@ -161,7 +161,7 @@ func (s sweep) containsChildren(o orphanedChild) bool {
 		return false
 	}
 	if o.parent != nil && !o.elsewhere && slices.ContainsFunc(inventory(o.parent), func(row v1alpha1.ComposedResource) bool {
-		return row.Name != "" && deletion.Contains(o.key(), row.Key())
+		return row.Name != "" && fate.Contains(o.key(), row.Key())
 	}) {
 		return true
 	}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -43,7 +44,7 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 			return "", err
 		}
 	}
-	r.Choice = registry.Choice{Program: r.programs.Current()} // its own revision isn't needed for this
+	r.Choice = registry.Choice{Program: r.ownProgram(ctx, instance)}
 	done, torn, err := r.controller.config.Composer.Teardown(ctx, r.request(instance), r.instances)
 	if err != nil {
 		return "", err
@@ -75,7 +76,7 @@ func (r *reconciler) deleteUnlisted(ctx context.Context, instance *unstructured.
 	if deletion.IsHeld(instance) || r.isOfEarlierNamespace(instance) {
 		return nil
 	}
-	ledger, keepsData := r.controller.config.Orphans, r.programs.Current().DataPolicyOf(instance).Keeps()
+	ledger, keepsData := r.controller.config.Orphans, r.Program.DataPolicyOf(instance).Keeps()
 	for _, child := range ledger.ChildrenOf(instance.GetUID()) {
 		if !orphan.IsUnlisted(child) || child.Kept == v1alpha1.KeptProtected && r.unwanted != "" || child.Kept != "" && keepsData {
 			continue
@@ -155,7 +156,7 @@ func (l *InstanceController) deleteChild(ctx context.Context, consumer logicalcl
 			continue
 		}
 		if child.GetDeletionTimestamp() == nil {
-			facts := deletion.Facts{Cause: v1alpha1.CauseInstanceDeleted, Policy: row.DeletionPolicy}
+			facts := deletion.Facts{Cause: v1alpha1.CauseInstanceDeleted}.With(fate.InRow(row))
 			err := deletion.Run(facts, func() error { return instances.DeleteExactly(ctx, key, child.GetUID()) })
 			if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 				return false, err

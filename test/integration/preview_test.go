@@ -90,14 +90,14 @@ func TestAnEditThatDeletesDataHasToBeAcknowledged(t *testing.T) {
 	t.Parallel()
 	provider, consumer := newVolumes(t, "losses")
 	consumer.makesVolume("kept", "")
-	consumer.makesVolume("retained", "Retain") // which loses nothing
+	consumer.makesVolume("retained", "Retain") // which would go on with an empty one
 	renamed := editedVolumes(t, "-near", "-renamed")
 	for _, flags := range [][]string{{"--dry-run=server"}, nil} {
 		said, failed := provider.tellsOfApplying(renamed, flags...)
 		if !failed {
 			t.Errorf("%v: the edit was accepted", flags)
 		}
-		wantTexts(t, said, "the change deletes the data of 1 instance, for example default/kept", `krop.opendefense.cloud/allow-data-loss`, `"near"`)
+		wantTexts(t, said, "the change deletes the data of 2 instances, for example default/", "are released instead", `krop.opendefense.cloud/allow-data-loss`, `"near"`)
 	}
 	text, changes := provider.previews(renamed)
 	wantTexts(t, text, "default/kept", "would lose data: near", "replace", "- release   near")

@@ -10,7 +10,11 @@ import (
 
 const knownKindsIntroduction = `# Known kinds
 
-krop knows when objects of these kinds are ready, so they need no [readyWhen](../kinds/resourcegraphdefinition.md#readywhen). If you write one, it replaces the rules for ready and failed.
+This page lists what krop knows about other projects' kinds.
+
+Kinds with or without [data](../deletion.md#what-counts-as-data) need no holdsData. If you write one, it decides. A finalizer also shows data in a kind that is listed without.
+
+Kinds with a table of rules need no [readyWhen](../kinds/resourcegraphdefinition.md#readywhen). If you write one, it replaces the rules for ready and failed.
 
 The rules add to the [general ones](../kinds/resourcegraphdefinition.md#readiness). They apply to all revisions of a blueprint, and delay no dependents. An expression that needs a missing field is false.
 `
@@ -20,9 +24,24 @@ func TestReferenceOfKnownKinds(t *testing.T) {
 	page.WriteString(knownKindsIntroduction)
 	for _, row := range knownkinds.All() {
 		fmt.Fprintf(&page, "\n## %s\n\n%s ([source](%s)).\n", row.Name, kindsOfRow(row), row.Source)
-		page.WriteString(readinessTable(row.Readiness))
+		page.WriteString(dataSentences(row.Data))
+		if row.Readiness != nil {
+			page.WriteString(readinessTable(*row.Readiness))
+		}
 	}
 	Check(t, "known-kinds.md", page.String())
+}
+
+func dataSentences(data knownkinds.Data) (text string) {
+	add := func(what string, kinds []string) {
+		if len(kinds) > 0 {
+			text += "\n" + what + ": " + strings.Replace(strings.Join(kinds, ", "), "*", "all", 1) + ".\n"
+		}
+	}
+	add("With data", data.Held)
+	add("Without data", data.None)
+	add("Kept with the managed resources on the old host after a move", data.NeededByManaged)
+	return text
 }
 
 func kindsOfRow(row knownkinds.Row) string {
@@ -31,7 +50,7 @@ func kindsOfRow(row knownkinds.Row) string {
 	}
 	text := "All kinds"
 	if len(row.Kinds) > 0 {
-		text = strings.Join(row.Kinds, ", ")
+		text = strings.ReplaceAll(strings.Join(row.Kinds, ", "), "*", `\*`)
 	}
 	text += " in " + Code(row.Group)
 	if len(row.ExceptGroups) > 0 {

@@ -1,11 +1,12 @@
-# What krop knows about other projects' kinds. The type Row describes the fields. The first row that matches a kind counts.
-# Each row needs cases in ../readiness/knownkinds_test.go. Rows also apply to instances that exist, so they must pass every healthy object.
+# What krop knows about other projects' kinds. The type Row describes the fields. For readiness, the first row that matches counts.
+# Each row needs cases in ../readiness/knownkinds_test.go and data_test.go. Rows also apply to instances that exist, so they must pass every healthy object.
 # make update-reference generates docs/reference/known-kinds.md from this file.
 
 - name: CloudNativePG clusters
   source: https://github.com/cloudnative-pg/cloudnative-pg/blob/v1.30.2/pkg/resources/status/transactions.go
   group: postgresql.cnpg.io
   kinds: [Cluster]
+  data: {held: [Cluster]}
   readiness:
     conditions: [Ready]
     # Ready only repeats the phase, which can stay healthy through an outage. The operator omits counters that are 0, and reports no generation.
@@ -20,6 +21,7 @@
   source: https://github.com/cloudnative-pg/cloudnative-pg/blob/v1.30.2/api/v1/database_types.go
   group: postgresql.cnpg.io
   kinds: [Database, DatabaseRole, Publication, Subscription]
+  data: {held: [Database]}
   readiness:
     # On a replica cluster, the operator leaves applied unset, and says in the message that it waits for a promotion.
     checks:
@@ -30,6 +32,7 @@
   source: https://github.com/cert-manager/cert-manager/tree/v1.20.0/pkg/apis/certmanager/v1
   group: cert-manager.io
   kinds: [Certificate, CertificateRequest, ClusterIssuer, Issuer]
+  data: {none: ["*"]}
   readiness:
     conditions: [Ready]
 
@@ -37,6 +40,7 @@
   source: https://github.com/fluxcd/flux2/blob/main/cmd/flux/readiness.go
   group: "*.toolkit.fluxcd.io"
   kinds: [Bucket, GitRepository, HelmChart, HelmRelease, HelmRepository, ImagePolicy, ImageRepository, ImageUpdateAutomation, Kustomization, OCIRepository, Receiver]
+  data: {held: [HelmRelease, Kustomization]}
   readiness:
     conditions: [Ready]
     suspendedWhen: spec.suspend
@@ -46,6 +50,7 @@
   source: https://github.com/fluxcd/flux2/tree/main/cmd/flux
   group: notification.toolkit.fluxcd.io
   kinds: [Alert, Provider]
+  data: {none: ["*"]}
   readiness:
     suspendedWhen: spec.suspend
 
@@ -53,6 +58,7 @@
   source: https://github.com/strimzi/strimzi-kafka-operator/blob/main/operator-common/src/main/java/io/strimzi/operator/common/model/StatusUtils.java
   group: kafka.strimzi.io
   kinds: [Kafka, KafkaBridge, KafkaConnect, KafkaConnector, KafkaMirrorMaker2, KafkaTopic, KafkaUser]
+  data: {held: [Kafka, KafkaTopic]}
   readiness:
     conditions: [Ready]
     troubles: [NotReady=True]
@@ -62,6 +68,7 @@
   source: https://github.com/rabbitmq/cluster-operator/tree/main/internal/status
   group: rabbitmq.com
   kinds: [RabbitmqCluster]
+  data: {held: [RabbitmqCluster]}
   readiness:
     conditions: [AllReplicasReady, ClusterAvailable]
     troubles: [ReconcileSuccess=False]
@@ -72,6 +79,7 @@
   source: https://github.com/rabbitmq/messaging-topology-operator/blob/main/api/v1beta1/conditions.go
   group: rabbitmq.com
   kinds: [Binding, Exchange, Federation, OperatorPolicy, Permission, Policy, Queue, SchemaReplication, Shovel, SuperStream, TopicPermission, User, Vhost]
+  data: {held: [Queue, SuperStream, Vhost]}
   readiness:
     conditions: [Ready]
 
@@ -94,6 +102,7 @@
   source: https://github.com/kubernetes-sigs/gateway-api/blob/main/apis/v1/shared_types.go
   group: gateway.networking.k8s.io
   kinds: [GRPCRoute, HTTPRoute, TCPRoute, TLSRoute, UDPRoute]
+  data: {none: ["*"]}
   readiness:
     conditionsIn: parents
     conditions: [Accepted]
@@ -102,6 +111,7 @@
 - name: AWS Controllers for Kubernetes
   source: https://github.com/aws-controllers-k8s/runtime/blob/main/apis/core/v1alpha1/conditions.go
   group: "*.services.k8s.aws"
+  data: {held: ["*"]}
   readiness:
     conditions: [ACK.ResourceSynced]
     troubles: [ACK.Terminal=True, ACK.Recoverable=True]
@@ -112,6 +122,7 @@
   group: "*.cnrm.cloud.google.com"
   # These configure the operator itself.
   exceptGroups: [core.cnrm.cloud.google.com, customize.core.cnrm.cloud.google.com]
+  data: {held: ["*"]}
   readiness:
     conditions: [Ready]
 
@@ -120,6 +131,7 @@
   group: "*.azure.com"
   # Other projects have groups in this domain too.
   versions: [v1api*, v20*]
+  data: {held: ["*"]}
   readiness:
     conditions: [Ready]
     failedWhen: status.conditions.exists(c, c.type == "Ready" && c.severity == "Error")
@@ -128,6 +140,7 @@
   source: https://github.com/kcp-dev/sdk/blob/v0.32.3/apis/core/v1alpha1/logicalcluster_types.go
   group: tenancy.kcp.io
   kinds: [Workspace]
+  data: {held: [Workspace]}
   readiness:
     checks:
     - rule: status.phase == "Ready"
@@ -136,6 +149,19 @@
 - name: Crossplane managed resources
   source: https://github.com/crossplane/crossplane-runtime/blob/main/pkg/reconciler/managed/reconciler.go
   category: managed
+  data: {held: ["*"]}
   readiness:
     conditions: [Ready]
     suspendedWhen: metadata.annotations["crossplane.io/paused"] == "true" || spec.managementPolicies == []
+
+- name: Crossplane provider configurations
+  source: https://github.com/crossplane/crossplane-runtime/blob/main/pkg/reconciler/providerconfig/reconciler.go
+  group: "*"
+  kinds: ["*ProviderConfig"]
+  data: {neededByManaged: ["*"]}
+
+- name: Prometheus Operator
+  source: https://github.com/prometheus-operator/prometheus-operator/tree/main/pkg/apis/monitoring/v1
+  group: monitoring.coreos.com
+  kinds: [PodMonitor, Probe, PrometheusRule, ServiceMonitor]
+  data: {none: ["*"]}

@@ -24,8 +24,10 @@ type Row struct {
 	Versions     []string `json:"versions"`
 	Kinds        []string `json:"kinds"`
 	// Category takes the place of Group.
-	Category  string    `json:"category"`
-	Readiness Readiness `json:"readiness"`
+	Category string `json:"category"`
+	// Readiness is nil if the row says nothing about it.
+	Readiness *Readiness `json:"readiness"`
+	Data      Data       `json:"data"`
 }
 
 // Readiness says when an object works, in addition to kstatus.
@@ -65,11 +67,11 @@ var rows = sync.OnceValue(func() (all []Row) {
 // All returns the table. Callers must not change it.
 func All() []Row { return rows() }
 
-// Find returns the first row that matches a kind, or nil. Callers must not change it.
+// Find returns the first row that has the Readiness of a kind, or nil. Callers must not change it.
 func Find(kind schema.GroupVersionKind, categories ...string) *Row {
 	all := rows()
 	for i := range all {
-		if all[i].matches(kind, categories) {
+		if all[i].Readiness != nil && all[i].matches(kind, categories) {
 			return &all[i]
 		}
 	}

@@ -118,7 +118,8 @@ func TestEachKnownKindIsReadAsItsOperatorMeansIt(t *testing.T) {
 		}
 	}
 	for _, row := range knownkinds.All() {
-		if !tested[row.Name] || !strings.HasPrefix(row.Source, "https://") {
+		lacksCases := row.Readiness != nil && !tested[row.Name]
+		if lacksCases || !strings.HasPrefix(row.Source, "https://") {
 			t.Errorf("the row %q needs cases, a source, and a name of its own", row.Name)
 		}
 		delete(tested, row.Name)

@@ -67,7 +67,7 @@ func TestAnOutdatedStatusIsNotReadyWhoeverSaysSo(t *testing.T) {
 }
 
 func TestReadyWhenDecidesBeforeFunctionsAndTheseBeforeTheStatus(t *testing.T) {
-	row := &knownkinds.Row{Readiness: knownkinds.Readiness{Conditions: []string{"Up"}}}
+	row := &knownkinds.Row{Readiness: &knownkinds.Readiness{Conditions: []string{"Up"}}}
 	for name, c := range map[string]struct {
 		input  Input
 		fields string

@@ -25,7 +25,7 @@ func statusOf(object *unstructured.Unstructured, known *knownkinds.Row) *childSt
 	s := &childStatus{object: object}
 	isSkipped := known != nil && known.Readiness.SkippedWhen.Holds(object)
 	if known != nil && !isSkipped {
-		s.rules, s.hasRules = known.Readiness, true
+		s.rules, s.hasRules = *known.Readiness, true
 	}
 	s.conditions = conditionsOf(object, s.rules.ConditionsIn)
 	s.observed = counter(object, "observedGeneration") // -1 is a common default

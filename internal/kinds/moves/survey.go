@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/api/move"
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -47,17 +47,19 @@ func (c child) mayKeepValues() bool {
 	return c.node != nil && c.node.Produced && c.node.Data == nil && c.row.Key().GroupResource == secrets.GroupResource()
 }
 
-// holdsData is true of any managed resource: a second one would make another external object, or share the first.
-func (c child) holdsData() bool {
-	return c.row.HoldsData != v1alpha1.DataNone || c.row.State == v1alpha1.StateOrphaned || c.isManaged() || c.mayKeepValues()
+func (c child) moving() fate.Moving {
+	return fate.Moving{Row: c.row, Live: c.old, Managed: c.isManaged(), MayKeepValues: c.mayKeepValues()}
 }
 
-// formerRow marks as data what has to stay on the old host. The deletion of a ProviderConfig would wait for the managed resources there.
-func (c child) formerRow(all []child) v1alpha1.ComposedResource {
-	if c.holdsData() || strings.HasSuffix(c.row.Kind, "ProviderConfig") && slices.ContainsFunc(all, child.isManaged) {
-		c.row.HoldsData = v1alpha1.DataHeld
+func (c child) holdsData() bool { return c.moving().HoldsData() }
+
+// formerRows is the inventory of the old host.
+func formerRows(children []child) []v1alpha1.ComposedResource {
+	moving := make([]fate.Moving, len(children))
+	for i, c := range children {
+		moving[i] = c.moving()
 	}
-	return c.row
+	return fate.LeftBehind(moving)
 }
 
 // survey returns the inventory for the new host.
@@ -81,14 +83,16 @@ func (a *attempt) survey(ctx context.Context) (next v1alpha1.Composition, steps 
 		return next, steps, nil
 	}
 	next.Move, next.Resources = &v1alpha1.Move{From: a.stored.Host, Back: a.request.Back}, slices.DeleteFunc(slices.Clone(next.Resources), isOnHost)
-	for _, c := range children {
+	next.Move.Resources = formerRows(children)
+	for i, c := range children {
 		more, err := a.stepsOf(ctx, c)
 		if err != nil {
 			return next, nil, err
 		}
-		former := c.formerRow(children)
+		former := next.Move.Resources[i]
 		more[0].Stays = former.HoldsData != v1alpha1.DataNone || former.DeletionPolicy.Keeps()
-		if steps, next.Move.Resources = append(steps, more...), append(next.Move.Resources, former); !c.isUnwanted() {
+		steps = append(steps, more...)
+		if !c.isUnwanted() {
 			next.Resources = append(next.Resources, a.newRow(c))
 		}
 	}
@@ -129,7 +133,8 @@ func (a *attempt) find(ctx context.Context, host string, object plane.Object) (l
 // newRow has the UID of a restored object, which makes that the child with or without marks. A row without UID has lost nothing.
 func (a *attempt) newRow(c child) v1alpha1.ComposedResource {
 	row := c.row
-	row.UID, row.RequestedHash = "", ""
+	row.UID = ""
+	fate.EndRequest(&row)
 	if c.found != nil && (c.holdsData() && c.row.UID != "" || engine.OwnedBy(c.found, a.request.UID, a.key.Cluster)) {
 		row.UID = c.found.GetUID()
 	}

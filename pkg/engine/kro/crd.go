@@ -169,6 +169,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"runHash":        describedString("The hash of the template that a child with updatePolicy RunOnce was last created from."),
 			"runResult":      describedString("How that child has ended, as JSON."),
 			"creation":       describedString("Differs each time that krop creates a child in the consumer's workspace."),
+			"borrowed":       {Type: "boolean", Description: "Whether the child was adopted on the shared host without its consent, so that it is released instead of deleted."},
 			"holdsReleased":  {Type: "boolean", Description: "Whether the child is kept for an earlier child in it."},
 			"wave":           describedLevel("The dependency level of the child; deletion goes from the highest to 0."),
 			"dependsOn":      dependsOn,

@@ -6,12 +6,21 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
+	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // isStateful is engine.Node.Stateful.
 func (r *resource) isStateful() bool {
-	return r.ExternalRef == nil && engine.IsCustom(r.kind.GVR.Group) && (r.kind.Managed || hasStorage(r.kind.Schema))
+	if r.ExternalRef != nil || !engine.IsCustom(r.kind.GVR.Group) {
+		return false
+	}
+	var categories []string
+	if r.kind.Managed {
+		categories = []string{v1alpha1.CategoryManaged}
+	}
+	return knownkinds.HoldsData(r.gvk(), categories...) || hasStorage(r.kind.Schema)
 }
 
 // hasStorage says whether a field at any depth is named after a storage class or a volume claim.

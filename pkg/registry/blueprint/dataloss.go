@@ -122,6 +122,8 @@ type loss struct {
 	// unexamined are those of the possible ones for which there was no time.
 	unexamined int
 	example    string
+	// isReleased says that a policy keeps some of the objects.
+	isReleased bool
 	// pipelineError is why the pipeline has given no answer for the example, if that is what keeps its fate unknown.
 	pipelineError error
 	// outage is what has kept krop from planning one of the instances.
@@ -130,6 +132,13 @@ type loss struct {
 
 // String is the detail of a field error.
 func (l *loss) String() string {
+	if l.isReleased {
+		return l.count() + ". Objects with the policy Retain or Orphan are released instead, but their instances go on without them"
+	}
+	return l.count()
+}
+
+func (l *loss) count() string {
 	if l.certain == 0 && l.pipelineError != nil {
 		return fmt.Sprintf("the change may delete the data of %s, for example %s: %s",
 			v1alpha1.Count(l.possible, "instance"), l.example, engine.Truncated(l.pipelineError.Error()))

@@ -61,6 +61,9 @@ func (s *summary) add(e effect) {
 			of = &loss{example: describeInstance(e.instance), pipelineError: e.pipelineError}
 			s.lost[id] = of
 		}
+		if slices.ContainsFunc(e.data, func(row v1alpha1.ComposedResource) bool { return row.ID == id && row.DeletionPolicy.Keeps() }) {
+			of.isReleased = true
+		}
 		if e.changes != nil {
 			of.certain++
 		} else {

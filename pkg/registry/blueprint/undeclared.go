@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -20,8 +21,7 @@ const maxUndeclared = 20
 func (p *preview) undeclaredAtRisk(instance *unstructured.Unstructured) []v1alpha1.ComposedResource {
 	composition, _ := engine.CompositionOf(instance) // krop has written it
 	return slices.DeleteFunc(composition.Resources, func(row v1alpha1.ComposedResource) bool {
-		isUndeclared := row.DataBasis == v1alpha1.DataPresumed || row.DataBasis == v1alpha1.DataDetected && row.HoldsData == v1alpha1.DataNone
-		return !isUndeclared || row.UID == "" || row.Cause != "" || p.risk(instance, row) == engine.RiskNone
+		return !fate.IsUndeclared(row) || row.UID == "" || row.Cause != "" || p.risk(instance, row) == engine.RiskNone
 	})
 }
 

@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -31,4 +32,29 @@ func (w *write) chooseDataPolicy(ctx context.Context, instance, old *unstructure
 		addWarnings(ctx, engine.KeepsNothing)
 	}
 	return w.request.Program.ChooseDataPolicy(instance)
+}
+
+// prepareDeleting is for an update of an instance that is being deleted. Only its data policy still has an effect.
+func (w *write) prepareDeleting(ctx context.Context, instance, old *unstructured.Unstructured) error {
+	if v1alpha1.IsProtected(instance) && !v1alpha1.IsProtected(old) {
+		addWarnings(ctx, "the instance is already being deleted, and a protection does not stop that. To keep its remaining data, set "+
+			v1alpha1.AnnotationDataPolicy+"=Retain")
+	}
+	w.newMarks = instance.GetAnnotations()[v1alpha1.AnnotationDataPolicy] != old.GetAnnotations()[v1alpha1.AnnotationDataPolicy]
+	if !w.newMarks {
+		return nil
+	}
+	// A teardown that has read the old policy must end before the new one is accepted.
+	if w.unlock == nil {
+		return errNotLocked
+	}
+	choice, _ := w.programs.For(ctx, old, false) // as in the teardown, the current revision stands in for one that can't be loaded
+	w.request.Program = cmp.Or(choice.Program, w.programs.Current())
+	if err := w.chooseDataPolicy(ctx, instance, old); err != nil {
+		return err
+	}
+	if w.request.Program.DataPolicyOf(instance).Keeps() {
+		addWarnings(ctx, "the instance is already being deleted: the data policy only keeps the children whose deletion has not begun")
+	}
+	return w.countMarks(ctx, instance, old)
 }

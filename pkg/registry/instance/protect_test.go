@@ -160,3 +160,18 @@ func TestTheOrphanDependentsOfOldClientsKeepsChildrenToo(t *testing.T) {
 		t.Errorf("got %v, and the annotations %v", err, s.get(t, "one").GetAnnotations())
 	}
 }
+
+func TestADataPolicyIsCheckedAndPassedOnWhileTheDeletionWaits(t *testing.T) {
+	g := startGuarded(t)
+	g.create(t, "one")
+	g.delete(t, "one", metav1.DeletePropagationBackground)
+	deleting := g.get(t, "one")
+	v1alpha1.Annotate(deleting, v1alpha1.AnnotationDataPolicy, string(v1alpha1.DeletionDelete))
+	if _, err := g.put(deleting.DeepCopy()); !apierrors.IsInvalid(err) {
+		t.Errorf("got %v, want 422 for a policy that the provider doesn't allow", err)
+	}
+	v1alpha1.Annotate(deleting, v1alpha1.AnnotationDataPolicy, string(v1alpha1.DeletionRetain))
+	if _, err := g.put(deleting); err != nil || len(g.marks.marked) != 1 {
+		t.Errorf("got %v, and the children were marked %d times", err, len(g.marks.marked))
+	}
+}

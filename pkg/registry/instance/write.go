@@ -244,7 +244,7 @@ func (w *write) mutate(ctx context.Context, instance, old *unstructured.Unstruct
 // prepare plans the instance, and dry-runs its children. If that passes, it puts finalizer, inventory and status into the instance.
 func (w *write) prepare(ctx context.Context, instance, old *unstructured.Unstructured) error {
 	if old != nil && old.GetDeletionTimestamp() != nil {
-		return nil // its children are being deleted
+		return w.prepareDeleting(ctx, instance, old)
 	}
 	if err := w.chooseRevision(ctx, instance, old); err != nil {
 		return err
@@ -444,7 +444,11 @@ func (w *write) finish(ctx context.Context, stored *unstructured.Unstructured) (
 	if w.changes != nil {
 		return withChanges(stored, w.changes)
 	}
-	if w.request.DryRun || stored.GetDeletionTimestamp() != nil {
+	if w.request.DryRun {
+		return stored, nil
+	}
+	if stored.GetDeletionTimestamp() != nil {
+		w.markChildren(ctx, stored)
 		return stored, nil
 	}
 	if w.sameChildren || w.paused != "" {

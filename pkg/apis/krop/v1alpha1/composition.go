@@ -76,7 +76,7 @@ type Composition struct {
 	Host string `json:"host,omitempty"`
 	// move is set until the instance has left its previous host.
 	Move *Move `json:"move,omitempty"`
-	// counter grows with each change of spec, revision, protection or data policy. A child with a higher one shows a restore.
+	// counter grows with each change of spec, revision, pause, protection or data policy. A child with a higher one shows a restore.
 	Counter int64 `json:"counter,omitempty"`
 	// hold is set while krop changes no child, since some are newer than the instance. It is the value for the annotation confirm-restore.
 	Hold string `json:"hold,omitempty"`
@@ -134,7 +134,7 @@ type ComposedResource struct {
 	Details *RowDetails `json:"details,omitempty"`
 	// message explains state.
 	Message string `json:"message,omitempty"`
-	// deletionPolicy as it was when the child was last applied; empty means Delete.
+	// deletionPolicy says what happens to the child when it is no longer wanted; empty means Delete.
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 	// holdsData is true, false, or assumed for kinds from an APIExport. Empty counts as true.
 	HoldsData DataMark `json:"holdsData,omitempty"`
@@ -146,6 +146,8 @@ type ComposedResource struct {
 	Occupied bool `json:"occupied,omitempty"`
 	// holdsReleased says that the child, a namespace, has an earlier child in it that a policy has kept. So it is kept too.
 	HoldsReleased bool `json:"holdsReleased,omitempty"`
+	// borrowed says that the child was adopted on the shared host without its consent. It is released instead of deleted.
+	Borrowed bool `json:"borrowed,omitempty"`
 	// nested says that the child is itself an instance that krop stores.
 	Nested bool `json:"nested,omitempty"`
 	// cause says why the instance no longer wants the child; empty while it does.

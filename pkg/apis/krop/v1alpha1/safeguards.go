@@ -9,7 +9,7 @@ const (
 	DataDeclared DataBasis = "Declared"
 	// DataDetected marks follow from the kind and the object.
 	DataDetected DataBasis = "Detected"
-	// DataPresumed marks are for the custom resources of an instance that is protected or keeps its data, and has no other data.
+	// DataPresumed marks are for the undeclared custom resources of an instance that is protected or keeps its data.
 	DataPresumed DataBasis = "Presumed"
 )
 

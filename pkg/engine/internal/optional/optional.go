@@ -13,6 +13,11 @@ type Expecting interface {
 	Expected(id v1alpha1.NodeID) (types.NamespacedName, error)
 }
 
+// Naming can tell the final names of the objects of a node that waits. It fails if these, or its includeWhen, have to wait too.
+type Naming interface {
+	Names(id v1alpha1.NodeID) ([]types.NamespacedName, error)
+}
+
 // Abandonable can end early.
 type Abandonable interface{ StopIf(abandoned func() bool) }
 

@@ -1,0 +1,96 @@
+package fate
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// planned is a child in the namespace team, or that namespace.
+func planned(group, kind string, holdsData *bool) Child {
+	resource := schema.GroupResource{Group: group, Resource: strings.ToLower(kind) + "s"}
+	key := v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: resource, Namespace: "team", Name: "a"}
+	if resource == namespaces {
+		key.Namespace, key.Name = "", "team"
+	}
+	return Child{
+		Key: key, Kind: schema.GroupVersionKind{Group: group, Version: "v1", Kind: kind}, ID: kind, Planned: true,
+		Resource: &Resource{GroupResource: resource, HoldsData: holdsData, Policy: v1alpha1.DeletionDelete},
+	}
+}
+
+// recorded is the child as an instance without safeguards has stored it.
+func recorded(child Child) Child {
+	child.Recorded = child.Class()
+	child.Planned = false
+	return child
+}
+
+func with(child Child, change func(*Child)) Child {
+	child.Resource, child.Live = new(*child.Resource), &unstructured.Unstructured{}
+	change(&child)
+	return child
+}
+
+var (
+	database = planned("example.org", "Database", nil)
+	route    = planned("gateway.networking.k8s.io", "HTTPRoute", nil)
+	password = planned("", "Secret", new(true))
+	settings = planned("", "ConfigMap", nil)
+	space    = planned("", "Namespace", new(false))
+
+	retaining = Instance{DataPolicy: v1alpha1.DeletionRetain}
+	protected = Instance{Protected: true}
+)
+
+func TestClasses(t *testing.T) {
+	finalized := func(c *Child) { c.Live.SetFinalizers([]string{"example.org/volumes"}) }
+	borrowed := func(c *Child) { v1alpha1.Annotate(c.Live, v1alpha1.AnnotationBorrowed, "true") }
+	marked := func(c *Child) { v1alpha1.Annotate(c.Live, v1alpha1.AnnotationHoldsData, "true") }
+	wasRetained := func(c *Child) { c.Recorded.Policy = v1alpha1.DeletionRetain }
+	cascade := Instance{OrphansChildren: true}
+	for name, c := range map[string]struct {
+		instance Instance
+		children []Child
+		first    string
+	}{
+		"no sign and no safeguard":        {Instance{}, []Child{database}, "false/Detected/Delete"},
+		"protected":                       {protected, []Child{database}, "true/Presumed/Delete"},
+		"retained beside a password":      {retaining, []Child{database, password}, "true/Presumed/Retain"},
+		"retained after it was recorded":  {retaining, []Child{recorded(password)}, "true//Retain"},
+		"a built-in kind":                 {retaining, []Child{settings}, "false//Delete"},
+		"a route alone":                   {retaining, []Child{route}, "true/Presumed/Retain"},
+		"a route beside presumed data":    {retaining, []Child{route, database}, "true/Presumed/Retain"},
+		"a route beside data":             {retaining, []Child{route, password}, "false/Detected/Delete"},
+		"a route with a finalizer":        {retaining, []Child{with(route, finalized), password}, "true/Detected/Retain"},
+		"a finalizer in its collection":   {Instance{}, []Child{database, with(database, finalized)}, "true/Detected/Delete"},
+		"replaceable":                     {protected, []Child{with(database, func(c *Child) { c.Resource.Replaceable = true })}, "false/Detected/Delete"},
+		"only the object knows":           {retaining, []Child{with(recorded(settings), marked)}, "true//Retain"},
+		"a plan ends a policy":            {Instance{}, []Child{with(password, wasRetained)}, "true//Delete"},
+		"a wait ends no policy":           {Instance{}, []Child{with(recorded(password), wasRetained)}, "true//Retain"},
+		"a revision keeps while it waits": {Instance{}, []Child{with(recorded(settings), func(c *Child) { c.Resource.Policy = "Orphan" })}, "false//Orphan"},
+		"around data that waits":          {retaining, []Child{space, recorded(password), settings}, "false/Declared/Retain"},
+		"around a released child":         {Instance{}, []Child{with(space, func(c *Child) { c.HoldsReleased = true })}, "false/Declared/Orphan"},
+		"borrowed":                        {Instance{}, []Child{with(settings, borrowed)}, "false//Orphan"},
+		"around a borrowed child":         {Instance{}, []Child{space, with(settings, borrowed)}, "false/Declared/Orphan"},
+		"no cascade, on the host":         {cascade, []Child{settings}, "false//Delete"},
+		"no cascade, at the consumer":     {cascade, []Child{with(settings, func(c *Child) { c.Key.Target = v1alpha1.TargetConsumer })}, "false//Orphan"},
+	} {
+		class := Classify(c.instance, c.children...)[0]
+		if got := fmt.Sprintf("%s/%s/%s", class.Mark, class.Basis, class.Policy); got != c.first {
+			t.Errorf("%s: got %s, want %s", name, got, c.first)
+		}
+	}
+}
+
+func TestABorrowedChildKeepsNoOtherOfItsCollection(t *testing.T) {
+	own := settings.Class()
+	if got := Common(own, []Class{own.ForObject(nil, true), own}); got != own {
+		t.Errorf("got %+v, want %+v", got, own)
+	}
+}

@@ -1,0 +1,34 @@
+package fate
+
+import (
+	"testing"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+func TestARequestNeedsTwoDecidedPlans(t *testing.T) {
+	demands := []Demand{Wanted, Undecided, Dropped}
+	for _, before := range demands {
+		for _, after := range demands {
+			row := v1alpha1.ComposedResource{}
+			AfterUpdate(&row, Update{By: v1alpha1.CauseInstanceChanged, Before: before, After: after})
+			if isRequest := before == Wanted && after == Dropped; (row.Cause == v1alpha1.CauseInstanceChanged) != isRequest {
+				t.Errorf("from %s to %s, the cause is %q", before, after, row.Cause)
+			}
+		}
+	}
+}
+
+func TestAPostponedRequestEndsIfAnUpdateMayHaveTakenItBack(t *testing.T) {
+	for after, stays := range map[Demand]bool{Dropped: true, Undecided: false} {
+		for _, before := range []Demand{Undecided, Dropped} {
+			paused := v1alpha1.ComposedResource{Cause: v1alpha1.CauseInstanceChanged}
+			checked := paused
+			AfterUpdate(&checked, Update{By: v1alpha1.CauseInstanceChanged, Before: before, After: after})
+			Postpone(&paused, checked)
+			if (paused.Cause == v1alpha1.CauseInstanceChanged) != stays {
+				t.Errorf("from %s to %s, the cause is %q", before, after, paused.Cause)
+			}
+		}
+	}
+}
