@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"go.opendefense.cloud/krop/internal/api/shell"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -29,14 +30,14 @@ func Command(user string, rights []plane.Right) string {
 	for _, right := range rights {
 		verbs, resource := strings.Join(right.Verbs, ","), right.GroupResource.String()
 		hash := engine.HashOf([]string{user, verbs, resource})
-		name := shellWord("krop-" + right.Resource + "-" + hash[len(hash)-hashLength:])
+		name := shell.Word("krop-" + right.Resource + "-" + hash[len(hash)-hashLength:])
 		role, namespace := "clusterrole", ""
 		if right.Namespace != "" {
-			role, namespace = "role", " --namespace="+shellWord(right.Namespace)
+			role, namespace = "role", " --namespace="+shell.Word(right.Namespace)
 		}
 		commands = append(commands,
-			fmt.Sprintf("kubectl create %s %s --verb=%s --resource=%s%s", role, name, verbs, shellWord(resource), namespace),
-			fmt.Sprintf("kubectl create %[1]sbinding %[2]s --%[1]s=%[2]s --user=%[3]s%[4]s", role, name, shellWord(user), namespace))
+			fmt.Sprintf("kubectl create %s %s --verb=%s --resource=%s%s", role, name, verbs, shell.Word(resource), namespace),
+			fmt.Sprintf("kubectl create %[1]sbinding %[2]s --%[1]s=%[2]s --user=%[3]s%[4]s", role, name, shell.Word(user), namespace))
 	}
 	return strings.Join(commands, " && ")
 }
@@ -46,7 +47,7 @@ func UserFlag(user string) string {
 	if user == "" || user == defaultUser {
 		return ""
 	}
-	return " --krop-user=" + shellWord(user)
+	return " --krop-user=" + shell.Word(user)
 }
 
 var refusedUser = regexp.MustCompile(`User ("(?:[^"\\]|\\.)*") cannot `)
@@ -60,12 +61,4 @@ func RefusedUser(err error) string {
 	}
 	user, _ := strconv.Unquote(match[1]) // empty if it fails
 	return user
-}
-
-// shellWord keeps a name from being read as a command.
-func shellWord(text string) string {
-	if strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:@") == "" {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

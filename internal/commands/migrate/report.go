@@ -43,9 +43,6 @@ func oneLine(text string) string {
 	}, text)
 }
 
-// quoted is one word for a shell.
-func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
-
 func qualified(namespace, name string) string { return strings.TrimPrefix(namespace+"/"+name, "/") }
 
 func (m *runner) showPlan(plan lines) {
