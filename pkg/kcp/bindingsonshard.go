@@ -8,7 +8,6 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
@@ -139,7 +138,7 @@ func (s *shardBindings) followBindings(ctx context.Context, source *cache.ListWa
 		s.listing.Store(true)
 		began := time.Now()
 		err := s.listAndWatch(ctx, reflector)
-		s.noteDenial(apierrors.IsForbidden(err))
+		s.noteDenial(err)
 		if errors.Is(err, errIdle) && s.mayRest() {
 			return
 		}
@@ -230,7 +229,7 @@ func (s *shardBindings) IDs() []plane.ObjectID {
 // Listed implements plane.Observer.
 func (s *shardBindings) Listed() {
 	s.listing.Store(false)
-	s.noteDenial(false)
+	s.noteDenial(nil)
 	s.change(func() *Event {
 		if s.listed {
 			return nil

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"github.com/kcp-dev/sdk/apis/core"
@@ -42,6 +43,8 @@ type Client struct {
 	shards            *shardDirectory
 	locations         *locations
 	operations        operationKinds // may be nil
+	// user is the name of krop's user; nil until kcp has said it.
+	user atomic.Pointer[string]
 }
 
 // New makes a Client. It does not connect.

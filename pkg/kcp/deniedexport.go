@@ -30,7 +30,9 @@ var ErrShardDenies = errors.New("denies krop all access through the APIExport, w
 const denialPatience = 10 * time.Second
 
 // noteDenial records whether an attempt to list the bindings was denied.
-func (s *shardBindings) noteDenial(denied bool) {
+func (s *shardBindings) noteDenial(result error) {
+	s.of.bindings.client.learnUser(result)
+	denied := apierrors.IsForbidden(result)
 	s.change(func() *Event {
 		if !denied {
 			s.deniedSince = time.Time{}
@@ -55,8 +57,8 @@ func (b *bindingStore) denyingShards(export v1alpha1.ExportKey) (err error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(tracked.shards)) {
 		if tracked.shards[name].denies {
-			err = errors.Join(err, fmt.Errorf("%w: run krop prepare; if that doesn't help, as after a move of this workspace, the shard needs a restart",
-				&ShardError{Shard: name, Err: ErrShardDenies}))
+			err = errors.Join(err, fmt.Errorf("%w: run krop prepare%s; if that doesn't help, as after a move of this workspace, the shard needs a restart",
+				&ShardError{Shard: name, Err: ErrShardDenies}, b.client.setupFlags()))
 		}
 	}
 	return err

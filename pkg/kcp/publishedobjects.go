@@ -41,6 +41,7 @@ const everyExport = ""
 // and not at the next resync.
 type publishedWatch struct {
 	*workspace
+	client   *Client
 	metadata metadata.Interface
 	changed  func(export string)
 }
@@ -53,7 +54,7 @@ func (c *Client) watchPublished(cluster logicalcluster.Name, changed func(export
 		return nil, fmt.Errorf("client for %s: %w", cluster, err)
 	}
 	w, err := c.workspace(cluster.Path())
-	return &publishedWatch{workspace: w, metadata: client, changed: changed}, err
+	return &publishedWatch{workspace: w, client: c, metadata: client, changed: changed}, err
 }
 
 // followPublished watches what krop publishes in a workspace until stop is called.
@@ -69,7 +70,7 @@ func (b *Bindings) followPublished(workspace logicalcluster.Name) (stop context.
 	ctx, stop := context.WithCancel(context.Background())
 	go w.follow(ctx, apiExports.WithVersion("v1alpha2"))
 	go w.followSlices(ctx, func(ctx context.Context) {
-		klog.FromContext(ctx).Info("warning: krop lacks rights on endpoint slices", "cluster", workspace.String(), "reason", ErrLegacySlice.Error())
+		klog.FromContext(ctx).Info("warning: krop lacks rights on endpoint slices", "cluster", workspace.String(), "reason", b.client.withSetupFlags(ErrLegacySlice).Error())
 		w.follow(ctx, legacySlices.resource)
 	})
 	return stop, nil
@@ -100,6 +101,7 @@ func (w *publishedWatch) followSlices(ctx context.Context, untilAllowed func(con
 		resource, err := w.sliceResource(ctx)
 		if err == nil {
 			if _, err = w.metadata.Resource(resource).List(ctx, metav1.ListOptions{Limit: 1}); apierrors.IsForbidden(err) {
+				w.client.learnUser(err)
 				fallBack()
 				pause = rightsPause(time.Since(began))
 			}

@@ -76,7 +76,7 @@ func (m *RouteMonitor) RunAmong(ctx context.Context, replicas Replicas) error {
 		return err
 	}
 	go watched.followSlices(ctx, func(ctx context.Context) {
-		klog.FromContext(ctx).Info("warning: krop needs its administrator", "reason", ErrLegacyHome.Error())
+		klog.FromContext(ctx).Info("warning: krop needs its administrator", "reason", m.client.withSetupFlags(ErrLegacyHome).Error())
 	})
 	go m.keepHomeSlice(ctx, home, replicas, sliceChanged)
 	go m.keepTrying(ctx, home)

@@ -67,9 +67,9 @@ func (c *Client) probeOn(ctx context.Context, shard Shard, export v1alpha1.Expor
 	case several && apierrors.HasStatusCause(err, v1alpha1.CauseTypeNotFromShard):
 		return shardFault{shard.Name, "krop takes it for a user; see --shard-names and --shard-router-names"}
 	case several && isSliceKindUnknown(err) && export.Name == HomeExport:
-		return shardFault{shard.Name, ErrLegacyHome.Error()}
+		return shardFault{shard.Name, c.withSetupFlags(ErrLegacyHome).Error()}
 	case several && isSliceKindUnknown(err):
-		return fmt.Errorf("%w: %w", shardFault{shard.Name, ErrLegacySlice.Error()}, err)
+		return fmt.Errorf("%w: %w", shardFault{shard.Name, c.withSetupFlags(ErrLegacySlice).Error()}, err)
 	case several && isUnresolved(err):
 		return fmt.Errorf("%w on the shard %s: %w", ErrRouteLost, shard.Name, err)
 	case isUnresolved(err):

@@ -94,7 +94,8 @@ func (t *trial) step(ctx context.Context) (done bool, err error) {
 	case apierrors.IsNotFound(err):
 		return false, t.begin(ctx, home)
 	case apierrors.IsForbidden(err):
-		return false, fmt.Errorf("run krop bootstrap again: %w", err)
+		t.client.learnUser(err)
+		return false, fmt.Errorf("run krop bootstrap%s again: %w", t.client.setupFlags(), err)
 	case err != nil:
 		return false, err
 	case found.DeletionTimestamp != nil:

@@ -19,7 +19,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/api/grant"
+	"go.opendefense.cloud/krop/internal/api/kropuser"
 	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/manifests"
@@ -153,7 +153,8 @@ func (c *Client) listShards(ctx context.Context) (*corev1alpha1.ShardList, error
 	shards, err := root.kcp.CoreV1alpha1().Shards().List(ctx, metav1.ListOptions{})
 	switch {
 	case apierrors.IsForbidden(err):
-		return nil, ErrShardsForbidden
+		c.learnUser(err)
+		return nil, c.withSetupFlags(ErrShardsForbidden)
 	case err != nil:
 		return nil, fmt.Errorf("listing shards: %w", err)
 	case len(shards.Items) == 0:
@@ -228,7 +229,7 @@ func (b *bootstrap) grantShards(ctx context.Context) (err error) {
 	}
 	if err = root.apply(ctx, manifests.ShardRights); apierrors.IsForbidden(err) {
 		root.warn(fmt.Errorf("you may not let krop list kcp's shards: have an admin of the workspace root apply %s/%s there, for the user %q (`krop manifests root --workspace=%s%s` prints it)",
-			manifests.Folder, manifests.ShardRights, root.KropUser, root.Home, grant.UserFlag(root.KropUser)))
+			manifests.Folder, manifests.ShardRights, root.KropUser, root.Home, kropuser.Flag(root.KropUser)))
 		err = nil
 	}
 	if problem := b.CheckShards(ctx); errors.Is(problem, ErrSeveralShards) {

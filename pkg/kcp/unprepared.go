@@ -11,19 +11,23 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/grant"
+	"go.opendefense.cloud/krop/internal/api/kropuser"
 	"go.opendefense.cloud/krop/manifests"
 )
 
 // unprepared says that a workspace lacks what publishing needs: a right of krop's user, or an object of the provider's manifest. It
 // names what is missing, where, and what to apply. cause is kcp's answer.
 func unprepared(cluster logicalcluster.Path, missing string, resource schema.GroupResource, cause error) error {
+	flag := " (with --krop-user, unless that user is named krop)"
+	if user := kropuser.RefusedIn(cause); user != "" {
+		flag = kropuser.Flag(user)
+	}
 	return &apierrors.StatusError{ErrStatus: metav1.Status{
 		Status: metav1.StatusFailure,
 		Code:   http.StatusForbidden,
 		Reason: metav1.StatusReasonForbidden,
 		Message: fmt.Sprintf("the workspace %s is not prepared for krop: %s; run krop prepare%s, which applies %s there: %v",
-			cluster, missing, grant.UserFlag(grant.RefusedUser(cause)), manifests.ProviderFolder, cause),
+			cluster, missing, flag, manifests.ProviderFolder, cause),
 		Details: &metav1.StatusDetails{Group: resource.Group, Kind: resource.Resource},
 	}}
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/internal/api/kropuser"
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 )
 
@@ -22,7 +23,7 @@ var (
 	// ErrWrongHost is wrapped by errors that say that the cluster at the host's address has not shown the pinned identity.
 	ErrWrongHost = errors.New("the host counts as unreachable")
 	// ErrHostNotPinned says that krop uses a host that it can't identify, as it did before it needed that right.
-	ErrHostNotPinned = errors.New("krop may not read the host's identity, and would not notice another cluster at its address: apply the output of `krop manifests host` there again, with krop's user on the host as --krop-user")
+	ErrHostNotPinned = errors.New("krop may not read the host's identity, and would not notice another cluster at its address")
 )
 
 // HostPinFolder is where etcd has the host's identity, below the prefix.
@@ -66,6 +67,7 @@ type hostIdentity struct {
 	pinnedAt time.Time
 	began    time.Time // of the last comparison
 	result   error
+	user     string // whom the host has last refused; empty if it hasn't said
 }
 
 // verify returns the result of a comparison that has begun after since. Callers that wait at the same time share one.
@@ -153,11 +155,11 @@ func (h *hostIdentity) admit(ctx context.Context, found string) error {
 	expected := cmp.Or(h.pinned, h.accepted)
 	switch {
 	case found == "" && expected == "":
-		return ErrHostNotPinned
+		return fmt.Errorf("%w: %s again", ErrHostNotPinned, h.rightsAdvice())
 	case h.ofProvider && found != expected:
 		return fmt.Errorf("%w: it has not shown the identity %s", ErrWrongHost, expected)
 	case found == "":
-		return fmt.Errorf("%w: krop may not read its identity, which has to be %s: check that it is the right cluster, and apply the output of `krop manifests host` there, with krop's user on the host as --krop-user", ErrWrongHost, expected)
+		return fmt.Errorf("%w: krop may not read its identity, which has to be %s: check that it is the right cluster, and %s", ErrWrongHost, expected, h.rightsAdvice())
 	case found == h.pinned:
 		return nil
 	case found != h.accepted && expected != "":
@@ -171,9 +173,17 @@ func (h *hostIdentity) admit(ctx context.Context, found string) error {
 	return nil
 }
 
+func (h *hostIdentity) rightsAdvice() string {
+	return "apply the output of `krop manifests host" + kropuser.Flag(cmp.Or(h.user, kropuser.Unknown)) + "` there"
+}
+
 // read returns the UID of an object; empty if there is none, or krop may not read it.
 func (h *hostIdentity) read(ctx context.Context, path string) (string, error) {
 	raw, err := h.client.Get().AbsPath(path).SetHeader("Accept", runtime.ContentTypeJSON).MaxRetries(0).DoRaw(ctx)
+	var refusal apierrors.StatusError // the error of DoRaw lacks the server's message
+	if apierrors.IsForbidden(err) && json.Unmarshal(raw, &refusal.ErrStatus) == nil {
+		h.user = kropuser.RefusedIn(&refusal)
+	}
 	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 		return "", nil
 	}

@@ -111,3 +111,15 @@ func TestAHostThatHidesItsIdentityWorksUnlessOneIsPinned(t *testing.T) {
 		t.Errorf("got %v, want ErrWrongHost", err)
 	}
 }
+
+func TestAdviceAboutAHiddenIdentityNamesTheUserOnTheHost(t *testing.T) {
+	for user, want := range map[string]string{"krop": "`krop manifests host`", "the composer": "`krop manifests host --krop-user='the composer'`"} {
+		config := rest.CopyConfig(server.Admin)
+		config.Impersonate.UserName = user
+		for _, pin := range []*onePin{{}, {[]byte("first")}} {
+			if err := pinnedSet(t, config, pin, "").VerifyHost(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want %s", err, want)
+			}
+		}
+	}
+}

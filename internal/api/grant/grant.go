@@ -5,27 +5,20 @@ package grant
 import (
 	"cmp"
 	"fmt"
-	"regexp"
-	"strconv"
 	"strings"
 
+	"go.opendefense.cloud/krop/internal/api/kropuser"
 	"go.opendefense.cloud/krop/internal/api/shell"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-const (
-	// unknownUser stands for a user whose server doesn't say its name.
-	unknownUser = "NAME_OF_KROPS_USER"
-	// defaultUser is the default of --krop-user.
-	defaultUser = "krop"
-	// hashLength keeps the roles for different users and verbs apart.
-	hashLength = 8
-)
+// hashLength keeps the roles for different users and verbs apart.
+const hashLength = 8
 
 // Command has a role for each resource, so that none gets the verbs of another. user is empty if it is unknown.
 func Command(user string, rights []plane.Right) string {
-	user = cmp.Or(user, unknownUser)
+	user = cmp.Or(user, kropuser.Unknown)
 	var commands []string
 	for _, right := range rights {
 		verbs, resource := strings.Join(right.Verbs, ","), right.GroupResource.String()
@@ -40,25 +33,4 @@ func Command(user string, rights []plane.Right) string {
 			fmt.Sprintf("kubectl create %[1]sbinding %[2]s --%[1]s=%[2]s --user=%[3]s%[4]s", role, name, shell.Word(user), namespace))
 	}
 	return strings.Join(commands, " && ")
-}
-
-// UserFlag is what krop prepare and krop manifests need for a user, with a space before it. It is empty for their default, and for none.
-func UserFlag(user string) string {
-	if user == "" || user == defaultUser {
-		return ""
-	}
-	return " --krop-user=" + shell.Word(user)
-}
-
-var refusedUser = regexp.MustCompile(`User ("(?:[^"\\]|\\.)*") cannot `)
-
-// RefusedUser is the user that an authorizer's 403 names; empty for other errors. A user who may not enter a workspace can't ask it
-// for its name.
-func RefusedUser(err error) string {
-	match := refusedUser.FindStringSubmatch(err.Error())
-	if match == nil {
-		return ""
-	}
-	user, _ := strconv.Unquote(match[1]) // empty if it fails
-	return user
 }

@@ -1,7 +1,6 @@
 package grant_test
 
 import (
-	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
@@ -21,15 +20,6 @@ func TestAShellPassesTheUserToKubectlAsItIs(t *testing.T) {
 			if err != nil || !strings.Contains(string(out), want) {
 				t.Errorf("%s (%v) lacks %s", out, err, want)
 			}
-		}
-	}
-}
-
-func TestOnlyAnotherUserThanTheDefaultNeedsAFlag(t *testing.T) {
-	for user, want := range map[string]string{"krop": "", "composer": " --krop-user=composer", `a "b"`: ` --krop-user='a "b"'`} {
-		refusal := fmt.Errorf("secrets is forbidden: User %q cannot get resource", user)
-		if got := grant.UserFlag(grant.RefusedUser(refusal)); got != want {
-			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

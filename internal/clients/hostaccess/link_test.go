@@ -111,3 +111,22 @@ func (h oneHost) Connection(context.Context, v1alpha1.HostKey) (*plane.HostConne
 }
 
 func (h oneHost) Await(context.Context, v1alpha1.HostKey) *plane.HostConnection { return h.connection }
+
+func TestAdviceAboutAHiddenIdentityNamesTheUserOfTheKubeconfig(t *testing.T) {
+	for user, flag := range map[string]string{
+		"krop":                      "",
+		"system:serviceaccount:a:b": " --krop-user=system:serviceaccount:a:b",
+		"https://issuer#me":         " --krop-user='https://issuer#me'",
+		"two\nlines":                " --krop-user=NAME_OF_KROPS_USER",
+		strings.Repeat("a", 257):    " --krop-user=NAME_OF_KROPS_USER",
+	} {
+		link := linkTo(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusForbidden)
+			fmt.Fprintf(w, `{"apiVersion": "v1", "kind": "Status", "status": "Failure", "code": 403, "message": %q}`, fmt.Sprintf("User %q cannot get it", user))
+		})
+		_, err := link.Probe(t.Context(), "")
+		if want := "`krop manifests host" + flag + "`"; err == nil || !strings.Contains(ProblemOf(err).Message, want) {
+			t.Errorf("%q: got %v, want %s", user, err, want)
+		}
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/version"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/api/kropuser"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -21,8 +22,11 @@ import (
 // probeTimeout is how long a cluster may take to say who it is, before it counts as down.
 const probeTimeout = 5 * time.Second
 
-// word matches a version or a UID. Nothing else that a tenant's server says is stored.
+// word matches a version or a UID. Apart from a userName, nothing else that a tenant's server says is stored.
 var word = regexp.MustCompile(`^[-+._a-zA-Z0-9]{1,128}$`)
+
+// userName matches the names of ServiceAccounts, and the usual ones from certificates, OIDC and clouds.
+var userName = regexp.MustCompile(`^[-+=,.:@/#|\w]{1,256}$`)
 
 // Contact is what a cluster has said of itself.
 type Contact struct {
@@ -44,7 +48,7 @@ func (l *Link) Probe(ctx context.Context, expected string) (contact Contact, err
 	case !word.MatchString(contact.Identity):
 		return Contact{Version: contact.Version}, &Problem{
 			Reason:  v1alpha1.ReasonIdentityUnknown,
-			Message: "the kubeconfig's user may not get the namespace kube-system, which identifies the cluster: apply the output of `krop manifests host` there, with that user as --krop-user",
+			Message: "the kubeconfig's user may not get the namespace kube-system, which identifies the cluster: apply the output of `krop manifests host" + kropuser.Flag(l.refusedUser(ctx)) + "` there",
 		}
 	case expected != "" && contact.Identity != expected:
 		return contact, &Problem{Reason: v1alpha1.ReasonIdentityChanged, Message: fmt.Sprintf(
@@ -53,6 +57,15 @@ func (l *Link) Probe(ctx context.Context, expected string) (contact Contact, err
 	default:
 		return contact, nil
 	}
+}
+
+// refusedUser is the user who may not read the cluster's identity, as the cluster names it.
+func (l *Link) refusedUser(ctx context.Context) string {
+	refusal := l.client.Get().AbsPath("/api/v1/namespaces/kube-system").MaxRetries(0).Do(ctx).Error()
+	if user := kropuser.RefusedIn(refusal); userName.MatchString(user) {
+		return user
+	}
+	return kropuser.Unknown
 }
 
 // version is empty if the cluster doesn't say it.

@@ -17,25 +17,27 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-const runBootstrap = "Run krop bootstrap as an administrator of kcp, with the --external-url at which the shards reach krop."
+func (a *attempt) bootstrapAdvice() string {
+	return "Run krop bootstrap" + a.setupFlags() + " as an administrator of kcp, with the --external-url at which the shards reach krop."
+}
 
 func (a *attempt) checkBootstrap(ctx context.Context) Outcome {
 	const elsewhere = " If krop has another workspace, name it with --workspace."
 	export, err := get[apiExport](ctx, a, a.Home, "/apis/apis.kcp.io/v1alpha2/apiexports/"+kcp.HomeExport)
 	switch {
 	case err != nil && a.isAbsent(ctx, a.Home):
-		return failed("the workspace "+a.Home+" does not exist", runBootstrap+elsewhere)
+		return failed("the workspace "+a.Home+" does not exist", a.bootstrapAdvice()+elsewhere)
 	case apierrors.IsForbidden(err):
 		return failed("the workspace "+a.Home+" does not exist, or you may not read it", useAdministrator+elsewhere)
 	case apierrors.IsNotFound(err):
-		return failed(a.Home+" has no APIExport "+kcp.HomeExport, runBootstrap+elsewhere)
+		return failed(a.Home+" has no APIExport "+kcp.HomeExport, a.bootstrapAdvice()+elsewhere)
 	case err != nil:
 		return unable("read krop's APIExport", err)
 	}
 	if err = a.checkExport(ctx, &export); apierrors.IsForbidden(err) || plane.IsTransient(err) {
 		return unable("read all of "+a.Home, err)
 	} else if err != nil {
-		return failed(a.Home+": "+quoted(err), runBootstrap)
+		return failed(a.Home+": "+quoted(err), a.bootstrapAdvice())
 	}
 	return passed(fmt.Sprintf("%s publishes krop's %d kinds", a.Home, len(a.Kinds)))
 }

@@ -9,7 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"go.opendefense.cloud/krop/internal/api/grant"
+	"go.opendefense.cloud/krop/internal/api/kropuser"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
@@ -23,12 +23,17 @@ const trialBlueprint = `{
   }
 }`
 
-func (a *attempt) checkProvider(ctx context.Context, workspace string) Outcome {
-	flags := grant.UserFlag(a.KropUser)
+// setupFlags are those that krop bootstrap and krop prepare need, each with a space before it.
+func (a *attempt) setupFlags() string {
+	flags := kropuser.Flag(a.KropUser)
 	if a.Home != kcp.DefaultHome.String() {
 		flags += " --workspace=" + a.Home
 	}
-	prepare := "Run krop prepare" + flags + " with a kubeconfig for " + workspace + "."
+	return flags
+}
+
+func (a *attempt) checkProvider(ctx context.Context, workspace string) Outcome {
+	prepare := "Run krop prepare" + a.setupFlags() + " with a kubeconfig for " + workspace + "."
 	switch err := a.checkBound(ctx, workspace); {
 	case errors.Is(err, errNotBound):
 		return failed(err.Error(), prepare)

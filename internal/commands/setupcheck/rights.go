@@ -33,7 +33,7 @@ func (a *attempt) checkOwnRights(ctx context.Context) Outcome {
 			return unable("create SubjectAccessReviews in "+in.workspace, err)
 		}
 		if len(missing) > 0 {
-			return failed("in "+in.workspace+", "+a.describe(missing), runBootstrap+otherUser)
+			return failed("in "+in.workspace+", "+a.describe(missing), a.bootstrapAdvice()+otherUser)
 		}
 	}
 	return passed(fmt.Sprintf("the user %q has its rights in %s and root", a.KropUser, a.Home))

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apiserver/pkg/authentication/user"
 
 	"go.opendefense.cloud/krop/internal/api/grant"
+	"go.opendefense.cloud/krop/internal/api/kropuser"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -146,7 +147,7 @@ func (d *denials) addAuthors(ctx context.Context, rights Rights) error {
 	if _, refused := plane.DeniedBy(err); refused {
 		return apierrors.NewForbidden(v1alpha1.GroupVersion.WithResource("resourcegraphdefinitions").GroupResource(), d.program.Blueprint,
 			fmt.Errorf("krop can't find out what you may do in the workspace %s; run krop prepare%s to apply %s there: %w",
-				d.program.Export.Cluster, grant.UserFlag(grant.RefusedUser(err)), path.Join(manifests.Folder, manifests.KropRights), err))
+				d.program.Export.Cluster, kropuser.Flag(kropuser.RefusedIn(err)), path.Join(manifests.Folder, manifests.KropRights), err))
 	}
 	if err != nil {
 		return registry.Unavailable("the rights of the blueprint's author can't be read now", err)
