@@ -99,6 +99,8 @@ var knownCases = map[string]map[Level][]string{
 	"karpenter.azure.com/v1beta1 AKSNodeClass":                  {Unchecked: {""}},
 	"services.k8s.aws/v1alpha1 FieldExport":                     {Unchecked: {""}},
 	"kafka.strimzi.io/v1 KafkaNodePool":                         {Unchecked: {""}},
+
+	"customize.core.cnrm.cloud.google.com/v1beta1 ControllerResource": {Unchecked: {""}},
 }
 
 func TestEachKnownKindIsReadAsItsOperatorMeansIt(t *testing.T) {
