@@ -1,18 +1,15 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/yaml"
 
@@ -134,8 +131,8 @@ func (in *inputs) render(ctx context.Context, functions *localFunctions) (all []
 		if problems = append(problems, d.problems(errs)...); len(errs) > 0 || b.isSchema || used.Has(d.Object) {
 			continue
 		}
-		files := planner{objects: in.others(d), used: used.Insert(d.Object), functions: functions}
-		r, found := d.render(ctx, &simulation{planner: files, program: b.program, instance: instance})
+		used.Insert(d.Object)
+		r, found := d.render(ctx, &simulation{program: b.program, instance: instance, objects: in.others(d), used: used, functions: functions})
 		all, problems = append(all, r), append(problems, found...)
 	}
 	if errorsIn(problems) != nil {
@@ -161,7 +158,7 @@ func (d *document) render(ctx context.Context, s *simulation) (rendered, []probl
 	if failure := r.plan.PipelineError; errorsIn(problems) == nil || s.program.Pipeline == nil || failure != nil && engine.IsUnavailable(failure) {
 		return r, problems
 	}
-	first, found := d.inspect(s, s.plan(ctx, s.program, s.instance))
+	first, found := d.simulate(ctx, s.withOnlyGiven())
 	if errorsIn(found) != nil {
 		return first, found
 	}
@@ -187,7 +184,10 @@ func (d *document) simulate(ctx context.Context, s *simulation) (rendered, []pro
 
 // inspect adds the status to a plan, and finds what is wrong with it.
 func (d *document) inspect(s *simulation, plan *engine.Plan) (rendered, []problem) {
-	r := rendered{instance: s.instance, plan: plan, steps: s.functions.traces}
+	r := rendered{instance: s.instance, plan: plan}
+	if s.functions != nil {
+		r.steps = s.functions.traces
+	}
 	if problems := d.failuresOf(plan, s.instance); len(problems) > 0 {
 		return r, problems
 	}
@@ -196,70 +196,6 @@ func (d *document) inspect(s *simulation, plan *engine.Plan) (rendered, []proble
 		problems = append(problems, d.problem("", "conditions: "+err.Error()))
 	}
 	return r, problems
-}
-
-// planner plans as if only the objects of files existed.
-type planner struct {
-	objects []*unstructured.Unstructured
-	// used gets those of them that are found.
-	used objectSet
-	// functions may be nil. Produced resources wait then.
-	functions *localFunctions
-}
-
-// plan plans until no more of the objects are found, since what is known of some children decides which others there are.
-func (p planner) plan(ctx context.Context, program *engine.Program, instance *unstructured.Unstructured) *engine.Plan {
-	input := engine.PlanInput{Observed: observeProduced(program, instance, p.objects, p.used), Read: engine.ReadResults{}, Replies: map[string]engine.Reply{}, AcceptEmpty: true, FromFiles: true}
-	if p.functions != nil {
-		p.functions.traces = nil
-	}
-	for {
-		plan := program.PlanWith(instance, offlineConsumer, input)
-		known := len(input.Observed) + len(input.Read)
-		for i := range plan.Nodes {
-			p.find(&plan.Nodes[i], input)
-		}
-		for i := range plan.Connections {
-			p.find(&plan.Connections[i], input)
-		}
-		switch {
-		case len(input.Observed)+len(input.Read) > known:
-		case plan.Call != nil && p.functions != nil:
-			input.Replies[plan.Call.Hash] = p.functions.run(ctx, plan.Call)
-		default:
-			return plan
-		}
-	}
-}
-
-// find adds the objects that are children of a node, or that it reads.
-func (p planner) find(node *engine.NodePlan, input engine.PlanInput) {
-	for _, child := range node.Children {
-		for _, object := range p.objects {
-			if isSameObject(object, child.Object) {
-				input.Observed[child.Key] = cmp.Or(input.Observed[child.Key], object)
-				p.used.Insert(object)
-			}
-		}
-	}
-	if node.Reference != nil {
-		found := matching(node, p.objects)
-		input.Read[node.Reference.Key()] = engine.ReadResult{Objects: found}
-		p.used.Insert(found...)
-	}
-}
-
-func matching(node *engine.NodePlan, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
-	var found []*unstructured.Unstructured
-	for _, object := range objects {
-		if object.GroupVersionKind() == node.GVK && node.Reference.Matches(object.GetNamespace(), object.GetName(), labels.Set(object.GetLabels())) {
-			found = append(found, object)
-		}
-	}
-	slices.SortFunc(found, func(a, b *unstructured.Unstructured) int {
-		return strings.Compare(a.GetNamespace()+"/"+a.GetName(), b.GetNamespace()+"/"+b.GetName())
-	})
-	return found
 }
 
 // addTo adds the children to the output in both formats.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -8,8 +9,10 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -21,12 +24,18 @@ const maxRounds = 64
 
 var errUnsettled = errors.New("the children change each time that they are rendered")
 
-// simulation plans an instance as if each rendered child were created at once, and no controller ran. The planner's objects are merged
-// over the children.
+// simulation plans an instance as if each rendered child were created at once, and no controller ran. It is the only loop of
+// the commands that need no server.
 type simulation struct {
-	planner
 	program  *engine.Program
 	instance *unstructured.Unstructured
+	// objects are those of the files. They are merged over the children. used gets those that are found.
+	objects []*unstructured.Unstructured
+	used    objectSet
+	// functions may be nil. Produced resources wait then.
+	functions *localFunctions
+	// onlyGiven says that no child is created and no status is stored: only the objects exist, as they are.
+	onlyGiven bool
 	// patch returns more fields for a node's child, or for the object that it reads; nil for none. It may be nil itself.
 	patch func(node *engine.NodePlan, index int) map[string]any
 	// observed are the children that exist. It may start with those of an earlier simulation.
@@ -37,10 +46,18 @@ type simulation struct {
 	read  engine.ReadResults
 }
 
+// withOnlyGiven returns a new simulation of the same files that creates nothing.
+func (s *simulation) withOnlyGiven() *simulation {
+	return &simulation{program: s.program, instance: s.instance, objects: s.objects, used: s.used, functions: s.functions, onlyGiven: true}
+}
+
 // run plans until nothing changes. Its only error is errUnsettled.
 func (s *simulation) run(ctx context.Context) (plan *engine.Plan, _ error) {
 	s.keyed, s.read = observeProduced(s.program, s.instance, s.objects, s.used), engine.ReadResults{}
-	if s.functions.traces = nil; s.observed == nil {
+	if s.functions != nil {
+		s.functions.traces = nil
+	}
+	if s.observed == nil {
 		s.observed = maps.Clone(s.keyed)
 	}
 	input := engine.PlanInput{Replies: map[string]engine.Reply{}, AcceptEmpty: true, FromFiles: true}
@@ -50,9 +67,9 @@ func (s *simulation) run(ctx context.Context) (plan *engine.Plan, _ error) {
 		s.apply(plan)
 		switch {
 		case !reflect.DeepEqual(input.Observed, s.observed) || !reflect.DeepEqual(input.Read, s.read):
-		case plan.Call != nil:
+		case plan.Call != nil && s.functions != nil:
 			input.Replies[plan.Call.Hash] = s.functions.run(ctx, plan.Call)
-		case plan.Answer != nil && !reflect.DeepEqual(input.Status, plan.Status): // functions pass values on through it
+		case !s.onlyGiven && plan.Answer != nil && !reflect.DeepEqual(input.Status, plan.Status): // functions pass values on through it
 			input.Status = plan.Status
 		default:
 			return plan, nil
@@ -63,8 +80,12 @@ func (s *simulation) run(ctx context.Context) (plan *engine.Plan, _ error) {
 
 func (s *simulation) apply(plan *engine.Plan) {
 	for i := range plan.Nodes {
-		for index := range plan.Nodes[i].Children {
-			s.create(&plan.Nodes[i], index)
+		for index, child := range plan.Nodes[i].Children {
+			if s.onlyGiven {
+				s.observeGiven(child)
+			} else {
+				s.create(&plan.Nodes[i], index)
+			}
 		}
 	}
 	patches := map[engine.ReferenceKey]map[string]any{} // two resources may read one object
@@ -88,6 +109,15 @@ func (s *simulation) patchOf(node *engine.NodePlan, index int) map[string]any {
 		return nil
 	}
 	return s.patch(node, index)
+}
+
+func (s *simulation) observeGiven(child engine.Child) {
+	for _, given := range s.objects {
+		if isSameObject(given, child.Object) {
+			s.observed[child.Key] = cmp.Or(s.observed[child.Key], given)
+			s.used.Insert(given)
+		}
+	}
 }
 
 func (s *simulation) create(node *engine.NodePlan, index int) {
@@ -120,7 +150,7 @@ func (s *simulation) create(node *engine.NodePlan, index int) {
 func (s *simulation) lookUp(node *engine.NodePlan, patch map[string]any) []*unstructured.Unstructured {
 	var candidates []*unstructured.Unstructured
 	for key, child := range s.observed {
-		if key.Target == node.Target {
+		if !s.onlyGiven && key.Target == node.Target {
 			candidates = append(candidates, child)
 		}
 	}
@@ -143,6 +173,19 @@ func (s *simulation) lookUp(node *engine.NodePlan, patch map[string]any) []*unst
 	}
 	mergeOver(object, patch)
 	return []*unstructured.Unstructured{object}
+}
+
+func matching(node *engine.NodePlan, objects []*unstructured.Unstructured) []*unstructured.Unstructured {
+	var found []*unstructured.Unstructured
+	for _, object := range objects {
+		if object.GroupVersionKind() == node.GVK && node.Reference.Matches(object.GetNamespace(), object.GetName(), labels.Set(object.GetLabels())) {
+			found = append(found, object)
+		}
+	}
+	slices.SortFunc(found, func(a, b *unstructured.Unstructured) int {
+		return strings.Compare(a.GetNamespace()+"/"+a.GetName(), b.GetNamespace()+"/"+b.GetName())
+	})
+	return found
 }
 
 func isSameObject(a, b *unstructured.Unstructured) bool {

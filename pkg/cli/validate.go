@@ -159,22 +159,6 @@ func (o validateOptions) checkBlueprint(ctx context.Context, in *inputs, b *blue
 	return append(problems, found...), err
 }
 
-func (in *inputs) checkInstance(ctx context.Context, b *blueprint, d *document) []problem {
-	instance, errs := b.prepare(d.Object)
-	if len(errs) > 0 {
-		return d.problems(errs)
-	}
-	plan := planner{objects: in.others(d), used: objectSet{}}.plan(ctx, b.program, instance)
-	problems := d.failuresOf(plan, instance)
-	if plan.Call != nil {
-		problems = append(problems, d.warning("", "the functions are not called: krop render does that"))
-	}
-	if deprecated := b.kind.In(d.Object.GroupVersionKind().Version).Deprecated(); deprecated != "" {
-		problems = append(problems, d.warning("apiVersion", deprecated))
-	}
-	return problems
-}
-
 // ask has krop check a blueprint as if it were applied.
 func (o validateOptions) ask(ctx context.Context, in *inputs, d *document) (problems []problem, err error) {
 	config, err := o.kubectl.ToRESTConfig()
