@@ -47,17 +47,32 @@ func CounterOn(child metav1.Object, instance types.UID) int64 {
 	return 0
 }
 
-// SuccessorOn returns the later instance of the same key for which the object in a row's place was written; empty if there is none. Two
-// instances of a key never exist at once, so this one is from a backup. An instance that has never had the child is a new one, whatever
-// the clocks of replicas say.
-func SuccessorOn(object, instance metav1.Object, key v1alpha1.InstanceKey, row v1alpha1.ComposedResource) types.UID {
+// OtherWriterOf returns another instance of the same key that has written the object in a row's place, and has not released it to this
+// one; empty if there is none. That instance is gone without a teardown, or this one is from a backup. The row may be zero.
+func OtherWriterOf(object, instance metav1.Object, key v1alpha1.InstanceKey, row v1alpha1.ComposedResource) types.UID {
 	mark, marks := counterMarkOn(object), object.GetAnnotations()
+	owner := types.UID(object.GetLabels()[v1alpha1.LabelInstanceUID])
 	isOfKey := marks[v1alpha1.AnnotationInstance] == key.String() || marks[v1alpha1.AnnotationReleasedBy] == key.String()
-	isOwn := mark.instance == instance.GetUID() || object.GetLabels()[v1alpha1.LabelInstanceUID] == string(instance.GetUID())
-	if row.UID == "" || !isOfKey || isOwn || mark.created < instance.GetCreationTimestamp().Unix() {
+	isOwn := mark.instance == instance.GetUID() || owner == instance.GetUID()
+	// A release is for later instances. One that has never had the child is later, whatever the clocks of replicas say.
+	isLater := row.UID == "" || mark.created < instance.GetCreationTimestamp().Unix()
+	isReleased := owner == "" && isLater
+	if !isOfKey || isOwn || isReleased {
 		return ""
 	}
 	return mark.instance
+}
+
+// OtherWriterOfData is OtherWriterOf for an object that holds data, by its own mark or by the row. To change it takes a confirmation.
+func OtherWriterOfData(object, instance metav1.Object, key v1alpha1.InstanceKey, row v1alpha1.ComposedResource) types.UID {
+	data := OfChild(object).Data
+	if row.Name != "" {
+		data = MostData(data, row.HoldsData)
+	}
+	if data == v1alpha1.DataNone || object.GetDeletionTimestamp() != nil {
+		return ""
+	}
+	return OtherWriterOf(object, instance, key, row)
 }
 
 // CounterOf is v1alpha1.Composition.Counter.

@@ -21,7 +21,11 @@ func (l *look) checkHold(ctx context.Context, i *instance) bool {
 		if !isLabelled && row.UID != "" { // it may have been released
 			found, _ = l.find(ctx, i, row) // checkRow reports the error
 		}
-		if found != nil && (deletion.CounterOn(found, i.UID) > composition.Counter || deletion.SuccessorOn(found, i, key, row) != "") {
+		if found == nil {
+			continue
+		}
+		hasOtherWriter := row.UID != "" && deletion.OtherWriterOfData(found, i, key, row) != ""
+		if hasOtherWriter || deletion.CounterOn(found, i.UID) > composition.Counter {
 			l.add(Held, i.at, nil, "it is older than "+engine.Describe(row)+", so krop will hold it instead of turning that back")
 			return true
 		}

@@ -1,12 +1,12 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -49,20 +49,28 @@ func (w *work) newestCounter() (newest int64) {
 	return newest
 }
 
-// successorOn is the later instance of this key that has written a child, as it was read; empty if there is none.
-func (w *work) successorOn(state *childState) types.UID {
-	if state.live == nil || state.row < 0 {
-		return ""
+// withPauseNoted adds the counter of a paused instance to an edit of a child's marks. A restore to before the pause then finds the child
+// newer, and doesn't revert what was done to it by hand. edited and the result are nil if nothing changes.
+func (r Request) withPauseNoted(edited, live *unstructured.Unstructured) *unstructured.Unstructured {
+	if v1alpha1.PausedBy(r.Instance) == "" || deletion.IsHeld(r.Instance) || isTerminating(live) || !engine.Marked(live) {
+		return edited
 	}
-	return deletion.SuccessorOn(state.live, w.request.Instance, w.request.instanceKey(), w.rows[state.row])
+	counter := deletion.CounterOf(r.Instance)
+	if deletion.CounterOn(live, r.Instance.GetUID()) >= counter {
+		return edited
+	}
+	return r.withCounter(cmp.Or(edited, live), nil, counter)
 }
 
-// successor is one of these for all children, and the same one in each pass.
-func (w *work) successor() (uid types.UID) {
-	for _, state := range w.children {
-		uid = max(uid, w.successorOn(state))
+// notingPauseOnData makes up for a request that has stored a pause, and could not note it. It leaves other children, which would be
+// written after each change of a paused instance.
+func (r Request) notingPauseOnData(edit childEdit) childEdit {
+	return func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+		if row.HoldsData == v1alpha1.DataNone || row.Nested {
+			return edit(row, live)
+		}
+		return r.withPauseNoted(edit(row, live), live)
 	}
-	return uid
 }
 
 // counterOfRevision is the counter for the next children. It grows once if they are written for another revision.

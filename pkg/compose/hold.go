@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -25,7 +26,12 @@ type hold struct {
 	token string
 	// children describes those that the plan would turn back.
 	children []string
+	// ofOtherWriter says that the instance has found the data of another one of its name.
+	ofOtherWriter bool
 }
+
+// otherWriterRecheck is how often a held instance looks at another writer's children again. Their events don't reach it.
+const otherWriterRecheck = time.Minute
 
 // tokenLength makes it unlikely that an old annotation answers a new question. Tokens are no secrets.
 const tokenLength = 7
@@ -35,7 +41,7 @@ func tokenOf(occasion string) string { return "k" + engine.HashOf(occasion)[:tok
 
 // suspectsRestore says whether Apply has to decide about a hold before it goes on.
 func (w *work) suspectsRestore(stored *unstructured.Unstructured) bool {
-	return deletion.IsHeld(stored) || w.newestCounter() > w.counter || w.successor() != ""
+	return deletion.IsHeld(stored) || w.newestCounter() > w.counter || w.otherWriter() != ""
 }
 
 // findHold takes the last plan of a dry run. It returns nil if the children may follow it.
@@ -45,18 +51,18 @@ func (w *work) findHold(plan *engine.Plan) *hold {
 		return nil
 	}
 	composition, _ := engine.CompositionOf(instance) // begin has read it
-	held := &hold{token: cmp.Or(composition.Hold, w.holdToken())}
-	planned := map[v1alpha1.ObjectKey]*unstructured.Unstructured{}
+	held := &hold{token: cmp.Or(composition.Hold, w.holdToken()), ofOtherWriter: w.otherWriter() != ""}
+	planned := map[v1alpha1.ObjectKey]*attempt{}
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
-			planned[child.Key] = child.Object
+			planned[child.Key] = new(w.attemptOf(&plan.Nodes[i], child))
 		}
 	}
 	for _, row := range named(engine.Rows(plan, w.rows)) {
 		switch state := w.child(row.Key()); {
 		case state.live == nil && state.err != nil && row.UID != "":
 			held.children = append(held.children, engine.Describe(row)+" (it can't be read now)")
-		case w.turnsBack(state, planned[row.Key()], w.observed[row.Key()]):
+		case w.turnsBack(state, planned[row.Key()]):
 			held.children = append(held.children, engine.Describe(row))
 		}
 	}
@@ -66,10 +72,10 @@ func (w *work) findHold(plan *engine.Plan) *hold {
 	return held
 }
 
-// holdToken stays the same while a successor's children are taken back level by level, so that one confirmation covers them all.
+// holdToken stays the same while another writer's children are taken back level by level, so that one confirmation covers them all.
 func (w *work) holdToken() string {
-	if successor := w.successor(); successor != "" {
-		return tokenOf(string(successor))
+	if writer := w.otherWriter(); writer != "" {
+		return tokenOf(string(writer))
 	}
 	return w.request.holdToken(w.newestCounter())
 }
@@ -78,18 +84,32 @@ func (r Request) holdToken(newest int64) string {
 	return tokenOf(deletion.CounterMark(r.Instance, newest))
 }
 
-// turnsBack says whether following the plan would change a child that is newer than the instance. planned and tried, the result of its dry
-// run, may be nil.
-func (w *work) turnsBack(state *childState, planned, tried *unstructured.Unstructured) bool {
-	switch live := state.live; {
-	case live != nil && w.request.isOlderThan(live):
-		return planned == nil || hashOf(planned) != hashOf(live) || !keepsSafeguards(planned, live)
-	case planned != nil && w.successorOn(state) != "": // no hash can tell, since it covers the instance's UID
-		uid := w.request.Instance.GetUID()
-		return tried == nil || len(engine.Diff(engine.Unmarked(live, uid), engine.Unmarked(tried, uid))) > 0 || !keepsSafeguards(planned, live)
-	default:
-		return false
+// turnsBack says whether following the plan would change a child that may be newer than the instance. planned is nil if the plan lacks it.
+func (w *work) turnsBack(state *childState, planned *attempt) bool {
+	live := state.live
+	if live != nil && w.request.isOlderThan(live) {
+		wasLeft := hashOf(live) == "" // by a release or a move
+		return planned == nil || wasLeft || !keepsSafeguards(planned.child.Object, live) || w.mayChangeContent(state, *planned)
 	}
+	switch {
+	case planned == nil, w.otherWriterOf(state) == "": // another writer's child is never pruned
+		return false
+	case planned.row.UID != "": // the instance is from a backup, and so are its protection and its policy
+		return !keepsSafeguards(planned.child.Object, live) || w.mayChangeContent(state, *planned)
+	case planned.foreign != nil && !w.adoptable(*planned): // no confirmation would end this conflict
+		return false
+	default:
+		return w.mayChangeContent(state, *planned)
+	}
+}
+
+// mayChangeContent is also true if a child needs a dry run, and has had none that succeeded.
+func (w *work) mayChangeContent(state *childState, planned attempt) bool {
+	tried := w.observed[planned.child.Key]
+	if tried == nil || state.err != nil || state.skipped != nil || !w.isSettled(state, planned) {
+		return true
+	}
+	return w.request.changesContent(state.live, tried, cmp.Or(w.otherWriterOf(state), w.request.Instance.GetUID()))
 }
 
 // keepsSafeguards says whether a child would keep its protection, its policy and its mark of data.
@@ -127,6 +147,9 @@ func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstruct
 	if result.Instance, err = recordStatus(ctx, statuses, stored, held.status(request, composition)); err != nil {
 		return nil, nil, err
 	}
+	if held.ofOtherWriter {
+		result.Again = cmp.Or(result.Again, otherWriterRecheck)
+	}
 	if composition.Hold == "" {
 		logger(ctx, request).Info("instance is held, since it is older than its children")
 		w.composer.record(request, events.Event{Warning: true, Reason: v1alpha1.ReasonHeld, Message: held.message()})
@@ -140,9 +163,24 @@ func (w *work) admitHeld(result *Result, rows []v1alpha1.ComposedResource, held 
 	if err != nil {
 		return nil, err
 	}
+	if len(composition.Resources) == 0 { // a new instance needs its revision and its host, and the sweep spares what it lists
+		composition = w.composition(result.Plan, asUnwritten(rows))
+	}
 	copyCauses(composition.Resources, rows)
 	result.Warnings = append(result.Warnings, held.message())
 	return result, setStatus(result.Instance, held.status(w.request, composition))
+}
+
+// asUnwritten takes the results of dry runs out of rows.
+func asUnwritten(rows []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
+	rows = slices.Clone(rows)
+	for i := range rows {
+		if row := &rows[i]; row.Name != "" {
+			row.State, row.WaitingFor = v1alpha1.StatePending, ""
+			explanation{reason: v1alpha1.ReasonNotWritten, message: engine.Describe(*row) + " " + engine.NotWrittenYet}.putInto(row)
+		}
+	}
+	return rows
 }
 
 // onlyIfConfirmed turns the changes of a held instance into those of its confirmation. None of them happens without that.
@@ -166,9 +204,13 @@ func onlyIfConfirmed(changes *v1alpha1.Changes, rows []v1alpha1.ComposedResource
 }
 
 func (h *hold) message() string {
-	return fmt.Sprintf("the instance is older than its children, as after a restore, so krop changes none of them. Apply its latest version, "+
-		"or set the annotation %s=%s to turn these back, which may delete data: %s",
-		v1alpha1.AnnotationConfirmRestore, h.token, engine.Truncated(strings.Join(h.children, ", ")))
+	why := "the instance is older than its children, as after a restore, so krop changes none of them. Apply its latest version"
+	if h.ofOtherWriter {
+		why = "the instance would change the data of another one of its name, as after a restore, so krop changes none of its children. " +
+			"Apply its latest version, have the provider apply the latest blueprint"
+	}
+	return fmt.Sprintf("%s, or set the annotation %s=%s to turn these back, which may delete data: %s",
+		why, v1alpha1.AnnotationConfirmRestore, h.token, engine.Truncated(strings.Join(h.children, ", ")))
 }
 
 func (h *hold) status(request Request, composition v1alpha1.Composition) status {

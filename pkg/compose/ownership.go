@@ -64,6 +64,7 @@ func (a attempt) isLostOwner(owner metav1.OwnerReference) bool {
 
 // dryRunApply can't give up external fields. So that the API server doesn't remove them, it applies their present values.
 func (w *work) dryRunApply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	live = w.request.withOtherWritersFields(live, a.row)
 	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, live), live, w.dryRunOptions())
 }
 

@@ -140,6 +140,18 @@ func TestTheChildOfASuccessorIsNoOrphanWhileARestoredInstanceListsIt(t *testing.
 	s.wantOrphan("listed", "", "")
 }
 
+func TestTheChildOfALostInstanceIsNoOrphanWhileTheNextOneIsHeld(t *testing.T) {
+	for hold, swept := range map[string][]string{"k1": nil, "": {"listed"}} {
+		s, next, untaken := newStepped(t), instance("c", "a", "2"), row(v1alpha1.TargetProvider, "listed")
+		untaken.UID = ""
+		s.must(engine.SetComposition(next, v1alpha1.Composition{Hold: hold, Resources: []v1alpha1.ComposedResource{untaken}}))
+		s.store(next)
+		s.addChild(testGVR, annotated(plainChild("listed", "1"), v1alpha1.AnnotationCounter, deletion.CounterMark(instance("c", "a", "1"), 1)))
+		s.sweepNow()
+		s.wantSwept(swept...)
+	}
+}
+
 func TestUnlistedDataOnlyGoesWithAnInstanceWhoseUserMeansIt(t *testing.T) {
 	for name, c := range map[string]struct {
 		parent  *unstructured.Unstructured

@@ -9,7 +9,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// awaitsRestoredInstance says whether a restore has replaced the child's instance by an earlier one of its name that lists the child. That
+// awaitsRestoredInstance says whether a restore has replaced the child's instance by another one of its name that lists the child. That
 // one takes it back or is held, so the child is no orphan.
 func (s sweep) awaitsRestoredInstance(ctx context.Context, o orphanedChild) (bool, error) {
 	key := o.instanceKey()
@@ -24,5 +24,9 @@ func (s sweep) awaitsRestoredInstance(ctx context.Context, o orphanedChild) (boo
 		return false, err
 	}
 	row := rowOf(restored, o.candidate)
-	return row != nil && !engine.IsOrphaned(restored) && deletion.SuccessorOn(o.live, restored, key, *row) != "", nil
+	if row == nil || engine.IsOrphaned(restored) {
+		return false, nil
+	}
+	expectsChild := row.UID != "" || deletion.IsHeld(restored) // any other instance may be unable to take it
+	return expectsChild && deletion.OtherWriterOf(o.live, restored, key, *row) != "", nil
 }

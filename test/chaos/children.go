@@ -151,6 +151,7 @@ func (c *consumer) compareInstances(ctx context.Context, s *survey, calm bool) e
 	var wrong []error
 	for i := range instances {
 		instance := &instances[i]
+		wrong = append(wrong, c.confirmTakeBack(ctx, s, instance))
 		if !calm && (c.reluctant || v1alpha1.PausedBy(instance) != "" || s.mayBlock(instance) || c.emptied && s.isOfEarlierNamespace(instance)) {
 			continue // it may be as it was before
 		}

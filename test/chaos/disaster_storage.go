@@ -19,13 +19,13 @@ import (
 )
 
 // restoreOfKrop takes krop's etcd back to before instances were created, changed, replaced and deleted. Consumers apply the new ones again,
-// and confirm the restore of the changed ones.
+// and confirm each hold: no two writes have the same text.
 func (r *run) restoreOfKrop(*rand.Rand) []step {
 	return []step{
 		r.backUpKrop, r.deletes(changed, dropped), r.applies(older, changed, newer), r.settle, r.writeData,
 		whileDown(r.restoreKrop, r.members, r.krops),
 		r.awaitsOrphans(func(e entry) bool { return e.key == newer }),
-		r.confirmsRestore(older, changed), r.applies(newer),
+		r.confirmsRestore(older, changed), r.applies(newer), r.confirmsRestore(newer),
 	}
 }
 
@@ -73,7 +73,7 @@ func (r *run) loseVolumes(context.Context) (err error) {
 	return err
 }
 
-// lostVolume starts krop with an empty etcd. Providers and consumers apply everything again.
+// lostVolume starts krop with an empty etcd. Providers and consumers apply everything again. The new texts need a confirmation.
 func (r *run) lostVolume(*rand.Rand) []step {
 	republish := func(ctx context.Context) error {
 		for _, p := range r.providers {
@@ -89,7 +89,7 @@ func (r *run) lostVolume(*rand.Rand) []step {
 	return []step{
 		whileDown(r.loseVolumes, r.members, r.krops), republish,
 		r.awaitsOrphans(func(entry) bool { return true }),
-		r.applies(older, changed, dropped),
+		r.applies(older, changed, dropped), r.confirmsRestore(older, changed, dropped),
 	}
 }
 

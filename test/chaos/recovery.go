@@ -34,3 +34,12 @@ func (r *run) confirmsRestore(these ...key) step {
 		})
 	})
 }
+
+// confirmTakeBack ends the hold of an instance that has found the children of an earlier one of its name. Any other hold stays a fault.
+func (c *consumer) confirmTakeBack(ctx context.Context, s *survey, instance *unstructured.Unstructured) error {
+	token, _, _ := unstructured.NestedString(instance.Object, "status", "composition", "hold")
+	if token == "" || !s.mayBlock(instance) {
+		return nil
+	}
+	return c.annotate(ctx, key{instance.GetNamespace(), instance.GetName()}, v1alpha1.AnnotationConfirmRestore, token).err
+}

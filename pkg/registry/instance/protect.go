@@ -103,7 +103,14 @@ const markTimeout = 5 * time.Second
 
 type marker = optional.Marker[compose.Request]
 
-// countMarks counts a new protection or data policy as a change. It doesn't if that could hide a restore, which the controller then finds.
+// changesMarks says whether the children have to note an update at once. The end of a pause needs no note: a restore to before it only
+// pauses the instance again.
+func changesMarks(old, updated *unstructured.Unstructured) bool {
+	beginsPause := v1alpha1.PausedBy(old) == "" && v1alpha1.PausedBy(updated) != ""
+	return beginsPause || compose.ChangesMarks(old, updated)
+}
+
+// countMarks counts a new pause, protection or data policy as a change. It doesn't if that could hide a restore, which the controller then finds.
 func (w *write) countMarks(ctx context.Context, instance, old *unstructured.Unstructured) error {
 	if w.marker == nil || !w.newMarks {
 		return nil
@@ -117,7 +124,7 @@ func (w *write) countMarks(ctx context.Context, instance, old *unstructured.Unst
 	return deletion.SetCounter(instance, deletion.CounterOf(old)+1)
 }
 
-// markChildren passes a new protection or data policy on to the children before the answer: the binding may be deleted next.
+// markChildren passes a new pause, protection or data policy on to the children before the answer: the binding may be deleted next.
 func (w *write) markChildren(ctx context.Context, stored *unstructured.Unstructured) {
 	if w.marker == nil || !w.newMarks {
 		return

@@ -141,6 +141,21 @@ func TestANewProtectionReachesTheChildrenBeforeTheAnswerAndHidesNoRestore(t *tes
 	}
 }
 
+func TestOnlyTheBeginningOfAPauseIsCountedAndNoted(t *testing.T) {
+	g := startGuarded(t)
+	stored := g.create(t, "one")
+	for _, value := range []string{"true", "true", "false"} {
+		v1alpha1.Annotate(stored, "crossplane.io/paused", value)
+		var err error
+		if stored, err = g.put(stored); err != nil {
+			t.Fatal(err)
+		}
+		if got := deletion.CounterOf(stored); got != 1 || len(g.marks.marked) != 1 {
+			t.Errorf("after %s, the counter is %d, and children were marked %d times", value, got, len(g.marks.marked))
+		}
+	}
+}
+
 func TestAConsumerCannotChooseToDeleteDataThatTheProviderRetains(t *testing.T) {
 	g := startGuarded(t)
 	chosen := g.create(t, "one")

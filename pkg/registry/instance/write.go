@@ -72,7 +72,7 @@ type write struct {
 	guard *fence.Guard
 	// sameChildren says that the update can't change any child. Then the instance is only stored.
 	sameChildren bool
-	// newMarks says that the update changes the protection or the data policy.
+	// newMarks says that the update begins a pause, or changes the protection or the data policy.
 	newMarks bool
 	// paused says until when no child is written; empty if the instance is not paused.
 	paused string
@@ -257,7 +257,7 @@ func (w *write) prepare(ctx context.Context, instance, old *unstructured.Unstruc
 	}
 	warnOfSwitches(ctx, instance)
 	w.admitOwners(ctx, instance, old)
-	w.paused, w.newMarks = w.whyPaused(instance), old != nil && compose.ChangesMarks(old, instance)
+	w.paused, w.newMarks = w.whyPaused(instance), old != nil && changesMarks(old, instance)
 	if w.sameChildren = old != nil && !w.request.Changes && !w.changesChildren(old, instance); w.sameChildren {
 		if err := w.countMarks(ctx, instance, old); err != nil {
 			return err
