@@ -105,6 +105,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	composer := compose.New(planes, checkedConsumers(bindings))
 	composer.Events, composer.Nested, composer.Functions = recorder, catalog, pipelines
 	composer.Reservations = storage.Values(reservationsFolder)
+	composer.RequireAdoptionConsent = options.HostRequireAdoptionConsent
 	composer.Cache = to.children
 	composer.Fleet = fleet{providerHosts, catalog}
 	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})

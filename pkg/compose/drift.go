@@ -51,7 +51,7 @@ func (w *work) isUpToDate(a attempt) bool {
 // isOutdated says whether an existing child has to be written, whatever others have done to it.
 func (w *work) isOutdated(a attempt) bool {
 	live := a.child.Observed
-	return a.hash() != hashOf(live) || a.node.LacksGenerated(live) || a.losesOwner() || a.ownedExternal(live) != nil ||
+	return a.hash() != hashOf(live) || a.node.LacksGenerated(live) || a.losesOwner() || a.ownedExternal(live) != nil || w.request.endsBorrowing(live) ||
 		a.node.WithLeftoverKeys(a.child.Object, live, w.writeOptions().FieldManager) != nil
 }
 

@@ -47,6 +47,7 @@ func (w *work) setMarks(plan *engine.Plan) {
 				delete(annotations, key)
 			}
 			delete(annotations, v1alpha1.AnnotationProtectedByUsage)
+			delete(annotations, v1alpha1.AnnotationAdoptableBy)
 			maps.Copy(annotations, w.request.marksOf(v1alpha1.ComposedResource{
 				Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name,
 				HoldsData: node.DataFound().Mark, DataBasis: node.DataFound().Basis, DeletionPolicy: node.DeletionPolicy,
@@ -67,7 +68,7 @@ func (w *work) bindingUIDs() (uids []string) {
 }
 
 // unplannedMarks are only set when a child is written anyway.
-var unplannedMarks = []string{v1alpha1.AnnotationCause, v1alpha1.AnnotationCreation, v1alpha1.AnnotationCounter, v1alpha1.AnnotationNamespaceUID}
+var unplannedMarks = []string{v1alpha1.AnnotationCause, v1alpha1.AnnotationCreation, v1alpha1.AnnotationCounter, v1alpha1.AnnotationNamespaceUID, v1alpha1.AnnotationBorrowed}
 
 // hasSameMarks says whether two versions of a child have the same hash, and describe themselves alike. Marks that no plan
 // has don't count.
@@ -122,7 +123,7 @@ func (c *Composer) Mark(ctx context.Context, request Request) error {
 
 func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource) error {
 	return c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
-		return request.remarked(row, inventory, live)
+		return request.withPauseNoted(request.remarked(row, inventory, live), live)
 	})
 }
 

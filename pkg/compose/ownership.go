@@ -26,6 +26,11 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 			return nil, err
 		}
 	}
+	a.child.Object = w.request.withBorrowedMark(a, live)
+	live, err := w.removeBorrowedMark(ctx, at, a, live)
+	if err != nil {
+		return nil, err
+	}
 	if err := w.confirmNewOwners(ctx, a, live); err != nil {
 		return nil, err
 	}
@@ -33,7 +38,7 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 	if engine.IsNested(live) && (!w.dryRun || w.request.Before == nil) { // the cause of an update is known after its dry runs
 		a.child.Object = w.withCause(a)
 	}
-	live, err := w.withInherited(a, live)
+	live, err = w.withInherited(a, live)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +79,9 @@ func (a attempt) ownedExternal(live *unstructured.Unstructured) *fieldpath.Set {
 }
 
 // adoptable says whether the instance may adopt an existing object.
-func (w *work) adoptable(a attempt) bool { return w.isAvailable(a) && w.foreignController(a) == nil }
+func (w *work) adoptable(a attempt) bool {
+	return w.isAvailable(a) && w.foreignController(a) == nil && !w.lacksRequiredConsent(a)
+}
 
 // foreignController returns the controller with which an adopted object would be deleted; nil if there is none. One that the template names
 // or that is part of the instance is not foreign. A former child comes back with whatever controller it has.

@@ -90,7 +90,7 @@ func (w *work) followPipeline(ctx context.Context, plan *engine.Plan) bool {
 		}
 		w.calls.replies[plan.Call.Hash] = w.call(ctx, plan.Call)
 		return true
-	case w.noteAdoptions(plan), w.refreshStatus(plan), w.stopsForHanded(plan):
+	case w.noteAdoptions(plan), w.refreshStatus(plan), w.recoversStatus(plan), w.stopsForHanded(plan):
 		return true
 	case isEmptyAnswer(plan) && w.request.Before != nil && !w.calls.triedEmpty:
 		w.calls.triedEmpty = true

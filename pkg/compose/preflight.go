@@ -117,7 +117,7 @@ func (w *work) check(ctx context.Context, plan *engine.Plan, a attempt) attempt 
 		a.answer, a.err = w.checkElsewhere(ctx, a)
 	}
 	if a.err == nil && a.child.Observed == nil {
-		a.answer = withoutServerFields(a.answer)
+		a.answer = a.withFormerStatus(withoutServerFields(a.answer))
 	}
 	return a
 }
@@ -191,7 +191,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 		return w.admitHeld(result, rows, held)
 	}
 	w.counter = max(w.counter, w.newestCounter()) + 1
-	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.takeover.warnings(plan))
+	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.borrowingWarnings(rows), w.takeover.warnings(plan))
 	var next status
 	if w.request.DryRun {
 		next, result.Warnings = w.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)

@@ -22,7 +22,7 @@ func (c *Composer) Safeguard(ctx context.Context, request Request) error {
 		return err
 	}
 	request.Program.ReviewData(request.Instance, w.rows, nil)
-	if err := c.editAll(ctx, request, named(w.rows), w.safeguarded); err != nil {
+	if err := c.editAll(ctx, request, named(w.rows), request.notingPauseOnData(w.safeguarded)); err != nil {
 		return err
 	}
 	return w.unbound

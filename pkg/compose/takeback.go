@@ -106,6 +106,11 @@ func (w *work) inTheWay(a attempt) error {
 			engine.Truncated(controller.Kind+"/"+controller.Name))
 		return exists
 	}
+	if w.lacksRequiredConsent(a) && w.isAvailable(a) {
+		exists.public = true
+		exists.remedy = "it already exists, and adoption on the shared host needs consent: ask the host's administrator to annotate it with " + w.request.consent()
+		return exists
+	}
 	handOver := fmt.Sprintf("delete it, or hand it over with the annotation %s='%s'", v1alpha1.AnnotationReleasedBy, w.request.instanceKey())
 	switch other := a.foreign.GetAnnotations()[v1alpha1.AnnotationInstance]; {
 	case other != "" && !w.request.isNamedBy(a.foreign) && !w.request.isCopyFor(a.node.Node, a.foreign):

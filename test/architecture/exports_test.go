@@ -21,7 +21,9 @@ import (
 const latestRelease = "0ebb6d71"
 
 // newExports are the names that pkg/ has gained since then, by the reason why they can't be internal.
-var newExports = map[string][]string{}
+var newExports = map[string][]string{
+	"internal/server passes a flag of krop serve to the composer": {"apiserver.Options.HostRequireAdoptionConsent", "compose.Composer.RequireAdoptionConsent"},
+}
 
 func TestPkgExportsNothingNew(t *testing.T) {
 	archive, err := exec.CommandContext(t.Context(), "git", "-C", "../..", "archive", "--format=zip", "-0", latestRelease+":pkg").Output()

@@ -99,6 +99,9 @@ func TestOnlyTheInstancesOwnContainersAreRead(t *testing.T) {
 		"adopted from a controller": func(_ *scene, pod *corev1.Pod) {
 			pod.OwnerReferences = []metav1.OwnerReference{{UID: "other", Controller: new(true)}}
 		},
+		"adopted without consent": func(_ *scene, pod *corev1.Pod) {
+			v1alpha1.Annotate(pod, v1alpha1.AnnotationBorrowed, "true")
+		},
 		"ephemeral": func(_ *scene, pod *corev1.Pod) {
 			pod.Status = corev1.PodStatus{EphemeralContainerStatuses: pod.Status.ContainerStatuses}
 		},

@@ -62,6 +62,7 @@ func exposedIDs(program *engine.Program) sets.Set[string] {
 
 func (t *tail) podsOf(ctx context.Context, children []v1alpha1.ComposedResource) ([]*corev1.Pod, error) {
 	var pods []*corev1.Pod
+	whyNone := "no Pods were found for the resources that expose logs: krop why says what the instance waits for"
 	for _, row := range children {
 		child, _, err := t.host.Find(ctx, plane.Object{GVR: row.GVR(), Kind: row.Kind, Namespace: row.Namespace, Name: row.Name})
 		if plane.IsGone(err) || err == nil && !t.owns(row, child) {
@@ -70,6 +71,11 @@ func (t *tail) podsOf(ctx context.Context, children []v1alpha1.ComposedResource)
 		if err != nil {
 			return nil, forConsumer(err)
 		}
+		if child.GetAnnotations()[v1alpha1.AnnotationBorrowed] == "true" {
+			whyNone = fmt.Sprintf("resource %q was adopted on the shared host, and shows no logs until the host's administrator annotates it with %s=%s",
+				row.ID, v1alpha1.AnnotationAdoptableBy, t.Key.Export)
+			continue
+		}
 		controlled, err := workload.Pods(ctx, t.host, child)
 		if err != nil {
 			return nil, forConsumer(err)
@@ -77,7 +83,7 @@ func (t *tail) podsOf(ctx context.Context, children []v1alpha1.ComposedResource)
 		pods = append(pods, controlled...)
 	}
 	if len(pods) == 0 {
-		return nil, badRequest("no Pods were found for the resources that expose logs: krop why says what the instance waits for")
+		return nil, badRequest(whyNone)
 	}
 	return healthyLast(pods, isHealthy), nil
 }

@@ -1,0 +1,102 @@
+package compose
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// An object on the shared host may be the administrator's. An instance that adopts it without its consent only borrows it.
+
+func hasBorrowedMark(object *unstructured.Unstructured) bool {
+	return object != nil && object.GetAnnotations()[v1alpha1.AnnotationBorrowed] == "true"
+}
+
+func (r Request) hasConsentOf(object *unstructured.Unstructured) bool {
+	return object.GetAnnotations()[v1alpha1.AnnotationAdoptableBy] == r.Program.Export.String()
+}
+
+// consent is the annotation as an administrator passes it to kubectl.
+func (r Request) consent() string {
+	return v1alpha1.AnnotationAdoptableBy + "=" + r.Program.Export.String()
+}
+
+// isOnSharedHost is false for isolated namespaces and their content, which belong to one consumer of one provider.
+func (r Request) isOnSharedHost(key v1alpha1.ObjectKey) bool {
+	namespace := key.Namespace
+	if key.GroupResource == namespaces {
+		namespace = key.Name
+	}
+	return key.Target == v1alpha1.TargetHost && r.hostKey().Name == "" && !engine.IsIsolatedNamespace(namespace)
+}
+
+// borrows says whether an existing object is borrowed once the attempt has written it. The inventory plays no part, so that the mark
+// outlasts a crash and a restore, and comes back after kubectl replace has removed all marks.
+func (r Request) borrows(a attempt, live *unstructured.Unstructured) bool {
+	marks, key := live.GetAnnotations(), r.instanceKey().String()
+	switch {
+	case r.hasConsentOf(live):
+		return false
+	case hasBorrowedMark(live):
+		return true
+	case engine.Marked(live), marks[v1alpha1.AnnotationInstance] == key: // it is a child already
+		return false
+	case marks[v1alpha1.AnnotationReleasedBy] == key: // a former child, or krop migrate has handed it over
+		return false
+	default:
+		return a.node.ConflictPolicy == v1alpha1.ConflictAdopt && r.isOnSharedHost(a.child.Key)
+	}
+}
+
+// withBorrowedMark is the attempt's child as it is applied to an existing object.
+func (r Request) withBorrowedMark(a attempt, live *unstructured.Unstructured) *unstructured.Unstructured {
+	if !r.borrows(a, live) {
+		return a.child.Object
+	}
+	marked := a.child.Object.DeepCopy()
+	v1alpha1.Annotate(marked, v1alpha1.AnnotationBorrowed, "true")
+	return marked
+}
+
+// endsBorrowing says whether an object has consented since it was adopted.
+func (r Request) endsBorrowing(live *unstructured.Unstructured) bool {
+	return hasBorrowedMark(live) && r.hasConsentOf(live)
+}
+
+// removeBorrowedMark updates an object that has consented. An apply would leave a mark that a restore of the host has written.
+func (w *work) removeBorrowedMark(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	options := w.writeOptions()
+	if options.DryRun || !w.request.endsBorrowing(live) {
+		return live, nil
+	}
+	owned := live.DeepCopy()
+	unstructured.RemoveNestedField(owned.Object, "metadata", "annotations", v1alpha1.AnnotationBorrowed)
+	return at.Update(ctx, a.node.GVR, owned, options)
+}
+
+// lacksRequiredConsent says whether the administrator forbids the adoption. To take back a child after a restore is none.
+func (w *work) lacksRequiredConsent(a attempt) bool {
+	return w.composer.RequireAdoptionConsent && !engine.Marked(a.foreign) && w.request.borrows(a, a.foreign)
+}
+
+// borrowingWarnings is one warning about the objects that the dry runs have begun to borrow, if there are any.
+func (w *work) borrowingWarnings(rows []v1alpha1.ComposedResource) []string {
+	var children []string
+	for _, row := range named(rows) {
+		live := w.child(row.Key()).live
+		if live != nil && !engine.Marked(live) && hasBorrowedMark(w.observed[row.Key()]) {
+			children = append(children, engine.Describe(row))
+		}
+	}
+	if len(children) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("adopted on the shared host without consent: %s. krop neither deletes such an object nor shows its logs "+
+		"until the host's administrator annotates it with %s", engine.Truncated(strings.Join(children, ", ")), w.request.consent())}
+}
