@@ -118,7 +118,7 @@ func (s *scene) child(of, name string, data v1alpha1.DataMark, content string) (
 		ID: name, Target: v1alpha1.TargetHost, APIVersion: "v1", Kind: of, Resource: strings.ToLower(of) + "s",
 		Namespace: "default", Name: name, UID: types.UID(name), HoldsData: data,
 	}
-	s.old.add(of, name, "uid: "+name, content)
+	s.old.add(of, name, fmt.Sprintf("uid: %s, annotations: {%s: %q}", name, v1alpha1.AnnotationHoldsData, data), content)
 	s.stored.Resources = append(s.stored.Resources, row)
 	s.Program.Nodes = append(s.Program.Nodes, engine.Node{ID: v1alpha1.NodeID(name), Target: row.Target, GVR: row.GVR()})
 	last := len(s.stored.Resources) - 1
