@@ -12,7 +12,7 @@ import (
 // markAnyway marks what krop would also do for the stored instance: revert what somebody else has changed, create what somebody has
 // deleted, follow an object that the instance reads.
 func (w *work) markAnyway(ctx context.Context, changed []compared) {
-	if w.request.Before == nil || len(changed) == 0 {
+	if !w.mode.isUpdate || len(changed) == 0 {
 		return
 	}
 	anyway := map[child]compared{}

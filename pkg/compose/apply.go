@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/optional"
+	"go.opendefense.cloud/krop/internal/clients/workload"
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -20,73 +22,96 @@ import (
 // somebody else has changed or deleted the instance.
 //
 // Apply changes nothing if the instance is being deleted.
-func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWriter) (*Result, error) {
+func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWriter) (result *Result, err error) {
 	ctx = Enter(ctx, PhaseApply)
-	w, err := c.begin(ctx, request, false)
+	w, err := c.begin(ctx, request, modeOf(request, forApply))
 	if err != nil {
 		return nil, err
 	}
+	// Read the children and plan. Cached children that a write would rest on are confirmed first.
 	w, plan, err := w.firstPlan(ctx)
 	if err != nil {
 		return nil, err
 	}
 	w.instances = optional.Or[optional.InstanceReader](statuses, nil)
-	result, err := w.applyAll(ctx, plan, statuses)
-	if err == nil && result.Err == nil {
-		c.Cache.Composed(request.origin(), result.Instance)
-	} else {
-		c.Cache.Forget(request.Instance.GetUID())
-	}
-	if isSuperseded(err) {
-		w.handOverCreated(ctx, statuses)
-	}
-	return result, err
-}
-
-func (w *work) applyAll(ctx context.Context, plan *engine.Plan, statuses StatusWriter) (_ *Result, err error) {
+	defer func() {
+		c.noteOutcome(request, result, err)
+		// Somebody else has changed or deleted the instance, so its inventory may lack what this pass has created.
+		if isSuperseded(err) {
+			w.handOverCreated(ctx, statuses)
+		}
+	}()
 	stored := w.request.Instance
 	if stored.GetDeletionTimestamp() != nil {
 		return &Result{Instance: stored.DeepCopy(), Plan: plan}, nil
 	}
+	// Dry-run the output of functions before the first write: it may never settle.
 	plan = w.rehearse(ctx, plan)
-	missing := w.ensureHostNamespaces(ctx, plan)
+	// Namespaces come before the children in them. One that fails does not stop the other children.
+	namespaceErr := w.ensureHostNamespaces(ctx, plan)
+
+	// Each round writes one level of dependencies.
 	for {
-		if w.suspectsRestore(stored) { // a write may find another child
+		// A restored instance must not turn newer children back. Each round asks, since a write may find another child.
+		if w.suspectsRestore(stored) {
 			var held *Result
-			if stored, held, err = w.holdOrContinue(ctx, stored, statuses); held != nil || err != nil {
+			stored, held, err = w.holdOrContinue(ctx, stored, statuses)
+			if held != nil || err != nil {
 				return held, err
 			}
 		}
 		next := w.next(plan)
+		// Functions may make more children from the new status, and storing that causes no pass.
 		if len(next) == 0 && w.showStatus(plan) {
 			plan = w.plan(ctx)
 			next = w.next(plan)
 		}
 		if len(next) == 0 {
-			result, err := w.conclude(ctx, plan, stored, statuses)
-			if missing != nil && result.Err == nil {
-				result.Warnings, result.Err = append(result.Warnings, missing.Error()), missing
-			}
-			return result, err
+			break
 		}
-		for _, a := range next {
-			if a.foreign != nil && w.adoptable(a) {
-				w.forgetUID(a.child.Key)
-			}
-		}
+		// A row with the UID of an earlier child would disown the adopted one, so it is stored without.
+		w.forgetReplacedUIDs(next)
+		// Store what a crash must not lose: the counter that the children will note, and their names.
 		if stored, err = w.recordRevisionChange(ctx, next, stored, statuses); err != nil {
 			return nil, err
 		}
 		if stored, err = w.recordIdentities(ctx, plan, stored, statuses); err != nil {
 			return nil, err
 		}
+		// This follows all reads, so that a replica that stood still overwrites nothing with outdated values.
 		if err := w.checkCurrent(ctx, next, stored); err != nil {
 			return nil, err
 		}
-		for _, done := range inParallel(ctx, next, w.writeChild) {
+		for _, done := range composing.InParallel(ctx, next, w.writeChild) {
 			w.recordAttempt(plan, done)
 		}
+		// The answers have the values that the next level reads.
 		plan = w.plan(ctx)
+	}
+
+	// The status comes last, since it describes all that was written.
+	result, err = w.conclude(ctx, plan, stored, statuses)
+	if namespaceErr != nil && result.Err == nil {
+		result.Warnings, result.Err = append(result.Warnings, namespaceErr.Error()), namespaceErr
+	}
+	return result, err
+}
+
+// noteOutcome lets the next pass use cached children only if this one has succeeded. result is nil after a panic.
+func (c *Composer) noteOutcome(request Request, result *Result, err error) {
+	if err == nil && result != nil && result.Err == nil {
+		c.Cache.Composed(request.origin(), result.Instance)
+	} else {
+		c.Cache.Forget(request.Instance.GetUID())
+	}
+}
+
+// forgetReplacedUIDs clears the rows whose attempts adopt an object.
+func (w *work) forgetReplacedUIDs(next []attempt) {
+	for _, a := range next {
+		if a.foreign != nil && w.adoptable(a) {
+			w.forgetUID(a.child.Key)
+		}
 	}
 }
 
@@ -124,11 +149,12 @@ func (w *work) conclude(ctx context.Context, plan *engine.Plan, stored *unstruct
 	}
 	result.Warnings, result.Err = w.failures(ctx, plan)
 	rows := w.describeRows(plan)
-	result.Unready = w.unready(plan, rows)
-	result.Contested = len(w.composer.contestedChildren(w.request, rows)) > 0
+	diagnoser := w.diagnoser(plan)
+	result.Unready = workload.Instance{Key: w.request.instanceKey(), Host: w.request.hostKey(), Planes: w.composer.planes, Children: diagnoser.Unready(rows)}
+	result.Contested = len(w.composer.contests.Describe(w.request.Instance.GetUID(), rows)) > 0
 	result.Instance, err = recordStatus(ctx, statuses, stored, w.status(plan, rows))
 	if err == nil {
-		w.recordCauses(rows)
+		w.composer.recordCauses(w.request, diagnoser, rows)
 		w.request.Instance = result.Instance // for its counter
 		result.Err = cmp.Or(result.Err, w.endRuns(ctx, rows), w.markUnwritten(ctx, rows))
 	}
@@ -169,7 +195,7 @@ func (w *work) failures(ctx context.Context, plan *engine.Plan) (warnings []stri
 		}
 	}
 	for _, f := range w.failedForGood(plan) {
-		reason, awaitsClaim := v1alpha1.ReasonChildFailed, w.awaitsClaim(f.key.Target, f.err)
+		reason, awaitsClaim := v1alpha1.ReasonChildFailed, w.awaitsClaim(f.Key.Target, f.Err)
 		if awaitsClaim {
 			reason = v1alpha1.ReasonClaimNotAccepted
 		}
@@ -177,7 +203,7 @@ func (w *work) failures(ctx context.Context, plan *engine.Plan) (warnings []stri
 		if !w.awaitsOthers(plan, f) { // preflight has warned of that
 			warnings = append(warnings, failure.Error())
 		}
-		if first == nil && (!awaitsClaim || w.isAccepted(f.key.GroupResource)) { // krop is notified when a claim is accepted
+		if first == nil && (!awaitsClaim || w.isAccepted(f.Key.GroupResource)) { // krop is notified when a claim is accepted
 			first = failure
 		}
 	}

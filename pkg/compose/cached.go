@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -30,7 +31,7 @@ func (w *work) cachedSince() childcache.Moment {
 	program, origin := w.request.Program, w.request.origin()
 	reservesNames := slices.ContainsFunc(program.Nodes, func(node engine.Node) bool { return node.Guarded || node.Managed }) ||
 		program.Pipeline != nil && program.Pipeline.Composite != nil
-	if w.request.isLive || w.request.DryRun || w.move != nil || reservesNames || origin.GetResourceVersion() == "" {
+	if w.request.isLive || w.mode.isPreview || w.move != nil || reservesNames || origin.GetResourceVersion() == "" {
 		return 0
 	}
 	return w.composer.Cache.Since(origin)
@@ -45,11 +46,10 @@ func (w *work) firstPlan(ctx context.Context) (*work, *engine.Plan, error) {
 		if len(w.cached()) == 0 || w.confirm(ctx, w.inputsOf(plan)) {
 			return w, plan, nil
 		}
-		next, err := w.composer.begin(ctx, w.request, w.dryRun)
+		next, err := w.composer.begin(ctx, w.request, w.mode)
 		if err != nil {
 			return nil, nil, err
 		}
-		next.stopsAtLimits = w.stopsAtLimits
 		next.recordReads(w.readings)
 		w = next
 	}
@@ -74,7 +74,7 @@ func (w *work) confirm(ctx context.Context, children sets.Set[v1alpha1.ObjectKey
 			asked = append(asked, &w.readings[i])
 		}
 	}
-	return !slices.Contains(inParallel(ctx, asked, func(ctx context.Context, r *reading) bool {
+	return !slices.Contains(composing.InParallel(ctx, asked, func(ctx context.Context, r *reading) bool {
 		cached := r.object
 		*r = w.readChild(ctx, r.row, 0)
 		return r.err == nil && r.object.GetUID() == cached.GetUID() && r.object.GetResourceVersion() == cached.GetResourceVersion()

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -22,7 +23,7 @@ func (w *work) attributeToRevision(plan *engine.Plan) {
 	if !w.movesRevision() {
 		return
 	}
-	isPreview := w.request.DryRun && program.Revision == 0 // the edit is only stored if it may delete the data
+	isPreview := w.mode.previewsEdit // the edit is only stored if it may delete the data
 	demand := plan.Demands()
 	for i := range w.rows {
 		row := &w.rows[i]
@@ -50,7 +51,7 @@ func (w *work) movesRevision() bool {
 // attributeToUpdate notes the cause in the rows that an update drops or changes. It also plans the instance as it was, with the same
 // objects: what that plan does too is not the update's doing.
 func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
-	if w.request.Before == nil {
+	if !w.mode.isUpdate {
 		return
 	}
 	after, cause := plan.Demands(), w.request.causeOfUpdate()
@@ -119,7 +120,7 @@ func (w *work) withCause(a attempt) *unstructured.Unstructured {
 	case a.row.RequestedHash == a.hash():
 		cause = v1alpha1.CauseInstanceChanged
 	case w.movesRevision(), w.request.causeOfUpdate() == v1alpha1.CauseRevisionChanged,
-		w.request.Before != nil && engine.RevisionOf(w.request.Before) != w.request.Program.Revision:
+		w.mode.isUpdate && engine.RevisionOf(w.request.Before) != w.request.Program.Revision:
 		cause = v1alpha1.CauseRevisionChanged
 	}
 	update := a.child.Object.DeepCopy()
@@ -128,7 +129,7 @@ func (w *work) withCause(a attempt) *unstructured.Unstructured {
 }
 
 func hashOf(object *unstructured.Unstructured) string {
-	return object.GetAnnotations()[v1alpha1.AnnotationDesiredHash]
+	return composing.DesiredHash(object)
 }
 
 // plannedHash is empty if the plan doesn't have the row's child.
@@ -169,10 +170,10 @@ func decided(row v1alpha1.ComposedResource, facts deletion.Facts) v1alpha1.Compo
 	switch {
 	case !deletion.Decide(facts).Removes():
 		row.State, row.WaitingFor = v1alpha1.StateOrphaned, ""
-		explanation{message: "is no longer part of the instance, and is kept since nobody has asked to delete its data"}.putInto(&row)
+		composing.Explanation{Message: "is no longer part of the instance, and is kept since nobody has asked to delete its data"}.PutInto(&row)
 	case row.State != v1alpha1.StateDeleting:
 		row.State, row.WaitingFor = v1alpha1.StateDeleting, ""
-		explanation{reason: v1alpha1.ReasonDeleting}.putInto(&row)
+		composing.Explanation{Reason: v1alpha1.ReasonDeleting}.PutInto(&row)
 	}
 	return row
 }

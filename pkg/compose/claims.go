@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -24,7 +25,7 @@ func DescribeUnaccepted(program *engine.Program, claims []v1alpha1.PermissionCla
 // accepted it. The child is left as it is until the claim is accepted.
 func (w *work) awaitsClaim(target v1alpha1.Target, err error) bool {
 	_, denied := plane.DeniedBy(err)
-	return denied && target == v1alpha1.TargetConsumer && w.request.Stored
+	return denied && target == v1alpha1.TargetConsumer && w.mode.awaitsClaims
 }
 
 // isAccepted says whether krop has seen the consumer accept the claim on a resource. kcp's authorizer may learn of that later, and no
@@ -50,7 +51,7 @@ func (w *work) unaccepted(ctx context.Context) sets.Set[schema.GroupResource] {
 	var missing []v1alpha1.PermissionClaim
 	switch {
 	case consumers == nil || len(creating) == 0:
-	case w.request.Stored:
+	case w.mode.awaitsClaims:
 		missing, _ = consumers.Unaccepted(export, w.request.Consumer, creating)
 	default:
 		missing = consumers.ConfirmUnaccepted(ctx, export, w.request.Consumer, creating)
@@ -68,7 +69,7 @@ func denied(resource schema.GroupResource) error {
 
 // awaitedDenials finds children that can't be created yet, since a value is missing, and that krop couldn't create later either,
 // since the consumer has not accepted the claim. So the consumer learns of it at once, and not when the value arrives.
-func (w *work) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings []finding) {
+func (w *work) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings []rejection.Finding) {
 	var pending []*engine.NodePlan
 	for i := range plan.Nodes {
 		if node := &plan.Nodes[i]; node.Outcome == engine.Pending && !node.External && node.Target == v1alpha1.TargetConsumer {
@@ -81,7 +82,7 @@ func (w *work) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings 
 	unaccepted := w.unaccepted(ctx)
 	for _, node := range pending {
 		if resource := node.GVR.GroupResource(); unaccepted.Has(resource) {
-			findings = append(findings, finding{node: node, key: v1alpha1.ObjectKey{Target: node.Target, GroupResource: resource}, err: denied(resource)})
+			findings = append(findings, rejection.Finding{Node: node, Key: v1alpha1.ObjectKey{Target: node.Target, GroupResource: resource}, Err: denied(resource)})
 		}
 	}
 	return findings
@@ -89,7 +90,7 @@ func (w *work) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings 
 
 // denyNew finds the new children of a stored instance that can't be created, since the consumer has not accepted the claim for them.
 func (w *work) denyNew(ctx context.Context, plan *engine.Plan) {
-	if !w.request.Stored {
+	if !w.mode.awaitsClaims {
 		return // preflight has done it
 	}
 	unaccepted := w.unaccepted(ctx)

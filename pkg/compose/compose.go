@@ -2,6 +2,8 @@
 // stored. Apply creates and updates them afterwards, one level of dependencies after the other. Prune deletes children that the
 // instance no longer needs. Teardown deletes all children of an instance that is being deleted.
 //
+// To follow a pass, read Apply, Preflight and work.plan. They call the packages below internal/composing for subjects with their own state.
+//
 // The stored inventory lists a child before the child is created, and until the child is known to be gone. So no child is lost. An
 // object belongs to the instance if it has the UID that the inventory records, or if the inventory records no UID yet and the
 // object has the instance's labels. takeback.go says which objects it also takes after a restore. krop neither writes nor deletes
@@ -13,12 +15,9 @@ package compose
 
 import (
 	"context"
-	"fmt"
-	"runtime/debug"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -31,6 +30,10 @@ import (
 	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/internal/clients/workload"
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/contest"
+	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -39,9 +42,6 @@ import (
 )
 
 const (
-	// fanOut is how many children of one request are read, checked or written at once. It is half of what a plane
-	// takes from krop as a whole, so that one large instance leaves room for another.
-	fanOut = 32
 	// maxAttempts is how often one child is checked or written within one call. More than one is only needed
 	// if somebody else changes it meanwhile. After these, the controller tries again, with its backoff.
 	maxAttempts = 4
@@ -115,17 +115,14 @@ type Request struct {
 	isLive bool
 }
 
-func (r Request) instanceKey() v1alpha1.InstanceKey {
-	return v1alpha1.InstanceKey{
-		Export: r.Program.Export, Cluster: r.Consumer, Namespace: r.Instance.GetNamespace(), Name: r.Instance.GetName(),
-	}
+// subject is what the packages of internal/composing know of a request. It is outdated once a plan chooses a Host.
+func (r Request) subject() composing.Instance {
+	return composing.Instance{Program: r.Program, Consumer: r.Consumer, Object: r.Instance, ChosenHost: r.host}
 }
 
-func (r Request) childAt(key v1alpha1.ObjectKey) deletion.Child {
-	return deletion.Child{
-		ObjectKey: key, Host: r.hostKey().Name, Instance: r.instanceKey(), InstanceUID: r.Instance.GetUID(), NamespaceUID: deletion.NamespaceOf(r.Instance),
-	}
-}
+func (r Request) instanceKey() v1alpha1.InstanceKey { return r.subject().Key() }
+
+func (r Request) childAt(key v1alpha1.ObjectKey) deletion.Child { return r.subject().ChildAt(key) }
 
 // version returns the API version in which to read a row's child: that of the program's node, or else the one that the child was
 // written with.
@@ -223,13 +220,11 @@ type Composer struct {
 	planes    plane.Planes
 	consumers Consumers
 	owners    optional.OwnerConfirmer // or nil
-	// logged are the errors that were logged in the last logInterval.
-	logged   *cache.LRUExpireCache
-	contests *contests
+	log       *rejection.Log
+	contests  *contest.Tracker
 	// normalized has the keys of that type.
 	normalized *cache.LRUExpireCache
-	// setups has the hash of the labels and objects of each checkedNamespace.
-	setups *cache.LRUExpireCache
+	setups     *namespacesetup.Recent
 	// reported has a hash of the functions' last results, by the instance's UID.
 	reported *lru.Cache
 }
@@ -238,8 +233,8 @@ type Composer struct {
 func New(planes plane.Planes, consumers Consumers) *Composer {
 	registerMetrics()
 	return &Composer{
-		Neighbours: deletion.NoNeighbours{}, Fleet: noFleet{}, setups: cache.NewLRUExpireCache(maxNormalized),
-		planes: planes, consumers: consumers, logged: cache.NewLRUExpireCache(maxLogged), contests: newContests(),
+		Neighbours: deletion.NoNeighbours{}, Fleet: noFleet{}, setups: namespacesetup.NewRecent(),
+		planes: planes, consumers: consumers, log: rejection.NewLog(), contests: contest.NewTracker(),
 		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported),
 		owners: optional.Or[optional.OwnerConfirmer](consumers, nil),
 	}
@@ -250,27 +245,4 @@ func (c *Composer) stored() deletion.Stored {
 		return nil
 	}
 	return c.Nested.StoredChild
-}
-
-// inParallel calls do for all items, at most fanOut at once, and returns the results in their order. If one panics, so does the
-// caller: a panic in another goroutine would end the process, for all tenants.
-func inParallel[T, R any](ctx context.Context, items []T, do func(context.Context, T) R) []R {
-	results := make([]R, len(items))
-	var group errgroup.Group
-	group.SetLimit(fanOut)
-	for i, item := range items {
-		group.Go(func() (panicked error) {
-			defer func() {
-				if value := recover(); value != nil {
-					panicked = fmt.Errorf("%v\n%s", value, debug.Stack()) // the caller's stack would not say where
-				}
-			}()
-			results[i] = do(ctx, item)
-			return nil
-		})
-	}
-	if panicked := group.Wait(); panicked != nil {
-		panic(panicked)
-	}
-	return results
 }

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -89,7 +90,7 @@ func (c *Composer) IsCurrent(ctx context.Context, request Request) bool {
 	composition, err := engine.CompositionOf(request.Instance)
 	r := remover{composer: c, request: request, facts: func(v1alpha1.ComposedResource) deletion.Facts { return deletion.Facts{} }}
 	return err == nil && composition.Hold == "" &&
-		!slices.Contains(inParallel(ctx, named(composition.Resources), func(ctx context.Context, row v1alpha1.ComposedResource) bool {
+		!slices.Contains(composing.InParallel(ctx, named(composition.Resources), func(ctx context.Context, row v1alpha1.ComposedResource) bool {
 			found, err := r.find(ctx, row)
 			return err == nil && (found.live == nil || !request.isOlderThan(found.live))
 		}), false)

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/composing/contest"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -68,7 +69,7 @@ func (w *work) noteNormalized(a attempt, answer *unstructured.Unstructured) {
 // fields, even if it changes no value.
 func (w *work) isOnlyNormalized(ctx context.Context, at plane.Plane, a attempt) bool {
 	live := a.child.Observed
-	if w.dryRun || live == nil || w.isOutdated(a) || !hasSameMarks(live, a.child.Object) {
+	if w.mode.checksOnly || live == nil || w.isOutdated(a) || !hasSameMarks(live, a.child.Object) {
 		return false
 	}
 	drift := w.driftOf(a, live)
@@ -78,4 +79,13 @@ func (w *work) isOnlyNormalized(ctx context.Context, at plane.Plane, a attempt) 
 	a.child.Object = a.node.WithGenerated(a.child.Object, live, engine.GeneratedKey.Placeholder)
 	answer, err := w.dryRunApply(ctx, at, a, live)
 	return err == nil && w.driftOf(a, answer).Hash == drift.Hash
+}
+
+// ContestMemory is how long krop remembers a reverted change.
+const ContestMemory = contest.Memory
+
+// RevertPause returns how long to wait after a change of an instance's child before the instance is reconciled. Usually, that is not
+// at all.
+func (c *Composer) RevertPause(instance, child types.UID) time.Duration {
+	return c.contests.Pause(instance, child)
 }

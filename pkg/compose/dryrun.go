@@ -13,6 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -60,7 +62,7 @@ func lacksNamespace(err error) bool {
 }
 
 var (
-	namespaces = schema.GroupResource{Resource: "namespaces"}
+	namespaces = composing.Namespaces
 	// kinds are the resources that make a plane serve another kind.
 	kinds = []schema.GroupResource{
 		{Group: "apiextensions.k8s.io", Resource: "customresourcedefinitions"},
@@ -134,7 +136,7 @@ func isInvalidAnywhere(err error) bool {
 	if strings.HasPrefix(said.Message, webhookDenial) {
 		return false
 	}
-	return said.Code == http.StatusBadRequest || len(fieldCauses(said)) > 0
+	return said.Code == http.StatusBadRequest || len(rejection.FieldCauses(said)) > 0
 }
 
 // skippedWarnings is one warning about all children that were not dry-run, if there are any.
@@ -143,7 +145,7 @@ func (w *work) skippedWarnings(plan *engine.Plan) []string {
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
 			if why := w.child(child.Key).skipped; why != nil {
-				children = append(children, fmt.Sprintf("%s: %v", describe(&plan.Nodes[i], child.Key), why))
+				children = append(children, fmt.Sprintf("%s: %v", composing.Describe(&plan.Nodes[i], child.Key), why))
 			}
 		}
 	}

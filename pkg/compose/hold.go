@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -187,7 +188,7 @@ func (r remover) holdAtTeardown(ctx context.Context, rows []v1alpha1.ComposedRes
 	if !slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.HoldsData != v1alpha1.DataNone }) {
 		return ""
 	}
-	newest := slices.Max(inParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) int64 {
+	newest := slices.Max(composing.InParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) int64 {
 		if r.request.Version != nil && r.request.Version(row.UID) != "" {
 			return 0
 		}

@@ -1,41 +1,29 @@
 package compose
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"strconv"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// namespaceManager is the field manager of isolated namespaces, which belong to no instance.
-const namespaceManager = "krop"
-
-func (r Request) hostKey() v1alpha1.HostKey {
-	return r.Program.Export.Host(cmp.Or(r.host, engine.HostOf(r.Instance)))
-}
+func (r Request) hostKey() v1alpha1.HostKey { return r.subject().HostKey() }
 
 // plane is what a target means for the request's instance.
 func (c *Composer) plane(ctx context.Context, request Request, target v1alpha1.Target) (plane.Plane, error) {
-	at, err := plane.On(c.planes, request.hostKey()).For(ctx, target, request.Program.Export, request.Consumer)
+	at, err := request.subject().Plane(ctx, c.planes, target)
 	if err != nil || target != v1alpha1.TargetConsumer || c.consumers == nil {
 		return at, err
 	}
 	return c.withinClaims(request, at), nil
-}
-
-// place is the function place, with the name of the instance's Host.
-func (r Request) place(target v1alpha1.Target) string {
-	if host := r.hostKey().Name; target == v1alpha1.TargetHost && host != "" {
-		return place(target) + " " + strconv.Quote(host)
-	}
-	return place(target)
 }
 
 // create creates a child, and its isolated namespace if that is absent. The namespace is no child: other instances use it too, and it may
@@ -44,21 +32,53 @@ func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstruct
 	if err := w.checkLeftClaims(a.child.Key); err != nil {
 		return nil, err
 	}
-	if err := w.setUp(ctx, isolatedNamespaceOf(a.child.Key)); err != nil {
+	if err := w.prepareNamespace(ctx, a.child.Key); err != nil {
 		return nil, err
 	}
 	created, err := at.Create(ctx, a.node.GVR, a.child.Object, w.createOptions(a.node.Node))
 	if errors.Is(err, claimscope.ErrHidden) {
 		return nil, hiddenObject()
 	}
-	if w.dryRun || !a.node.Isolated || !lacksNamespace(err) || !engine.IsIsolatedNamespace(a.child.Key.Namespace) { // a takeover leaves children outside
+	if w.mode.checksOnly || !a.node.Isolated || !lacksNamespace(err) || !engine.IsIsolatedNamespace(a.child.Key.Namespace) { // a takeover leaves children outside
 		return created, err
 	}
-	if !w.setup().isEmpty() { // the namespace has gone since it was set up
+	if !w.setup.IsEmpty(w.request.subject()) { // the namespace has gone since it was set up
 		return nil, err
 	}
-	if err := w.createIsolated(ctx, at, a.child.Key.Namespace); err != nil {
+	if err := namespacesetup.Create(ctx, w.request.subject(), at, a.child.Key.Namespace); err != nil {
 		return nil, err
 	}
 	return at.Create(ctx, a.node.GVR, a.child.Object, w.createOptions(a.node.Node))
+}
+
+// prepareNamespace sets up the isolated namespace of a new child. Of dry runs, only that of a move looks at the namespace.
+func (w *work) prepareNamespace(ctx context.Context, child v1alpha1.ObjectKey) error {
+	switch name := namespacesetup.NamespaceOf(child); {
+	case name == "":
+		return nil
+	case !w.mode.checksOnly:
+		return w.setup.Write(ctx, w.request.subject(), name)
+	case w.move != nil:
+		return w.setup.CheckNames(ctx, w.request.subject(), name)
+	default:
+		return nil
+	}
+}
+
+// ensureHostNamespaces records an event for each namespace that can't be set up, and returns the last of these errors.
+func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (last error) {
+	for _, failure := range w.setup.Ensure(ctx, w.request.subject(), plan, w.move != nil) {
+		w.composer.record(w.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: failure.Error()})
+		last = failure
+	}
+	return last
+}
+
+// protectSetup keeps children from overwriting the labels and objects of an isolated namespace.
+func (w *work) protectSetup(plan *engine.Plan) {
+	for _, key := range w.setup.Protect(w.request.subject(), plan) {
+		if state := w.child(key); state.err == nil {
+			state.err = rejection.ErrNameOfSetup
+		}
+	}
 }

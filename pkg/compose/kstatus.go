@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -60,27 +61,27 @@ func (w *work) isStalled(plan *engine.Plan, rows []v1alpha1.ComposedResource) bo
 	}
 	failures := w.failedForGood(plan)
 	if plan.PipelineError != nil {
-		failures = append(failures, finding{err: plan.PipelineError})
+		failures = append(failures, rejection.Finding{Err: plan.PipelineError})
 	}
 	for i := range plan.Nodes {
 		if node := &plan.Nodes[i]; node.Err != nil && !w.isBlocked(node) {
-			failures = append(failures, finding{node: node, err: node.Err})
+			failures = append(failures, rejection.Finding{Node: node, Err: node.Err})
 		}
 	}
 	if len(w.unsettled) == 0 { // or else what they read may change
-		for _, failure := range expressionErrors(plan.StatusError) {
-			failures = append(failures, finding{err: failure})
+		for _, failure := range rejection.ExpressionErrors(plan.StatusError) {
+			failures = append(failures, rejection.Finding{Err: failure})
 		}
 	}
-	return slices.ContainsFunc(failures, func(f finding) bool { return isLasting(w.request, f) && !w.awaitsOthers(plan, f) })
+	return slices.ContainsFunc(failures, func(f rejection.Finding) bool { return isLasting(w.request, f) && !w.awaitsOthers(plan, f) })
 }
 
 // isLasting is false for outages, and for what often follows a moment later: rights, quotas, namespaces and kinds.
-func isLasting(request Request, f finding) bool {
-	if exists := (*existsError)(nil); errors.As(f.err, &exists) {
-		return !isTerminating(exists.object)
+func isLasting(request Request, f rejection.Finding) bool {
+	if exists := (*rejection.ExistsError)(nil); errors.As(f.Err, &exists) {
+		return !isTerminating(exists.Object)
 	}
-	code := problemOf(request, f).code
+	code := rejection.Classify(request.subject(), f).Code
 	return code == http.StatusUnprocessableEntity || code == http.StatusBadRequest
 }
 

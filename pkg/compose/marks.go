@@ -12,6 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/util/retry"
 
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -130,12 +132,12 @@ func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory
 type childEdit func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured
 
 func (c *Composer) editAll(ctx context.Context, request Request, rows []v1alpha1.ComposedResource, edit childEdit) error {
-	return cmp.Or(inParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) error {
+	return cmp.Or(composing.InParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) error {
 		err := retry.RetryOnConflict(retry.DefaultRetry, func() error { return c.mark(ctx, request, row, edit) })
 		if err == nil || plane.IsGone(err) {
 			return nil
 		}
-		return c.report(ctx, request, finding{node: nodeOf(row), key: row.Key(), err: err})
+		return c.report(ctx, request, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err})
 	})...)
 }
 

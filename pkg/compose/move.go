@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -14,7 +15,7 @@ import (
 // withMovedValues is withGenerated for a new child. While the instance moves, the values come from the host that it leaves. If they
 // can't be read, the attempt fails: new ones would not fit the restored data.
 func (w *work) withMovedValues(ctx context.Context, a attempt) attempt {
-	if w.move == nil || len(a.node.Generated) == 0 || w.dryRun {
+	if w.move == nil || len(a.node.Generated) == 0 || w.mode.checksOnly {
 		return w.withGenerated(a, nil)
 	}
 	i := slices.IndexFunc(w.move.Resources, func(row v1alpha1.ComposedResource) bool { return row.Key() == a.child.Key && row.UID != "" })
@@ -28,7 +29,7 @@ func (w *work) withMovedValues(ctx context.Context, a attempt) attempt {
 	case w.move.Resources[i].HoldsData == v1alpha1.DataNone:
 		return w.withGenerated(a, nil)
 	}
-	logger(ctx, w.request).Info("generated values can't be read on the previous host", "host", w.move.From, "child", childName(a.child.Key), "err", err)
+	logger(ctx, w.request).Info("generated values can't be read on the previous host", "host", w.move.From, "child", composing.ChildName(a.child.Key), "err", err)
 	a.err = fmt.Errorf("the generated values can't be read on the previous host: %w", plane.ErrNotReachable)
 	return a
 }

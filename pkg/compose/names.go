@@ -1,16 +1,13 @@
 package compose
 
 import (
-	"errors"
 	"sync"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
-
-// errNameReserved says that another request is about to create an object of the child's name.
-var errNameReserved = errors.New("another request is about to create an object of this name")
 
 // Names keeps requests from creating the same object at the same time: preflight could find the name free for both, so that one of two
 // accepted instances would never get its child. The zero value is ready. Safe for concurrent use.
@@ -62,7 +59,7 @@ func (r *Reservation) take(name objectName) error {
 		return nil
 	case nil:
 	default:
-		return errNameReserved
+		return rejection.ErrNameReserved
 	}
 	if r.names.reserved == nil {
 		r.names.reserved = map[objectName]*Reservation{}

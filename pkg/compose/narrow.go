@@ -9,14 +9,15 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // hiddenObject is the conflict with an object that krop can't read. It may be a child that has lost its labels, so nobody is told to
 // delete it.
-func hiddenObject() *existsError {
-	return &existsError{object: &unstructured.Unstructured{}, conflict: v1alpha1.NameOfHiddenObject, remedy: claimscope.ErrHidden.Error() +
+func hiddenObject() *rejection.ExistsError {
+	return &rejection.ExistsError{Object: &unstructured.Unstructured{}, Conflict: v1alpha1.NameOfHiddenObject, Remedy: claimscope.ErrHidden.Error() +
 		": use another name, or if the object belongs to this instance, run krop bind with --claims=all"}
 }
 

@@ -2,10 +2,10 @@ package compose
 
 import (
 	"context"
-	"errors"
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -35,9 +35,6 @@ func (c *Composer) noteOccupied(ctx context.Context, request Request, rows []v1a
 	}
 }
 
-// errOthersClaims names neither the claims nor their instance, which may be another tenant's.
-var errOthersClaims = errors.New("it would use the volumes of another instance's StatefulSet of this name: use another name, or ask the provider to delete these orphans")
-
 // checkLeftClaims fails if a new child is a StatefulSet that would get somebody else's volumes.
 func (w *work) checkLeftClaims(key v1alpha1.ObjectKey) error {
 	if key.GroupResource != deletion.StatefulSets {
@@ -46,7 +43,7 @@ func (w *work) checkLeftClaims(key v1alpha1.ObjectKey) error {
 	child := w.request.childAt(key)
 	for _, of := range w.composer.Neighbours.LeftClaims(child) {
 		if of.Cluster != child.Instance.Cluster.String() || of.Namespace != child.Instance.Namespace {
-			return errOthersClaims
+			return rejection.ErrOthersClaims
 		}
 		if err := deletion.CheckNamespace(w.request.Instance, of.NamespaceUID, child.NamespaceUID); err != nil {
 			return err
@@ -65,9 +62,4 @@ func (w *work) checkNamespace(a attempt) error {
 		return nil
 	}
 	return deletion.CheckNamespace(request.Instance, types.UID(marks[v1alpha1.AnnotationNamespaceUID]), deletion.NamespaceOf(request.Instance))
-}
-
-// isInheritance says whether an error is one of these two checks.
-func isInheritance(err error) bool {
-	return errors.Is(err, errOthersClaims) || errors.As(err, new(deletion.OtherNamespace))
 }

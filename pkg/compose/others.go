@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -20,24 +21,24 @@ import (
 // These children are Pending, and the controller tries them again like any that has failed. So they get no right to anybody's object.
 
 // dependsOnOthers says whether a finding may end by a change of another object, with instance and blueprint as they are.
-func dependsOnOthers(plan *engine.Plan, f finding) bool {
+func dependsOnOthers(plan *engine.Plan, f rejection.Finding) bool {
 	var expression *engine.ExpressionError
-	var exists *existsError
+	var exists *rejection.ExistsError
 	var over *budget.Over
 	var answer apierrors.APIStatus
-	switch _, denied := plane.DeniedBy(f.err); {
-	case errors.As(f.err, &over):
+	switch _, denied := plane.DeniedBy(f.Err); {
+	case errors.As(f.Err, &over):
 		return false
-	case errors.As(f.err, &expression):
+	case errors.As(f.Err, &expression):
 		return plan.FailsByReference(expression)
-	case f.node == nil:
+	case f.Node == nil:
 		return false
 	case denied:
-		return f.key.Target == v1alpha1.TargetConsumer // the binding has to accept a claim
-	case errors.As(f.err, &exists), errors.Is(f.err, reservation.ErrTaken), lacksNamespace(f.err), apierrors.HasStatusCause(f.err, corev1.NamespaceTerminatingCause):
+		return f.Key.Target == v1alpha1.TargetConsumer // the binding has to accept a claim
+	case errors.As(f.Err, &exists), errors.Is(f.Err, reservation.ErrTaken), lacksNamespace(f.Err), apierrors.HasStatusCause(f.Err, corev1.NamespaceTerminatingCause):
 		return true
-	case errors.As(f.err, &answer):
-		return isRejectedForOthers(plan, f.node.ID, answer.Status())
+	case errors.As(f.Err, &answer):
+		return isRejectedForOthers(plan, f.Node.ID, answer.Status())
 	default:
 		return false
 	}
@@ -45,36 +46,36 @@ func dependsOnOthers(plan *engine.Plan, f finding) bool {
 
 // isRejectedForOthers is true for a quota, a nested instance that could wait itself, and invalid values that all come from references.
 func isRejectedForOthers(plan *engine.Plan, node v1alpha1.NodeID, said metav1.Status) bool {
-	if reason := reasonOfAnswer(said); reason == v1alpha1.ReasonQuotaExceeded || reason == v1alpha1.ReasonNestedBlocked {
+	if reason := rejection.ReasonOfAnswer(said); reason == v1alpha1.ReasonQuotaExceeded || reason == v1alpha1.ReasonNestedBlocked {
 		return true
 	}
-	fields := fieldCauses(said)
+	fields := rejection.FieldCauses(said)
 	return len(fields) > 0 && !slices.ContainsFunc(fields, func(cause metav1.StatusCause) bool { return !plan.IsFromReference(node, cause.Field) })
 }
 
-func (w *work) awaitsOthers(plan *engine.Plan, f finding) bool {
+func (w *work) awaitsOthers(plan *engine.Plan, f rejection.Finding) bool {
 	return v1alpha1.WaitsForOthers(w.request.Instance) && dependsOnOthers(plan, f)
 }
 
 // accepts says whether there are no findings but those that a write waits for.
-func (w *work) accepts(plan *engine.Plan, findings []finding) bool {
-	return !slices.ContainsFunc(findings, func(f finding) bool { return !w.request.Admission || !w.awaitsOthers(plan, f) })
+func (w *work) accepts(plan *engine.Plan, findings []rejection.Finding) bool {
+	return !slices.ContainsFunc(findings, func(f rejection.Finding) bool { return !w.mode.isWrite || !w.awaitsOthers(plan, f) })
 }
 
 // verdict rejects a request for its findings, or returns a warning if the instance waits for all of them.
-func (w *work) verdict(plan *engine.Plan, findings []finding) (warnings []string, err error) {
+func (w *work) verdict(plan *engine.Plan, findings []rejection.Finding) (warnings []string, err error) {
 	if len(findings) == 0 {
 		return nil, nil
 	}
-	if !w.request.Admission {
+	if !w.mode.isWrite {
 		return nil, reject(w.request, findings)
 	}
 	if w.accepts(plan, findings) {
 		awaited := reject(w.request, findings).ErrStatus.Details.Causes
-		return []string{"accepted, and waits for other objects: " + engine.Truncated(summary(awaited))}, nil
+		return []string{"accepted, and waits for other objects: " + engine.Truncated(rejection.Summary(awaited))}, nil
 	}
-	rejected := rejectWrite(w.request, findings)
-	if !slices.ContainsFunc(findings, func(f finding) bool { return !dependsOnOthers(plan, f) }) {
+	rejected := rejectWrite(w.request, w.mode, findings)
+	if !slices.ContainsFunc(findings, func(f rejection.Finding) bool { return !dependsOnOthers(plan, f) }) {
 		suggestWaiting(&rejected.ErrStatus, engine.Marked(w.request.Instance))
 	}
 	return nil, rejected
@@ -94,9 +95,11 @@ func suggestWaiting(status *metav1.Status, isNested bool) {
 // rejectWrite is reject, except for an update that wants names which are taken. Flux's force and kubectl's --force answer the reasons
 // Conflict and Invalid, and Flux also the word "immutable", by deleting the instance with its data. They could not create it again.
 // So the reason is AlreadyExists, and other findings have to wait for the next request.
-func rejectWrite(request Request, findings []finding) *Rejection {
-	taken := slices.DeleteFunc(slices.Clone(findings), func(f finding) bool { return classify(request, f).code != http.StatusConflict })
-	if request.Before == nil || len(taken) == 0 {
+func rejectWrite(request Request, mode mode, findings []rejection.Finding) *Rejection {
+	taken := slices.DeleteFunc(slices.Clone(findings), func(f rejection.Finding) bool {
+		return rejection.Classify(request.subject(), f).Code != http.StatusConflict
+	})
+	if !mode.isUpdate || len(taken) == 0 {
 		return reject(request, findings)
 	}
 	rejected := reject(request, taken)
@@ -109,11 +112,11 @@ func (w *work) describeAwaited(plan *engine.Plan, row *v1alpha1.ComposedResource
 	if row.State != v1alpha1.StateFailed {
 		return
 	}
-	f := finding{node: plan.Node(v1alpha1.NodeID(row.ID)), key: row.Key()}
-	if state := w.children[f.key]; state != nil && state.err != nil {
-		f.err = state.err
-	} else if f.node != nil && f.node.Err != nil {
-		f.err = f.node.Err
+	f := rejection.Finding{Node: plan.Node(v1alpha1.NodeID(row.ID)), Key: row.Key()}
+	if state := w.children[f.Key]; state != nil && state.err != nil {
+		f.Err = state.err
+	} else if f.Node != nil && f.Node.Err != nil {
+		f.Err = f.Node.Err
 	}
 	if w.awaitsOthers(plan, f) {
 		row.State, row.Message = v1alpha1.StatePending, engine.Truncated(engine.Describe(*row)+engine.WaitsForOther+row.Message)

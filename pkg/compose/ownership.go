@@ -18,7 +18,7 @@ import (
 func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	options := w.writeOptions()
 	// An apply leaves owners that others have written, as a restore does.
-	if owners := live.GetOwnerReferences(); !w.dryRun && slices.ContainsFunc(owners, a.isLostOwner) {
+	if owners := live.GetOwnerReferences(); !w.mode.checksOnly && slices.ContainsFunc(owners, a.isLostOwner) {
 		disowned := live.DeepCopy()
 		disowned.SetOwnerReferences(slices.DeleteFunc(owners, a.isLostOwner))
 		var err error
@@ -30,17 +30,17 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 		return nil, err
 	}
 	live = cmp.Or(a.node.WithLeftoverKeys(a.child.Object, live, options.FieldManager), live)
-	if engine.IsNested(live) && (!w.dryRun || w.request.Before == nil) { // the cause of an update is known after its dry runs
+	if engine.IsNested(live) && (!w.mode.checksOnly || !w.mode.isUpdate) { // the cause of an update is known after its dry runs
 		a.child.Object = w.withCause(a)
 	}
 	live, err := w.withInherited(a, live)
 	if err != nil {
 		return nil, err
 	}
-	if w.dryRun {
+	if w.mode.checksOnly {
 		return w.dryRunApply(ctx, at, a, live)
 	}
-	options.Disown, options.TakeOver = w.disowned(a, live), a.foreign != nil && !engine.Marked(a.foreign)
+	options.Disown, options.TakeOver = w.takeover.Disowned(a.ownedExternal(live), a.child.Object, live), a.foreign != nil && !engine.Marked(a.foreign)
 	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, nil), live, options)
 }
 
@@ -49,7 +49,7 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 // child. The read has to follow that of live, whose resourceVersion the write is bound to.
 func (w *work) confirmNewOwners(ctx context.Context, a attempt, live *unstructured.Unstructured) error {
 	wanted := bindingsOf(a.child.Object)
-	if w.composer.owners == nil || w.dryRun || a.node.Target != v1alpha1.TargetConsumer || len(wanted) == 0 || len(bindingsOf(live)) > 0 {
+	if w.composer.owners == nil || w.mode.checksOnly || a.node.Target != v1alpha1.TargetConsumer || len(wanted) == 0 || len(bindingsOf(live)) > 0 {
 		return nil
 	}
 	return w.composer.owners.ConfirmOwners(ctx, w.request.Program.Export, w.request.Consumer, wanted)

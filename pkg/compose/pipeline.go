@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"reflect"
 	"slices"
 	"time"
@@ -38,6 +37,8 @@ type calls struct {
 	status map[string]any
 	// statusRetries counts the plans that retriesWithStatus has asked for.
 	statusRetries int
+	// statusRounds is how many more plans refreshStatus may ask for.
+	statusRounds int
 	// adoptions are the objects that are in the place of produced children, and that the instance may take.
 	adoptions map[string]engine.Adoption
 	// stopped is the reply to all further calls: a function is down, or its output doesn't settle.
@@ -65,8 +66,13 @@ func (w *work) planInput() engine.PlanInput {
 		return input
 	}
 	maps.DeleteFunc(w.calls.adoptions, func(_ string, a engine.Adoption) bool { return w.child(a.Child).foreign != a.Object })
-	input.Adoptions = w.withHanded(w.calls.adoptions)
-	if record := w.takeover.record; record != nil {
+	input.Adoptions = w.calls.adoptions
+	if w.takeover.Identity != nil {
+		wanted := slices.DeleteFunc(slices.Clone(w.stored), isLeaving)
+		input.Adoptions = w.takeover.Adoptions(wanted, w.rows, w.observed)
+		maps.Copy(input.Adoptions, w.calls.adoptions)
+	}
+	if record := w.takeover.Record(); record != nil {
 		input.HandedDetails = record.Details
 	}
 	for i := range w.rows {
@@ -92,7 +98,7 @@ func (w *work) followPipeline(ctx context.Context, plan *engine.Plan) bool {
 		return true
 	case w.noteAdoptions(plan), w.refreshStatus(plan), w.stopsForHanded(plan):
 		return true
-	case isEmptyAnswer(plan) && w.request.Before != nil && !w.calls.triedEmpty:
+	case isEmptyAnswer(plan) && w.mode.isUpdate && !w.calls.triedEmpty:
 		w.calls.triedEmpty = true
 		switch earlier := w.planBefore(ctx); {
 		case earlier == nil, isEmptyAnswer(earlier):
@@ -143,7 +149,7 @@ func (w *work) call(ctx context.Context, call *engine.Call) engine.Reply {
 	if w.calls.stopped != nil {
 		return engine.Reply{Err: w.calls.stopped}
 	}
-	call.Fresh = w.calls.compares || w.dryRun && w.request.Before != nil
+	call.Fresh = w.calls.compares || w.mode.checksOnly && w.mode.isUpdate
 	answer, err := w.composer.run(ctx, w.request, call)
 	if err == nil {
 		err = w.calls.checkSettling(call, answer, maxCalls+len(w.request.Program.Nodes))
@@ -172,9 +178,7 @@ func (c *Composer) run(ctx context.Context, request Request, call *engine.Call) 
 		err = &engine.UnavailableError{Message: "its functions can't be called now", Cause: err}
 	}
 	if down, is := errors.AsType[*engine.UnavailableError](err); is && down.Cause != nil && ctx.Err() == nil {
-		about := fmt.Sprint(call.Export, down)
-		if _, known := c.logged.Get(about); !known {
-			c.logged.Add(about, struct{}{}, logInterval)
+		if c.log.Allow(fmt.Sprint(call.Export, down)) {
 			logger(ctx, request).Info("function unavailable", "reason", down.Error(), "err", engine.Truncated(down.Cause.Error()))
 		}
 	}
@@ -222,7 +226,7 @@ func (c *calls) checkSettling(call *engine.Call, answer *engine.Answer, limit in
 // rehearse dry-runs what a pass is about to write, as Preflight has done for a request. Otherwise, children would be written before it is
 // noticed that the output doesn't settle, or that the functions have not seen an existing object. It returns the plan to go on with.
 func (w *work) rehearse(ctx context.Context, plan *engine.Plan) *engine.Plan {
-	if plan.Answer == nil || !plan.CallsFunctions() || w.request.Admission || len(w.next(plan)) == 0 {
+	if plan.Answer == nil || !plan.CallsFunctions() || w.mode.isWrite || len(w.next(plan)) == 0 {
 		return plan
 	}
 	trial, _ := w.trial(ctx, w.request, false)
@@ -273,18 +277,6 @@ func again(plan *engine.Plan) time.Duration {
 		return MinTTL
 	default:
 		return max(plan.Answer.TTL, MinTTL)
-	}
-}
-
-// pipelineProblem describes an error of the pipeline to the instance's user.
-func pipelineProblem(err error) *problem {
-	switch {
-	case budget.IsBusy(err):
-		return newProblem(http.StatusTooManyRequests, v1alpha1.ReasonFunctionUnavailable, engine.Truncated(err.Error()))
-	case engine.IsUnavailable(err):
-		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonFunctionUnavailable, engine.Truncated(err.Error()))
-	default:
-		return newProblem(http.StatusUnprocessableEntity, v1alpha1.ReasonPipelineFailed, engine.Truncated(err.Error()))
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -20,52 +22,54 @@ import (
 // If something is wrong, the error is one Status with all findings, and a result only has the plan. Otherwise the result's instance has
 // krop's finalizer, the inventory and the status.
 func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, error) {
-	return c.preflight(ctx, request)
-}
-
-func (c *Composer) preflight(ctx context.Context, request Request) (*Result, error) {
 	planning := Enter(ctx, PhasePlan)
-	w, err := c.begin(planning, request, true)
+	w, err := c.begin(planning, request, modeOf(request, forPreflight))
 	if err != nil {
 		return nil, err
 	}
-	// Functions may answer with less, and an update must be told of taken names first: see rejectWrite.
-	w.stopsAtLimits = request.Admission && request.Before == nil && request.Program.Pipeline == nil
+	// Read the children and plan, as Apply does.
 	w, plan, err := w.firstPlan(planning)
 	if err != nil {
 		return nil, err
 	}
 	ctx = Enter(ctx, PhasePreflight)
+	// Take the rounds of Apply with dry runs. All later steps need their results.
 	plan = w.checkAll(ctx, plan)
 	if err := ctx.Err(); errors.Is(err, context.Canceled) {
 		return nil, err // nobody waits for the answer
 	}
-	var ofHost, warnings []string
-	if request.Admission && request.Before == nil && request.needsHost() {
-		var host string
-		switch host, ofHost, err = w.admitHost(ctx, plan); {
-		case err != nil:
-			return &Result{Plan: plan}, err
-		case host != plan.Host:
-			return c.preflightOn(planning, request, host)
-		}
+	// The search for former children needs their names, which only the last plan has.
+	host, ofHost, err := w.admitHost(ctx, plan)
+	if err != nil {
+		return &Result{Plan: plan}, err
+	}
+	if host != plan.Host {
+		return c.preflightOn(planning, request, host)
 	}
 	findings := w.findings(plan)
-	isTransient := func(f finding) bool { return plane.IsTransient(f.err) }
-	if len(findings) > 0 && !slices.ContainsFunc(findings, isTransient) && ctx.Err() == nil && !w.confirm(ctx, w.cached()) { // no event takes a rejection back
+	isTransient := func(f rejection.Finding) bool { return plane.IsTransient(f.Err) }
+	isFinal := len(findings) > 0 && !slices.ContainsFunc(findings, isTransient)
+	// No later pass corrects a rejection, so it must not rest on a cached child that is outdated.
+	if isFinal && ctx.Err() == nil && !w.confirm(ctx, w.cached()) {
 		request.Seen, request.isLive = nil, true
 		return c.Preflight(planning, request)
 	}
-	if !request.Stored {
+	// Pending children have had no dry run, which would have shown a missing claim.
+	if !w.mode.awaitsClaims {
 		findings = append(findings, w.awaitedDenials(ctx, plan)...)
 	}
+	var warnings []string
+	// Finding what the user has asked for may take a second round of dry runs, so a rejected write skips it.
 	if w.accepts(plan, findings) {
 		w.attributeToUpdate(ctx, plan)
-		var more []finding
+		// Whether data may be replaced depends on who has asked.
+		var more []rejection.Finding
 		more, warnings = w.checkReplacements(ctx, plan)
 		findings = append(findings, more...)
 	}
+	// This is the last check, so that a rejected write reserves nothing.
 	findings = w.reserveNames(ctx, plan, findings)
+	// The answer refers to the log for what it withholds.
 	for _, f := range findings {
 		c.report(ctx, request, f)
 	}
@@ -79,7 +83,7 @@ func (c *Composer) preflight(ctx context.Context, request Request) (*Result, err
 // checkAll dry-runs the children, and returns the plan that follows from the results.
 func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
 	for next := w.next(plan); (len(next) > 0 || w.retriesWithStatus(plan)) && !w.stopsAt(plan, w.isBlocked); next = w.next(plan) {
-		for _, done := range inParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.check(ctx, plan, a) }) {
+		for _, done := range composing.InParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.check(ctx, plan, a) }) {
 			w.recordAttempt(plan, done)
 		}
 		plan = w.plan(ctx)
@@ -90,7 +94,7 @@ func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
 // stopsAt says whether this is the last plan, since it exceeds a limit whatever further calls show. They can only affect the nodes
 // that mayChange selects.
 func (w *work) stopsAt(plan *engine.Plan, mayChange func(*engine.NodePlan) bool) (isOver bool) {
-	if !w.stopsAtLimits {
+	if !w.mode.stopsAtLimits {
 		return false
 	}
 	for i := range plan.Nodes {
@@ -133,35 +137,35 @@ func withoutServerFields(answer *unstructured.Unstructured) *unstructured.Unstru
 }
 
 // findings are all reasons not to store the instance.
-func (w *work) findings(plan *engine.Plan) []finding {
-	var findings []finding
+func (w *work) findings(plan *engine.Plan) []rejection.Finding {
+	var findings []rejection.Finding
 	if w.request.NamespaceDenied != nil {
 		key := v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, GroupResource: namespaces, Name: w.request.Instance.GetNamespace()}
-		findings = append(findings, finding{key: key, err: w.request.NamespaceDenied})
+		findings = append(findings, rejection.Finding{Key: key, Err: w.request.NamespaceDenied})
 	}
 	if plan.HostError != nil {
-		findings = append(findings, finding{err: plan.HostError})
+		findings = append(findings, rejection.Finding{Err: plan.HostError})
 	}
 	if plan.PipelineError != nil {
-		findings = append(findings, finding{err: plan.PipelineError})
+		findings = append(findings, rejection.Finding{Err: plan.PipelineError})
 	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		if node.Err != nil && node.Err != plan.HostError && node.Err != plan.PipelineError && !w.isBlocked(node) && w.blames(node.Outcome, node.Err) {
-			findings = append(findings, finding{node: node, err: node.Err})
+			findings = append(findings, rejection.Finding{Node: node, Err: node.Err})
 		}
 	}
 	for _, failed := range w.failedForGood(plan) {
-		if !w.awaitsClaim(failed.key.Target, failed.err) && !w.onlyReadsTaken(failed) {
+		if !w.awaitsClaim(failed.Key.Target, failed.Err) && !w.onlyReadsTaken(failed) {
 			findings = append(findings, failed)
 		}
 	}
 	if len(w.unsettled) > 0 {
 		return findings // what status expressions read may change
 	}
-	for _, failure := range expressionErrors(plan.StatusError) {
+	for _, failure := range rejection.ExpressionErrors(plan.StatusError) {
 		if failure.Node == "" && w.blames(engine.Desired, failure) {
-			findings = append(findings, finding{err: failure})
+			findings = append(findings, rejection.Finding{Err: failure})
 		}
 	}
 	return findings
@@ -185,17 +189,17 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 	rows := w.describeRows(plan)
 	result := &Result{Instance: instance, Plan: plan, Seen: w.seen(), Cached: w.cached(), Warnings: slices.Concat(warnings, w.skippedWarnings(plan), notValidWarnings(rows))}
 	if held := w.findHold(plan); held != nil {
-		if w.request.DryRun && w.request.Changes {
+		if w.mode.listsChanges {
 			result.Changes = onlyIfConfirmed(w.changes(ctx, plan, rows), rows)
 		}
 		return w.admitHeld(result, rows, held)
 	}
 	w.counter = max(w.counter, w.newestCounter()) + 1
-	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.takeover.warnings(plan))
+	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.takeover.Warnings(plan))
 	var next status
-	if w.request.DryRun {
+	if w.mode.isPreview {
 		next, result.Warnings = w.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)
-		if w.request.Changes {
+		if w.mode.listsChanges {
 			result.Changes = w.changes(ctx, plan, rows)
 		}
 	} else {
@@ -203,7 +207,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 			row := &rows[i]
 			if row.Name != "" && w.isToBeWritten(*row) && (row.State == v1alpha1.StateApplied || row.State == v1alpha1.StateReady) {
 				row.State, row.WaitingFor = v1alpha1.StatePending, ""
-				explanation{reason: v1alpha1.ReasonNotWritten, message: engine.Describe(*row) + " " + engine.NotWrittenYet}.putInto(row)
+				composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + " " + engine.NotWrittenYet}.PutInto(row)
 			}
 		}
 		next = w.intended(plan, rows)

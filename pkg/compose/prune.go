@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -115,7 +116,7 @@ func (r remover) split(rows []v1alpha1.ComposedResource) (going, staying []v1alp
 func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
 	var existing []v1alpha1.ComposedResource
 	var gone []removal
-	for _, checked := range inParallel(ctx, orphans, func(ctx context.Context, row v1alpha1.ComposedResource) removal {
+	for _, checked := range composing.InParallel(ctx, orphans, func(ctx context.Context, row v1alpha1.ComposedResource) removal {
 		found, err := r.find(ctx, row)
 		if found.live != nil {
 			if row.UID = found.live.GetUID(); r.request.remarked(row, inventory, found.live) != nil {

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -40,7 +41,7 @@ func (w *work) observe(ctx context.Context, since childcache.Moment) {
 	var unread []v1alpha1.ComposedResource
 	for _, row := range w.rows {
 		isFound := row.ProducedKey != "" && w.request.Seen[row.Key()] != nil // by a dry run: functions must see it before anything is written
-		if row.Name == "" || row.UID == "" && row.RunResult == "" && !isFound || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !w.dryRun {
+		if row.Name == "" || row.UID == "" && row.RunResult == "" && !isFound || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !w.mode.checksOnly {
 			continue
 		}
 		if object := w.request.Seen[row.Key()]; object != nil {
@@ -49,7 +50,7 @@ func (w *work) observe(ctx context.Context, since childcache.Moment) {
 			unread = append(unread, row)
 		}
 	}
-	w.recordReads(append(seen, inParallel(ctx, unread, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
+	w.recordReads(append(seen, composing.InParallel(ctx, unread, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
 		return w.readChild(ctx, row, since)
 	})...))
 }

@@ -3,7 +3,6 @@ package compose
 import (
 	"context"
 	"fmt"
-	"path"
 	"slices"
 	"time"
 
@@ -14,6 +13,8 @@ import (
 	"k8s.io/component-base/tracing"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
@@ -36,7 +37,7 @@ const blockedAfter = 10 * time.Second
 
 // wrote logs and counts a successful write. It records an event if users may not expect the write.
 func (c *Composer) wrote(ctx context.Context, request Request, a attempt, live *unstructured.Unstructured) {
-	about := describe(a.node, a.child.Key)
+	about := composing.Describe(a.node, a.child.Key)
 	switch {
 	case live == nil:
 		c.changed(ctx, request, a.node, a.child.Key, created)
@@ -53,7 +54,7 @@ func (c *Composer) wrote(ctx context.Context, request Request, a attempt, live *
 			c.changed(ctx, request, a.node, a.child.Key, updated)
 			return
 		}
-		c.contests.reverted(contested{request.Instance.GetUID(), live.GetUID()}, manager)
+		c.contests.Reverted(request.Instance.GetUID(), live.GetUID(), manager)
 		c.changed(ctx, request, a.node, a.child.Key, reverted, "manager", manager)
 		message := fmt.Sprintf("%s: reverted a change by %q", about, manager)
 		if a.child.Key.Target != v1alpha1.TargetConsumer { // who works there is not for consumers to know
@@ -79,20 +80,11 @@ func existedBefore(instance *unstructured.Unstructured, a attempt) bool {
 func (c *Composer) changed(ctx context.Context, request Request, node *engine.NodePlan, key v1alpha1.ObjectKey, did action, more ...any) {
 	changedChildren.WithLabelValues(string(key.Target), string(did)).Inc()
 	logger(ctx, request).Info("child "+string(did), append([]any{
-		"node", node.ID, "target", key.Target, "child", childName(key),
+		"node", node.ID, "target", key.Target, "child", composing.ChildName(key),
 	}, more...)...)
 }
 
-// logger has the keys by which all lines about an instance can be found.
-func logger(ctx context.Context, request Request) klog.Logger {
-	return klog.FromContext(ctx).WithValues("blueprint", request.Program.Blueprint, "export", request.Program.Export.String(), "cluster", request.Consumer,
-		"instance", klog.KObj(request.Instance), "uid", request.Instance.GetUID())
-}
-
-// childName is resource and name of a child, such as deployments.apps/default/web.
-func childName(key v1alpha1.ObjectKey) string {
-	return path.Join(key.GroupResource.String(), key.Namespace, key.Name)
-}
+func logger(ctx context.Context, request Request) klog.Logger { return request.subject().Logger(ctx) }
 
 // record records an event of the instance.
 func (c *Composer) record(request Request, happened events.Event) {
@@ -101,7 +93,7 @@ func (c *Composer) record(request Request, happened events.Event) {
 }
 
 // tell logs a finding about a stored instance, and records an event for its user.
-func (c *Composer) tell(ctx context.Context, request Request, f finding, reason string) *problem {
+func (c *Composer) tell(ctx context.Context, request Request, f rejection.Finding, reason string) *rejection.Problem {
 	reported := c.report(ctx, request, f)
 	c.record(request, events.Event{Warning: true, Reason: reason, Message: reported.Error()})
 	return reported
@@ -113,14 +105,14 @@ func (c *Composer) recordBlocked(request Request, row v1alpha1.ComposedResource,
 		return
 	}
 	c.record(request, events.Event{
-		Warning: true, Reason: v1alpha1.ReasonDeletionBlocked, Message: describe(nodeOf(row), row.Key()) + " " + message,
+		Warning: true, Reason: v1alpha1.ReasonDeletionBlocked, Message: composing.Describe(nodeOf(row), row.Key()) + " " + message,
 	})
 }
 
 // childSpan is a span for all that is done to one child in a phase.
 func childSpan(ctx context.Context, id v1alpha1.NodeID, key v1alpha1.ObjectKey) (context.Context, func()) {
 	ctx, span := tracing.Start(ctx, "child",
-		attribute.String("node", string(id)), attribute.String("target", string(key.Target)), attribute.String("child", childName(key)))
+		attribute.String("node", string(id)), attribute.String("target", string(key.Target)), attribute.String("child", composing.ChildName(key)))
 	return ctx, func() { span.End(slowPhase) }
 }
 

@@ -7,6 +7,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -20,24 +22,31 @@ type lookup struct {
 	err     error
 }
 
-func (l lookup) finding() finding {
+func (l lookup) finding() rejection.Finding {
 	key := l.node.Reference.Object()
 	if l.node.Reference.Selector != nil {
 		key.Namespace = "" // of a list, not of an object
 	}
-	return finding{node: l.node, key: key, err: l.err}
+	return rejection.Finding{Node: l.node, Key: key, Err: l.err}
 }
 
 // plan makes a plan whose children can be written as they are.
 func (w *work) plan(ctx context.Context) *engine.Plan {
 	plan := w.readAndPlan(ctx)
+	// Data and policies come first: owners and marks follow from them.
 	w.request.Program.ReviewData(w.request.Instance, w.rows, w.observed)
+	// Any plan may show that a child only leaves with a dependency, which its user has not asked for.
 	w.attributeToDependencies(plan)
+	// A container of released children must stay. That is the last change of a policy.
 	w.keepPlannedContainers(plan)
+	// A binding may only own the children that their final policy lets go with it.
 	w.setOwners(plan)
+	// The marks repeat data and policy on each child, for a sweep that no longer has the instance.
 	w.setMarks(plan)
+	// These two fail new children before they are tried. They keep any error of the steps above.
 	w.protectSetup(plan)
 	w.denyNew(ctx, plan)
+	// This comes last, since the cause of a new revision replaces those that the rows have so far.
 	w.attributeToRevision(plan)
 	return plan
 }
@@ -47,12 +56,12 @@ func (w *work) plan(ctx context.Context) *engine.Plan {
 func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 	for {
 		input := w.planInput()
-		if w.dryRun { // a flood of requests would keep the CPU busy for minutes after their clients have left
+		if w.mode.checksOnly { // a flood of requests would keep the CPU busy for minutes after their clients have left
 			input.Abandoned = func() bool { return ctx.Err() != nil }
 		}
 		plan := w.request.Program.PlanWith(w.request.Instance, w.request.Consumer, input)
 		w.request.host = plan.Host
-		if w.guardNames(ctx, plan, w.dryRun) {
+		if w.guardNames(ctx, plan, w.mode.checksOnly) {
 			continue
 		}
 		unread, references := w.unread(plan)
@@ -68,10 +77,10 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 		if w.request.Reads != nil {
 			w.request.Reads(references)
 		}
-		for _, done := range inParallel(ctx, unread, w.readReference) {
+		for _, done := range composing.InParallel(ctx, unread, w.readReference) {
 			key, read := done.node.Reference.Key(), engine.ReadResult{Objects: done.objects}
 			if done.err != nil {
-				read.Failure = w.composer.report(ctx, w.readerOf(done.node), done.finding()).message
+				read.Failure = w.composer.report(ctx, w.readerOf(done.node), done.finding()).Message
 				w.unreadable[key] = done.err
 			}
 			w.references[key] = read
@@ -154,8 +163,8 @@ func (w *work) reread(key v1alpha1.ObjectKey) {
 }
 
 // unreadableReferences are the nodes of the plan whose references could not be read.
-func (w *work) unreadableReferences(plan *engine.Plan) []finding {
-	var findings []finding
+func (w *work) unreadableReferences(plan *engine.Plan) []rejection.Finding {
+	var findings []rejection.Finding
 	for _, node := range readingNodes(plan) {
 		if err := w.unreadable[node.Reference.Key()]; err != nil {
 			findings = append(findings, lookup{node: node, err: err}.finding())

@@ -1,12 +1,8 @@
 package compose
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"net/http"
-	"net/url"
-	"strings"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	webhookerrors "k8s.io/apiserver/pkg/admission/plugin/webhook/errors"
 
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -29,8 +25,8 @@ func node(id string, target v1alpha1.Target, gvr schema.GroupVersionResource) *e
 	}, Outcome: engine.Desired}
 }
 
-func about(n *engine.NodePlan, name string, err error) finding {
-	return finding{node: n, err: err, key: v1alpha1.ObjectKey{
+func about(n *engine.NodePlan, name string, err error) rejection.Finding {
+	return rejection.Finding{Node: n, Err: err, Key: v1alpha1.ObjectKey{
 		Target: n.Target, GroupResource: n.GVR.GroupResource(), Namespace: "ns", Name: name,
 	}}
 }
@@ -41,102 +37,6 @@ func requestOf(name string) Request {
 	instance.SetKind("Database")
 	instance.SetName(name)
 	return Request{Instance: instance, Program: &engine.Program{Export: v1alpha1.ExportKey{Cluster: "p", Name: "databases.example.org"}}}
-}
-
-func TestCodeIsThatOfWhatKeepsTheRequestFromSucceedingLongest(t *testing.T) {
-	n := node("n", v1alpha1.TargetConsumer, secrets)
-	denied := apierrors.NewForbidden(secrets.GroupResource(), "s", errors.New(`User "krop" cannot create resource "secrets" in API group "": access denied`))
-	inOrder := []struct {
-		err  error
-		code int32
-	}{
-		{fmt.Errorf("dial: %w", plane.ErrNotReachable), http.StatusServiceUnavailable},
-		{apierrors.NewBadRequest("malformed"), http.StatusBadRequest},
-		{denied, http.StatusForbidden},
-		{&existsError{object: &unstructured.Unstructured{}}, http.StatusConflict},
-		{&engine.ExpressionError{Node: "n", Message: "failed"}, http.StatusUnprocessableEntity},
-	}
-	var findings []finding
-	for _, c := range inOrder {
-		findings = append(findings, about(n, "s", c.err))
-		got := reject(requestOf("db"), findings).Status()
-		if got.Code != c.code {
-			t.Errorf("with %v on top: %d, want %d", c.err, got.Code, c.code)
-		}
-		if len(got.Details.Causes) != len(findings) {
-			t.Errorf("%d causes, want all %d", len(got.Details.Causes), len(findings))
-		}
-		if retry := got.Details.RetryAfterSeconds > 0; retry != (c.code == http.StatusServiceUnavailable) {
-			t.Errorf("%d: retry after %d", got.Code, got.Details.RetryAfterSeconds)
-		}
-	}
-}
-
-// TestNobodyIsMadeToWaitTenTimes has a plane that hangs: kubectl tries again by itself whenever it is told when to.
-func TestNobodyIsMadeToWaitTenTimes(t *testing.T) {
-	n := node("n", v1alpha1.TargetHost, secrets)
-	for _, cause := range []error{context.DeadlineExceeded, &url.Error{Op: "Get", Err: context.DeadlineExceeded}} {
-		got := reject(requestOf("db"), []finding{about(n, "s", fmt.Errorf("%w: %w", plane.ErrNotReachable, cause))}).Status()
-		if got.Code != http.StatusServiceUnavailable || got.Details.RetryAfterSeconds != 0 {
-			t.Errorf("with %v: %d, retry after %d", cause, got.Code, got.Details.RetryAfterSeconds)
-		}
-	}
-}
-
-func TestA429SaysWhenToTryAgainEvenIfAnotherCallHasTimedOut(t *testing.T) {
-	busy := about(node("far", v1alpha1.TargetProvider, secrets), "s", budget.Limits{}.Exceeded(budget.CallsPerPlane, ""))
-	late := about(node("near", v1alpha1.TargetConsumer, secrets), "s", fmt.Errorf("%w: %w", plane.ErrNotReachable, context.DeadlineExceeded))
-	for order, findings := range map[string][]finding{"busy first": {busy, late}, "late first": {late, busy}} {
-		got := reject(requestOf("db"), findings).Status()
-		if got.Code != http.StatusTooManyRequests || got.Details.RetryAfterSeconds == 0 {
-			t.Errorf("%s: %d, retry after %d", order, got.Code, got.Details.RetryAfterSeconds)
-		}
-	}
-}
-
-func TestWhatMayBeOverOnTheNextTryIsUnavailable(t *testing.T) {
-	n := node("n", v1alpha1.TargetProvider, secrets)
-	for _, err := range []error{
-		apierrors.NewServiceUnavailable("starting"), apierrors.NewTimeoutError("slow", 1), apierrors.NewTooManyRequestsError("busy"),
-		apierrors.NewGenericServerResponse(http.StatusNotFound, "POST", secrets.GroupResource(), "", "404 page not found", 0, true),
-	} {
-		if got := classify(requestOf("db"), about(n, "s", err)).code; got != http.StatusServiceUnavailable {
-			t.Errorf("%v: %d, want 503", err, got)
-		}
-	}
-}
-
-func TestChildrenOfAListThatFailAlikeAreToldOnce(t *testing.T) {
-	n := node("n", v1alpha1.TargetConsumer, secrets)
-	var findings []finding
-	for i := range 100 {
-		findings = append(findings, about(n, fmt.Sprint("s", i), fmt.Errorf("dial: %w", plane.ErrNotReachable)))
-	}
-	if got := reject(requestOf("db"), findings).Status().Details.Causes; len(got) != 1 {
-		t.Errorf("%d causes, want one", len(got))
-	}
-	for i := range findings {
-		findings[i].err = apierrors.NewBadRequest(fmt.Sprint("wrong ", i))
-	}
-	if got := reject(requestOf("db"), findings).Status().Details.Causes; len(got) != maxCauses {
-		t.Errorf("%d causes, want no more than %d", len(got), maxCauses)
-	}
-}
-
-func TestCausesOfAChildsAPIKeepTheirFields(t *testing.T) {
-	n := node("n", v1alpha1.TargetProvider, secrets)
-	said := apierrors.NewInvalid(schema.GroupKind{Kind: "Secret"}, "s", nil)
-	said.ErrStatus.Details.Causes = []metav1.StatusCause{
-		{Type: metav1.CauseTypeFieldValueRequired, Field: "type", Message: "Required value"},
-		{Type: metav1.CauseTypeFieldValueInvalid, Field: "data[a b]", Message: "Invalid value"},
-	}
-	got := reject(requestOf("db"), []finding{about(n, "s", said)}).Status()
-	if got.Code != http.StatusUnprocessableEntity || got.Details.Kind != "Database" || len(got.Details.Causes) != 2 {
-		t.Fatalf("got %+v", got)
-	}
-	if cause := got.Details.Causes[0]; cause.Field != "resources[n].type" || cause.Type != metav1.CauseTypeFieldValueRequired {
-		t.Errorf("cause %+v", cause)
-	}
 }
 
 func TestDryRunThatTellsNothingAboutTheWriteIsSkipped(t *testing.T) {
@@ -171,61 +71,6 @@ func TestDryRunThatTellsNothingAboutTheWriteIsSkipped(t *testing.T) {
 	}
 }
 
-// TestOnlyFieldsOfTheChildAreToldOfASharedPlane has a child that is an instance itself, whose children are others'.
-func TestOnlyFieldsOfTheChildAreToldOfASharedPlane(t *testing.T) {
-	said := apierrors.NewInvalid(schema.GroupKind{Kind: "Server"}, "s", nil)
-	said.ErrStatus.Message = "tenant-b has it"
-	said.ErrStatus.Details.Causes = []metav1.StatusCause{
-		{Type: metav1.CauseTypeFieldValueInvalid, Field: "spec.size", Message: "Invalid value"},
-		{Type: metav1.CauseTypeFieldValueDuplicate, Field: "resources[disk]", Message: "tenant-b has it"},
-	}
-	for target, causes := range map[v1alpha1.Target]int{v1alpha1.TargetConsumer: 2, v1alpha1.TargetProvider: 1, v1alpha1.TargetHost: 1} {
-		got := reject(requestOf("db"), []finding{about(node("n", target, secrets), "s", said)}).Status()
-		if len(got.Details.Causes) != causes || strings.Contains(got.Message, "tenant-b") != (target == v1alpha1.TargetConsumer) {
-			t.Errorf("%s: %s", target, got.Message)
-		}
-	}
-}
-
-func TestClaimToAcceptIsTheOneThatTheBlueprintHas(t *testing.T) {
-	databases := schema.GroupResource{Group: "db.example.org", Resource: "databases"}
-	read, written := []string{"get", "list", "watch"}, []string{"*", "get", "list", "watch", "create"}
-	const identity = "identityHash"
-	for name, c := range map[string]struct {
-		claimed  []string
-		resource schema.GroupResource
-		verbs    string
-		identity bool
-	}{
-		"only read":                      {read, secrets.GroupResource(), "[get, list, watch]", false},
-		"written":                        {written, secrets.GroupResource(), `["*"]`, false},
-		"of the instances' namespaces":   {nil, namespaces, "[get]", false},
-		"of an API that has an identity": {written, databases, `["*"]`, true},
-	} {
-		program := &engine.Program{}
-		if c.claimed != nil {
-			program.Claims = []v1alpha1.PermissionClaim{{Group: c.resource.Group, Resource: c.resource.Resource, Verbs: c.claimed}}
-		}
-		told := acceptance(program, c.resource)
-		if !strings.Contains(told, "verbs: "+c.verbs) || strings.Contains(told, identity) != c.identity {
-			t.Errorf("%s: %s", name, told)
-		}
-	}
-}
-
-func TestKindThatAConsumerHasNotBoundIsToBeBound(t *testing.T) {
-	const remedy = "bind the APIExport"
-	for target, want := range map[v1alpha1.Target]bool{v1alpha1.TargetConsumer: true, v1alpha1.TargetHost: false} {
-		key := v1alpha1.ObjectKey{Target: target, GroupResource: schema.GroupResource{Group: "db.example.org", Resource: "databases"}}
-		if told := notServed(key); strings.Contains(told, remedy) != want {
-			t.Errorf("%s: %s", target, told)
-		}
-	}
-	if told := notServed(v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, GroupResource: secrets.GroupResource()}); strings.Contains(told, remedy) {
-		t.Errorf("of a built-in kind: %s", told)
-	}
-}
-
 func TestExpressionThatFailsOnWhatAControllerWroteDoesNotKeepTheUserFromWriting(t *testing.T) {
 	late := &engine.ExpressionError{Node: "n", Expression: "int(n.status.port)", Message: "not a number"}
 	ofInput := &engine.ExpressionError{Node: "n", Expression: "int(schema.spec.port)", Fields: []string{"spec.port"}, Message: "not a number"}
@@ -244,5 +89,36 @@ func TestExpressionThatFailsOnWhatAControllerWroteDoesNotKeepTheUserFromWriting(
 		if got := c.work.blames(c.outcome, c.err); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestAParentWaitsForANestedInstanceByItsCauseAlone(t *testing.T) {
+	n, plan := node("n", v1alpha1.TargetConsumer, secrets), &engine.Plan{}
+	nested := &work{request: requestOf("inner")}
+	nested.mode.isWrite = true
+	nested.request.Instance.SetLabels(map[string]string{v1alpha1.LabelInstanceUID: "outer"})
+	_, err := nested.verdict(plan, []rejection.Finding{about(n, "s", hiddenObject())})
+	rejected, is := errors.AsType[*apierrors.StatusError](err)
+	if !is {
+		t.Fatalf("the nested instance gets %v", err)
+	}
+	sameWords := &apierrors.StatusError{ErrStatus: metav1.Status{Code: rejected.ErrStatus.Code, Message: rejected.ErrStatus.Message}}
+	if dependsOnOthers(plan, about(n, "inner", sameWords)) {
+		t.Error("the parent waits for whoever repeats krop's words")
+	}
+	rejected.ErrStatus.Message = "other words"
+	if !dependsOnOthers(plan, about(n, "inner", rejected)) {
+		t.Error("the parent does not wait")
+	}
+	if causes := reject(requestOf("outer"), []rejection.Finding{about(n, "inner", rejected)}).Status().Details.Causes; len(causes) != 1 {
+		t.Errorf("the parent's user gets the causes %v", causes)
+	}
+}
+
+func TestTheRowOfAHiddenObjectSaysSo(t *testing.T) {
+	request := requestOf("db")
+	got := rejection.Classify(request.subject(), about(node("n", v1alpha1.TargetConsumer, secrets), "s", hiddenObject()))
+	if got.Details == nil || got.Details.Conflict != v1alpha1.NameOfHiddenObject {
+		t.Errorf("got %+v", got.Details)
 	}
 }

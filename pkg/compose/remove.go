@@ -12,6 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/wave"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -28,7 +31,7 @@ type remover struct {
 	// spared are the children that inOrder has taken out of the inventory, and has left as they are.
 	spared []v1alpha1.ComposedResource
 	// holders serves the children that are deleted together; may be nil.
-	holders *holders
+	holders *nameguard.Holders
 	// began is when inOrder has chosen these children; may be zero.
 	began time.Time
 }
@@ -47,8 +50,8 @@ type removal struct {
 	gone bool
 	// spared says that it is only gone from the inventory.
 	spared bool
-	// explanation says what it waits for, if it isn't gone.
-	explanation
+	// Explanation says what it waits for, if it isn't gone.
+	composing.Explanation
 	err error
 }
 
@@ -62,8 +65,8 @@ func (r *remover) inOrder(ctx context.Context, rows, going []v1alpha1.ComposedRe
 		if len(batch) == 0 {
 			return rows, errors.Join(failures...)
 		}
-		r.holders, r.began = &holders{}, time.Now()
-		removals := inParallel(ctx, batch, r.remove)
+		r.holders, r.began = &nameguard.Holders{}, time.Now()
+		removals := composing.InParallel(ctx, batch, r.remove)
 		rows, going = without(rows, removals), without(going, removals)
 		for _, removal := range removals {
 			tried[removal.row.Key()] = true
@@ -89,7 +92,7 @@ func without(rows []v1alpha1.ComposedResource, removals []removal) []v1alpha1.Co
 		}
 		if tried {
 			row.State, row.WaitingFor = v1alpha1.StateDeleting, ""
-			removal.putInto(&row)
+			removal.PutInto(&row)
 		}
 		left = append(left, row)
 	}
@@ -118,7 +121,7 @@ func (r remover) find(ctx context.Context, row v1alpha1.ComposedResource) (found
 	case err == nil && r.request.owns(row, found.live):
 		return found, nil
 	case errors.Is(err, plane.ErrHostGone) && deletion.Decide(r.facts(row)).Removes():
-		logger(ctx, r.request).Info("child is left on a host that was given up", "host", r.request.hostKey().Name, "child", childName(row.Key()))
+		logger(ctx, r.request).Info("child is left on a host that was given up", "host", r.request.hostKey().Name, "child", composing.ChildName(row.Key()))
 		return located{}, nil
 	case err == nil, plane.IsGone(err), r.composer.stored().IsGone(ctx, r.request.instanceKey(), row):
 		return located{}, nil
@@ -218,26 +221,26 @@ func (r remover) release(ctx context.Context, row v1alpha1.ComposedResource, fou
 
 // failed is a child that may still exist.
 func (r remover) failed(ctx context.Context, row v1alpha1.ComposedResource, err error) removal {
-	failure := r.composer.tell(ctx, r.request, finding{node: nodeOf(row), key: row.Key(), err: err}, v1alpha1.ReasonChildFailed)
-	why := failure.explanation
-	why.message = "can't be deleted: " + why.message
-	return removal{row: row, explanation: why, err: failure}
+	failure := r.composer.tell(ctx, r.request, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err}, v1alpha1.ReasonChildFailed)
+	why := failure.Explanation
+	why.Message = "can't be deleted: " + why.Message
+	return removal{row: row, Explanation: why, err: failure}
 }
 
 // goingAway says of an object that is being deleted what holds it.
-func goingAway(live *unstructured.Unstructured, target v1alpha1.Target) explanation {
+func goingAway(live *unstructured.Unstructured, target v1alpha1.Target) composing.Explanation {
 	if finalizers := live.GetFinalizers(); len(finalizers) > 0 {
 		message := fmt.Sprintf("is being deleted and waits for finalizers %v", finalizers)
 		if why := composite.NotSynced(live, target); why != "" && !engine.IsInstance(live) {
 			message += ", and " + why
 		}
-		return explanation{reason: v1alpha1.ReasonWaitsForFinalizers, message: message}
+		return composing.Explanation{Reason: v1alpha1.ReasonWaitsForFinalizers, Message: message}
 	}
-	return explanation{reason: v1alpha1.ReasonDeleting, message: engine.BeingDeleted}
+	return composing.Explanation{Reason: v1alpha1.ReasonDeleting, Message: engine.BeingDeleted}
 }
 
 func (r remover) waitsFor(row v1alpha1.ComposedResource, live *unstructured.Unstructured) removal {
 	why := goingAway(live, row.Target)
-	r.composer.recordBlocked(r.request, row, live, why.message)
-	return removal{row: row, explanation: why}
+	r.composer.recordBlocked(r.request, row, live, why.Message)
+	return removal{row: row, Explanation: why}
 }

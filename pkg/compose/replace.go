@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -23,7 +25,7 @@ var errReplaced error = apierrors.NewServiceUnavailable("it was deleted to be re
 // no reason: they may do the same to the next child. Neither is a denial that names no field, as by a policy.
 func (a attempt) needsReplacement(live *unstructured.Unstructured) bool {
 	answer := apierrors.APIStatus(nil)
-	isRefused := errors.As(a.err, &answer) && len(fieldCauses(answer.Status())) > 0
+	isRefused := errors.As(a.err, &answer) && len(rejection.FieldCauses(answer.Status())) > 0
 	return (a.node.UpdatePolicy == v1alpha1.UpdateRunOnce || a.node.UpdatePolicy == v1alpha1.UpdateReplace && isRefused) &&
 		live != nil && a.child.HasOtherTemplate(live)
 }
@@ -40,7 +42,7 @@ func (w *work) replace(ctx context.Context, at plane.Plane, a attempt, live *uns
 	if err := w.checkSuccessor(ctx, at, a); err != nil {
 		return nil, err
 	}
-	if w.dryRun {
+	if w.mode.checksOnly {
 		return a.child.Object, nil
 	}
 	a.row = *cmp.Or(w.row(a.child.Key), &a.row) // one that is taken back has just got its row
@@ -88,22 +90,16 @@ func (w *work) replacer(ctx context.Context, node *engine.NodePlan, row v1alpha1
 	case decided.Verdict == deletion.Delete:
 		return r, nil
 	case decided.Verdict == deletion.Release:
-		return r, irreplaceable(fmt.Sprintf("the change would replace it, but its policy is %s", row.DeletionPolicy))
+		return r, rejection.Irreplaceable(fmt.Sprintf("the change would replace it, but its policy is %s", row.DeletionPolicy))
 	case decided.Kept == v1alpha1.KeptNotEmpty:
-		return r, irreplaceable("the change would replace it, but it contains other children")
+		return r, rejection.Irreplaceable("the change would replace it, but it contains other children")
 	default:
-		return r, irreplaceable(fmt.Sprintf("the change would replace it, but it holds data: that takes an update of the instance that changes nothing else, or a blueprint with the annotation %s", v1alpha1.AnnotationAllowDataLoss))
+		return r, rejection.Irreplaceable(fmt.Sprintf("the change would replace it, but it holds data: that takes an update of the instance that changes nothing else, or a blueprint with the annotation %s", v1alpha1.AnnotationAllowDataLoss))
 	}
 }
 
-// irreplaceable says why the rule keeps a child that would have to be replaced.
-type irreplaceable string
-
-// Error is for the instance's user.
-func (e irreplaceable) Error() string { return string(e) }
-
 // checkReplacements asks the rule about all children that dry runs have found to be replaced. It warns of the data that goes with them.
-func (w *work) checkReplacements(ctx context.Context, plan *engine.Plan) (findings []finding, warnings []string) {
+func (w *work) checkReplacements(ctx context.Context, plan *engine.Plan) (findings []rejection.Finding, warnings []string) {
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		for _, child := range node.Children {
@@ -113,9 +109,9 @@ func (w *work) checkReplacements(ctx context.Context, plan *engine.Plan) (findin
 			}
 			switch r, err := w.replacer(ctx, node, *row, state.live, hashOf(child.Object)); {
 			case err != nil:
-				findings = append(findings, finding{node: node, key: child.Key, err: err})
+				findings = append(findings, rejection.Finding{Node: node, Key: child.Key, Err: err})
 			case r.facts(*row).Data != v1alpha1.DataNone:
-				warnings = append(warnings, fmt.Sprintf("%s is replaced, which deletes its data", describe(node, child.Key)))
+				warnings = append(warnings, fmt.Sprintf("%s is replaced, which deletes its data", composing.Describe(node, child.Key)))
 			}
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -47,7 +49,7 @@ func (w *work) endRuns(ctx context.Context, inventory []v1alpha1.ComposedResourc
 		live := w.observed[row.Key()]
 		return live == nil || !isHeld(live) || row.RunHash != "" && row.RunResult == "" && !isTerminating(live)
 	})
-	return cmp.Or(inParallel(ctx, ended, func(ctx context.Context, row v1alpha1.ComposedResource) error {
+	return cmp.Or(composing.InParallel(ctx, ended, func(ctx context.Context, row v1alpha1.ComposedResource) error {
 		at, err := w.plane(ctx, row.Target)
 		if err == nil {
 			_, err = EndRun(ctx, at, w.request.version(row), w.observed[row.Key()])
@@ -55,6 +57,6 @@ func (w *work) endRuns(ctx context.Context, inventory []v1alpha1.ComposedResourc
 		if err == nil || isSuperseded(err) { // an event follows
 			return nil
 		}
-		return w.composer.report(ctx, w.request, finding{node: nodeOf(row), key: row.Key(), err: err})
+		return w.composer.report(ctx, w.request, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err})
 	})...)
 }

@@ -17,7 +17,7 @@ import (
 // Safeguard writes what keeps the children of a paused instance from being deleted by mistake: the marks that they lack, and the present
 // bindings as owners. It takes no protection away, since the instance may come from a backup that is older than its children.
 func (c *Composer) Safeguard(ctx context.Context, request Request) error {
-	w, err := c.begin(ctx, request, false)
+	w, err := c.begin(ctx, request, modeOf(request, forApply))
 	if err != nil {
 		return err
 	}

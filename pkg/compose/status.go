@@ -14,6 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -62,7 +65,7 @@ func (w *work) intended(plan *engine.Plan, rows []v1alpha1.ComposedResource) sta
 func (w *work) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource) v1alpha1.Composition {
 	return v1alpha1.Composition{
 		GraphRevision: w.request.Program.Revision, Previous: w.previous(), Rejected: w.request.Rejected, Host: plan.Host, Move: w.move,
-		Counter: w.counter, NamespaceUID: deletion.NamespaceOf(w.request.Instance), Composite: w.takeover.identity,
+		Counter: w.counter, NamespaceUID: deletion.NamespaceOf(w.request.Instance), Composite: w.takeover.Identity,
 		ObservedGeneration: w.request.Instance.GetGeneration(), Resources: rows, References: w.describeReferences(plan),
 	}
 }
@@ -74,13 +77,13 @@ func (c *Composer) evaluated(request Request, plan *engine.Plan, composition v1a
 	var err error
 	if s.author, s.unknown, err = plan.Conditions(s.health.Conditions); err != nil {
 		s.health = c.summarize(request, plan, composition.Resources, fmt.Errorf("conditions: %w", err))
-		s.stalled = isLasting(request, finding{err: err})
+		s.stalled = isLasting(request, rejection.Finding{Err: err})
 	}
 	if s.composition.StatusWaitingFor = ""; s.health.Summary == v1alpha1.SummaryActive && len(plan.StatusWaiting) > 0 {
 		s.composition.StatusWaitingFor = engine.Truncated(plan.StatusWaiting[0].String())
 	}
 	s.observeStability(plan)
-	s.health.Conditions = slices.Concat(s.health.Conditions, request.responsive(s), sharingConditions(plan, s.author), dataRecreated(s))
+	s.health.Conditions = slices.Concat(s.health.Conditions, request.responsive(s), nameguard.Conditions(plan, s.author), dataRecreated(s))
 	return s
 }
 
@@ -88,7 +91,7 @@ func (c *Composer) evaluated(request Request, plan *engine.Plan, composition v1a
 // others keep changing.
 func (c *Composer) summarize(request Request, plan *engine.Plan, rows []v1alpha1.ComposedResource, err error) engine.Health {
 	health := engine.Summarize(plan, rows, err)
-	changing := c.contestedChildren(request, rows)
+	changing := c.contests.Describe(request.Instance.GetUID(), rows)
 	for i := range health.Conditions {
 		switch condition := &health.Conditions[i]; {
 		case condition.Type == v1alpha1.ConditionProgressing:
@@ -122,7 +125,7 @@ func describeRejected(kept int64, rejected v1alpha1.RejectedRevision) string {
 
 // failedChildren are the children that could not be read, checked or written, with those that only the inventory lists, and the
 // references that could not be read.
-func (w *work) failedChildren(plan *engine.Plan) []finding {
+func (w *work) failedChildren(plan *engine.Plan) []rejection.Finding {
 	findings := w.unreadableReferences(plan)
 	planned := map[v1alpha1.ObjectKey]bool{}
 	for i := range plan.Nodes {
@@ -130,13 +133,13 @@ func (w *work) failedChildren(plan *engine.Plan) []finding {
 		for _, child := range node.Children {
 			planned[child.Key] = true
 			if err := w.child(child.Key).err; err != nil {
-				findings = append(findings, finding{node: node, key: child.Key, err: err})
+				findings = append(findings, rejection.Finding{Node: node, Key: child.Key, Err: err})
 			}
 		}
 	}
 	for _, row := range w.rows {
 		if err := w.child(row.Key()).err; row.Name != "" && !planned[row.Key()] && err != nil {
-			findings = append(findings, finding{node: nodeOf(row), key: row.Key(), err: err})
+			findings = append(findings, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err})
 		}
 	}
 	return findings
@@ -152,7 +155,7 @@ func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
 		w.describeAwaited(plan, &rows[i])
 	}
 	w.describeNotValidYet(plan, rows)
-	w.diagnose(plan, rows)
+	w.diagnoser(plan).Explain(rows)
 	w.request.acknowledgeLosses(rows)
 	rows = keepMessages(rows, w.stored)
 	failed := map[string]v1alpha1.ComposedResource{}
@@ -179,23 +182,23 @@ func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 	case row.State == v1alpha1.StateDeleting: // Prune also looks at what the child contains
 		*row = decided(*row, deletion.Facts{Cause: causeOf(plan, *row), Data: row.HoldsData, Policy: row.DeletionPolicy})
 	case errors.Is(state.err, context.Canceled): // nothing is wrong with the child: there was no time for it
-	case errors.Is(state.err, errOvertaken):
+	case errors.Is(state.err, rejection.ErrOvertaken):
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""
-		explanation{reason: v1alpha1.ReasonNotWritten, message: engine.Describe(*row) + ": " + errOvertaken.Error()}.putInto(row)
+		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + ": " + rejection.ErrOvertaken.Error()}.PutInto(row)
 	case state.err != nil:
 		row.State, row.WaitingFor = v1alpha1.StateFailed, ""
 		if w.awaitsClaim(key.Target, state.err) {
 			row.State = v1alpha1.StatePending
 		}
-		classify(w.request, finding{node: nodeOf(*row), key: key, err: state.err}).putInto(row)
+		rejection.Classify(w.request.subject(), rejection.Finding{Node: nodeOf(*row), Key: key, Err: state.err}).PutInto(row)
 	case state.skipped != nil:
 		row.State = v1alpha1.StateUnverified
-		explanation{reason: v1alpha1.ReasonNotWritten, message: state.skipped.Error()}.putInto(row)
+		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: state.skipped.Error()}.PutInto(row)
 	case observed != nil && isTerminating(observed) && !plan.IsCleanedUp(*row):
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""
 		why := goingAway(observed, row.Target)
-		why.message = engine.Describe(*row) + " " + why.message + engine.CreatedAgain
-		why.putInto(row)
+		why.Message = engine.Describe(*row) + " " + why.Message + engine.CreatedAgain
+		why.PutInto(row)
 	}
 	if engine.IsPipelineReason(planned) && row.Reason != v1alpha1.ReasonNameTaken && row.Reason != v1alpha1.ReasonHostGivenUp {
 		row.Reason = planned // whatever else passes, the child can't be written before the pipeline works
@@ -230,7 +233,7 @@ func await(row *v1alpha1.ComposedResource, reason, message string) {
 	if engine.IsPipelineReason(row.Reason) {
 		reason = row.Reason
 	}
-	explanation{reason: reason, message: message}.putInto(row)
+	composing.Explanation{Reason: reason, Message: message}.PutInto(row)
 }
 
 // numbers in an answer change from one attempt to the next: what a quota has used, ports, times.
@@ -376,4 +379,12 @@ func mergeConditions(instance *unstructured.Unstructured, s status) ([]metav1.Co
 		conditions = append(conditions, *meta.FindStatusCondition(known, g.Type))
 	}
 	return append(conditions, others...), nil
+}
+
+// nodeOf is what a row tells of its node.
+func nodeOf(row v1alpha1.ComposedResource) *engine.NodePlan {
+	gvr := row.GVR()
+	return &engine.NodePlan{Node: &engine.Node{
+		ID: v1alpha1.NodeID(row.ID), Target: row.Target, GVR: gvr, GVK: gvr.GroupVersion().WithKind(row.Kind),
+	}}
 }

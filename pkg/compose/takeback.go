@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -96,13 +97,13 @@ func isWrittenFor(object *unstructured.Unstructured, instance types.UID) bool {
 
 // inTheWay is the error for an object that the instance may not take.
 func (w *work) inTheWay(a attempt) error {
-	exists := &existsError{object: a.foreign, policy: a.node.ConflictPolicy}
-	if err := w.checkNamespace(a); err != nil && !exists.isRetained() {
+	exists := &rejection.ExistsError{Object: a.foreign, Policy: a.node.ConflictPolicy}
+	if err := w.checkNamespace(a); err != nil && !exists.IsRetained() {
 		return err
 	}
 	if controller := w.foreignController(a); controller != nil && w.isAvailable(a) {
-		exists.public = true // but for its controller, the instance would have the whole object
-		exists.remedy = fmt.Sprintf("it already exists and would be deleted with its controller %q: krop adopts it once that owner reference is removed",
+		exists.Public = true // but for its controller, the instance would have the whole object
+		exists.Remedy = fmt.Sprintf("it already exists and would be deleted with its controller %q: krop adopts it once that owner reference is removed",
 			engine.Truncated(controller.Kind+"/"+controller.Name))
 		return exists
 	}
@@ -110,11 +111,11 @@ func (w *work) inTheWay(a attempt) error {
 	switch other := a.foreign.GetAnnotations()[v1alpha1.AnnotationInstance]; {
 	case other != "" && !w.request.isNamedBy(a.foreign) && !w.request.isCopyFor(a.node.Node, a.foreign):
 	case w.isRetainedByUnbinding(a.foreign):
-		exists.remedy = "it holds data that was retained when its instance was deleted with the APIBinding: " + handOver
-		exists.conflict = v1alpha1.NameOfReleasableObject
+		exists.Remedy = "it holds data that was retained when its instance was deleted with the APIBinding: " + handOver
+		exists.Conflict = v1alpha1.NameOfReleasableObject
 	case a.isReplaced():
-		exists.remedy = "it already exists and has replaced the child of this instance: " + handOver
-		exists.conflict = v1alpha1.NameOfReleasableObject
+		exists.Remedy = "it already exists and has replaced the child of this instance: " + handOver
+		exists.Conflict = v1alpha1.NameOfReleasableObject
 	}
 	return exists
 }

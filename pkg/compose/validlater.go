@@ -10,6 +10,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -20,7 +22,7 @@ import (
 const waitsForSiblings = " is not valid yet, and waits for other children: "
 
 // lackingValues are the rejected children that a value from a sibling could make valid.
-func (w *work) lackingValues(plan *engine.Plan) (lacking []finding) {
+func (w *work) lackingValues(plan *engine.Plan) (lacking []rejection.Finding) {
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		if !node.Composed {
@@ -28,7 +30,7 @@ func (w *work) lackingValues(plan *engine.Plan) (lacking []finding) {
 		}
 		for _, child := range node.Children {
 			if err := w.child(child.Key).err; w.mayBecomeValid(child, err) {
-				lacking = append(lacking, finding{node: node, key: child.Key, err: err})
+				lacking = append(lacking, rejection.Finding{Node: node, Key: child.Key, Err: err})
 			}
 		}
 	}
@@ -45,7 +47,7 @@ func (w *work) mayBecomeValid(child engine.Child, err error) bool {
 	}
 	rejected := composite.Rejected{Object: child.Object, Instance: w.request.Instance, Key: child.ProducedKey}
 	if details := answer.Status().Details; details != nil {
-		rejected.Causes = distinct(details.Causes)
+		rejected.Causes = rejection.Distinct(details.Causes)
 	}
 	for _, step := range w.request.Program.Pipeline.Steps {
 		if step.Function != v1alpha1.FunctionAutoReady {
@@ -65,10 +67,10 @@ func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
 	unfinished, written := w.siblingsToCome(plan, lacking)
 	for _, f := range lacking {
 		// An update that breaks an existing child gets no credit for siblings that it doesn't touch.
-		row := w.row(f.key)
-		breaks := w.dryRun && w.child(f.key).live != nil && row != nil && row.Reason != v1alpha1.ReasonNotValidYet
+		row := w.row(f.Key)
+		breaks := w.mode.checksOnly && w.child(f.Key).live != nil && row != nil && row.Reason != v1alpha1.ReasonNotValidYet
 		if written || unfinished && !breaks {
-			waiting[f.key] = engine.Truncated(w.describeLack(f))
+			waiting[f.Key] = engine.Truncated(w.describeLack(f))
 		}
 	}
 	return waiting
@@ -76,15 +78,15 @@ func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
 
 // siblingsToCome says whether a child may still bring a value, and whether one is about to be created or changed. Children that lack one, or that come
 // after such a child, bring none.
-func (w *work) siblingsToCome(plan *engine.Plan, lacking []finding) (unfinished, written bool) {
+func (w *work) siblingsToCome(plan *engine.Plan, lacking []rejection.Finding) (unfinished, written bool) {
 	for _, row := range engine.Rows(plan, nil) {
 		node := plan.Node(v1alpha1.NodeID(row.ID))
 		state := cmp.Or(w.children[row.Key()], &childState{})
 		if row.State == v1alpha1.StateIgnored || composite.IsConnectionKey(row.ProducedKey) || !node.Produced || w.isBlocked(node) ||
-			w.isRejectedBelow(node, row) || slices.ContainsFunc(lacking, func(f finding) bool { return f.key == row.Key() }) {
+			w.isRejectedBelow(node, row) || slices.ContainsFunc(lacking, func(f rejection.Finding) bool { return f.Key == row.Key() }) {
 			continue
 		}
-		written = written || w.dryRun && state.attempts > 0 && (state.live == nil || state.settled != hashOf(state.live))
+		written = written || w.mode.checksOnly && state.attempts > 0 && (state.live == nil || state.settled != hashOf(state.live))
 		unfinished = unfinished || row.State != v1alpha1.StateReady || state.live != nil && composite.AwaitsController(state.live)
 	}
 	return unfinished, written
@@ -101,23 +103,23 @@ func (w *work) isRejectedBelow(node *engine.NodePlan, row v1alpha1.ComposedResou
 }
 
 // describeLack sorts the causes. API servers list them in any order, and each pass would write another status.
-func (w *work) describeLack(f finding) string {
-	p := classify(w.request, f)
+func (w *work) describeLack(f rejection.Finding) string {
+	p := rejection.Classify(w.request.subject(), f)
 	var fields []string
-	for _, cause := range p.causes {
+	for _, cause := range p.Causes {
 		if cause.Field != "" && cause.Field != "<nil>" {
 			fields = append(fields, cause.Field+": "+cause.Message)
 		}
 	}
 	slices.Sort(fields)
-	row := v1alpha1.ComposedResource{Target: f.key.Target, Kind: f.node.GVK.Kind, Namespace: f.key.Namespace, Name: f.key.Name}
-	return engine.Describe(row) + waitsForSiblings + cmp.Or(strings.Join(fields, "; "), p.message)
+	row := v1alpha1.ComposedResource{Target: f.Key.Target, Kind: f.Node.GVK.Kind, Namespace: f.Key.Namespace, Name: f.Key.Name}
+	return engine.Describe(row) + waitsForSiblings + cmp.Or(strings.Join(fields, "; "), p.Message)
 }
 
 // failedForGood are the failed children without those that are not valid yet.
-func (w *work) failedForGood(plan *engine.Plan) []finding {
+func (w *work) failedForGood(plan *engine.Plan) []rejection.Finding {
 	waiting := w.notValidYet(plan)
-	return slices.DeleteFunc(w.failedChildren(plan), func(f finding) bool { return waiting[f.key] != "" })
+	return slices.DeleteFunc(w.failedChildren(plan), func(f rejection.Finding) bool { return waiting[f.Key] != "" })
 }
 
 func (w *work) describeNotValidYet(plan *engine.Plan, rows []v1alpha1.ComposedResource) {
@@ -130,17 +132,17 @@ func (w *work) describeNotValidYet(plan *engine.Plan, rows []v1alpha1.ComposedRe
 		switch row := &rows[i]; {
 		case waiting[row.Key()] != "":
 			row.State = v1alpha1.StatePending
-			explanation{reason: v1alpha1.ReasonNotValidYet, message: waiting[row.Key()]}.putInto(row)
+			composing.Explanation{Reason: v1alpha1.ReasonNotValidYet, Message: waiting[row.Key()]}.PutInto(row)
 		case row.Nested && w.isRejectedBelow(plan.Node(v1alpha1.NodeID(row.ID)), *row) && isUnfinished():
 			row.State = v1alpha1.StateApplied
-			explanation{reason: v1alpha1.ReasonNotValidYet, message: engine.Describe(*row) + waitsForSiblings + row.Message}.putInto(row)
+			composing.Explanation{Reason: v1alpha1.ReasonNotValidYet, Message: engine.Describe(*row) + waitsForSiblings + row.Message}.PutInto(row)
 		}
 	}
 }
 
 func notValidWarnings(rows []v1alpha1.ComposedResource) (warnings []string) {
 	for i := range rows {
-		if rows[i].Reason == v1alpha1.ReasonNotValidYet && len(warnings) < maxCauses {
+		if rows[i].Reason == v1alpha1.ReasonNotValidYet && len(warnings) < rejection.MaxCauses {
 			warnings = append(warnings, rows[i].Message)
 		}
 	}

@@ -4,13 +4,16 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/optional"
+	"go.opendefense.cloud/krop/internal/composing/handover"
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
+	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -22,10 +25,7 @@ import (
 type work struct {
 	composer *Composer
 	request  Request
-	// dryRun says that children are checked and not written.
-	dryRun bool
-	// stopsAtLimits says that a plan over a limit gets no further reads and dry runs. They can take seconds, and so can the next plan.
-	stopsAtLimits bool
+	mode     mode
 	// rows are the inventory. When a child is known to be gone, its row loses the UID, so that another child of the same name can
 	// be created.
 	rows []v1alpha1.ComposedResource
@@ -50,19 +50,20 @@ type work struct {
 	// references is what the instance refers to, and unreadable why it could not be read.
 	references engine.ReadResults
 	unreadable map[engine.ReferenceKey]error
-	guards     *guards
 	// unsettled are the nodes with children that must still be written or have failed, and all nodes that depend on them. Their
 	// dependents wait, since the next plan may change them.
 	unsettled map[v1alpha1.NodeID]bool
 	// owners are references to the consumer's bindings. unbound is the error if they can't be determined.
-	owners   []metav1.OwnerReference
-	unbound  error
-	calls    calls
-	takeover takeover
-	// setup is findSetup, called once.
-	setup func() *namespaceSetup
+	owners  []metav1.OwnerReference
+	unbound error
+	calls   calls
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
 	instances optional.InstanceReader
+
+	// These subjects keep their own state.
+	takeover     handover.Takeover
+	setup        *namespacesetup.Setup
+	checkedNames nameguard.Memory
 }
 
 // childState is what is known about one child.
@@ -87,17 +88,17 @@ type childState struct {
 	rejected string
 }
 
-func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*work, error) {
+// begin finds what all plans of a call rest on: the inventory, the owners of children, a handover and the Host.
+func (c *Composer) begin(ctx context.Context, request Request, mode mode) (*work, error) {
 	composition, err := engine.CompositionOf(request.Instance)
 	if err != nil {
 		return nil, err
 	}
 	w := &work{
-		composer: c, request: request, dryRun: dryRun, stored: composition.Resources, revision: composition.GraphRevision, counter: composition.Counter,
+		composer: c, request: request, mode: mode, stored: composition.Resources, revision: composition.GraphRevision, counter: composition.Counter,
 		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{}, move: composition.Move, workloadChanged: composition.WorkloadChanged,
-		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, guards: &guards{checks: map[nameUse]nameCheck{}},
+		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, setup: namespacesetup.New(c.planes, c.Fleet, c.setups),
 	}
-	w.setup = sync.OnceValue(w.findSetup)
 	if !w.movesRevision() {
 		request.Program.CompleteRows(composition.Resources)
 	}
@@ -110,6 +111,7 @@ func (c *Composer) begin(ctx context.Context, request Request, dryRun bool) (*wo
 	if err := w.beginTakeover(ctx, composition); err != nil {
 		return nil, err
 	}
+	// A handover decides about the Host, so it comes first.
 	if err := w.schedule(ctx); err != nil {
 		return nil, err
 	}
@@ -151,7 +153,7 @@ func (w *work) plane(ctx context.Context, target v1alpha1.Target) (plane.Plane, 
 }
 
 func (w *work) writeOptions() plane.WriteOptions {
-	return plane.WriteOptions{FieldManager: engine.FieldManager(w.request.Instance.GetUID()), DryRun: w.dryRun}
+	return plane.WriteOptions{FieldManager: engine.FieldManager(w.request.Instance.GetUID()), DryRun: w.mode.checksOnly}
 }
 
 // createOptions has the API server check the fields of a produced object. Those of a template were checked when it was compiled.
@@ -232,7 +234,7 @@ func (w *work) next(plan *engine.Plan) []attempt {
 				w.unsettled[node.ID] = true
 			case !w.isSettled(state, try):
 				w.unsettled[node.ID] = true
-				if w.dryRun && node.Produced && child.Observed != nil && child.Observed.GetUID() == "" { // it still doesn't exist
+				if w.mode.checksOnly && node.Produced && child.Observed != nil && child.Observed.GetUID() == "" { // it still doesn't exist
 					try.child.Observed, try.foreign = nil, state.live
 				}
 				next = append(next, try)
@@ -314,12 +316,12 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 	if a.replaces = a.needsReplacement(live); a.replaces {
 		a.answer, a.err = w.replace(ctx, at, a, live)
 	}
-	a.err = explainQuantities(a.child.Object, concise(w.hideGenerated(a), a.node.UpdatePolicy))
+	a.err = rejection.ExplainQuantities(a.child.Object, rejection.Concise(w.hideGenerated(a), a.node.UpdatePolicy))
 	if errors.Is(a.err, errReplaced) || apierrors.IsAlreadyExists(a.err) || apierrors.IsConflict(a.err) || live != nil && plane.IsGone(a.err) {
 		now := w.read(ctx, reading{key: a.child.Key, gvr: a.node.GVR})
 		a.found = &now
 	}
-	if a.err == nil && !w.dryRun {
+	if a.err == nil && !w.mode.checksOnly {
 		w.noteNormalized(planned, a.answer)
 		w.composer.wrote(ctx, w.request, a, live)
 	}
@@ -338,11 +340,11 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 	case a.err == nil:
 		state.foreign, state.replaces = nil, a.replaces
 		// The next attempt gives up external fields, and reverts what others have done to a nested instance during this one.
-		if w.dryRun || a.ownedExternal(a.answer) == nil && !engine.IsNested(a.answer) {
+		if w.mode.checksOnly || a.ownedExternal(a.answer) == nil && !engine.IsNested(a.answer) {
 			state.settled = a.hash()
 		}
 		w.observed[key] = a.answer
-		if w.dryRun {
+		if w.mode.checksOnly {
 			break
 		}
 		state.live = a.answer
@@ -353,7 +355,7 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 	case a.found != nil && again && !a.isBlockedBelow():
 		w.recordRead(*a.found)
 	case a.isOvertaken():
-		state.err = errOvertaken
+		state.err = rejection.ErrOvertaken
 	case isSkipped(a.err):
 		state.settled, state.skipped = a.hash(), a.err
 	case lacksNamespace(a.err) && creates(plan, a.node.Target, namespaces) && again:

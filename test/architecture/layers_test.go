@@ -38,6 +38,7 @@ var layers = map[string]placement{
 	"internal/api":        {below, "server, agent and commands must read an object alike"},
 	"internal/admission":  {below, "a write asks it before anything is stored"},
 	"internal/deletion":   {below, "everything that deletes asks the same rule"},
+	"internal/composing":  {below, "each subject of a pass gets what it needs from pkg/compose, and cannot reach the rest"},
 	"internal/storage":    {below, "it keeps bytes, whatever they mean"},
 	"internal/concurrent": {below, "everybody waits and queues"},
 	"internal/clients":    {below, "they reach other servers, whoever asks"},

@@ -26,7 +26,6 @@ var textReaders = map[string]string{
 	"internal/commands/manifest:located":  "the YAML parser has the line only in its text",
 	"pkg/cli:decodeStrictly":              "a strict decoder has the unknown field only in its text",
 	"pkg/compose:isInvalidAnywhere":       "only a prefix tells a webhook's denial from the API server's own",
-	"pkg/compose:reasonOfAnswer":          "an exceeded quota is a 403 without a cause",
 	"pkg/compose:skipped":                 "a webhook without dry runs is a 400 without a cause",
 	"pkg/engine/kro:isMissing":            "CEL exports no type for a missing key",
 	"pkg/engine/kro:mayBeOfNull":          "CEL exports no type for an operation on null",
@@ -40,6 +39,8 @@ var textReaders = map[string]string{
 	"pkg/plane:asInvalid":                 "API servers name unknown and mistyped fields only in their text",
 	"pkg/registry/etcd:isEarlyCompaction": "raft only logs this error",
 
+	"internal/composing/rejection:ReasonOfAnswer": "an exceeded quota is a 403 without a cause",
+
 	// What earlier releases have stored. Their words can't change any more.
 	"pkg/engine:storedReason":          "their rows have no reason",
 	"pkg/graph:earlierDiagnosis":       "their rows have no reason",
@@ -48,8 +49,6 @@ var textReaders = map[string]string{
 	// These only change how a text is shown.
 	"internal/kinds/operations:withoutAddresses": "leaves out krop's addresses",
 	"pkg/cli:details":               "prints a fatal result once",
-	"pkg/compose:concise":           "shortens an API server's answer",
-	"pkg/compose:withoutLongValue":  "shortens an API server's answer",
 	"pkg/engine:withoutExpression":  "shortens a message for a column",
 	"pkg/engine/kro:inWords":        "rephrases CEL's compiler",
 	"pkg/engine/kro:issueHint":      "adds a hint to the words of CEL's compiler",
@@ -60,6 +59,9 @@ var textReaders = map[string]string{
 	"pkg/graph:short":               "leaves out the object that the line names",
 	"pkg/registry/kind:expectation": "leaves out a quoted value",
 	"pkg/registry/kind:withoutBody": "leaves out the quoted request",
+
+	"internal/composing/rejection:Concise":          "shortens an API server's answer",
+	"internal/composing/rejection:withoutLongValue": "shortens an API server's answer",
 }
 
 func TestNothingDecidesByTheTextOfAMessage(t *testing.T) {

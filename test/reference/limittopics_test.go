@@ -54,7 +54,7 @@ var topics = []topic{
 		{"internal/admission/policy", "policyTimeout", "time for all policies of one phase, including the wait for a CPU", "seconds", "504"},
 	}},
 	{"Requests and watches", "bounds_server.go", []constant{
-		{"pkg/compose", "maxCauses", "number of children's errors in a rejection", "", leftOut},
+		{"internal/composing/rejection", "MaxCauses", "number of children's errors in a rejection", "", leftOut},
 		{"pkg/apiserver", "maxWaiting", "number of the workspace's waiting reads, and of its waiting writes", "", budget.Busy},
 		{"pkg/apiserver", "requestTimeout", "time for a request other than a watch", "seconds", "504"},
 		{"pkg/plane", "callTimeout", "time for one call to the API server of a child", "seconds", callFails},

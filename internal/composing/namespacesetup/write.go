@@ -1,4 +1,4 @@
-package compose
+package namespacesetup
 
 import (
 	"cmp"
@@ -13,23 +13,28 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/util/retry"
 
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
+// namespaceManager is the field manager of isolated namespaces, which belong to no instance.
+const namespaceManager = "krop"
+
 // writeSetup creates an isolated namespace, and writes those of its labels and objects that differ. One that fails does not stop the others.
-func (w *work) writeSetup(ctx context.Context, name string) error {
-	at, err := w.plane(ctx, v1alpha1.TargetHost)
+func (s *Setup) writeSetup(ctx context.Context, of composing.Instance, name string) error {
+	at, err := of.Plane(ctx, s.planes, v1alpha1.TargetHost)
 	if err != nil {
 		return err
 	}
-	if err := w.ensureIsolated(ctx, name); err != nil {
+	if err := s.ensureIsolated(ctx, of, name); err != nil {
 		return err
 	}
-	first := labelNamespace(ctx, at, name, w.setup().labels)
+	first := labelNamespace(ctx, at, name, s.wanted(of).labels)
 	isRace := func(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
-	for _, object := range w.setup().objects {
+	for _, object := range s.wanted(of).objects {
 		if err := retry.OnError(retry.DefaultRetry, isRace, func() error { return writeNamespaceObject(ctx, at, name, object) }); err != nil {
 			first = cmp.Or(first, fmt.Errorf("%s %s/%s: %w", object.Object.GetKind(), name, object.Key.Name, err))
 		}
@@ -43,10 +48,13 @@ func labelNamespace(ctx context.Context, at plane.Plane, name string, wanted lab
 	if len(wanted) == 0 {
 		return nil
 	}
-	gvr, manager := namespaces.WithVersion("v1"), namespaceManager+".labels."+engine.HashOf(slices.Sorted(maps.Keys(wanted)))
+	gvr, manager := composing.Namespaces.WithVersion("v1"), namespaceManager+".labels."+engine.HashOf(slices.Sorted(maps.Keys(wanted)))
 	live, err := at.Get(ctx, plane.Object{GVR: gvr, Name: name})
-	if err != nil || isManagedBy(live, manager) && wanted.AsSelectorPreValidated().Matches(labels.Set(live.GetLabels())) {
+	if err != nil {
 		return err
+	}
+	if isManagedBy(live, manager) && wanted.AsSelectorPreValidated().Matches(labels.Set(live.GetLabels())) {
+		return nil
 	}
 	desired, same := &unstructured.Unstructured{}, &unstructured.Unstructured{}
 	desired.SetGroupVersionKind(live.GroupVersionKind())
@@ -62,29 +70,11 @@ func isManagedBy(object *unstructured.Unstructured, manager string) bool {
 }
 
 func checkIsOfSetup(live *unstructured.Unstructured) error {
-	_, isOurs := live.GetAnnotations()[v1alpha1.AnnotationNamespaceSetup]
-	if engine.Marked(live) || !isOurs && !isManagedBy(live, namespaceManager) {
-		return &existsError{object: live, public: true, conflict: v1alpha1.NameReserved,
-			remedy: fmt.Sprintf("its namespace needs the provider's %s %q, but another object has that name: tell the provider", live.GetKind(), live.GetName())}
-	}
-	return nil
-}
-
-// checkSetupNames fails if something else has the name of one of the namespace's objects, such as a copy that came with restored data.
-func (w *work) checkSetupNames(ctx context.Context, namespace string) error {
-	at, err := w.plane(ctx, v1alpha1.TargetHost)
-	if err != nil {
-		return err
-	}
-	for _, object := range w.setup().objects {
-		gvr := object.Key.GroupResource.WithVersion(object.Object.GroupVersionKind().Version)
-		live, err := at.Get(ctx, plane.Object{GVR: gvr, Namespace: namespace, Name: object.Key.Name})
-		if err == nil {
-			err = checkIsOfSetup(live)
-		}
-		if err != nil && !apierrors.IsNotFound(err) {
-			return err
-		}
+	_, isAnnotated := live.GetAnnotations()[v1alpha1.AnnotationNamespaceSetup]
+	isOurs := isAnnotated || isManagedBy(live, namespaceManager)
+	if engine.Marked(live) || !isOurs {
+		return &rejection.ExistsError{Object: live, Public: true, Conflict: v1alpha1.NameReserved,
+			Remedy: fmt.Sprintf("its namespace needs the provider's %s %q, but another object has that name: tell the provider", live.GetKind(), live.GetName())}
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package compose
+package handover
 
 import (
 	"fmt"
@@ -9,38 +9,38 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// stopsForHanded stops the pipeline if its answer would leave a running resource for a new one, and says whether it has.
-func (w *work) stopsForHanded(plan *engine.Plan) bool {
-	if w.takeover.record == nil || plan.Answer == nil || w.calls.stopped != nil {
-		return false
+// CheckAnswer fails if the pipeline's answer would leave a running resource for a new one.
+func (t *Takeover) CheckAnswer(plan *engine.Plan) error {
+	if t.record == nil || plan.Answer == nil {
+		return nil
 	}
-	left := w.takeover.unreturned(plan)
-	if len(w.takeover.waiting) < len(w.takeover.record.Objects) {
+	left := t.unreturned(plan)
+	if len(t.waiting) < len(t.record.Objects) {
 		left = nil // a leftover doesn't keep a running instance from growing
 	}
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
-			if why := w.whyDuplicate(plan, child, left); why != "" {
-				w.stop(&engine.BadAnswerError{Message: fmt.Sprintf("object %q: %s", child.ProducedKey, why)})
-				return true
+			if why := t.whyDuplicate(plan, child, left); why != "" {
+				return &engine.BadAnswerError{Message: fmt.Sprintf("object %q: %s", child.ProducedKey, why)}
 			}
 		}
 	}
-	return false
+	return nil
 }
 
 // whyDuplicate is empty if the child may be written. left are the keys of waiting objects that the answer lacks.
-func (w *work) whyDuplicate(plan *engine.Plan, child engine.Child, left []string) string {
-	record := w.takeover.record
+func (t *Takeover) whyDuplicate(plan *engine.Plan, child engine.Child, left []string) string {
+	record := t.record
 	handed, isHanded := record.Objects[child.ProducedKey]
-	waiting, waits := w.takeover.waiting[child.ProducedKey]
-	has, wants := externalNameOf(w.takeover.shown(child)), externalNameOf(child.Object)
+	waiting, waits := t.waiting[child.ProducedKey]
+	has, wants := externalNameOf(t.shown(child)), externalNameOf(child.Object)
 	similar := slices.IndexFunc(left, func(key string) bool {
-		other := w.takeover.waiting[key].Child
+		other := t.waiting[key].Child
 		return other.Target == child.Key.Target && other.GroupResource == child.Key.GroupResource
 	})
 	switch {
@@ -48,7 +48,7 @@ func (w *work) whyDuplicate(plan *engine.Plan, child engine.Child, left []string
 		return ""
 	case waits && waiting.Child != child.Key:
 		return fmt.Sprintf("it would be created as %s on the %s plane, but Crossplane's resource of this key is %s on the %s plane",
-			childName(child.Key), child.Key.Target, childName(waiting.Child), waiting.Child.Target)
+			composing.ChildName(child.Key), child.Key.Target, composing.ChildName(waiting.Child), waiting.Child.Target)
 	case waits && child.Key.Target == v1alpha1.TargetHost && plan.Host != record.Host:
 		return fmt.Sprintf("it would be created on %s, but Crossplane's resource is on %s", engine.DescribeHost(plan.Host), engine.DescribeHost(record.Host))
 	case handed.Name == child.Key.Name && has != "" && wants != "" && has != wants:
@@ -62,7 +62,7 @@ func (w *work) whyDuplicate(plan *engine.Plan, child engine.Child, left []string
 }
 
 // shown is the existing object of a child; nil if there is none, or if the instance may not have it.
-func (t takeover) shown(child engine.Child) *unstructured.Unstructured {
+func (t *Takeover) shown(child engine.Child) *unstructured.Unstructured {
 	if child.Observed != nil && child.Observed.GetUID() != "" {
 		return child.Observed
 	}
@@ -78,13 +78,14 @@ func externalNameOf(object *unstructured.Unstructured) string {
 }
 
 // unreturned are the sorted keys of the waiting objects that the plan's answer lacks.
-func (t takeover) unreturned(plan *engine.Plan) []string {
+func (t *Takeover) unreturned(plan *engine.Plan) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.waiting)), func(key string) bool {
 		return plan.Answer.Objects[key].Object != nil || composite.IsDetailsKey(key)
 	})
 }
 
-func (t takeover) warnings(plan *engine.Plan) []string {
+// Warnings names the waiting objects that the pipeline does not return.
+func (t *Takeover) Warnings(plan *engine.Plan) []string {
 	if plan.Answer == nil {
 		return nil
 	}

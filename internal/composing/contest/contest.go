@@ -1,4 +1,5 @@
-package compose
+// Package contest slows krop down where another manager keeps changing the fields of a child.
+package contest
 
 import (
 	"fmt"
@@ -21,15 +22,15 @@ const (
 	// field can have another manager's value.
 	contestFirst = time.Second
 	contestMost  = 30 * time.Second
-	// ContestMemory is how long krop remembers a reverted change. A manager that changes a field less often is no burden.
-	ContestMemory = 5 * time.Minute
+	// Memory is how long krop remembers a reverted change. A manager that changes a field less often is no burden.
+	Memory = 5 * time.Minute
 	// maxContests bounds the memory of reverted changes, at some 200 bytes each.
 	maxContests = 16384
 )
 
-// contests remembers the children in which krop has reverted changes of other managers. If another controller keeps changing a field
+// Tracker remembers the children in which krop has reverted changes of other managers. If another controller keeps changing a field
 // that the blueprint sets, the two would otherwise write as fast as they can, forever. Safe for concurrent use.
-type contests struct {
+type Tracker struct {
 	mutex sync.Mutex
 	known *cache.LRUExpireCache // contested -> contest
 }
@@ -42,16 +43,18 @@ type contest struct {
 	manager string
 }
 
-func newContests() *contests { return &contests{known: cache.NewLRUExpireCache(maxContests)} }
+// NewTracker returns a Tracker that knows no change.
+func NewTracker() *Tracker { return &Tracker{known: cache.NewLRUExpireCache(maxContests)} }
 
-// reverted records that krop has reverted a change by a manager.
-func (c *contests) reverted(of contested, manager string) {
+// Reverted records that krop has reverted a change by a manager.
+func (c *Tracker) Reverted(instance, child types.UID, manager string) {
+	of := contested{instance, child}
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	c.known.Add(of, contest{reverts: c.get(of).reverts + 1, manager: manager}, ContestMemory)
+	c.known.Add(of, contest{reverts: c.get(of).reverts + 1, manager: manager}, Memory)
 }
 
-func (c *contests) get(of contested) contest {
+func (c *Tracker) get(of contested) contest {
 	found, _ := c.known.Get(of)
 	known, _ := found.(contest)
 	return known
@@ -64,25 +67,25 @@ func (c contest) pause() time.Duration {
 	}
 	pause := contestFirst
 	for range c.reverts - promptReverts {
-		if pause *= 2; pause >= contestMost {
+		pause *= 2
+		if pause >= contestMost {
 			return contestMost
 		}
 	}
 	return pause
 }
 
-// RevertPause returns how long to wait after a change of an instance's child before the instance is reconciled. Usually, that is not
-// at all.
-func (c *Composer) RevertPause(instance, child types.UID) time.Duration {
-	return c.contests.get(contested{instance, child}).pause()
+// Pause returns how long to wait before the next change of a child is reverted; usually 0.
+func (c *Tracker) Pause(instance, child types.UID) time.Duration {
+	return c.get(contested{instance, child}).pause()
 }
 
-// contestedChildren says which children other managers keep changing. Who works on planes that tenants share is not for consumers to
+// Describe says which children other managers keep changing. Who works on planes that tenants share is not for consumers to
 // know.
-func (c *Composer) contestedChildren(request Request, rows []v1alpha1.ComposedResource) []string {
+func (c *Tracker) Describe(instance types.UID, rows []v1alpha1.ComposedResource) []string {
 	var out []string
 	for _, row := range rows {
-		known := c.contests.get(contested{request.Instance.GetUID(), row.UID})
+		known := c.get(contested{instance, row.UID})
 		if row.UID == "" || known.pause() == 0 {
 			continue
 		}

@@ -1,4 +1,4 @@
-package compose
+package rejection
 
 import (
 	"errors"
@@ -19,18 +19,21 @@ import (
 // quantitySyntax stands in for resource.ParseQuantity, which takes unbounded time for a large exponent.
 var quantitySyntax = regexp.MustCompile(`^[+-]?[0-9]*(\.[0-9]*)?([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$`)
 
-// explainQuantities names the field if a write of a built-in kind has failed, and the object has a malformed quantity. API servers
+// ExplainQuantities names the field if a write of a built-in kind has failed, and the object has a malformed quantity. API servers
 // can't decode such an object: they answer a create with 400 and an apply with 500, both without a field. The value is left out, since
 // it may come from a Secret.
-func explainQuantities(object *unstructured.Unstructured, err error) error {
+func ExplainQuantities(object *unstructured.Unstructured, err error) error {
 	answer := apierrors.APIStatus(nil)
-	if !errors.As(err, &answer) || answer.Status().Code != http.StatusBadRequest && answer.Status().Code != http.StatusInternalServerError {
+	if !errors.As(err, &answer) {
+		return err
+	}
+	if code := answer.Status().Code; code != http.StatusBadRequest && code != http.StatusInternalServerError {
 		return err
 	}
 	gvk := object.GroupVersionKind()
 	if typed, isBuiltIn := scheme.Scheme.AllKnownTypes()[gvk]; isBuiltIn {
 		if found := malformedQuantities(nil, typed, object.Object); len(found) > 0 {
-			return apierrors.NewInvalid(gvk.GroupKind(), object.GetName(), found[:min(len(found), maxCauses)])
+			return apierrors.NewInvalid(gvk.GroupKind(), object.GetName(), found[:min(len(found), MaxCauses)])
 		}
 	}
 	return err
@@ -42,7 +45,9 @@ func malformedQuantities(path *field.Path, typed reflect.Type, value any) (found
 	switch kind := typed.Kind(); {
 	case typed == reflect.TypeFor[resource.Quantity]():
 		text, isText := value.(string)
-		if text = strings.TrimSpace(text); isText && (text == "" || !quantitySyntax.MatchString(text)) {
+		text = strings.TrimSpace(text)
+		isQuantity := text != "" && quantitySyntax.MatchString(text)
+		if isText && !isQuantity {
 			return field.ErrorList{field.Invalid(path, field.OmitValueType{}, "must be a quantity such as 5Gi or 500m")}
 		}
 	case kind == reflect.Pointer:

@@ -1,4 +1,4 @@
-package compose
+package rejection
 
 import (
 	"errors"
@@ -26,8 +26,8 @@ func podWithQuantity(t *testing.T, quantity string) *unstructured.Unstructured {
 
 func TestAMalformedQuantityIsInvalidByFieldWithoutItsValue(t *testing.T) {
 	for _, said := range []error{apierrors.NewBadRequest("private"), apierrors.NewInternalError(errors.New("private"))} {
-		err := explainQuantities(podWithQuantity(t, "private"), said)
-		got := reject(requestOf("db"), []finding{about(node("n", v1alpha1.TargetHost, secrets), "s", err)}).Status()
+		err := ExplainQuantities(podWithQuantity(t, "private"), said)
+		got := Status(instanceNamed("db"), []Finding{about(node("n", v1alpha1.TargetHost, secrets), "s", err)}).Status()
 		if got.Code != http.StatusUnprocessableEntity || len(got.Details.Causes) != 2 || strings.Contains(got.String(), "private") {
 			t.Errorf("got %v", got)
 		}
@@ -42,7 +42,7 @@ func TestAMalformedQuantityIsInvalidByFieldWithoutItsValue(t *testing.T) {
 func TestAQuantityIsMalformedIfKubernetesSaysSo(t *testing.T) {
 	for _, text := range []string{"5GB", "5gi", "5K", "5 Gi", "1.2.3", "1e", "", "5Gi", "5G", "500m", "+.5", "5.", "-1e-3", "2E", "2Ei"} {
 		_, want := resource.ParseQuantity(text)
-		if got := explainQuantities(podWithQuantity(t, text), apierrors.NewBadRequest("")); apierrors.IsInvalid(got) != (want != nil) {
+		if got := ExplainQuantities(podWithQuantity(t, text), apierrors.NewBadRequest("")); apierrors.IsInvalid(got) != (want != nil) {
 			t.Errorf("%q: got %v, Kubernetes says %v", text, got, want)
 		}
 	}
@@ -51,12 +51,12 @@ func TestAQuantityIsMalformedIfKubernetesSaysSo(t *testing.T) {
 func TestAQuantityDoesNotExplainOtherAnswersOrKinds(t *testing.T) {
 	pod := podWithQuantity(t, "5GB")
 	for _, said := range []error{nil, apierrors.NewServiceUnavailable("starting")} {
-		if got := explainQuantities(pod, said); !errors.Is(got, said) {
+		if got := ExplainQuantities(pod, said); !errors.Is(got, said) {
 			t.Errorf("%v became %v", said, got)
 		}
 	}
 	pod.SetAPIVersion("example.org/v1")
-	if got := explainQuantities(pod, apierrors.NewBadRequest("")); !apierrors.IsBadRequest(got) {
+	if got := ExplainQuantities(pod, apierrors.NewBadRequest("")); !apierrors.IsBadRequest(got) {
 		t.Errorf("a custom kind got %v", got)
 	}
 }

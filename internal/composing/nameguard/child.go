@@ -1,4 +1,4 @@
-package compose
+package nameguard
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -18,57 +19,31 @@ import (
 
 // childGuard checks what a child on a shared plane leads to: an external object, and Secrets.
 type childGuard struct {
-	*work
+	Guard
 	node  *engine.NodePlan
 	child engine.Child
 	site  reservation.Site
 	// live is the existing child, or the object that it adopts; may be nil.
-	live     *unstructured.Unstructured
-	reserves bool
+	live *unstructured.Unstructured
 }
 
-// guardChildren fails the children that lead to something of another consumer. It returns true if it has found that one exists already.
-func (w *work) guardChildren(ctx context.Context, plan *engine.Plan, dryRun bool) (isOutdated bool) {
-	for i := range plan.Nodes {
-		node := &plan.Nodes[i]
-		if !node.Managed && !w.guardsReferences(node) {
-			continue
-		}
-		for _, child := range node.Children {
-			guard := childGuard{work: w, node: node, child: child, site: w.site(plan, node.Target), live: w.child(child.Key).live, reserves: !dryRun}
-			isOutdated = guard.run(ctx) || isOutdated
-		}
-	}
-	return isOutdated
+func (g Guard) guardsReferences(node *engine.NodePlan) bool {
+	return node.Produced && node.Target != v1alpha1.TargetConsumer && g.Instance.Program.Pipeline.Composite != nil
 }
 
-func (w *work) guardsReferences(node *engine.NodePlan) bool {
-	return node.Produced && node.Target != v1alpha1.TargetConsumer && w.request.Program.Pipeline.Composite != nil
-}
+// Covers says whether the children of a node need CheckChild.
+func (g Guard) Covers(node *engine.NodePlan) bool { return node.Managed || g.guardsReferences(node) }
 
-func (g childGuard) run(ctx context.Context) (isOutdated bool) {
-	state := g.work.child(g.child.Key)
-	if state.err != nil && state.rejected == "" || state.foreign != nil && !g.adoptable(g.attemptOf(g.node, g.child)) {
-		return false // it is not written anyway
+// CheckChild fails if a child leads to something of another consumer. live is the object under the child's name; may be nil.
+func (g Guard) CheckChild(ctx context.Context, node *engine.NodePlan, child engine.Child, live *unstructured.Unstructured) error {
+	guard := childGuard{Guard: g, node: node, child: child, site: g.siteOf(node.Target), live: live}
+	if err := guard.checkReferences(ctx); err != nil {
+		return err
 	}
-	err := g.checkReferences(ctx)
-	if err == nil {
-		err = g.checkExternal(ctx)
+	if err := guard.checkExternal(ctx); err != nil {
+		return err
 	}
-	if err == nil {
-		err = g.checkConnectionSecret(ctx)
-	}
-	if err == nil {
-		return false
-	}
-	state.refuse(err)
-	if g.live == nil && !plane.IsTransient(err) { // otherwise only a write finds an object to adopt or to take back
-		if found := g.read(ctx, reading{key: g.child.Key, gvr: g.node.GVR}); found.err == nil {
-			g.recordRead(found)
-			return true
-		}
-	}
-	return false
+	return guard.checkConnectionSecret(ctx)
 }
 
 // checkExternal checks the object that the child stands for now, and the one that it is going to.
@@ -86,8 +61,11 @@ func (g childGuard) checkExternal(ctx context.Context) error {
 	if !manages || now.err != nil || planned.Digest() == present.Digest() {
 		return now.err
 	}
+	if !planned.IsNamedIn(g.live) {
+		return g.reserveExternal(ctx, planned, nil).err
+	}
 	// A part of the location that only the live object has is the provider's, unless this write removes it.
-	if planned.IsNamedIn(g.live) && (now.isShared || g.child.Observed == nil || hashOf(g.live) == hashOf(g.child.Object)) {
+	if now.isShared || g.child.Observed == nil || composing.DesiredHash(g.live) == composing.DesiredHash(g.child.Object) {
 		return g.reserveExternal(ctx, planned, g.live).err
 	}
 	return g.reserveExternal(ctx, planned, nil).err
@@ -119,7 +97,7 @@ func (g childGuard) written() *unstructured.Unstructured {
 
 // removes says whether the next write may remove a field that the plan lacks, since krop has written it before.
 func (g childGuard) removes(field string) bool {
-	return g.live != nil && hashOf(g.live) != hashOf(g.child.Object) && slices.ContainsFunc(g.live.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+	return g.live != nil && composing.DesiredHash(g.live) != composing.DesiredHash(g.child.Object) && slices.ContainsFunc(g.live.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		if v1alpha1.InstanceOfManager(entry.Manager) == "" || entry.FieldsV1 == nil {
 			return false
 		}
@@ -129,12 +107,13 @@ func (g childGuard) removes(field string) bool {
 }
 
 func (g childGuard) reserveExternal(ctx context.Context, external reservation.External, live *unstructured.Unstructured) nameCheck {
-	request := reservation.ExternalRequest{Site: g.site, External: external, Consumer: g.request.Consumer, Child: g.naming(live), DryRun: !g.reserves}
-	if g.node.HasExactNames() && !g.child.GeneratedName || external.Name != g.child.Key.Name {
-		request.Holders, request.Instance = g.guards.holders.on(g.site.Target), g.request.instanceKey().String()
+	request := reservation.ExternalRequest{Site: g.site, External: external, Consumer: g.Instance.Consumer, Child: g.naming(live), DryRun: g.DryRun}
+	hasExactName := g.node.HasExactNames() && !g.child.GeneratedName
+	if hasExactName || external.Name != g.child.Key.Name {
+		request.Holders, request.Instance = g.Memory.holders.On(g.site.Target), g.Instance.Key().String()
 	}
 	return g.checkName(ctx, g.use(external.Digest(), live), nameError{what: "external object", name: external.Name}, func(at plane.Plane) (bool, error) {
-		return reservation.CheckExternal(ctx, g.composer.Reservations, at, request)
+		return reservation.CheckExternal(ctx, g.Store, at, request)
 	})
 }
 
@@ -143,12 +122,12 @@ func (g childGuard) naming(live *unstructured.Unstructured) reservation.Child {
 }
 
 func (g childGuard) use(of string, live *unstructured.Unstructured) nameUse {
-	return nameUse{key: g.child.Key, of: of, live: live, dryRun: !g.reserves}
+	return nameUse{key: g.child.Key, of: of, live: live, dryRun: g.DryRun}
 }
 
 // isPrivate says whether a Secret is in one of the consumer's isolated namespaces.
 func (g childGuard) isPrivate(secret reservation.Secret) bool {
-	return secret.Target == v1alpha1.TargetHost && engine.Isolation{Provider: secret.Provider, Consumer: g.request.Consumer}.Has(secret.Namespace)
+	return secret.Target == v1alpha1.TargetHost && engine.Isolation{Provider: secret.Provider, Consumer: g.Instance.Consumer}.Has(secret.Namespace)
 }
 
 func (g childGuard) checkConnectionSecret(ctx context.Context) error {
@@ -160,8 +139,8 @@ func (g childGuard) checkConnectionSecret(ctx context.Context) error {
 	if present, _ := g.site.ConnectionSecret(g.live); present == secret {
 		child.Live = g.live
 	}
-	request := reservation.Request{Secret: secret, Consumer: g.request.Consumer, Children: []reservation.Child{child}, Unread: true, DryRun: !g.reserves}
-	check := g.checkSecret(ctx, g.use(secret.Namespace+"/"+secret.Name, child.Live), request)
+	request := reservation.Request{Secret: secret, Consumer: g.Instance.Consumer, Children: []reservation.Child{child}, Unread: true, DryRun: g.DryRun}
+	check := g.reserveSecret(ctx, g.use(secret.Namespace+"/"+secret.Name, child.Live), request)
 	g.node.SharesSecret = g.node.SharesSecret || check.isShared
 	return check.err
 }
@@ -172,7 +151,7 @@ func (g childGuard) checkReferences(ctx context.Context) error {
 	}
 	connection, _ := g.site.ConnectionSecret(g.child.Object)
 	shared := slices.DeleteFunc(g.site.ReferencedSecrets(g.child.Object), g.isPrivate)
-	if err := g.request.Program.Limits.Check(budget.SharedSecrets, len(shared)); err != nil {
+	if err := g.Instance.Program.Limits.Check(budget.SharedSecrets, len(shared)); err != nil {
 		return err
 	}
 	for _, secret := range shared {
@@ -182,7 +161,7 @@ func (g childGuard) checkReferences(ctx context.Context) error {
 		case secret != connection:
 			use := nameUse{key: v1alpha1.ObjectKey{Target: secret.Target, Namespace: secret.Namespace, Name: secret.Name}}
 			check := g.checkName(ctx, use, nameError{what: "Secret", name: secret.Name}, func(at plane.Plane) (bool, error) {
-				return false, reservation.CheckReference(ctx, g.composer.Reservations, at, secret, g.request.Consumer)
+				return false, reservation.CheckReference(ctx, g.Store, at, secret, g.Instance.Consumer)
 			})
 			if check.err != nil {
 				return check.err
@@ -190,36 +169,4 @@ func (g childGuard) checkReferences(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// holders are those of the two shared planes.
-type holders struct{ provider, host reservation.Holders }
-
-func (h *holders) on(target v1alpha1.Target) *reservation.Holders {
-	if target == v1alpha1.TargetHost {
-		return &h.host
-	}
-	return &h.provider
-}
-
-// mayBeManaged says whether deleting the row's child may delete an external object of another consumer. The program may lack its node.
-func (r remover) mayBeManaged(row v1alpha1.ComposedResource) bool {
-	resource := row.Key().GroupResource
-	if row.Target == v1alpha1.TargetConsumer || row.Nested || !engine.IsCustom(resource.Group) {
-		return false
-	}
-	node := r.request.Program.NodeOf(row.ID, resource)
-	return node == nil || node.Managed
-}
-
-// spareExternal keeps an external object for the other consumers that have it. It updates the preconditions if it changes the child.
-func (r remover) spareExternal(ctx context.Context, row v1alpha1.ComposedResource, found located, only *metav1.Preconditions) error {
-	if !r.mayBeManaged(row) {
-		return nil
-	}
-	spared, err := cmp.Or(r.holders, &holders{}).on(row.Target).Spare(ctx, found.at, found.child, found.live)
-	if err == nil && only.ResourceVersion != nil {
-		only.ResourceVersion = new(spared.GetResourceVersion())
-	}
-	return err
 }

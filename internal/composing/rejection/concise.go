@@ -1,4 +1,4 @@
-package compose
+package rejection
 
 import (
 	"encoding/json"
@@ -17,10 +17,10 @@ const (
 	maxQuotedValue = 120
 )
 
-// concise shortens what an API server says about the fields of a child, and says what helps against immutable ones.
-func concise(err error, policy v1alpha1.UpdatePolicy) error {
+// Concise shortens what an API server says about the fields of a child, and says what helps against immutable ones.
+func Concise(err error, policy v1alpha1.UpdatePolicy) error {
 	answer := apierrors.APIStatus(nil)
-	if !errors.As(err, &answer) || len(fieldCauses(answer.Status())) == 0 {
+	if !errors.As(err, &answer) || len(FieldCauses(answer.Status())) == 0 {
 		return err
 	}
 	said := new(answer.Status()).DeepCopy()

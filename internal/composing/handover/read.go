@@ -1,4 +1,4 @@
-package compose
+package handover
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -47,29 +48,48 @@ func handedChild(to v1alpha1.InstanceKey, o composite.HandedObject) v1alpha1.Obj
 	return child
 }
 
-// readHandover returns nil if the provider has handed nothing to the key.
-func (w *work) readHandover(ctx context.Context, to v1alpha1.InstanceKey) (*composite.Handover, error) {
-	secret := w.read(ctx, reading{
-		key: v1alpha1.ObjectKey{Target: v1alpha1.TargetProvider, Namespace: composite.HandoverNamespace, Name: composite.HandoverName(to.String())},
-		gvr: corev1.SchemeGroupVersion.WithResource("secrets"),
-	})
-	switch {
-	case plane.IsGone(secret.err):
-		return nil, nil
-	case secret.err != nil:
-		return nil, secret.err
-	default:
-		return composite.HandoverIn(secret.object)
-	}
-}
-
 // handedReader reads the objects of one handover.
 type handedReader struct {
-	work   *work
+	planes plane.Planes
+	// of is the instance of the pass, and to is that one or one that is nested in it.
+	of     composing.Instance
 	record *composite.Handover
 	to     v1alpha1.InstanceKey
 	// above are the instances that this one is nested in.
 	above []v1alpha1.InstanceKey
+}
+
+// readRecord returns nil if the provider has handed nothing to the key.
+func (r handedReader) readRecord(ctx context.Context) (*composite.Handover, error) {
+	var secret *unstructured.Unstructured
+	at, err := r.of.Plane(ctx, r.planes, v1alpha1.TargetProvider)
+	if err == nil {
+		secret, err = at.Get(ctx, plane.Object{
+			GVR: corev1.SchemeGroupVersion.WithResource("secrets"), Namespace: composite.HandoverNamespace, Name: composite.HandoverName(r.to.String()),
+		})
+	}
+	switch {
+	case plane.IsGone(err):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	default:
+		return composite.HandoverIn(secret)
+	}
+}
+
+// untaken are the sorted keys of the objects that are no children yet.
+func (r handedReader) untaken(inventory []v1alpha1.ComposedResource, hasMoved bool) []string {
+	taken := map[v1alpha1.ObjectKey]bool{}
+	for _, row := range inventory {
+		if row.Name != "" {
+			isMoved := hasMoved && row.Target == v1alpha1.TargetHost
+			taken[row.Key()] = row.UID != "" || isMoved
+		}
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.record.Objects)), func(key string) bool {
+		return taken[handedChild(r.to, r.record.Objects[key])]
+	})
 }
 
 func (r handedReader) read(ctx context.Context, key string) handedObject {
@@ -84,11 +104,11 @@ func (r handedReader) read(ctx context.Context, key string) handedObject {
 }
 
 func (r handedReader) readOnHost(ctx context.Context, o composite.HandedObject) (_ *unstructured.Unstructured, gone bool, _ error) {
-	at, err := plane.On(r.work.composer.planes, r.to.Export.Host(r.record.Host)).For(ctx, v1alpha1.TargetHost, r.to.Export, r.to.Cluster)
+	at, err := plane.On(r.planes, r.to.Export.Host(r.record.Host)).For(ctx, v1alpha1.TargetHost, r.to.Export, r.to.Cluster)
 	if err != nil {
 		return nil, false, err
 	}
-	object, node := plane.Object{GVR: o.GVR(), Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}, r.work.producerOf(handedChild(r.to, o))
+	object, node := plane.Object{GVR: o.GVR(), Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}, producerOf(r.of.Program, handedChild(r.to, o))
 	if node != nil {
 		object.GVR = node.GVR
 	}
@@ -105,7 +125,7 @@ func (r handedReader) readOnHost(ctx context.Context, o composite.HandedObject) 
 	// A restore of the host changes UIDs.
 	isSame := live.GetUID() == o.UID || live.GetLabels()[v1alpha1.LabelComposite] == cmp.Or(old.Root, old.Name)
 	switch {
-	case !isSame, isTerminating(live):
+	case !isSame, live.GetDeletionTimestamp() != nil:
 		return nil, true, nil
 	case cmp.Or(marks[v1alpha1.AnnotationInstance], marks[v1alpha1.AnnotationReleasedBy]) != r.to.String(),
 		slices.ContainsFunc(live.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.UID == old.UID }):
@@ -117,11 +137,12 @@ func (r handedReader) readOnHost(ctx context.Context, o composite.HandedObject) 
 
 // readNested returns a nested composite as its parent has last seen it, unless all of its resources are gone.
 func (r handedReader) readNested(ctx context.Context, o composite.HandedObject) (_ *unstructured.Unstructured, gone bool, err error) {
-	inner := handedReader{work: r.work, to: o.NestedKey(r.to), above: append(slices.Clip(r.above), r.to)}
+	inner := handedReader{planes: r.planes, of: r.of, to: o.NestedKey(r.to), above: append(slices.Clip(r.above), r.to)}
 	if len(inner.above) > budget.Nesting.Default || slices.Contains(inner.above, inner.to) {
 		return nil, false, fmt.Errorf("composite %s is nested too deeply, or in itself", o.Name)
 	}
-	if inner.record, err = r.work.readHandover(ctx, inner.to); inner.record == nil || err != nil {
+	inner.record, err = inner.readRecord(ctx)
+	if inner.record == nil || err != nil {
 		return nil, false, cmp.Or[error](err, errHalfReleased)
 	}
 	// The first one is enough: the nested instance checks them all.
@@ -147,9 +168,9 @@ func (r handedReader) lastSeen(o composite.HandedObject) *unstructured.Unstructu
 }
 
 // producerOf is the first produced node of a child's plane and kind; nil if there is none.
-func (w *work) producerOf(child v1alpha1.ObjectKey) *engine.Node {
-	for i := range w.request.Program.Nodes {
-		if node := &w.request.Program.Nodes[i]; node.Produced && node.Target == child.Target && node.GVR.GroupResource() == child.GroupResource {
+func producerOf(program *engine.Program, child v1alpha1.ObjectKey) *engine.Node {
+	for i := range program.Nodes {
+		if node := &program.Nodes[i]; node.Produced && node.Target == child.Target && node.GVR.GroupResource() == child.GroupResource {
 			return node
 		}
 	}

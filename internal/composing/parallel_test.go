@@ -1,4 +1,4 @@
-package compose
+package composing
 
 import (
 	"context"
@@ -16,7 +16,7 @@ func TestAPanicInParallelIsTheCallersAndSaysWhere(t *testing.T) {
 			t.Errorf("neither value nor place are told: %s", message)
 		}
 	}()
-	inParallel(t.Context(), []int{1, 2, 3}, func(_ context.Context, i int) int {
+	InParallel(t.Context(), []int{1, 2, 3}, func(_ context.Context, i int) int {
 		if i == 2 {
 			panic("no such field")
 		}

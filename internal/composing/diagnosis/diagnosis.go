@@ -1,0 +1,151 @@
+// Package diagnosis says in the rows of an inventory why children are not ready. It makes no call.
+package diagnosis
+
+import (
+	"strings"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/clients/quote"
+	"go.opendefense.cloud/krop/internal/clients/workload"
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// maxDiagnosed bounds the calls for an instance with a long list of workloads, and what their messages add to its status.
+const maxDiagnosed = 32
+
+// Diagnoser explains the rows of one plan.
+type Diagnoser struct {
+	Plan     *engine.Plan
+	Observed engine.Observed
+	// Stored is the inventory before the pass.
+	Stored []v1alpha1.ComposedResource
+	// Causes are known for the children whose Pods were checked.
+	Causes workload.Causes
+	// IsChanged says whether the pass changes a child, which outdates its stored cause.
+	IsChanged func(v1alpha1.ComposedResource) bool
+	// Hider hides the values of Secrets. It is only called for messages that are exposed. If it returns nil, none is quoted.
+	Hider func() *strings.Replacer
+}
+
+// troubledChild is written, and is not ready or not synced.
+type troubledChild struct {
+	row  *v1alpha1.ComposedResource
+	node *engine.NodePlan
+	live *unstructured.Unstructured
+}
+
+func (t troubledChild) mayHavePods() bool {
+	return t.row.Target == v1alpha1.TargetHost && t.row.State != v1alpha1.StateReady && !t.node.Managed && workload.MayHavePods(t.node.GVK.GroupKind())
+}
+
+// troubledChildren are those of which more can be said than the plan does.
+func (d Diagnoser) troubledChildren(rows []v1alpha1.ComposedResource) (found []troubledChild) {
+	for i := 0; i < len(rows) && len(found) < maxDiagnosed; i++ {
+		row := &rows[i]
+		isTroubled := row.State == v1alpha1.StateApplied || row.State == v1alpha1.StateUnhealthy || row.Reason == v1alpha1.ReasonNotSynced
+		if row.Message == "" || !isTroubled {
+			continue
+		}
+		t := troubledChild{row, d.Plan.Node(v1alpha1.NodeID(row.ID)), d.Observed[row.Key()]}
+		if t.node == nil || t.live == nil {
+			continue
+		}
+		if t.mayHavePods() || row.Nested || t.node.ExposesMessages {
+			found = append(found, t)
+		}
+	}
+	return found
+}
+
+// Explain adds causes and exposed messages to rows. It makes no call.
+func (d Diagnoser) Explain(rows []v1alpha1.ComposedResource) {
+	hider := sync.OnceValue(d.Hider)
+	for _, t := range d.troubledChildren(rows) {
+		cause, isKnown := d.Causes[workload.VersionOf(t.live)]
+		switch {
+		case t.row.Nested:
+			cause = causeOfNested(t.live)
+		case !t.mayHavePods():
+			cause = workload.Cause{}
+		case !isKnown && d.keepCause(t.row):
+			continue
+		}
+		t.explain(cause, hider).PutInto(t.row)
+	}
+}
+
+func (t troubledChild) explain(cause workload.Cause, hider func() *strings.Replacer) composing.Explanation {
+	e := composing.Explanation{Reason: t.row.Reason, Message: t.row.Message, Details: t.row.Details}
+	isQuoted := t.row.Target == v1alpha1.TargetConsumer && !t.node.HasReadyWhen // by the plan
+	if cause.Reason != "" {
+		e.Reason, e.Details = cause.Reason, &v1alpha1.RowDetails{Cause: cause.Summary, HasLogs: cause.HasLog && t.node.ExposesLogs}
+		if !isQuoted {
+			e.Message = cause.Summary + ", so " + e.Message
+		}
+	}
+	if !t.node.ExposesMessages || isQuoted || hider() == nil {
+		return e
+	}
+	said := []string{cause.Said}
+	if cause.Said == "" {
+		said = workload.Complaints(t.live)
+	}
+	for i := range said {
+		said[i] = quote.Text(hider().Replace(said[i])) // in this order, or a secret may be cut in two
+	}
+	if len(said) > 0 {
+		e.Message += ": " + strings.Join(said, "; ")
+	}
+	return e
+}
+
+// keepCause repeats what is stored of an unchanged child until its Pods are checked again, as after a request or a restart.
+func (d Diagnoser) keepCause(row *v1alpha1.ComposedResource) bool {
+	stored := d.storedRow(*row)
+	keeps := stored.Details.BlamesPod() && stored.UID == row.UID && !d.IsChanged(*row)
+	if keeps {
+		composing.Explanation{Reason: stored.Reason, Message: stored.Message, Details: stored.Details}.PutInto(row)
+	}
+	return keeps
+}
+
+// storedRow is zero for a new child.
+func (d Diagnoser) storedRow(row v1alpha1.ComposedResource) v1alpha1.ComposedResource {
+	for _, stored := range d.Stored {
+		if stored.ID == row.ID && stored.Key() == row.Key() {
+			return stored
+		}
+	}
+	return v1alpha1.ComposedResource{}
+}
+
+// causeOfNested leaves out the host's text: the nested blueprint may expose it only to the provider of this one.
+func causeOfNested(instance *unstructured.Unstructured) workload.Cause {
+	composition, _ := engine.CompositionOf(instance) // one that can't be read has no rows
+	for _, row := range composition.Resources {
+		if row.Details.BlamesPod() {
+			return workload.Cause{Reason: row.Reason, Summary: quote.Text(row.Details.Cause)}
+		}
+	}
+	return workload.Cause{}
+}
+
+// Unready returns the children whose Pods are worth checking.
+func (d Diagnoser) Unready(rows []v1alpha1.ComposedResource) (children []workload.Child) {
+	for _, t := range d.troubledChildren(rows) {
+		if child, hasPods := workload.ChildOf(t.live); hasPods && t.mayHavePods() {
+			child.HasCause = t.row.Details.BlamesPod()
+			children = append(children, child)
+		}
+	}
+	return children
+}
+
+// HasNewCause says whether a row blames a Pod for another reason than before the pass.
+func (d Diagnoser) HasNewCause(row v1alpha1.ComposedResource) bool {
+	return row.Details.BlamesPod() && d.storedRow(row).Reason != row.Reason
+}

@@ -1,0 +1,137 @@
+// Package nameguard finds the Secrets and external objects that a plan leads to on shared planes, and keeps the instance from those of
+// other consumers. internal/admission/reservation decides whose a name is.
+package nameguard
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// Guard checks the names of one plan. It notes in the plan's nodes what they share with other consumers.
+type Guard struct {
+	Store    reservation.Store
+	PlaneOf  func(context.Context, v1alpha1.Target) (plane.Plane, error)
+	Instance composing.Instance
+	Plan     *engine.Plan
+	// DryRun says that free names are not reserved.
+	DryRun bool
+	Memory *Memory
+}
+
+// Memory has the checks of one pass, for all of its plans. The zero value is ready. Not safe for concurrent use.
+type Memory struct {
+	checks  map[nameUse]nameCheck
+	holders Holders
+}
+
+// IsEmpty says that no name was checked.
+func (m *Memory) IsEmpty() bool { return len(m.checks) == 0 }
+
+// Holders are those of the two shared planes.
+type Holders struct{ provider, host reservation.Holders }
+
+// On returns those of one plane.
+func (h *Holders) On(target v1alpha1.Target) *reservation.Holders {
+	if target == v1alpha1.TargetHost {
+		return &h.host
+	}
+	return &h.provider
+}
+
+// nameError keeps an instance from a Secret or an external object: it is another consumer's, or that can't be found out now.
+type nameError struct {
+	what, name string
+	cause      error
+}
+
+// Error is for the instance's user if the name is taken.
+func (e *nameError) Error() string {
+	if errors.Is(e.cause, reservation.ErrComposed) {
+		return fmt.Sprintf("the name of the %s %q is in use by a running resource: choose another name, or ask the provider to move that to this instance", e.what, e.name)
+	}
+	if errors.Is(e.cause, reservation.ErrTaken) {
+		return fmt.Sprintf("the name of the %s %q is in use by another consumer: choose another name", e.what, e.name)
+	}
+	return fmt.Sprintf("reserving the name of the %s %q: %v", e.what, e.name, e.cause)
+}
+
+// Unwrap makes a taken name a conflict like that of a child.
+func (e *nameError) Unwrap() []error {
+	if errors.Is(e.cause, reservation.ErrTaken) {
+		return []error{e.cause, rejection.ErrNameReserved}
+	}
+	return []error{e.cause}
+}
+
+// IsRefusal says whether an error is the result of checking a name.
+func IsRefusal(err error) bool { return errors.As(err, new(*nameError)) }
+
+// nameUse is all that the result of a check depends on, so that each is made once per call. A Secret is checked again after it was
+// read, since another consumer may have reserved the name in between.
+type nameUse struct {
+	key               v1alpha1.ObjectKey
+	children, written int
+	isRead, dryRun    bool
+	// of is what a child leads to, if key is that of the child.
+	of   string
+	live *unstructured.Unstructured
+}
+
+type nameCheck struct {
+	isShared bool
+	err      error
+}
+
+func (g Guard) siteOf(target v1alpha1.Target) reservation.Site {
+	return reservation.Site{Target: target, Provider: g.Instance.Program.Export.Cluster, Host: g.Plan.Host}
+}
+
+// checkName asks once for each use. An error becomes the cause of failure.
+func (g Guard) checkName(ctx context.Context, use nameUse, failure nameError, ask func(plane.Plane) (isShared bool, err error)) nameCheck {
+	check, isKnown := g.Memory.checks[use]
+	if isKnown {
+		return check
+	}
+	at, err := g.PlaneOf(ctx, use.key.Target)
+	if err == nil {
+		check.isShared, err = ask(at)
+	}
+	if err != nil {
+		failure.cause = err
+		check.err = &failure
+	}
+	if g.Memory.checks == nil {
+		g.Memory.checks = map[nameUse]nameCheck{}
+	}
+	g.Memory.checks[use] = check
+	return check
+}
+
+// Conditions returns those of SecretShared and ExternalObjectShared that are true, unless the blueprint has one of the type.
+func Conditions(plan *engine.Plan, author []engine.Condition) (conditions []engine.Condition) {
+	add := func(condition, reason, what string, shares func(engine.NodePlan) bool) {
+		at := slices.IndexFunc(plan.Nodes, shares)
+		if at < 0 || slices.ContainsFunc(author, func(c engine.Condition) bool { return c.Type == condition }) {
+			return
+		}
+		conditions = append(conditions, engine.Condition{
+			Type: condition, Status: string(metav1.ConditionTrue), Reason: reason,
+			Message: fmt.Sprintf("another consumer has the %s of resource %q too: use another name, or ask the provider to give each instance its own", what, plan.Nodes[at].ID),
+		})
+	}
+	add(v1alpha1.ConditionSecretShared, v1alpha1.ReasonSameSecretName, "Secret", func(node engine.NodePlan) bool { return node.SharesSecret })
+	add(v1alpha1.ConditionExternalShared, v1alpha1.ReasonSameExternalName, "external object", func(node engine.NodePlan) bool { return node.SharesExternal })
+	return conditions
+}
