@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -67,7 +68,7 @@ func OtherWriterOf(object, instance metav1.Object, key v1alpha1.InstanceKey, row
 func OtherWriterOfData(object, instance metav1.Object, key v1alpha1.InstanceKey, row v1alpha1.ComposedResource) types.UID {
 	data := OfChild(object).Data
 	if row.Name != "" {
-		data = MostData(data, row.HoldsData)
+		data = fate.Most(data, row.HoldsData)
 	}
 	if data == v1alpha1.DataNone || object.GetDeletionTimestamp() != nil {
 		return ""

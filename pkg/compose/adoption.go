@@ -61,6 +61,7 @@ func (r Request) withBorrowedMark(a attempt, live *unstructured.Unstructured) *u
 	}
 	marked := a.child.Object.DeepCopy()
 	v1alpha1.Annotate(marked, v1alpha1.AnnotationBorrowed, "true")
+	marked.SetOwnerReferences(nil) // a garbage collector would delete it with them
 	return marked
 }
 

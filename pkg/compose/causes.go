@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -29,7 +30,7 @@ func (w *work) attributeToRevision(plan *engine.Plan) {
 		revision := fate.Revision{
 			After:          plan.DemandFor(row),
 			Allowed:        program.AllowDataLoss[row.ID] > max(w.revision, 1),
-			Preview:        w.request.DryRun && program.Revision == 0,
+			Preview:        w.mode.previewsEdit,
 			MayReplaceData: mayReplaceData(plan, row),
 		}
 		if row.Nested || revision.MayReplaceData {
@@ -48,7 +49,7 @@ func (w *work) movesRevision() bool {
 // attributeToUpdate notes the cause in the rows that an update drops or changes. It also plans the instance as it was, with the same
 // objects: what that plan does too is not the update's doing.
 func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
-	if w.request.Before == nil {
+	if !w.mode.isUpdate {
 		return
 	}
 	if !slices.ContainsFunc(w.rows, func(row v1alpha1.ComposedResource) bool { return row.Name != "" && mayLoseData(plan, row) }) {
@@ -119,7 +120,7 @@ func (r Request) causeOfUpdate() v1alpha1.Cause {
 // withCause is the update of a nested instance with the annotation that says why it is made.
 func (w *work) withCause(a attempt) *unstructured.Unstructured {
 	cause := v1alpha1.CauseReferenceChanged
-	hasOtherRevision := w.request.Before != nil && engine.RevisionOf(w.request.Before) != w.request.Program.Revision
+	hasOtherRevision := w.mode.isUpdate && engine.RevisionOf(w.request.Before) != w.request.Program.Revision
 	if w.movesRevision() || hasOtherRevision || w.request.causeOfUpdate() == v1alpha1.CauseRevisionChanged {
 		cause = v1alpha1.CauseRevisionChanged
 	}
@@ -129,7 +130,7 @@ func (w *work) withCause(a attempt) *unstructured.Unstructured {
 }
 
 func hashOf(object *unstructured.Unstructured) string {
-	return object.GetAnnotations()[v1alpha1.AnnotationDesiredHash]
+	return composing.DesiredHash(object)
 }
 
 // plannedHash is empty if the plan doesn't have the row's child.
@@ -164,10 +165,10 @@ func decided(row v1alpha1.ComposedResource, facts deletion.Facts) v1alpha1.Compo
 	switch {
 	case !deletion.Decide(facts).Removes():
 		row.State, row.WaitingFor = v1alpha1.StateOrphaned, ""
-		explanation{message: "is no longer part of the instance, and is kept since nobody has asked to delete its data"}.putInto(&row)
+		composing.Explanation{Message: "is no longer part of the instance, and is kept since nobody has asked to delete its data"}.PutInto(&row)
 	case row.State != v1alpha1.StateDeleting:
 		row.State, row.WaitingFor = v1alpha1.StateDeleting, ""
-		explanation{reason: v1alpha1.ReasonDeleting}.putInto(&row)
+		composing.Explanation{Reason: v1alpha1.ReasonDeleting}.PutInto(&row)
 	}
 	return row
 }

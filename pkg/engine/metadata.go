@@ -50,7 +50,7 @@ func (p *planner) keepsOwner(node *NodePlan, child v1alpha1.ObjectKey, owner met
 		found == nil && slices.ContainsFunc(instance.GetOwnerReferences(), isSame):
 		return false, nil
 	case found == nil:
-		return true, nil
+		return !node.class().ForObject(p.observed[child], false).Borrowed, nil
 	case from.Target != child.Target || found.GetNamespace() != "" && found.GetNamespace() != child.Namespace:
 		return false, fmt.Errorf("its owner, resource %q, is on another plane or in another namespace", from.ID)
 	case found.GetName() != owner.Name || found.GetKind() != owner.Kind:

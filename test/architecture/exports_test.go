@@ -23,7 +23,7 @@ const latestRelease = "0ebb6d71"
 // newExports are the names that pkg/ has gained since then, by the reason why they can't be internal.
 var newExports = map[string][]string{
 	"the composer and the sweep pass them to internal/deletion/fate, which the engine imports": {"engine.Node.Declared", "engine.Plan.DemandFor"},
-	"internal/server passes a flag of krop serve to the composer": {"apiserver.Options.HostRequireAdoptionConsent", "compose.Composer.RequireAdoptionConsent"},
+	"internal/server passes a flag of krop serve to the composer":                              {"apiserver.Options.HostRequireAdoptionConsent", "compose.Composer.RequireAdoptionConsent"},
 }
 
 func TestPkgExportsNothingNew(t *testing.T) {
