@@ -47,7 +47,7 @@
   test: TestAnUpdateByItsParentDeletesDataOfANestedInstanceOnlyForAUser
 
 - name: deletion-retained-data
-  breaks: 'docs/deletion.md: data with the policy Retain is not taken back until somebody allows it'
+  breaks: 'docs/consumers/protect-data.md: data with the policy Retain is not taken back until somebody allows it'
   file: pkg/compose/takeback.go
   replace: '!a.isReplaced() && !w.isRetainedByUnbinding(a.foreign)'
   with: '!a.isReplaced()'
@@ -55,7 +55,7 @@
   test: TestRetainedDataThatHasOutlivedItsBindingIsOnlyTakenBackOnRequest
 
 - name: deletion-binding-cascade-orphan
-  breaks: 'docs/deletion.md: all children stay if an APIBinding is deleted with --cascade=orphan'
+  breaks: 'docs/consumers/protect-data.md: all children stay if an APIBinding is deleted with --cascade=orphan'
   file: pkg/gc/bindings.go
   replace: 'seen.cause = v1alpha1.CauseBindingOrphaned'
   with: 'seen.cause = v1alpha1.CauseBindingDeleted'
@@ -79,7 +79,7 @@
   test: TestTheSweepKeepsANamespaceWhileSomethingInItStays
 
 - name: deletion-earlier-namespace
-  breaks: 'docs/deletion.md: a new namespace of the same name does not get the instances of the earlier one'
+  breaks: 'docs/consumers/protect-data.md: a new namespace of the same name does not get the instances of the earlier one'
   file: pkg/registry/instance/namespace.go
   replace: 'return deletion.SetNamespace(instance, present)'
   with: 'return nil'
@@ -87,7 +87,7 @@
   test: TestAWriteInALaterNamespaceOfTheSameNameNeedsTakeBack
 
 - name: deletion-second-owner
-  breaks: 'docs/deletion.md: an object with a second owner stays'
+  breaks: 'docs/reference/differences.md: an object with a second owner stays'
   file: internal/controllers/owners/claimed.go
   replace: 'case len(others) > 0, p.policy'
   with: 'case p.policy'
@@ -143,7 +143,7 @@
   test: TestNoCallReachesAHostWithAnotherIdentity
 
 - name: deletion-statefulset-volumes
-  breaks: 'docs/deletion.md: the volume claims of a deleted StatefulSet become orphans that stay'
+  breaks: 'docs/providers/protect-data.md: the volume claims of a deleted StatefulSet become orphans that stay'
   file: pkg/gc/claims.go
   replace: 'Cause: v1alpha1.CauseStatefulSetDeleted'
   with: 'Cause: v1alpha1.CauseInstanceDeleted'
@@ -151,7 +151,7 @@
   test: TestTheVolumesOfAStatefulSetAreOnlyDeletedByName
 
 - name: deletion-lost-data
-  breaks: 'docs/deletion.md: only the value from its message clears the condition DataRecreated'
+  breaks: 'docs/consumers/protect-data.md: only the value from its message clears the condition DataRecreated'
   file: pkg/compose/losses.go
   replace: 'DataLoss] == token'
   with: 'DataLoss] != "" && token != ""'

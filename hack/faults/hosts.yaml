@@ -1,5 +1,5 @@
 - name: hosts-missing-is-gone
-  breaks: "docs/deletion.md: what is absent may be in a newer backup, so krop keeps tracking its children"
+  breaks: "docs/kinds/orphan.md: what is absent may be in a newer backup, so krop keeps tracking its children"
   file: internal/kinds/hosts/departure.go
   replace: "return plane.ErrNoSuchHost"
   with: "return plane.ErrHostGone"
@@ -23,7 +23,7 @@
   test: TestARequestDuringAMoveIsFollowedByAPass
 
 - name: hosts-move-onto-newer-data
-  breaks: "docs/deletion.md: an instance from a backup changes no child that is newer"
+  breaks: "docs/admin/back-up-and-restore.md: an instance from a backup changes no child that is newer"
   file: internal/kinds/moves/mover.go
   replace: "case deletion.IsHeld(checked.Instance):"
   with: "case deletion.IsHeld(a.instance):"

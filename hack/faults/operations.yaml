@@ -1,5 +1,5 @@
 - name: operations-adopted-object
-  breaks: "docs/deletion.md: an object of a run stays if an instance has adopted it"
+  breaks: "docs/kinds/operationrun.md: an object of a run stays if an instance has adopted it"
   file: internal/kinds/operations/history.go
   replace: "!= run.Name || operationplan.IsChild(live) {"
   with: "!= run.Name {"

@@ -1,5 +1,5 @@
 - name: packages-blueprint-with-instances
-  breaks: "docs/deletion.md: a Package deletes no blueprint that has instances"
+  breaks: "docs/kinds/package.md: a Package deletes no blueprint that has instances"
   file: internal/kinds/packages/removal.go
   replace: "if err != nil || count > 0 {"
   with: "if err != nil {"
