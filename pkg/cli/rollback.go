@@ -230,7 +230,7 @@ func rollbackTarget(blueprint *v1alpha1.ResourceGraphDefinition, revisions []v1a
 			return &revisions[i], nil
 		}
 	}
-	return nil, fmt.Errorf("there is no earlier revision that all instances had: choose one of krop rollout history rgd/%s by --to", blueprint.Name)
+	return nil, fmt.Errorf("there is no earlier revision with other content that all instances had: choose one of krop rollout history rgd/%s by --to", blueprint.Name)
 }
 
 // lastGoodRevision is the last one that all instances had, apart from the present one. With the strategy Manual, any may be good.

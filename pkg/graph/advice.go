@@ -30,6 +30,9 @@ const removeFinalizers = "A controller removes its finalizer when it has cleaned
 // ownValue follows advice to ask the provider. It has its own line, since scripts may read the line before.
 const ownValue = "\nBut first check your instance: one of its values may be the cause."
 
+// afterRevision comes before other advice, on its own line.
+const afterRevision = "The instance was ready before it got its present revision, so the provider's change may be the cause.\n"
+
 const expressionFails = "Tell the provider: an expression of the blueprint fails."
 
 // advise is about a cause. If that is a child of a nested instance, owner is that one.

@@ -93,6 +93,9 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 		pausedBy: v1alpha1.PausedBy(instance), statusWaitingFor: status.Composition.StatusWaitingFor,
 		hasFinalizers: slices.ContainsFunc(v1alpha1.OthersFinalizers(instance), func(name string) bool { return !strings.HasPrefix(name, "agent."+v1alpha1.Prefix) }),
 	}
+	if previous := status.Composition.Previous; previous != nil {
+		out.isRevisionUnproven = previous.Ready && previous.Stability != nil
+	}
 	// All children are ready says nothing new of a ready instance; that it keeps an earlier revision does.
 	if ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); ready != nil {
 		out.Ready, out.reason, out.Message = ready.Status, ready.Reason, ready.Message

@@ -63,6 +63,8 @@ type Instance struct {
 	unready int
 	// reason is that of the condition whose message is Message.
 	reason string
+	// isRevisionUnproven says that it was ready before its revision changed a workload, and has not stayed ready since.
+	isRevisionUnproven bool
 	// pausedBy is the annotation that pauses it, if it has one.
 	pausedBy string
 	// statusWaitingFor is that of its composition.

@@ -90,6 +90,9 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 			break
 		}
 	}
+	if g.Instance.isRevisionUnproven && out.Advice != nil {
+		out.Advice.Text = afterRevision + out.Advice.Text
+	}
 	return out
 }
 

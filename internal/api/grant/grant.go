@@ -32,5 +32,5 @@ func Command(user string, rights []plane.Right) string {
 			fmt.Sprintf("kubectl create %s %s --verb=%s --resource=%s%s", role, name, verbs, shell.Word(resource), namespace),
 			fmt.Sprintf("kubectl create %[1]sbinding %[2]s --%[1]s=%[2]s --user=%[3]s%[4]s", role, name, shell.Word(user), namespace))
 	}
-	return strings.Join(commands, " && ")
+	return strings.Join(commands, "; ") // a role may be left from an earlier time
 }
