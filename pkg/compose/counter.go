@@ -90,6 +90,9 @@ func (w *work) recordCounter(ctx context.Context, counter int64, stored *unstruc
 	}
 	w.counter, composition.Counter, composition.Hold = counter, counter, ""
 	composition.WorkloadChanged = w.workloadChanged
+	if w.movesRevision() {
+		composition.PendingRevision = w.request.Program.Revision
+	}
 	return recordComposition(ctx, statuses, stored, composition)
 }
 

@@ -13,8 +13,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// recordRevisionChange stores what must be known after a crash, before children are written for another revision: the next counter,
-// and that a workload changes. The next pass would find that up to date, and the rollout would not wait for it.
+// recordRevisionChange stores what must be known after a crash, before children are written for another revision: that revision, the next
+// counter, and that a workload changes. The next pass would find that up to date, and the rollout would not wait for it.
 func (w *work) recordRevisionChange(ctx context.Context, next []attempt, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
 	counter, isFirstChange := w.counterOfRevision(), !w.workloadChanged && w.revisionChangesWorkload(next)
 	if counter == w.counter && !isFirstChange {

@@ -133,6 +133,9 @@ func TestAChangedWorkloadIsRememberedIfItsStatusIsLost(t *testing.T) {
 	if _, err := r.follow(); !apierrors.IsConflict(err) {
 		t.Fatalf("got %v, want a conflict", err)
 	}
+	if stored, _ := engine.CompositionOf(r.store.get()); stored.PendingRevision != 2 {
+		t.Errorf("the pending revision is %d, want 2", stored.PendingRevision)
+	}
 	r.store.before = nil
 	r.expectStability(v1alpha1.Stability{RollingOut: "web"})
 }

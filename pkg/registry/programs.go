@@ -198,6 +198,17 @@ func (p *Programs) For(ctx context.Context, instance *unstructured.Unstructured,
 	if rejected := composition.Rejected; rejected != nil && rejected.Revision == state.Revision && wanted.Revision == 0 {
 		kept.Rejected = rejected // the rollout may have stopped for that
 	}
+	// An interrupted pass has written children for another revision. The stored one would turn them back.
+	if composition.PendingRevision != 0 {
+		pending, err := p.of(ctx, composition.PendingRevision)
+		if err != nil {
+			return Choice{}, fmt.Errorf("revision %d of %s: %w", composition.PendingRevision, p.current.Blueprint, err)
+		}
+		if pending != nil {
+			own = pending
+			kept = Choice{Program: pending, Previous: rollout.Previous(state, composition, engine.IsReady(instance))}
+		}
+	}
 	next, err := p.of(ctx, rollout.Goal(state, logicalcluster.From(instance), instance.GetUID(), wanted, own.Revision))
 	if err != nil || next == nil || next.Revision == own.Revision {
 		return kept, err

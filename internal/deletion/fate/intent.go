@@ -124,9 +124,10 @@ func Postpone(row *v1alpha1.ComposedResource, checked v1alpha1.ComposedResource)
 	}
 }
 
-// CauseOfWrite says who has asked for writing a child with this desired hash. It is unrequested if nobody has.
+// CauseOfWrite says who has asked for writing a child with this desired hash. It is unrequested if nobody has. A policy that keeps
+// a nested instance keeps its data too, so no request is passed on to it.
 func CauseOfWrite(row v1alpha1.ComposedResource, hash string, unrequested v1alpha1.Cause) v1alpha1.Cause {
-	if hash != "" && row.RequestedHash == hash {
+	if hash != "" && row.RequestedHash == hash && !row.DeletionPolicy.Keeps() {
 		return v1alpha1.CauseInstanceChanged
 	}
 	return unrequested

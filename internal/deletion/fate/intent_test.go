@@ -32,3 +32,12 @@ func TestAPostponedRequestEndsIfAnUpdateMayHaveTakenItBack(t *testing.T) {
 		}
 	}
 }
+
+func TestNoRequestReachesANestedInstanceThatAPolicyKeeps(t *testing.T) {
+	for policy, want := range map[v1alpha1.DeletionPolicy]v1alpha1.Cause{"Delete": v1alpha1.CauseInstanceChanged, "Retain": v1alpha1.CauseReferenceChanged} {
+		row := v1alpha1.ComposedResource{Nested: true, RequestedHash: "a", DeletionPolicy: policy}
+		if got := CauseOfWrite(row, "a", v1alpha1.CauseReferenceChanged); got != want {
+			t.Errorf("%s: got %s, want %s", policy, got, want)
+		}
+	}
+}

@@ -230,6 +230,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 					},
 				},
 			},
+			"pendingRevision": {Type: "integer", Format: "int64", Description: "Set while krop writes the children for another revision."},
 			"workloadChanged": {Type: "boolean", Description: "Set while krop writes a workload or a custom resource for a new revision."},
 			"rejected": {
 				Type: "object", Description: "A revision that the instance could not get.", Required: []string{"revision", "message"},

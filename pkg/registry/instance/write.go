@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -320,7 +321,8 @@ func (w *write) preflight(ctx context.Context, instance, old *unstructured.Unstr
 
 // changesChildren says whether an update may change a child.
 func (w *write) changesChildren(old, instance *unstructured.Unstructured) bool {
-	has := engine.RevisionOf(old)
+	composition, _ := engine.CompositionOf(old) // chooseRevision has read it
+	has := cmp.Or(composition.PendingRevision, composition.GraphRevision)
 	return w.request.Program.ChangesPlan(old, instance) || has != 0 && has != w.request.Program.Revision
 }
 

@@ -63,6 +63,8 @@ type Composition struct {
 	// previous says what the instance was before it got this revision; nil if it was created with it.
 	Previous *PreviousRevision `json:"previous,omitempty"`
 
+	// pendingRevision is set from before children are written for another revision, until graphRevision records that.
+	PendingRevision int64 `json:"pendingRevision,omitempty"`
 	// workloadChanged is set from before a new revision changes a workload or a custom resource, until previous records that.
 	WorkloadChanged bool `json:"workloadChanged,omitempty"`
 
