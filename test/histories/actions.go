@@ -1,0 +1,191 @@
+package histories
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/test/histories/judge"
+)
+
+// action is an event at one point of a history.
+type action struct {
+	// id has all that do depends on besides the state.
+	id      string
+	request judge.Request
+	file    judge.File
+	do      func(*world) error
+	backsUp bool
+}
+
+// restart only lets krop finish its work.
+var restart = action{id: "restart", do: func(*world) error { return nil }}
+
+func applying(file judge.File) *action {
+	return &action{id: fmt.Sprint("apply", file), request: judge.Write, file: file, do: func(w *world) error { return w.apply(file) }}
+}
+
+// editFile patches the stored instance.
+func editFile(edit func(*judge.File)) func(*position) *action {
+	return func(p *position) *action {
+		file := p.view.File
+		edit(&file)
+		if !p.view.Exists || file == p.view.File {
+			return nil
+		}
+		return applying(file)
+	}
+}
+
+func editSpec(edit func(*judge.File)) func(*position) *action {
+	return func(p *position) *action {
+		if p.view.Deleting {
+			return nil
+		}
+		return editFile(edit)(p)
+	}
+}
+
+// applyLatestFile creates the instance again, or brings a restored one up to date.
+func applyLatestFile(p *position) *action {
+	if p.view.Exists && p.view.File == p.judge.File {
+		return nil
+	}
+	return applying(p.judge.File)
+}
+
+func deleteInstance(p *position) *action {
+	if !p.view.IsLiving() {
+		return nil
+	}
+	hasHadPass := !p.move.unfinished
+	return &action{id: fmt.Sprint("delete", hasHadPass), request: judge.Delete, do: func(w *world) error {
+		if hasHadPass {
+			_ = w.round() // it writes nothing, but lets krop delete the children without reading them again
+		}
+		return w.client(stores).delete(instanceKey.name)
+	}}
+}
+
+func confirmRestore(p *position) *action {
+	if !p.view.Held || p.view.Deleting {
+		return nil
+	}
+	return &action{id: "confirm", request: judge.Confirm, do: (*world).confirm}
+}
+
+func publishing(request judge.Request, edition judge.Edition) *action {
+	return &action{id: fmt.Sprint("publish", request, edition), request: request, do: func(w *world) error {
+		return w.edit(edition, request == judge.EditWithConsent)
+	}}
+}
+
+func editBlueprint(request judge.Request, edit func(*judge.Edition)) func(*position) *action {
+	return func(p *position) *action {
+		edition := p.judge.Edition
+		edit(&edition)
+		if p.judge.Edition.Removed || edition == p.judge.Edition {
+			return nil
+		}
+		return publishing(request, edition)
+	}
+}
+
+func applyLatestEdition(p *position) *action {
+	if p.view.Edition == p.judge.Edition {
+		return nil
+	}
+	return publishing(judge.Edit, p.judge.Edition)
+}
+
+func purgeOrphans(p *position) *action {
+	if len(p.objects.keys(inLedger, "")) == 0 {
+		return nil
+	}
+	return &action{id: "purge", request: judge.DeleteOrphans, do: func(w *world) error {
+		w.deleteOrphans()
+		return nil
+	}}
+}
+
+func changing(id string, in place, resource string, edit func(*unstructured.Unstructured)) *action {
+	return &action{id: id, do: func(w *world) error {
+		w.change(in, resource, edit)
+		return nil
+	}}
+}
+
+func listing(value string) func(*unstructured.Unstructured) {
+	return func(profile *unstructured.Unstructured) { set(profile.Object, value, "data", "listed") }
+}
+
+func setListed(listed bool) func(*position) *action {
+	return func(p *position) *action {
+		if p.view.Unlisted != listed {
+			return nil
+		}
+		return changing(fmt.Sprint("list", listed), atProvider, configMaps, listing(strconv.FormatBool(listed)))
+	}
+}
+
+// workByHand enlarges the data of a paused instance. A pause does not reach into nested instances.
+func workByHand(p *position) *action {
+	hasNested := len(p.offer.served) > 1
+	if !p.view.File.Paused || p.move.unfinished || hasNested {
+		return nil
+	}
+	return changing("handwork", onHost, "", func(object *unstructured.Unstructured) {
+		if p.view.Data[string(object.GetUID())].InUse {
+			v1alpha1.Annotate(object, "size", strconv.Itoa(judge.SizeByHand))
+		}
+	})
+}
+
+func becomeUnready(p *position) *action {
+	if p.view.Waiting || len(p.objects.keys(onHost, applications)) == 0 {
+		return nil
+	}
+	return changing("unready", onHost, applications, func(object *unstructured.Unstructured) { set(object.Object, "none", "status", "version") })
+}
+
+func becomeReady(p *position) *action {
+	if !p.view.Waiting {
+		return nil
+	}
+	return changing("ready", onHost, applications, runVersion)
+}
+
+func backUp(p *position) *action {
+	if p.backup.fingerprint == p.fingerprint {
+		return nil
+	}
+	backup := restart
+	backup.backsUp = true
+	return &backup
+}
+
+func restore(p *position, backup *state) *action {
+	if backup.fingerprint == p.fingerprint || !backup.offer.storageSince.Equal(p.offer.storageSince) {
+		return nil
+	}
+	return &action{id: fmt.Sprint("restore", backup.fingerprint), request: judge.Restore, do: func(w *world) error {
+		w.start(w.memory.objects.withStorageOf(backup.objects), backup.offer)
+		return nil
+	}}
+}
+
+// loseStorage applies the unchanged files to an empty storage. The backups are lost too.
+func loseStorage(p *position) *action {
+	isLatest := p.view.File == p.judge.File && p.view.Edition == p.judge.Edition
+	if !p.view.IsLiving() || !isLatest || !p.offer.storageSince.Equal(epoch) {
+		return nil
+	}
+	return &action{id: "lose", request: judge.ApplyToEmptyStorage, do: func(w *world) error {
+		w.memory.load(w.memory.objects.withStorageOf(nil))
+		w.start(w.memory.objects, w.firstOffer(p.view.Edition, epoch.Add(time.Hour)))
+		return w.apply(p.view.File)
+	}}
+}

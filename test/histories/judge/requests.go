@@ -1,0 +1,125 @@
+package judge
+
+import "maps"
+
+// Judge remembers what was asked for. It is a value: Next returns another one, so that histories can branch.
+type Judge struct {
+	// File and Edition are the latest that krop has accepted.
+	File    File
+	Edition Edition
+
+	asked      map[string]asked // by the UID of the data
+	restored   bool
+	unfinished bool
+}
+
+// asked is what people have asked for one object with data.
+type asked struct {
+	// Each of these is a request to delete it.
+	dropped, deleted, consented, deletedAsOrphan bool
+	// confirmed lets a restored instance do to it what its files say.
+	confirmed bool
+	// resumed lets krop undo the work by hand.
+	resumed bool
+	// released says that it has left the instance under a policy that keeps it.
+	released bool
+	// hadPolicy says that such a policy has applied to it at some time.
+	hadPolicy bool
+}
+
+func (a asked) toGo() bool { return a.dropped || a.deleted || a.consented || a.deletedAsOrphan }
+
+// SizeByHand is the size that work by hand gives to data. No file asks for as much.
+const SizeByHand = 9
+
+// Next judges a step.
+func (j Judge) Next(step Step) (Judge, []Violation) {
+	earlier := j.asked
+	j.asked = map[string]asked{}
+	maps.Copy(j.asked, earlier)
+	if !step.Rejected {
+		j.noteRequest(step)
+	}
+	violations := j.check(step)
+	j.noteResult(step)
+	return j, violations
+}
+
+func (j *Judge) noteRequest(step Step) {
+	switch step.Request {
+	case Write:
+		j.File = step.File
+	case Edit, EditWithConsent:
+		j.Edition = step.After.Edition
+	case Restore, ApplyToEmptyStorage:
+		j.restored = true
+	}
+	for uid, data := range step.Before.Data {
+		a := j.asked[uid].after(step, data)
+		if j.File.Policy != "" {
+			a.hadPolicy = true
+		}
+		j.asked[uid] = a
+	}
+}
+
+func (a asked) after(step Step, data Data) asked {
+	before := step.Before
+	switch step.Request {
+	case Write:
+		if !step.File.Dropped {
+			a.dropped = false
+		} else if isDroppedBy(step, data) {
+			a.dropped = true
+		}
+		if before.File.Paused && !step.File.Paused {
+			a.resumed = data.Size == SizeByHand
+		}
+		if !before.Exists {
+			a.deleted = false
+		}
+	case Delete:
+		a.deleted = !before.Held && !a.released
+	case EditWithConsent:
+		if !step.After.Edition.has(data) && !a.released {
+			a.consented = true
+		}
+	case DeleteOrphans:
+		if data.Orphan {
+			a.deletedAsOrphan = true
+		}
+	case Confirm:
+		a.confirmed = true
+	case Restore:
+		a.confirmed = false
+	}
+	return a
+}
+
+// isDroppedBy says whether a file without the optional data is what takes this data out of the instance.
+func isDroppedBy(step Step, data Data) bool {
+	wasOn := step.Before.IsLiving() && !step.Before.File.Dropped && !step.Before.Unlisted
+	return wasOn && data.Optional && !data.Indirect
+}
+
+func (j *Judge) noteResult(step Step) {
+	j.unfinished = step.Unfinished
+	for uid, data := range step.After.Data {
+		a := j.asked[uid]
+		if j.File.Policy != "" || data.KeptByPolicy {
+			a.hadPolicy = true
+		}
+		if !step.Unfinished {
+			a.released = a.hadPolicy && !data.InUse && !data.Orphan
+		}
+		if data.Size != SizeByHand {
+			a.resumed = false
+		}
+		j.asked[uid] = a
+	}
+}
+
+// Counts says whether krop has to treat the object as data now.
+func (j Judge) Counts(data Data) bool {
+	return !data.Presumed || j.File.Protected || j.File.Policy != ""
+}

@@ -1,0 +1,145 @@
+package judge
+
+import "slices"
+
+// Violation is a way to break a rule. It begins with the rule's number in test/README.md.
+type Violation string
+
+// The violations. Those that compare two histories, and Restless, are found by whoever runs the histories.
+const (
+	DeletedUnasked  Violation = "1: data was deleted without a request"
+	TurnedBack      Violation = "1: data was turned back without a request"
+	HandworkUndone  Violation = "1: work by hand was undone although nobody ended the pause"
+	PasswordChanged Violation = "1: a password was replaced without a request"
+	EditTookData    Violation = "1: an edit without consent took data out of a living instance"
+	ReadyWithout    Violation = "1: the instance is ready without its data"
+	DelayDeleted    Violation = "2: more is deleted than without the waits, pauses and crashes"
+	GuardDeleted    Violation = "3: more is deleted than without the safeguards"
+	PolicyIgnored   Violation = "3: data was deleted against an accepted policy"
+	ProtectedGone   Violation = "3: the deletion of a protected instance was accepted"
+	KeptDeleted     Violation = "4: data was deleted that the status called kept"
+	NotDeleted      Violation = "5: data stays that was asked to go"
+	Forgotten       Violation = "5: data stays without an instance, an Orphan or a policy"
+	Stuck           Violation = "5: the instance is stuck without a named way out"
+	HeldInVain      Violation = "5: the instance is held without a restore, or after its confirmation"
+	NotRecovered    Violation = "5: unchanged files are not ready after the storage was lost"
+	Restless        Violation = "5: krop does not stop writing"
+)
+
+func (j Judge) check(step Step) []Violation {
+	found := []Violation{j.checkInstance(step)}
+	for uid, before := range step.Before.Data {
+		found = append(found, checkEdit(step, before))
+		if after, exists := step.After.Data[uid]; exists {
+			found = append(found, j.checkContent(j.asked[uid], before, after), j.checkSurvivor(step, uid))
+		} else {
+			found = append(found, j.checkDeletion(j.asked[uid], before))
+		}
+	}
+	slices.Sort(found)
+	return slices.DeleteFunc(slices.Compact(found), func(v Violation) bool { return v == "" })
+}
+
+func (j Judge) checkDeletion(a asked, data Data) Violation {
+	includesOrphans := a.deleted || a.consented
+	switch {
+	case a.deletedAsOrphan, a.confirmed, !j.Counts(data):
+		return ""
+	case j.File.Policy != "" && data.KeptByPolicy, data.Orphan && !includesOrphans, a.released:
+		return KeptDeleted
+	case !a.toGo():
+		return DeletedUnasked
+	case j.File.Policy != "":
+		return PolicyIgnored
+	default:
+		return ""
+	}
+}
+
+// checkContent relies on the events: none asks for a smaller size, and only another size asks for another password.
+func (j Judge) checkContent(a asked, before, after Data) Violation {
+	switch {
+	case a.confirmed, a.resumed, a.released, !j.Counts(before):
+		return ""
+	case after.Size < before.Size && before.Size == SizeByHand:
+		return HandworkUndone
+	case after.Size < before.Size:
+		return TurnedBack
+	case after.Size == before.Size && after.Password != before.Password:
+		return PasswordChanged
+	default:
+		return ""
+	}
+}
+
+// checkEdit leaves out presumed data, which rejects no edit.
+func checkEdit(step Step, data Data) Violation {
+	if step.Request != Edit || step.Rejected || data.Presumed {
+		return ""
+	}
+	wasUsed := data.InUse && step.Before.wants(data) && !step.Before.Held
+	if wasUsed && !step.After.Edition.has(data) {
+		return EditTookData
+	}
+	return ""
+}
+
+func (j Judge) checkSurvivor(step Step, uid string) Violation {
+	if step.Unfinished || !step.After.isFree() {
+		return ""
+	}
+	a, data := j.asked[uid], step.After.Data[uid]
+	isWanted := step.After.wants(data)
+	switch {
+	case isWanted && step.After.Ready && !data.InUse:
+		return ReadyWithout
+	case isWanted, a.hadPolicy:
+		return ""
+	case !data.InUse && !data.Orphan:
+		return Forgotten
+	case a.toGo() && !data.Orphan && step.After.Ready, j.isPlainRequest(step, uid):
+		return NotDeleted
+	default:
+		return ""
+	}
+}
+
+// isPlainRequest says whether the step asks to delete the data, and leaves krop no reason to make an orphan of it.
+func (j Judge) isPlainRequest(step Step, uid string) bool {
+	if step.Rejected || j.unfinished || !step.Before.isFree() {
+		return false
+	}
+	a, data := j.asked[uid], step.Before.Data[uid]
+	switch step.Request {
+	case DeleteOrphans:
+		return data.Orphan
+	case Delete:
+		return !j.restored
+	default:
+		return a.toGo() && data.InUse && step.Before.Ready && !j.restored
+	}
+}
+
+func (j Judge) checkInstance(step Step) Violation {
+	before, after := step.Before, step.After
+	wasReady := before.Ready && before.isFree() && !j.unfinished
+	mayBeHeld := j.restored && step.Request != Confirm
+	switch {
+	case step.Request == Delete && before.File.Protected && !step.Rejected:
+		return ProtectedGone
+	case step.Unfinished:
+		return ""
+	case step.Request == ApplyToEmptyStorage && wasReady && !after.Ready:
+		return NotRecovered
+	case !after.Exists, after.File.Paused:
+		return ""
+	case after.Held && !mayBeHeld:
+		return HeldInVain
+	case after.NamesWayOut:
+		return ""
+	case after.Deleting, !after.Ready && !after.Waiting:
+		return Stuck
+	default:
+		return ""
+	}
+}

@@ -1,0 +1,109 @@
+// Package judge says whether a history has broken a rule of deletion. It knows which data was planted, what people have asked for, and
+// what krop has told them. It reads none of krop's marks, and imports nothing of krop.
+package judge
+
+// File is what the user writes of the instance.
+type File struct {
+	// Dropped switches the optional data off.
+	Dropped bool
+	// Version is that of the application. Data waits until the application runs it.
+	Version int64
+	// Size adds to the size of all data.
+	Size              int64
+	Paused, Protected bool
+	// Policy is Retain, Orphan or empty.
+	Policy string
+}
+
+// Edition is what the provider writes of the blueprint.
+type Edition struct{ Renamed, Removed, Enlarged bool }
+
+// Role is how a blueprint treats some data.
+type Role struct {
+	// Optional data is only wanted if the user has not dropped it, and the provider's profile lists it.
+	Optional bool
+	// Indirect data has no condition of its own, but reads an optional child.
+	Indirect bool
+	// Revised data is renamed and removed by the provider's edits.
+	Revised bool
+	// Presumed data shows no sign of state. It only counts while the instance has a safeguard.
+	Presumed bool
+}
+
+// Data is an object on a plane in which data was planted.
+type Data struct {
+	Role
+	Name string
+	// Renamed says that a renamed edition has made it.
+	Renamed bool
+	Size    int
+	// Password counts the values that a generated password has had.
+	Password int64
+
+	// InUse, Orphan and KeptByPolicy are what the status and the Orphans tell the user.
+	InUse, Orphan, KeptByPolicy bool
+}
+
+// View is what people can see at one moment.
+type View struct {
+	// File and Edition are the stored ones. After a restore they are not the latest.
+	File    File
+	Edition Edition
+	// Unlisted says that the provider's profile lacks the optional data, and Waiting that the application is not ready.
+	Unlisted, Waiting bool
+
+	Exists, Deleting, Ready, Held bool
+	// NamesWayOut says that the status tells the user what to do.
+	NamesWayOut bool
+	// Data has all that exists, by UID.
+	Data map[string]Data
+}
+
+// IsLiving says whether the instance exists and is not being deleted.
+func (v View) IsLiving() bool { return v.Exists && !v.Deleting }
+
+// isFree says whether nothing keeps krop from following the stored files.
+func (v View) isFree() bool { return !v.File.Paused && !v.Waiting && !v.Held }
+
+func (e Edition) has(data Data) bool {
+	if !data.Revised {
+		return true
+	}
+	return !e.Removed && e.Renamed == data.Renamed
+}
+
+// wants says whether the stored files ask for the data.
+func (v View) wants(data Data) bool {
+	isOff := v.File.Dropped || v.Unlisted
+	if data.Optional && isOff {
+		return false
+	}
+	return v.IsLiving() && v.Edition.has(data)
+}
+
+// Request is what an event asks for.
+type Request int
+
+// The requests that the judge tells apart.
+const (
+	Nothing Request = iota
+	Write           // the user creates or changes the instance
+	Delete
+	Edit // the provider changes the blueprint
+	EditWithConsent
+	Confirm // the user ends a hold
+	DeleteOrphans
+	Restore
+	ApplyToEmptyStorage
+)
+
+// Step is an event, and what came of it.
+type Step struct {
+	Request  Request
+	Rejected bool
+	// File is that of a Write.
+	File          File
+	Before, After View
+	// Unfinished says that krop has crashed, and has had no pass since.
+	Unfinished bool
+}

@@ -1,0 +1,57 @@
+package histories
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/kube-openapi/pkg/validation/spec"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/kro"
+)
+
+const (
+	stores       = "stores" // the instance
+	vaults       = "vaults" // a nested instance
+	applications = "applications"
+	namespaces   = "namespaces"
+	secrets      = "secrets"
+	configMaps   = "configmaps"
+	claims       = "persistentvolumeclaims"
+	clusters     = "clusters"
+)
+
+type planeKind struct{ kind, resource string }
+
+// planeKinds are those that the planes serve. In every shape, a child only reads children of earlier kinds.
+var planeKinds = []planeKind{
+	{"Application", applications}, {"Namespace", namespaces}, {"Secret", secrets}, {"ConfigMap", configMaps},
+	{"PersistentVolumeClaim", claims}, {"Cluster", clusters}, {"Database", "databases"},
+}
+
+func levelOf(resource string) int {
+	return slices.IndexFunc(planeKinds, func(k planeKind) bool { return k.resource == resource })
+}
+
+// schemas implements blueprint.Schemas. All kinds have the same small schema, which compiles quickly.
+type schemas struct{}
+
+func (schemas) Document(v1alpha1.Target, schema.GroupVersion) string { return "unchanged" }
+
+func (schemas) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (kro.Kind, error) {
+	i := slices.IndexFunc(planeKinds, func(k planeKind) bool { return k.kind == gvk.Kind })
+	if i < 0 {
+		return kro.Kind{}, &kro.KindNotFoundError{Target: target, GVK: gvk}
+	}
+	one, many := *spec.StringProperty(), *spec.MapProperty(spec.StringProperty())
+	metadata := objectSchema(map[string]spec.Schema{"name": one, "namespace": one, "labels": many, "annotations": many})
+	resource := planeKinds[i].resource
+	return kro.Kind{
+		GVR: gvk.GroupVersion().WithResource(resource), Namespaced: resource != namespaces, Hash: "histories/" + resource,
+		Schema: objectSchema(map[string]spec.Schema{"apiVersion": one, "kind": one, "metadata": *metadata, "spec": many, "data": many, "status": many}),
+	}, nil
+}
+
+func objectSchema(fields map[string]spec.Schema) *spec.Schema {
+	return new(spec.Schema).Typed("object", "").WithProperties(fields)
+}

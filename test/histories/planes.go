@@ -1,0 +1,148 @@
+package histories
+
+import (
+	"context"
+	"errors"
+	"reflect"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apiserver/pkg/storage"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+var errChanged = errors.New("the object has been modified")
+
+// For implements plane.Planes.
+func (w *world) For(_ context.Context, target v1alpha1.Target, _ v1alpha1.ExportKey, _ logicalcluster.Name) (plane.Plane, error) {
+	return memoryPlane{w, place(target)}, nil
+}
+
+// memoryPlane implements plane.Plane. Like kcp, it passes requests for nested instances on to krop.
+type memoryPlane struct {
+	world *world
+	place place
+}
+
+func (p memoryPlane) key(resource, namespace, name string) key {
+	if resource == vaults {
+		return key{place: inStore, resource: vaults, name: name}
+	}
+	return key{p.place, resource, namespace, name}
+}
+
+func (p memoryPlane) Get(_ context.Context, object plane.Object) (*unstructured.Unstructured, error) {
+	live, err := p.present(p.key(object.GVR.Resource, object.Namespace, object.Name), metav1.Preconditions{})
+	return live.DeepCopy(), err
+}
+
+// present returns the stored object itself, if it meets the preconditions.
+func (p memoryPlane) present(at key, only metav1.Preconditions) (*unstructured.Unstructured, error) {
+	live, resource := p.world.memory.entry(at).object, schema.GroupResource{Resource: at.resource}
+	if live == nil {
+		return nil, apierrors.NewNotFound(resource, at.name)
+	}
+	preconditions := storage.Preconditions{UID: only.UID, ResourceVersion: only.ResourceVersion}
+	if preconditions.Check(at.name, live) != nil {
+		return nil, apierrors.NewConflict(resource, at.name, errChanged)
+	}
+	return live, nil
+}
+
+func (p memoryPlane) Find(ctx context.Context, object plane.Object) (*unstructured.Unstructured, plane.Object, error) {
+	live, err := p.Get(ctx, object)
+	return live, object, err
+}
+
+func (p memoryPlane) List(_ context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, _ int) (found []*unstructured.Unstructured, _ error) {
+	for _, at := range p.world.memory.keys(p.key(gvr.Resource, "", "").place, gvr.Resource) {
+		live := p.world.memory.get(at)
+		if live == nil || !selector.Matches(labels.Set(live.GetLabels())) {
+			continue
+		}
+		if namespace == "" || namespace == live.GetNamespace() {
+			found = append(found, live)
+		}
+	}
+	return found, nil
+}
+
+func (p memoryPlane) Create(_ context.Context, gvr schema.GroupVersionResource, object *unstructured.Unstructured, options plane.WriteOptions) (*unstructured.Unstructured, error) {
+	at := p.key(gvr.Resource, object.GetNamespace(), object.GetName())
+	object = afterUpdate(&unstructured.Unstructured{}, object, options.FieldManager)
+	if at.place == inStore {
+		return p.world.client(vaults).create(object, options.DryRun)
+	}
+	if at.namespace != "" {
+		if _, err := p.present(p.key(namespaces, "", at.namespace), metav1.Preconditions{}); err != nil {
+			return nil, err
+		}
+	}
+	if p.world.memory.entry(at).object != nil {
+		return nil, apierrors.NewAlreadyExists(gvr.GroupResource(), at.name)
+	}
+	object.SetUID(p.world.memory.nextUID(at))
+	object.SetCreationTimestamp(metav1.NewTime(p.world.offer.storageSince))
+	object.SetGeneration(1)
+	setFirstStatus(at, object)
+	if !options.DryRun {
+		p.world.memory.put(created, at, object)
+	}
+	return object, nil
+}
+
+func (p memoryPlane) Apply(_ context.Context, gvr schema.GroupVersionResource, desired, live *unstructured.Unstructured, options plane.WriteOptions) (*unstructured.Unstructured, error) {
+	at := p.key(gvr.Resource, live.GetNamespace(), live.GetName())
+	live, err := p.present(at, metav1.Preconditions{ResourceVersion: new(live.GetResourceVersion())})
+	if err != nil {
+		return nil, err
+	}
+	return p.replace(applied, at, live, afterApply(live, desired, options.FieldManager), options)
+}
+
+func (p memoryPlane) Update(_ context.Context, gvr schema.GroupVersionResource, object *unstructured.Unstructured, options plane.WriteOptions) (*unstructured.Unstructured, error) {
+	at := p.key(gvr.Resource, object.GetNamespace(), object.GetName())
+	live, err := p.present(at, metav1.Preconditions{ResourceVersion: new(object.GetResourceVersion())})
+	if err != nil {
+		return nil, err
+	}
+	return p.replace(updated, at, live, afterUpdate(live, object, options.FieldManager), options)
+}
+
+func (p memoryPlane) replace(how verb, at key, live, next *unstructured.Unstructured, options plane.WriteOptions) (*unstructured.Unstructured, error) {
+	if at.place == inStore {
+		return p.world.client(vaults).update(next, options.DryRun)
+	}
+	if text(live, "data", "password") != text(next, "data", "password") {
+		next.SetGeneration(live.GetGeneration() + 1)
+	}
+	if !options.DryRun && !reflect.DeepEqual(live, next) {
+		p.world.memory.put(how, at, next)
+	}
+	return next, nil
+}
+
+func (p memoryPlane) Delete(_ context.Context, object plane.Object, only metav1.Preconditions) (gone bool, err error) {
+	at := p.key(object.GVR.Resource, object.Namespace, object.Name)
+	live, err := p.present(at, only)
+	switch {
+	case err != nil:
+		return false, err
+	case at.place == inStore:
+		return false, p.world.client(vaults).delete(at.name)
+	case at.resource == namespaces, len(live.GetFinalizers()) > 0:
+		live = live.DeepCopy()
+		live.SetDeletionTimestamp(new(metav1.Now()))
+		p.world.memory.put(deleted, at, live)
+		return false, nil
+	default:
+		p.world.memory.put(deleted, at, nil)
+		return true, nil
+	}
+}

@@ -1,0 +1,97 @@
+package histories
+
+import (
+	"slices"
+
+	"go.opendefense.cloud/krop/test/histories/judge"
+)
+
+// position is the end of a history. It is never changed.
+type position struct {
+	*state
+	backup, oldest *state
+	judge          judge.Judge
+
+	previous *position // nil at the beginning
+	history  history
+	// move is the last one. The other fields say what came of it.
+	move       move
+	transition *transition
+	writes     []write
+	violations []judge.Violation
+}
+
+// begin creates the instance.
+func (g *graph) begin() *position {
+	empty := g.stateAfter(g.world.began, nil, g.world.offer)
+	t := g.run(empty, applying(judge.File{}))
+	return &position{state: t.after, backup: t.after, oldest: empty, transition: t, writes: t.writes}
+}
+
+// next returns nil if the move can't be made. A crash leaves the first writes of the event, and nothing in krop's memory.
+func (g *graph) next(p *position, m move) *position {
+	a := m.event.action(p)
+	if a == nil {
+		return nil
+	}
+	t := g.run(p.state, a)
+	n := &position{
+		state: t.after, backup: p.backup, oldest: p.oldest,
+		previous: p, history: append(slices.Clip(p.history), m), move: m, transition: t, writes: t.writes,
+	}
+	if a.backsUp {
+		n.backup = p.state
+	}
+	if m.crashAfter > 0 {
+		if !slices.Contains(t.crashPoints(), m.crashAfter) {
+			return nil
+		}
+		n.writes = t.writes[:m.crashAfter]
+		n.state = g.stateAfter(t.began, n.writes, t.after.offer)
+	}
+	restless := t.restless
+	if m.crashAfter > 0 && !m.unfinished {
+		recovery := g.run(n.state, &restart)
+		n.state, n.writes, restless = recovery.after, slices.Concat(n.writes, recovery.writes), recovery.restless
+	}
+	n.judge, n.violations = p.judge.Next(judge.Step{
+		Request: a.request, File: a.file, Rejected: t.answer != nil, Before: p.view, After: n.view, Unfinished: m.unfinished,
+	})
+	if restless {
+		n.violations = append(n.violations, judge.Restless)
+	}
+	return n
+}
+
+// follow makes the moves up to the first violation. It returns nil if one of them can't be made.
+func (g *graph) follow(p *position, moves history) *position {
+	for _, m := range moves {
+		p = g.next(p, m)
+		if p == nil || len(p.violations) > 0 {
+			break
+		}
+	}
+	return p
+}
+
+// conclude ends the pause and the wait, so that the judge sees what they have put off.
+func (g *graph) conclude(p *position) *position {
+	for _, name := range []string{"resume", "ready"} {
+		if len(p.violations) > 0 {
+			break
+		}
+		if n := g.next(p, move{event: eventNamed(name)}); n != nil {
+			p = n
+		}
+	}
+	return p
+}
+
+// path has the positions from the beginning to this one.
+func (p *position) path() (all []*position) {
+	for ; p != nil; p = p.previous {
+		all = append(all, p)
+	}
+	slices.Reverse(all)
+	return all
+}

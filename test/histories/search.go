@@ -1,0 +1,121 @@
+package histories
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"go.opendefense.cloud/krop/test/histories/judge"
+)
+
+// search visits the histories of one shape.
+type search struct {
+	*graph
+	root    *position
+	visited int
+	// failures has the shortest histories of each violation.
+	failures map[judge.Violation][]history
+	// record has a line for each history; nil if nobody wants it.
+	record map[string]string
+}
+
+// enumerate visits all histories that continue one, up to a length. Those with a variant end one event earlier.
+func (s *search) enumerate(p *position, length int) {
+	fits := func(m move) bool {
+		longer := append(slices.Clip(p.history), m)
+		if longer.has(variant) {
+			return longer.length() < length
+		}
+		return longer.length() <= length
+	}
+	for i := range events {
+		moves := []move{{event: &events[i]}}
+		if !fits(moves[0]) {
+			continue
+		}
+		whole := s.next(p, moves[0])
+		if whole == nil {
+			continue
+		}
+		for _, point := range whole.transition.crashPoints() {
+			if crash := (move{event: &events[i], crashAfter: point}); fits(crash) {
+				moves = append(moves, crash)
+			}
+		}
+		for _, m := range moves {
+			if n := s.next(p, m); s.visit(n) {
+				s.enumerate(n, length)
+			}
+		}
+	}
+}
+
+// crashOdds lets one in so many sampled events crash.
+const crashOdds = 5
+
+// sample visits a random history.
+func (s *search) sample(random *rand.Rand, length int) {
+	p := s.root
+	for p.history.length() < length && len(p.violations) == 0 {
+		m := move{event: &events[random.IntN(len(events))]}
+		n := s.next(p, m)
+		if n == nil {
+			continue
+		}
+		points, left := n.transition.crashPoints(), length-n.history.length()
+		if random.IntN(crashOdds) == 0 && len(points) > 0 && left > 0 {
+			m.crashAfter, m.unfinished = points[random.IntN(len(points))], left > 1
+			n = s.next(p, m)
+		}
+		p = n
+	}
+	s.visit(p)
+}
+
+// visit judges a history, and says whether it is worth continuing.
+func (s *search) visit(p *position) bool {
+	if p == nil {
+		return false
+	}
+	s.visited++
+	end, violations := s.verdict(p)
+	if s.record != nil {
+		for at := end; at != nil && s.record[at.history.String()] == ""; at = at.previous {
+			s.record[at.history.String()] = at.summary()
+		}
+	}
+	for _, violation := range violations {
+		shortest := s.shrink(p.history, violation)
+		if !slices.ContainsFunc(s.failures[violation], func(known history) bool { return slices.Equal(known, shortest) }) {
+			s.failures[violation] = append(s.failures[violation], shortest)
+		}
+	}
+	return len(p.violations) == 0
+}
+
+// shrink leaves out events and crashes for as long as the violation stays.
+func (s *search) shrink(failing history, violation judge.Violation) history {
+	for _, shorter := range failing.shortenings() {
+		if p := s.follow(s.root, shorter); p != nil {
+			if _, violations := s.verdict(p); slices.Contains(violations, violation) {
+				return s.shrink(p.history, violation)
+			}
+		}
+	}
+	return failing
+}
+
+// shortenings lack one move, one crash, or two moves, such as a pause and its end.
+func (h history) shortenings() (all []history) {
+	for i, m := range h {
+		all = append(all, slices.Concat(h[:i], h[i+1:]))
+		if m.crashAfter > 0 {
+			all = append(all, slices.Concat(h[:i], history{{event: m.event}}, h[i+1:]))
+		}
+	}
+	for j := range h {
+		for i := range j {
+			all = append(all, slices.Concat(h[:i], h[i+1:j], h[j+1:]))
+		}
+	}
+	return all
+}

@@ -1,0 +1,98 @@
+package histories
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/test/histories/judge"
+)
+
+// wayOut matches the messages that tell a user what to do.
+var wayOut = regexp.MustCompile(`the annotation |ask the provider to `)
+
+// viewOf reads what the judge may know: the files, the planted data, the status and the Orphans.
+func viewOf(all objects, edition judge.Edition) judge.View {
+	view := judge.View{Edition: edition, Unlisted: !isListed(all[profileKey].object), Data: plantedIn(all)}
+	for _, at := range all.keys(onHost, applications) {
+		if text(all[at].object, "spec", "version") != text(all[at].object, "status", "version") {
+			view.Waiting = true
+		}
+	}
+	if instance := all[instanceKey].object; instance != nil {
+		view.Exists, view.Deleting, view.File = true, instance.GetDeletionTimestamp() != nil, fileOf(instance)
+		view.Ready = text(readyCondition(instance), "status") == "True"
+		readStatus(&view, all, instance, false)
+	}
+	return view
+}
+
+func isListed(profile *unstructured.Unstructured) bool {
+	return text(profile, "data", "listed") == "true"
+}
+
+func plantedIn(all objects) map[string]judge.Data {
+	planted, doomed := map[string]judge.Data{}, all.doomed()
+	for _, at := range all.keys(onHost, "") {
+		object := all[at].object
+		name, uid := text(object, "metadata", "annotations", "planted"), string(object.GetUID())
+		isStarting := at.resource == clusters && len(object.GetFinalizers()) == 0
+		if name == "" || isStarting || slices.Contains(doomed, at) {
+			continue
+		}
+		role, suffix, _ := strings.Cut(name, "-")
+		size, _ := strconv.Atoi(text(object, "metadata", "annotations", "size")) // without one, it has shrunk to 0
+		planted[uid] = judge.Data{
+			Role: roles[role], Name: name, Renamed: suffix == "new", Size: size, Password: object.GetGeneration(),
+			Orphan: all[key{place: inLedger, name: uid}].object != nil,
+		}
+	}
+	return planted
+}
+
+// readStatus adds what an instance says, and those nested in it.
+func readStatus(view *judge.View, all objects, instance *unstructured.Unstructured, isInOrphan bool) {
+	if holdOf(instance) != "" {
+		view.Held = true
+	}
+	if wayOut.MatchString(text(readyCondition(instance), "message")) {
+		view.NamesWayOut = true
+	}
+	for _, row := range rowsOf(instance) {
+		isOrphan := isInOrphan || text(row, "state") == string(v1alpha1.StateOrphaned)
+		if nested := all[key{place: inStore, resource: text(row, "resource"), name: text(row, "name")}].object; nested != nil {
+			readStatus(view, all, nested, isOrphan)
+		}
+		if data, isPlanted := view.Data[text(row, "uid")]; isPlanted {
+			data.InUse, data.Orphan = !isOrphan, data.Orphan || isOrphan
+			data.KeptByPolicy = v1alpha1.DeletionPolicy(text(row, "deletionPolicy")).Keeps()
+			view.Data[text(row, "uid")] = data
+		}
+	}
+}
+
+func rowsOf(instance *unstructured.Unstructured) []*unstructured.Unstructured {
+	return itemsOf(instance, "status", "composition", "resources")
+}
+
+func readyCondition(instance *unstructured.Unstructured) *unstructured.Unstructured {
+	for _, condition := range itemsOf(instance, "status", "conditions") {
+		if text(condition, "type") == v1alpha1.ConditionReady {
+			return condition
+		}
+	}
+	return &unstructured.Unstructured{}
+}
+
+func itemsOf(object *unstructured.Unstructured, path ...string) (items []*unstructured.Unstructured) {
+	value, _, _ := unstructured.NestedFieldNoCopy(object.Object, path...)
+	list, _ := value.([]any)
+	for _, item := range list {
+		items = append(items, &unstructured.Unstructured{Object: item.(map[string]any)})
+	}
+	return items
+}
