@@ -48,12 +48,13 @@ func (g *graph) losesMoreThanWithout(omitted trait, end *position) bool {
 	return false
 }
 
-// lost has the UIDs of the data that the history has deleted.
+// lost has the UIDs of the data that the history has deleted. It leaves out what the provider has named in an edit: krop may also
+// spare that, if it is an orphan by then.
 func (p *position) lost() sets.Set[string] {
 	lost := sets.New[string]()
 	for ; p.previous != nil; p = p.previous {
 		for uid, data := range p.previous.view.Data {
-			if _, exists := p.view.Data[uid]; !exists && p.judge.Counts(data) {
+			if _, exists := p.view.Data[uid]; !exists && p.judge.Counts(data) && !p.judge.HasConsent(uid) {
 				lost.Insert(uid)
 			}
 		}

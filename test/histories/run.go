@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -48,6 +49,7 @@ func Run(t *testing.T, options Options) {
 	if *samplesFlag >= 0 {
 		options.Samples = *samplesFlag
 	}
+	collectLessOften(t)
 	backend := startBackend(t)
 	for i, of := range shapes {
 		t.Run(of.name, func(t *testing.T) {
@@ -65,6 +67,15 @@ func Run(t *testing.T, options Options) {
 			}
 		})
 	}
+}
+
+// collectLessOften trades memory for time: each garbage collection has to scan all known states.
+func collectLessOften(t *testing.T) {
+	percent, limit := debug.SetGCPercent(400), debug.SetMemoryLimit(3<<30)
+	t.Cleanup(func() {
+		debug.SetGCPercent(percent)
+		debug.SetMemoryLimit(limit)
+	})
 }
 
 func startBackend(t *testing.T) *etcd.Backend {

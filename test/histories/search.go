@@ -57,6 +57,9 @@ func (s *search) sample(random *rand.Rand, length int) {
 	p := s.root
 	for p.history.length() < length && len(p.violations) == 0 {
 		m := move{event: &events[random.IntN(len(events))]}
+		if !p.view.Exists && random.IntN(4) == 0 { // little can go wrong without an instance
+			m.event = eventNamed("apply")
+		}
 		n := s.next(p, m)
 		if n == nil {
 			continue

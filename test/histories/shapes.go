@@ -24,6 +24,7 @@ var roles = map[string]judge.Role{
 	"always":   {Revised: true},
 	"presumed": {Revised: true, Optional: true, Presumed: true},
 	"content":  {Revised: true, Optional: true, Indirect: true},
+	"nested":   {Revised: true, Optional: true, Nested: true},
 	"login":    {},
 }
 
@@ -36,7 +37,7 @@ var shapes = []shape{
     forEach: [{role: '${WANTED ? ["always", "optional"] : ["always"]}'}]`},
 	{name: "container", fixed: profile + application + space + ifWanted,
 		data: strings.Replace(claim("content-NAME"), "namespace: default", "namespace: ${space.metadata.name}", 1)},
-	{name: "nested", fixed: profile, data: vault, nested: application + claim("optional-${schema.spec.name}") + `
+	{name: "nested", fixed: profile, data: vault, nested: application + claim("nested-${schema.spec.name}") + `
     includeWhen: ['${!schema.spec.dropped}']`},
 	{name: "function", fixed: profile, data: produced, pipeline: `
   pipeline: {steps: [{name: NAME-EXTRA, function: volumes}]}`},

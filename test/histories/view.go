@@ -64,7 +64,8 @@ func readStatus(view *judge.View, all objects, instance *unstructured.Unstructur
 	}
 	for _, row := range rowsOf(instance) {
 		isOrphan := isInOrphan || text(row, "state") == string(v1alpha1.StateOrphaned)
-		if nested := all[key{place: inStore, resource: text(row, "resource"), name: text(row, "name")}].object; nested != nil {
+		nested := all[key{place: inStore, resource: text(row, "resource"), name: text(row, "name")}].object
+		if nested != nil && text(row, "uid") != "" {
 			readStatus(view, all, nested, isOrphan)
 		}
 		if data, isPlanted := view.Data[text(row, "uid")]; isPlanted {

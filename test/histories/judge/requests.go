@@ -53,6 +53,11 @@ func (j *Judge) noteRequest(step Step) {
 		j.Edition = step.After.Edition
 	case Restore, ApplyToEmptyStorage:
 		j.restored = true
+		if j.unfinished || step.Before.Held { // the latest safeguards may not have reached any child, and then nothing can show them
+			j.File.Protected, j.File.Policy = step.After.File.Protected, step.After.File.Policy
+		}
+	case Confirm:
+		j.File = step.Before.File
 	}
 	for uid, data := range step.Before.Data {
 		a := j.asked[uid].after(step, data)
@@ -118,6 +123,9 @@ func (j *Judge) noteResult(step Step) {
 		j.asked[uid] = a
 	}
 }
+
+// HasConsent says whether the provider has allowed the loss of the data with this UID.
+func (j Judge) HasConsent(uid string) bool { return j.asked[uid].consented }
 
 // Counts says whether krop has to treat the object as data now.
 func (j Judge) Counts(data Data) bool {

@@ -33,14 +33,14 @@ func (j Judge) check(step Step) []Violation {
 		if after, exists := step.After.Data[uid]; exists {
 			found = append(found, j.checkContent(j.asked[uid], before, after), j.checkSurvivor(step, uid))
 		} else {
-			found = append(found, j.checkDeletion(j.asked[uid], before))
+			found = append(found, j.checkDeletion(step, j.asked[uid], before))
 		}
 	}
 	slices.Sort(found)
 	return slices.DeleteFunc(slices.Compact(found), func(v Violation) bool { return v == "" })
 }
 
-func (j Judge) checkDeletion(a asked, data Data) Violation {
+func (j Judge) checkDeletion(step Step, a asked, data Data) Violation {
 	includesOrphans := a.deleted || a.consented
 	switch {
 	case a.deletedAsOrphan, a.confirmed, !j.Counts(data):
@@ -49,6 +49,8 @@ func (j Judge) checkDeletion(a asked, data Data) Violation {
 		return KeptDeleted
 	case !a.toGo():
 		return DeletedUnasked
+	case data.Nested && a.dropped, data.Nested && step.Before.File.Policy == "":
+		return ""
 	case j.File.Policy != "":
 		return PolicyIgnored
 	default:

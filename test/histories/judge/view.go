@@ -28,6 +28,8 @@ type Role struct {
 	Revised bool
 	// Presumed data shows no sign of state. It only counts while the instance has a safeguard.
 	Presumed bool
+	// Nested data belongs to a nested instance. The policy keeps that instance as a whole, and is not passed on to its children.
+	Nested bool
 }
 
 // Data is an object on a plane in which data was planted.
