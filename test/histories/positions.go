@@ -55,7 +55,8 @@ func (g *graph) next(p *position, m move) *position {
 		n.state, n.writes, restless = recovery.after, slices.Concat(n.writes, recovery.writes), recovery.restless
 	}
 	n.judge, n.violations = p.judge.Next(judge.Step{
-		Request: a.request, File: a.file, Rejected: t.answer != nil, Before: p.view, After: n.view, Unfinished: m.unfinished,
+		Request: a.request, File: a.file, Rejected: t.answer != nil, Before: p.view, After: n.view,
+		Sizes: sizesIn(n.writes), Unfinished: m.unfinished,
 	})
 	if restless {
 		n.violations = append(n.violations, judge.Restless)

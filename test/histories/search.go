@@ -18,35 +18,52 @@ type search struct {
 	record map[string]string
 }
 
-// enumerate visits all histories that continue one, up to a length. Those with a variant end one event earlier.
-func (s *search) enumerate(p *position, length int) {
-	fits := func(m move) bool {
-		longer := append(slices.Clip(p.history), m)
-		if longer.has(variant) {
-			return longer.length() < length
-		}
-		return longer.length() <= length
+// maxUnfinishedLength bounds the enumerated histories in which an event comes before krop has recovered. Few of them share a state.
+const maxUnfinishedLength = 3
+
+// isEnumerated says whether the history and one more move belong to the enumeration of a length.
+func (h history) isEnumerated(next move, length int) bool {
+	h = append(slices.Clip(h), next)
+	if h.has(variant) {
+		length--
 	}
+	if slices.ContainsFunc(h, func(m move) bool { return m.unfinished }) {
+		length = min(length, maxUnfinishedLength)
+	}
+	if next.unfinished {
+		length-- // an event has to follow
+	}
+	return h.length() <= length
+}
+
+// enumerate visits all histories that continue one.
+func (s *search) enumerate(p *position, length int) {
 	for i := range events {
-		moves := []move{{event: &events[i]}}
-		if !fits(moves[0]) {
-			continue
-		}
-		whole := s.next(p, moves[0])
+		whole := s.descend(p, move{event: &events[i]}, length)
 		if whole == nil {
 			continue
 		}
 		for _, point := range whole.transition.crashPoints() {
-			if crash := (move{event: &events[i], crashAfter: point}); fits(crash) {
-				moves = append(moves, crash)
-			}
-		}
-		for _, m := range moves {
-			if n := s.next(p, m); s.visit(n) {
-				s.enumerate(n, length)
-			}
+			s.descend(p, move{event: &events[i], crashAfter: point}, length)
+			s.descend(p, move{event: &events[i], crashAfter: point, unfinished: true}, length)
 		}
 	}
+}
+
+// descend enumerates what follows a move, unless that breaks a rule. It returns nil if the move is not made.
+func (s *search) descend(p *position, m move, length int) *position {
+	if !p.history.isEnumerated(m, length) {
+		return nil
+	}
+	n := s.next(p, m)
+	if n == nil {
+		return nil
+	}
+	s.visit(n)
+	if len(n.violations) == 0 {
+		s.enumerate(n, length)
+	}
+	return n
 }
 
 // crashOdds lets one in so many sampled events crash.
@@ -74,11 +91,8 @@ func (s *search) sample(random *rand.Rand, length int) {
 	s.visit(p)
 }
 
-// visit judges a history, and says whether it is worth continuing.
-func (s *search) visit(p *position) bool {
-	if p == nil {
-		return false
-	}
+// visit judges a history, and records it.
+func (s *search) visit(p *position) {
 	s.visited++
 	end, violations := s.verdict(p)
 	if s.record != nil {
@@ -92,7 +106,6 @@ func (s *search) visit(p *position) bool {
 			s.failures[violation] = append(s.failures[violation], shortest)
 		}
 	}
-	return len(p.violations) == 0
 }
 
 // shrink leaves out events and crashes for as long as the violation stays.

@@ -45,13 +45,28 @@ func plantedIn(all objects) map[string]judge.Data {
 			continue
 		}
 		role, suffix, _ := strings.Cut(name, "-")
-		size, _ := strconv.Atoi(text(object, "metadata", "annotations", "size")) // without one, it has shrunk to 0
 		planted[uid] = judge.Data{
-			Role: roles[role], Name: name, Renamed: suffix == "new", Size: size, Password: object.GetGeneration(),
+			Role: roles[role], Name: name, Renamed: suffix == "new", Size: sizeOf(object), Password: object.GetGeneration(),
 			Orphan: all[key{place: inLedger, name: uid}].object != nil,
 		}
 	}
 	return planted
+}
+
+func sizeOf(object *unstructured.Unstructured) int {
+	size, _ := strconv.Atoi(text(object, "metadata", "annotations", "size")) // without one, it has shrunk to 0
+	return size
+}
+
+func sizesIn(writes []write) map[string][]int {
+	sizes := map[string][]int{}
+	for _, w := range writes {
+		if object := w.entry.object; object != nil && w.key.place == onHost {
+			uid := string(object.GetUID())
+			sizes[uid] = append(sizes[uid], sizeOf(object))
+		}
+	}
+	return sizes
 }
 
 // readStatus adds what an instance says, and those nested in it.

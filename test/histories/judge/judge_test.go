@@ -75,6 +75,14 @@ func TestWhatWasAskedForIsNoViolation(t *testing.T) {
 	}
 }
 
+func TestDataThatShrinksOnlyForAMomentIsTurnedBack(t *testing.T) {
+	view := View{Exists: true, Ready: true, Data: map[string]Data{"1": {Size: 3, InUse: true}}}
+	_, got := Judge{}.Next(Step{Before: view, After: view, Sizes: map[string][]int{"1": {1, 3}}})
+	if !slices.Equal(got, []Violation{TurnedBack}) {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestEachViolationIsFound(t *testing.T) {
 	for i, c := range []struct {
 		want  Violation

@@ -31,7 +31,7 @@ func (j Judge) check(step Step) []Violation {
 	for uid, before := range step.Before.Data {
 		found = append(found, checkEdit(step, before))
 		if after, exists := step.After.Data[uid]; exists {
-			found = append(found, j.checkContent(j.asked[uid], before, after), j.checkSurvivor(step, uid))
+			found = append(found, j.checkContent(j.asked[uid], before, after, step.Sizes[uid]), j.checkSurvivor(step, uid))
 		} else {
 			found = append(found, j.checkDeletion(step, j.asked[uid], before))
 		}
@@ -59,13 +59,14 @@ func (j Judge) checkDeletion(step Step, a asked, data Data) Violation {
 }
 
 // checkContent relies on the events: none asks for a smaller size, and only another size asks for another password.
-func (j Judge) checkContent(a asked, before, after Data) Violation {
+func (j Judge) checkContent(a asked, before, after Data, written []int) Violation {
+	hasShrunk := !slices.IsSorted(slices.Concat([]int{before.Size}, written, []int{after.Size}))
 	switch {
 	case a.confirmed, a.resumed, a.released, !j.Counts(before):
 		return ""
-	case after.Size < before.Size && before.Size == SizeByHand:
+	case hasShrunk && before.Size == SizeByHand:
 		return HandworkUndone
-	case after.Size < before.Size:
+	case hasShrunk:
 		return TurnedBack
 	case after.Size == before.Size && after.Password != before.Password:
 		return PasswordChanged

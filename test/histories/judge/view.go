@@ -106,6 +106,8 @@ type Step struct {
 	// File is that of a Write.
 	File          File
 	Before, After View
+	// Sizes are all that were written in between, by the UID of the data.
+	Sizes map[string][]int
 	// Unfinished says that krop has crashed, and has had no pass since.
 	Unfinished bool
 }
