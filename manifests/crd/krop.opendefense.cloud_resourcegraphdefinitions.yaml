@@ -411,7 +411,8 @@ spec:
                       description: |-
                         holdsData says whether the object, or what belongs to it, holds data that can't be made again. By default, that is so
                         for volumes, StatefulSets, Namespaces, CustomResourceDefinitions, kinds that come from an APIExport, and custom resources
-                        with a sign of state: the category managed, a storage class or volume claim in their schema, or a finalizer.
+                        with a sign of state: the category managed, a storage class or volume claim in their schema, or a finalizer. The table of
+                        known kinds adds more. In an instance that is protected or keeps its data, other custom resources are presumed to hold data.
                       type: boolean
                     id:
                       description: 'id names the resource in expressions: ${id.status.field}.

@@ -94,3 +94,9 @@ func TestAValueThatANestedStatusLacksIsFollowedToItsChild(t *testing.T) {
   resources: [{id: keys, target: consumer, kind: Secret, name: a, state: Ready}, {id: keys, target: consumer, kind: Secret, name: b, state: Ready}]}}`)
 	wantExplained(t, graphWith(t, outer, graph.Objects{{Target: "consumer", Name: "inner"}: inner}), "kubectl describe secret/b")
 }
+
+func TestAFailureAfterANewRevisionIsNotOnlyBlamedOnTheConsumer(t *testing.T) {
+	const fields = `status: {composition: {previous: {revision: 1, ready: true, stability: {}},
+  resources: [{id: a, target: host, name: a, state: Applied, reason: NotReady}]}}`
+	wantExplained(t, graphWith(t, fields, nil), "the provider's change may be the cause")
+}
