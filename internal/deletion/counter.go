@@ -64,13 +64,18 @@ func OtherWriterOf(object, instance metav1.Object, key v1alpha1.InstanceKey, row
 	return mark.instance
 }
 
-// OtherWriterOfData is OtherWriterOf for an object that holds data, by its own mark or by the row. To change it takes a confirmation.
+// OtherWriterOfData is OtherWriterOf for an object that holds data, by its own mark or by the row, or whose safeguard a restore may
+// end. To change it takes a confirmation.
 func OtherWriterOfData(object, instance metav1.Object, key v1alpha1.InstanceKey, row v1alpha1.ComposedResource) types.UID {
-	data := OfChild(object).Data
+	marks := OfChild(object)
+	data := marks.Data
 	if row.Name != "" {
 		data = fate.Most(data, row.HoldsData)
 	}
-	if data == v1alpha1.DataNone || object.GetDeletionTimestamp() != nil {
+	hasSafeguard := marks.Protected || marks.Policy.Keeps()
+	mayEndSafeguard := hasSafeguard && row.UID != "" // the instance is from a backup, and so are its protection and its policy
+	isAtStake := data != v1alpha1.DataNone || mayEndSafeguard
+	if !isAtStake || object.GetDeletionTimestamp() != nil {
 		return ""
 	}
 	return OtherWriterOf(object, instance, key, row)

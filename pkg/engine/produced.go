@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -257,8 +258,7 @@ func (r *production) dropsAll() bool {
 	}
 	for child, row := range r.storedRows() {
 		// An update that has made the child wait explains the answer too, although its data stays.
-		followsUpdate := row.Cause == v1alpha1.CauseInstanceChanged || row.Cause == v1alpha1.CauseReferenceChanged
-		isAsked := isLeaving(row) || followsUpdate || row.Cause == v1alpha1.CauseDataLossAllowed ||
+		isAsked := isLeaving(row) || fate.FollowsUpdate(row) || row.Cause == v1alpha1.CauseDataLossAllowed ||
 			program.AllowDataLoss[row.ID] > max(RevisionOf(r.naming.instance), 1)
 		if row.ProducedKey == "" || r.isLegacy() && composite.IsConnectionKey(row.ProducedKey) || r.input.Observed[child] == nil || isAsked {
 			continue

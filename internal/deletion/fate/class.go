@@ -96,7 +96,7 @@ func shareSigns(children []Child, classes []Class) {
 func presumeData(children []Child, classes []Class) {
 	hasData := false
 	for i, child := range children {
-		isShown := classes[i].Mark != v1alpha1.DataNone && classes[i].Data != presumed
+		isShown := Most(classes[i].Mark) == v1alpha1.DataHeld && classes[i].Data != presumed
 		if isShown && !child.Leaving && !IsContainer(child.Key.GroupResource) {
 			hasData = true
 		}

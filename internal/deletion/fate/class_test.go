@@ -66,6 +66,7 @@ func TestClasses(t *testing.T) {
 		"a built-in kind":                 {retaining, []Child{settings}, "false//Delete"},
 		"a route alone":                   {retaining, []Child{route}, "true/Presumed/Retain"},
 		"a route beside presumed data":    {retaining, []Child{route, database}, "true/Presumed/Retain"},
+		"a route beside assumed data":     {retaining, []Child{route, with(database, func(c *Child) { c.Resource.Exported = true })}, "true/Presumed/Retain"},
 		"a route beside data":             {retaining, []Child{route, password}, "false/Detected/Delete"},
 		"a route with a finalizer":        {retaining, []Child{with(route, finalized), password}, "true/Detected/Retain"},
 		"a finalizer in its collection":   {Instance{}, []Child{database, with(database, finalized)}, "true/Detected/Delete"},

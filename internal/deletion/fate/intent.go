@@ -40,13 +40,13 @@ func AfterUpdate(row *v1alpha1.ComposedResource, update Update) {
 		row.Cause = update.By
 	case [2]Demand{Wanted, Undecided}, [2]Demand{Dropped, Undecided}:
 		// Anything may drop the child before the wait ends. The update may also have taken an earlier request back.
-		row.Cause = v1alpha1.CauseReferenceChanged
+		row.Cause = unrequested(row.Cause, update.By)
 	case [2]Demand{Undecided, Dropped}:
 		// The old spec might have dropped it too.
-		row.Cause = cmp.Or(row.Cause, v1alpha1.CauseReferenceChanged)
+		row.Cause = cmp.Or(row.Cause, unrequested(update.By))
 	case [2]Demand{Undecided, Undecided}:
 		if row.Cause == v1alpha1.CauseInstanceChanged { // the update may have taken it back
-			row.Cause = v1alpha1.CauseReferenceChanged
+			row.Cause = unrequested(update.By)
 		}
 	case [2]Demand{Wanted, Wanted}:
 		// This permits a destructive write. Without the update, krop would write nothing, or only what was asked for before.
@@ -55,6 +55,21 @@ func AfterUpdate(row *v1alpha1.ComposedResource, update Update) {
 			row.RequestedHash = update.HashAfter
 		}
 	}
+}
+
+// unrequested is the cause of a child that nobody is known to have dropped. It keeps at least as much as each of the given ones.
+func unrequested(causes ...v1alpha1.Cause) v1alpha1.Cause {
+	for _, cause := range causes {
+		if cause == v1alpha1.CauseRevisionChanged || cause == v1alpha1.CauseDependencyExcluded { // these also keep assumed data
+			return cause
+		}
+	}
+	return v1alpha1.CauseReferenceChanged
+}
+
+// FollowsUpdate says whether an update has dropped a child, or has made it wait.
+func FollowsUpdate(row v1alpha1.ComposedResource) bool {
+	return row.Cause == v1alpha1.CauseInstanceChanged || row.Cause == v1alpha1.CauseReferenceChanged
 }
 
 // Revision is what another revision does to one child.
@@ -84,9 +99,9 @@ func AfterRevision(row *v1alpha1.ComposedResource, revision Revision) {
 	}
 }
 
-// AsSideEffect takes the user's request off a child that only leaves because a resource that it reads is switched off.
+// AsSideEffect is for a child that only leaves because an update has switched off a resource that it reads.
 func AsSideEffect(row *v1alpha1.ComposedResource) {
-	if row.Cause == v1alpha1.CauseInstanceChanged && !IsLeaving(*row) {
+	if FollowsUpdate(*row) && !IsLeaving(*row) {
 		row.Cause = v1alpha1.CauseDependencyExcluded
 	}
 }
@@ -118,17 +133,17 @@ func Supersede(row *v1alpha1.ComposedResource) { row.Cause = CauseSuperseded }
 // causes are found when the instance continues.
 func Postpone(row *v1alpha1.ComposedResource, checked v1alpha1.ComposedResource) {
 	row.RequestedHash = checked.RequestedHash
-	isOfUpdate := checked.Cause == "" || checked.Cause == v1alpha1.CauseInstanceChanged || checked.Cause == v1alpha1.CauseDependencyExcluded
+	isOfUpdate := checked.Cause == "" || FollowsUpdate(checked) || checked.Cause == v1alpha1.CauseDependencyExcluded
 	if isOfUpdate || row.Cause == v1alpha1.CauseInstanceChanged {
 		row.Cause = checked.Cause
 	}
 }
 
-// CauseOfWrite says who has asked for writing a child with this desired hash. It is unrequested if nobody has. A policy that keeps
+// CauseOfWrite says who has asked for writing a child with this desired hash. It is otherwise if nobody has. A policy that keeps
 // a nested instance keeps its data too, so no request is passed on to it.
-func CauseOfWrite(row v1alpha1.ComposedResource, hash string, unrequested v1alpha1.Cause) v1alpha1.Cause {
+func CauseOfWrite(row v1alpha1.ComposedResource, hash string, otherwise v1alpha1.Cause) v1alpha1.Cause {
 	if hash != "" && row.RequestedHash == hash && !row.DeletionPolicy.Keeps() {
 		return v1alpha1.CauseInstanceChanged
 	}
-	return unrequested
+	return otherwise
 }

@@ -41,3 +41,16 @@ func TestNoRequestReachesANestedInstanceThatAPolicyKeeps(t *testing.T) {
 		}
 	}
 }
+
+func TestAWaitHidesNeitherASideEffectNorTheRevisionOfAParent(t *testing.T) {
+	for by, want := range map[v1alpha1.Cause]v1alpha1.Cause{"InstanceChanged": "DependencyExcluded", "RevisionChanged": "RevisionChanged"} {
+		for _, plans := range [][2]Demand{{Wanted, Undecided}, {Undecided, Dropped}} {
+			row := v1alpha1.ComposedResource{}
+			AfterUpdate(&row, Update{By: by, Before: plans[0], After: plans[1]})
+			AsSideEffect(&row)
+			if row.Cause != want {
+				t.Errorf("%s, %v: got %s, want %s", by, plans, row.Cause, want)
+			}
+		}
+	}
+}

@@ -91,6 +91,9 @@ func needsOf(instances []unstructured.Unstructured) needs {
 		composition, _ := engine.CompositionOf(instance)
 		u.consumers.Insert(logicalcluster.From(instance))
 		u.revisions.Insert(max(composition.GraphRevision, 1)) // instances that are older than revisions have the first
+		if composition.PendingRevision != 0 {
+			u.revisions.Insert(composition.PendingRevision)
+		}
 		if wanted, _ := rollout.ChoiceOf(instance.GetAnnotations()); wanted.Revision != 0 {
 			u.revisions.Insert(wanted.Revision) // an instance may wait for a claim of it
 		}

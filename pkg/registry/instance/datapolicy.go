@@ -23,6 +23,14 @@ func (w *write) chooseDataPolicy(ctx context.Context, instance, old *unstructure
 	if chosen == was {
 		return nil
 	}
+	if err := w.checkDataPolicy(ctx, instance); err != nil {
+		return err
+	}
+	return w.request.Program.ChooseDataPolicy(instance)
+}
+
+func (w *write) checkDataPolicy(ctx context.Context, instance *unstructured.Unstructured) error {
+	chosen := v1alpha1.DeletionPolicy(instance.GetAnnotations()[v1alpha1.AnnotationDataPolicy])
 	allowed := w.request.Program.DataPolicies()
 	if chosen != "" && !slices.Contains(allowed, chosen) {
 		at := field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationDataPolicy)
@@ -31,10 +39,11 @@ func (w *write) chooseDataPolicy(ctx context.Context, instance, old *unstructure
 	if chosen.Keeps() && !w.request.Program.MayHoldData() {
 		addWarnings(ctx, engine.KeepsNothing)
 	}
-	return w.request.Program.ChooseDataPolicy(instance)
+	return nil
 }
 
-// prepareDeleting is for an update of an instance that is being deleted. Only its data policy still has an effect.
+// prepareDeleting is for an update of an instance that is being deleted. Only a data policy that keeps more still has an effect: a file
+// that lacks the annotation must not delete what its user has retained.
 func (w *write) prepareDeleting(ctx context.Context, instance, old *unstructured.Unstructured) error {
 	if v1alpha1.IsProtected(instance) && !v1alpha1.IsProtected(old) {
 		addWarnings(ctx, "the instance is already being deleted, and a protection does not stop that. To keep its remaining data, set "+
@@ -50,11 +59,17 @@ func (w *write) prepareDeleting(ctx context.Context, instance, old *unstructured
 	}
 	choice, _ := w.programs.For(ctx, old, false) // as in the teardown, the current revision stands in for one that can't be loaded
 	w.request.Program = cmp.Or(choice.Program, w.programs.Current())
-	if err := w.chooseDataPolicy(ctx, instance, old); err != nil {
+	if err := w.checkDataPolicy(ctx, instance); err != nil {
 		return err
 	}
-	if w.request.Program.DataPolicyOf(instance).Keeps() {
-		addWarnings(ctx, "the instance is already being deleted: the data policy only keeps the children whose deletion has not begun")
+	addWarnings(ctx, "the instance is already being deleted: a new data policy only keeps children whose deletion has not begun, and deletes none that is kept")
+	composition, err := engine.CompositionOf(instance)
+	if err != nil {
+		return err
+	}
+	w.request.Program.ReviewData(instance, composition.Resources, nil)
+	if err := engine.SetComposition(instance, composition); err != nil {
+		return err
 	}
 	return w.countMarks(ctx, instance, old)
 }
