@@ -177,7 +177,7 @@ func TestAnEditMustNotDeleteData(t *testing.T) {
 		"a true condition":     {edit: []string{"target: host", "target: host\n    includeWhen: ['${schema.spec.parts > 1}']"}},
 		"a declared rename":    {edit: []string{"id: disks", "id: volumes\n    previousId: disks", "disks", "volumes"}},
 		"an allowed loss":      {edit: []string{"disk-", "volume-", "{name: stores}", allow}},
-		"a child that is kept": {both: []string{"target: host", "target: host\n    deletionPolicy: Orphan"}, edit: []string{"disk-", "volume-"}},
+		"a child that is kept": {both: []string{"target: host", "target: host\n    deletionPolicy: Orphan"}, edit: []string{"disk-", "volume-"}, fails: "the edit releases"},
 		"a stored default":     {both: []string{"disk-", "disk-${string(schema.spec.parts)}"}, edit: []string{"default=2", "default=3"}},
 		"a custom resource":    {edit: []string{"{name: team}", "{name: other}"}, fails: "may hold data"},
 		"another blueprint":    {edit: []string{"name: stores", "name: shops"}, fails: "cannot change the name"},

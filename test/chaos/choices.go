@@ -95,6 +95,11 @@ func (r *run) provide(ctx context.Context, c *consumer, k key) error {
 	if err != nil {
 		return err
 	}
+	from, err := r.bed.Cluster(ctx, c.from.user)
+	if err != nil {
+		return err
+	}
+	consent := fmt.Sprintf("%s/%s", from, export) // so that they go with the instance
 	planes := map[string]*client{"host": r.onHost, "provider": c.from.client}
 	for _, n := range current.nodes {
 		if n.naming != exact || planes[n.target] == nil {
@@ -103,7 +108,7 @@ func (r *run) provide(ctx context.Context, c *consumer, k key) error {
 		a := planes[n.target].send(ctx, http.MethodPost, "/api/v1/namespaces/default/"+n.resource, jsonType, map[string]any{
 			"apiVersion": "v1", "kind": n.kind, "metadata": map[string]any{
 				"name":        fmt.Sprintf("%s-%s-%s-%s", cluster, k.namespace, k.name, n.suffix),
-				"annotations": map[string]any{theirsAnnotation: "provided"},
+				"annotations": map[string]any{theirsAnnotation: "provided", v1alpha1.AnnotationAdoptableBy: consent},
 			},
 		})
 		if a.outcome == done {
