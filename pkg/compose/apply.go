@@ -141,6 +141,8 @@ func (w *work) hasNew(rows []v1alpha1.ComposedResource) bool {
 
 // conclude stores what has become of the children.
 func (w *work) conclude(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (result *Result, err error) {
+	// A revision counts even if no child was written for it. One that waits now must show a restore later.
+	w.counter = w.counterOfRevision()
 	result = &Result{Plan: plan, Seen: w.seen(), Again: again(plan)}
 	if missing := w.request.Unaccepted; len(missing) > 0 {
 		w.composer.record(w.request, events.Event{

@@ -49,7 +49,7 @@ func (j Judge) checkDeletion(step Step, a asked, data Data) Violation {
 		return KeptDeleted
 	case !a.toGo():
 		return DeletedUnasked
-	case data.Nested && a.dropped, data.Nested && step.Before.File.Policy == "":
+	case data.Nested && step.Before.File.Policy == "":
 		return ""
 	case j.File.Policy != "":
 		return PolicyIgnored

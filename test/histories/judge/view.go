@@ -28,7 +28,7 @@ type Role struct {
 	Revised bool
 	// Presumed data shows no sign of state. It only counts while the instance has a safeguard.
 	Presumed bool
-	// Nested data belongs to a nested instance. The policy keeps that instance as a whole, and is not passed on to its children.
+	// Nested data belongs to a nested instance. A restore turns both instances back, so no child can show a later policy.
 	Nested bool
 }
 
