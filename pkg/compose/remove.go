@@ -158,8 +158,7 @@ func (r remover) remove(ctx context.Context, row v1alpha1.ComposedResource) remo
 	case !decided.Removes() && isTerminating(live) && !facts.Outdated: // it is too late to keep it
 		return r.waitsFor(row, live)
 	case !decided.Removes():
-		row.UID = live.GetUID()
-		return removal{row: row, gone: true, spared: true}
+		return r.spare(ctx, row, found)
 	case decided.Verdict == deletion.Release:
 		err = r.release(ctx, row, found)
 	case isTerminating(live):
@@ -214,6 +213,24 @@ func (r remover) deleteUnread(ctx context.Context, row v1alpha1.ComposedResource
 	}
 	gone, _ := r.delete(ctx, row, r.facts(row, nil), found, metav1.Preconditions{UID: &row.UID, ResourceVersion: &version})
 	return gone
+}
+
+// spare leaves a child to the sweep, which only has its marks. These lack data that was presumed while the instance was held.
+func (r remover) spare(ctx context.Context, row v1alpha1.ComposedResource, found located) removal {
+	isMarkedEmpty := found.live.GetAnnotations()[v1alpha1.AnnotationHoldsData] == string(v1alpha1.DataNone)
+	if isMarkedEmpty && row.HoldsData == v1alpha1.DataHeld {
+		marked := found.live.DeepCopy()
+		v1alpha1.Annotate(marked, v1alpha1.AnnotationHoldsData, string(row.HoldsData))
+		if row.DataBasis != "" {
+			v1alpha1.Annotate(marked, v1alpha1.AnnotationDataBasis, string(row.DataBasis))
+		}
+		options := plane.WriteOptions{FieldManager: engine.FieldManager(r.request.Instance.GetUID())}
+		if _, err := found.at.Update(ctx, found.child.GVR, marked, options); err != nil {
+			return r.failed(ctx, row, err)
+		}
+	}
+	row.UID = found.live.GetUID()
+	return removal{row: row, gone: true, spared: true}
 }
 
 func (r remover) release(ctx context.Context, row v1alpha1.ComposedResource, found located) error {

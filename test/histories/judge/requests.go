@@ -25,6 +25,8 @@ type asked struct {
 	released bool
 	// hadPolicy says that such a policy has applied to it at some time.
 	hadPolicy bool
+	// unguarded says that a restored instance has made it, which lacks the safeguards of the latest file.
+	unguarded bool
 }
 
 func (a asked) toGo() bool { return a.dropped || a.deleted || a.consented || a.deletedAsOrphan }
@@ -72,9 +74,10 @@ func (a asked) after(step Step, data Data) asked {
 	before := step.Before
 	switch step.Request {
 	case Write:
-		if !step.File.Dropped {
+		a.unguarded = false
+		if before.File.Dropped && !step.File.Dropped && !before.Unlisted { // the request stands until the data is wanted again
 			a.dropped = false
-		} else if isDroppedBy(step, data) {
+		} else if step.File.Dropped && isDroppedBy(step, data) {
 			a.dropped = true
 		}
 		if before.File.Paused && !step.File.Paused {
@@ -110,12 +113,18 @@ func isDroppedBy(step Step, data Data) bool {
 func (j *Judge) noteResult(step Step) {
 	j.unfinished = step.Unfinished
 	for uid, data := range step.After.Data {
-		a := j.asked[uid]
+		a, isKnown := j.asked[uid]
+		if stored := step.After.File; !isKnown {
+			a.unguarded = stored.Policy != j.File.Policy || stored.Protected != j.File.Protected
+		}
 		if j.File.Policy != "" || data.KeptByPolicy {
 			a.hadPolicy = true
 		}
 		if !step.Unfinished {
 			a.released = a.hadPolicy && !data.InUse && !data.Orphan
+		}
+		if !step.Unfinished && step.After.isFree() && step.After.wants(data) {
+			a.dropped = false
 		}
 		if data.Size != SizeByHand {
 			a.resumed = false

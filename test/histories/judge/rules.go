@@ -30,14 +30,22 @@ func (j Judge) check(step Step) []Violation {
 	found := []Violation{j.checkInstance(step)}
 	for uid, before := range step.Before.Data {
 		found = append(found, checkEdit(step, before))
-		if after, exists := step.After.Data[uid]; exists {
-			found = append(found, j.checkContent(j.asked[uid], before, after, step.Sizes[uid]), j.checkSurvivor(step, uid))
-		} else {
-			found = append(found, j.checkDeletion(step, j.asked[uid], before))
-		}
+		found = append(found, j.checkData(step, uid)...)
 	}
 	slices.Sort(found)
 	return slices.DeleteFunc(slices.Compact(found), func(v Violation) bool { return v == "" })
+}
+
+func (j Judge) checkData(step Step, uid string) []Violation {
+	a, before := j.asked[uid], step.Before.Data[uid]
+	if a.unguarded {
+		j.File = step.Before.File
+	}
+	after, exists := step.After.Data[uid]
+	if !exists {
+		return []Violation{j.checkDeletion(step, a, before)}
+	}
+	return []Violation{j.checkContent(a, before, after, step.Sizes[uid]), j.checkSurvivor(step, uid)}
 }
 
 func (j Judge) checkDeletion(step Step, a asked, data Data) Violation {
