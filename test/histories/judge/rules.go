@@ -102,6 +102,8 @@ func (j Judge) checkSurvivor(step Step, uid string) Violation {
 	a, data := j.asked[uid], step.After.Data[uid]
 	isWanted := step.After.wants(data)
 	switch {
+	case isWanted && data.Orphan && j.restored && step.After.File != j.File: // it is taken back with the latest file
+		return ""
 	case isWanted && step.After.Ready && !data.InUse:
 		return ReadyWithout
 	case isWanted, a.hadPolicy:
