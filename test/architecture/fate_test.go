@@ -20,7 +20,7 @@ var fateFields = map[string][]string{
 // writesOtherFields are the files and folders that write such a field, or one of the same name, each with the reason why they may.
 var writesOtherFields = map[string]string{
 	"internal/deletion/fate":              "it derives them",
-	"internal/deletion/facts.go":          "it turns classes into facts, and adds those of nested instances",
+	"pkg/gc/absence.go":                   "the facts about an instance",
 	"pkg/engine/classes.go":               "it copies a class into the released NodePlan",
 	"pkg/engine/kro/hosts.go":             "a node of a blueprint",
 	"internal/commands/crossplane":        "resources of a blueprint",
