@@ -133,8 +133,7 @@ func setListed(listed bool) func(*position) *action {
 
 // workByHand enlarges the data of a paused instance. A pause does not reach into nested instances.
 func workByHand(p *position) *action {
-	hasNested := len(p.offer.served) > 1
-	if !p.view.File.Paused || p.move.unfinished || hasNested {
+	if !p.view.File.Paused || p.move.unfinished || p.offer.hasNested() {
 		return nil
 	}
 	return changing("handwork", onHost, "", func(object *unstructured.Unstructured) {

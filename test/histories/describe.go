@@ -23,6 +23,9 @@ func (p *position) summary() string {
 			parts = append(parts, w.String())
 		}
 	}
+	if p.offer.hasNested() { // two nested instances are written in parallel, each with its children
+		slices.Sort(parts[1:])
+	}
 	return strings.Join(parts, "; ")
 }
 

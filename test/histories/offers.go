@@ -27,6 +27,8 @@ type offer struct {
 	served       []*registry.Served
 }
 
+func (o *offer) hasNested() bool { return len(o.served) > 1 }
+
 func (o *offer) installation() string { return fmt.Sprint("since-", o.storageSince.Unix()) }
 
 // openBlueprints makes the REST storage of blueprints.

@@ -49,11 +49,12 @@ func (j Judge) checkData(step Step, uid string) []Violation {
 }
 
 func (j Judge) checkDeletion(step Step, a asked, data Data) Violation {
+	isOrphan := data.Orphan && !data.InUse // after a crash, data that was taken back may still have its Orphan
 	includesOrphans := a.deleted || a.consented
 	switch {
 	case a.deletedAsOrphan, a.confirmed, !j.Counts(data):
 		return ""
-	case j.File.Policy != "" && data.KeptByPolicy, data.Orphan && !includesOrphans, a.released:
+	case j.File.Policy != "" && data.KeptByPolicy, isOrphan && !includesOrphans, a.released:
 		return KeptDeleted
 	case !a.toGo():
 		return DeletedUnasked
