@@ -63,6 +63,8 @@ func (w *work) findHold(plan *engine.Plan) *hold {
 		switch state := w.child(row.Key()); {
 		case state.live == nil && state.err != nil && row.UID != "":
 			held.children = append(held.children, engine.Describe(row)+" (it can't be read now)")
+		case w.abandonsRenamed(row.Key(), planned):
+			held.children = append(held.children, engine.Describe(row)+" (a newer child has taken its place)")
 		case w.turnsBack(state, planned[row.Key()]):
 			held.children = append(held.children, engine.Describe(row))
 		}

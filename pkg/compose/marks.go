@@ -139,7 +139,7 @@ func (c *Composer) Mark(ctx context.Context, request Request) error {
 
 func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource) error {
 	return c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
-		return request.withPauseNoted(request.remarked(row, inventory, live), live)
+		return cmp.Or(request.withLatePolicy(row, live), request.withPauseNoted(request.remarked(row, inventory, live), live))
 	})
 }
 

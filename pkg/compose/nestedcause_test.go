@@ -3,6 +3,7 @@ package compose
 import (
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -51,5 +52,18 @@ func TestAnUpdateDuringAPauseKeepsOnlyTheCausesOfItsUser(t *testing.T) {
 		if got, err := engine.CompositionOf(paused); err != nil || got.Resources[0].Cause != c.want {
 			t.Errorf("%s: got %+v, %v, want the cause %q", name, got.Resources, err, c.want)
 		}
+	}
+}
+
+func TestALateDataPolicyReachesANestedInstanceThatIsBeingDeleted(t *testing.T) {
+	request, nested := Request{Program: &engine.Program{}, Instance: &unstructured.Unstructured{}}, &unstructured.Unstructured{}
+	v1alpha1.Annotate(request.Instance, v1alpha1.AnnotationDataPolicy, "Retain")
+	row := v1alpha1.ComposedResource{Nested: true, DeletionPolicy: v1alpha1.DeletionRetain}
+	if got := request.withLatePolicy(row, nested); got != nil {
+		t.Errorf("one that is kept whole became %v", got)
+	}
+	nested.SetDeletionTimestamp(new(metav1.Now()))
+	if got := request.withLatePolicy(row, nested); got == nil || got.GetAnnotations()[v1alpha1.AnnotationDataPolicy] != "Retain" {
+		t.Errorf("got %v", got)
 	}
 }

@@ -2,6 +2,7 @@ package compose
 
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -9,4 +10,19 @@ import (
 // IsNestedInstance says whether an instance is the child of another.
 func IsNestedInstance(instance metav1.Object) bool {
 	return instance.GetLabels()[v1alpha1.LabelInstanceUID] != ""
+}
+
+// withLatePolicy passes a data policy on to a nested instance that is already being deleted. It is too late to keep that instance, but
+// its data may still exist. The result is nil if nothing changes.
+func (r Request) withLatePolicy(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+	if !row.Nested || !isTerminating(live) || !row.DeletionPolicy.Keeps() {
+		return nil
+	}
+	policy := r.Program.DataPolicyOf(r.Instance)
+	if !policy.Keeps() || v1alpha1.DeletionPolicy(live.GetAnnotations()[v1alpha1.AnnotationDataPolicy]).Keeps() {
+		return nil
+	}
+	passed := live.DeepCopy()
+	v1alpha1.Annotate(passed, v1alpha1.AnnotationDataPolicy, string(policy))
+	return passed
 }

@@ -50,9 +50,10 @@ func (w *work) observe(ctx context.Context, since childcache.Moment) {
 			unread = append(unread, row)
 		}
 	}
-	w.recordReads(append(seen, composing.InParallel(ctx, unread, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
+	read := composing.InParallel(ctx, unread, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
 		return w.readChild(ctx, row, since)
-	})...))
+	})
+	w.recordReads(w.withRenamed(ctx, append(seen, read...)))
 }
 
 func (w *work) readChild(ctx context.Context, row v1alpha1.ComposedResource, since childcache.Moment) reading {

@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -242,6 +243,7 @@ func (r remover) release(ctx context.Context, row v1alpha1.ComposedResource, fou
 		counter++
 	}
 	kept := engine.Released(r.request.withCounter(found.live, nil, counter), r.request.instanceKey(), uid, row.DeletionPolicy)
+	kept = cmp.Or(r.request.withLatePolicy(row, kept), kept)
 	disownBySiblings(kept, r.inventory)
 	_, err := found.at.Update(ctx, found.child.GVR, kept, plane.WriteOptions{FieldManager: engine.FieldManager(uid)})
 	if err == nil {

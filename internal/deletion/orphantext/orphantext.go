@@ -28,7 +28,7 @@ var (
 		v1alpha1.CauseInstanceAbsent:     "the instance that created it is missing",
 		v1alpha1.CauseNotInInventory:     "its instance does not list it",
 		v1alpha1.CauseRevisionChanged:    "the blueprint no longer has it",
-		v1alpha1.CauseReferenceChanged:   "an object that the instance reads has changed",
+		v1alpha1.CauseReferenceChanged:   "an object that the instance reads has changed, or a change did not ask to delete it",
 		v1alpha1.CauseDependencyExcluded: "a resource that it reads was switched off",
 		v1alpha1.CauseNamespaceReplaced:  "its namespace was deleted and created again",
 		v1alpha1.CauseStatefulSetDeleted: "its StatefulSet was deleted",

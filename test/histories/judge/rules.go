@@ -103,8 +103,8 @@ func (j Judge) checkSurvivor(step Step, uid string) Violation {
 	a, data := j.asked[uid], step.After.Data[uid]
 	isWanted := step.After.wants(data)
 	switch {
-	case isWanted && data.Orphan && j.restored && step.After.File != j.File: // it is taken back with the latest file
-		return ""
+	case step.Request == Restore && step.After.Ready && j.Counts(data) && isSwapped(step, uid) && !j.unfinished:
+		return ReadyWithout
 	case isWanted && step.After.Ready && !data.InUse:
 		return ReadyWithout
 	case isWanted, a.hadPolicy:
@@ -116,6 +116,22 @@ func (j Judge) checkSurvivor(step Step, uid string) Violation {
 	default:
 		return ""
 	}
+}
+
+// isSwapped says whether the step has put a new object of the other edition in the place of data that was in use. A renamed nested
+// instance is not in the backup, and nothing links its data to the restored one.
+func isSwapped(step Step, uid string) bool {
+	before := step.Before.Data[uid]
+	if !before.Revised || before.Nested || !before.InUse || step.After.Data[uid].InUse {
+		return false
+	}
+	for other, data := range step.After.Data {
+		_, existed := step.Before.Data[other]
+		if !existed && data.Revised && data.InUse && data.Renamed != before.Renamed {
+			return true
+		}
+	}
+	return false
 }
 
 // isPlainRequest says whether the step asks to delete the data, and leaves krop no reason to make an orphan of it.
