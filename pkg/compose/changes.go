@@ -177,6 +177,8 @@ func (c *changing) written(child engine.Child, state *childState, change *v1alph
 		change.Action = v1alpha1.ActionReplace
 	case isTerminating(before):
 		change.Action, before, after = v1alpha1.ActionReplace, nil, child.Object
+	case c.otherWriterOf(state) != "" && c.request.changesContent(before, after, c.otherWriterOf(state)):
+		change.Action = v1alpha1.ActionUpdate // its user has to see what a confirmation would do
 	case row == nil || !c.request.owns(*row, before):
 		// What it was is not the instance's to tell.
 		change.Action, before, after = v1alpha1.ActionAdopt, nil, c.plan.Node(v1alpha1.NodeID(change.ID)).WithExternal(child.Object, nil)

@@ -143,6 +143,7 @@ func (k *servedKind) checkChildrenOf(instance *unstructured.Unstructured, rows [
 	for _, spec := range k.controller.config.Orphans.ChildrenOf(instance.GetUID()) {
 		k.controller.addCandidate(candidateOfRecord(spec))
 	}
+	k.checkAwaitedBy(instance)
 }
 
 // checkRecord asks for another look at an orphan.

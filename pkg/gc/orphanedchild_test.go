@@ -152,6 +152,19 @@ func TestTheChildOfALostInstanceIsNoOrphanWhileTheNextOneIsHeld(t *testing.T) {
 	}
 }
 
+func TestAnOrphanEndsAsSoonAsAHeldInstanceAwaitsIt(t *testing.T) {
+	s := newStepped(t)
+	s.addChild(testGVR, annotated(dataChild("listed", "1"), v1alpha1.AnnotationCounter, deletion.CounterMark(instance("c", "a", "1"), 1)))
+	s.sweepNow()
+	s.wantOrphan(uidOf("listed"), v1alpha1.CauseInstanceAbsent, v1alpha1.KeptData)
+	next := heldAfterRestore(instance("c", "a", "2", row(v1alpha1.TargetProvider, "listed")))
+	s.store(next)
+	s.candidates.take()
+	s.kind(testExport).checkChildrenOf(next, inventory(next))
+	s.must(s.sweepExport(t.Context(), testExport, s.candidates.take()[testExport]))
+	s.wantOrphan(uidOf("listed"), "", "")
+}
+
 func TestUnlistedDataOnlyGoesWithAnInstanceWhoseUserMeansIt(t *testing.T) {
 	for name, c := range map[string]struct {
 		parent  *unstructured.Unstructured

@@ -3,7 +3,9 @@ package gc
 import (
 	"context"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -29,4 +31,16 @@ func (s sweep) awaitsRestoredInstance(ctx context.Context, o orphanedChild) (boo
 	}
 	expectsChild := row.UID != "" || deletion.IsHeld(restored) // any other instance may be unable to take it
 	return expectsChild && deletion.OtherWriterOf(o.live, restored, key, *row) != "", nil
+}
+
+// checkAwaitedBy asks the sweep for a look at the orphans that a held instance may take back. It doesn't write them, so they have no event.
+func (k *servedKind) checkAwaitedBy(instance *unstructured.Unstructured) {
+	if !deletion.IsHeld(instance) {
+		return
+	}
+	for _, spec := range k.controller.config.Orphans.Unlisted(k.export, logicalcluster.From(instance)) {
+		if spec.Instance.Namespace == instance.GetNamespace() && spec.Instance.Name == instance.GetName() {
+			k.controller.addCandidate(candidateOfRecord(spec))
+		}
+	}
 }
