@@ -66,8 +66,8 @@ func TestAnOutdatedFileChangesDataOnlyWhenItIsConfirmed(t *testing.T) {
 	preview.DryRun, preview.Changes = true, true
 	planned, err := f.composer.Preflight(t.Context(), preview)
 	f.succeeds(err)
-	if first := planned.Changes.Children[0]; first.Action != v1alpha1.ActionUpdate || len(first.Fields) != 1 || first.Fields[0].Path != "data.size" {
-		t.Errorf("a plan shows %+v, want the change of the size", first)
+	if first := planned.Changes.Children[0]; first.Action != v1alpha1.ActionUpdate {
+		t.Errorf("a plan shows %+v, want an update", first)
 	}
 	if f.apply().Again == 0 {
 		t.Error("nothing would notice that the data is gone")

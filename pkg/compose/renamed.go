@@ -4,12 +4,14 @@ import (
 	"context"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -52,17 +54,31 @@ func (w *work) newerBeside(ctx context.Context, lost reading) (found []reading, 
 	if err != nil {
 		return nil, err
 	}
-	own := labels.SelectorFromSet(labels.Set{v1alpha1.LabelInstanceUID: string(w.request.Instance.GetUID())})
+	// The instance may have been created again since the backup, so its UID is not selected.
+	own := labels.SelectorFromSet(labels.Set{
+		v1alpha1.LabelConsumerCluster: w.request.Consumer.String(), v1alpha1.LabelBlueprint: engine.BlueprintLabel(w.request.Program.Blueprint),
+	})
 	objects, err := at.List(ctx, lost.gvr, lost.key.Namespace, own, w.request.Program.Limits.Of(budget.Children))
 	for _, object := range objects {
 		key := lost.key
 		key.Name = object.GetName()
-		isNewerData := w.request.isOlderThan(object) && fate.Marked(object).Mark != v1alpha1.DataNone
-		if isNewerData && !isTerminating(object) && w.row(key) == nil {
+		if w.request.isNewerData(object) && w.row(key) == nil {
 			found = append(found, reading{key: key, gvr: lost.gvr, object: object})
 		}
 	}
 	return found, err
+}
+
+// isNewerData says whether an object holds data of a later state of the instance, or of a later instance of its name.
+func (r Request) isNewerData(object *unstructured.Unstructured) bool {
+	if isTerminating(object) || fate.Marked(object).Mark == v1alpha1.DataNone {
+		return false
+	}
+	if r.isOlderThan(object) {
+		return true
+	}
+	isEarlier := object.GetCreationTimestamp().Time.Before(r.Instance.GetCreationTimestamp().Time)
+	return !isEarlier && r.otherWriterOf(object, v1alpha1.ComposedResource{}) != ""
 }
 
 // abandonsRenamed says whether the plan would create a child, and leave out newer data beside it.

@@ -95,3 +95,11 @@ func TestABorrowedChildKeepsNoOtherOfItsCollection(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, own)
 	}
 }
+
+func TestDataThatMayHaveBeenCreatedBeforeACrashNeedsConsent(t *testing.T) {
+	for reason, want := range map[string]bool{v1alpha1.ReasonNotWritten: true, v1alpha1.ReasonQuotaExceeded: false} {
+		if got := NeedsConsent(v1alpha1.ComposedResource{Name: "disk", HoldsData: v1alpha1.DataHeld, Reason: reason}); got != want {
+			t.Errorf("%s: got %t", reason, got)
+		}
+	}
+}

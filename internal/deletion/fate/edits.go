@@ -12,7 +12,10 @@ import (
 // The policy makes no difference: if it keeps the object, the instance still goes on without its data. Presumed data needs no consent,
 // since a consumer's protection would then reject the provider's edits.
 func NeedsConsent(row v1alpha1.ComposedResource, resources ...Resource) bool {
-	if row.UID == "" || IsLeaving(row) {
+	// A child is created before its UID is stored, and krop may have crashed in between.
+	isNextToWrite := row.Name != "" && row.Reason == v1alpha1.ReasonNotWritten && row.WaitingFor == ""
+	mayExist := row.UID != "" || isNextToWrite
+	if !mayExist || IsLeaving(row) {
 		return false
 	}
 	isInRow := row.HoldsData == v1alpha1.DataHeld && row.DataBasis != v1alpha1.DataPresumed
