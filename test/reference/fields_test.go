@@ -33,7 +33,7 @@ func TestReferenceOfKinds(t *testing.T) {
 			root := version.Schema.OpenAPIV3Schema
 			guide := strings.TrimPrefix(names.Singular, "cluster") // both kinds of binding share one
 			page := fmt.Sprintf("# %s fields\n\n%s\n\nFor examples, see [%[1]s](../../kinds/%[3]s.md).\n", names.Kind, Prose(root.Description), guide)
-			page += Table("aPI version", "names for kubectl", "scope", "served in")
+			page += Table("API version", "names for kubectl", "scope", "served in")
 			page += Row(Code(crd.Spec.Group+"/"+version.Name), Code(append([]string{names.Plural}, names.ShortNames...)...), string(crd.Spec.Scope), place)
 			Check(t, "fields/"+names.Singular+".md", page+topSections(t, root, "spec", "status"))
 		}
