@@ -127,6 +127,10 @@ func expectRecompiledTeams(s shell, stored objects) {
 	s.await(testbed.Consumer, "kubectl get team current pinned paused -o jsonpath='{.items[*].status.composition.graphRevision}'", "3 1 2")
 	const revision = "provider/graphrevisions/teams-r"
 	stored[revision+"3"] = &unstructured.Unstructured{Object: values{"spec": values{"graph": stored[revision+"2"].Object["spec"].(values)["graph"]}}}
+	moved := stored["consumer/teams/current"].Object["status"].(values)["composition"].(values)
+	if counter, isCounted := moved["counter"].(int64); isCounted {
+		moved["counter"] = counter + 1
+	}
 	for name, paths := range map[string][]string{
 		"provider/resourcegraphdefinitions/teams": {"status.revision", "status.rollout"},
 		"consumer/teams/current":                  {"status.composition.graphRevision", "status.composition.previous"},
