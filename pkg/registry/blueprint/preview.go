@@ -218,6 +218,8 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	}
 	out.examined, out.failure = true, err
 	if result != nil {
+		of = of.withSigns(result.Seen)
+		out.candidate = of
 		out.lost = resourcesOf(slices.DeleteFunc(slices.Clone(of.data), func(row v1alpha1.ComposedResource) bool { return p.keeps(result.Plan, of.instance, row) }))
 		out.exact, out.host = exactChildren(result.Plan), result.Plan.Host
 		if failure := result.Plan.PipelineError; failure != nil {

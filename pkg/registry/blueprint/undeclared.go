@@ -25,6 +25,18 @@ func (p *preview) undeclaredAtRisk(instance *unstructured.Unstructured) []v1alph
 	})
 }
 
+// withSigns counts undeclared children as data if their objects have a sign of state that no pass has recorded yet.
+func (c candidate) withSigns(live engine.Observed) candidate {
+	c.data = slices.Clone(c.data)
+	for _, row := range c.undeclared {
+		fate.Listed(row, nil, live[row.Key()]).Class().PutInto(&row)
+		if fate.NeedsConsent(row) {
+			c.data = append(c.data, row)
+		}
+	}
+	return c
+}
+
 // worthPlanning are the instances that may lose data, and some that may lose undeclared children.
 func worthPlanning(candidates []candidate) (worth []candidate) {
 	left := maxUndeclared
