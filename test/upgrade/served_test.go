@@ -171,6 +171,9 @@ func (o *observer) readProbes() {
 	o.get("/readyz/exports") // not in the list of checks
 }
 
+// pacedCalls only shows if the calls of two workspaces happen to overlap. internal/admission/seats compares it with the released one.
+const pacedCalls = "krop_shard_paced_calls_total"
+
 func (o *observer) readMetrics() {
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(bytes.NewReader(o.get("/metrics")))
@@ -180,6 +183,9 @@ func (o *observer) readMetrics() {
 			continue
 		}
 		o.metrics++
+		if name == pacedCalls {
+			continue
+		}
 		o.facts.Insert(fmt.Sprintf("%s is a %s", name, family.GetType()))
 		for _, label := range family.GetMetric()[0].GetLabel() {
 			o.facts.Insert(name + " has the label " + label.GetName())
