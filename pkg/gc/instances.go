@@ -136,11 +136,12 @@ func (l *InstanceController) Serve(export v1alpha1.ExportKey, programs *registry
 // Stop stops reconciling the instances of an export. It changes neither instances nor children. A running pass finishes.
 func (l *InstanceController) Stop(export v1alpha1.ExportKey) {
 	l.mutex.Lock()
-	defer l.mutex.Unlock()
 	if kind, ok := l.kinds[export]; ok {
 		kind.stop()
 		delete(l.kinds, export)
 	}
+	l.mutex.Unlock()
+	l.checkRecords(func(of v1alpha1.ExportKey) bool { return of == export })
 }
 
 // Enqueue asks for a pass over an instance.

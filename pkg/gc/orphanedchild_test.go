@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
@@ -194,4 +195,21 @@ func TestUnlistedDataOnlyGoesWithAnInstanceWhoseUserMeansIt(t *testing.T) {
 			s.wantSwept(c.want...)
 		})
 	}
+}
+
+func TestAReportEndsWithItsExportAndOtherOrphansStay(t *testing.T) {
+	s := newStepped(t)
+	reported := annotated(plainChild("reported", "absent"), logicalcluster.AnnotationKey, "c")
+	s.shared.objects[placeOf(testGVR, reported)] = reported
+	s.kind(testExport).checkChild(planeResource{target: v1alpha1.TargetConsumer, gvr: testGVR}, watch.Added, reported)
+	s.addChild(testGVR, dataChild("disk", "absent"))
+	s.sweepNow()
+	s.wantOrphan("reported", v1alpha1.CauseInstanceAbsent, v1alpha1.KeptConsumer)
+	s.candidates.take()
+
+	s.Stop(testExport)
+	s.must(s.sweepExport(t.Context(), testExport, s.candidates.take()[testExport]))
+	s.wantOrphan("reported", "", "")
+	s.wantOrphan("disk", v1alpha1.CauseInstanceAbsent, v1alpha1.KeptData)
+	s.wantSwept()
 }

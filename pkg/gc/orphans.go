@@ -84,14 +84,23 @@ type sweep struct {
 
 // check does what the rule says for a candidate. again is the time until it has to be checked again; zero if an event will tell.
 func (s sweep) check(ctx context.Context, c candidate) (again time.Duration, err error) {
-	if record := s.Orphans.Get(c.id()); record != nil && record.Spec.Cause == v1alpha1.CauseStatefulSetDeleted {
+	record := s.Orphans.Get(c.id())
+	if record != nil && record.Spec.Cause == v1alpha1.CauseStatefulSetDeleted {
 		return s.checkClaim(ctx, record.Spec)
 	}
 	if s.kind == nil && s.IsLoading(c.export) {
 		return sweepRetry, nil
 	}
-	if record := s.Orphans.Get(c.id()); s.kind == nil && c.target != "" && (record == nil || record.DeletionTimestamp == nil) {
-		return 0, nil
+	if s.kind == nil && c.target != "" {
+		switch {
+		case record == nil:
+			return 0, nil
+		case record.Spec.Kept == v1alpha1.KeptConsumer:
+			// Nothing watches the object any more, so the report would never end. If the export comes back, a watch finds it again.
+			return 0, s.forget(ctx, c)
+		case record.DeletionTimestamp == nil:
+			return 0, nil
+		}
 	}
 	if s.wentWithItsInstance(ctx, c) {
 		return 0, nil
