@@ -13,6 +13,7 @@ import (
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 // plainChild holds no data. Its UID is its name.
@@ -212,4 +213,24 @@ func TestAReportEndsWithItsExportAndOtherOrphansStay(t *testing.T) {
 	s.wantOrphan("reported", "", "")
 	s.wantOrphan("disk", v1alpha1.CauseInstanceAbsent, v1alpha1.KeptData)
 	s.wantSwept()
+}
+
+func TestUnlistedDataStaysIfTheOwnOrTheCurrentRevisionRetainsIt(t *testing.T) {
+	for _, retaining := range []string{"own", "current"} {
+		t.Run(retaining, func(t *testing.T) {
+			programs := map[string]*engine.Program{"own": testProgram("v1", secretNode), "current": testProgram("v2", secretNode)}
+			programs[retaining].DataPolicy = &v1alpha1.DataPolicy{Default: v1alpha1.DeletionRetain}
+			s, parent := newStepped(t), instance("c", "a", "1")
+			s.Serve(testExport, registry.NewPrograms(programs["current"], nil, earlier{programs["own"]}), s.stored)
+			s.must(engine.SetComposition(parent, v1alpha1.Composition{GraphRevision: 1}))
+			s.store(parent)
+			s.addChild(testGVR, dataChild("disk", "1"))
+			s.sweepNow()
+			s.must(s.stored.Delete(t.Context(), steppedKey))
+			s.pass()
+			s.wantGone()
+			s.sweepNow()
+			s.wantSwept()
+		})
+	}
 }

@@ -63,6 +63,11 @@ func (w *write) prepareDeleting(ctx context.Context, instance, old *unstructured
 		return err
 	}
 	addWarnings(ctx, "the instance is already being deleted: a new data policy only keeps children whose deletion has not begun, and deletes none that is kept")
+	// The rows remember their policy. For children that the inventory lacks since a restore, only the annotation does.
+	chosen := v1alpha1.DeletionPolicy(instance.GetAnnotations()[v1alpha1.AnnotationDataPolicy])
+	if was := w.request.Program.DataPolicyOf(old); was.Keeps() && !chosen.Keeps() {
+		v1alpha1.Annotate(instance, v1alpha1.AnnotationDataPolicy, string(was))
+	}
 	composition, err := engine.CompositionOf(instance)
 	if err != nil {
 		return err

@@ -190,3 +190,21 @@ func TestADataPolicyIsCheckedAndPassedOnWhileTheDeletionWaits(t *testing.T) {
 		t.Errorf("got %v, and the children were marked %d times", err, len(g.marks.marked))
 	}
 }
+
+func TestADataPolicyCannotBeTakenBackWhileTheDeletionWaits(t *testing.T) {
+	g := startGuarded(t)
+	retained := g.create(t, "one")
+	v1alpha1.Annotate(retained, v1alpha1.AnnotationDataPolicy, string(v1alpha1.DeletionRetain))
+	if _, err := g.put(retained); err != nil {
+		t.Fatal(err)
+	}
+	g.delete(t, "one", metav1.DeletePropagationBackground)
+	deleting := g.get(t, "one")
+	unstructured.RemoveNestedField(deleting.Object, "metadata", "annotations", v1alpha1.AnnotationDataPolicy)
+	if _, err := g.put(deleting); err != nil {
+		t.Fatal(err)
+	}
+	if got := g.get(t, "one").GetAnnotations()[v1alpha1.AnnotationDataPolicy]; got != string(v1alpha1.DeletionRetain) {
+		t.Errorf("the policy is %q, want Retain", got)
+	}
+}
