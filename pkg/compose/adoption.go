@@ -7,16 +7,13 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // An object on the shared host may be the administrator's. An instance that adopts it without its consent only borrows it.
-
-func hasBorrowedMark(object *unstructured.Unstructured) bool {
-	return object != nil && object.GetAnnotations()[v1alpha1.AnnotationBorrowed] == "true"
-}
 
 func (r Request) hasConsentOf(object *unstructured.Unstructured) bool {
 	return object.GetAnnotations()[v1alpha1.AnnotationAdoptableBy] == r.Program.Export.String()
@@ -43,7 +40,7 @@ func (r Request) borrows(a attempt, live *unstructured.Unstructured) bool {
 	switch {
 	case r.hasConsentOf(live):
 		return false
-	case hasBorrowedMark(live):
+	case fate.IsBorrowed(live):
 		return true
 	case engine.Marked(live), marks[v1alpha1.AnnotationInstance] == key: // it is a child already
 		return false
@@ -67,7 +64,7 @@ func (r Request) withBorrowedMark(a attempt, live *unstructured.Unstructured) *u
 
 // endsBorrowing says whether an object has consented since it was adopted.
 func (r Request) endsBorrowing(live *unstructured.Unstructured) bool {
-	return hasBorrowedMark(live) && r.hasConsentOf(live)
+	return fate.IsBorrowed(live) && r.hasConsentOf(live)
 }
 
 // removeBorrowedMark updates an object that has consented. An apply would leave a mark that a restore of the host has written.
@@ -91,7 +88,7 @@ func (w *work) borrowingWarnings(rows []v1alpha1.ComposedResource) []string {
 	var children []string
 	for _, row := range named(rows) {
 		live := w.child(row.Key()).live
-		if live != nil && !engine.Marked(live) && hasBorrowedMark(w.observed[row.Key()]) {
+		if live != nil && !engine.Marked(live) && fate.IsBorrowed(w.observed[row.Key()]) {
 			children = append(children, engine.Describe(row))
 		}
 	}

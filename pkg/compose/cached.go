@@ -10,6 +10,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -110,7 +111,7 @@ func (w *work) inputsOf(plan *engine.Plan) sets.Set[v1alpha1.ObjectKey] {
 func (w *work) restsOnAll(plan *engine.Plan) bool {
 	demand := plan.Demands()
 	if w.suspectsRestore(w.request.Instance) || slices.ContainsFunc(w.rows, func(row v1alpha1.ComposedResource) bool {
-		return row.Name != "" && (isLeaving(row) || demand(row) != engine.Wanted)
+		return row.Name != "" && (fate.IsLeaving(row) || demand(row) != engine.Wanted)
 	}) {
 		return true
 	}

@@ -94,7 +94,7 @@ func (w *work) attributeToDependencies(plan *engine.Plan) {
 func (w *work) sideEffects(rows []v1alpha1.ComposedResource) (warnings []string) {
 	kept := map[v1alpha1.Cause][]string{}
 	for _, row := range rows {
-		if row.State == v1alpha1.StateOrphaned && !isLeaving(*w.row(row.Key())) {
+		if row.State == v1alpha1.StateOrphaned && !fate.IsLeaving(*w.row(row.Key())) {
 			kept[row.Cause] = append(kept[row.Cause], engine.Describe(row))
 		}
 	}
@@ -157,8 +157,6 @@ func dropped(plan *engine.Plan, row v1alpha1.ComposedResource) v1alpha1.Composed
 	fate.Drop(&row, plan.Node(v1alpha1.NodeID(row.ID)) != nil)
 	return row
 }
-
-func isLeaving(row v1alpha1.ComposedResource) bool { return fate.IsLeaving(row) }
 
 // decided is the row of a child that the plan has dropped, in the state that the rule gives it.
 func decided(row v1alpha1.ComposedResource, facts deletion.Facts) v1alpha1.ComposedResource {

@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -15,7 +16,7 @@ import (
 
 // noteLoss is called when a child is found gone. A request, a plan or the end of a run may explain that. row may be nil.
 func noteLoss(row *v1alpha1.ComposedResource) {
-	if row != nil && row.UID != "" && row.HoldsData != v1alpha1.DataNone && !isLeaving(*row) && row.RequestedHash == "" && row.RunHash == "" {
+	if row != nil && row.UID != "" && row.HoldsData != v1alpha1.DataNone && !fate.IsLeaving(*row) && row.RequestedHash == "" && row.RunHash == "" {
 		row.LostUID = row.UID
 	}
 }

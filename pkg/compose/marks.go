@@ -176,7 +176,7 @@ func (c *Composer) mark(ctx context.Context, request Request, row v1alpha1.Compo
 func (w *work) markUnwritten(ctx context.Context, inventory []v1alpha1.ComposedResource) error {
 	outdated := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool {
 		live := w.observed[row.Key()]
-		return live == nil || isLeaving(row) || w.request.remarked(row, inventory, live) == nil
+		return live == nil || fate.IsLeaving(row) || w.request.remarked(row, inventory, live) == nil
 	})
 	return w.composer.markAll(ctx, w.request, outdated, inventory)
 }

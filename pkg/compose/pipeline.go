@@ -12,6 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -68,7 +69,7 @@ func (w *work) planInput() engine.PlanInput {
 	maps.DeleteFunc(w.calls.adoptions, func(_ string, a engine.Adoption) bool { return w.child(a.Child).foreign != a.Object })
 	input.Adoptions = w.calls.adoptions
 	if w.takeover.Identity != nil {
-		wanted := slices.DeleteFunc(slices.Clone(w.stored), isLeaving)
+		wanted := slices.DeleteFunc(slices.Clone(w.stored), fate.IsLeaving)
 		input.Adoptions = w.takeover.Adoptions(wanted, w.rows, w.observed)
 		maps.Copy(input.Adoptions, w.calls.adoptions)
 	}

@@ -21,7 +21,7 @@ import (
 // mayBeLostData says whether a child is gone that may have held data.
 func (r reading) mayBeLostData() bool {
 	mayHoldData := r.row.HoldsData != v1alpha1.DataNone || fate.IsUndeclared(r.row)
-	return plane.IsGone(r.err) && mayHoldData && r.row.UID != "" && !isLeaving(r.row)
+	return plane.IsGone(r.err) && mayHoldData && r.row.UID != "" && !fate.IsLeaving(r.row)
 }
 
 // place is the same for all children of one kind in one namespace.

@@ -100,7 +100,7 @@ func addRows(ctx context.Context, statuses StatusWriter, instance *unstructured.
 		case i < 0:
 			fate.Supersede(&row)
 			composition.Resources = append(composition.Resources, row)
-		case isTerminating(instance) || isLeaving(composition.Resources[i]):
+		case isTerminating(instance) || fate.IsLeaving(composition.Resources[i]):
 			composition.Resources[i].UID = row.UID
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
@@ -88,7 +89,7 @@ func (r *production) call() (*Call, error) {
 		return nil, err
 	}
 	for _, key := range r.input.Unread {
-		if row := r.storedRow(key); row.ProducedKey != "" && !isLeaving(row) {
+		if row := r.storedRow(key); row.ProducedKey != "" && !fate.IsLeaving(row) {
 			return nil, &Waiting{Node: program.CurrentID(v1alpha1.NodeID(row.ID)), Unread: true}
 		}
 	}

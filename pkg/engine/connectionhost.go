@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -60,7 +61,7 @@ func (r *production) nestedDetails(key string, of *Node, nested *unstructured.Un
 	}
 	if composition, err := CompositionOf(nested); err == nil && composition.Host == r.host {
 		for i := range composition.Resources {
-			if row := &composition.Resources[i]; row.ProducedKey == composite.KeyDetails && row.Target == v1alpha1.TargetHost && !isLeaving(*row) {
+			if row := &composition.Resources[i]; row.ProducedKey == composite.KeyDetails && row.Target == v1alpha1.TargetHost && !fate.IsLeaving(*row) {
 				return types.NamespacedName{Namespace: row.Namespace, Name: row.Name}, true
 			}
 		}

@@ -112,7 +112,7 @@ func (r *production) knownChildren() map[string]v1alpha1.ObjectKey {
 			}
 		case row.UID == "":
 			add(row.ProducedKey, child, unrecorded)
-		case isLeaving(row):
+		case fate.IsLeaving(row):
 			add(row.ProducedKey, child, leaving)
 		case row.Cause != "" || storedReason(row) == v1alpha1.ReasonKeptForPipeline:
 			add(row.ProducedKey, child, dropped)
@@ -150,10 +150,6 @@ func (r *production) rekeyed() map[string]v1alpha1.ObjectKey {
 
 func compareKeys(a, b v1alpha1.ObjectKey) int {
 	return cmp.Or(cmp.Compare(a.Target, b.Target), cmp.Compare(a.GroupResource.String(), b.GroupResource.String()), cmp.Compare(objectName(a), objectName(b)))
-}
-
-func isLeaving(row v1alpha1.ComposedResource) bool {
-	return row.State == v1alpha1.StateDeleting || row.State == v1alpha1.StateOrphaned
 }
 
 // addChildren gives a produced node its objects of the answer.
@@ -258,7 +254,7 @@ func (r *production) dropsAll() bool {
 	}
 	for child, row := range r.storedRows() {
 		// An update that has made the child wait explains the answer too, although its data stays.
-		isAsked := isLeaving(row) || fate.FollowsUpdate(row) || row.Cause == v1alpha1.CauseDataLossAllowed ||
+		isAsked := fate.IsLeaving(row) || fate.FollowsUpdate(row) || row.Cause == v1alpha1.CauseDataLossAllowed ||
 			program.AllowDataLoss[row.ID] > max(RevisionOf(r.naming.instance), 1)
 		if row.ProducedKey == "" || r.isLegacy() && composite.IsConnectionKey(row.ProducedKey) || r.input.Observed[child] == nil || isAsked {
 			continue

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"go.opendefense.cloud/krop/internal/clients/workload"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -71,7 +72,7 @@ func (t *tail) podsOf(ctx context.Context, children []v1alpha1.ComposedResource)
 		if err != nil {
 			return nil, forConsumer(err)
 		}
-		if child.GetAnnotations()[v1alpha1.AnnotationBorrowed] == "true" {
+		if fate.IsBorrowed(child) {
 			whyNone = fmt.Sprintf("resource %q was adopted on the shared host, and shows no logs until the host's administrator annotates it with %s=%s",
 				row.ID, v1alpha1.AnnotationAdoptableBy, t.Key.Export)
 			continue

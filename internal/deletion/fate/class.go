@@ -27,12 +27,17 @@ func (c Class) MayHaveOwner() bool { return c.Mark == v1alpha1.DataNone && !c.Po
 func (c Class) ForObject(live *unstructured.Unstructured, wasBorrowed bool) Class {
 	c.Borrowed = wasBorrowed
 	if live != nil {
-		c.Borrowed = annotation(live, v1alpha1.AnnotationBorrowed) != ""
+		c.Borrowed = IsBorrowed(live)
 	}
 	if c.Borrowed {
 		c.Policy = firstKeeping(c.Policy, v1alpha1.DeletionOrphan)
 	}
 	return c
+}
+
+// IsBorrowed says whether an object was adopted on the shared host without its consent. It may be nil.
+func IsBorrowed(live *unstructured.Unstructured) bool {
+	return live != nil && annotation(live, v1alpha1.AnnotationBorrowed) != ""
 }
 
 // Child is all that is known about a child.
