@@ -30,8 +30,11 @@ var promiseTests = []struct{ about, folder, name string }{
 }
 
 func TestCIRunsATestOfEachPromise(t *testing.T) {
-	if !anyFileHas(t, "../../.ci/run", "\nmake test RACE=1\nmake test-e2e\n") || !anyFileHas(t, "../../.ci/run", "\nmake verify\n") {
+	if !anyFileHas(t, "../../.ci/run", "\nmake test RACE=1\nmake test-e2e\n") || !anyFileHas(t, "../../.ci/run", "\nmake verify ") {
 		t.Error(".ci/run does not run all of make test with the race detector, make test-e2e and make verify")
+	}
+	if !anyFileHas(t, "../../.ci/run", "\n"+`wait "$checks" || { cat "$log" && exit 1; }`) {
+		t.Error(".ci/run ignores the checks that run beside the tests")
 	}
 	inCI := selectionsOf(t, "test", "test-e2e")
 	if inCI.runs(nodeTests, "TestAny") > 0 {
