@@ -81,6 +81,9 @@ func (d Diagnoser) Explain(rows []v1alpha1.ComposedResource) {
 func (t troubledChild) explain(cause workload.Cause, hider func() *strings.Replacer) composing.Explanation {
 	e := composing.Explanation{Reason: t.row.Reason, Message: t.row.Message, Details: t.row.Details}
 	isQuoted := t.row.Target == v1alpha1.TargetConsumer && !t.node.HasReadyWhen // by the plan
+	if t.row.Borrowed {                                                         // it shows no logs, and a container's last message may be the end of one
+		cause.HasLog, cause.Said = false, ""
+	}
 	if cause.Reason != "" {
 		e.Reason, e.Details = cause.Reason, &v1alpha1.RowDetails{Cause: cause.Summary, HasLogs: cause.HasLog && t.node.ExposesLogs}
 		if !isQuoted {
