@@ -97,7 +97,8 @@ func (c Child) data() Data {
 	}
 	// A controller may remove its finalizer, so the row remembers it.
 	hadFinalizer := c.Recorded.Data == detected
-	if found.IsOpen() && (hadFinalizer || hasControllersFinalizer(c.Live)) {
+	lacksSign := found.IsOpen() || found == presumed
+	if lacksSign && (hadFinalizer || hasControllersFinalizer(c.Live)) {
 		return detected
 	}
 	return found
