@@ -12,7 +12,9 @@ import (
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 func TestABindingThatIsDeletedWithCascadeOrphanKeepsItsInstances(t *testing.T) {
@@ -154,6 +156,19 @@ func TestACustomResourceIsReadForSignsOfDataBeforeItsOrphanExpires(t *testing.T)
 		}
 		s.wantKept()
 	}
+	s.wantOrphan("1", v1alpha1.CauseBindingAbsent, v1alpha1.KeptData)
+}
+
+func TestAnOrphanKeepsWhatALaterRevisionDeclaresAsData(t *testing.T) {
+	s, declared, secret := newStepped(t), secretNode, row(v1alpha1.TargetProvider, "login")
+	declared.Data, secret.ID = new(true), string(secretNode.ID)
+	s.Serve(testExport, registry.NewPrograms(testProgram("v2", declared), nil, earlier{testProgram("v1", secretNode)}), s.stored)
+	old := instance("c", "a", "1")
+	s.must(engine.SetComposition(old, v1alpha1.Composition{GraphRevision: 1, Resources: []v1alpha1.ComposedResource{secret}}))
+	s.store(old)
+	s.setBound(false)
+	s.pass()
+	s.wantKept()
 	s.wantOrphan("1", v1alpha1.CauseBindingAbsent, v1alpha1.KeptData)
 }
 

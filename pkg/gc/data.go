@@ -42,6 +42,12 @@ func (r *reconciler) recordData(ctx context.Context, instance *unstructured.Unst
 	reviewed := composition(instance)
 	before := slices.Clone(reviewed.Resources)
 	r.ownProgram(ctx, instance).ReviewData(instance, reviewed.Resources, observed)
+	// No rollout reaches an orphan, and the provider may have declared its data since.
+	newest := slices.Clone(reviewed.Resources)
+	r.programs.Current().ReviewData(instance, newest, observed)
+	for i, row := range newest {
+		fate.AddData(&reviewed.Resources[i], row)
+	}
 	if slices.EqualFunc(before, reviewed.Resources, func(a, b v1alpha1.ComposedResource) bool { return fate.InRow(a) == fate.InRow(b) }) {
 		return instance, nil
 	}

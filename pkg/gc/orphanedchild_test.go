@@ -201,6 +201,7 @@ func TestUnlistedDataOnlyGoesWithAnInstanceWhoseUserMeansIt(t *testing.T) {
 func TestAReportEndsWithItsExportAndOtherOrphansStay(t *testing.T) {
 	s := newStepped(t)
 	reported := annotated(plainChild("reported", "absent"), logicalcluster.AnnotationKey, "c")
+	reported.SetLabels(labels.Merge(reported.GetLabels(), labels.Set{v1alpha1.LabelProviderCluster: testExport.Cluster.String()}))
 	s.shared.objects[placeOf(testGVR, reported)] = reported
 	s.kind(testExport).checkChild(planeResource{target: v1alpha1.TargetConsumer, gvr: testGVR}, watch.Added, reported)
 	s.addChild(testGVR, dataChild("disk", "absent"))

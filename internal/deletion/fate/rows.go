@@ -40,6 +40,13 @@ func Carry(row *v1alpha1.ComposedResource, previous v1alpha1.ComposedResource) {
 	row.HoldsReleased, row.RequestedHash = previous.HoldsReleased, previous.RequestedHash
 }
 
+// AddData gives a row the data that another revision finds in it, if that is more. Its policy stays.
+func AddData(row *v1alpha1.ComposedResource, reviewed v1alpha1.ComposedResource) {
+	class := InRow(*row)
+	class.Data = class.atLeast(InRow(reviewed).Data)
+	class.PutInto(row)
+}
+
 // Complete fills in a row from the releases that stored no mark. The resource must be of the instance's own revision.
 func Complete(row *v1alpha1.ComposedResource, resource Resource) {
 	if row.HoldsData == "" {
