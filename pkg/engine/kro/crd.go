@@ -189,7 +189,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"graphRevision":      describedInteger("The revision of the blueprint that the children were last planned with: a GraphRevision's spec.revision."),
 			"observedGeneration": describedInteger("The generation of the instance that the children were last planned for."),
 			"host":               describedString("The provider's Host that has the children with target host; absent for the administrator's host."),
-			"counter":            describedInteger("Grows with each change of spec, revision, protection or data policy. A child with a higher one shows a restore."),
+			"counter":            describedInteger("Grows with each change of spec, revision, protection or data policy, and with each pause. A child with a higher one shows a restore."),
 			"hold":               describedString("Set while krop changes no child, since some are newer than the instance. The value for the annotation confirm-restore."),
 			"namespaceUID":       describedString("The uid of the namespace that the instance belongs to."),
 			"statusWaitingFor":   describedString("The resource and field that the status of a ready instance waits for."),
