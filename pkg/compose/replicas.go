@@ -53,7 +53,7 @@ var errOutdated = errors.New("outdated")
 
 // ChangesMarks says whether an update of an instance changes its protection or its data policy, which its children have as marks.
 func ChangesMarks(old, updated metav1.Object) bool {
-	return deletion.IsProtected(old) != deletion.IsProtected(updated) ||
+	return deletion.IsProtected(old) != deletion.IsProtected(updated) || fate.IsGuardedByParent(old) != fate.IsGuardedByParent(updated) ||
 		old.GetAnnotations()[v1alpha1.AnnotationDataPolicy] != updated.GetAnnotations()[v1alpha1.AnnotationDataPolicy]
 }
 

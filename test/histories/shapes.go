@@ -25,6 +25,7 @@ var roles = map[string]judge.Role{
 	"presumed": {Revised: true, Optional: true, Presumed: true},
 	"content":  {Revised: true, Optional: true, Indirect: true},
 	"nested":   {Revised: true, Optional: true, Nested: true},
+	"inner":    {Revised: true, Optional: true, Nested: true, Presumed: true},
 	"login":    {},
 }
 
@@ -38,6 +39,8 @@ var shapes = []shape{
 	{name: "container", fixed: profile + application + space + ifWanted,
 		data: strings.Replace(claim("content-NAME"), "namespace: default", "namespace: ${space.metadata.name}", 1)},
 	{name: "nested", fixed: profile, data: vault, nested: application + claim("nested-${schema.spec.name}") + `
+    includeWhen: ['${!schema.spec.dropped}']`},
+	{name: "nested-presumed", fixed: profile, data: vault, nested: application + child(operatorAPI, "Database", "inner-${schema.spec.name}") + `
     includeWhen: ['${!schema.spec.dropped}']`},
 	{name: "function", fixed: profile, data: produced, pipeline: `
   pipeline: {steps: [{name: NAME-EXTRA, function: volumes}]}`},

@@ -103,3 +103,18 @@ func TestDataThatMayHaveBeenCreatedBeforeACrashNeedsConsent(t *testing.T) {
 		}
 	}
 }
+
+func TestAParentsPolicyPresumesDataAtEachDepth(t *testing.T) {
+	nested := with(planned("example.org", "Vault", nil), func(c *Child) { c.Resource.Exported = true })
+	for instance, want := range map[Instance]v1alpha1.DataMark{{}: v1alpha1.DataNone, retaining: v1alpha1.DataHeld} {
+		for depth := range 3 {
+			class, marked := Classify(instance, nested)[0], &unstructured.Unstructured{}
+			v1alpha1.Annotate(marked, v1alpha1.AnnotationDeletionPolicy, string(class.Policy))
+			v1alpha1.Annotate(marked, v1alpha1.AnnotationDataBasis, string(class.Basis))
+			instance = InstanceOf(marked, v1alpha1.DeletionDelete)
+			if got := Classify(instance, database)[0].Mark; got != want {
+				t.Errorf("at depth %d, the mark is %q, want %q", depth+1, got, want)
+			}
+		}
+	}
+}

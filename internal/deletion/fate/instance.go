@@ -10,6 +10,8 @@ import (
 type Instance struct {
 	Protected  bool
 	DataPolicy v1alpha1.DeletionPolicy
+	// GuardedByParent is the result of IsGuardedByParent.
+	GuardedByParent bool
 	// OrphansChildren says that it was deleted with --cascade=orphan.
 	OrphansChildren bool
 }
@@ -24,12 +26,20 @@ func InstanceOf(instance metav1.Object, policy v1alpha1.DeletionPolicy) Instance
 	return Instance{
 		Protected:       IsProtected(instance),
 		DataPolicy:      policy,
+		GuardedByParent: IsGuardedByParent(instance),
 		OrphansChildren: instance.GetDeletionTimestamp() != nil && annotations[v1alpha1.AnnotationOrphanChildren] != "",
 	}
 }
 
 // guardsData says whether the user has shown that the instance has something to lose.
-func (i Instance) guardsData() bool { return i.Protected || i.DataPolicy.Keeps() }
+func (i Instance) guardsData() bool { return i.Protected || i.DataPolicy.Keeps() || i.GuardedByParent }
+
+// IsGuardedByParent says whether the parent of a nested instance keeps it, has kept it, or presumes data in it.
+func IsGuardedByParent(instance metav1.Object) bool {
+	marks := instance.GetAnnotations()
+	isKept := v1alpha1.DeletionPolicy(marks[v1alpha1.AnnotationDeletionPolicy]).Keeps() || marks[v1alpha1.AnnotationReleasedBy] != ""
+	return isKept || v1alpha1.DataBasis(marks[v1alpha1.AnnotationDataBasis]) == v1alpha1.DataPresumed
+}
 
 // IsProtected says whether an object is a protected instance, or part of one.
 func IsProtected(object metav1.Object) bool {
