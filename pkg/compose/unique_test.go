@@ -10,10 +10,12 @@ import (
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 const (
@@ -98,6 +100,25 @@ func TestUniqueWildcardTakesItsNamesUnlessItIsAConstant(t *testing.T) {
 	f.namesake("third").naming("x.a *.b").manages("")
 	f.namesake("fourth").naming("*.a").conflicts()
 	f.namesake("fourth").naming("x.b").conflicts()
+}
+
+func TestUniqueDefaultsSkipTheConstantsOfAFunction(t *testing.T) {
+	f, first, second := newIssuer(t, withNames+`
+  - {id: web, produced: {apiVersion: networking.k8s.io/v1, kind: Ingress, namespace: PROVIDER}}
+  pipeline: {steps: [{name: render, function: renderer}]}`)
+	f.composer.Functions = &function{answer: func(call *engine.Call) (*engine.Answer, error) {
+		name, _, err := unstructured.NestedString(call.Instance.Object, "spec", "name")
+		web := &unstructured.Unstructured{Object: map[string]any{
+			"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": map[string]any{"name": "web"},
+			"spec": map[string]any{"rules": []any{
+				map[string]any{"host": "gateway.invalid"}, map[string]any{"host": name + "." + f.providerNamespace + ".test"},
+			}},
+		}}
+		return &engine.Answer{Objects: map[string]engine.DesiredObject{"web": {Object: web}}}, err
+	}}
+	first.naming("blue").manages("")
+	second.naming("blue").conflicts()
+	second.naming("green").manages("")
 }
 
 func TestUniqueHostsAreBounded(t *testing.T) {

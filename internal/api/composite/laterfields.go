@@ -18,7 +18,7 @@ func (paths fieldPaths) overlap(field string) bool {
 		a := segmentsOf(path)
 		common := min(len(a), len(b))
 		return slices.EqualFunc(a[:common], b[:common], func(a, b string) bool {
-			return a == b || a == "*" || a == "initProvider" && b == "forProvider" // either satisfies a required parameter
+			return a == b || a == "*" || b == "*" || a == "initProvider" && b == "forProvider" // either satisfies a required parameter
 		})
 	})
 }

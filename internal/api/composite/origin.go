@@ -64,9 +64,7 @@ type entry struct{ key, value string }
 
 func originsOf(source Source, authored Authored) origins {
 	o := origins{chosen: chosenBy(source), values: sets.New[string](), settings: sets.New[string](), inputs: authored.Inputs, constants: map[string]sets.Set[entry]{}}
-	for _, value := range textsIn(o.chosen) {
-		o.values.Insert(strings.Join(wordsIn(value), ""))
-	}
+	o.addValues(textsIn(o.chosen)...)
 	for _, object := range authored.Settings {
 		o.settings.Insert(textsIn(object)...)
 	}
@@ -78,6 +76,14 @@ func originsOf(source Source, authored Authored) origins {
 	}
 	return o
 }
+
+func (o origins) addValues(texts ...string) {
+	for _, text := range texts {
+		o.values.Insert(strings.Join(wordsIn(text), ""))
+	}
+}
+
+func (o origins) isWholeValue(text string) bool { return o.values.Has(strings.Join(wordsIn(text), "")) }
 
 func chosenBy(source Source) *unstructured.Unstructured {
 	chosen := &unstructured.Unstructured{}
@@ -133,7 +139,7 @@ func (o origins) isChosen(field string, e entry) bool {
 
 // isSetting says whether a text is one of the author's settings, and not also a whole value of the consumer.
 func (o origins) isSetting(text string) bool {
-	return o.settings.Has(text) && !o.values.Has(strings.Join(wordsIn(text), ""))
+	return o.settings.Has(text) && !o.isWholeValue(text)
 }
 
 // hasValue looks the parts of a text up, so that its cost doesn't grow with the instance.

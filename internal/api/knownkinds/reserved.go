@@ -11,6 +11,8 @@ type Reserved struct {
 	Rule
 	// Sources has what is known about the rule's fields.
 	Sources map[string]Source
+	// IsAnswered says that there is no template, so the author's constants have to be found in a function's answer.
+	IsAnswered bool
 }
 
 // Source is what a template says about the values of a field.

@@ -112,16 +112,21 @@ func RulesFor(field Path, kind schema.GroupVersionKind, categories ...string) []
 	return []Rule{rule}
 }
 
-// UniquePaths returns the fields that are reserved by default, such as spec.rules[*].host. isKnown says that there are some.
-func UniquePaths(kind schema.GroupVersionKind, categories ...string) (paths []string, isKnown bool) {
-	for _, rule := range Rules(kind, categories...) {
-		for _, field := range rule.Fields {
-			if !slices.Contains(paths, field.String()) {
-				paths = append(paths, field.String())
-			}
+// SkipsConstantsIn says whether an author's constant in a field is meant to be shared.
+func (r Rule) SkipsConstantsIn(field Path) bool {
+	// Each instance gets an object of its own, so a constant as its name shows no wish to share.
+	return !r.IsAuthors && !r.EvenConstant && !slices.Equal(field, Path{"metadata", "name"})
+}
+
+// ScopeFields returns the fields that say where the names lie.
+func (r Rule) ScopeFields() []Path {
+	fields := slices.Clone(r.Defaulted)
+	for key, place := range r.Within {
+		if !slices.Contains(r.Across, key) {
+			fields = slices.Concat(fields, place.Value, []Path{place.Reference, place.Namespace()})
 		}
 	}
-	return paths, len(paths) > 0
+	return slices.DeleteFunc(fields, func(field Path) bool { return len(field) == 0 })
 }
 
 func uniqueOf(kind schema.GroupVersionKind, categories []string) (found []*Unique) {

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -39,6 +40,9 @@ type Guard struct {
 type Memory struct {
 	checks  map[nameUse]nameCheck
 	holders Holders
+	// constants belong to the plan constantsOf.
+	constants   *composite.Constants
+	constantsOf *engine.Plan
 }
 
 // IsEmpty says that no name was checked.

@@ -45,9 +45,12 @@ type uniqueField struct {
 	names  []reservation.External
 }
 
-func fieldOf(object *unstructured.Unstructured, reserved knownkinds.Reserved) uniqueField {
+func (g childGuard) fieldOf(object *unstructured.Unstructured, reserved knownkinds.Reserved) uniqueField {
 	names, path := reservation.ExternalsOf(object, reserved.Rule)
 	source := reserved.Sources[path.String()]
+	if reserved.IsAnswered && len(names) > 0 && reserved.SkipsConstantsIn(path) {
+		source.Constants = g.constants().In(g.child.ProducedKey, object, reserved.Rule)
+	}
 	isConstant := func(name reservation.External) bool {
 		return source.IsConstant || slices.Contains(source.Constants, name.Name)
 	}
@@ -56,7 +59,7 @@ func fieldOf(object *unstructured.Unstructured, reserved knownkinds.Reserved) un
 
 // checkUnique checks the names that the child has now, and those that it is going to have.
 func (g childGuard) checkUnique(ctx context.Context, reserved knownkinds.Reserved) error {
-	present, planned := fieldOf(g.live, reserved), fieldOf(g.written(reserved.Rule), reserved)
+	present, planned := g.fieldOf(g.live, reserved), g.fieldOf(g.written(reserved.Rule), reserved)
 	if most := max(maxNames, len(present.names)); len(planned.names) > most {
 		tooMany := field.ErrorList{field.TooMany(field.NewPath(planned.path), len(planned.names), most)}
 		return &nameError{field: planned.path, name: planned.names[most].Name, cause: apierrors.NewInvalid(g.node.GVK.GroupKind(), g.child.Key.Name, tooMany)}

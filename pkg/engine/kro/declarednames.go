@@ -11,8 +11,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-func (c *sharedChild) rowCategories() []string {
-	if c.isManaged() {
+func (r *resource) rowCategories() []string {
+	if r.isManaged() {
 		return []string{v1alpha1.CategoryManaged}
 	}
 	return nil
@@ -20,19 +20,19 @@ func (c *sharedChild) rowCategories() []string {
 
 // isUnknown is false for another blueprint's kind, which has been checked itself.
 func (c *sharedChild) isUnknown() bool {
-	_, hasNames := knownkinds.UniquePaths(c.gvk(), c.rowCategories()...)
+	hasNames := len(knownkinds.Rules(c.gvk(), c.rowCategories()...)) > 0
 	hasRow := hasNames || knownkinds.Find(c.gvk()) != nil || knownkinds.HoldsNoData(c.gvk())
 	_, isInstance := c.kind.Schema.Properties["status"].Properties["composition"]
 	return engine.IsCustom(c.gvk().Group) && !hasRow && !isInstance
 }
 
 // declaredNames are those of the author, or else those of the kind's row.
-func (c *sharedChild) declaredNames() (rules []knownkinds.Rule) {
-	if c.Unique == nil {
-		return knownkinds.Rules(c.gvk(), c.rowCategories()...)
+func (r *resource) declaredNames() (rules []knownkinds.Rule) {
+	if r.Unique == nil {
+		return knownkinds.Rules(r.gvk(), r.rowCategories()...)
 	}
-	for _, path := range *c.Unique {
-		rules = append(rules, knownkinds.RulesFor(knownkinds.ParsePath(path), c.gvk(), c.rowCategories()...)...)
+	for _, path := range *r.Unique {
+		rules = append(rules, knownkinds.RulesFor(knownkinds.ParsePath(path), r.gvk(), r.rowCategories()...)...)
 	}
 	return rules
 }

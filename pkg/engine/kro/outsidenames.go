@@ -13,9 +13,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// maxSuggestedPaths is what the field unique can hold.
-const maxSuggestedPaths = 16
-
 // outsideNames warns of names that two consumers can make equal. For a kind without a row, that becomes part of the open questions.
 func (s *separation) outsideNames() (warnings []engine.Warning) {
 	for _, c := range s.children {
@@ -51,7 +48,7 @@ func (c *sharedChild) describe(open []textField) string {
 func pathsOfFields(fields []textField) []string {
 	paths := sets.New[string]()
 	for _, f := range fields {
-		if len(paths) < maxSuggestedPaths {
+		if len(paths) < maxUnique {
 			paths.Insert(f.path())
 		}
 	}

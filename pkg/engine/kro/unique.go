@@ -97,24 +97,12 @@ func (x *checker) notAName(r *resource, path knownkinds.Path) string {
 	return "" // anything may be here
 }
 
-// reservingRules are those of the author's unique, or else the table's.
-func (r *resource) reservingRules() (rules []knownkinds.Rule) {
-	if r.ExternalRef != nil || r.Target == v1alpha1.TargetConsumer {
+// reservingRules are the declared ones. Of a shared resource, only the author's count.
+func (r *resource) reservingRules() []knownkinds.Rule {
+	if r.ExternalRef != nil || r.Target == v1alpha1.TargetConsumer || r.Shared && r.Unique == nil {
 		return nil
 	}
-	var categories []string
-	if r.isManaged() {
-		categories = []string{v1alpha1.CategoryManaged}
-	}
-	switch {
-	case r.Unique != nil:
-		for _, text := range *r.Unique {
-			rules = append(rules, knownkinds.RulesFor(knownkinds.ParsePath(text), r.gvk(), categories...)...)
-		}
-	case !r.Shared:
-		rules = knownkinds.Rules(r.gvk(), categories...)
-	}
-	return rules
+	return r.declaredNames()
 }
 
 // noteReserved stores in each node what its children reserve.
@@ -122,12 +110,9 @@ func (c choosers) noteReserved() {
 	for _, r := range c.resources {
 		n := c.graph.nodeOf(r)
 		for _, rule := range r.reservingRules() {
-			reserved := knownkinds.Reserved{Rule: rule}
-			switch {
-			case r.Produced == nil:
+			reserved := knownkinds.Reserved{Rule: rule, IsAnswered: r.Produced != nil && r.Unique == nil}
+			if r.Produced == nil {
 				reserved.Sources = c.sourcesOfNames(r, rule)
-			case r.Unique == nil && len(rule.Within) == 0: // nothing shows who chooses the scope of a function's child
-				reserved.Sources = constantsInInputs(c.spec.Pipeline, rule)
 			}
 			n.reserved = append(n.reserved, reserved)
 		}
@@ -136,7 +121,6 @@ func (c choosers) noteReserved() {
 
 func (c choosers) sourcesOfNames(r *resource, rule knownkinds.Rule) map[string]knownkinds.Source {
 	n, sources := c.graph.nodeOf(r), map[string]knownkinds.Source{}
-	mayShareConstants := !rule.IsAuthors && !rule.EvenConstant && !c.hasChosenScope(n, rule)
 	for _, path := range rule.Fields {
 		fields := n.fieldsLeadingTo(path)
 		isChosen := func(f templateField) bool { return c.ofExpression(n, f.expression) != byAuthor }
@@ -148,8 +132,7 @@ func (c choosers) sourcesOfNames(r *resource, rule knownkinds.Rule) map[string]k
 		source := knownkinds.Source{Inputs: c.instanceFieldsOf(n, fields)}
 		// A list in unique is there for the consumers' items, if it has any.
 		isListedConstant := r.Unique != nil && !slices.ContainsFunc(fields, isChosen)
-		// Each instance gets an object of its own, so a constant as its name shows no wish to share.
-		if mayShareConstants && !isListedConstant && path.String() != namePath {
+		if rule.SkipsConstantsIn(path) && !isListedConstant && !c.hasChosenScope(n, rule) {
 			source.IsConstant = len(fields)+len(literals) > 0 && !slices.ContainsFunc(fields, isChosen)
 			source.Constants, literals = literals, nil
 		}
@@ -161,13 +144,7 @@ func (c choosers) sourcesOfNames(r *resource, rule knownkinds.Rule) map[string]k
 
 // hasChosenScope says whether two consumers may arrive at one place by accident. A constant name there is not shared on purpose.
 func (c choosers) hasChosenScope(n *node, rule knownkinds.Rule) bool {
-	scope := slices.Clone(rule.Defaulted)
-	for key, place := range rule.Within {
-		if !slices.Contains(rule.Across, key) {
-			scope = slices.Concat(scope, place.Value, []knownkinds.Path{place.Reference, place.Namespace()})
-		}
-	}
-	return slices.ContainsFunc(scope, func(path knownkinds.Path) bool {
+	return slices.ContainsFunc(rule.ScopeFields(), func(path knownkinds.Path) bool {
 		return slices.ContainsFunc(n.fieldsLeadingTo(path), func(f templateField) bool {
 			by := c.ofExpression(n, f.expression)
 			return by != byAuthor && by != byKrop

@@ -102,18 +102,3 @@ func TestUniqueDefaultsCoverFunctionsAndEarlierVersions(t *testing.T) {
 		t.Errorf("got %+v, want the row's rule without constants", got)
 	}
 }
-
-func TestUniqueDefaultsSkipAHostNameThatAnInputSpellsOut(t *testing.T) {
-	rule := knownkinds.Rules(schema.GroupVersionKind{Group: "networking.k8s.io", Version: "v1", Kind: "Ingress"})[0]
-	for input, want := range map[string][]string{
-		`{base: {rules: [{host: Apps.example.org}]}}`:       {"apps.example.org"},
-		`{template: "- host: \"apps.example.org\"\n"}`:      {"apps.example.org"},
-		`{template: "- host: {{ .spec.host }}\n  path: a"}`: nil,
-		`{fromFieldPath: spec.host, vhost: a}`:              nil,
-	} {
-		pipeline := blueprintFromYAML(t, []byte("spec: {pipeline: {steps: [{name: a}, {name: b, input: "+input+"}]}}")).Spec.Pipeline
-		if diff := cmp.Diff(want, constantsInInputs(pipeline, rule)["spec.rules[*].host"].Constants); diff != "" {
-			t.Errorf("%s: %s", input, diff)
-		}
-	}
-}
