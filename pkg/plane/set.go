@@ -48,7 +48,7 @@ type Config struct {
 	Limits budget.Limits
 	// Cache gets the children that are watched, read and written. May be nil.
 	Cache *childcache.Cache
-	// Seats paces calls to kcp. May be nil.
+	// Deprecated: Seats has no effect. Calls take their seats in the transport of Kcp.
 	Seats *seats.Budget
 }
 
@@ -65,7 +65,6 @@ type Set struct {
 	hostIdentity *hostIdentity // nil unless the host is pinned
 
 	limits    budget.Limits
-	seats     *seats.Budget
 	servers   *lru.Cache // serverKey -> *server
 	documents *documents
 	cache     *childcache.Cache
@@ -99,7 +98,6 @@ func New(config Config) (*Set, error) {
 		kcp:       kcp,
 		consumers: config.Consumers,
 		limits:    config.Limits,
-		seats:     config.Seats,
 		servers:   lru.New(maxPlanes),
 		children:  newSharedWatches(),
 		lists:     newListPacer(),
@@ -149,9 +147,7 @@ func (s *Set) For(ctx context.Context, target v1alpha1.Target, export v1alpha1.E
 	}
 	own := *shared.(*server) // all consumers of a plane share its slots
 	own.consumer, own.target = consumer, target
-	own.seats, own.workspace = s.seats, export.Cluster
 	if target == v1alpha1.TargetConsumer {
-		own.workspace = consumer
 		url := strings.TrimSuffix(config.Host, "/clusters/"+consumer.String())
 		return s.consumers.Complete(s.cached(&own, url, consumer), export, consumer), nil
 	}
