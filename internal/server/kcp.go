@@ -45,7 +45,6 @@ func connect(user, host *rest.Config, options *apiserver.Options) (*connections,
 	planes, err := plane.New(checkedPlanes(plane.Config{
 		Kcp: user, Host: host, HostIdentity: options.HostIdentity, HostNamespaces: options.HostNamespaces, Consumers: bindings, Limits: options.Limits,
 		Cache: children,
-		Seats: shards,
 	}))
 	if err != nil {
 		return nil, err

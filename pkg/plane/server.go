@@ -21,7 +21,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -42,9 +41,6 @@ type server struct {
 	slots    *budget.FairSemaphore // of all consumers that use the plane
 	consumer logicalcluster.Name
 	target   v1alpha1.Target
-	// seats paces the calls to workspace. A host has neither.
-	seats     *seats.Budget
-	workspace logicalcluster.Name
 	// namespaces are the only ones in which krop creates objects, since it watches no others. If there are none, it uses all.
 	namespaces []string
 }
@@ -159,7 +155,6 @@ func (s *server) Delete(ctx context.Context, object Object, only metav1.Precondi
 
 // within makes one call within the plane's bounds, and tells errors of the way from those of the server.
 func (s *server) within(ctx context.Context, do func(context.Context) error) (err error) {
-	defer s.seats.Pace(ctx, s.workspace)() // first, so that a call that waits for its turn holds no slot
 	began := time.Now()
 	defer func() { observe(s.target, err, began) }()
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
