@@ -35,7 +35,6 @@ func (f *fairness) workOf(r *http.Request, info *request.RequestInfo) seats.Work
 		return work
 	}
 	height := f.height(found.export)
-	work.Interactive = work.Origin == seats.User && height >= 0
 	if info.Verb != "get" {
 		work.Writes = objectsOf(info)
 	}

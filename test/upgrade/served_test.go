@@ -171,7 +171,7 @@ func (o *observer) readProbes() {
 	o.get("/readyz/exports") // not in the list of checks
 }
 
-// pacedCalls only shows if the calls of two workspaces happen to overlap. internal/admission/seats compares it with the released one.
+// Releases only show pacedCalls if the calls of two workspaces happen to overlap. So internal/admission/seats compares it.
 const pacedCalls = "krop_shard_paced_calls_total"
 
 func (o *observer) readMetrics() {

@@ -85,15 +85,8 @@ func (b *Budget) Admit(work Work) (release func(), err error) {
 		rejections.WithLabelValues(s.name, useRequest).Inc()
 		return nil, b.limits.Exceeded(budget.RequestsPerShard, "the last ones are kept for workspaces that have fewer")
 	}
-	isNeighbour := work.Interactive && s.requests[who] < floodRequests
 	s.add(who, seats)
-	count(s.requests, who, 1)
-	return b.releasing(s, func() {
-		s.add(who, -seats)
-		if count(s.requests, who, -1); isNeighbour && s.requests[who] < floodRequests {
-			s.neighbours.note(work.Tenant)
-		}
-	}), nil
+	return b.releasing(s, func() { s.add(who, -seats) }), nil
 }
 
 // call waits for its seats on the shard of a workspace.
@@ -101,6 +94,9 @@ func (b *Budget) call(ctx context.Context, target logicalcluster.Name, work Work
 	s, call := b.shard(target), &waitingCall{holder: work.calls(), granted: make(chan struct{})}
 	b.mutex.Lock()
 	call.seats = seatsOfWrite(len(b.ownWatches[work.Writes]) * b.replicas)
+	if s.exceedsShare(call) {
+		pacedCalls.WithLabelValues(s.name).Inc()
+	}
 	if !s.start(call) {
 		s.waiting = append(s.waiting, call)
 	}

@@ -17,6 +17,15 @@ func tenant(i int) logicalcluster.Name { return logicalcluster.Name(fmt.Sprint("
 
 func (s *shard) fits(who holder) bool { return s.free(who) > 0 }
 
+func admit(t *testing.T, b *Budget, work Work) (release func()) {
+	t.Helper()
+	release, err := b.Admit(work)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return release
+}
+
 // fill admits requests until one is rejected.
 func fill(b *Budget, work Work) (releases []func()) {
 	for {

@@ -31,7 +31,7 @@ var (
 
 	pacedCalls = metrics.NewCounterVec(&metrics.CounterOpts{
 		Namespace: "krop", Subsystem: "shard", Name: "paced_calls_total",
-		Help:           "Calls of background work and of bursts that took turns because other workspaces used the shard.",
+		Help:           "Calls of rollouts and the resync that waited because these had used up their share of the seats.",
 		StabilityLevel: metrics.ALPHA,
 	}, []string{"shard"})
 

@@ -1,12 +1,9 @@
 package seats
 
 import (
-	"math"
 	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-
-	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 // Seats have levels: the calls of each rank, and above them its requests. Whoever holds a seat waits only for lower levels. A level and
@@ -21,6 +18,8 @@ const (
 	minSize = minRoom + 6
 	// An eighth under each ceiling is kept for holders that have less than fewSeats.
 	keptShare, fewSeats = 8, 2
+	// Background work gets a quarter of the seats. The rest is for work that somebody waits for.
+	backgroundShare = 4
 )
 
 // ceilingPercent is of the seats that watches leave. It ends with the writes of height 2. Each further level has one percent less.
@@ -51,29 +50,26 @@ type waitingCall struct {
 
 // shard counts this replica's seats on one shard.
 type shard struct {
-	name     string
-	size     int
-	held     map[holder]int
-	requests map[holder]int // a request may hold several seats
-	from     [levels]int    // the seats of each level and all above it
-	waiting  []*waitingCall // none of them fits
+	name       string
+	size       int
+	held       map[holder]int
+	background int            // the seats of all holders with that origin
+	from       [levels]int    // the seats of each level and all above it
+	waiting    []*waitingCall // none of them fits
 
 	watches    map[logicalcluster.Name][]*watch
 	watchCount int
 	promised   int // so many watches may be open, whatever the size
 	watchesOf  map[Objects]int
-
-	neighbours neighbours
-	turn       *budget.FairSemaphore // of paced calls
 }
 
 func newShard(name string, size int) *shard {
-	s := &shard{name: name, held: map[holder]int{}, watches: map[logicalcluster.Name][]*watch{}, turn: budget.NewFairSemaphore(1, 1, math.MaxInt)}
-	s.requests, s.watchesOf = map[holder]int{}, map[Objects]int{}
+	s := &shard{name: name, held: map[holder]int{}, watches: map[logicalcluster.Name][]*watch{}, watchesOf: map[Objects]int{}}
 	s.resize(size)
 	for _, use := range []string{useRequest, useWatch, useCall} {
 		rejections.WithLabelValues(name, use) // a rate needs the zero
 	}
+	pacedCalls.WithLabelValues(name)
 	return s
 }
 
@@ -110,6 +106,9 @@ func count[K comparable](numbers map[K]int, key K, by int) {
 
 func (s *shard) add(who holder, seats int) {
 	count(s.held, who, seats)
+	if who.origin == Background {
+		s.background += seats
+	}
 	for level := range who.level + 1 {
 		s.from[level] += seats
 	}
@@ -120,8 +119,20 @@ func (s *shard) add(who holder, seats int) {
 	seatsUsed.WithLabelValues(s.name, use).Add(float64(seats))
 }
 
+// exceedsShare says whether a call has to wait for other background work. A holder's first call never does: the share may be held by
+// another tenant's slow webhook, or by parents that wait for this pass.
+func (s *shard) exceedsShare(call *waitingCall) bool {
+	if call.holder.origin != Background || s.held[call.holder] == 0 {
+		return false
+	}
+	return s.background+call.seats > s.size/backgroundShare
+}
+
 // start gives a call its seats if it fits. One that needs several leaves about as many to requests, which can't wait.
 func (s *shard) start(call *waitingCall) bool {
+	if s.exceedsShare(call) {
+		return false
+	}
 	free := s.free(call.holder)
 	if free == 0 || free < 2*call.seats-1 && !s.isEmpty(call.holder.level) { // higher levels may have left only one seat
 		return false

@@ -39,8 +39,8 @@ func (t *transport) send(r *http.Request, target logicalcluster.Name, resource O
 		return t.next.RoundTrip(r)
 	}
 	work, known := workFrom(r.Context())
-	if !known { // another controller's; requests may wait for what it reads
-		work = Work{Tenant: target, Origin: Background, Rank: Read}
+	if !known { // requests may wait for what it reads
+		work = Work{Tenant: target, Origin: otherController, Rank: Read}
 		if r.Method != http.MethodGet {
 			work.Rank = Highest
 		}

@@ -2,7 +2,6 @@ package seats
 
 import (
 	"context"
-	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 )
@@ -37,8 +36,10 @@ const (
 	Kcp
 	// Event is a pass that somebody may wait for.
 	Event
-	// Background is a pass of a rollout or of the periodic resync.
+	// Background is a pass of a rollout or of the periodic resync. Those of all workspaces together have a fixed share of the shard.
 	Background
+	// otherController is any of krop's controllers but that of instances.
+	otherController
 )
 
 // Work is a request or a pass.
@@ -48,10 +49,6 @@ type Work struct {
 	Origin Origin
 	// Writes is empty for a read.
 	Writes Objects
-	// Interactive says that somebody waits for this request. The bulk work of other tenants is then paced.
-	Interactive bool
-
-	began time.Time
 }
 
 func (w Work) calls() holder    { return holder{w.Tenant, w.Origin, 2 * int(w.Rank)} }
@@ -61,7 +58,6 @@ type workKey struct{}
 
 // Begin returns a context whose calls count for the work.
 func Begin(ctx context.Context, work Work) context.Context {
-	work.began = time.Now()
 	return context.WithValue(ctx, workKey{}, work)
 }
 
