@@ -50,15 +50,16 @@ const (
 // PlaneNamespaces reads namespaces through the consumer's plane, for which every blueprint of a
 // namespaced kind claims namespaces, and remembers for a moment which ones can take instances. Safe for concurrent use.
 type PlaneNamespaces struct {
-	planes plane.Planes
-	good   *cache.LRUExpireCache
+	planes  plane.Planes
+	good    *cache.LRUExpireCache
+	reading *sharedReads[types.UID]
 }
 
 var _ Namespaces = &PlaneNamespaces{}
 
 // NewPlaneNamespaces remembers nothing yet.
 func NewPlaneNamespaces(planes plane.Planes) *PlaneNamespaces {
-	return &PlaneNamespaces{planes: planes, good: cache.NewLRUExpireCache(maxNamespaces)}
+	return &PlaneNamespaces{planes: planes, good: cache.NewLRUExpireCache(maxNamespaces), reading: &sharedReads[types.UID]{}}
 }
 
 // Check implements Namespaces.
@@ -70,19 +71,27 @@ func (n *PlaneNamespaces) Check(ctx context.Context, export v1alpha1.ExportKey, 
 // UID identifies the namespace of an instance. It fails as Check does.
 func (n *PlaneNamespaces) UID(ctx context.Context, instance v1alpha1.InstanceKey) (types.UID, error) {
 	key := v1alpha1.InstanceKey{Export: instance.Export, Cluster: instance.Cluster, Name: instance.Namespace}
-	if uid, ok := n.good.Get(key); ok {
-		return uid.(types.UID), nil
-	}
-	uid, err := n.check(ctx, key.Export, key.Cluster, key.Name)
-	if err == nil {
-		n.good.Add(key, uid, namespaceMemory)
-	}
-	return uid, err
+	return n.reading.do(ctx, key, unreadNamespace(key.Name), func(ctx context.Context) (types.UID, error) {
+		if uid, ok := n.good.Get(key); ok {
+			return uid.(types.UID), nil
+		}
+		uid, err := n.check(ctx, key.Export, key.Cluster, key.Name)
+		if err == nil {
+			n.good.Add(key, uid, namespaceMemory)
+		}
+		return uid, err
+	})
+}
+
+func unreadNamespace(name string) string {
+	return fmt.Sprintf("namespace %q can't be read in the consumer's workspace now", name)
 }
 
 // Forget implements Namespaces.
 func (n *PlaneNamespaces) Forget(export v1alpha1.ExportKey, consumer logicalcluster.Name, name string) {
-	n.good.Remove(v1alpha1.InstanceKey{Export: export, Cluster: consumer, Name: name})
+	key := v1alpha1.InstanceKey{Export: export, Cluster: consumer, Name: name}
+	n.good.Remove(key)
+	n.reading.forget(key)
 }
 
 // IsEnding implements Namespaces.
@@ -99,7 +108,7 @@ func (n *PlaneNamespaces) IsEnding(ctx context.Context, instance v1alpha1.Instan
 const absenceDelay = 300 * time.Millisecond
 
 func (n *PlaneNamespaces) check(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name, name string) (types.UID, error) {
-	unseen := fmt.Sprintf("namespace %q can't be read in the consumer's workspace now", name)
+	unseen := unreadNamespace(name)
 	at, err := n.planes.For(ctx, v1alpha1.TargetConsumer, export, consumer)
 	if err != nil {
 		return "", registry.Unavailable(unseen, err)
@@ -112,7 +121,7 @@ func (n *PlaneNamespaces) check(ctx context.Context, export v1alpha1.ExportKey, 
 		return "", hiddenNamespace(name, err)
 	case errors.Is(err, kcp.ErrShardDenies):
 		return "", registry.TryAgain(unseen + ": " + err.Error())
-	case apierrors.IsNotFound(err), apierrors.IsInternalError(err), apierrors.IsTimeout(err): // 500 for an export that is new to kcp
+	case apierrors.IsNotFound(err), apierrors.IsInternalError(err), apierrors.IsTimeout(err), plane.TimedOut(err): // 500 for an export that is new to kcp
 		klog.FromContext(ctx).V(2).Info("namespaces aren't served yet", "export", export.String(), "cluster", consumer, "err", err)
 		return "", registry.TryAgain(unseen)
 	case err != nil:

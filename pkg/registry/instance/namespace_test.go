@@ -72,6 +72,7 @@ func TestOnlyANamespaceThatIsSaidNotToExistTwiceIsMissing(t *testing.T) {
 		"the binding is not found": {[]error{apierrors.NewNotFound(schema.GroupResource{Group: "apis.kcp.io", Resource: "apibindings"}, "team")}, apierrors.IsServiceUnavailable},
 		"kcp fails":                {[]error{apierrors.NewInternalError(errors.New("API export not found"))}, apierrors.IsServiceUnavailable},
 		"kcp is busy":              {[]error{apierrors.NewTimeoutError("busy", 0)}, apierrors.IsServiceUnavailable},
+		"kcp is slow":              {[]error{context.DeadlineExceeded}, apierrors.IsServiceUnavailable},
 		"not claimed":              {[]error{apierrors.NewForbidden(namespaces, "team", errors.New("no claim"))}, apierrors.IsForbidden},
 	} {
 		checker := instance.NewPlaneNamespaces(&answers{list: c.answers})

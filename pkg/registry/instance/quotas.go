@@ -33,9 +33,6 @@ type Quotas interface {
 // maxQuotas is how many quotas of a namespace krop reads. Kubernetes has no limit, and nobody needs more than a few.
 const maxQuotas = 100
 
-// sharePatience is how long a create waits for another one's read. Then it reads by itself, and learns what that one waits for.
-const sharePatience = 2 * time.Second
-
 // quotaBackoff has the pauses between reads that fail, three seconds in all. Then the client is told to try again.
 var quotaBackoff = wait.Backoff{Duration: 200 * time.Millisecond, Factor: 2, Steps: 4}
 
@@ -45,14 +42,14 @@ type PlaneQuotas struct {
 	claims registry.AcceptedClaims
 	known  *cache.LRUExpireCache
 	// reading lets creates that come together share one read, which takes three requests to kcp.
-	reading *registry.Locks
+	reading *sharedReads[[]corev1.ResourceQuota]
 }
 
 var _ Quotas = &PlaneQuotas{}
 
 // NewPlaneQuotas remembers nothing yet.
 func NewPlaneQuotas(planes plane.Planes, claims registry.AcceptedClaims) *PlaneQuotas {
-	return &PlaneQuotas{planes: planes, claims: claims, known: cache.NewLRUExpireCache(maxNamespaces), reading: &registry.Locks{}}
+	return &PlaneQuotas{planes: planes, claims: claims, known: cache.NewLRUExpireCache(maxNamespaces), reading: &sharedReads[[]corev1.ResourceQuota]{}}
 }
 
 // In implements Quotas.
@@ -61,22 +58,26 @@ func (q *PlaneQuotas) In(ctx context.Context, export v1alpha1.ExportKey, consume
 		return nil, nil
 	}
 	key := v1alpha1.InstanceKey{Export: export, Cluster: consumer, Name: namespace}
-	sharing, cancel := context.WithTimeout(ctx, sharePatience)
-	defer cancel()
-	if unlock, err := q.reading.Lock(sharing, key); err == nil {
-		defer unlock()
-	}
-	if found, ok := q.known.Get(key); ok {
-		return copied(found.([]corev1.ResourceQuota)), nil
-	}
 	unread := fmt.Sprintf("the quotas of namespace %q can't be read now", namespace)
+	quotas, err := q.reading.do(ctx, key, unread, func(ctx context.Context) ([]corev1.ResourceQuota, error) {
+		if found, ok := q.known.Get(key); ok {
+			return found.([]corev1.ResourceQuota), nil
+		}
+		return q.readWithRetries(ctx, key, unread)
+	})
+	return copied(quotas), err
+}
+
+// readWithRetries remembers the quotas of the namespace that key names. unread is the message of a failure.
+func (q *PlaneQuotas) readWithRetries(ctx context.Context, key v1alpha1.InstanceKey, unread string) ([]corev1.ResourceQuota, error) {
+	export, consumer, namespace := key.Export, key.Cluster, key.Name
 	for backoff := quotaBackoff; ; {
 		quotas, err := q.read(ctx, export, consumer, namespace)
 		denial, denied := plane.DeniedBy(err)
 		switch accepted, _ := q.isAccepted(export, consumer); {
 		case err == nil:
 			q.known.Add(key, quotas, namespaceMemory)
-			return copied(quotas), nil
+			return quotas, nil
 		case denied && !accepted && denial.Resource == v1alpha1.QuotaClaim.GroupResource():
 			return nil, nil
 		case !denied && !isWorthRepeating(err):

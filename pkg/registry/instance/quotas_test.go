@@ -19,7 +19,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry/instance"
 )
 
-// slowQuotas is a workspace that has accepted all claims, and takes a second to list its one quota.
+// slowQuotas is a workspace that has accepted all claims, and takes ten seconds to list its one quota.
 type slowQuotas struct {
 	plane.Plane
 	lists atomic.Int32
@@ -35,7 +35,7 @@ func (s *slowQuotas) Unaccepted(v1alpha1.ExportKey, logicalcluster.Name, []v1alp
 
 func (s *slowQuotas) List(context.Context, schema.GroupVersionResource, string, labels.Selector, int) ([]*unstructured.Unstructured, error) {
 	s.lists.Add(1)
-	time.Sleep(time.Second)
+	time.Sleep(10 * time.Second)
 	return []*unstructured.Unstructured{{Object: map[string]any{}}}, nil
 }
 
@@ -78,7 +78,7 @@ func TestCreatesThatComeTogetherShareOneReadOfTheQuotas(t *testing.T) {
 		workspace := &slowQuotas{}
 		quotas, began := instance.NewPlaneQuotas(workspace, workspace), time.Now()
 		var creates sync.WaitGroup
-		for range 8 {
+		for range 50 {
 			for _, namespace := range []string{"one", "other"} {
 				creates.Go(func() {
 					if found, err := quotas.In(t.Context(), export, consumer, namespace); err != nil || len(found) != 1 {
@@ -88,7 +88,7 @@ func TestCreatesThatComeTogetherShareOneReadOfTheQuotas(t *testing.T) {
 			}
 		}
 		creates.Wait()
-		if lists, took := workspace.lists.Load(), time.Since(began); lists != 2 || took != time.Second {
+		if lists, took := workspace.lists.Load(), time.Since(began); lists != 2 || took != 10*time.Second {
 			t.Errorf("%d lists in %s, want one for each namespace, at the same time", lists, took)
 		}
 	})
