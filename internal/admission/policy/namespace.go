@@ -44,7 +44,7 @@ func (s *step) findNamespace(name string) (*corev1.Namespace, error) {
 		return namespace, nil
 	}
 	unread := fmt.Sprintf("namespace %q can't be read in the consumer's workspace now", name)
-	if plane.IsNotServed(err) {
+	if plane.IsNotServed(err) || plane.TimedOut(err) {
 		return nil, registry.TryAgain(unread)
 	}
 	return nil, registry.Unavailable(unread, err)

@@ -77,7 +77,10 @@ func AreLocal(of composing.Instance, findings []Finding) bool {
 func isOutage(f Finding) bool {
 	_, isHostDown := errors.AsType[*plane.HostError](f.Err)
 	isFunctionDown := engine.IsUnavailable(f.Err) && !errors.As(f.Err, new(*budget.Over))
-	return isHostDown || isFunctionDown || plane.TimedOut(f.Err)
+	// kcp has just forwarded the request, so it is probably busy and not down.
+	isInKcp := f.Key.Target == v1alpha1.TargetConsumer || f.Key.Target == v1alpha1.TargetProvider
+	hangs := plane.TimedOut(f.Err) && !isInKcp
+	return isHostDown || isFunctionDown || hangs
 }
 
 func newStatus(of composing.Instance, code int32, causes []metav1.StatusCause) *apierrors.StatusError {

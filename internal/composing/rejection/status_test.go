@@ -72,13 +72,23 @@ func TestCodeIsThatOfWhatKeepsTheRequestFromSucceedingLongest(t *testing.T) {
 	}
 }
 
-// TestNobodyIsMadeToWaitTenTimes has a plane that hangs: kubectl tries again by itself whenever it is told when to.
+// TestNobodyIsMadeToWaitTenTimes has a host that hangs: kubectl tries again by itself whenever it is told when to.
 func TestNobodyIsMadeToWaitTenTimes(t *testing.T) {
 	n := node("n", v1alpha1.TargetHost, secrets)
 	for _, cause := range []error{context.DeadlineExceeded, &url.Error{Op: "Get", Err: context.DeadlineExceeded}} {
 		got := Status(instanceNamed("db"), []Finding{about(n, "s", fmt.Errorf("%w: %w", plane.ErrNotReachable, cause))}).Status()
 		if got.Code != http.StatusServiceUnavailable || got.Details.RetryAfterSeconds != 0 {
 			t.Errorf("with %v: %d, retry after %d", cause, got.Code, got.Details.RetryAfterSeconds)
+		}
+	}
+}
+
+func TestClientsRetryIfKcpIsSlow(t *testing.T) {
+	for _, target := range []v1alpha1.Target{v1alpha1.TargetConsumer, v1alpha1.TargetProvider} {
+		late := about(node("n", target, secrets), "s", fmt.Errorf("%w: %w", plane.ErrNotReachable, context.DeadlineExceeded))
+		got := Status(instanceNamed("db"), []Finding{late}).Status()
+		if got.Code != http.StatusServiceUnavailable || got.Details.RetryAfterSeconds == 0 {
+			t.Errorf("%s: %d, retry after %d", target, got.Code, got.Details.RetryAfterSeconds)
 		}
 	}
 }
