@@ -56,6 +56,7 @@ type Cache struct {
 	used      list.List // of the entries with content, the last used first
 	size      int
 	instances *lru.Cache // UID -> baseline
+	versions  *lru.Cache // versionKey -> keptVersion
 	// startRevision is one that krop's storage had reached before started.
 	startRevision uint64
 	started       Moment
@@ -67,7 +68,7 @@ func New(bytes int) *Cache {
 	if bytes <= 0 {
 		return nil
 	}
-	return &Cache{most: bytes, feeds: map[Scope][]*feed{}, instances: lru.New(maxInstances)}
+	return &Cache{most: bytes, feeds: map[Scope][]*feed{}, instances: lru.New(maxInstances), versions: lru.New(maxVersions)}
 }
 
 // Now is later than all moments before.
@@ -76,15 +77,24 @@ func (c *Cache) Now() Moment { return Moment(c.clock.Add(1)) }
 // Get returns a copy of an object as it was at since, or later; nil for a miss.
 func (c *Cache) Get(scope Scope, name Name, since Moment) *unstructured.Unstructured {
 	content, kind := c.find(scope, name, since)
+	object := decode(content, scope, kind)
+	if object == nil {
+		reads.WithLabelValues("miss").Inc()
+		return nil
+	}
+	reads.WithLabelValues("hit").Inc()
+	return object
+}
+
+// decode returns nil if there is no content.
+func decode(content []byte, scope Scope, kind string) *unstructured.Unstructured {
 	object := &unstructured.Unstructured{}
 	if text, err := s2.Decode(nil, content); err != nil || utiljson.Unmarshal(text, &object.Object) != nil {
-		reads.WithLabelValues("miss").Inc()
 		return nil
 	}
 	if object.GetKind() == "" { // as in lists of built-in kinds
 		object.SetGroupVersionKind(scope.GVR.GroupVersion().WithKind(kind))
 	}
-	reads.WithLabelValues("hit").Inc()
 	return object
 }
 
