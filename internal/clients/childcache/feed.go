@@ -110,6 +110,7 @@ func (f *feed) deliver(object metav1.Object, text []byte) {
 	case version == 0:
 		f.doubt(name)
 	case text != nil:
+		f.keepChange(e, versionKey{object.GetUID(), version}, content)
 		f.advance(name, version, content)
 	case e != nil && e.version <= version:
 		f.cache.setContent(e, nil)
