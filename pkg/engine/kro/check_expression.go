@@ -95,12 +95,13 @@ func (x *checker) compileExpression(at site, source *krocel.Expression) *checked
 		return e
 	}
 	e.output = ast.OutputType()
+	uses := variableUses(ast.NativeRep())
 	program, err := newProgram(ast)
 	if err != nil {
 		x.rejectExpression(e, err.Error())
 		return e
 	}
-	e.compiled = &expression{program: program, source: source.UserExpression(), references: e.names, paths: e.chains}
+	e.compiled = &expression{program: program, source: source.UserExpression(), references: e.names, paths: e.chains, uses: uses}
 	x.syntax[e.compiled] = e.parsed
 	return e
 }

@@ -25,6 +25,8 @@ type expression struct {
 	references []string
 	// paths are its chains of selections, which explain errors.
 	paths []path
+	// uses bound what it can read.
+	uses []variableUse
 	// optional are the resources that it reads as none if they are left out.
 	optional []v1alpha1.NodeID
 }
