@@ -51,6 +51,8 @@ type indexed struct {
 	references []engine.Reference
 	// lastReferred is the time of the last pass, or the next one, for a change of such an object.
 	lastReferred time.Time
+	// settledRevision is 0 unless the instance is settled; see unread.go.
+	settledRevision int64
 }
 
 // bindingState is what was read of the consumer's bindings at a time when an instance was already stored.

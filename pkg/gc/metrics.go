@@ -21,7 +21,7 @@ const (
 	resultWaiting  result = "waiting"  // done as far as possible; children are still going
 	resultFinished result = "finished" // torn down, and released
 	resultGone     result = "gone"     // not stored any more
-	resultEcho     result = "echo"     // the events were of versions that an earlier pass has observed
+	resultEcho     result = "echo"     // the events were of versions that an earlier pass has observed, or of changes that nothing reads
 	resultLocked   result = "locked"   // a request has the lock; put off
 	resultFailed   result = "failed"   // will be retried
 )

@@ -86,7 +86,7 @@ func installServers(server *planetest.Server) error {
 	}
 	object := apiextensionsv1.JSONSchemaProps{Type: "object", Properties: map[string]apiextensionsv1.JSONSchemaProps{
 		"spec":   {Type: "object", Properties: map[string]apiextensionsv1.JSONSchemaProps{"size": {Type: "integer"}}},
-		"status": {Type: "object", Properties: map[string]apiextensionsv1.JSONSchemaProps{"endpoint": {Type: "string"}}},
+		"status": {Type: "object", Properties: map[string]apiextensionsv1.JSONSchemaProps{"endpoint": {Type: "string"}, "note": {Type: "string"}}},
 	}}
 	_, err = client.ApiextensionsV1().CustomResourceDefinitions().Create(context.Background(), &apiextensionsv1.CustomResourceDefinition{
 		ObjectMeta: metav1.ObjectMeta{Name: servers.GroupResource().String()},

@@ -158,6 +158,7 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 			return resultWaiting, err
 		}
 	}
+	r.kind.index.settle(pruned.Instance)
 	return resultSynced, nil
 }
 
@@ -221,9 +222,10 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 	}()
 	r := &reconciler{controller: l, kind: kind, programs: programs, instances: instances, key: key, background: why.background}
 	labelErr := r.updateLabels(ctx) // a failure keeps no child from being reconciled
-	if l.observed.isEcho(key, why) {
+	if l.observed.isEcho(key, why) || r.skipUnread(why) {
 		return resultEcho, labelErr
 	}
+	kind.index.unsettle(key)
 	if !why.background { // an event may have removed the cause of a failure
 		l.resetBackoff(key)
 	}

@@ -248,6 +248,7 @@ func (k *servedKind) composed(result *compose.Result) bool {
 		return false
 	}
 	key := k.put(result.Instance)
+	k.index.unsettle(key)
 	if result.Plan != nil {
 		k.index.refers(result.Instance.GetUID(), result.Plan.References())
 	}
@@ -268,5 +269,8 @@ func (k *servedKind) composed(result *compose.Result) bool {
 		return false // a request doesn't know them
 	}
 	k.controller.observed.add(key, versionOf(result.Instance))
+	if result.Plan != nil {
+		k.index.settle(result.Instance)
+	}
 	return true
 }
