@@ -35,6 +35,19 @@ func (w *work) driftOf(a attempt, object *unstructured.Unstructured) engine.Drif
 	return engine.DriftOf(a.node.WithExternal(desired, nil), object, w.writeOptions().FieldManager)
 }
 
+// comparedObjects are not changed in place: each plan, read and write makes new ones.
+type comparedObjects struct{ desired, live *unstructured.Unstructured }
+
+// isStillUpToDate is isUpToDate without repeating a comparison, which is the costliest step of a pass. It must not be called in parallel.
+func (w *work) isStillUpToDate(state *childState, a attempt) bool {
+	objects := comparedObjects{a.child.Object, a.child.Observed}
+	if state.upToDate != objects && !w.isUpToDate(a) {
+		return false
+	}
+	state.upToDate = objects
+	return true
+}
+
 // isUpToDate says whether it is known that applying an existing child would change nothing.
 func (w *work) isUpToDate(a attempt) bool {
 	live := a.child.Observed

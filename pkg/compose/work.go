@@ -89,6 +89,8 @@ type childState struct {
 	err, skipped error
 	// rejected is the hash of the produced object whose write has failed. The next answer may have a better one.
 	rejected string
+	// upToDate is the last comparison that has found nothing to write.
+	upToDate comparedObjects
 }
 
 // begin finds what all plans of a call rest on: the inventory, the owners of children, a handover and the Host.
@@ -268,7 +270,7 @@ func (w *work) isSettled(s *childState, next attempt) bool {
 		return true
 	}
 	live := next.child.Observed
-	return live != nil && (isTerminating(live) || next.child.Run.CleanedUp || w.isUpToDate(next))
+	return live != nil && (isTerminating(live) || next.child.Run.CleanedUp || w.isStillUpToDate(s, next))
 }
 
 // losesOwner says whether to remove the owner references of a child: a binding owns the child, but the child must outlive the
