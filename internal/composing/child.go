@@ -16,7 +16,8 @@ var Namespaces = schema.GroupResource{Resource: "namespaces"}
 
 // DesiredHash is the hash of the planned object that a child was written from; empty if it has none.
 func DesiredHash(child *unstructured.Unstructured) string {
-	return child.GetAnnotations()[v1alpha1.AnnotationDesiredHash]
+	hash, _, _ := unstructured.NestedString(child.Object, "metadata", "annotations", v1alpha1.AnnotationDesiredHash)
+	return hash
 }
 
 // Describe names a child for people: resource "config" (consumer ConfigMap default/web).

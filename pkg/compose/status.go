@@ -295,11 +295,11 @@ func setStatus(instance *unstructured.Unstructured, s status) error {
 	if err != nil {
 		return fmt.Errorf("status: %w", err)
 	}
-	before, _, _ := unstructured.NestedMap(instance.Object, "status")
+	before, _ := instance.Object["status"].(map[string]any)
 	earlier := before["conditions"]
 	fields := map[string]any{}
 	if before != nil && (s.plan == nil || s.partial) {
-		fields = before
+		fields = runtime.DeepCopyJSON(before)
 	}
 	if s.plan != nil {
 		maps.Copy(fields, runtime.DeepCopyJSON(s.plan.Status))

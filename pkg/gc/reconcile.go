@@ -77,6 +77,7 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		return "", fmt.Errorf("reading the instance: %w", err)
 	}
 	r.kind.put(instance)
+	indexedVersion := versionOf(instance)
 	r.renewThrottled()
 
 	// Check provider, binding and namespace. Without one of them, the instance is deleted or becomes an orphan.
@@ -134,7 +135,9 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	if err != nil {
 		return "", err
 	}
-	r.kind.put(pruned.Instance)
+	if versionOf(pruned.Instance) != indexedVersion {
+		r.kind.put(pruned.Instance)
+	}
 	left := composition(pruned.Instance)
 	r.kind.enqueueWhenStable(r.key, left)
 	r.checkLeft(pruned)
