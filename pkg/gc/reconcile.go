@@ -224,8 +224,11 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 		}
 	}()
 	r := &reconciler{controller: l, kind: kind, programs: programs, instances: instances, key: key, background: why.background}
+	if r.skipUnread(why) { // first, since even the check of labels reads the whole instance
+		return resultEcho, nil
+	}
 	labelErr := r.updateLabels(ctx) // a failure keeps no child from being reconciled
-	if l.observed.isEcho(key, why) || r.skipUnread(why) {
+	if l.observed.isEcho(key, why) {
 		return resultEcho, labelErr
 	}
 	kind.index.unsettle(key)

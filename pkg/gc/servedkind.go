@@ -218,6 +218,7 @@ func (k *servedKind) changed(usage, progressed bool, now progress) {
 // If the child keeps changing, the instance has to wait: its next pass covers all changes until then.
 func (k *servedKind) childChanged(of planeResource, eventType watch.EventType, child metav1.Object) {
 	why := changed(versionOf(child))
+	why.onlyChildren = true
 	switch eventType {
 	case watch.Deleted:
 		why = event

@@ -20,6 +20,8 @@ type trigger struct {
 	// versions of objects that have changed, the latest of each. If the last pass has observed all of them, there is nothing to
 	// reconcile.
 	versions []version
+	// onlyChildren says that there is no other reason than new versions of children.
+	onlyChildren bool
 }
 
 var (
@@ -41,6 +43,7 @@ func (t trigger) And(other trigger) trigger {
 	if both.always {
 		return both
 	}
+	both.onlyChildren = t.onlyChildren && other.onlyChildren
 	both.versions = slices.Clone(t.versions)
 	for _, v := range other.versions {
 		both.versions = withLatest(both.versions, v)

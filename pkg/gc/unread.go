@@ -41,7 +41,7 @@ func (x *index) isSettledAt(key v1alpha1.InstanceKey, revision int64) bool {
 func (r *reconciler) skipUnread(why trigger) bool {
 	// An instance with an earlier revision may be about to get one that reads more.
 	program := r.programs.Current()
-	if why.always || !r.kind.index.isSettledAt(r.key, program.Revision) {
+	if why.always || !why.onlyChildren || !r.kind.index.isSettledAt(r.key, program.Revision) {
 		return false
 	}
 	if len(r.kind.index.throttle.throttled(r.key, time.Now())) > 0 { // the condition Responsive has to name them

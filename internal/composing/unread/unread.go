@@ -104,7 +104,7 @@ func isStatusOfOthers(entry metav1.ManagedFieldsEntry) bool {
 
 // isJudgedAlike compares what krop itself makes of a status, for each way in which a node can ask.
 func (c Change) isJudgedAlike() bool {
-	if c.touches([]string{"status", "conditions"}) && c.hasConditions() { // rows quote them, also for a ready child
+	if c.changesConditions() { // rows quote them, also for a ready child
 		return false
 	}
 	kind := c.After.GroupVersionKind()
@@ -120,8 +120,8 @@ func (c Change) isJudgedAlike() bool {
 	return readiness.IsRollingOut(c.Before) == readiness.IsRollingOut(c.After)
 }
 
-func (c Change) hasConditions() bool {
-	_, had, _ := unstructured.NestedFieldNoCopy(c.Before.Object, "status", "conditions")
-	_, has, _ := unstructured.NestedFieldNoCopy(c.After.Object, "status", "conditions")
-	return had || has
+func (c Change) changesConditions() bool {
+	before, _, _ := unstructured.NestedFieldNoCopy(c.Before.Object, "status", "conditions")
+	after, _, _ := unstructured.NestedFieldNoCopy(c.After.Object, "status", "conditions")
+	return !reflect.DeepEqual(before, after)
 }

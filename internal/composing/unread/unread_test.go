@@ -66,7 +66,7 @@ func TestOnlyAStatusThatNothingReadsIsUnread(t *testing.T) {
 		"an outdated status":     {before: "metadata: {generation: 1}, status: {observedGeneration: 1}", after: "metadata: {generation: 2}, status: {observedGeneration: 1, note: a}"},
 		"what kstatus reads":     {kind: "apiVersion: v1, kind: PersistentVolumeClaim", before: "status: {phase: Bound}", after: "status: {phase: Lost}"},
 		"what a known kind reads": {
-			kind:   "apiVersion: postgresql.cnpg.io/v1, kind: Cluster",
+			kind:   "apiVersion: postgresql.cnpg.io/v1, kind: Cluster, spec: {}",
 			before: "status: {instances: 1, readyInstances: 1, " + ready + "}", after: "status: {instances: 1, " + ready + "}",
 		},
 	} {
