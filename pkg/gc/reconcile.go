@@ -77,6 +77,7 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 		return "", fmt.Errorf("reading the instance: %w", err)
 	}
 	r.kind.put(instance)
+	indexedVersion := versionOf(instance)
 	r.renewThrottled()
 
 	// Check provider, binding and namespace. Without one of them, the instance is deleted or becomes an orphan.
@@ -134,7 +135,9 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	if err != nil {
 		return "", err
 	}
-	r.kind.put(pruned.Instance)
+	if versionOf(pruned.Instance) != indexedVersion {
+		r.kind.put(pruned.Instance)
+	}
 	left := composition(pruned.Instance)
 	r.kind.enqueueWhenStable(r.key, left)
 	r.checkLeft(pruned)
@@ -158,6 +161,7 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 			return resultWaiting, err
 		}
 	}
+	r.kind.index.settle(pruned.Instance)
 	return resultSynced, nil
 }
 
@@ -220,10 +224,14 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 		}
 	}()
 	r := &reconciler{controller: l, kind: kind, programs: programs, instances: instances, key: key, background: why.background}
+	if r.skipUnread(why) { // first, since even the check of labels reads the whole instance
+		return resultEcho, nil
+	}
 	labelErr := r.updateLabels(ctx) // a failure keeps no child from being reconciled
 	if l.observed.isEcho(key, why) {
 		return resultEcho, labelErr
 	}
+	kind.index.unsettle(key)
 	if !why.background { // an event may have removed the cause of a failure
 		l.resetBackoff(key)
 	}

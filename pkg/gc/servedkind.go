@@ -218,6 +218,7 @@ func (k *servedKind) changed(usage, progressed bool, now progress) {
 // If the child keeps changing, the instance has to wait: its next pass covers all changes until then.
 func (k *servedKind) childChanged(of planeResource, eventType watch.EventType, child metav1.Object) {
 	why := changed(versionOf(child))
+	why.onlyChildren = true
 	switch eventType {
 	case watch.Deleted:
 		why = event
@@ -248,6 +249,7 @@ func (k *servedKind) composed(result *compose.Result) bool {
 		return false
 	}
 	key := k.put(result.Instance)
+	k.index.unsettle(key)
 	if result.Plan != nil {
 		k.index.refers(result.Instance.GetUID(), result.Plan.References())
 	}
@@ -268,5 +270,8 @@ func (k *servedKind) composed(result *compose.Result) bool {
 		return false // a request doesn't know them
 	}
 	k.controller.observed.add(key, versionOf(result.Instance))
+	if result.Plan != nil {
+		k.index.settle(result.Instance)
+	}
 	return true
 }
