@@ -67,6 +67,7 @@ type work struct {
 	takeover     handover.Takeover
 	setup        *namespacesetup.Setup
 	checkedNames nameguard.Memory
+	caching      caching
 }
 
 // childState is what is known about one child.
