@@ -112,9 +112,14 @@ func newPackScene(t *testing.T, name, target string) *packScene {
 // publish applies the blueprint, with the edition of its first child.
 func (s *packScene) publish(edition string) {
 	s.t.Helper()
+	s.publishEditions(edition, "first")
+}
+
+func (s *packScene) publishEditions(edition, ofOthers string) {
+	s.t.Helper()
 	blueprint := packBlueprint + fmt.Sprintf(packChild, 0, s.target, edition)
 	for i := 1; i < 5; i++ {
-		blueprint += fmt.Sprintf(packChild, i, s.target, "first")
+		blueprint += fmt.Sprintf(packChild, i, s.target, ofOthers)
 	}
 	s.provider.applies(blueprint)
 }
@@ -220,6 +225,19 @@ func TestCallsForFiveChildren(t *testing.T) {
 	s.publish("second")
 	s.await(pack, "edition", "second")
 	s.took("rollout that changes one child", pack, callCounts{"dry run": 1, "patch": 1})
+
+	const fromFirst = `"${c0.metadata.name}"`
+	rollOut := func(edition, ofOthers string) {
+		s.publishEditions(edition, ofOthers)
+		s.await(pack, "edition", edition)
+		s.touch(pack, edition)
+	}
+	rollOut("third", fromFirst)
+	s.newCalls()
+	rollOut("fourth", fromFirst)
+	s.took("rollout that changes one child with four dependents", pack, callCounts{"dry run": 1, "patch": 1})
+	rollOut("fifth", "first")
+	s.newCalls()
 
 	s.delete(pack)
 	s.took("delete", nil, callCounts{"delete": 5})
