@@ -50,6 +50,9 @@ func (s *server) Apply(ctx context.Context, gvr schema.GroupVersionResource, des
 }
 
 func (s *server) serverSideApply(ctx context.Context, at Object, body *unstructured.Unstructured, options WriteOptions) (*unstructured.Unstructured, error) {
+	if body.GetUID() != "" {
+		ctx = withUIDPrecondition(ctx)
+	}
 	return s.write(ctx, s.client.Patch(types.ApplyYAMLPatchType).Param("force", "true").AbsPath(at.path()...), body, options)
 }
 

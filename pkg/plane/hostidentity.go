@@ -17,6 +17,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/kropuser"
 	"go.opendefense.cloud/krop/internal/clients/childcache"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 var (
@@ -179,7 +180,11 @@ func (h *hostIdentity) rightsAdvice() string {
 
 // read returns the UID of an object; empty if there is none, or krop may not read it.
 func (h *hostIdentity) read(ctx context.Context, path string) (string, error) {
+	began := time.Now()
 	raw, err := h.client.Get().AbsPath(path).SetHeader("Accept", runtime.ContentTypeJSON).MaxRetries(0).DoRaw(ctx)
+	if h.pins != nil { // the probe of a provider's Host is no call for children
+		observe(v1alpha1.TargetHost, reach(err), began)
+	}
 	var refusal apierrors.StatusError // the error of DoRaw lacks the server's message
 	if apierrors.IsForbidden(err) && json.Unmarshal(raw, &refusal.ErrStatus) == nil {
 		h.user = kropuser.RefusedIn(&refusal)

@@ -51,6 +51,15 @@ func BeginWork(ctx context.Context) context.Context {
 	return context.WithValue(ctx, workKey{}, time.Now())
 }
 
+// withUIDPrecondition marks a work's write that names its object's UID. Another cluster has no such object and rejects it, so it can share
+// any recent comparison.
+func withUIDPrecondition(ctx context.Context) context.Context {
+	if ctx.Value(workKey{}) == nil {
+		return ctx
+	}
+	return context.WithValue(ctx, workKey{}, time.Time{})
+}
+
 // pinnedHost compares the host's identity before writes, and after each answer that says what exists. Doing so once per
 // connection is not enough: behind a gateway, or in kcp, the cluster changes while the connection stays.
 type pinnedHost struct {

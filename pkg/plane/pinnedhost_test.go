@@ -12,7 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
+	"k8s.io/component-base/metrics/testutil"
 )
 
 // swappable is a host without a network, so that a test can have the clock.
@@ -22,7 +25,7 @@ type swappable struct {
 }
 
 func (s *swappable) RoundTrip(request *http.Request) (*http.Response, error) {
-	answer := `{"metadata": {"uid": "first"}}`
+	answer := `{"kind": "Namespace", "metadata": {"uid": "first"}}`
 	if s.isSwapped.Load() {
 		answer = `{"metadata": {"uid": "other"}}`
 	}
@@ -78,4 +81,38 @@ func TestTheWritesOfOneWorkShareAComparison(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTheUpdatesOfARolloutShareAComparisonWhichIsCounted(t *testing.T) {
+	registerMetrics()
+	synctest.Test(t, func(t *testing.T) {
+		host, child := &swappable{}, &unstructured.Unstructured{}
+		child.SetName("child")
+		child.SetUID("known")
+		user := &rest.Config{Host: "http://127.0.0.1", Transport: host}
+		set, err := New(Config{Kcp: user, Host: user, Consumers: struct{ Consumers }{}})
+		if err == nil {
+			set, err = set.WithPinnedHost(fixedPin("first"))
+		}
+		if err != nil || set.VerifyHost(t.Context()) != nil {
+			t.Fatal("the host is not pinned", err)
+		}
+		time.Sleep(2 * sharedMaxAge)
+		host.comparisons.Store(0)
+		before, _ := testutil.GetCounterMetricValue(calls.WithLabelValues("host", "ok"))
+		for range 10 {
+			work := BeginWork(t.Context())
+			for _, isDryRun := range []bool{true, false} {
+				time.Sleep(time.Millisecond)
+				if _, err := set.host.server.Apply(work, schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}, child, child, WriteOptions{DryRun: isDryRun}); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		synctest.Wait()
+		after, _ := testutil.GetCounterMetricValue(calls.WithLabelValues("host", "ok"))
+		if host.comparisons.Load() != 1 || after-before != 21 {
+			t.Errorf("10 instances took %d comparisons, and %v calls in all", host.comparisons.Load(), after-before)
+		}
+	})
 }
