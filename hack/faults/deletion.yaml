@@ -112,9 +112,9 @@
 
 - name: deletion-cached-sign-of-data
   breaks: '8238ca38: a child is read live before a write can drop it, since a finalizer makes it count as data'
-  file: pkg/compose/cached.go
-  replace: 'w.isBlocked(&node) || w.unsettled'
-  with: 'w.unsettled'
+  file: pkg/compose/inputs.go
+  replace: 'later.Insert(node.ID)'
+  with: 'later.Insert()'
   package: pkg/compose
   test: TestALateSignOfDataKeepsAChildThatAWriteDrops
 

@@ -10,6 +10,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -26,31 +27,76 @@ func (r Request) origin() *unstructured.Unstructured {
 	return r.Instance
 }
 
-// cachedSince is 0 if the work must not use the cache. No event corrects the answer to a dry run, a move ends by deleting, and names
-// are reserved while a plan is made.
-func (w *work) cachedSince() childcache.Moment {
-	program, origin := w.request.Program, w.request.origin()
-	reservesNames := slices.ContainsFunc(program.Nodes, func(node engine.Node) bool { return node.Guarded || node.Managed }) ||
-		program.Pipeline != nil && program.Pipeline.Composite != nil
-	if w.request.isLive || w.mode.isPreview || w.move != nil || reservesNames || origin.GetResourceVersion() == "" {
+// caching is how a work uses the cache. With the zero value, it reads all live.
+type caching struct {
+	// baseline is the cache's Since for the instance.
+	baseline childcache.Moment
+	// readsReferences says that referenced objects may come from the cache. references are those that have, and are not confirmed.
+	readsReferences bool
+	references      map[engine.ReferenceKey]lookup
+	// deferred are the objects to confirm once a plan has another outline than the first.
+	deferred sets.Set[v1alpha1.ObjectKey]
+	outline  []outlined
+	// wasLate says that a cached object has turned out to be outdated.
+	wasLate bool
+}
+
+// baseline is 0 if the work must not use the cache. No event corrects the answer to a dry run, a move ends by deleting, and a guarded
+// Secret is checked before and after each read.
+func (w *work) baseline() childcache.Moment {
+	origin := w.request.origin()
+	isGuarded := slices.ContainsFunc(w.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
+	if w.request.isLive || w.mode.isPreview || w.move != nil || isGuarded || origin.GetResourceVersion() == "" {
 		return 0
 	}
 	return w.composer.Cache.Since(origin)
 }
 
-// firstPlan observes the children and plans. If a cached child that matters turns out to be late, it starts over with a new work,
+// cachedSince is 0 if the work reads all live. So does one that decides whose external objects are: a client's write, a handover, or the
+// pass of an instance that shares one.
+func (w *work) cachedSince() childcache.Moment {
+	program := w.request.Program
+	isComposite := program.Pipeline != nil && program.Pipeline.Composite != nil
+	if !isComposite && !slices.ContainsFunc(program.Nodes, func(node engine.Node) bool { return node.Managed }) {
+		return w.caching.baseline
+	}
+	if w.mode.isWrite || w.takeover.Record() != nil || nameguard.SharesExternal(w.request.origin()) {
+		return 0
+	}
+	return w.caching.baseline
+}
+
+// referenceSince is 0 if a node's object is read live. The export's watch doesn't cover what is read through another export, and it is
+// behind krop's own writes of children.
+func (w *work) referenceSince(node *engine.NodePlan) childcache.Moment {
+	if !w.caching.readsReferences || w.readerOf(node).Program != w.request.Program || w.children[node.Reference.Object()] != nil {
+		return 0
+	}
+	return w.caching.baseline
+}
+
+// firstPlan observes the children and plans. If a cached object that matters turns out to be late, it starts over with a new work,
 // since planning leaves causes in the inventory.
 func (w *work) firstPlan(ctx context.Context) (*work, *engine.Plan, error) {
-	w.observe(ctx, w.cachedSince())
+	w.caching = caching{baseline: w.baseline(), references: map[engine.ReferenceKey]lookup{}}
+	since := w.cachedSince()
+	// A client expects its write to see the object that it has changed just before.
+	w.caching.readsReferences = since != 0 && !w.mode.isWrite
+	w.observe(ctx, since)
 	for {
 		plan := w.plan(ctx)
-		if len(w.cached()) == 0 || w.confirm(ctx, w.inputsOf(plan)) {
+		w.caching.readsReferences = false
+		if len(w.unconfirmed()) > 0 {
+			w.confirm(ctx, w.inputsOf(plan))
+		}
+		if !w.caching.wasLate {
 			return w, plan, nil
 		}
 		next, err := w.composer.begin(ctx, w.request, w.mode)
 		if err != nil {
 			return nil, nil, err
 		}
+		next.caching.baseline = w.caching.baseline
 		next.recordReads(w.readings)
 		w = next
 	}
@@ -67,43 +113,62 @@ func (w *work) cached() sets.Set[v1alpha1.ObjectKey] {
 	return keys
 }
 
-// confirm reads those of the children live that are from the cache, and says whether all were up to date. If not, the work is outdated.
-func (w *work) confirm(ctx context.Context, children sets.Set[v1alpha1.ObjectKey]) bool {
+// unconfirmed are the children and the referenced objects that the work only knows from the cache.
+func (w *work) unconfirmed() sets.Set[v1alpha1.ObjectKey] {
+	keys := w.cached()
+	for reference := range w.caching.references {
+		keys.Insert(reference.ObjectKey)
+	}
+	return keys
+}
+
+// confirm reads those of the objects live that are from the cache, and says whether all were up to date. If not, the last plan is outdated.
+func (w *work) confirm(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]) bool {
+	late := w.confirmChildren(ctx, objects) + w.confirmReferences(ctx, objects)
+	if late > 0 {
+		w.caching.wasLate = true
+	}
+	return late == 0
+}
+
+func (w *work) confirmChildren(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]) (late int) {
 	var asked []*reading
 	for i, r := range w.readings {
-		if r.isCached && children.Has(r.key) {
+		if r.isCached && objects.Has(r.key) && w.child(r.key).live == r.object {
 			asked = append(asked, &w.readings[i])
 		}
 	}
-	return !slices.Contains(composing.InParallel(ctx, asked, func(ctx context.Context, r *reading) bool {
-		cached := r.object
-		*r = w.readChild(ctx, r.row, 0)
-		return r.err == nil && r.object.GetUID() == cached.GetUID() && r.object.GetResourceVersion() == cached.GetResourceVersion()
-	}), false)
+	for i, now := range composing.InParallel(ctx, asked, func(ctx context.Context, r *reading) reading { return w.readChild(ctx, r.row, 0) }) {
+		if now.err != nil || !isSameVersion(now.object, asked[i].object) {
+			late++
+			w.recordRead(now)
+			w.child(now.key).settled = "" // the result of its dry run is replaced
+		}
+		*asked[i] = now
+	}
+	return late
 }
 
-// inputsOf returns the children that must be up to date to follow the plan, and the plans that come after its writes.
-func (w *work) inputsOf(plan *engine.Plan) sets.Set[v1alpha1.ObjectKey] {
-	if w.next(plan); w.restsOnAll(plan) {
-		return w.cached()
-	}
-	inputs := sets.New[v1alpha1.NodeID]()
-	for _, node := range slices.Backward(plan.Nodes) { // dependents come first
-		// A write may drop its dependents from the plan, and a child itself shows whether it holds data.
-		if w.isBlocked(&node) || w.unsettled[node.ID] && node.UpdatePolicy.Replaces() {
-			inputs.Insert(node.ID)
-		}
-		if w.unsettled[node.ID] || inputs.Has(node.ID) {
-			inputs.Insert(node.DependsOn...)
+func (w *work) confirmReferences(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]) (late int) {
+	var asked []lookup
+	for key, cached := range w.caching.references {
+		if objects.Has(key.ObjectKey) {
+			asked = append(asked, lookup{node: cached.node})
+			w.caching.readsReferences = false
 		}
 	}
-	keys := sets.New[v1alpha1.ObjectKey]()
-	for _, row := range w.rows {
-		if id := v1alpha1.NodeID(row.ID); inputs.Has(id) || row.Nested && w.unsettled[id] { // its update may delete its own children
-			keys.Insert(row.Key())
+	for _, now := range composing.InParallel(ctx, asked, w.readReference) {
+		cached := w.caching.references[now.node.Reference.Key()]
+		if now.err != nil || !slices.EqualFunc(now.objects, cached.objects, isSameVersion) {
+			late++
 		}
+		w.recordReference(ctx, now)
 	}
-	return keys
+	return late
+}
+
+func isSameVersion(a, b *unstructured.Unstructured) bool {
+	return a.GetUID() == b.GetUID() && a.GetResourceVersion() == b.GetResourceVersion()
 }
 
 // restsOnAll says whether the plan may drop a child or hold the instance, or passes values on where no dependency shows it: through

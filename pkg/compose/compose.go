@@ -32,6 +32,7 @@ import (
 	"go.opendefense.cloud/krop/internal/clients/workload"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/contest"
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -227,6 +228,7 @@ type Composer struct {
 	// normalized has the keys of that type.
 	normalized *cache.LRUExpireCache
 	setups     *namespacesetup.Recent
+	passed     *nameguard.Passed
 	// reported has a hash of the functions' last results, by the instance's UID.
 	reported *lru.Cache
 }
@@ -235,7 +237,7 @@ type Composer struct {
 func New(planes plane.Planes, consumers Consumers) *Composer {
 	registerMetrics()
 	return &Composer{
-		Neighbours: deletion.NoNeighbours{}, Fleet: noFleet{}, setups: namespacesetup.NewRecent(),
+		Neighbours: deletion.NoNeighbours{}, Fleet: noFleet{}, setups: namespacesetup.NewRecent(), passed: nameguard.NewPassed(),
 		planes: planes, consumers: consumers, log: rejection.NewLog(), contests: contest.NewTracker(),
 		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported),
 		owners: optional.Or[optional.OwnerConfirmer](consumers, nil),

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
@@ -56,6 +58,9 @@ func (w *work) guardChildren(ctx context.Context, guard nameguard.Guard) (isOutd
 	if !nameguard.SharesExternal(w.request.origin()) {
 		guard.Resting = w.cached()
 	}
+	guard.Passed, guard.Since = w.composer.passed, w.caching.baseline
+	// A client's write has reserved its names in Preflight, after it had confirmed their inputs.
+	guard.IsUnconfirmed = !w.mode.checksOnly && !w.mode.isWrite && len(w.unconfirmed()) > 0
 	for i := range guard.Plan.Nodes {
 		node := &guard.Plan.Nodes[i]
 		if !guard.Covers(node) {
@@ -72,7 +77,7 @@ func (w *work) guardChildren(ctx context.Context, guard nameguard.Guard) (isOutd
 	return isOutdated
 }
 
-// guardChild fails a child that leads to something of another consumer. It returns true if it has found that the child exists already.
+// guardChild fails a child that leads to something of another consumer. It returns true if it has read objects that the plan lacks.
 func (w *work) guardChild(ctx context.Context, guard nameguard.Guard, node *engine.NodePlan, child engine.Child) (isOutdated bool) {
 	state := w.child(child.Key)
 	hasFailed := state.err != nil && state.rejected == ""
@@ -83,6 +88,14 @@ func (w *work) guardChild(ctx context.Context, guard nameguard.Guard, node *engi
 	err := guard.CheckChild(ctx, node, child, state.live)
 	if err == nil {
 		return false
+	}
+	if errors.Is(err, nameguard.ErrCached) {
+		if guard.Resting.Has(child.Key) { // that is enough for a name that it has
+			w.confirm(ctx, sets.New(child.Key))
+		} else {
+			w.confirm(ctx, w.unconfirmed())
+		}
+		return true
 	}
 	state.refuse(err)
 	if state.live == nil && !plane.IsTransient(err) { // otherwise only a write finds an object to adopt or to take back

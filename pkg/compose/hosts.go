@@ -67,6 +67,10 @@ func (w *work) prepareNamespace(ctx context.Context, child v1alpha1.ObjectKey) e
 
 // ensureHostNamespaces records an event for each namespace that can't be set up, and returns the last of these errors.
 func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (last error) {
+	// A pipeline's pass only keeps cached children if it changes nothing. The resync finds a namespace that has gone without an event.
+	if w.request.Program.Pipeline != nil && len(w.cached()) > 0 && w.setup.IsEmpty(w.request.subject()) {
+		return nil
+	}
 	for _, failure := range w.setup.Ensure(ctx, w.request.subject(), plan, w.move != nil) {
 		w.composer.record(w.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: failure.Error()})
 		last = failure

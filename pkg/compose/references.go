@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -17,9 +18,10 @@ import (
 
 // lookup is what an external node refers to, and what was read of it.
 type lookup struct {
-	node    *engine.NodePlan
-	objects []*unstructured.Unstructured
-	err     error
+	node     *engine.NodePlan
+	objects  []*unstructured.Unstructured
+	err      error
+	isCached bool
 }
 
 func (l lookup) finding() rejection.Finding {
@@ -33,6 +35,10 @@ func (l lookup) finding() rejection.Finding {
 // plan makes a plan whose children can be written as they are.
 func (w *work) plan(ctx context.Context) *engine.Plan {
 	plan := w.readAndPlan(ctx)
+	// This comes before the steps that leave causes in the inventory.
+	if !w.confirmDeferred(ctx, plan) {
+		plan = w.readAndPlan(ctx)
+	}
 	// Data and policies come first: owners and marks follow from them.
 	w.request.Program.ReviewData(w.request.Instance, w.rows, w.observed)
 	// Any plan may show that a child only leaves with a dependency, which its user has not asked for.
@@ -76,13 +82,22 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 			w.request.Reads(references)
 		}
 		for _, done := range composing.InParallel(ctx, unread, w.readReference) {
-			key, read := done.node.Reference.Key(), engine.ReadResult{Objects: done.objects}
-			if done.err != nil {
-				read.Failure = w.composer.report(ctx, w.readerOf(done.node), done.finding()).Message
-				w.unreadable[key] = done.err
-			}
-			w.references[key] = read
+			w.recordReference(ctx, done)
 		}
+	}
+}
+
+func (w *work) recordReference(ctx context.Context, done lookup) {
+	key, read := done.node.Reference.Key(), engine.ReadResult{Objects: done.objects}
+	if done.err != nil {
+		read.Failure = w.composer.report(ctx, w.readerOf(done.node), done.finding()).Message
+		w.unreadable[key] = done.err
+	}
+	w.references[key] = read
+	if done.isCached {
+		w.caching.references[key] = done
+	} else {
+		delete(w.caching.references, key)
 	}
 }
 
@@ -136,10 +151,11 @@ func (w *work) readUnfiltered(ctx context.Context, l lookup) lookup {
 		l.objects, l.err = at.List(ctx, reference.GVR, reference.Namespace, reference.Selector, limit)
 		return l
 	}
-	object, err := at.Get(ctx, plane.Object{GVR: reference.GVR, Namespace: reference.Namespace, Name: reference.Name})
+	cached := &childcache.Read{Reader: w.request.Program.Export, Since: w.referenceSince(l.node)}
+	object, err := at.Get(childcache.WithRead(ctx, cached), plane.Object{GVR: reference.GVR, Namespace: reference.Namespace, Name: reference.Name})
 	switch {
 	case err == nil:
-		l.objects = []*unstructured.Unstructured{object}
+		l.objects, l.isCached = []*unstructured.Unstructured{object}, cached.Hit
 	case !isAbsent(reference.Target, err):
 		l.err = err
 	}

@@ -20,6 +20,9 @@ func (w *work) trial(ctx context.Context, request Request, fresh bool) (*work, *
 	}
 	trial.calls.compares = fresh
 	maps.Copy(trial.references, w.references)
+	for key := range w.caching.references {
+		delete(trial.references, key)
+	}
 	trial.observe(ctx, 0)
 	return trial, trial.checkAll(ctx, trial.plan(ctx))
 }

@@ -51,6 +51,9 @@ func (p cachedPlane) call(object Object, isDryRun bool, do func() (*unstructured
 // Get implements Plane.
 func (p cachedPlane) Get(ctx context.Context, object Object) (*unstructured.Unstructured, error) {
 	if read := childcache.ReadIn(ctx); read != nil {
+		if read.Reader.Name != "" {
+			return p.getReferenced(ctx, object, read)
+		}
 		scope, name := p.keyOf(object)
 		if found := p.cache.Get(scope, name, read.Since); found != nil && found.GetUID() == read.UID {
 			read.Hit = true
@@ -58,6 +61,21 @@ func (p cachedPlane) Get(ctx context.Context, object Object) (*unstructured.Unst
 		}
 	}
 	return p.call(object, false, func() (*unstructured.Unstructured, error) { return p.Plane.Get(ctx, object) })
+}
+
+func (p cachedPlane) getReferenced(ctx context.Context, object Object, read *childcache.Read) (*unstructured.Unstructured, error) {
+	scope, name := p.keyOf(object)
+	scope.Reader = read.Reader
+	if read.Since != 0 {
+		if found := p.cache.Get(scope, name, read.Since); found != nil {
+			read.Hit = true
+			return found, nil
+		}
+	}
+	answered := p.cache.Expect(scope, name)
+	found, err := p.call(object, false, func() (*unstructured.Unstructured, error) { return p.Plane.Get(ctx, object) })
+	answered(found)
+	return found, err
 }
 
 // Find implements Plane.
@@ -108,6 +126,22 @@ func (s *Set) caching(plain *cache.ListWatch, config *rest.Config, selector stri
 		return plain // which has the same configuration and selector, and reports what is wrong with them
 	}
 	return orMetadata(s.cache.Source(of, func() *rest.Request { return client.Get().AbsPath(resourcePath(of.GVR, of.Namespace)...) }), plain)
+}
+
+// reflectFor is Reflect for one subscriber. If that is a reader, the objects that it refers to are cached between their events.
+func (s *Set) reflectFor(ctx context.Context, name string, source *cache.ListWatch, of childcache.Selection, to subscriber) {
+	if to.reader.Name != "" {
+		of.Reader = to.reader
+		source = s.cache.Following(of, source)
+		handle := to.handle
+		to.handle = func(event watch.EventType, object metav1.Object) {
+			if event != watch.Bookmark {
+				s.cache.Changed(of, object)
+			}
+			handle(event, object)
+		}
+	}
+	Reflect(ctx, name, source, newObjectStore(&to))
 }
 
 // orMetadata gives up whole objects once their list exceeds the bound on a Host's answers, so that events keep coming.

@@ -34,13 +34,13 @@ func (s *Set) watchHost(ctx context.Context, gvr schema.GroupVersionResource, on
 		for _, namespace := range connection.namespacesOf(ctx, gvr) {
 			of, objects := sharedResource{target: v1alpha1.TargetHost, workspace: s.on.Cluster, namespace: namespace, gvr: gvr}, client.Resource(gvr).Namespace(namespace)
 			running.Go(func() {
+				selection := childcache.Selection{Scope: childcache.Scope{Server: connection.cacheKey, GVR: gvr}, Namespace: namespace, OnePage: connection.untrusted}
 				if onlyChildren {
-					selection := childcache.Selection{Scope: childcache.Scope{Server: connection.cacheKey, GVR: gvr}, Namespace: namespace, OnePage: connection.untrusted}
 					source := s.caching(listWatch(objects, v1alpha1.LabelBlueprint), connection.config, v1alpha1.LabelBlueprint, selection)
 					connection.children.join(ctx, of, connection.bounded(source), new(to))
 					return
 				}
-				Reflect(ctx, of.String(), connection.bounded(listWatch(objects, "")), newObjectStore(&to))
+				s.reflectFor(ctx, of.String(), connection.bounded(listWatch(objects, "")), selection, to)
 			})
 		}
 		running.Wait()

@@ -30,7 +30,9 @@ type subscriber struct {
 	labels markLabels
 	// relists says that it gets a Bookmark after each list, and not only after the first.
 	relists bool
-	handle  func(watch.EventType, metav1.Object)
+	// reader is the export of a watch of all objects; zero for one of children.
+	reader v1alpha1.ExportKey
+	handle func(watch.EventType, metav1.Object)
 }
 
 // serialized gets one event at a time, even from several stores.

@@ -42,7 +42,7 @@ func (s *Set) WatchWithBookmarks(ctx context.Context, target v1alpha1.Target, ex
 	if target == v1alpha1.TargetHost {
 		return s.watchHost(ctx, gvr, true, *to)
 	}
-	source, err := s.source(ctx, target, export, v1alpha1.LabelBlueprint, gvr)
+	source, _, err := s.source(ctx, target, export, v1alpha1.LabelBlueprint, gvr)
 	if err != nil {
 		return err
 	}
@@ -52,18 +52,18 @@ func (s *Set) WatchWithBookmarks(ctx context.Context, target v1alpha1.Target, ex
 
 // WatchAll implements Sources. In consumers' workspaces, the first list of each shard is followed by a Bookmark.
 func (s *Set) WatchAll(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error {
-	to := subscriber{labels: markLabelsOf(nil), handle: handle}
+	to := subscriber{labels: markLabelsOf(nil), reader: export, handle: handle}
 	if target == v1alpha1.TargetConsumer {
 		return s.watchConsumers(ctx, export, "", gvr, to)
 	}
 	if target == v1alpha1.TargetHost {
 		return s.watchHost(ctx, gvr, false, to)
 	}
-	source, err := s.source(ctx, target, export, "", gvr)
+	source, of, err := s.source(ctx, target, export, "", gvr)
 	if err != nil {
 		return err
 	}
-	Reflect(ctx, string(target)+" "+gvr.String()+" of "+export.String(), source, newObjectStore(&to))
+	s.reflectFor(ctx, string(target)+" "+gvr.String()+" of "+export.String(), source, of, to)
 	return nil
 }
 
@@ -86,23 +86,23 @@ func (s *Set) watchConsumers(ctx context.Context, export v1alpha1.ExportKey, sel
 	s.EachShard(ctx, export, func(ctx context.Context, url string, consumers metadata.Interface) {
 		of := childcache.Selection{Scope: childcache.Scope{Server: url, GVR: gvr}, SpansWorkspaces: true}
 		source := s.lists.paced(url, export.Cluster, s.caching(listWatch(consumers.Resource(gvr), selector), s.allConsumersAt(url), selector, of))
-		Reflect(ctx, "consumer "+gvr.String()+" at "+url, source, newObjectStore(&to))
+		s.reflectFor(ctx, "consumer "+gvr.String()+" at "+url, source, of, to)
 	})
 	return nil
 }
 
 // source lists and watches the objects in a provider's workspace that the selector picks.
-func (s *Set) source(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, selector string, gvr schema.GroupVersionResource) (*cache.ListWatch, error) {
+func (s *Set) source(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, selector string, gvr schema.GroupVersionResource) (_ *cache.ListWatch, of childcache.Selection, _ error) {
 	config, err := s.Config(ctx, target, export, allConsumers)
 	if err != nil {
-		return nil, err
+		return nil, of, err
 	}
 	client, err := metadata.NewForConfig(config)
 	if err != nil {
-		return nil, err
+		return nil, of, err
 	}
-	of := childcache.Selection{Scope: childcache.Scope{Server: config.Host, GVR: gvr}}
-	return s.caching(Movable(listWatch(client.Resource(gvr), selector)), config, selector, of), nil
+	of = childcache.Selection{Scope: childcache.Scope{Server: config.Host, GVR: gvr}}
+	return s.caching(Movable(listWatch(client.Resource(gvr), selector)), config, selector, of), of, nil
 }
 
 func listWatch(objects metadata.ResourceInterface, selector string) *cache.ListWatch {

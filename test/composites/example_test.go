@@ -4,10 +4,13 @@ import (
 	"encoding/base64"
 	"strings"
 	"testing"
+
+	"go.opendefense.cloud/krop/test/testbed"
 )
 
 func TestTheGuidesClaimGetsItsDatabaseAndItsLogin(t *testing.T) {
-	provider, consumer, host := scene(t)
+	// It is not parallel, since it counts all of krop's requests.
+	provider, consumer, host := terminal{t, testbed.Provider}, newConsumer(t), terminal{t, testbed.Host}
 	const example = "../../examples/crossplane-claim"
 	blueprint, warnings := provider.imported("", "-f", example)
 	if strings.Count(warnings, "warning:") != 1 {
@@ -29,6 +32,7 @@ func TestTheGuidesClaimGetsItsDatabaseAndItsLogin(t *testing.T) {
 	}
 	consumer.run("get secret orders-login -o jsonpath={.data.password}", base64.StdEncoding.EncodeToString([]byte(user.Password)))
 	consumer.await("get sqldatabases.example.org orders -o jsonpath={.status.id}", database.ID)
+	expectCheapEvent(t, host, grants)
 
 	// The Usage has become order: a paused Grant keeps its finalizer, and the Database waits for it.
 	host.run("annotate " + grants + " crossplane.io/paused=true")

@@ -40,6 +40,8 @@ type Moment uint64
 type Scope struct {
 	Server string
 	GVR    schema.GroupVersionResource
+	// Reader is the export whose instances refer to the objects; zero for children.
+	Reader v1alpha1.ExportKey
 }
 
 // Name is an object within a scope. Cluster is empty unless the scope spans workspaces.

@@ -195,7 +195,7 @@ func TestWhatEndsAHit(t *testing.T) {
 		if c.Answered(scope, name, c.Now(), at(5)); c.Get(scope, name, 0) == nil {
 			t.Fatal("a write is no hit")
 		}
-		if c.Get(Scope{"another export", scope.GVR}, name, 0) != nil || c.Get(scope, Name{Cluster: "neighbour", Name: "a"}, 0) != nil {
+		if c.Get(Scope{Server: "another export", GVR: scope.GVR}, name, 0) != nil || c.Get(scope, Name{Cluster: "neighbour", Name: "a"}, 0) != nil {
 			t.Error("others get it")
 		}
 		if c.Answered(scope, name, c.Now(), answer); c.Get(scope, name, 0) != nil {

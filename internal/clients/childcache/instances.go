@@ -6,6 +6,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // Another replica may have made an instance's status from newer children than this one has. So children only count if they are known
@@ -101,6 +103,8 @@ type Read struct {
 	Since Moment
 	// UID is that of the expected object. Any other is a miss.
 	UID types.UID
+	// Reader is set instead for an object that an instance of this export refers to. If Since is 0, the read only fills the cache.
+	Reader v1alpha1.ExportKey
 	// Hit is set by the plane.
 	Hit bool
 }

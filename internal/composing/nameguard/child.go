@@ -72,7 +72,8 @@ func (g childGuard) checkConnectionSecret(ctx context.Context) error {
 		child.Live = g.live
 	}
 	request := reservation.Request{Secret: secret, Consumer: g.Instance.Consumer, Children: []reservation.Child{child}, Unread: true, DryRun: g.DryRun}
-	check := g.reserveSecret(ctx, g.use(secret.Namespace+"/"+secret.Name, child.Live), request)
+	name := secret.Namespace + "/" + secret.Name
+	check := g.checkReserving("writes "+name, child.Live != nil, func() nameCheck { return g.reserveSecret(ctx, g.use(name, child.Live), request) })
 	g.node.SharesSecret = g.node.SharesSecret || check.isShared
 	return check.err
 }
@@ -91,14 +92,23 @@ func (g childGuard) checkReferences(ctx context.Context) error {
 		case secret.Target == v1alpha1.TargetHost && engine.IsIsolatedNamespace(secret.Namespace):
 			return &nameError{what: "namespace", name: secret.Namespace, cause: reservation.ErrTaken}
 		case secret != connection:
-			use := nameUse{key: v1alpha1.ObjectKey{Target: secret.Target, Namespace: secret.Namespace, Name: secret.Name}}
-			check := g.checkName(ctx, use, nameError{what: "Secret", name: secret.Name}, func(at plane.Plane) (bool, error) {
-				return false, reservation.CheckReference(ctx, g.Store, at, secret, g.Instance.Consumer)
-			})
-			if check.err != nil {
+			if check := g.checkReference(ctx, secret); check.err != nil {
 				return check.err
 			}
 		}
 	}
 	return nil
+}
+
+func (g childGuard) checkReference(ctx context.Context, secret reservation.Secret) nameCheck {
+	check := func() nameCheck {
+		use := nameUse{key: v1alpha1.ObjectKey{Target: secret.Target, Namespace: secret.Namespace, Name: secret.Name}}
+		return g.checkName(ctx, use, nameError{what: "Secret", name: secret.Name}, func(at plane.Plane) (bool, error) {
+			return false, reservation.CheckReference(ctx, g.Store, at, secret, g.Instance.Consumer)
+		})
+	}
+	if g.live == nil || g.changes() || !slices.Contains(g.site.ReferencedSecrets(g.live), secret) {
+		return check()
+	}
+	return g.checkPresent("reads "+secret.Namespace+"/"+secret.Name, check)
 }

@@ -16,6 +16,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -32,8 +33,13 @@ type Guard struct {
 	// DryRun says that free names are not reserved.
 	DryRun bool
 	Memory *Memory
-	// Resting are the children whose present names need no check. New names always get one.
+	// Resting are the cached children, whose present names are not checked again. New names always get a check.
 	Resting sets.Set[v1alpha1.ObjectKey]
+	// Passed has the checks of earlier passes. They count while the instance has the same Since in the cache, and not at all if that is 0.
+	Passed *Passed
+	Since  childcache.Moment
+	// IsUnconfirmed makes CheckChild fail with ErrCached before it reserves a name from a cached object.
+	IsUnconfirmed bool
 }
 
 // Memory has the checks of one pass, for all of its plans. The zero value is ready. Not safe for concurrent use.

@@ -127,7 +127,8 @@ func (g childGuard) removes(name string) bool {
 
 // reserveExternal takes live only if the child has the name already.
 func (g childGuard) reserveExternal(ctx context.Context, in uniqueField, external reservation.External, live *unstructured.Unstructured) nameCheck {
-	if live != nil && g.Resting.Has(g.child.Key) {
+	// The provider of a managed resource may choose its name later, and that one has to be reserved too.
+	if live != nil && !g.node.Managed && g.Resting.Has(g.child.Key) {
 		return nameCheck{}
 	}
 	request := reservation.ExternalRequest{
@@ -138,8 +139,10 @@ func (g childGuard) reserveExternal(ctx context.Context, in uniqueField, externa
 		request.Holders, request.Instance = g.Memory.holders.On(g.site.Target), g.Instance.Key().String()
 	}
 	failure := nameError{field: in.path, name: external.Name, inputs: in.source.Inputs}
-	return g.checkName(ctx, g.use(external.Digest(), live), failure, func(at plane.Plane) (bool, error) {
-		return reservation.CheckExternal(ctx, g.Store, at, request)
+	return g.checkReserving(external.Digest(), live != nil, func() nameCheck {
+		return g.checkName(ctx, g.use(external.Digest(), live), failure, func(at plane.Plane) (bool, error) {
+			return reservation.CheckExternal(ctx, g.Store, at, request)
+		})
 	})
 }
 

@@ -1,8 +1,13 @@
 package kro
 
 import (
+	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/kubernetes-sigs/kro/pkg/graph/fieldpath"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -33,6 +38,46 @@ func (ev *evaluation) FieldInputs(id v1alpha1.NodeID, path string) (inputs []v1a
 		}
 	}
 	return inputs
+}
+
+// ChangedInputs implements the interface of that name in internal/api/optional.
+func (ev *evaluation) ChangedInputs(id v1alpha1.NodeID, desired, live *unstructured.Unstructured) (inputs []v1alpha1.NodeID) {
+	n := ev.graph.nodes[id]
+	wanted, present := engine.Authored(desired), engine.Authored(live)
+	for _, field := range n.template.fields {
+		top := field.segments[0].Name
+		stored := top
+		if top == "stringData" && n.GVK == corev1.SchemeGroupVersion.WithKind("Secret") {
+			stored = "data"
+		}
+		_, isCompared := wanted[stored]
+		if !isCompared || differsAt(field.segments[1:], n.template.object[top], wanted[stored], present[stored]) {
+			inputs = append(inputs, ev.graph.inputs(n, field.expression)...)
+		}
+	}
+	return inputs
+}
+
+// differsAt compares two JSON values at a path of their template. Where their shape is another, as after an omitted element, the path may
+// lead elsewhere, so all below counts.
+func differsAt(path []fieldpath.Segment, template, a, b any) bool {
+	if len(path) == 0 {
+		return !reflect.DeepEqual(a, b)
+	}
+	switch shape := template.(type) {
+	case map[string]any:
+		inA, _ := a.(map[string]any)
+		inB, _ := b.(map[string]any)
+		name := path[0].Name
+		return differsAt(path[1:], shape[name], inA[name], inB[name])
+	case []any:
+		inA, _ := a.([]any)
+		inB, _ := b.([]any)
+		if i := path[0].Index; len(inA) == len(shape) && len(inB) == len(shape) {
+			return differsAt(path[1:], shape[i], inA[i], inB[i])
+		}
+	}
+	return !reflect.DeepEqual(a, b)
 }
 
 // pathWords are the same for data.a, data[a] and data["a"].
