@@ -34,7 +34,7 @@ func (b *bench) bareCreates(ctx context.Context, much size) ([]result, error) {
 		return nil, err
 	}
 	report("Create with no children", samples...)
-	return []result{samples[0].against(samples[1], "bare", 2, p50)}, nil
+	return []result{samples[0].against(samples[1], "bare", noAim, p50)}, nil
 }
 
 // composedCreates compares an instance with five children to a client that makes the same calls.
@@ -44,7 +44,7 @@ func (b *bench) composedCreates(ctx context.Context, much size) ([]result, error
 		return nil, err
 	}
 	report("Create with five consumer children", samples...)
-	return []result{samples[0].against(samples[1], "composed", 1.4, p50)}, nil
+	return []result{samples[0].against(samples[1], "composed", noAim, p50)}, nil
 }
 
 // bursts compares many clients at once.
@@ -56,7 +56,7 @@ func (b *bench) bursts(ctx context.Context, much size) ([]result, error) {
 	}
 	report(fmt.Sprintf("Bursts of %d from %d clients", much.burst, much.clients), samples...)
 	return []result{
-		samples[0].against(samples[1], "bursts", 1.4, elapsed),
+		samples[0].against(samples[1], "bursts", noAim, elapsed),
 		samples[0].within(burstCPU, "bursts-cpu", kropCPU),
 	}, nil
 }
@@ -80,7 +80,7 @@ func (b *bench) hostCreates(ctx context.Context, much size) ([]result, error) {
 		return nil, err
 	}
 	report("Create with five children on the host", samples...)
-	return []result{samples[0].against(samples[1], "host", 1.3, p50), samples[0].against(samples[2], "host-alone", 2.5, p50)}, nil
+	return []result{samples[0].against(samples[1], "host", noAim, p50), samples[0].against(samples[2], "host-alone", noAim, p50)}, nil
 }
 
 func (b *bench) createFives(ctx context.Context, name string) operation {

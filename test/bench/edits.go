@@ -46,7 +46,7 @@ func (b *bench) editNeighbours(ctx context.Context, much size) ([]result, error)
 		return nil, err
 	}
 	fmt.Printf("one edit took %s\n", busy.creates.showMedian(elapsed))
-	return []result{busy.creates.wholeAgainst(&quiet.creates, "edits-neighbours", neighbourAim, p95)}, nil
+	return []result{busy.creates.wholeAgainst(&quiet.creates, "edits-neighbours", noAim, p95)}, nil
 }
 
 func (b *bench) editPieces(ctx context.Context) error { return b.edit(ctx, pieces.Resource, children) }

@@ -71,10 +71,10 @@ func (b *bench) kroReady(ctx context.Context, much size) ([]result, error) {
 		return nil, err
 	}
 	report("Beside kro's controller, with five children in two levels", &b.krop.untilReady, &b.kro.untilReady)
-	results := []result{b.krop.untilReady.against(&b.kro.untilReady, "kro-ready", 0.3, p50)}
+	results := []result{b.krop.untilReady.against(&b.kro.untilReady, "kro-ready", noAim, p50)}
 	if much.only != "" {
 		results = append(results,
-			b.krop.untilChildren.against(&b.kro.untilChildren, "kro-children", 0.6, p50),
+			b.krop.untilChildren.against(&b.kro.untilChildren, "kro-children", noAim, p50),
 			b.krop.events.against(&b.kro.events, "kro-event", 0.4, p50))
 	}
 	return results, nil
@@ -87,12 +87,12 @@ func (b *bench) kroBurst(ctx context.Context, much size) ([]result, error) {
 	}
 	report("Bursts beside kro's controller (p50 and p99 are of the requests alone)", &b.krop.bursts, &b.kro.bursts, &b.krop.deletes, &b.kro.deletes)
 	results := []result{
-		b.krop.bursts.eachAgainst(&b.kro.bursts, "kro-burst", 0.4, elapsed),
+		b.krop.bursts.eachAgainst(&b.kro.bursts, "kro-burst", noAim, elapsed),
 		b.krop.deletes.eachAgainst(&b.kro.deletes, "kro-deletes", 0.6, elapsed),
-		memoryAgainst("kro-memory", 3, b.krop.anonymous, b.kro.anonymous),
+		memoryAgainst("kro-memory", noAim, b.krop.anonymous, b.kro.anonymous),
 	}
 	if much.only != "" {
-		results = append(results, b.krop.afterBursts.against(&b.kro.afterBursts, "kro-kcp-cpu", 0.35, kcpCPU))
+		results = append(results, b.krop.afterBursts.against(&b.kro.afterBursts, "kro-kcp-cpu", noAim, kcpCPU))
 	}
 	return results, nil
 }

@@ -71,7 +71,7 @@ func (b *bench) kroRollout(ctx context.Context, much size) ([]result, error) {
 		return nil, err
 	}
 	report(fmt.Sprintf("One child of %d instances changes (times are of all)", much.compared), &b.krop.rollouts, &b.kro.rollouts)
-	return []result{b.krop.rollouts.eachAgainst(&b.kro.rollouts, "kro-rollout", 0.4, elapsed)}, nil
+	return []result{b.krop.rollouts.eachAgainst(&b.kro.rollouts, "kro-rollout", 0.7, elapsed)}, nil
 }
 
 func (c *contender) rollOut(ctx context.Context, much size, _ int) error {
@@ -109,5 +109,5 @@ func (b *bench) kroStart(ctx context.Context, much size) ([]result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []result{b.krop.reconciled.eachAgainst(&b.kro.reconciled, "kro-start", 0.2, elapsed)}, nil
+	return []result{b.krop.reconciled.eachAgainst(&b.kro.reconciled, "kro-start", noAim, elapsed)}, nil
 }

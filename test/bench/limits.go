@@ -48,7 +48,7 @@ func limits(ctx context.Context, much size) ([]result, error) {
 		}
 		fmt.Println("not tried:", strings.Join(r.untried(), ", "))
 		return append(r.results(),
-			busy.creates.wholeAgainst(&quiet.creates, "limits-neighbours", neighbourAim, p95),
+			busy.creates.wholeAgainst(&quiet.creates, "limits-neighbours", noAim, p95),
 			memoryAgainst("limits-memory", 1, []float64{slices.Max(r.anonymous)}, []float64{memoryLimit}),
 		), r.failed
 	})

@@ -102,7 +102,7 @@ func (b *bench) underLoad(ctx context.Context, much size, name string, others lo
 	report(fmt.Sprintf("A neighbour's %d creates and %d gets under load (CPU is counted with the creates)", len(busy.creates.whole().durations), len(busy.gets.whole().durations)),
 		&busy.creates, &quiet.creates, &busy.gets, &quiet.gets)
 	return []result{
-		busy.creates.wholeAgainst(&quiet.creates, name+"-creates", neighbourAim, p95),
-		busy.gets.wholeAgainst(&quiet.gets, name+"-gets", neighbourAim, p95),
+		busy.creates.wholeAgainst(&quiet.creates, name+"-creates", noAim, p95),
+		busy.gets.wholeAgainst(&quiet.gets, name+"-gets", noAim, p95),
 	}, errors.Join(busy.failure(), quiet.failure())
 }

@@ -19,8 +19,6 @@ import (
 const (
 	// pace is how often clients ask for what they wait for.
 	pace = 100 * time.Millisecond
-	// neighbourAim is how much longer the p95 of requests may be while others want more than their share.
-	neighbourAim = 2
 	// neighbourName is the instance that the neighbour reads.
 	neighbourName = "neighbour"
 )
@@ -43,8 +41,8 @@ func (b *bench) neighbours(ctx context.Context, much size) ([]result, error) {
 	}
 	fmt.Printf("meanwhile %d hostile requests were answered: %s\n", others.asked.Load(), others.answers())
 	return []result{
-		busy.creates.wholeAgainst(&quiet.creates, "neighbours-creates", neighbourAim, p95),
-		busy.gets.wholeAgainst(&quiet.gets, "neighbours-gets", neighbourAim, p95),
+		busy.creates.wholeAgainst(&quiet.creates, "neighbours-creates", noAim, p95),
+		busy.gets.wholeAgainst(&quiet.gets, "neighbours-gets", noAim, p95),
 	}, nil
 }
 

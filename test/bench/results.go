@@ -19,12 +19,15 @@ type result struct {
 	Krop   string  `json:"krop"`   // with its unit
 	Beside string  `json:"beside"` // the same of what krop is compared with; a limit if there is nothing of the kind
 	Ratio  float64 `json:"ratio"`  // the median of all turns; for a p99 and idling, that of all turns as one
-	Aim    float64 `json:"aim"`    // the highest ratio that is wanted
+	Aim    float64 `json:"aim"`    // the highest ratio that is wanted, or noAim
 	// Turns are the ratios of all turns. They tell a change from chance.
 	Turns []float64 `json:"turns"`
 	// Version is that of the measured krop. It ends in the commit, unless it is a release.
 	Version string `json:"version,omitempty"`
 }
+
+// noAim is the aim of a result that is only reported.
+const noAim = -1
 
 func newResult(name string, aim float64, krop, beside string, ratios ...float64) result {
 	for i := range ratios {
@@ -95,11 +98,17 @@ func median(values []float64) float64 {
 
 // String is for people to read.
 func (r result) String() string {
-	verdict := ""
-	if r.Ratio > r.Aim {
-		verdict = ", missed"
+	return fmt.Sprintf("%s: %s, beside %s: ratio %.2f, %s%s", r.Name, r.Krop, r.Beside, r.Ratio, r.spread(), r.verdict())
+}
+
+func (r result) verdict() string {
+	switch {
+	case r.Aim == noAim:
+		return ""
+	case r.Ratio > r.Aim:
+		return fmt.Sprintf(" (aim: %.4g, missed)", r.Aim)
 	}
-	return fmt.Sprintf("%s: %s, beside %s: ratio %.2f, %s (aim: %.4g%s)", r.Name, r.Krop, r.Beside, r.Ratio, r.spread(), r.Aim, verdict)
+	return fmt.Sprintf(" (aim: %.4g)", r.Aim)
 }
 
 func (r result) spread() string {

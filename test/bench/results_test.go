@@ -110,3 +110,12 @@ func TestANeighbourDoesNotWaitForAnswers(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyAResultWithAnAimCanMissIt(t *testing.T) {
+	for aim, verdict := range map[float64]string{noAim: "", 0: " (aim: 0, missed)", 2: " (aim: 2)"} {
+		want := "x: 2s, beside 1s: ratio 2.00, measured once" + verdict
+		if got := newResult("x", aim, "2s", "1s", 2).String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
