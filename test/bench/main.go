@@ -38,6 +38,7 @@ type size struct {
 	rounds             int           // turns of what takes long
 	rate               int           // creates, and gets, that a neighbour sends in a second
 	stock, bound, wide sizes         // instances, blueprints and children of one instance at which krop is compared with itself
+	claims             sizes         // of others, whose managed resources are on the host
 	baseline           string        // the commit whose krop this one is compared with
 	confine            string        // the command that gives krop a limit of memory
 	release            string        // the commit whose start this krop's is compared with
@@ -49,7 +50,7 @@ type size struct {
 }
 
 func main() {
-	much := size{stock: sizes{1000, 10_000}, bound: sizes{50, 500}, wide: sizes{100, 1000}}
+	much := size{stock: sizes{1000, 10_000}, bound: sizes{50, 500}, wide: sizes{100, 1000}, claims: sizes{100, 1000}}
 	flag.IntVar(&much.operations, "operations", 200, "operations of each kind that is measured one by one")
 	flag.IntVar(&much.burst, "burst", 200, "instances in a burst")
 	flag.IntVar(&much.clients, "clients", 16, "clients in a burst")
@@ -73,6 +74,7 @@ func main() {
 	flag.Var(&much.stock, "scale-instances", "two numbers of instances with five children, for the measure of this name; scale-start takes the second")
 	flag.Var(&much.bound, "scale-blueprints", "two numbers of bound blueprints, for the measure of this name")
 	flag.Var(&much.wide, "scale-children", "two numbers of children of one instance, for the measure of this name")
+	flag.Var(&much.claims, "claims", "two numbers of other claims whose managed resources are on the host, for the measure of this name")
 	flag.StringVar(&much.baseline, "baseline", "06783dd47419", "the commit whose krop this one is compared with, for the measure of this name")
 	flag.StringVar(&much.confine, "confine", "", "a command that executes its last arguments in a cgroup with 1 GiB of memory, such as \"cgexec -g memory:NAME\", for the measure limits")
 	flag.StringVar(&much.release, "release", "a99e00fc9497", "the commit whose krop this one is compared with, for the measure scale-start")

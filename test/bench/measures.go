@@ -29,7 +29,7 @@ const (
 var sharedBeds = map[sharedBed]func(context.Context, size, func(*bench)) error{commonBed: withServers, kroBed: withKro, loadBed: withNeighbour}
 
 // usual are the measures of make bench.
-const usual = "kro,load-rollout,load-flood,watches"
+const usual = "kro,load-rollout,load-flood,watches,claims"
 
 // measures are all that there are.
 var measures = []measure{
@@ -51,6 +51,7 @@ var measures = []measure{
 	{name: "operations", alone: operations},
 	{name: "packages", alone: packages},
 	{name: "watches", alone: watches},
+	{name: "claims", alone: importedClaims},
 	{name: "limits", alone: limits},
 	{name: "scale-children", alone: scaleChildren},
 	{name: "scale-blueprints", alone: scaleBlueprints},
