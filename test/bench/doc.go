@@ -6,7 +6,7 @@
 // The results are stored in .bench/latest.json. benchstat compares them with those of the run before, and says which
 // differences may be chance. It asserts nothing: numbers of a busy machine are no reason to fail.
 //
-//	make bench                                   # the first table of docs/numbers.md
+//	make bench                                   # the main measures of docs/numbers.md
 //	bin/krop-bench --only=host                   # one measure, or several; --help lists them
 //	bin/krop-bench --only=consumers --consumers=5000
 //	bin/krop-bench --only=scale-instances --scale-instances=200,2000

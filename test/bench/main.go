@@ -41,7 +41,7 @@ type size struct {
 	claims             sizes         // of others, whose managed resources are on the host
 	baseline           string        // the commit whose krop this one is compared with
 	confine            string        // the command that gives krop a limit of memory
-	release            string        // the commit whose start this krop's is compared with
+	onHost             bool          // whether the children of scale-start are there
 	profile            string        // the folder for krop's profiles; none are taken if empty
 	requests           int           // of a neighbour under load
 	flood              int           // clients that write without a pause
@@ -76,8 +76,9 @@ func main() {
 	flag.Var(&much.wide, "scale-children", "two numbers of children of one instance, for the measure of this name")
 	flag.Var(&much.claims, "claims", "two numbers of other claims whose managed resources are on the host, for the measure of this name")
 	flag.StringVar(&much.baseline, "baseline", "06783dd47419", "the commit whose krop this one is compared with, for the measure of this name")
-	flag.StringVar(&much.confine, "confine", "", "a command that executes its last arguments in a cgroup with 1 GiB of memory, such as \"cgexec -g memory:NAME\", for the measure limits")
-	flag.StringVar(&much.release, "release", "a99e00fc9497", "the commit whose krop this one is compared with, for the measure scale-start")
+	flag.StringVar(&much.confine, "confine", "", "a command that executes its last arguments in a cgroup with 1 GiB of memory, such as \"cgexec -g memory:NAME\", for the measures limits and scale-start")
+	flag.String("release", "", "has no effect")
+	flag.BoolVar(&much.onHost, "scale-on-host", false, "puts the children of scale-start on the host, whose writes cost less than kcp's")
 	flag.StringVar(&much.profile, "profile", "", "a folder for krop's CPU and heap profiles; taking them costs krop some time and memory")
 	flag.IntVar(&much.requests, "neighbour-requests", 1000, "requests of a neighbour during a rollout, and during a flood; half are creates")
 	flag.IntVar(&much.flood, "flood", 100, "clients in a flood")

@@ -4,8 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -13,99 +12,106 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"go.opendefense.cloud/krop/test/testbed"
-	"go.opendefense.cloud/krop/test/testbed/process"
 )
 
-// scaleStart fills one test bed with a released krop, and starts first that and then this one on the same data.
-func scaleStart(ctx context.Context, much size) (_ []result, err error) {
-	dir, err := os.MkdirTemp("", "krop-bench-")
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if err := checkOut(ctx, much.release, dir); err != nil {
-		return nil, err
-	}
-	return onBed(ctx, much, testbed.Options{Checkout: dir, WithoutHost: true}, func(b *bench) ([]result, error) {
-		if err := b.stockLayers(ctx, much); err != nil {
+// chartBudget is that of a workspace under the chart's 2 GiB. memoryLimit alone would give it half as much.
+const chartBudget = 307 * mebi
+
+// scaleStart fills one workspace of a krop that has memoryLimit, and starts it again on that data.
+func scaleStart(ctx context.Context, much size) ([]result, error) {
+	options := confined(much.confine)
+	options.WithoutHost = !much.onHost
+	options.KropFlags = []string{fmt.Sprint("--max-memory-per-workspace=", chartBudget)}
+	options.KropEnv = append(options.KropEnv, "GOGC=") // the caller's only speeds up the other servers
+	return onBed(ctx, much, options, func(b *bench) ([]result, error) {
+		if err := errors.Join(b.checkConfined(ctx), b.offerLayers(ctx, much)); err != nil {
 			return nil, err
 		}
-		released, _, err := b.startWithPeak(ctx, much.release, much.stock.large)
-		if err = errors.Join(err, useOwnKrop(dir)); err != nil {
+		filling, err := b.withPeak(ctx, "large fill", func() (time.Duration, error) { return b.stockLayers(ctx, much.stock.large) })
+		if err != nil {
 			return nil, err
 		}
-		return b.compareStarts(ctx, much, released)
+		return b.compareStarts(ctx, much, filling)
 	})
 }
 
-// stockLayers repeats failed creates: they are not what is measured, and filling takes long.
-func (b *bench) stockLayers(ctx context.Context, much size) error {
-	const steps, tries = 10, 10
-	s, err := b.amongLayers(ctx, much, "scale-start")
-	if err != nil {
+// offerLayers also creates the first instance.
+func (b *bench) offerLayers(ctx context.Context, much size) error {
+	if !much.onHost {
+		_, err := b.amongLayers(ctx, much, "scale-start")
 		return err
 	}
+	onHost := strings.NewReplacer("    template:", "    target: host\n    template:", `{name: "$`, `{namespace: default, name: "$`)
+	if err := b.offer(ctx, testbed.Provider, onHost.Replace(layersBlueprint), layers, testbed.Consumer); err != nil {
+		return err
+	}
+	return onceServed(func() error { return create(ctx, b.consumer, layers, layer(stockName(0))) })
+}
+
+// stockLayers repeats failed creates, since filling takes too long to begin again.
+func (b *bench) stockLayers(ctx context.Context, count int) (time.Duration, error) {
+	const steps, tries = 10, 10
 	mayPass := func(err error) bool { return !apierrors.IsAlreadyExists(err) && ctx.Err() == nil }
 	all := stock{count: 1, add: func(ctx context.Context, i int) error {
-		return retry.OnError(wait.Backoff{Duration: busyPause, Steps: tries}, mayPass, func() error { return s.create(ctx, stockName(i)) })
+		return retry.OnError(wait.Backoff{Duration: busyPause, Steps: tries}, mayPass, func() error {
+			return create(ctx, b.consumer, layers, layer(stockName(i)))
+		})
 	}}
 	began := time.Now()
 	for step := range steps {
-		if err := all.ensure(ctx, much.stock.large*(step+1)/steps); err != nil {
-			return err
+		if err := all.ensure(ctx, count*(step+1)/steps); err != nil {
+			return 0, err
 		}
 		fmt.Printf("%d instances after %s\n", all.count, time.Since(began).Round(time.Second))
 	}
 	// A create answers when all children exist, so what still waits is the resync. The next start does that work again.
-	return b.calm(ctx)
-}
-
-// useOwnKrop makes the next start in a folder of checkOut that of this checkout's krop.
-func useOwnKrop(dir string) error {
-	checkout, err := process.Checkout()
-	if err != nil {
-		return err
-	}
-	link := filepath.Join(dir, "bin", "krop")
-	return errors.Join(os.Remove(link), os.Symlink(filepath.Join(checkout, "bin", "krop"), link))
+	return time.Since(began), nil
 }
 
 // compareStarts also returns the results of the turns before a failure.
-func (b *bench) compareStarts(ctx context.Context, much size, released time.Duration) (results []result, _ error) {
-	var own, older sample
-	var highest int64
+func (b *bench) compareStarts(ctx context.Context, much size, filling effort) (results []result, _ error) {
+	var starts, creates sample
+	highest := filling.peak
 	for range much.rounds {
-		took, peak, err := b.startWithPeak(ctx, "krop", much.stock.large)
+		if err := b.bed.Krop.Stop(); err != nil {
+			return results, err
+		}
+		start, err := b.withPeak(ctx, "large start", func() (time.Duration, error) { return b.untilReconciled(ctx, much.stock.large) })
 		if err != nil {
 			return results, err
 		}
-		own.turns, older.turns = append(own.turns, turn{elapsed: took}), append(older.turns, turn{elapsed: released})
-		highest = max(highest, peak)
+		starts.turns, creates.turns = append(starts.turns, turn{elapsed: start.took}), append(creates.turns, turn{elapsed: filling.took})
+		highest = max(highest, start.peak)
 		results = []result{
-			own.eachAgainst(&older, "scale-start", 0.25, elapsed),
+			starts.eachAgainst(&creates, "scale-start", noAim, elapsed),
 			newResult("scale-start-memory", 1, fmt.Sprintf("%d MiB", highest/mebi), atMost("1 GiB"), float64(highest)/memoryLimit),
 		}
 	}
 	return results, nil
 }
 
-// startWithPeak is startAndReconcile with the peak of anonymous memory, until the servers are calm again.
-func (b *bench) startWithPeak(ctx context.Context, name string, instances int) (took time.Duration, peak int64, err error) {
-	if err := b.bed.Krop.Stop(); err != nil {
-		return 0, 0, err
-	}
-	defer b.enter(name + ": large start")()
+// effort is the time of a phase, and the peak of krop's anonymous memory until the servers are calm again.
+type effort struct {
+	took time.Duration
+	peak int64
+}
+
+func (b *bench) withPeak(ctx context.Context, phase string, run func() (time.Duration, error)) (effort, error) {
+	defer b.enter("krop: " + phase)()
+	var peak int64
 	stop := inBackground(ctx, func(ctx context.Context) {
 		wait.UntilWithContext(ctx, func(context.Context) {
-			if used, err := b.bed.Krop.Usage(); err == nil { // at first there is no process
+			if used, err := b.bed.Krop.Usage(); err == nil { // before a start there is no process
 				peak = max(peak, used.Anonymous)
 			}
 		}, pace)
 	})
-	took, err = b.untilReconciled(ctx, instances)
+	took, err := run()
 	err = errors.Join(err, b.calm(ctx))
-	if stop(); err == nil {
-		fmt.Printf("%s has reconciled %d instances %s after its start, with at most %d MiB\n", name, instances, round(took), peak/mebi)
+	stop()
+	if err != nil {
+		return effort{}, fmt.Errorf("%s, with at most %d MiB: %w", phase, peak/mebi, err)
 	}
-	return took, peak, err
+	fmt.Printf("%s: %s, with at most %d MiB\n", phase, round(took), peak/mebi)
+	return effort{took, peak}, nil
 }
