@@ -11,6 +11,7 @@ import (
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
 
+	"go.opendefense.cloud/krop/internal/admission/footprint"
 	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -70,6 +71,8 @@ func DeleteEach(ctx context.Context, storage rest.StandardStorage, validate rest
 // Mutation writes an object to a store, and lets Mutate change the object after validation, right before it is stored. The store
 // has no hook for that: its validation functions get copies of the object. Mutation calls Mutate from there, with the original
 // object. A test in pkg/registry/kind checks that the store still behaves like this.
+//
+// What Mutate has made of the object has to fit into the workspace's memory budget.
 type Mutation struct {
 	Store *genericregistry.Store
 	// Mutate may change the object and reject the request. old is what is stored now; nil for a create.
@@ -79,40 +82,47 @@ type Mutation struct {
 }
 
 // Create is the store's. It applies generateName itself, since the store would try names on copies of the object.
-func (m *Mutation) Create(ctx context.Context, object *unstructured.Unstructured, validate rest.ValidateObjectFunc, options *metav1.CreateOptions) (runtime.Object, error) {
+func (m *Mutation) Create(ctx context.Context, object *unstructured.Unstructured, validate rest.ValidateObjectFunc, options *metav1.CreateOptions) (stored runtime.Object, err error) {
+	room := footprint.Begin(m.Store, options != nil && len(options.DryRun) > 0)
+	defer func() { room.End(stored) }()
 	ownkind.EnsureName(object)
 	m.Object = object
-	return m.Store.Create(ctx, object, m.afterCreate(validate), options)
+	return m.Store.Create(ctx, object, m.afterCreate(room, validate), options)
 }
 
 // Update is the store's.
-func (m *Mutation) Update(ctx context.Context, name string, info rest.UpdatedObjectInfo, createValidation rest.ValidateObjectFunc, updateValidation rest.ValidateObjectUpdateFunc, forceAllowCreate bool, options *metav1.UpdateOptions) (runtime.Object, bool, error) {
+func (m *Mutation) Update(ctx context.Context, name string, info rest.UpdatedObjectInfo, createValidation rest.ValidateObjectFunc, updateValidation rest.ValidateObjectUpdateFunc, forceAllowCreate bool, options *metav1.UpdateOptions) (stored runtime.Object, created bool, err error) {
+	room := footprint.Begin(m.Store, options != nil && len(options.DryRun) > 0)
+	defer func() { room.End(stored) }()
 	info = rest.WrapUpdatedObjectInfo(info, func(_ context.Context, object, _ runtime.Object) (runtime.Object, error) {
 		m.Object = AsObject(object)
 		return object, nil
 	})
-	return m.Store.Update(ctx, name, info, m.afterCreate(createValidation), func(ctx context.Context, copied, old runtime.Object) error {
+	return m.Store.Update(ctx, name, info, m.afterCreate(room, createValidation), func(ctx context.Context, copied, old runtime.Object) error {
 		if updateValidation != nil {
 			if err := updateValidation(ctx, copied, old); err != nil {
 				return err
 			}
 		}
-		return m.mutate(ctx, AsObject(old))
+		return m.mutate(ctx, room, AsObject(old))
 	}, forceAllowCreate, options)
 }
 
-func (m *Mutation) afterCreate(validate rest.ValidateObjectFunc) rest.ValidateObjectFunc {
+func (m *Mutation) afterCreate(room *footprint.Write, validate rest.ValidateObjectFunc) rest.ValidateObjectFunc {
 	return func(ctx context.Context, copied runtime.Object) error {
 		if validate != nil {
 			if err := validate(ctx, copied); err != nil {
 				return err
 			}
 		}
-		return m.mutate(ctx, nil)
+		return m.mutate(ctx, room, nil)
 	}
 }
 
-func (m *Mutation) mutate(ctx context.Context, old *unstructured.Unstructured) error {
+func (m *Mutation) mutate(ctx context.Context, room *footprint.Write, old *unstructured.Unstructured) error {
 	budget.ReleaseCPUSlot(ctx) // from here on, the request waits for planes
-	return m.Mutate(ctx, m.Object, old)
+	if err := m.Mutate(ctx, m.Object, old); err != nil {
+		return err
+	}
+	return room.Admit(ctx, m.Object, old)
 }

@@ -1,0 +1,101 @@
+// Package footprint bounds the memory that the stored objects of a workspace take, and rejects growth while krop is short of memory.
+//
+// Everything in etcd counts, whoever wrote it. Only creates and updates through the API ask for room, so nothing here can hold up a
+// status, a deletion or krop's own records.
+package footprint
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/apiserver/pkg/storage/value"
+
+	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
+)
+
+const (
+	// defaultShare gives a workspace a sixth of the memory. Objects were seen to take almost four times their size during a start.
+	defaultShare = 6
+	// allowanceBytes is how much an object may grow without room in the budget, by writes that add no content. A pause by a new field
+	// manager takes about 2 KiB. Without a bound, finalizers and managedFields could hold any amount.
+	allowanceBytes = 16 << 10
+	// loadTimeout is how long a write waits for the first count after a start. The client then tries again.
+	loadTimeout = 5 * time.Second
+)
+
+var (
+	errLoading     = errors.New("krop is still measuring the stored objects. Try again later")
+	errMemoryShort = errors.New(budget.Prefix + "krop is close to its memory limit, and stores nothing more. Try again later, or tell krop's administrator")
+	errFull        = errors.New(budget.Prefix + "the memory for the workspace's objects in krop exceeds the limit")
+)
+
+// Config configures a Budget.
+type Config struct {
+	Backend *etcd.Backend
+	// Encryption is that of the backend.
+	Encryption value.ResourceTransformers
+	// PerWorkspace is the budget in bytes; 0 for a share of the memory limit.
+	PerWorkspace int64
+}
+
+// Budget decides whether there is room for a write. Safe for concurrent use.
+//
+// A replica counts its own writes in progress, but not those of others. Writes that several replicas store at the same moment can
+// exceed the budget by their size.
+type Budget struct {
+	config Config
+	heap   heap
+	ledger ledger
+	loaded atomic.Bool
+}
+
+// New makes a budget, which admits growth once it runs. Go's memory limit has to be set by now.
+func New(config Config) *Budget { return newBudget(config, &processHeap{}) }
+
+func newBudget(config Config, of heap) *Budget {
+	registerMetrics()
+	config.PerWorkspace = cmp.Or(config.PerWorkspace, of.limit()/defaultShare)
+	b := &Budget{config: config, heap: of, ledger: ledger{reserved: map[*reservation]struct{}{}}}
+	b.ledger.replace(map[objectKey]entry{}, 0)
+	return b
+}
+
+// Run follows what is stored, and reports it, until ctx ends.
+func (b *Budget) Run(ctx context.Context) {
+	var reporting sync.WaitGroup
+	defer reporting.Wait()
+	reporting.Go(func() { wait.UntilWithContext(ctx, b.report, reportPeriod) })
+	b.follow(ctx)
+}
+
+// reserveIfAmple is the usual case: a tenth of the budget stays free, so the last few events don't matter.
+func (b *Budget) reserveIfAmple(r *reservation) bool {
+	return b.loaded.Load() && !isShort(b.heap) && b.ledger.reserve(r, b.config.PerWorkspace/10*9)
+}
+
+// reserve fails with errLoading, errFull or errMemoryShort. The caller settles the reservation in any case.
+func (b *Budget) reserve(ctx context.Context, r *reservation) error {
+	isLoaded := func(context.Context) (bool, error) { return b.loaded.Load(), nil }
+	if wait.PollUntilContextTimeout(ctx, catchUpInterval, loadTimeout, true, isLoaded) != nil {
+		return errLoading
+	}
+	b.catchUp(ctx)
+	if !b.ledger.reserve(r, b.config.PerWorkspace) {
+		rejections.WithLabelValues(limitOfWorkspace).Inc()
+		return fmt.Errorf("%w of %.1f MiB. Delete or shrink some, or ask krop's administrator to raise --max-memory-per-workspace",
+			errFull, float64(b.config.PerWorkspace)/(1<<20))
+	}
+	if isShort(b.heap) {
+		b.heap.refresh()
+		rejections.WithLabelValues(limitOfProcess).Inc()
+		return errMemoryShort
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package footprint
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/api/ownkind"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// settings are the fields in the spec of krop's own kinds that pause, limit or protect something.
+var settings = []string{"suspend", "rollout", "limits", "concurrencyPolicy"}
+
+// isControl says whether a label or an annotation tells krop what to do, or comes with a write that does.
+func isControl(key, _ string) bool {
+	isOwn := strings.Contains(key, v1alpha1.Prefix) || strings.HasPrefix(key, "kro.run/") || key == "crossplane.io/paused"
+	return isOwn || strings.HasPrefix(key, v1alpha1.LabelPrefixClaims) || key == corev1.LastAppliedConfigAnnotation
+}
+
+func isOwnKind(object *unstructured.Unstructured) bool {
+	return object.GroupVersionKind().Group == v1alpha1.GroupVersion.Group
+}
+
+// hasRevisions says whether krop keeps a copy of each graph.
+func hasRevisions(object *unstructured.Unstructured) bool {
+	return isOwnKind(object) && object.GetKind() == "ResourceGraphDefinition"
+}
+
+// graphHash is empty for a blueprint that can't be decoded, which gets no revision.
+func graphHash(object *unstructured.Unstructured) string {
+	blueprint, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](object)
+	if err != nil {
+		return ""
+	}
+	return engine.SpecHash(blueprint.Spec)
+}
+
+// parts are the sizes of an object. Its content is the spec without settings, and the labels and annotations that are no controls.
+type parts struct {
+	whole, status, content int64
+	// spec is JSON, without settings.
+	spec []byte
+}
+
+func partsOf(object *unstructured.Unstructured) (parts, error) {
+	text, err := json.Marshal(object.Object)
+	if err != nil {
+		return parts{}, err
+	}
+	var fields struct {
+		Spec   map[string]json.RawMessage `json:"spec"`
+		Status json.RawMessage            `json:"status"`
+	}
+	if err := json.Unmarshal(text, &fields); err != nil {
+		return parts{}, err
+	}
+	if isOwnKind(object) {
+		for _, name := range settings {
+			delete(fields.Spec, name)
+		}
+	}
+	spec, err := json.Marshal(fields.Spec)
+	content := estimate(spec) + contentIn(object.GetLabels()) + contentIn(object.GetAnnotations())
+	return parts{whole: estimate(text), status: estimate(fields.Status), content: content, spec: spec}, err
+}
+
+// contentIn changes its argument.
+func contentIn(metadata map[string]string) (size int64) {
+	maps.DeleteFunc(metadata, isControl)
+	for key, value := range metadata {
+		size += int64(slotBytes + stringCost(len(key), true) + stringCost(len(value), false))
+	}
+	return size
+}
+
+// change is what an update does to the size of an object.
+type change struct {
+	growth      int64
+	addsContent bool
+}
+
+func changeOf(object, old *unstructured.Unstructured) (change, error) {
+	if hasRevisions(object) && graphHash(object) != graphHash(old) { // even a smaller graph is one more revision
+		return change{addsContent: true}, nil
+	}
+	before, err := partsOf(old)
+	if err != nil {
+		return change{}, err
+	}
+	after, err := partsOf(object)
+	if err != nil {
+		return change{}, err
+	}
+	growth := after.whole - before.whole
+	if bytes.Equal(before.spec, after.spec) { // the controller would have written the same status
+		growth -= after.status - before.status
+	}
+	return change{growth: growth, addsContent: growth > 0 && after.content > before.content}, nil
+}

@@ -1,0 +1,65 @@
+package footprint
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"k8s.io/component-base/metrics"
+	"k8s.io/component-base/metrics/legacyregistry"
+	"k8s.io/klog/v2"
+)
+
+const (
+	// reportPeriod is about as often as Prometheus scrapes.
+	reportPeriod = 30 * time.Second
+	// logPercent of the budget is where the alert KropWorkspaceFillsUp fires. No metric names a workspace, so the log does.
+	logPercent = 80
+
+	limitOfWorkspace, limitOfProcess = "workspace", "process"
+)
+
+var (
+	liveGauge = metrics.NewGauge(&metrics.GaugeOpts{
+		Namespace: "krop", Subsystem: "memory", Name: "live_bytes",
+		Help:           "Heap that was in use at the last garbage collection. Above 75% of the limit, krop rejects growth.",
+		StabilityLevel: metrics.ALPHA,
+	})
+	limitGauge = metrics.NewGauge(&metrics.GaugeOpts{
+		Namespace: "krop", Subsystem: "memory", Name: "limit_bytes",
+		Help:           "Limit of the garbage collector: GOMEMLIMIT, or 90% of the container's or the machine's memory.",
+		StabilityLevel: metrics.ALPHA,
+	})
+	budgetGauge = metrics.NewGauge(&metrics.GaugeOpts{
+		Namespace: "krop", Subsystem: "memory", Name: "workspace_budget_bytes",
+		Help:           "Memory that the stored objects of one workspace may take. It is set by --max-memory-per-workspace.",
+		StabilityLevel: metrics.ALPHA,
+	})
+	largestGauge = metrics.NewGauge(&metrics.GaugeOpts{
+		Namespace: "krop", Subsystem: "memory", Name: "largest_workspace_bytes",
+		Help:           "Estimated memory of the stored objects of the workspace that has the most.",
+		StabilityLevel: metrics.ALPHA,
+	})
+	rejections = metrics.NewCounterVec(&metrics.CounterOpts{
+		Namespace: "krop", Subsystem: "memory", Name: "rejections_total",
+		Help:           "Writes that were rejected for lack of memory. The limit is that of the workspace or of the process.",
+		StabilityLevel: metrics.ALPHA,
+	}, []string{"limit"})
+
+	registerMetrics = sync.OnceFunc(func() {
+		legacyregistry.MustRegister(liveGauge, limitGauge, budgetGauge, largestGauge, rejections)
+		rejections.WithLabelValues(limitOfWorkspace)
+		rejections.WithLabelValues(limitOfProcess)
+	})
+)
+
+func (b *Budget) report(ctx context.Context) {
+	workspace, bytes := b.ledger.largest()
+	liveGauge.Set(float64(b.heap.live()))
+	limitGauge.Set(float64(b.heap.limit()))
+	budgetGauge.Set(float64(b.config.PerWorkspace))
+	largestGauge.Set(float64(bytes))
+	if bytes > b.config.PerWorkspace/100*logPercent {
+		klog.FromContext(ctx).Info("a workspace fills its memory budget", "cluster", workspace)
+	}
+}
