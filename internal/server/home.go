@@ -80,7 +80,7 @@ func (h *home) openStore(ctx context.Context, row Kind) error {
 	if err != nil {
 		return err
 	}
-	store, err := kind.NewStore(of, kind.StoreOptions{Backend: h.storage.Backend, ExportCluster: h.export.Cluster, Allowed: row.annotations})
+	store, err := newStore(of, h.memory, kind.StoreOptions{Backend: h.storage.Backend, ExportCluster: h.export.Cluster, Allowed: row.annotations})
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
+	"go.opendefense.cloud/krop/internal/admission/footprint"
 	"go.opendefense.cloud/krop/internal/admission/policy"
 	"go.opendefense.cloud/krop/internal/api/functionspec"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
@@ -46,6 +47,7 @@ import (
 type krop struct {
 	config     *apiserver.Config
 	storage    *Storage
+	memory     *footprint.Budget
 	kcp        *connections
 	catalog    *registry.Catalog
 	index      *protection.Index
@@ -135,8 +137,9 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	providerHosts.Subscribe(instances.HostChanged)
 	providerHosts.Subscribe(blueprints.HostChanged)
 
+	memory := footprint.New(footprint.Config{Backend: storage.Backend, Encryption: storage.encryption.Transformers(), PerWorkspace: options.MaxMemoryPerWorkspace})
 	builder := checkedBuilder(&instance.Builder{
-		NewStore: instanceStores(storage, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
+		NewStore: instanceStores(storage, memory, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
 		Timeout: options.ComposeTimeout, Limits: options.Limits, Namespaces: namespaces, NamespaceUID: namespaces.UID,
 		Quotas: instance.NewPlaneQuotas(planes, bindings),
 		Logs:   podlog.NewReader(planes),
@@ -145,7 +148,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
 		orphans: orphans, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
-		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector,
+		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector, memory: memory,
 	}, nil
 }
 
@@ -179,13 +182,22 @@ func (k *krop) dependencies() apiserver.Dependencies {
 }
 
 // instanceStores opens the stores of the kinds that blueprints define.
-func instanceStores(storage *Storage, bindings *kcp.Bindings) func(*kind.Kind, v1alpha1.ExportKey) (*kind.Store, error) {
+func instanceStores(storage *Storage, memory *footprint.Budget, bindings *kcp.Bindings) func(*kind.Kind, v1alpha1.ExportKey) (*kind.Store, error) {
 	return func(of *kind.Kind, export v1alpha1.ExportKey) (*kind.Store, error) {
-		return kind.NewStore(of, kind.StoreOptions{
+		return newStore(of, memory, kind.StoreOptions{
 			Backend: storage.Backend, ExportCluster: export.Cluster,
 			Allowed: append(engine.MarkKeys(), v1alpha1.OwnAnnotations()...), ClaimLabels: bindings.WithClaimLabels,
 		})
 	}
+}
+
+// newStore opens a store whose writes are under the memory budget.
+func newStore(of *kind.Kind, memory *footprint.Budget, options kind.StoreOptions) (*kind.Store, error) {
+	store, err := kind.NewStore(of, options)
+	if err == nil {
+		memory.Cover(store.Main)
+	}
+	return store, err
 }
 
 func (k *krop) reviewConfig(ctx context.Context, export v1alpha1.ExportKey, cluster logicalcluster.Name) (*rest.Config, error) {

@@ -103,6 +103,8 @@ type Options struct {
 	Resync time.Duration
 	// ChildCacheBytes bounds the cache of children; 0 turns it off.
 	ChildCacheBytes int
+	// MaxMemoryPerWorkspace bounds what the stored objects of a workspace take, in bytes; 0 for a share of the memory limit.
+	MaxMemoryPerWorkspace int64
 	// ProviderGracePeriod is how long the instances of a provider are kept whose workspace krop has lost.
 	ProviderGracePeriod time.Duration
 	// OrphanGracePeriod is how long other orphans without data are kept.

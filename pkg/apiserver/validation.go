@@ -177,6 +177,9 @@ func (o *Options) validateLimits() []error {
 	if o.ChildCacheBytes < 0 {
 		problems = append(problems, errors.New("--child-cache-bytes must not be negative"))
 	}
+	if o.MaxMemoryPerWorkspace < 0 {
+		problems = append(problems, errors.New("--max-memory-per-workspace must not be negative"))
+	}
 	if o.Resync <= 0 {
 		problems = append(problems, errors.New("--resync must be positive"))
 	}

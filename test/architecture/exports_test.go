@@ -27,6 +27,8 @@ var newExports = map[string][]string{
 
 	"the composer and the sweep pass them to internal/deletion/fate, which the engine imports": {"engine.Node.Declared", "engine.Plan.DemandFor"},
 	"internal/server passes a flag of krop serve to the composer":                              {"apiserver.Options.HostRequireAdoptionConsent", "compose.Composer.RequireAdoptionConsent"},
+
+	"internal/server passes a flag of krop serve to the memory budget": {"apiserver.Options.MaxMemoryPerWorkspace"},
 }
 
 func TestPkgExportsNothingNew(t *testing.T) {
