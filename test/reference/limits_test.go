@@ -21,7 +21,7 @@ Limits keep one workspace from using up a krop that many share. If you exceed on
 ` + "```text\n%s\n```" + `
 
 An administrator can change the limits that have a flag of [krop serve](flags.md#krop-serve). The flag takes a plain number, such as bytes or seconds. All other limits on this page are fixed.
-The time that a write may take has [a flag of its own](flags.md#composition-and-limits).
+The time that a write may take has [a flag of its own](flags.md#composition-and-limits). So has [the memory for all objects of a workspace](../admin/size.md#the-budget-of-a-workspace).
 
 A number under "If exceeded" is the HTTP status of the rejection. After 408, 429 or 503, send the request again.
 

@@ -119,6 +119,22 @@ groups:
           summary: krop's etcd has used {{ $value | humanizePercentage }} of its quota
           description: A full etcd rejects writes. If etcd does not report its quota, this alert assumes 2 GiB.
           action: Free space as docs/admin/manage-storage.md describes, and look for large instances that change often.
+      - alert: KropMemoryFillsUp
+        expr: max(krop_memory_live_bytes / krop_memory_limit_bytes) > 0.6
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: krop uses {{ $value | humanizePercentage }} of its memory
+          description: Above 75%, krop rejects new and larger objects in all workspaces. A start needs more memory than a running krop.
+          action: Raise the memory limit before you restart krop. See docs/admin/size.md.
+      - alert: KropWorkspaceFillsUp
+        expr: max(krop_memory_largest_workspace_bytes / krop_memory_workspace_budget_bytes) > 0.8
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A workspace has used {{ $value | humanizePercentage }} of its memory budget
+          description: Beyond the budget, krop rejects new and larger objects in that workspace.
+          action: Find "a workspace fills its memory budget" in the log. Tell its owner, or raise the budget as docs/admin/size.md describes.
       - alert: KropOrphansExpire
         expr: max by (cause) (krop_gc_orphans{expires="true"}) > 0
         for: 5m
