@@ -15,7 +15,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/storage/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -75,17 +74,13 @@ func (w *write) checkLimits(limits v1alpha1.Limits, instances []unstructured.Uns
 	if w.config.Orphans != nil {
 		used = countOrphans(w.config.Orphans(w.key.Export, w.key.Cluster), instances, composed)
 	}
-	if err := count(&after, composed); err != nil {
-		return err
-	}
+	count(&after, composed)
 	for i := range instances {
 		of := &used
 		if instances[i].GetNamespace() == w.key.Namespace && instances[i].GetName() == w.key.Name {
 			of = &before
 		}
-		if err := count(of, &instances[i]); err != nil {
-			return err
-		}
+		count(of, &instances[i])
 	}
 	if exceeded := registry.CheckLimits(limits, used, before, after); exceeded != "" {
 		return apierrors.NewForbidden(w.DefaultQualifiedResource, w.key.Name, errors.New(exceeded))
@@ -93,12 +88,17 @@ func (w *write) checkLimits(limits v1alpha1.Limits, instances []unstructured.Uns
 	return nil
 }
 
-func count(counts *registry.Counts, instance *unstructured.Unstructured) error {
-	composition, err := engine.CompositionOf(instance)
-	if err == nil {
-		counts.Add(composition.Resources)
+// count runs for each instance of the workspace, under a lock. So it reads only the fields that Counts needs, and decodes nothing.
+func count(counts *registry.Counts, instance *unstructured.Unstructured) {
+	inventory, _, _ := unstructured.NestedFieldNoCopy(instance.Object, "status", "composition", "resources")
+	rows, _ := inventory.([]any)
+	instances := counts.Instances + 1
+	for _, row := range rows {
+		fields, _ := row.(map[string]any)
+		text := func(field string) string { value, _ := fields[field].(string); return value }
+		counts.Add([]v1alpha1.ComposedResource{{Target: v1alpha1.Target(text("target")), Name: text("name"), State: v1alpha1.State(text("state"))}})
 	}
-	return err
+	counts.Instances = instances // Add has counted one for each row
 }
 
 func (w *write) quotaName() corev1.ResourceName {

@@ -34,8 +34,9 @@ func TestOrphansCountUnlessTheyAreTakenBack(t *testing.T) {
 		"taken back by a child's name": {"old", "c", 1, 1},
 	} {
 		got := countOrphans(orphans, []unstructured.Unstructured{*living}, instance(test.written, test.child, v1alpha1.StatePending))
-		if err := count(&got, living); err != nil || got.Instances != test.instances || got.Children[v1alpha1.TargetHost] != test.children {
-			t.Errorf("%s: %+v, %v; want %d instances and %d children", name, got, err, test.instances, test.children)
+		count(&got, living)
+		if got.Instances != test.instances || got.Children[v1alpha1.TargetHost] != test.children {
+			t.Errorf("%s: %+v; want %d instances and %d children", name, got, test.instances, test.children)
 		}
 	}
 }
