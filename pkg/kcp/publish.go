@@ -201,7 +201,7 @@ func (p *publication) write(ctx context.Context) (identityHash string, err error
 		}
 	}
 	// As soon as the export is there, what it refers to is used.
-	schemas, err := p.ensureSchemas(ctx)
+	schemas, err := p.ensureSchemas(ctx, existing)
 	if err != nil {
 		return "", err
 	}

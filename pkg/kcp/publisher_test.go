@@ -37,6 +37,11 @@ func TestPublishingAgainWritesNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	edited := *program
+	edited.SpecHash = "fedcba9876543210" // as by an edit of a template
+	if _, _, err := publisher.Publish(t.Context(), &edited, claims); err != nil {
+		t.Fatal(err)
+	}
 	if after := w.versions(t, program); before != after {
 		t.Errorf("versions changed from\n%s\nto\n%s", before, after)
 	}
@@ -171,6 +176,8 @@ func TestEditsKeepTheSchemaOfTodayAndThatOfYesterday(t *testing.T) {
 	for _, hash := range []string{"1111111111111111", "2222222222222222", "3333333333333333"} {
 		edited := *program
 		edited.SpecHash = hash
+		edited.CRD = program.CRD.DeepCopy()
+		edited.CRD.Spec.Versions[0].Schema.OpenAPIV3Schema.Description = hash
 		if _, _, err := w.publisher(t).Publish(t.Context(), &edited, claims); err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	apisv1alpha1 "github.com/kcp-dev/sdk/apis/apis/v1alpha1"
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
@@ -15,11 +16,11 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// ensureSchemas creates the APIResourceSchemas that are absent, and returns the name of each kind's.
-func (p *publication) ensureSchemas(ctx context.Context) ([]string, error) {
+// ensureSchemas creates the APIResourceSchemas that are absent, and returns the name of each kind's. export may be nil.
+func (p *publication) ensureSchemas(ctx context.Context, export *apisv1alpha2.APIExport) ([]string, error) {
 	names := make([]string, 0, len(p.kinds))
 	for _, kind := range p.kinds {
-		name, err := p.ensureSchema(ctx, kind)
+		name, err := p.ensureSchema(ctx, kind, offeredSchema(export, kind))
 		if err != nil {
 			return nil, err
 		}
@@ -30,10 +31,16 @@ func (p *publication) ensureSchemas(ctx context.Context) ([]string, error) {
 
 // ensureSchema never changes a schema that exists. If one of the same spec exists with other content (an earlier release
 // of krop generated it) the content's hash becomes part of the name.
-func (p *publication) ensureSchema(ctx context.Context, kind publishedKind) (string, error) {
+func (p *publication) ensureSchema(ctx context.Context, kind publishedKind, offered string) (string, error) {
 	wanted, err := p.schema(kind, "v"+kind.specHash)
 	if err != nil {
 		return "", err
+	}
+	// Most edits leave the schema as it is. For a new one, kcp would create a CRD and write every binding.
+	if offered != "" && offered != wanted.Name {
+		if same, err := p.hasSchema(ctx, offered, wanted); same || err != nil {
+			return offered, err
+		}
 	}
 	if same, err := p.createSchema(ctx, wanted); same || err != nil {
 		return wanted.Name, err
@@ -47,6 +54,41 @@ func (p *publication) ensureSchema(ctx context.Context, kind publishedKind) (str
 		err = apierrors.NewConflict(apiResourceSchemas, wanted.Name, fmt.Errorf("it exists with other content"))
 	}
 	return wanted.Name, err
+}
+
+// offeredSchema is empty unless the export exists and offers the kind.
+func offeredSchema(export *apisv1alpha2.APIExport, kind publishedKind) string {
+	if export == nil {
+		return ""
+	}
+	for _, resource := range export.Spec.Resources {
+		if resource.Name == kind.crd.Spec.Names.Plural && resource.Group == kind.crd.Spec.Group {
+			return resource.Schema
+		}
+	}
+	return ""
+}
+
+// hasSchema says whether the schema of a name has the wanted labels and annotations. These include the owner and the hash of the content.
+func (p *publication) hasSchema(ctx context.Context, name string, wanted *apisv1alpha1.APIResourceSchema) (bool, error) {
+	existing, err := p.kcp.ApisV1alpha1().APIResourceSchemas().Get(ctx, name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return false, nil
+	}
+	if err != nil {
+		return false, explained(err, p.cluster, "get and create", apiResourceSchemas)
+	}
+	return existing.DeletionTimestamp == nil && isSameMetadata(existing.Labels, wanted.Labels) && isSameMetadata(existing.Annotations, wanted.Annotations), nil
+}
+
+// isSameMetadata compares labels or annotations, apart from those that kcp has added.
+func isSameMetadata(existing, wanted map[string]string) bool {
+	existing = maps.Clone(existing)
+	maps.DeleteFunc(existing, func(key, _ string) bool {
+		_, isWanted := wanted[key]
+		return !isWanted && strings.Contains("."+key, ".kcp.io/")
+	})
+	return maps.Equal(existing, wanted)
 }
 
 // createSchema creates a schema. same is false if one of that name exists with other content.

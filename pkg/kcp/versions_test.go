@@ -67,7 +67,28 @@ func TestEachVersionOfKcpIsWrittenOnlyWhatItKnows(t *testing.T) {
 			if again := get(t, objects, exportResource, program.Export.Name); again.GetResourceVersion() != export.GetResourceVersion() {
 				t.Error("publishing again has written the export")
 			}
+			expectSchemasOnlyForChanges(t, user, objects, program)
 		})
+	}
+}
+
+// expectSchemasOnlyForChanges edits a published program.
+func expectSchemasOnlyForChanges(t *testing.T, user *rest.Config, objects dynamic.Interface, program *engine.Program) {
+	t.Helper()
+	schemas := objects.Resource(schema.GroupVersionResource{Group: "apis.kcp.io", Version: "v1alpha1", Resource: "apiresourceschemas"})
+	for _, edit := range []struct {
+		name   string
+		labels map[string]string
+		isNew  bool
+	}{{"template", nil, false}, {"label", map[string]string{"team": "a"}, true}, {"no-label", nil, true}} {
+		before := get(t, objects, exportResource, program.Export.Name).GetResourceVersion()
+		program.SpecHash, program.CRD.Labels = edit.name+before, edit.labels
+		publish(t, user, program)
+		_, err := schemas.Get(t.Context(), "v"+program.SpecHash+"."+program.Export.Name, metav1.GetOptions{})
+		isWritten := get(t, objects, exportResource, program.Export.Name).GetResourceVersion() != before
+		if isWritten != edit.isNew || (err == nil) != edit.isNew {
+			t.Errorf("%s: the export is written: %t; reading a new schema: %v", edit.name, isWritten, err)
+		}
 	}
 }
 
