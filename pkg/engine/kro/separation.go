@@ -39,6 +39,9 @@ type sharedChild struct {
 
 // checkSeparation returns the warnings, and gives the nodes of unknown kinds their open question.
 func (x *checker) checkSeparation(graph *compiledGraph, spec *apiextensionsv1.JSONSchemaProps) []engine.Warning {
+	if x.stage == Revision {
+		return nil // only the write of a blueprint shows warnings
+	}
 	s := &separation{choosers: choosers{x, graph, spec, map[*expression]chooser{}}, byName: map[string][]*resource{}}
 	for _, r := range x.resources {
 		if r.Target != v1alpha1.TargetConsumer {
