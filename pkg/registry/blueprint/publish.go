@@ -23,7 +23,7 @@ import (
 
 // serveAndPublish serves first, so that kcp never routes a request for a kind that krop doesn't serve. In the end, it deletes
 // old revisions that no instance uses. It returns the instances.
-func (r *Reconciler) serveAndPublish(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, program *engine.Program, revisions []*v1alpha1.GraphRevision) ([]unstructured.Unstructured, error) {
+func (r *Reconciler) serveAndPublish(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, program *engine.Program, revisions []*v1alpha1.GraphRevision) ([]*instanceSummary, error) {
 	_, wasServed := r.Catalog.Lookup(program.Export)
 	if !wasServed && !wasPublished(blueprint) {
 		if err := r.Publisher.CheckOwner(ctx, program.Export, program.Blueprint); apierrors.IsConflict(err) {
@@ -39,7 +39,8 @@ func (r *Reconciler) serveAndPublish(ctx context.Context, blueprint *v1alpha1.Re
 	if err != nil {
 		return nil, fmt.Errorf("reading the instances: %w", err)
 	}
-	used := needsOf(instances)
+	summaries := summariesOf(instances)
+	used := needsOf(summaries)
 	if len(instances) > 0 {
 		used.revisions.Insert(served.Programs.Rollout().CompletedRevision) // instances get it if the rollout stops
 	}
@@ -55,7 +56,7 @@ func (r *Reconciler) serveAndPublish(ctx context.Context, blueprint *v1alpha1.Re
 	blueprint.Status.PermissionClaims = claims
 	setRoles(blueprint, r.Publisher.EnsureRoles(ctx, program))
 	served.Programs.Retain(used.revisions)
-	return instances, r.Revisions.Prune(ctx, revisions, used.revisions)
+	return summaries, r.Revisions.Prune(ctx, revisions, used.revisions)
 }
 
 // updateHealth stores how the instances are, which needs no plane.
@@ -68,7 +69,7 @@ func (r *Reconciler) updateHealth(ctx context.Context, blueprint *v1alpha1.Resou
 	if err != nil {
 		return fmt.Errorf("reading the instances: %w", err)
 	}
-	needsOf(instances).setHealthy(blueprint)
+	needsOf(summariesOf(instances)).setHealthy(blueprint)
 	return r.updateStatus(ctx, blueprint)
 }
 
@@ -84,17 +85,16 @@ type needs struct {
 	children sets.Set[schema.GroupResource]
 }
 
-func needsOf(instances []unstructured.Unstructured) needs {
+func needsOf(instances []*instanceSummary) needs {
 	u := needs{instances: len(instances), revisions: sets.New[int64](), consumers: sets.New[logicalcluster.Name](), children: sets.New[schema.GroupResource]()}
-	for i := range instances {
-		instance := &instances[i]
-		composition, _ := engine.CompositionOf(instance)
-		u.consumers.Insert(logicalcluster.From(instance))
+	for _, instance := range instances {
+		composition := instance.Composition
+		u.consumers.Insert(instance.Consumer)
 		u.revisions.Insert(max(composition.GraphRevision, 1)) // instances that are older than revisions have the first
 		if composition.PendingRevision != 0 {
 			u.revisions.Insert(composition.PendingRevision)
 		}
-		if wanted, _ := rollout.ChoiceOf(instance.GetAnnotations()); wanted.Revision != 0 {
+		if wanted := instance.Choice; wanted.Revision != 0 {
 			u.revisions.Insert(wanted.Revision) // an instance may wait for a claim of it
 		}
 		for _, row := range composition.Resources {
@@ -102,13 +102,13 @@ func needsOf(instances []unstructured.Unstructured) needs {
 				u.children.Insert(row.Key().GroupResource)
 			}
 		}
-		if found := notready.Of(instance); found != nil {
+		if found := instance.notReady; found != nil {
 			u.notReady = append(u.notReady, *found)
 		}
-		if engine.HasFailed(instance) {
+		if instance.hasFailed {
 			u.waitForFunction = u.waitForFunction || rollout.WaitsForFunction(composition)
 			if u.failed++; u.failed == 1 {
-				u.example = describeInstance(instance) + ": " + readyMessage(instance)
+				u.example = instance.Name + ": " + instance.Reason
 			}
 		}
 	}

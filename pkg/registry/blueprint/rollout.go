@@ -6,13 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
-	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
@@ -31,9 +29,10 @@ func (r *Reconciler) RollOut(ctx context.Context, key v1alpha1.InstanceKey) erro
 		if err != nil {
 			return fmt.Errorf("reading the instances: %w", err)
 		}
-		needsOf(instances).setHealthy(blueprint)
+		summaries := r.summaries.update(served.Export, instances)
+		needsOf(summaries).setHealthy(blueprint)
 		return r.rollOut(ctx, blueprint, rollout.Situation{
-			Newest: served.Program.Revision, Published: blueprint.Status.Revision, Instances: r.candidates(served.Program, revisions, instances),
+			Newest: served.Program.Revision, Published: blueprint.Status.Revision, Instances: r.candidates(served.Program, revisions, summaries),
 		})
 	})
 }
@@ -84,6 +83,9 @@ func (r *Reconciler) follow(blueprint *v1alpha1.ResourceGraphDefinition) error {
 	if !ok {
 		return nil
 	}
+	if rolloutOf(blueprint).State != v1alpha1.RolloutProgressing {
+		r.summaries.forget(served.Export)
+	}
 	served.Programs.SetRollout(rolloutOf(blueprint))
 	return r.Controller.Serve(served.Export, served.Programs, served.Records)
 }
@@ -97,7 +99,7 @@ func rolloutOf(blueprint *v1alpha1.ResourceGraphDefinition) *v1alpha1.RolloutSta
 }
 
 // candidates are the instances as a rollout sees them.
-func (r *Reconciler) candidates(newest *engine.Program, revisions []*v1alpha1.GraphRevision, instances []unstructured.Unstructured) []rollout.Instance {
+func (r *Reconciler) candidates(newest *engine.Program, revisions []*v1alpha1.GraphRevision, instances []*instanceSummary) []rollout.Instance {
 	claims := map[int64][]v1alpha1.PermissionClaim{}
 	for _, revision := range revisions {
 		claims[revision.Spec.Revision] = registry.AddedClaims(revision.Spec.PermissionClaims, newest.Claims)
@@ -108,20 +110,13 @@ func (r *Reconciler) candidates(newest *engine.Program, revisions []*v1alpha1.Gr
 		}
 	}
 	out := make([]rollout.Instance, 0, len(instances))
-	for i := range instances {
-		instance := &instances[i]
-		if instance.GetDeletionTimestamp() != nil {
+	for _, instance := range instances {
+		if instance.isDeleted {
 			continue
 		}
-		composition, _ := engine.CompositionOf(instance) // krop has written it
-		choice, _ := rollout.ChoiceOf(instance.GetAnnotations())
-		seen := rollout.Instance{
-			UID: instance.GetUID(), Consumer: logicalcluster.From(instance), Name: describeInstance(instance), Choice: choice, Composition: composition,
-			Health: healthOf(instance, composition), Reason: readyMessage(instance),
-			Paused: v1alpha1.PausedBy(instance) != "" || engine.IsOrphaned(instance) || deletion.IsHeld(instance),
-		}
-		if needed := claims[max(composition.GraphRevision, 1)]; len(needed) > 0 {
-			missing, known := r.Consumers.Unaccepted(newest.Export, logicalcluster.From(instance), needed)
+		seen := instance.Instance
+		if needed := claims[max(seen.Composition.GraphRevision, 1)]; len(needed) > 0 {
+			missing, known := r.Consumers.Unaccepted(newest.Export, seen.Consumer, needed)
 			seen.AwaitsClaim = known && len(missing) > 0
 		}
 		out = append(out, seen)

@@ -67,6 +67,7 @@ func (r *Reconciler) forget(blueprint v1alpha1.InstanceKey) {
 func (r *Reconciler) stop(export v1alpha1.ExportKey) {
 	storage := r.Catalog.Storage(export)
 	r.Controller.Stop(export)
+	r.summaries.forget(export)
 	r.Catalog.Remove(export)
 	if storage != nil {
 		storage.DestroyLater()

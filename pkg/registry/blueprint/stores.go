@@ -160,7 +160,7 @@ func (r revisionsOf) Choosable(ctx context.Context) (numbers []int64, err error)
 		if err != nil {
 			return nil, fmt.Errorf("reading the instances: %w", err)
 		}
-		used = needsOf(instances).revisions
+		used = needsOf(summariesOf(instances)).revisions
 	}
 	old := beyond(historyLimit, revisions, used)
 	for _, revision := range revisions {
