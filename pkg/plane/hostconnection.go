@@ -39,6 +39,7 @@ func newHostConnection(user *rest.Config, namespaces []string, limits budget.Lim
 		return nil, err
 	}
 	connection.server.target, connection.server.namespaces = v1alpha1.TargetHost, namespaces
+	connection.server.connection = connection
 	connection.open, connection.close = context.WithCancel(context.Background())
 	return connection, nil
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"go.opendefense.cloud/krop/internal/clients/feed"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
 
@@ -24,13 +25,11 @@ func (s *server) List(ctx context.Context, gvr schema.GroupVersionResource, name
 		return nil, apierrors.NewInvalid(schema.GroupKind{Group: gvr.Group, Kind: gvr.Resource}, "", problems)
 	}
 	reading := &listing{server: s, gvr: gvr, namespace: namespace, selector: selector, limit: limit, room: budget.SelectedBytes.Default}
-	for {
-		if err := reading.page(ctx); err != nil {
-			return nil, err
-		}
-		if reading.next == "" {
-			break
-		}
+	if reader, is := selector.(feed.Reader); is && s.connection != nil {
+		return nil, reader.ReadFeed(ctx, hostFeed{*reading})
+	}
+	if err := reading.allPages(ctx); err != nil {
+		return nil, err
 	}
 	slices.SortFunc(reading.found, func(a, b *unstructured.Unstructured) int {
 		return cmp.Or(cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
@@ -59,6 +58,16 @@ type listing struct {
 	found []*unstructured.Unstructured
 	room  int
 	next  string
+	// version is the resource version of the first page.
+	version string
+}
+
+func (l *listing) allPages(ctx context.Context) error {
+	for {
+		if err := l.page(ctx); err != nil || l.next == "" {
+			return err
+		}
+	}
 }
 
 func (l *listing) page(ctx context.Context) error {
@@ -117,6 +126,7 @@ func (l *listing) take(raw []byte) error {
 	if visits {
 		l.room += len(raw)
 	}
+	l.version = cmp.Or(l.version, list.GetResourceVersion())
 	l.next = list.GetContinue()
 	return nil
 }

@@ -47,6 +47,8 @@ type server struct {
 	workspace logicalcluster.Name
 	// namespaces are the only ones in which krop creates objects, since it watches no others. If there are none, it uses all.
 	namespaces []string
+	// connection is nil unless the server is a host.
+	connection *HostConnection
 }
 
 var _ Plane = &server{}

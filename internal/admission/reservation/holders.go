@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/clients/feed"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -22,7 +23,7 @@ import (
 const pageSize = 100
 
 // Holders finds the objects on one plane that have a name. Those from before an upgrade, or newer than a restored backup, may have no
-// record. It lists each kind once, so it is for one request. The zero value is ready. Safe for concurrent use.
+// record. It reads each kind once, so it is for one request. The zero value is ready. Safe for concurrent use.
 type Holders struct {
 	mutex  sync.Mutex
 	byKind map[censusKey]*census
@@ -44,7 +45,8 @@ type holder struct {
 }
 
 func holderOf(object *unstructured.Unstructured, external External) holder {
-	h := holder{External: external, consumer: ownerOf(object), isLeaving: object.GetDeletionTimestamp() != nil}
+	consumer := logicalcluster.Name(strings.Clone(ownerOf(object).String())) // or an index would keep the whole annotation
+	h := holder{External: external, consumer: consumer, isLeaving: object.GetDeletionTimestamp() != nil}
 	if !external.reading().isManaged {
 		return h // an operator may repeat a consumer's name in an object of its own, as for an ACME challenge
 	}
@@ -58,17 +60,21 @@ func holderOf(object *unstructured.Unstructured, external External) holder {
 // census is a selector that a plane shows each object to, so that it need not keep them all.
 type census struct {
 	labels.Selector
-	reading reading
-	holders []holder
+	index *index
 	// onlyIn is set if krop may not list all namespaces.
 	onlyIn string
 }
 
 // Visit notes the names of an object.
-func (c *census) Visit(object *unstructured.Unstructured) {
-	for _, external := range c.reading.externalsOf(object) {
-		c.holders = append(c.holders, holderOf(object, external))
+func (c *census) Visit(object *unstructured.Unstructured) { c.index.put(object) }
+
+// ReadFeed implements feed.Reader.
+func (c *census) ReadFeed(ctx context.Context, from feed.Feed) error {
+	read, err := hostIndexes.read(ctx, from, c.index.reading)
+	if err == nil {
+		c.index = read
 	}
+	return err
 }
 
 // find returns the objects of any kind whose names overlap with one of a child's.
@@ -81,7 +87,7 @@ func (h *Holders) find(ctx context.Context, at plane.Plane, child plane.Object, 
 	for _, like := range append([]plane.Object{child}, relatedTo(child, rule)...) {
 		key := censusKey{like.GVR.GroupResource(), external.reading()}
 		if !h.byKind[key].has(like.Namespace) {
-			all := &census{Selector: labels.Everything(), reading: key.reading}
+			all := &census{Selector: labels.Everything(), index: newIndex(key.reading)}
 			add := all.addRelated
 			if like == child {
 				add = all.add
@@ -91,11 +97,7 @@ func (h *Holders) find(ctx context.Context, at plane.Plane, child plane.Object, 
 			}
 			h.byKind[key] = all
 		}
-		for _, other := range h.byKind[key].holders {
-			if external.overlaps(other.External) {
-				found = append(found, other)
-			}
-		}
+		found = append(found, h.byKind[key].index.overlapping(external)...)
 	}
 	return found, nil
 }

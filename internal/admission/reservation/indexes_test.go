@@ -1,0 +1,229 @@
+package reservation
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/watch"
+
+	"go.opendefense.cloud/krop/internal/clients/feed"
+)
+
+func ingressOf(name, host string) *unstructured.Unstructured {
+	return &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": map[string]any{"name": name, "namespace": "default"},
+		"spec": map[string]any{"rules": []any{map[string]any{"host": host}}},
+	}}
+}
+
+func hostName(host string) External { return reading{}.externalsOf(ingressOf("", host))[0] }
+
+// laggingHost is a feed whose long watch only delivers what a test sends.
+type laggingHost struct {
+	t       *testing.T
+	indexes *indexes
+	// writes have their positions as versions. Those of other kinds are nil.
+	writes                    []*unstructured.Unstructured
+	long                      scriptedStream
+	lacksBookmarks            bool
+	watchError, versionsError error
+	lists, watches            atomic.Int32
+}
+
+type scriptedStream struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+	events chan watch.Event
+}
+
+func (s scriptedStream) Close() { s.cancel() }
+
+func (s scriptedStream) Next() (watch.EventType, *unstructured.Unstructured, error) {
+	select {
+	case event := <-s.events:
+		return event.Type, event.Object.(*unstructured.Unstructured), nil
+	case <-s.ctx.Done():
+		return "", nil, s.ctx.Err()
+	}
+}
+
+func newLaggingHost(t *testing.T) *laggingHost {
+	h := &laggingHost{t: t, indexes: &indexes{memory: semaphore.NewWeighted(2 * watchBytes)}}
+	for i := range minWatched {
+		h.write(strconv.Itoa(i), "other")
+	}
+	return h
+}
+
+func (h *laggingHost) write(name, host string) watch.Event {
+	object := ingressOf(name, host)
+	h.writes = append(h.writes, object)
+	object.SetResourceVersion(strconv.Itoa(len(h.writes)))
+	return watch.Event{Type: watch.Modified, Object: object}
+}
+
+func (h *laggingHost) ID() feed.ID { return feed.ID{} }
+
+func (h *laggingHost) Version(context.Context) (string, error) {
+	return strconv.Itoa(len(h.writes)), h.versionsError
+}
+
+func (h *laggingHost) List(ctx context.Context, visit func(*unstructured.Unstructured)) (string, error) {
+	h.lists.Add(1)
+	for _, object := range h.writes {
+		if object != nil {
+			visit(object)
+		}
+	}
+	return h.Version(ctx)
+}
+
+func (h *laggingHost) Watch(_ context.Context, after string, lifetime time.Duration) (feed.Stream, error) {
+	h.watches.Add(1)
+	stream := scriptedStream{events: make(chan watch.Event, len(h.writes))}
+	stream.ctx, stream.cancel = context.WithTimeout(h.t.Context(), lifetime)
+	if lifetime == indexLifetime {
+		h.long = stream
+		return stream, h.watchError
+	}
+	seen, _ := strconv.Atoi(after)
+	for _, object := range h.writes[seen:] {
+		if object != nil {
+			stream.events <- watch.Event{Type: watch.Modified, Object: object}
+		}
+	}
+	if !h.lacksBookmarks {
+		bookmark := &unstructured.Unstructured{}
+		bookmark.SetResourceVersion(strconv.Itoa(len(h.writes)))
+		stream.events <- watch.Event{Type: watch.Bookmark, Object: bookmark}
+	}
+	return stream, h.watchError
+}
+
+func (h *laggingHost) expect(holders int) {
+	h.t.Helper()
+	read, err := h.indexes.read(h.t.Context(), h, reading{})
+	if err != nil {
+		h.t.Error(err)
+	} else if got := len(read.overlapping(hostName("shop"))); got != holders {
+		h.t.Errorf("got %d holders, want %d", got, holders)
+	}
+}
+
+func TestAnIndexIsOnlyUsedIfItIsProvenFresh(t *testing.T) {
+	restore := func(h *laggingHost, version int) { h.writes = h.writes[:version] }
+	for name, test := range map[string]struct {
+		before func(*laggingHost)
+		lists  int32
+	}{
+		"the watch lags":       {func(*laggingHost) {}, 0},
+		"no bookmark comes":    {func(h *laggingHost) { h.lacksBookmarks = true }, 1},
+		"the right is revoked": {func(h *laggingHost) { h.watchError = errors.New("forbidden") }, 1},
+		"its lifetime is over": {func(*laggingHost) { time.Sleep(indexLifetime) }, 1},
+		"it has grown too far": {func(h *laggingHost) { h.long.events <- h.write("1", strings.Repeat("a", watchBytes)) }, 1},
+		"versions go back":     {func(h *laggingHost) { restore(h, 10) }, 1},
+		"versions are reused":  {func(h *laggingHost) { h.long.Close(); restore(h, minWatched-1) }, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h := newLaggingHost(t)
+				h.expect(0)
+				test.before(h)
+				synctest.Wait()
+				h.write("0", "shop")
+				h.writes = append(h.writes, nil)
+				h.expect(1)
+				if got := h.lists.Load() - 1; got != test.lists {
+					t.Errorf("got %d more lists, want %d", got, test.lists)
+				}
+				time.Sleep(2 * indexLifetime)
+				if !h.indexes.memory.TryAcquire(2*watchBytes) || h.indexes.get(watchKey{}) != nil {
+					t.Error("an index has outlived its watch")
+				}
+			})
+		})
+	}
+}
+
+func TestSomeKindsKeepNoIndex(t *testing.T) {
+	for name, prepare := range map[string]func(*laggingHost){
+		"few objects":       func(h *laggingHost) { h.writes[0] = nil },
+		"no right to watch": func(h *laggingHost) { h.watchError = errors.New("forbidden") },
+		"no memory":         func(h *laggingHost) { h.write("1", strings.Repeat("a", watchBytes)) },
+	} {
+		h := newLaggingHost(t)
+		prepare(h)
+		h.expect(0)
+		if h.indexes.get(watchKey{}) != nil || !h.indexes.memory.TryAcquire(2*watchBytes) {
+			t.Errorf("%s: an index is kept", name)
+		}
+	}
+}
+
+func TestAnIndexDoesNotAnswerForAHostThatFails(t *testing.T) {
+	h := newLaggingHost(t)
+	h.expect(0)
+	h.versionsError = errors.New("another identity")
+	if _, err := h.indexes.read(t.Context(), h, reading{}); !errors.Is(err, h.versionsError) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestALateEventUndoesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newLaggingHost(t)
+		h.expect(0)
+		late := h.write("0", "blog")
+		h.write("0", "shop")
+		h.expect(1)
+		h.long.events <- late
+		synctest.Wait()
+		if len(h.indexes.get(watchKey{}).overlapping(hostName("shop"))) != 1 {
+			t.Error("the holder is lost")
+		}
+	})
+}
+
+func TestConcurrentRequestsWaitForOneBookmark(t *testing.T) {
+	for _, lacksBookmarks := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			h := newLaggingHost(t)
+			h.expect(0)
+			h.writes, h.lacksBookmarks = append(h.writes, nil), lacksBookmarks
+			var requests sync.WaitGroup
+			for range 5 {
+				requests.Go(func() { h.expect(0) })
+			}
+			requests.Wait()
+			if got := h.watches.Load(); got != 2 {
+				t.Errorf("got %d watches, want the long one and one more", got)
+			}
+		})
+	}
+}
+
+func TestAnIndexFindsWildcardsAndForgetsFormerNames(t *testing.T) {
+	x := newIndex(reading{})
+	x.put(ingressOf("one", "old.b.org"))
+	x.put(ingressOf("one", "shop.a.org"))
+	x.put(ingressOf("all", "*.a.org"))
+	for host, want := range map[string]int{"shop.a.org": 2, "blog.a.org": 1, "*.org": 2, "old.b.org": 0, "*.b.org": 0} {
+		if got := len(x.overlapping(hostName(host))); got != want {
+			t.Errorf("%s has %d holders, want %d", host, got, want)
+		}
+	}
+	x.replace(ingressOf("one", ""), nil)
+	x.replace(ingressOf("all", ""), nil)
+	if x.size() != 0 || len(x.byName)+len(x.byObject) != 0 {
+		t.Errorf("%d bytes are left of %v", x.size(), x.byName)
+	}
+}

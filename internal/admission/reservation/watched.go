@@ -1,0 +1,150 @@
+package reservation
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+	"k8s.io/apimachinery/pkg/watch"
+
+	"go.opendefense.cloud/krop/internal/clients/feed"
+)
+
+const (
+	// bookmarkWatch is the shortest watch that gets a bookmark. An API server sends one about two seconds before the end, and
+	// otherwise only once a minute.
+	bookmarkWatch = 3 * time.Second
+	// bookmarkBackoff is how long requests don't wait for a server that has sent no recent bookmark. One that serves consistent
+	// lists from etcd may never do so.
+	bookmarkBackoff = 5 * time.Minute
+	// watchBytes is charged for each index, which bounds the number of watches.
+	watchBytes = 1 << 20
+)
+
+var errEnded = errors.New("the index is no longer kept")
+
+// watchedIndex is an index that one watch keeps up to date. It ends with that watch: after a cut, the server may have been restored from
+// a backup, and use the same resource versions for other changes.
+type watchedIndex struct {
+	*index
+	stream feed.Stream
+	// version is the resource version up to which the index has all changes.
+	version  atomic.Uint64
+	hasEnded atomic.Bool
+
+	// applying orders the events of two watches, and guards charged.
+	applying sync.Mutex
+	memory   *semaphore.Weighted
+	charged  int64
+
+	// catchingUp lets concurrent requests share a bookmark, and guards retryAt.
+	catchingUp *semaphore.Weighted
+	retryAt    time.Time
+}
+
+// isFresh says whether the index has every change that a list would show if it began now.
+func (w *watchedIndex) isFresh(ctx context.Context, from feed.Feed) (bool, error) {
+	before := w.version.Load()
+	version, err := from.Version(ctx)
+	if err != nil {
+		return false, err
+	}
+	wanted, err := strconv.ParseUint(version, 10, 64)
+	if err != nil || wanted < before { // it is another storage
+		w.end()
+		return false, nil
+	}
+	if w.lags(wanted) {
+		w.catchUp(ctx, from, wanted)
+	}
+	return w.version.Load() >= wanted && !w.hasEnded.Load(), nil
+}
+
+func (w *watchedIndex) lags(wanted uint64) bool {
+	return w.version.Load() < wanted && !w.hasEnded.Load()
+}
+
+// catchUp opens a second watch for its bookmark. A list's version counts the writes of all kinds, so a quiet kind's events never reach it.
+func (w *watchedIndex) catchUp(ctx context.Context, from feed.Feed, wanted uint64) {
+	if w.catchingUp.Acquire(ctx, 1) != nil {
+		return
+	}
+	defer w.catchingUp.Release(1)
+	if !w.lags(wanted) || time.Now().Before(w.retryAt) {
+		return
+	}
+	stream, err := from.Watch(ctx, strconv.FormatUint(w.version.Load(), 10), bookmarkWatch)
+	if err != nil {
+		return
+	}
+	defer stream.Close()
+	defer context.AfterFunc(ctx, stream.Close)()
+	for err == nil && w.lags(wanted) {
+		err = w.applyNext(stream)
+	}
+	if w.lags(wanted) && ctx.Err() == nil {
+		w.retryAt = time.Now().Add(bookmarkBackoff)
+	}
+}
+
+// applyNext takes a stream that began at a version that the index has had. So no change is skipped, whichever stream is ahead.
+func (w *watchedIndex) applyNext(stream feed.Stream) error {
+	change, object, err := stream.Next()
+	if err != nil {
+		return err
+	}
+	version, err := strconv.ParseUint(object.GetResourceVersion(), 10, 64)
+	if err != nil {
+		return err
+	}
+	w.applying.Lock()
+	defer w.applying.Unlock()
+	if w.hasEnded.Load() {
+		return errEnded
+	}
+	if version <= w.version.Load() {
+		return nil
+	}
+	switch change {
+	case watch.Added, watch.Modified:
+		w.put(object)
+	case watch.Deleted:
+		w.replace(object, nil)
+	}
+	w.version.Store(version)
+	if !w.charge() {
+		w.end()
+	}
+	return nil
+}
+
+// charge says whether there is memory for the index at its largest size, since maps don't shrink.
+func (w *watchedIndex) charge() bool {
+	growth := max(0, watchBytes+w.size()-w.charged)
+	if !w.memory.TryAcquire(growth) {
+		return false
+	}
+	w.charged += growth
+	return true
+}
+
+// run applies events until the watch ends, and then releases the memory.
+func (w *watchedIndex) run() {
+	for !w.hasEnded.Load() {
+		if w.applyNext(w.stream) != nil {
+			w.end()
+		}
+	}
+	w.applying.Lock()
+	defer w.applying.Unlock()
+	w.memory.Release(w.charged)
+}
+
+func (w *watchedIndex) end() {
+	w.hasEnded.Store(true)
+	w.stream.Close()
+}
