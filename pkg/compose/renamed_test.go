@@ -1,18 +1,20 @@
 package compose_test
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
+func renameStore(f *fixture) {
+	f.program = f.compile(strings.Replace(sized, "name: store", "name: vault", 1))
+	f.program.Revision, f.program.AllowDataLoss = 2, map[string]int64{"store": 2}
+	f.settle()
+}
+
 func TestARestoreDoesNotSwapRenamedDataForAnEmptyChild(t *testing.T) {
-	rename := func(f *fixture) {
-		f.program = f.compile(strings.Replace(sized, "name: store", "name: vault", 1))
-		f.program.Revision, f.program.AllowDataLoss = 2, map[string]int64{"store": 2}
-		f.settle()
-	}
 	confirm := func(f *fixture) {
 		f.annotateInstance(v1alpha1.AnnotationConfirmRestore, f.holdToken())
 		f.settle()
@@ -20,9 +22,9 @@ func TestARestoreDoesNotSwapRenamedDataForAnEmptyChild(t *testing.T) {
 	for name, c := range map[string]struct {
 		wayOut   func(*fixture)
 		children int
-	}{"the latest blueprint": {rename, 2}, "a confirmation": {confirm, 3}} {
+	}{"the latest blueprint": {renameStore, 2}, "a confirmation": {confirm, 3}} {
 		t.Run(name, func(t *testing.T) {
-			f := restoredAfter(t, rename)
+			f := restoredAfter(t, renameStore)
 			before := f.providerVersions()
 			f.settle()
 			if after := f.providerVersions(); f.holdToken() == "" || after != before {
@@ -33,6 +35,22 @@ func TestARestoreDoesNotSwapRenamedDataForAnEmptyChild(t *testing.T) {
 				t.Errorf("the hold is %q, and the provider has %v", f.holdToken(), left)
 			}
 		})
+	}
+}
+
+func TestAFailedSearchKeepsTheSignOfARestore(t *testing.T) {
+	f := restoredAfter(t, renameStore)
+	before, lost := f.providerVersions(), rows(t, f.store.get())["store"][0].UID
+	f.providerProxy.Fail(failing(func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/configmaps") }))
+	result, err := f.composer.Apply(t.Context(), f.request(), f.store)
+	f.succeeds(err)
+	if uid := rows(t, f.store.get())["store"][0].UID; uid != lost || result.Err == nil {
+		t.Errorf("the row has the UID %q and the error is %v, want %q and a retry", uid, result.Err, lost)
+	}
+	f.providerProxy.Fail(nil)
+	f.settle()
+	if after := f.providerVersions(); f.holdToken() == "" || after != before {
+		t.Errorf("the hold is %q, and the children went from %s to %s", f.holdToken(), before, after)
 	}
 }
 
