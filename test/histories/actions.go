@@ -19,6 +19,9 @@ type action struct {
 	file    judge.File
 	do      func(*world) error
 	backsUp bool
+	// delivers lets the cache catch up first, except on the undelivered objects.
+	delivers    bool
+	undelivered objects
 }
 
 // restart only lets krop finish its work.
@@ -155,6 +158,27 @@ func becomeReady(p *position) *action {
 		return nil
 	}
 	return changing("ready", onHost, applications, runVersion)
+}
+
+// expansion is more than the user can add to a size, so that a write from the earlier status shrinks the data.
+const expansion = 2
+
+// expand lets the application enlarge its data by itself, and say so in its status.
+func expand(p *position) *action {
+	isRunning := p.view.IsLiving() && p.view.Ready && !p.view.File.Paused
+	if !isRunning || p.move.unfinished || expansionIn(p.objects[hostNamespaceKey]) != "" {
+		return nil
+	}
+	return &action{id: "expand", do: func(w *world) error {
+		w.change(onHost, namespaces, reportExpansion)
+		w.change(onHost, applications, reportExpansion)
+		w.change(onHost, claims, func(object *unstructured.Unstructured) {
+			if p.view.Data[string(object.GetUID())].InUse {
+				v1alpha1.Annotate(object, "size", strconv.Itoa(sizeOf(object)+expansion))
+			}
+		})
+		return nil
+	}}
 }
 
 func backUp(p *position) *action {

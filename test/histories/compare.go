@@ -21,7 +21,7 @@ func (g *graph) verdict(p *position) (end *position, _ []judge.Violation) {
 	}
 }
 
-// losesMoreThanWithout compares a history with the one that lacks its crashes and some events. Both must accept the same requests.
+// losesMoreThanWithout compares a history with the one that lacks its crashes, its lags and some events. Both must accept the same requests.
 func (g *graph) losesMoreThanWithout(omitted trait, end *position) bool {
 	lost, path := end.lost(), end.path()
 	if len(lost) == 0 {

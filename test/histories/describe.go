@@ -40,6 +40,11 @@ func (p *position) story() string {
 		for i, w := range at.writes {
 			fmt.Fprintf(&out, "%2d %s\n", i+1, w)
 		}
+		for _, in := range []place{inStore, onHost, atProvider} {
+			for _, stale := range at.stale.keys(in, "") {
+				fmt.Fprintf(&out, "stale in the cache: %s\n", stale)
+			}
+		}
 		if err := at.transition.retried; err != nil {
 			fmt.Fprintf(&out, "retries: %v\n", err)
 		}

@@ -20,6 +20,10 @@ const (
 	incomparable
 	// variant events are like another one. Only shorter histories and samples have them.
 	variant
+	// expanding only happens to a shape whose size follows the application.
+	expanding
+	// delivery only happens during a lag.
+	delivery
 )
 
 var events = []event{
@@ -54,12 +58,34 @@ var events = []event{
 	// The application.
 	{"unready", delay | variant, becomeUnready},
 	{"ready", delay, becomeReady},
+	{"expand", expanding, expand},
 
 	// The administrator. A history begins with two backups: one from before the instance was created, and one from after.
 	{"backup", 0, backUp},
 	{"restore", incomparable, func(p *position) *action { return restore(p, p.backup) }},
 	{"restore-oldest", incomparable, func(p *position) *action { return restore(p, p.oldest) }},
 	{"lose-storage", incomparable | variant, loseStorage},
+
+	// The watches.
+	{"catch-up", delay | delivery, catchUp},
+	{"catch-up-data", delay | delivery, catchUpOnData},
+}
+
+// eventsAt leaves out the events of other shapes, and those of a lag if there is none.
+func (s shape) eventsAt(p *position) (possible []*event) {
+	var excluded trait
+	if !s.expands {
+		excluded |= expanding
+	}
+	if !p.view.Lagging {
+		excluded |= delivery
+	}
+	for i := range events {
+		if events[i].traits&excluded == 0 {
+			possible = append(possible, &events[i])
+		}
+	}
+	return possible
 }
 
 // eventNamed returns nil if there is none.

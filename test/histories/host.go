@@ -1,7 +1,9 @@
 package histories
 
 import (
+	"cmp"
 	"slices"
+	"strconv"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -10,15 +12,23 @@ import (
 )
 
 // setFirstStatus makes a new object ready at once. Only events make anything wait.
-func setFirstStatus(at key, object *unstructured.Unstructured) {
+func (w *world) setFirstStatus(at key, object *unstructured.Unstructured) {
 	switch at.resource {
 	case applications:
 		runVersion(object)
+		set(object.Object, cmp.Or(expansionIn(w.memory.entry(hostNamespaceKey)), "0"), "status", "expansion")
 	case claims:
 		set(object.Object, "Bound", "status", "phase")
 	case namespaces:
 		set(object.Object, "Active", "status", "phase")
 	}
+}
+
+// expansionIn reads the note in the host's namespace, by which a new application reports the same as an earlier one.
+func expansionIn(namespace entry) string { return text(namespace.object, "status", "expansion") }
+
+func reportExpansion(object *unstructured.Unstructured) {
+	set(object.Object, strconv.Itoa(expansion), "status", "expansion")
 }
 
 func runVersion(application *unstructured.Unstructured) {

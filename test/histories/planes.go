@@ -21,6 +21,9 @@ var errChanged = errors.New("the object has been modified")
 
 // For implements plane.Planes.
 func (w *world) For(_ context.Context, target v1alpha1.Target, _ v1alpha1.ExportKey, _ logicalcluster.Name) (plane.Plane, error) {
+	if cached := w.cache.planes[place(target)]; cached != nil {
+		return cached, nil
+	}
 	return memoryPlane{w, place(target)}, nil
 }
 
@@ -90,7 +93,7 @@ func (p memoryPlane) Create(_ context.Context, gvr schema.GroupVersionResource, 
 	object.SetUID(p.world.memory.nextUID(at))
 	object.SetCreationTimestamp(metav1.NewTime(p.world.offer.storageSince))
 	object.SetGeneration(1)
-	setFirstStatus(at, object)
+	p.world.setFirstStatus(at, object)
 	if !options.DryRun {
 		p.world.memory.put(created, at, object)
 	}

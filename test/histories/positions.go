@@ -24,7 +24,7 @@ type position struct {
 // begin creates the instance.
 func (g *graph) begin() *position {
 	empty := g.stateAfter(g.world.began, nil, g.world.offer)
-	t := g.run(empty, applying(judge.File{}))
+	t := g.run(empty, applying(judge.File{}), false)
 	return &position{state: t.after, backup: t.after, oldest: empty, transition: t, writes: t.writes}
 }
 
@@ -34,7 +34,7 @@ func (g *graph) next(p *position, m move) *position {
 	if a == nil {
 		return nil
 	}
-	t := g.run(p.state, a)
+	t := g.run(p.state, a, m.lags)
 	n := &position{
 		state: t.after, backup: p.backup, oldest: p.oldest,
 		previous: p, history: append(slices.Clip(p.history), m), move: m, transition: t, writes: t.writes,
@@ -51,7 +51,7 @@ func (g *graph) next(p *position, m move) *position {
 	}
 	restless := t.restless
 	if m.crashAfter > 0 && !m.unfinished {
-		recovery := g.run(n.state, &restart)
+		recovery := g.run(n.state, &restart, false)
 		n.state, n.writes, restless = recovery.after, slices.Concat(n.writes, recovery.writes), recovery.restless
 	}
 	n.judge, n.violations = p.judge.Next(judge.Step{
@@ -75,9 +75,9 @@ func (g *graph) follow(p *position, moves history) *position {
 	return p
 }
 
-// conclude ends the pause and the wait, so that the judge sees what they have put off.
+// conclude ends the pause, the lag and the wait, so that the judge sees what they have put off.
 func (g *graph) conclude(p *position) *position {
-	for _, name := range []string{"resume", "ready"} {
+	for _, name := range []string{"resume", "catch-up", "ready"} {
 		if len(p.violations) > 0 {
 			break
 		}

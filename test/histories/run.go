@@ -31,6 +31,12 @@ var (
 // maxShown bounds the histories that are printed for one violation.
 const maxShown = 8
 
+// lagOdds gives lags to one in so many samples.
+const lagOdds = 4
+
+// minLagLength is the length from which a shape that risks stale reads has some.
+const minLagLength = 3
+
 // Options say which histories Run visits for each shape.
 type Options struct {
 	// Length is the number of events up to which all histories are visited.
@@ -118,10 +124,13 @@ func (s *search) explore(t *testing.T, options Options, shapeNumber uint64) {
 	s.enumerate(s.root, options.Length)
 	enumerated := s.visited
 	for i := range options.Samples { // with a generator each, so that a change in one sample leaves the others
-		s.sample(rand.New(rand.NewPCG(*seedFlag, shapeNumber<<32+uint64(i))), options.SampleLength)
+		s.sample(rand.New(rand.NewPCG(*seedFlag, shapeNumber<<32+uint64(i))), options.SampleLength, i%lagOdds == 0)
 	}
-	t.Logf("%d histories of up to %d events and %d samples of %d, for which krop ran %d times",
-		enumerated, options.Length, options.Samples, options.SampleLength, s.runs)
+	t.Logf("%d histories of up to %d events and %d samples of %d, for which krop ran %d times and read %d stale objects",
+		enumerated, options.Length, options.Samples, options.SampleLength, s.runs, s.world.staleReads.Load())
+	if s.world.shape.risksStaleReads && options.Length >= minLagLength && s.world.staleReads.Load() == 0 {
+		t.Error("krop has read nothing stale, so the lags test nothing")
+	}
 	for _, violation := range slices.Sorted(maps.Keys(s.failures)) {
 		failures := s.failures[violation]
 		slices.SortStableFunc(failures, func(a, b history) int { return cmp.Compare(a.length(), b.length()) })

@@ -21,16 +21,17 @@ type search struct {
 // maxUnfinishedLength bounds the enumerated histories in which an event comes before krop has recovered. Few of them share a state.
 const maxUnfinishedLength = 3
 
-// isEnumerated says whether the history and one more move belong to the enumeration of a length.
-func (h history) isEnumerated(next move, length int) bool {
+// isEnumerated says whether a history and one more move belong to the enumeration of a length.
+func (s shape) isEnumerated(h history, next move, length int) bool {
 	h = append(slices.Clip(h), next)
-	if h.has(variant) {
+	hasMinorLag := !s.risksStaleReads && slices.ContainsFunc(h, func(m move) bool { return m.lags })
+	if h.has(variant) || hasMinorLag {
 		length--
 	}
 	if slices.ContainsFunc(h, func(m move) bool { return m.unfinished }) {
 		length = min(length, maxUnfinishedLength)
 	}
-	if next.unfinished {
+	if next.unfinished || next.lags {
 		length-- // an event has to follow
 	}
 	return h.length() <= length
@@ -38,21 +39,24 @@ func (h history) isEnumerated(next move, length int) bool {
 
 // enumerate visits all histories that continue one.
 func (s *search) enumerate(p *position, length int) {
-	for i := range events {
-		whole := s.descend(p, move{event: &events[i]}, length)
+	for _, e := range s.world.shape.eventsAt(p) {
+		whole := s.descend(p, move{event: e}, length)
 		if whole == nil {
 			continue
 		}
+		if whole.canLag() {
+			s.descend(p, move{event: e, lags: true}, length)
+		}
 		for _, point := range whole.transition.crashPoints() {
-			s.descend(p, move{event: &events[i], crashAfter: point}, length)
-			s.descend(p, move{event: &events[i], crashAfter: point, unfinished: true}, length)
+			s.descend(p, move{event: e, crashAfter: point}, length)
+			s.descend(p, move{event: e, crashAfter: point, unfinished: true}, length)
 		}
 	}
 }
 
 // descend enumerates what follows a move, unless that breaks a rule. It returns nil if the move is not made.
 func (s *search) descend(p *position, m move, length int) *position {
-	if !p.history.isEnumerated(m, length) {
+	if !s.world.shape.isEnumerated(p.history, m, length) {
 		return nil
 	}
 	n := s.next(p, m)
@@ -60,7 +64,8 @@ func (s *search) descend(p *position, m move, length int) *position {
 		return nil
 	}
 	s.visit(n)
-	if len(n.violations) == 0 {
+	isLikePlain := m.lags && !n.view.Lagging && n.fingerprint == s.next(p, move{event: m.event}).fingerprint
+	if len(n.violations) == 0 && !isLikePlain {
 		s.enumerate(n, length)
 	}
 	return n
@@ -69,16 +74,21 @@ func (s *search) descend(p *position, m move, length int) *position {
 // crashOdds lets one in so many sampled events crash.
 const crashOdds = 5
 
-// sample visits a random history.
-func (s *search) sample(random *rand.Rand, length int) {
+// sample visits a random history. With lags, each event that can begin a lag does.
+func (s *search) sample(random *rand.Rand, length int, lags bool) {
 	p := s.root
 	for p.history.length() < length && len(p.violations) == 0 {
-		m := move{event: &events[random.IntN(len(events))]}
+		possible := s.world.shape.eventsAt(p)
+		m := move{event: possible[random.IntN(len(possible))]}
 		if !p.view.Exists && random.IntN(4) == 0 { // little can go wrong without an instance
 			m.event = eventNamed("apply")
 		}
 		n := s.next(p, m)
 		if n == nil {
+			continue
+		}
+		if lags && n.canLag() {
+			p = s.next(p, move{event: m.event, lags: true})
 			continue
 		}
 		points, left := n.transition.crashPoints(), length-n.history.length()
@@ -108,7 +118,7 @@ func (s *search) visit(p *position) {
 	}
 }
 
-// shrink leaves out events and crashes for as long as the violation stays.
+// shrink leaves out events, crashes and lags for as long as the violation stays.
 func (s *search) shrink(failing history, violation judge.Violation) history {
 	for _, shorter := range failing.shortenings() {
 		if p := s.follow(s.root, shorter); p != nil {
@@ -120,11 +130,11 @@ func (s *search) shrink(failing history, violation judge.Violation) history {
 	return failing
 }
 
-// shortenings lack one move, one crash, or two moves, such as a pause and its end.
+// shortenings lack one move, one crash, one lag, or two moves, such as a pause and its end.
 func (h history) shortenings() (all []history) {
 	for i, m := range h {
 		all = append(all, slices.Concat(h[:i], h[i+1:]))
-		if m.crashAfter > 0 {
+		if m.crashAfter > 0 || m.lags {
 			all = append(all, slices.Concat(h[:i], history{{event: m.event}}, h[i+1:]))
 		}
 	}

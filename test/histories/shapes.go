@@ -17,6 +17,10 @@ type shape struct {
 	// nested are the resources of the blueprint of Vaults, if the shape has one.
 	nested   string
 	pipeline string
+	// expands says that the size of the data follows the status of the application.
+	expands bool
+	// risksStaleReads says that a stale child could cost the data. With other shapes, histories that have a lag are one event shorter.
+	risksStaleReads bool
 }
 
 var roles = map[string]judge.Role{
@@ -31,7 +35,7 @@ var roles = map[string]judge.Role{
 
 var shapes = []shape{
 	{name: "declared", fixed: profile + application, data: child("v1", "ConfigMap", "optional-NAME") + ifWanted + "\n    holdsData: true"},
-	{name: "detected", fixed: profile + application, data: child(operatorAPI, "Cluster", "optional-NAME") + ifWanted},
+	{name: "detected", fixed: profile + application, risksStaleReads: true, data: child(operatorAPI, "Cluster", "optional-NAME") + ifWanted},
 	{name: "presumed", fixed: profile + application, data: database},
 	{name: "generated", fixed: profile + application + login, data: database},
 	{name: "collection", fixed: profile + application, data: claim("${role}-NAME") + `
@@ -44,6 +48,8 @@ var shapes = []shape{
     includeWhen: ['${!schema.spec.dropped}']`},
 	{name: "function", fixed: profile, data: produced, pipeline: `
   pipeline: {steps: [{name: NAME-EXTRA, function: volumes}]}`},
+	{name: "derived", fixed: profile + application, expands: true, risksStaleReads: true,
+		data: strings.Replace(claim("optional-NAME"), "SIZE", "SIZE + int(app.status.expansion)", 1) + ifWanted},
 }
 
 const (

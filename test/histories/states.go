@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"context"
 	"maps"
 
 	"go.opendefense.cloud/krop/test/histories/judge"
@@ -13,12 +14,14 @@ const (
 	maxTransitions = 40000
 )
 
-// state is all that outlives krop's process. It is never changed.
+// state is all that outlives an event. It is never changed.
 type state struct {
 	objects     objects
 	offer       *offer
 	fingerprint uint64
 	view        judge.View
+	// stale are the outdated objects in the cache.
+	stale objects
 }
 
 // transition is what an action has led to.
@@ -34,6 +37,7 @@ type transition struct {
 type transitionKey struct {
 	from   uint64
 	action string
+	lags   bool
 }
 
 // graph runs each action once in each state, however many histories lead there.
@@ -65,14 +69,17 @@ func (g *graph) stateAfter(began objects, writes []write, offered *offer) *state
 	}
 	fingerprint := fingerprintOfState(all, offered)
 	if g.states[fingerprint] == nil {
-		g.states[fingerprint] = &state{all, offered, fingerprint, viewOf(all, offered.edition)}
+		g.states[fingerprint] = &state{objects: all, offer: offered, fingerprint: fingerprint, view: viewOf(all, offered.edition)}
 	}
 	return g.states[fingerprint]
 }
 
 // run starts krop in a state, does the action, and lets krop finish its work.
-func (g *graph) run(from *state, a *action) *transition {
-	id, w := transitionKey{from.fingerprint, a.id}, g.world
+func (g *graph) run(from *state, a *action, beginsLag bool) *transition {
+	if a.delivers || a.endsProcess() {
+		from, beginsLag = from.withStale(a.undelivered), false
+	}
+	id, w := transitionKey{from.fingerprint, a.id, beginsLag || from.view.Lagging}, g.world
 	if known := g.transitions[id]; known != nil {
 		return known
 	}
@@ -80,13 +87,29 @@ func (g *graph) run(from *state, a *action) *transition {
 		g.forget()
 	}
 	g.runs++
+	if id.lags {
+		watching, stop := context.WithCancel(w.ctx)
+		defer stop()
+		w.openCache(watching, from.objects, from.stale)
+	}
 	w.start(from.objects, from.offer)
 	t := &transition{answer: a.do(w)}
-	t.restless, t.retried = g.settle()
+	var stale objects
+	if id.lags {
+		t.restless, t.retried = w.settleLagging()
+		stale = w.cache.stale(w.memory.objects)
+		w.cache = laggingCache{}
+	}
+	if len(stale) == 0 && !t.restless {
+		t.restless, t.retried = g.settle()
+	}
 	t.began, t.writes = w.began, w.memory.log
 	sortWrites(t.writes)
 	g.shareEntries(t.writes)
 	t.after = g.stateAfter(t.began, t.writes, w.offer)
+	if len(stale) > 0 {
+		t.after = t.after.withStale(stale)
+	}
 	g.transitions[id] = t
 	return t
 }

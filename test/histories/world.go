@@ -2,6 +2,7 @@ package histories
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -26,6 +27,8 @@ const provider, consumer logicalcluster.Name = "provider", "consumer"
 var (
 	instanceKey = key{place: inStore, resource: stores, name: "shop"}
 	profileKey  = key{atProvider, configMaps, metav1.NamespaceDefault, "profile"}
+
+	hostNamespaceKey = key{place: onHost, resource: namespaces, name: metav1.NamespaceDefault}
 )
 
 func exportOf(resource string) v1alpha1.ExportKey {
@@ -49,6 +52,10 @@ type world struct {
 	compiler   *blueprint.Compiler
 	builder    *instance.Builder
 	blueprints client
+
+	// cache is only set while an event happens during a lag.
+	cache      laggingCache
+	staleReads atomic.Int64
 
 	// Each start replaces these.
 	composer, previews struct{ *compose.Composer }
@@ -85,7 +92,7 @@ func (w *world) furnishPlanes() {
 	w.change(atProvider, configMaps, listing("true"))
 }
 
-// start assembles a krop as internal/server does, which remembers nothing but what is stored. Orphans have no grace period.
+// start assembles a krop as internal/server does, which remembers nothing but what is stored or cached. Orphans have no grace period.
 func (w *world) start(all objects, offered *offer) {
 	w.began = all
 	w.memory.load(all)
@@ -93,10 +100,11 @@ func (w *world) start(all objects, offered *offer) {
 	w.loadLedger()
 	composer, previews := compose.New(w, nil), compose.New(plane.ForPreview(w), nil)
 	controller := gc.NewInstanceController(gc.InstanceConfig{
-		Composer: composer, Safeguards: composer, Planes: w, Orphans: w.ledger, CheckNamespaces: true,
+		Composer: composer, Safeguards: composer, Planes: w, Orphans: w.ledger, CheckNamespaces: true, Cache: w.cache.Cache,
 		Stored: w.catalog.StoredChild, Height: w.catalog.Height, StorageSince: offered.storageSince, Installation: offered.installation(),
 	})
 	w.ledger.Subscribe(w.storeOrphan) // in place of the controller, whose sweeps look at all records here
+	composer.Cache = w.cache.Cache
 	composer.Nested, composer.Neighbours = &w.catalog, controller.Neighbours()
 	composer.Functions, previews.Functions = function{&w.memory}, function{&w.memory}
 	w.composer.Composer, w.previews.Composer = composer, previews

@@ -13,7 +13,7 @@ const (
 	PasswordChanged Violation = "1: a password was replaced without a request"
 	EditTookData    Violation = "1: an edit without consent took data out of a living instance"
 	ReadyWithout    Violation = "1: the instance is ready without its data"
-	DelayDeleted    Violation = "2: more is deleted than without the waits, pauses and crashes"
+	DelayDeleted    Violation = "2: more is deleted than without the waits, pauses, lags and crashes"
 	GuardDeleted    Violation = "3: more is deleted than without the safeguards"
 	PolicyIgnored   Violation = "3: data was deleted against an accepted policy"
 	ProtectedGone   Violation = "3: the deletion of a protected instance was accepted"
@@ -161,7 +161,7 @@ func (j Judge) checkInstance(step Step) Violation {
 		return ""
 	case after.Held && !mayBeHeld:
 		return HeldInVain
-	case after.NamesWayOut:
+	case after.NamesWayOut, after.Lagging:
 		return ""
 	case after.Deleting, !after.Ready && !after.Waiting:
 		return Stuck

@@ -51,6 +51,8 @@ type View struct {
 	Edition Edition
 	// Unlisted says that the provider's profile lacks the optional data, and Waiting that the application is not ready.
 	Unlisted, Waiting bool
+	// Lagging says that krop has not been told of some change yet. That excuses a delay, and no loss.
+	Lagging bool
 
 	Exists, Deleting, Ready, Held bool
 	// NamesWayOut says that the status tells the user what to do.
@@ -63,7 +65,7 @@ type View struct {
 func (v View) IsLiving() bool { return v.Exists && !v.Deleting }
 
 // isFree says whether nothing keeps krop from following the stored files.
-func (v View) isFree() bool { return !v.File.Paused && !v.Waiting && !v.Held }
+func (v View) isFree() bool { return !v.File.Paused && !v.Waiting && !v.Held && !v.Lagging }
 
 func (e Edition) has(data Data) bool {
 	if !data.Revised {

@@ -1,0 +1,163 @@
+package histories
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"maps"
+	"net/http"
+	"reflect"
+	"strconv"
+	"sync/atomic"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/rest"
+	restfake "k8s.io/client-go/rest/fake"
+
+	"go.opendefense.cloud/krop/internal/clients/childcache"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/plane"
+)
+
+// watched is a resource on a plane whose objects are in the cache.
+type watched struct {
+	place                          place
+	apiVersion, resource, selector string
+}
+
+var watches = []watched{
+	{onHost, "v1", namespaces, v1alpha1.LabelBlueprint},
+	{onHost, "v1", secrets, v1alpha1.LabelBlueprint},
+	{onHost, "v1", configMaps, v1alpha1.LabelBlueprint},
+	{onHost, "v1", claims, v1alpha1.LabelBlueprint},
+	{onHost, operatorAPI, applications, v1alpha1.LabelBlueprint},
+	{onHost, operatorAPI, clusters, v1alpha1.LabelBlueprint},
+	{onHost, operatorAPI, "databases", v1alpha1.LabelBlueprint},
+	{atConsumer, "example.org/v1", vaults, v1alpha1.LabelBlueprint},
+	{atProvider, "v1", configMaps, ""}, // the profile, in case krop asks the cache for an object that it only reads
+}
+
+func (of watched) has(at key) bool {
+	return memoryPlane{place: of.place}.key(of.resource, at.namespace, at.name) == at
+}
+
+// laggingCache is krop's own cache, with watches that deliver no event. It still learns from krop's reads and writes.
+// The zero value is no cache.
+type laggingCache struct {
+	*childcache.Cache
+	planes  map[place]plane.Plane
+	servers map[place]string
+}
+
+// openCache lists the objects, with the stale ones in place of their present versions. The next start uses it.
+func (w *world) openCache(ctx context.Context, present, stale objects) {
+	w.cache = laggingCache{childcache.New(childcache.DefaultBytes), map[place]plane.Plane{}, map[place]string{}}
+	w.cache.Start(uint64(w.memory.version))
+	// Each place is a workspace of a kcp that is never called.
+	planes, err := plane.New(plane.Config{Kcp: &rest.Config{Host: "http://kcp.invalid"}, Consumers: struct{ plane.Consumers }{}, Cache: w.cache.Cache})
+	must(err)
+	for _, in := range []place{onHost, atProvider, atConsumer} {
+		export := v1alpha1.ExportKey{Cluster: logicalcluster.Name(in)}
+		config, err := planes.Config(ctx, v1alpha1.TargetProvider, export, consumer)
+		must(err)
+		cached, err := planes.For(ctx, v1alpha1.TargetProvider, export, consumer)
+		must(err)
+		live := memoryPlane{w, in}
+		w.cache.servers[in] = config.Host
+		w.cache.planes[in] = countingPlane{withLivePlane(cached, live), live, &w.staleReads}
+	}
+	listed := maps.Clone(present)
+	maps.Copy(listed, stale)
+	for _, of := range watches {
+		w.cache.list(ctx, of, listed, w.memory.version)
+	}
+}
+
+// withLivePlane replaces the HTTP client below krop's caching plane, whose type pkg/plane does not export.
+func withLivePlane(cached, live plane.Plane) plane.Plane {
+	copied := reflect.New(reflect.TypeOf(cached)).Elem()
+	copied.Set(reflect.ValueOf(cached))
+	copied.FieldByName("Plane").Set(reflect.ValueOf(live))
+	return copied.Interface().(plane.Plane)
+}
+
+func (c laggingCache) scopeOf(of watched) childcache.Scope {
+	return childcache.Scope{Server: c.servers[of.place], GVR: schema.FromAPIVersionAndKind(of.apiVersion, "").GroupVersion().WithResource(of.resource)}
+}
+
+func (c laggingCache) list(ctx context.Context, of watched, all objects, version int) {
+	selector, err := labels.Parse(of.selector)
+	must(err)
+	list := &unstructured.UnstructuredList{}
+	list.SetResourceVersion(strconv.Itoa(version))
+	for at, e := range all {
+		if e.object != nil && of.has(at) && selector.Matches(labels.Set(e.object.GetLabels())) {
+			list.Items = append(list.Items, *e.object)
+		}
+	}
+	body, err := list.MarshalJSON()
+	must(err)
+	server := &restfake.RESTClient{Resp: &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(body))}}
+	_, err = c.Source(childcache.Selection{Scope: c.scopeOf(of), Labels: selector}, server.Get).ListWithContext(ctx, metav1.ListOptions{})
+	must(err)
+}
+
+// stale returns the outdated objects that the cache would give to the next pass of an instance.
+func (c laggingCache) stale(present objects) objects {
+	stale := objects{}
+	for _, stored := range present.keys(inStore, "") {
+		instance := present[stored].object
+		for at, live := range present {
+			cached := c.hitFor(instance, at)
+			if cached == nil {
+				continue
+			}
+			cached.SetResourceVersion("1") // states share entries, so only this is sure to be below the present one
+			if e := newEntry(at, cached, live.births); e.fingerprint != live.fingerprint {
+				stale[at] = e
+			}
+		}
+	}
+	return stale
+}
+
+// hitFor returns nil for a miss, and for an object that the instance does not read.
+func (c laggingCache) hitFor(instance *unstructured.Unstructured, at key) *unstructured.Unstructured {
+	name := childcache.Name{Namespace: at.namespace, Name: at.name}
+	if at.place == inStore {
+		name.Namespace = metav1.NamespaceDefault
+	}
+	for _, of := range watches {
+		if !of.has(at) {
+			continue
+		}
+		cached := c.Get(c.scopeOf(of), name, c.Since(instance))
+		isChild := cached != nil && cached.GetLabels()[v1alpha1.LabelInstanceUID] == string(instance.GetUID())
+		if isChild || at == profileKey {
+			return cached
+		}
+	}
+	return nil
+}
+
+// countingPlane counts the reads whose answers are outdated.
+type countingPlane struct {
+	plane.Plane
+	live       plane.Plane
+	staleReads *atomic.Int64
+}
+
+func (p countingPlane) Get(ctx context.Context, object plane.Object) (*unstructured.Unstructured, error) {
+	answer, err := p.Plane.Get(ctx, object)
+	if err != nil {
+		return nil, err
+	}
+	if live, err := p.live.Get(ctx, object); err != nil || live.GetResourceVersion() != answer.GetResourceVersion() {
+		p.staleReads.Add(1)
+	}
+	return answer, nil
+}
