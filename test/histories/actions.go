@@ -14,11 +14,12 @@ import (
 // action is an event at one point of a history.
 type action struct {
 	// id has all that do depends on besides the state.
-	id      string
-	request judge.Request
-	file    judge.File
-	do      func(*world) error
-	backsUp bool
+	id             string
+	request        judge.Request
+	file           judge.File
+	do             func(*world) error
+	backsUp        bool
+	changesProfile bool
 	// delivers lets the cache catch up first, except on the undelivered objects.
 	delivers    bool
 	undelivered objects
@@ -115,7 +116,7 @@ func purgeOrphans(p *position) *action {
 }
 
 func changing(id string, in place, resource string, edit func(*unstructured.Unstructured)) *action {
-	return &action{id: id, do: func(w *world) error {
+	return &action{id: id, changesProfile: in == atProvider, do: func(w *world) error {
 		w.change(in, resource, edit)
 		return nil
 	}}

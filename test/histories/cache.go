@@ -15,30 +15,31 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
 	restfake "k8s.io/client-go/rest/fake"
+	"k8s.io/client-go/tools/cache"
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// watched is a resource on a plane whose objects are in the cache.
+// watched is a resource on a plane whose children are in the cache.
 type watched struct {
-	place                          place
-	apiVersion, resource, selector string
+	place                place
+	apiVersion, resource string
 }
 
 var watches = []watched{
-	{onHost, "v1", namespaces, v1alpha1.LabelBlueprint},
-	{onHost, "v1", secrets, v1alpha1.LabelBlueprint},
-	{onHost, "v1", configMaps, v1alpha1.LabelBlueprint},
-	{onHost, "v1", claims, v1alpha1.LabelBlueprint},
-	{onHost, operatorAPI, applications, v1alpha1.LabelBlueprint},
-	{onHost, operatorAPI, clusters, v1alpha1.LabelBlueprint},
-	{onHost, operatorAPI, "databases", v1alpha1.LabelBlueprint},
-	{atConsumer, "example.org/v1", vaults, v1alpha1.LabelBlueprint},
-	{atProvider, "v1", configMaps, ""}, // the profile, in case krop asks the cache for an object that it only reads
+	{onHost, "v1", namespaces},
+	{onHost, "v1", secrets},
+	{onHost, "v1", configMaps},
+	{onHost, "v1", claims},
+	{onHost, operatorAPI, applications},
+	{onHost, operatorAPI, clusters},
+	{onHost, operatorAPI, "databases"},
+	{atConsumer, "example.org/v1", vaults},
 }
 
 func (of watched) has(at key) bool {
@@ -66,15 +67,19 @@ func (w *world) openCache(ctx context.Context, present, stale objects) {
 		must(err)
 		cached, err := planes.For(ctx, v1alpha1.TargetProvider, export, consumer)
 		must(err)
-		live := memoryPlane{w, in}
+		live, staleReads := memoryPlane{w, in}, &w.staleChildren
+		if in == atProvider {
+			staleReads = &w.staleProfiles
+		}
 		w.cache.servers[in] = config.Host
-		w.cache.planes[in] = countingPlane{withLivePlane(cached, live), live, &w.staleReads}
+		w.cache.planes[in] = countingPlane{withLivePlane(cached, live), live, staleReads}
 	}
 	listed := maps.Clone(present)
 	maps.Copy(listed, stale)
 	for _, of := range watches {
 		w.cache.list(ctx, of, listed, w.memory.version)
 	}
+	w.cache.followProfile(ctx, listed[profileKey].object)
 }
 
 // withLivePlane replaces the HTTP client below krop's caching plane, whose type pkg/plane does not export.
@@ -90,7 +95,7 @@ func (c laggingCache) scopeOf(of watched) childcache.Scope {
 }
 
 func (c laggingCache) list(ctx context.Context, of watched, all objects, version int) {
-	selector, err := labels.Parse(of.selector)
+	selector, err := labels.Parse(v1alpha1.LabelBlueprint)
 	must(err)
 	list := &unstructured.UnstructuredList{}
 	list.SetResourceVersion(strconv.Itoa(version))
@@ -104,6 +109,26 @@ func (c laggingCache) list(ctx context.Context, of watched, all objects, version
 	server := &restfake.RESTClient{Resp: &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(body))}}
 	_, err = c.Source(childcache.Selection{Scope: c.scopeOf(of), Labels: selector}, server.Get).ListWithContext(ctx, metav1.ListOptions{})
 	must(err)
+}
+
+func (c laggingCache) keyOfProfile() (childcache.Scope, childcache.Name) {
+	scope := c.scopeOf(watched{atProvider, "v1", configMaps})
+	scope.Reader = exportOf(stores)
+	return scope, childcache.Name{Namespace: profileKey.namespace, Name: profileKey.name}
+}
+
+// followProfile begins the watch of the referenced object, and gives the cache the answer of an earlier read.
+func (c laggingCache) followProfile(ctx context.Context, profile *unstructured.Unstructured) {
+	scope, name := c.keyOfProfile()
+	silent := &cache.ListWatch{WatchFuncWithContext: func(context.Context, metav1.ListOptions) (watch.Interface, error) { return watch.NewFake(), nil }}
+	_, err := c.Following(childcache.Selection{Scope: scope}, silent).WatchWithContext(ctx, metav1.ListOptions{})
+	must(err)
+	c.Expect(scope, name)(profile)
+}
+
+func (c laggingCache) deliverProfile(profile metav1.Object) {
+	scope, _ := c.keyOfProfile()
+	c.Changed(childcache.Selection{Scope: scope}, profile)
 }
 
 // stale returns the outdated objects that the cache would give to the next pass of an instance.
@@ -127,6 +152,10 @@ func (c laggingCache) stale(present objects) objects {
 
 // hitFor returns nil for a miss, and for an object that the instance does not read.
 func (c laggingCache) hitFor(instance *unstructured.Unstructured, at key) *unstructured.Unstructured {
+	if at == profileKey && instance.GetName() == instanceKey.name {
+		scope, name := c.keyOfProfile()
+		return c.Get(scope, name, c.Since(instance))
+	}
 	name := childcache.Name{Namespace: at.namespace, Name: at.name}
 	if at.place == inStore {
 		name.Namespace = metav1.NamespaceDefault
@@ -136,8 +165,7 @@ func (c laggingCache) hitFor(instance *unstructured.Unstructured, at key) *unstr
 			continue
 		}
 		cached := c.Get(c.scopeOf(of), name, c.Since(instance))
-		isChild := cached != nil && cached.GetLabels()[v1alpha1.LabelInstanceUID] == string(instance.GetUID())
-		if isChild || at == profileKey {
+		if cached != nil && cached.GetLabels()[v1alpha1.LabelInstanceUID] == string(instance.GetUID()) {
 			return cached
 		}
 	}

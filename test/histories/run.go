@@ -126,10 +126,11 @@ func (s *search) explore(t *testing.T, options Options, shapeNumber uint64) {
 	for i := range options.Samples { // with a generator each, so that a change in one sample leaves the others
 		s.sample(rand.New(rand.NewPCG(*seedFlag, shapeNumber<<32+uint64(i))), options.SampleLength, i%lagOdds == 0)
 	}
-	t.Logf("%d histories of up to %d events and %d samples of %d, for which krop ran %d times and read %d stale objects",
-		enumerated, options.Length, options.Samples, options.SampleLength, s.runs, s.world.staleReads.Load())
-	if s.world.shape.risksStaleReads && options.Length >= minLagLength && s.world.staleReads.Load() == 0 {
-		t.Error("krop has read nothing stale, so the lags test nothing")
+	children, profiles := s.world.staleChildren.Load(), s.world.staleProfiles.Load()
+	t.Logf("%d histories of up to %d events and %d samples of %d, for which krop ran %d times and read %d stale children and %d stale profiles",
+		enumerated, options.Length, options.Samples, options.SampleLength, s.runs, children, profiles)
+	if s.world.shape.risksStaleReads && options.Length >= minLagLength && min(children, profiles) == 0 {
+		t.Error("krop has read no stale child or no stale profile, so the lags test too little")
 	}
 	for _, violation := range slices.Sorted(maps.Keys(s.failures)) {
 		failures := s.failures[violation]

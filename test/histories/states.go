@@ -91,6 +91,10 @@ func (g *graph) run(from *state, a *action, beginsLag bool) *transition {
 		watching, stop := context.WithCancel(w.ctx)
 		defer stop()
 		w.openCache(watching, from.objects, from.stale)
+		// If only children are stale, krop hears of the profile. Otherwise it would never prune a stale child for it.
+		if a.changesProfile && from.view.Lagging && from.stale[profileKey].object == nil {
+			w.cache.deliverProfile(from.objects[profileKey].object)
+		}
 	}
 	w.start(from.objects, from.offer)
 	t := &transition{answer: a.do(w)}

@@ -54,8 +54,9 @@ type world struct {
 	blueprints client
 
 	// cache is only set while an event happens during a lag.
-	cache      laggingCache
-	staleReads atomic.Int64
+	cache laggingCache
+	// These count the reads that the cache has answered with an outdated object.
+	staleChildren, staleProfiles atomic.Int64
 
 	// Each start replaces these.
 	composer, previews struct{ *compose.Composer }
