@@ -27,7 +27,7 @@ func (r *Records) AsCreated(ctx context.Context, backend *etcd.Backend, key v1al
 	if err != nil || len(list.Items) == 0 {
 		return nil, err
 	}
-	return &list.Items[0], nil
+	return list.Items[0].DeepCopy(), nil
 }
 
 // IsCurrent says whether etcd still has this version of an object. That costs less than reading it again.

@@ -10,7 +10,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/metadata"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
@@ -22,6 +21,8 @@ import (
 	"k8s.io/apiserver/pkg/storage/storagebackend/factory"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/klog/v2"
+
+	"go.opendefense.cloud/krop/internal/storage/watchcache"
 )
 
 // deleteCollectionWorkers run a deletecollection; kube-apiserver's default is 1, which takes seconds
@@ -53,16 +54,9 @@ func (b *Backend) decorator(resource Keys) generic.StorageDecorator {
 		_ func(runtime.Object) (string, error), // calls KeyFunc without a context, hence without a cluster
 		newFunc, newListFunc func() runtime.Object,
 		attrs storage.AttrFunc,
-		triggers storage.IndexerFuncs,
-		indexers *cache.Indexers,
+		_ storage.IndexerFuncs, _ *cache.Indexers, // selectors give the same results without indexes
 	) (storage.Interface, factory.DestroyFunc, error) {
-		raw, stopRaw, err := b.raw(config, resourcePrefix, newFunc, newListFunc)
-		if err != nil {
-			return nil, nil, err
-		}
-		source := &cacheSource{Interface: raw, prefix: resourcePrefix, backend: b, newList: newListFunc, made: make(chan struct{})}
-		source.cache, err = cacher.NewCacherFromConfig(cacher.Config{
-			Storage:             source,
+		cached := watchcache.New(cacher.Config{
 			Versioner:           storage.APIObjectVersioner{},
 			GroupResource:       config.GroupResource,
 			EventsHistoryWindow: config.EventsHistoryWindow,
@@ -71,40 +65,39 @@ func (b *Backend) decorator(resource Keys) generic.StorageDecorator {
 			NewFunc:             newFunc,
 			NewListFunc:         newListFunc,
 			GetAttrsFunc:        attrs,
-			IndexerFuncs:        triggers,
-			Indexers:            indexers,
 			Codec:               config.Codec,
-		})
+		}, history)
+		raw, stopRaw, err := b.raw(config, resourcePrefix, newFunc, newListFunc, cached.Decoder())
 		if err != nil {
+			return nil, nil, err
+		}
+		source := &cacheSource{Interface: cached.Source(raw), prefix: resourcePrefix, backend: b, cache: cached, made: make(chan struct{})}
+		if err := cached.Start(source); err != nil {
 			stopRaw()
 			return nil, nil, fmt.Errorf("making the watch cache of %s: %w", config.GroupResource, err)
 		}
 		close(source.made)
-		delegator := cacher.NewCacheDelegator(source.cache, raw)
 		destroy := sync.OnceFunc(func() {
 			source.stopped.Store(true)
-			delegator.Stop()
 			source.cache.Stop()
 			stopRaw()
 		})
-		return &clusterStorage{Interface: delegator, raw: raw, source: source, resource: resource}, destroy, nil
+		return &clusterStorage{Interface: cached, source: source, resource: resource}, destroy, nil
 	}
 }
 
 // outdatedPause is how often a cache that needs a newer version of the API tries to read its objects.
 const outdatedPause = 30 * time.Second
 
-// anyVersion reads all that a cache has, as it is.
-var anyVersion = storage.ListOptions{
-	ResourceVersion: "0", ResourceVersionMatch: metav1.ResourceVersionMatchNotOlderThan, Predicate: storage.Everything, Recursive: true,
-}
+// historyBytes is the memory for old versions of all kinds: about 2,000 of ordinary instances. Watchers seldom lag further.
+const historyBytes = 32 << 20
+
+var history = watchcache.NewHistory(historyBytes)
 
 // raw is etcd without a cache, over the shared client.
-func (b *Backend) raw(config *storagebackend.ConfigForResource, resourcePrefix string, newFunc, newListFunc func() runtime.Object) (storage.Interface, func(), error) {
-	versioner := storage.APIObjectVersioner{}
+func (b *Backend) raw(config *storagebackend.ConfigForResource, resourcePrefix string, newFunc, newListFunc func() runtime.Object, decoder etcd3.Decoder) (storage.Interface, func(), error) {
 	store, err := etcd3.New(b.client, b.compactor, config.Codec, newFunc, newListFunc, config.Prefix, resourcePrefix,
-		config.GroupResource, config.Transformer, config.LeaseManagerConfig,
-		etcd3.NewDefaultDecoder(config.Codec, versioner), versioner)
+		config.GroupResource, config.Transformer, config.LeaseManagerConfig, decoder, storage.APIObjectVersioner{})
 	if err != nil {
 		return nil, nil, fmt.Errorf("making the storage of %s: %w", config.GroupResource, err)
 	}
@@ -124,10 +117,9 @@ type cacheSource struct {
 	// prefix of the kind's keys, below the backend's.
 	prefix  string
 	backend *Backend
-	newList func() runtime.Object
 
 	made     chan struct{} // closed once there is a cache, which reads before its constructor returns
-	cache    *cacher.Cacher
+	cache    *watchcache.Cache
 	complete atomic.Bool
 	stopped  atomic.Bool
 }
@@ -177,8 +169,8 @@ func (s *cacheSource) onOwnStream(ctx context.Context) context.Context {
 // compare fails unless the cache has as many objects as etcd had keys at the version that was listed.
 func (s *cacheSource) compare(ctx context.Context, resourceVersion string) error {
 	<-s.made
-	list := s.newList()
-	if err := s.cache.GetList(ctx, s.prefix, anyVersion, list); err != nil {
+	found, err := s.cache.Len(ctx)
+	if err != nil {
 		return fmt.Errorf("reading the watch cache: %w", err)
 	}
 	revision, err := storage.APIObjectVersioner{}.ParseResourceVersion(resourceVersion)
@@ -189,7 +181,7 @@ func (s *cacheSource) compare(ctx context.Context, resourceVersion string) error
 	if err != nil {
 		return fmt.Errorf("counting keys in etcd: %w", err)
 	}
-	if found := int64(meta.LenList(list)); found != stored.Count {
+	if int64(found) != stored.Count {
 		return fmt.Errorf("the watch cache has %d objects, etcd has %d at revision %d", found, stored.Count, revision)
 	}
 	return nil

@@ -26,21 +26,12 @@ const namespaceField = "metadata.namespace"
 // clusterStorage is what a genericregistry.Store reads and writes: the watch cache in front of raw storage. It restricts reads to
 // their cluster and namespace.
 type clusterStorage struct {
-	storage.Interface // the cache's delegator
-	raw               storage.Interface
+	storage.Interface // the cache
 	source            *cacheSource
 	resource          Keys
 }
 
 var _ storage.Interface = &clusterStorage{}
-
-// GuaranteedUpdate begins with the object that the caller knows, or else reads etcd. It doesn't begin with the object in the cache, as
-// the generic store would. That may be stale, and then the update, with all dry runs of children, runs a second time.
-func (s *clusterStorage) GuaranteedUpdate(ctx context.Context, key string, destination runtime.Object, ignoreNotFound bool,
-	preconditions *storage.Preconditions, tryUpdate storage.UpdateFunc, known runtime.Object,
-) error {
-	return s.raw.GuaranteedUpdate(ctx, key, destination, ignoreNotFound, preconditions, tryUpdate, known)
-}
 
 // Get reads from the cache only if the caller accepts an older version.
 func (s *clusterStorage) Get(ctx context.Context, key string, opts storage.GetOptions, object runtime.Object) error {
@@ -67,7 +58,7 @@ func (s *clusterStorage) GetList(ctx context.Context, key string, opts storage.L
 		return err
 	}
 	if isUncached(ctx) {
-		return s.raw.GetList(ctx, key, opts, list)
+		return s.source.cache.ListUncached(ctx, key, opts, list)
 	}
 	if err := s.source.check(); err != nil {
 		return err

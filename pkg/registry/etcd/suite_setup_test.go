@@ -109,7 +109,7 @@ func newSuite(t *testing.T, backend *Backend, namespaced, cached bool) *suite {
 	s := &suite{suiteStorage: adapter, backend: backend, recorder: recorder, transformer: newSwitchable(options.StorageConfig.Transformer)}
 	options.StorageConfig.Transformer = s.transformer
 	if !cached {
-		raw, stop, err := own.raw(options.StorageConfig, options.ResourcePrefix, newPod, newPodList)
+		raw, stop, err := own.raw(options.StorageConfig, options.ResourcePrefix, newPod, newPodList, etcd3.NewDefaultDecoder(suiteCodec, storage.APIObjectVersioner{}))
 		if err != nil {
 			t.Fatal(err)
 		}
