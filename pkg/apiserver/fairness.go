@@ -92,7 +92,11 @@ func newFairness(limits budget.Limits, height func(v1alpha1.ExportKey) int, shar
 func (s slots) halved(times int) *slots {
 	limit := func(bound *budget.Bound) int { return max(1, s.limits.Of(bound)>>times) }
 	bytes := limit(budget.BodyBytes)
-	s.bodies = budget.NewFairSemaphore(bytes, bytes/bodyShares, maxWaitingBodies)
+	waiting := maxWaitingBodies
+	if s.name == readSlots { // lists wait here, and most get their memory soon
+		waiting = maxWaiting
+	}
+	s.bodies = budget.NewFairSemaphore(bytes, bytes/bodyShares, waiting)
 	s.running = budget.NewFairSemaphore(limit(s.all), limit(s.ofCluster), maxWaiting)
 	s.first = budget.NewFairSemaphore(math.MaxInt, firstRequests, 0)
 	s.further = budget.NewFairSemaphore(limit(s.all)-limit(s.all)/keptSlotsShare, limit(s.ofCluster), maxWaiting)
@@ -137,7 +141,7 @@ func (f *fairness) limit(handler http.Handler) http.Handler {
 			defer end()
 			ctx = flowcontrol.WithInitializationSignal(watching, watchStarted(func() { release(); releaseSeat() }))
 		}
-		handler.ServeHTTP(w, r.WithContext(ctx))
+		handler.ServeHTTP(w, r.WithContext(withListSlots(ctx, f.reads)))
 	})
 }
 

@@ -27,16 +27,11 @@ var verbs = []struct {
 	{"delete", handle(func(s rest.GracefulDeleter, scope *handlers.RequestScope, admit admission.Interface) http.HandlerFunc {
 		return handlers.DeleteResource(s, true, scope, admit)
 	})},
-	{"deletecollection", handle(func(s rest.CollectionDeleter, scope *handlers.RequestScope, admit admission.Interface) http.HandlerFunc {
-		return handlers.DeleteCollection(s, true, scope, admit)
-	})},
+	{"deletecollection", handle(collectionDeleteHandler)},
 	{"get", handle(func(s rest.Getter, scope *handlers.RequestScope, _ admission.Interface) http.HandlerFunc {
 		return handlers.GetResource(s, scope)
 	})},
-	{"list", handle(func(s rest.Lister, scope *handlers.RequestScope, _ admission.Interface) http.HandlerFunc {
-		watcher, _ := s.(rest.Watcher)
-		return handlers.ListResource(s, watcher, scope, false, minWatch)
-	})},
+	{"list", handle(listHandler)},
 	{"patch", handle(func(s rest.Patcher, scope *handlers.RequestScope, admit admission.Interface) http.HandlerFunc {
 		return handlers.PatchResource(kind.Patcher{Patcher: s}, scope, admit, patchTypes)
 	})},
