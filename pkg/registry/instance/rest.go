@@ -85,13 +85,12 @@ type Builder struct {
 	Composed func(key v1alpha1.InstanceKey, result *compose.Result, err error)
 
 	names compose.Names
+
+	loading loadingStores
 }
 
-// storeReadyTimeout bounds how long a kind's watch cache may take to read what is stored.
-const storeReadyTimeout = 30 * time.Second
-
 // Build creates the storage for the instances of a blueprint. If present is given and has the same schema, its store is kept.
-// Otherwise Build waits until the new store can be read. Requests in progress continue with the earlier storage.
+// Otherwise Build opens one, as openStore describes. Requests in progress continue with the earlier storage.
 func (b *Builder) Build(ctx context.Context, programs *registry.Programs, present *registry.Served) (*registry.Served, error) {
 	program := programs.Current()
 	k, err := kind.Of(program)
@@ -103,14 +102,8 @@ func (b *Builder) Build(ctx context.Context, programs *registry.Programs, presen
 		main.programs = programs
 		return main.served(), nil
 	}
-	store, err := b.NewStore(k, program.Export)
+	store, err := b.openStore(ctx, k, program.Export, present != nil)
 	if err != nil {
-		return nil, fmt.Errorf("store of %s: %w", program.Export.Name, err)
-	}
-	ctx, cancel := context.WithTimeout(ctx, storeReadyTimeout)
-	defer cancel()
-	if err := store.WaitReady(ctx); err != nil {
-		store.Destroy()
 		return nil, err
 	}
 	main := &REST{
