@@ -28,14 +28,22 @@ func TestConstantsOfAFunctionAreToldFromTheConsumersNames(t *testing.T) {
 		"the instance's name":        {object: manifest("system", "main", "local")},
 		"a value that is read":       {object: manifest("system", "green", "local")},
 		"a setting":                  {object: manifest("system", "logs-123456", "local"), want: "logs-123456"},
-		"a hash":                     {object: manifest("system", "x-16477688", "local")},
-		"a patch":                    {spec: "id: blue", input: patch("spec.forProvider.manifest.metadata.name"), object: manifest("system", "sky", "local")},
-		"a patch of an item":         {spec: "id: blue", input: patch("spec.rules[0].host"), object: hosts("sky.org", "sky.org")},
-		"the instance's namespace":   {object: manifest("team", "settings", "local")},
-		"a chosen provider config":   {spec: "id: blue", object: manifest("system", "settings", "blue")},
-		"the object's own name":      {object: manifest("system", "", "local")},
-		"one of a list":              {spec: "id: blue", object: hosts("Apps.org", "blue.org"), want: "apps.org"},
-		"a chosen wildcard":          {spec: "id: '*'", object: hosts("*", "*")},
+		"a key of a map":             {spec: "topics: {orders: {size: 3}}", object: manifest("system", "orders", "local")},
+		"a field's name":             {spec: "db: {settings: 3}", input: "template: .spec.db.settings", object: manifest("system", "settings", "local"), want: "settings"},
+		"items of a text":            {spec: "urls: 'https://a.org,b.org'", object: hosts("a.org", "b.org")},
+		"a value of a Secret":        {object: manifest("system", "purple", "local")},
+		"the default config":         {spec: "id: default", object: manifest("system", "settings", "default"), want: "settings"},
+		"a later constant host": {
+			spec: "id: api", input: `template: "rules:\n- host: {{ .id }}\n- host: api.org\n"`, object: hosts("api.net", "api.org"), want: "api.org",
+		},
+		"a hash":                   {object: manifest("system", "x-16477688", "local")},
+		"a patch":                  {spec: "id: blue", input: patch("spec.forProvider.manifest.metadata.name"), object: manifest("system", "sky", "local")},
+		"a patch of an item":       {spec: "id: blue", input: patch("spec.rules[0].host"), object: hosts("sky.org", "sky.org")},
+		"the instance's namespace": {object: manifest("team", "settings", "local")},
+		"a chosen provider config": {spec: "id: blue", object: manifest("system", "settings", "blue")},
+		"the object's own name":    {object: manifest("system", "", "local")},
+		"one of a list":            {spec: "id: blue", object: hosts("Apps.org", "blue.org"), want: "apps.org"},
+		"a chosen wildcard":        {spec: "id: '*'", object: hosts("*", "*")},
 	} {
 		input, err := yaml.YAMLToJSON([]byte(c.input))
 		if err != nil {
@@ -43,7 +51,7 @@ func TestConstantsOfAFunctionAreToldFromTheConsumersNames(t *testing.T) {
 		}
 		source := sourceOf(t, "", "metadata: {name: main, namespace: team}, spec: {"+c.spec+"}")
 		authored := Authored{Inputs: [][]byte{input}, Settings: []*unstructured.Unstructured{written(t, "data: {logs: logs-123456}")}}
-		constants := NewConstants(source, authored, []*unstructured.Unstructured{written(t, "data: {color: green}")})
+		constants := NewConstants(source, authored, []*unstructured.Unstructured{written(t, "data: {color: green}"), written(t, "{kind: Secret, data: {color: cHVycGxl}}")})
 		object := written(t, "{"+c.object+"}")
 		if got := strings.Join(constants.In("a", object, knownkinds.Rules(object.GroupVersionKind())[0]), " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
