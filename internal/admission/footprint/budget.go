@@ -26,6 +26,8 @@ const (
 	// allowanceBytes is how much an object may grow without room in the budget, by writes that add no content. A pause by a new field
 	// manager takes about 2 KiB. Without a bound, finalizers and managedFields could hold any amount.
 	allowanceBytes = 16 << 10
+	// policyRevisionBytes of that are used by each edit of a blueprint's data policy, which bounds the number of such revisions.
+	policyRevisionBytes = 2 << 10
 	// loadTimeout is how long a write waits for the first count after a start. The client then tries again.
 	loadTimeout = 5 * time.Second
 )

@@ -15,7 +15,7 @@ import (
 )
 
 // settings are the fields in the spec of krop's own kinds that pause, limit or protect something.
-var settings = []string{"suspend", "rollout", "limits", "concurrencyPolicy"}
+var settings = []string{"suspend", "rollout", "limits", "concurrencyPolicy", "unschedulable", "dataPolicy"}
 
 // isControl says whether a label or an annotation tells krop what to do, or comes with a write that does.
 func isControl(key, _ string) bool {
@@ -32,13 +32,15 @@ func hasRevisions(object *unstructured.Unstructured) bool {
 	return isOwnKind(object) && object.GetKind() == "ResourceGraphDefinition"
 }
 
-// graphHash is empty for a blueprint that can't be decoded, which gets no revision.
-func graphHash(object *unstructured.Unstructured) string {
+// graphHashes are those of a blueprint with and without its data policy. They are empty if it can't be decoded, and gets no revision.
+func graphHashes(object *unstructured.Unstructured) (whole, content string) {
 	blueprint, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](object)
 	if err != nil {
-		return ""
+		return "", ""
 	}
-	return engine.SpecHash(blueprint.Spec)
+	whole = engine.SpecHash(blueprint.Spec)
+	blueprint.Spec.DataPolicy = nil
+	return whole, engine.SpecHash(blueprint.Spec)
 }
 
 // parts are the sizes of an object. Its content is the spec without settings, and the labels and annotations that are no controls.
@@ -83,11 +85,20 @@ func contentIn(metadata map[string]string) (size int64) {
 type change struct {
 	growth      int64
 	addsContent bool
+	changesSpec bool
 }
 
 func changeOf(object, old *unstructured.Unstructured) (change, error) {
-	if hasRevisions(object) && graphHash(object) != graphHash(old) { // even a smaller graph is one more revision
-		return change{addsContent: true}, nil
+	var revision int64
+	if hasRevisions(object) {
+		whole, content := graphHashes(object)
+		oldWhole, oldContent := graphHashes(old)
+		if content != oldContent { // even a smaller graph is one more revision
+			return change{addsContent: true}, nil
+		}
+		if whole != oldWhole {
+			revision = policyRevisionBytes
+		}
 	}
 	before, err := partsOf(old)
 	if err != nil {
@@ -97,9 +108,17 @@ func changeOf(object, old *unstructured.Unstructured) (change, error) {
 	if err != nil {
 		return change{}, err
 	}
-	growth := after.whole - before.whole
-	if bytes.Equal(before.spec, after.spec) { // the controller would have written the same status
+	growth, changesSpec := after.whole-before.whole, !bytes.Equal(before.spec, after.spec)
+	if !changesSpec { // the controller would have written the same status
 		growth -= after.status - before.status
 	}
-	return change{growth: growth, addsContent: growth > 0 && after.content > before.content}, nil
+	return change{growth: growth + revision, addsContent: growth > 0 && after.content > before.content, changesSpec: changesSpec}, nil
+}
+
+// allowance leaves half to controls, whatever edits of the spec have used.
+func (c change) allowance() int64 {
+	if c.changesSpec && c.growth > 0 {
+		return allowanceBytes / 2
+	}
+	return allowanceBytes
 }

@@ -15,6 +15,8 @@ func TestRevisionsAreContentAndSettingsAreNot(t *testing.T) {
 		{own, blueprint, `"resources":[{"id":"a"},{"id":"b"}]`, `"resources":[{"id":"a"}]`, true},
 		{own, blueprint, ``, `"rollout":{"paused":true},"limits":{"instances":1}`, false},
 		{own, blueprint, ``, `"rollout":{"restartedAt":"2026-01-01T00:00:00Z"}`, true},
+		{own, blueprint, ``, `"dataPolicy":{"default":"Retain"}`, false},
+		{own, "Host", ``, `"unschedulable":true`, false},
 		{own, "Operation", ``, `"suspend":true`, false},
 		{"example.org/v1", "Operation", ``, `"suspend":true`, true},
 	} {

@@ -126,5 +126,6 @@ func (b *Budget) currentRevision(ctx context.Context) (int64, error) {
 
 // onOwnStream separates the watch from others of the client. etcd reports progress only for a whole stream.
 func onOwnStream(ctx context.Context) context.Context {
-	return metadata.NewOutgoingContext(ctx, metadata.Pairs("krop-cache", "footprint"))
+	// A member without a leader would keep the watch open, and send nothing.
+	return clientv3.WithRequireLeader(metadata.NewOutgoingContext(ctx, metadata.Pairs("krop-cache", "footprint")))
 }

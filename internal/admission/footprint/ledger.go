@@ -106,11 +106,11 @@ func (l *ledger) growthBy(r *reservation) int64 {
 }
 
 // excuse succeeds if the object's allowance covers the growth. Negative growth gives some of it back.
-func (l *ledger) excuse(r *reservation, growth int64) bool {
+func (l *ledger) excuse(r *reservation, edit change) bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	excused := max(0, l.entries[r.key].excused+growth)
-	if excused > allowanceBytes {
+	excused := max(0, l.entries[r.key].excused+edit.growth)
+	if excused > edit.allowance() {
 		return false
 	}
 	r.excused = excused

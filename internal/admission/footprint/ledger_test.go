@@ -22,3 +22,10 @@ func TestAWriteCountsOnceWheneverItsEventArrives(t *testing.T) {
 		}
 	}
 }
+
+func TestEditsOfTheSpecLeaveRoomForAPause(t *testing.T) {
+	l := ledger{entries: map[objectKey]entry{{}: {bytes: 1, excused: allowanceBytes / 2}}}
+	if l.excuse(&reservation{}, change{growth: 1, changesSpec: true}) || !l.excuse(&reservation{}, change{growth: 2 << 10}) {
+		t.Error("want the edit rejected, and the pause accepted")
+	}
+}

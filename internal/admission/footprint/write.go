@@ -62,7 +62,7 @@ func (w *Write) Admit(ctx context.Context, object, old *unstructured.Unstructure
 		if err != nil {
 			return fmt.Errorf("measuring the update: %w", err)
 		}
-		if !edit.addsContent && w.budget.ledger.excuse(w.reserved, edit.growth) {
+		if !edit.addsContent && w.budget.ledger.excuse(w.reserved, edit) {
 			return nil
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// pageSize keeps an answer of etcd at a few megabytes.
-const pageSize = 500
+// pageSize keeps an answer of etcd below 100 MiB, also with objects of the largest size.
+const pageSize = 64
 
 // ObjectKey is the key of an API object, taken apart.
 type ObjectKey struct {
