@@ -20,7 +20,6 @@ import (
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/internal/clients/feed"
-	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 // hostFeed implements feed.Feed. Its methods work on copies of a listing that has not begun.
@@ -71,7 +70,7 @@ func (f hostFeed) Watch(ctx context.Context, after string, lifetime time.Duratio
 		}
 		context.AfterFunc(open, func() { _ = body.Close() })
 		lines := bufio.NewScanner(body)
-		lines.Buffer(nil, budget.SelectedBytes.Default)
+		lines.Buffer(nil, feed.MaxEventBytes)
 		events = eventLines{lines, cancel}
 		return nil
 	})

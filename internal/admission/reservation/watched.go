@@ -21,8 +21,8 @@ const (
 	// bookmarkBackoff is how long requests don't wait for a server that has sent no recent bookmark. One that serves consistent
 	// lists from etcd may never do so.
 	bookmarkBackoff = 5 * time.Minute
-	// watchBytes is charged for each index, which bounds the number of watches.
-	watchBytes = 1 << 20
+	// watchBytes is charged for each index, for the buffer of its watch.
+	watchBytes = feed.MaxEventBytes
 )
 
 var errEnded = errors.New("the index is no longer kept")

@@ -43,3 +43,6 @@ type Stream interface {
 	// Close may be called concurrently, and more than once.
 	Close()
 }
+
+// MaxEventBytes is above what etcd stores by default. A larger event ends its Stream.
+const MaxEventBytes = 2 << 20
