@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"go.opendefense.cloud/krop/internal/storage/watchcache"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -19,7 +21,12 @@ const (
 	jsonCopies, yamlCopies, deleteCopies = 4, 16, 32
 	// pinnedShare is the part of its objects that a streamed list is charged for. It shares them with the cache until they are edited.
 	pinnedShare = 16
+	// hugeListBytes is twice the default share of a workspace, which is the most that a list can be charged.
+	hugeListBytes = 64 << 20
 )
+
+// hugeLists lets the process have one copy of that size at a time.
+var hugeLists = semaphore.NewWeighted(1)
 
 type listSlotsKey struct{}
 
@@ -48,17 +55,30 @@ func (c *listCharge) AdmitList(size watchcache.ListSize) error {
 	of := c.ctx.Value(listSlotsKey{}).(*slots) // fairness has admitted every request for objects
 	waiting, cancel := context.WithTimeout(c.ctx, maxListWait)
 	defer cancel()
-	release, err := of.bodies.AcquireWeight(waiting, "cluster "+routeFrom(c.ctx).cluster.String(), c.bytesFor(size))
+	found := routeFrom(c.ctx)
+	tenant := "cluster " + found.cluster.String()
+	if found.wildcard() {
+		tenant = "export " + found.export.String()
+	}
+	release, err := of.bodies.AcquireWeight(waiting, tenant, c.bytesFor(size))
 	if err != nil {
 		return of.busy(budget.BodyBytes)
 	}
 	context.AfterFunc(c.ctx, release)
+	if c.copiesAll(size) && size.Total > hugeListBytes {
+		if hugeLists.Acquire(waiting, 1) != nil {
+			return of.busy(budget.BodyBytes)
+		}
+		context.AfterFunc(c.ctx, func() { hugeLists.Release(1) })
+	}
 	c.charged = true
 	return nil
 }
 
+func (c *listCharge) copiesAll(size watchcache.ListSize) bool { return !c.isStreamed || size.FromEtcd }
+
 func (c *listCharge) bytesFor(size watchcache.ListSize) int {
-	if c.isStreamed && !size.FromEtcd {
+	if !c.copiesAll(size) {
 		return c.copies*size.Largest + size.Total/pinnedShare
 	}
 	return c.copies * size.Total

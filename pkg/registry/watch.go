@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/internal/storage/watchcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -77,7 +78,7 @@ func (r *Records) ListerWatcher() cache.ListerWatcherWithContext {
 }
 
 func (r *Records) listWith(ctx context.Context, options metainternalversion.ListOptions) (*unstructured.UnstructuredList, error) {
-	list, err := r.store.Main.List(ctx, &options)
+	list, err := r.store.Main.List(watchcache.WithAdmitter(ctx, nil), &options) // a request is only charged for its own answer
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"weak"
 
+	"golang.org/x/sync/semaphore"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,6 +27,8 @@ type Cache struct {
 	delegator  *cacher.CacheDelegator
 	current    currentVersions
 	references *references
+	// earlyLists bounds the lists during the first load, each of which decodes its own copy.
+	earlyLists *semaphore.Weighted
 	running    context.Context
 	stop       context.CancelFunc
 }
@@ -35,7 +38,7 @@ func New(config cacher.Config, history *History) *Cache {
 	running, stop := context.WithCancel(context.Background())
 	return &Cache{
 		config: config, current: currentVersions{history: history}, running: running, stop: stop,
-		references: &references{versions: map[string]weak.Pointer[version]{}},
+		references: &references{versions: map[string]weak.Pointer[version]{}}, earlyLists: semaphore.NewWeighted(maxEarlyLists),
 	}
 }
 
@@ -108,6 +111,7 @@ func (c *Cache) GetList(ctx context.Context, key string, opts storage.ListOption
 	var size ListSize
 	for _, listed := range entries.Items {
 		size.Total += listed.version.bytes
+		size.FromEtcd = size.FromEtcd || listed.version.inMemory() == nil
 		size.Largest = max(size.Largest, listed.version.bytes)
 	}
 	if err := admit(ctx, size); err != nil {

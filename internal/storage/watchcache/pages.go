@@ -18,6 +18,8 @@ const (
 	pageObjects = 64
 	// maxPages lets pages grow for very many objects: etcd counts all remaining keys for each page.
 	maxPages = 1000
+	// maxEarlyLists are the load itself, and one other list.
+	maxEarlyLists = 2
 )
 
 // ListUncached lists from etcd itself. It reads a large kind page by page, all at one revision.
@@ -31,6 +33,12 @@ func (c *Cache) ListUncached(ctx context.Context, key string, opts storage.ListO
 	}
 	if isKnown && bytes <= unpagedBytes {
 		return c.raw.GetList(ctx, key, opts, list)
+	}
+	if !isKnown {
+		if err := c.earlyLists.Acquire(ctx, 1); err != nil {
+			return err
+		}
+		defer c.earlyLists.Release(1)
 	}
 	found, err := c.readPages(ctx, key, opts)
 	if err != nil {
