@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apiserver/pkg/registry/rest"
@@ -13,9 +12,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
-
-// storeReadyTimeout bounds how long the watch cache of one of krop's own kinds may take to read what is stored.
-const storeReadyTimeout = 30 * time.Second
 
 // home is the server once kcp has told it its own export. The keys of krop's own kinds in etcd begin with that export's cluster.
 type home struct {
@@ -85,8 +81,6 @@ func (h *home) openStore(ctx context.Context, row Kind) error {
 		return err
 	}
 	h.stores[row.name()] = store
-	ctx, cancel := context.WithTimeout(ctx, storeReadyTimeout)
-	defer cancel()
 	return store.WaitReady(ctx)
 }
 

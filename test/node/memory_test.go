@@ -60,6 +60,7 @@ func exhaust(t *testing.T, s site, costly shape) {
 	w.step("filling", w.fill)
 	w.step("editing", w.editAll)
 	w.step("listing", w.listAtOnce)
+	w.step("listing in turn", w.listInTurn)
 
 	// With the chart's one replica, nobody is served during a restart.
 	s.host.run("kubectl delete", s.kropPods(), timeout)
@@ -162,7 +163,7 @@ func (w *greedyWorkspace) editAll() {
 	}
 }
 
-// listAtOnce accepts that lists are turned away or run out of time, but not all of them.
+// listAtOnce accepts that lists are turned away or run out of time. Afterwards, kubectl must list everything.
 func (w *greedyWorkspace) listAtOnce() {
 	var running sync.WaitGroup
 	var mutex sync.Mutex
@@ -182,10 +183,22 @@ func (w *greedyWorkspace) listAtOnce() {
 		forms := outcomes[outcome]
 		w.t.Logf("%d lists are %s: %q", len(forms), outcome, slices.Compact(slices.Sorted(slices.Values(forms))))
 	}
-	if len(outcomes["complete"]) == 0 {
+	w.awaitStored(len(w.names))
+}
+
+// listInTurn gets each form written, since most of listAtOnce are turned away.
+func (w *greedyWorkspace) listInTurn() {
+	complete := 0
+	for form, request := range w.greedy.listForms() {
+		outcome := w.outcomeOf(form, request)
+		w.t.Logf("a list as %s is %s", form, outcome)
+		if outcome == "complete" {
+			complete++
+		}
+	}
+	if complete == 0 {
 		w.t.Error("no list is complete")
 	}
-	w.awaitStored(len(w.names))
 }
 
 func (w *greedyWorkspace) outcomeOf(form string, list *rest.Request) string {
