@@ -21,6 +21,9 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
+// errLoading is about this replica, and says nothing about the blueprint.
+var errLoading = errors.New("the instances can't be read yet")
+
 // serveAndPublish serves first, so that kcp never routes a request for a kind that krop doesn't serve. In the end, it deletes
 // old revisions that no instance uses. It returns the instances.
 func (r *Reconciler) serveAndPublish(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, program *engine.Program, revisions []*v1alpha1.GraphRevision) ([]*instanceSummary, error) {
@@ -36,6 +39,9 @@ func (r *Reconciler) serveAndPublish(ctx context.Context, blueprint *v1alpha1.Re
 	}
 	r.configure(program.Export, blueprint)
 	instances, err := served.Records.List(ctx)
+	if apierrors.IsServiceUnavailable(err) {
+		return nil, fmt.Errorf("%w: %w", errLoading, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("reading the instances: %w", err)
 	}

@@ -135,6 +135,9 @@ func (r *Reconciler) advance(ctx context.Context, blueprint *v1alpha1.ResourceGr
 	// Serve the revision, and publish it in the provider's workspace.
 	published, didCompile := blueprint.Status.Revision, meta.IsStatusConditionTrue(blueprint.Status.Conditions, v1alpha1.ConditionCompiled)
 	instances, err := r.serveAndPublish(ctx, blueprint, program, revisions)
+	if errors.Is(err, errLoading) && published == program.Revision {
+		return err
+	}
 	if err != nil {
 		setFailed(blueprint, v1alpha1.ConditionPublished, v1alpha1.ReasonPublishFailed, err)
 		return errors.Join(err, r.updateStatus(ctx, blueprint))

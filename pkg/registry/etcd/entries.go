@@ -14,6 +14,9 @@ import (
 // pageSize keeps an answer of etcd below 100 MiB, also with objects of the largest size.
 const pageSize = 64
 
+// maxPages lets pages grow for very many keys: etcd counts all remaining ones for each page.
+const maxPages = 500
+
 // ObjectKey is the key of an API object, taken apart.
 type ObjectKey struct {
 	ExportCluster logicalcluster.Name
@@ -70,9 +73,10 @@ func (b *Backend) Revisions(ctx context.Context, key string) (created, written i
 // eachStored reads page by page, all at the revision of the first.
 func (b *Backend) eachStored(ctx context.Context, handle func(key string, stored *mvccpb.KeyValue) error) error {
 	prefix := b.prefix + "/"
-	end, revision := clientv3.GetPrefixRangeEnd(prefix), int64(0)
+	end := clientv3.GetPrefixRangeEnd(prefix)
+	var revision, keys int64
 	for key := prefix; ; {
-		page, err := b.client.KV.Get(ctx, key, clientv3.WithRange(end), clientv3.WithLimit(pageSize), clientv3.WithRev(revision))
+		page, err := b.client.KV.Get(ctx, key, clientv3.WithRange(end), clientv3.WithLimit(max(pageSize, keys/maxPages)), clientv3.WithRev(revision))
 		if err != nil {
 			return fmt.Errorf("reading from etcd: %w", err)
 		}
@@ -86,7 +90,7 @@ func (b *Backend) eachStored(ctx context.Context, handle func(key string, stored
 		}
 		key = string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"
 		if revision == 0 {
-			revision = page.Header.Revision
+			revision, keys = page.Header.Revision, page.Count
 		}
 	}
 }
