@@ -3,6 +3,7 @@ package compose
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -67,8 +68,12 @@ func (w *work) prepareNamespace(ctx context.Context, child v1alpha1.ObjectKey) e
 
 // ensureHostNamespaces records an event for each namespace that can't be set up, and returns the last of these errors.
 func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (last error) {
-	// A pipeline's pass only keeps cached children if it changes nothing. The resync finds a namespace that has gone without an event.
-	if w.request.Program.Pipeline != nil && len(w.cached()) > 0 && w.setup.IsEmpty(w.request.subject()) {
+	// A pipeline's pass only keeps cached children if it changes nothing. A missing Secret may have gone with its namespace.
+	lacksSecret := slices.ContainsFunc(plan.Connections, func(node engine.NodePlan) bool {
+		return node.Reference != nil && len(w.references[node.Reference.Key()].Objects) == 0
+	})
+	isResting := w.request.Program.Pipeline != nil && len(w.cached()) > 0 && !lacksSecret
+	if isResting && w.setup.IsEmpty(w.request.subject()) {
 		return nil
 	}
 	for _, failure := range w.setup.Ensure(ctx, w.request.subject(), plan, w.move != nil) {
