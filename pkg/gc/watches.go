@@ -28,8 +28,8 @@ type watched struct {
 //
 // No change of an object that an instance refers to is missed, because two things hold:
 //
-//   - The index knows what an instance refers to before the instance reads it, and it reads the API server itself. So an event
-//     that came too early to find the instance is about a version that the read returns, or an older one.
+//   - The index knows what an instance refers to before the instance reads it, and an event removes the cached object before it looks
+//     for instances. So one that came too early to find the instance is about a version that the read returns, or an older one.
 //   - Once a watch has listed for the first time, all instances that refer to its resource by then have a pass. Whatever
 //     happened between a read and the list needs no event. Later changes have one: the watch begins at the list's
 //     version, and after a cut the differences to what was known are delivered.

@@ -18,7 +18,7 @@ import (
 func expectCheapEvent(t *testing.T, host terminal, child string) {
 	t.Helper()
 	const calls, passes = "krop_plane_calls_total{", `krop_gc_passes_total{result="synced"}`
-	round := 0
+	round, lastCheap := 0, -1
 	eventually(t, "at most one request", func() string {
 		round++
 		callsBefore, passesBefore := metricSum(t, calls), metricSum(t, passes)
@@ -26,6 +26,10 @@ func expectCheapEvent(t *testing.T, host terminal, child string) {
 		poll.Within(patience).Holds(t, "the event has had its pass", func() bool { return metricSum(t, passes) > passesBefore })
 		if took := metricSum(t, calls) - callsBefore; took > 1 {
 			return fmt.Sprint(took, " requests")
+		}
+		if lastCheap != round-1 { // a pass that was under way may have ended
+			lastCheap = round
+			return "only one cheap round"
 		}
 		return "at most one request"
 	})
