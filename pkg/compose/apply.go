@@ -48,7 +48,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	// Dry-run the output of functions before the first write: it may never settle.
 	plan = w.rehearse(ctx, plan)
 	// Namespaces come before the children in them. One that fails does not stop the other children.
-	namespaceErr := w.ensureHostNamespaces(ctx, plan)
+	sideErr := w.ensureHostNamespaces(ctx, plan)
 
 	// Each round writes one level of dependencies.
 	for {
@@ -78,6 +78,8 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		if stored, err = w.recordIdentities(ctx, plan, stored, statuses); err != nil {
 			return nil, err
 		}
+		// Orphans must show a restore before other data takes their place.
+		sideErr = cmp.Or(sideErr, w.markLeft(ctx, plan, next))
 		// This follows all reads, so that a replica that stood still overwrites nothing with outdated values.
 		if err := w.checkCurrent(ctx, next, stored); err != nil {
 			return nil, err
@@ -91,8 +93,8 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 
 	// The status comes last, since it describes all that was written.
 	result, err = w.conclude(ctx, plan, stored, statuses)
-	if namespaceErr != nil && result.Err == nil {
-		result.Warnings, result.Err = append(result.Warnings, namespaceErr.Error()), namespaceErr
+	if sideErr != nil && result.Err == nil {
+		result.Warnings, result.Err = append(result.Warnings, sideErr.Error()), sideErr
 	}
 	return result, err
 }

@@ -94,7 +94,7 @@ func (r Request) holdToken(newest int64) string {
 func (w *work) turnsBack(state *childState, planned *attempt) bool {
 	live := state.live
 	if live != nil && w.request.isOlderThan(live) {
-		wasLeft := hashOf(live) == "" // by a release or a move
+		wasLeft := hashOf(live) == "" // by a release, a move or markLeft
 		return planned == nil || wasLeft || !keepsSafeguards(planned.child.Object, live) || w.mayChangeContent(state, *planned)
 	}
 	switch {

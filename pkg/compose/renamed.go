@@ -39,19 +39,20 @@ func (r reading) isUnlisted() bool { return r.row.Name == "" }
 
 func (r reading) isLost() bool { return plane.IsGone(r.err) && r.row.UID != "" }
 
-func (r Request) mayShowRestore(child reading) bool {
-	if child.object == nil {
-		return child.isLost()
+// showsSuccessor says whether a child is a sign that another instance had taken this one's place, even if its old data is still there.
+func (r Request) showsSuccessor(child reading) bool {
+	if child.object != nil && child.row.UID != "" && deletion.OtherWriterOf(child.object, r.Instance, r.instanceKey(), v1alpha1.ComposedResource{}) != "" {
+		return true
 	}
-	return r.isOlderThan(child.object)
+	// A parent that has replaced a nested instance is restored with it, and the successor had another name.
+	return IsNestedInstance(r.Instance) && (child.isLost() || child.object != nil && r.isOlderThan(child.object))
 }
 
 // withRenamed adds the newer children that lie beside data which may be outdated, and that the inventory lacks.
 func (w *work) withRenamed(ctx context.Context, readings []reading) []reading {
 	var renamed []reading
 	searched := sets.New[v1alpha1.ObjectKey]()
-	// A parent that has replaced a nested instance is restored with it. If the old data was kept, only its siblings may show that.
-	mayBeReplaced := IsNestedInstance(w.request.Instance) && slices.ContainsFunc(readings, w.request.mayShowRestore)
+	mayBeReplaced := slices.ContainsFunc(readings, w.request.showsSuccessor)
 	for _, data := range readings {
 		mayBeOutdated := data.isLost() || mayBeReplaced
 		if !mayBeOutdated || !mayHoldData(data.row) || searched.Has(place(data.key)) {

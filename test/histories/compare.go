@@ -21,7 +21,7 @@ func (g *graph) verdict(p *position) (end *position, _ []judge.Violation) {
 	}
 }
 
-// losesMoreThanWithout compares a history with the one that lacks its crashes, its lags and some events. Both must accept the same requests.
+// losesMoreThanWithout compares a history with the one that lacks some events. Crashes and lags are delays. Both must accept the same requests.
 func (g *graph) losesMoreThanWithout(omitted trait, end *position) bool {
 	lost, path := end.lost(), end.path()
 	if len(lost) == 0 {
@@ -35,7 +35,11 @@ func (g *graph) losesMoreThanWithout(omitted trait, end *position) bool {
 		if p.move.event.traits&omitted != 0 || p.transition.answer != nil {
 			continue
 		}
-		plain = g.next(plain, move{event: p.move.event})
+		same := p.move
+		if omitted == delay {
+			same = move{event: p.move.event}
+		}
+		plain = g.next(plain, same)
 		if plain == nil || plain.transition.answer != nil {
 			return false
 		}

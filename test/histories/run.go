@@ -116,6 +116,25 @@ func (s *search) replay(t *testing.T) {
 	}
 }
 
+// longerHistories need safeguards that no history of three events reaches.
+var longerHistories = []string{
+	"unlist,rename,list,restore", "drop,rename,add,restore", "protect,backup,rename,restore", "restore-oldest,rename,apply,restore",
+}
+
+func (s *search) checkLonger(t *testing.T) {
+	for _, written := range longerHistories {
+		moves, err := parseHistory(written)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if p := s.follow(s.root, moves); p != nil { // some shapes lack an event
+			if _, violations := s.verdict(p); len(violations) > 0 {
+				t.Errorf("-histories.replay=%s: %s", written, violations)
+			}
+		}
+	}
+}
+
 func (s *search) explore(t *testing.T, options Options, shapeNumber uint64) {
 	if *recordFlag != "" {
 		s.record = map[string]string{}
@@ -123,6 +142,7 @@ func (s *search) explore(t *testing.T, options Options, shapeNumber uint64) {
 	}
 	s.enumerate(s.root, options.Length)
 	enumerated := s.visited
+	s.checkLonger(t)
 	for i := range options.Samples { // with a generator each, so that a change in one sample leaves the others
 		s.sample(rand.New(rand.NewPCG(*seedFlag, shapeNumber<<32+uint64(i))), options.SampleLength, i%lagOdds == 0)
 	}

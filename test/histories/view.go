@@ -19,6 +19,7 @@ var wayOut = regexp.MustCompile(`the annotation |ask the provider to `)
 func viewOf(all objects, edition judge.Edition) judge.View {
 	view := judge.View{Edition: edition, Unlisted: !isListed(all[profileKey].object), Data: plantedIn(all)}
 	for _, at := range all.keys(onHost, applications) {
+		view.HasApplication = true
 		if text(all[at].object, "spec", "version") != text(all[at].object, "status", "version") {
 			view.Waiting = true
 		}

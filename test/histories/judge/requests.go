@@ -25,8 +25,11 @@ type asked struct {
 	released bool
 	// hadPolicy says that such a policy has applied to it at some time.
 	hadPolicy bool
-	// unguarded says that a restored instance has made it, which lacks the safeguards of the latest file.
+	// unguarded says that a restored instance has made it, which lacks the safeguards of the latest file, or that these came
+	// while it was stray.
 	unguarded bool
+	// stray says that its instance has gone, and that no other has taken it back.
+	stray bool
 }
 
 func (a asked) toGo() bool { return a.dropped || a.deleted || a.consented || a.deletedAsOrphan }
@@ -74,7 +77,7 @@ func (a asked) after(step Step, data Data) asked {
 	before := step.Before
 	switch step.Request {
 	case Write:
-		a.unguarded = false
+		a.unguarded = a.stray && before.Exists && (a.unguarded || !a.hadPolicy)
 		if before.File.Dropped && !step.File.Dropped && !before.Unlisted { // the request stands until the data is wanted again
 			a.dropped = false
 		} else if step.File.Dropped && isDroppedBy(step, data) {
@@ -117,6 +120,10 @@ func (j *Judge) noteResult(step Step) {
 		if stored := step.After.File; !isKnown {
 			a.unguarded = stored.Policy != j.File.Policy || stored.Protected != j.File.Protected
 		}
+		if a.stray && data.InUse && step.Request != Restore {
+			a.unguarded = false
+		}
+		a.stray = !data.InUse && (a.stray || !step.After.Exists)
 		if j.File.Policy != "" || data.KeptByPolicy {
 			a.hadPolicy = true
 		}

@@ -101,7 +101,7 @@ func (j Judge) checkSurvivor(step Step, uid string) Violation {
 	a, data := j.asked[uid], step.After.Data[uid]
 	isWanted := step.After.wants(data)
 	switch {
-	case step.Request == Restore && step.After.Ready && j.Counts(data) && isSwapped(step, uid) && !j.unfinished:
+	case step.Request == Restore && step.After.Ready && j.Counts(data) && j.isSwapped(step, uid) && !j.unfinished:
 		return ReadyWithout
 	case isWanted && step.After.Ready && !data.InUse:
 		return ReadyWithout
@@ -117,12 +117,15 @@ func (j Judge) checkSurvivor(step Step, uid string) Violation {
 }
 
 // isSwapped says whether the step has put an object of the other edition in the place of data that was in use.
-func isSwapped(step Step, uid string) bool {
+func (j Judge) isSwapped(step Step, uid string) bool {
 	before := step.Before.Data[uid]
 	if !before.Revised || !before.InUse || step.After.Data[uid].InUse {
 		return false
 	}
 	for other, data := range step.After.Data {
+		if j.asked[other].stray && !step.Before.HasApplication { // another instance is back with its own data, and the two share no child
+			continue
+		}
 		if !step.Before.Data[other].InUse && data.Revised && data.InUse && data.Renamed != before.Renamed {
 			return true
 		}

@@ -51,6 +51,8 @@ type View struct {
 	Edition Edition
 	// Unlisted says that the provider's profile lacks the optional data, and Waiting that the application is not ready.
 	Unlisted, Waiting bool
+	// HasApplication says that there is a child whose name no edition changes.
+	HasApplication bool
 	// Lagging says that krop has not been told of some change yet. That excuses a delay, and no loss.
 	Lagging bool
 
