@@ -123,7 +123,8 @@ func (w *work) newerBeside(ctx context.Context, row v1alpha1.ComposedResource) (
 	for _, object := range objects {
 		key := row.Key()
 		key.Name = object.GetName()
-		if w.row(key) != nil || isTerminating(object) || fate.Marked(object).Mark == v1alpha1.DataNone {
+		// krop may not have seen the finalizer yet that shows the object's data.
+		if w.row(key) != nil || isTerminating(object) || fate.OfUnlisted(key, nil, object, false).Mark == v1alpha1.DataNone {
 			continue
 		}
 		if writer := w.successorOn(ctx, object, row); writer != "" || w.request.isOlderThan(object) {
@@ -140,7 +141,7 @@ func (w *work) successorOn(ctx context.Context, object *unstructured.Unstructure
 	if row.UID != "" && object.GetCreationTimestamp().Time.Before(instance.GetCreationTimestamp().Time) {
 		return "" // the row's child is newer
 	}
-	if writer := w.request.otherWriterOf(object, v1alpha1.ComposedResource{}); writer != "" {
+	if writer := deletion.OtherWriterOf(object, instance, w.request.instanceKey(), v1alpha1.ComposedResource{}); writer != "" {
 		return writer
 	}
 	// The successor of a nested instance can have another name, which the parent has chosen. A sibling would be stored.

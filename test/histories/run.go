@@ -119,6 +119,7 @@ func (s *search) replay(t *testing.T) {
 // longerHistories need safeguards that no history of three events reaches.
 var longerHistories = []string{
 	"unlist,rename,list,restore", "drop,rename,add,restore", "protect,backup,rename,restore", "restore-oldest,rename,apply,restore",
+	"drop,rename,add~,restore", "delete,rename,apply~,restore",
 }
 
 func (s *search) checkLonger(t *testing.T) {
