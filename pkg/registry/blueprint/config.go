@@ -118,6 +118,6 @@ func New(config Config) (*REST, *Reconciler) {
 	if config.Compiler != nil {
 		config.Compiler.stores = shared
 	}
-	reconciler := &Reconciler{stores: shared, since: time.Now()}
+	reconciler := &Reconciler{stores: shared, since: time.Now(), summaries: &summaryCache{}}
 	return &REST{Store: config.Blueprints.Main, Config: config, stores: shared, reconciler: reconciler}, reconciler
 }

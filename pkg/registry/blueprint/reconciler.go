@@ -41,7 +41,7 @@ type Reconciler struct {
 	// since is when this replica began to follow the instances.
 	since time.Time
 	// summaries are only kept while a rollout progresses, since they take memory for each instance.
-	summaries summaryCache
+	summaries *summaryCache
 }
 
 // Reconcile brings a stored blueprint into the state that it should have. If nothing has changed, it only makes a few reads. exists says
