@@ -3,13 +3,16 @@ package migrate
 import (
 	"errors"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/rand"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -87,6 +90,14 @@ func TestACompositeThatWasResumedKeepsItsResources(t *testing.T) {
 	s.transfer.Phase = phasePaused
 	s.says(s.run.move(s.ctx, s.transfer), "has unpaused")
 	s.isUnchanged(configMaps, before)
+
+	resumed := s.get(crates, s.root.Composite.Name)
+	poll.Within(time.Minute).Succeeds(t, func() error {
+		if _, err := s.of(crates).Update(s.ctx, resumed, metav1.UpdateOptions{DryRun: dryRun}); !apierrors.IsForbidden(err) {
+			return errors.Join(errors.New("the guard does not refuse the composite"), err)
+		}
+		return nil
+	})
 }
 
 func TestAResourceOfAnotherInstanceIsNeitherReleasedNorGivenBack(t *testing.T) {

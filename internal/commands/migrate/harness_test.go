@@ -201,10 +201,11 @@ func (s *scene) patch(resource schema.GroupVersionResource, name, format string,
 
 func (s *scene) erase(resource schema.GroupVersionResource, name string) {
 	s.Helper()
-	if s.get(resource, name) != nil {
+	// A guard refuses updates of a composite for up to a second after its removal. It never refuses a delete.
+	if live := s.get(resource, name); live != nil && len(live.GetFinalizers()) > 0 {
 		s.patch(resource, name, "metadata: {finalizers: null}")
-		s.must(remove(s.ctx, s.of(resource), name, metav1.DeleteOptions{}))
 	}
+	s.must(remove(s.ctx, s.of(resource), name, metav1.DeleteOptions{}))
 }
 
 func (s *scene) says(got any, parts ...string) {
