@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -19,14 +20,21 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// pageSize lets objects of 80 KiB fit into the bound on the bytes of a list.
-const pageSize = 100
+const (
+	// pageSize lets objects of 80 KiB fit into the bound on the bytes of a list.
+	pageSize = 100
+	// proofPatience is how long one request reads kinds before it stops waiting for their indexes, and lists. Each takes about a
+	// second, so an instance with many kinds would otherwise use up the time of a write.
+	proofPatience = 8 * time.Second
+)
 
 // Holders finds the objects on one plane that have a name. Those from before an upgrade, or newer than a restored backup, may have no
 // record. It reads each kind once, so it is for one request. The zero value is ready. Safe for concurrent use.
 type Holders struct {
 	mutex  sync.Mutex
 	byKind map[censusKey]*census
+	// spent is the time that reading them has taken.
+	spent time.Duration
 }
 
 type censusKey struct {
@@ -60,7 +68,8 @@ func holderOf(object *unstructured.Unstructured, external External) holder {
 // census is a selector that a plane shows each object to, so that it need not keep them all.
 type census struct {
 	labels.Selector
-	index *index
+	index    *index
+	patience time.Duration
 	// onlyIn is set if krop may not list all namespaces.
 	onlyIn string
 }
@@ -70,7 +79,7 @@ func (c *census) Visit(object *unstructured.Unstructured) { c.index.put(object) 
 
 // ReadFeed implements feed.Reader.
 func (c *census) ReadFeed(ctx context.Context, from feed.Feed) error {
-	read, err := hostIndexes.read(ctx, from, c.index.reading)
+	read, err := hostIndexes.read(ctx, from, c.index.reading, c.patience)
 	if err == nil {
 		c.index = read
 	}
@@ -87,14 +96,16 @@ func (h *Holders) find(ctx context.Context, at plane.Plane, child plane.Object, 
 	for _, like := range append([]plane.Object{child}, relatedTo(child, rule)...) {
 		key := censusKey{like.GVR.GroupResource(), external.reading()}
 		if !h.byKind[key].has(like.Namespace) {
-			all := &census{Selector: labels.Everything(), index: newIndex(key.reading)}
+			all := &census{Selector: labels.Everything(), index: newIndex(key.reading), patience: proofPatience - h.spent}
 			add := all.addRelated
 			if like == child {
 				add = all.add
 			}
+			began := time.Now()
 			if err := add(ctx, at, like); err != nil {
 				return nil, err
 			}
+			h.spent += time.Since(began)
 			h.byKind[key] = all
 		}
 		found = append(found, h.byKind[key].index.overlapping(external)...)

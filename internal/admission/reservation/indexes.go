@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// minWatched is the size from which a kind keeps its index. A few pages are listed much sooner than a bookmark arrives.
-	minWatched = 500
+	// minWatched is the size from which a kind keeps its index. Up to one page, a list takes fewer requests than the proof of an index.
+	minWatched = pageSize + 1
 	// maxIndexBytes bounds all indexes that are kept, to about 50,000 names. Kinds that don't fit are listed.
 	maxIndexBytes = 64 << 20
 	// indexLifetime ends the watch of a kind that nobody asks for any more. Any other kind costs one list in that time.
@@ -35,11 +35,12 @@ type watchKey struct {
 	reading
 }
 
-// read returns an index with all changes from before the call. It lists unless that is proven of one that it has kept.
-func (s *indexes) read(ctx context.Context, from feed.Feed, by reading) (*index, error) {
+// read returns an index with all changes from before the call. It lists unless that is proven of one that it has kept. It waits
+// for that proof no longer than patience.
+func (s *indexes) read(ctx context.Context, from feed.Feed, by reading, patience time.Duration) (*index, error) {
 	key := watchKey{from.ID(), by}
 	if kept := s.get(key); kept != nil {
-		isFresh, err := kept.isFresh(ctx, from)
+		isFresh, err := kept.isFresh(ctx, from, patience)
 		if err != nil {
 			return nil, err
 		}

@@ -36,6 +36,7 @@ type laggingHost struct {
 	long                      scriptedStream
 	lacksBookmarks            bool
 	watchError, versionsError error
+	patience                  time.Duration
 	lists, watches            atomic.Int32
 }
 
@@ -57,7 +58,7 @@ func (s scriptedStream) Next() (watch.EventType, *unstructured.Unstructured, err
 }
 
 func newLaggingHost(t *testing.T) *laggingHost {
-	h := &laggingHost{t: t, indexes: &indexes{memory: semaphore.NewWeighted(2 * watchBytes)}}
+	h := &laggingHost{t: t, patience: proofPatience, indexes: &indexes{memory: semaphore.NewWeighted(2 * watchBytes)}}
 	for i := range minWatched {
 		h.write(strconv.Itoa(i), "other")
 	}
@@ -111,7 +112,7 @@ func (h *laggingHost) Watch(_ context.Context, after string, lifetime time.Durat
 
 func (h *laggingHost) expect(holders int) {
 	h.t.Helper()
-	read, err := h.indexes.read(h.t.Context(), h, reading{})
+	read, err := h.indexes.read(h.t.Context(), h, reading{}, h.patience)
 	if err != nil {
 		h.t.Error(err)
 	} else if got := len(read.overlapping(hostName("shop"))); got != holders {
@@ -127,6 +128,7 @@ func TestAnIndexIsOnlyUsedIfItIsProvenFresh(t *testing.T) {
 	}{
 		"the watch lags":       {func(*laggingHost) {}, 0},
 		"no bookmark comes":    {func(h *laggingHost) { h.lacksBookmarks = true }, 1},
+		"no time is left":      {func(h *laggingHost) { h.patience = 0 }, 1},
 		"the right is revoked": {func(h *laggingHost) { h.watchError = errors.New("forbidden") }, 1},
 		"its lifetime is over": {func(*laggingHost) { time.Sleep(indexLifetime) }, 1},
 		"it has grown too far": {func(h *laggingHost) { h.long.events <- h.write("1", strings.Repeat("a", watchBytes)) }, 1},
@@ -173,7 +175,7 @@ func TestAnIndexDoesNotAnswerForAHostThatFails(t *testing.T) {
 	h := newLaggingHost(t)
 	h.expect(0)
 	h.versionsError = errors.New("another identity")
-	if _, err := h.indexes.read(t.Context(), h, reading{}); !errors.Is(err, h.versionsError) {
+	if _, err := h.indexes.read(t.Context(), h, reading{}, h.patience); !errors.Is(err, h.versionsError) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -47,7 +47,7 @@ type watchedIndex struct {
 }
 
 // isFresh says whether the index has every change that a list would show if it began now.
-func (w *watchedIndex) isFresh(ctx context.Context, from feed.Feed) (bool, error) {
+func (w *watchedIndex) isFresh(ctx context.Context, from feed.Feed, patience time.Duration) (bool, error) {
 	before := w.version.Load()
 	version, err := from.Version(ctx)
 	if err != nil {
@@ -59,7 +59,9 @@ func (w *watchedIndex) isFresh(ctx context.Context, from feed.Feed) (bool, error
 		return false, nil
 	}
 	if w.lags(wanted) {
-		w.catchUp(ctx, from, wanted)
+		waiting, stop := context.WithTimeout(ctx, patience)
+		defer stop()
+		w.catchUp(waiting, from, wanted)
 	}
 	return w.version.Load() >= wanted && !w.hasEnded.Load(), nil
 }
