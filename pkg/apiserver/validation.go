@@ -177,8 +177,8 @@ func (o *Options) validateLimits() []error {
 	if o.ChildCacheBytes < 0 {
 		problems = append(problems, errors.New("--child-cache-bytes must not be negative"))
 	}
-	if o.MaxMemoryPerWorkspace < 0 {
-		problems = append(problems, errors.New("--max-memory-per-workspace must not be negative"))
+	if o.MaxMemoryPerWorkspace != 0 && o.MaxMemoryPerWorkspace < 1<<20 {
+		problems = append(problems, errors.New("--max-memory-per-workspace is in bytes, and must be 0 or at least 1048576"))
 	}
 	if o.Resync <= 0 {
 		problems = append(problems, errors.New("--resync must be positive"))

@@ -35,7 +35,7 @@ const (
 var (
 	errLoading     = errors.New("krop is still measuring the stored objects. Try again later")
 	errMemoryShort = errors.New(budget.Prefix + "krop is close to its memory limit, and stores nothing more. Try again later, or tell krop's administrator")
-	errFull        = errors.New(budget.Prefix + "the memory for the workspace's objects in krop exceeds the limit")
+	errFull        = errors.New(budget.Prefix + "the memory for the workspace's objects in krop would exceed the limit")
 )
 
 // Config configures a Budget.
@@ -73,8 +73,17 @@ func newBudget(config Config, of heap) *Budget {
 func (b *Budget) Run(ctx context.Context) {
 	var reporting sync.WaitGroup
 	defer reporting.Wait()
-	reporting.Go(func() { wait.UntilWithContext(ctx, b.report, reportPeriod) })
+	reporting.Go(func() {
+		b.awaitLoaded(ctx) // the heap is reported in any case
+		wait.UntilWithContext(ctx, b.report, reportPeriod)
+	})
 	b.follow(ctx)
+}
+
+// awaitLoaded says whether the first count has ended within loadTimeout.
+func (b *Budget) awaitLoaded(ctx context.Context) bool {
+	isLoaded := func(context.Context) (bool, error) { return b.loaded.Load(), nil }
+	return wait.PollUntilContextTimeout(ctx, catchUpInterval, loadTimeout, true, isLoaded) == nil
 }
 
 // reserveIfAmple is the usual case: a tenth of the budget stays free, so the last few events don't matter.
@@ -84,15 +93,15 @@ func (b *Budget) reserveIfAmple(r *reservation) bool {
 
 // reserve fails with errLoading, errFull or errMemoryShort. The caller settles the reservation in any case.
 func (b *Budget) reserve(ctx context.Context, r *reservation) error {
-	isLoaded := func(context.Context) (bool, error) { return b.loaded.Load(), nil }
-	if wait.PollUntilContextTimeout(ctx, catchUpInterval, loadTimeout, true, isLoaded) != nil {
+	if !b.awaitLoaded(ctx) {
 		return errLoading
 	}
 	b.catchUp(ctx)
 	if !b.ledger.reserve(r, b.config.PerWorkspace) {
 		rejections.WithLabelValues(limitOfWorkspace).Inc()
-		return fmt.Errorf("%w of %.1f MiB. Delete or shrink some, or ask krop's administrator to raise --max-memory-per-workspace",
-			errFull, float64(b.config.PerWorkspace)/(1<<20))
+		const advice = "Delete or shrink some, or ask krop's administrator to raise --max-memory-per-workspace"
+		return fmt.Errorf("%w of %s: they take %s, and this one needs %s. %s",
+			errFull, readable(b.config.PerWorkspace), readable(b.ledger.sumOf(r.key.workspace)), readable(r.bytes+r.extra), advice)
 	}
 	if isShort(b.heap) {
 		b.heap.refresh()
@@ -100,4 +109,11 @@ func (b *Budget) reserve(ctx context.Context, r *reservation) error {
 		return errMemoryShort
 	}
 	return nil
+}
+
+func readable(bytes int64) string {
+	if bytes < 1<<20 {
+		return fmt.Sprintf("%.1f KiB", float64(bytes)/(1<<10))
+	}
+	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
 }

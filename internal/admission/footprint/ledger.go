@@ -1,6 +1,7 @@
 package footprint
 
 import (
+	"maps"
 	"sync"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -134,14 +135,14 @@ func (l *ledger) settle(r *reservation, revision int64) {
 	l.set(r.key, next)
 }
 
-// largest is the workspace with the highest sum.
-func (l *ledger) largest() (workspace logicalcluster.Name, bytes int64) {
+func (l *ledger) sumOf(workspace logicalcluster.Name) int64 {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	for name, sum := range l.sums {
-		if sum > bytes {
-			workspace, bytes = name, sum
-		}
-	}
-	return workspace, bytes
+	return l.sums[workspace]
+}
+
+func (l *ledger) allSums() map[logicalcluster.Name]int64 {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	return maps.Clone(l.sums)
 }

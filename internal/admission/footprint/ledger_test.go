@@ -12,7 +12,7 @@ func TestAWriteCountsOnceWheneverItsEventArrives(t *testing.T) {
 		}
 		l.settle(&reservation{key: key, bytes: 50}, 2)
 		for i := eventsBefore; i < len(sizes); i++ {
-			if _, got := l.largest(); got != want {
+			if got := l.sumOf(key.workspace); got != want {
 				t.Errorf("settled after %d events: %d bytes before event %d, want %d", eventsBefore, got, i, want)
 			}
 			l.observe(key, sizes[i], int64(i+1))

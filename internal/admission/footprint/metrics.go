@@ -54,12 +54,15 @@ var (
 )
 
 func (b *Budget) report(ctx context.Context) {
-	workspace, bytes := b.ledger.largest()
+	var largest int64
+	for workspace, bytes := range b.ledger.allSums() {
+		largest = max(largest, bytes)
+		if bytes > b.config.PerWorkspace/100*logPercent {
+			klog.FromContext(ctx).Info("a workspace fills its memory budget", "cluster", workspace, "bytes", bytes)
+		}
+	}
 	liveGauge.Set(float64(b.heap.live()))
 	limitGauge.Set(float64(b.heap.limit()))
 	budgetGauge.Set(float64(b.config.PerWorkspace))
-	largestGauge.Set(float64(bytes))
-	if bytes > b.config.PerWorkspace/100*logPercent {
-		klog.FromContext(ctx).Info("a workspace fills its memory budget", "cluster", workspace)
-	}
+	largestGauge.Set(float64(largest))
 }
