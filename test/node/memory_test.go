@@ -62,8 +62,9 @@ func exhaust(t *testing.T, s site, costly shape) {
 	w.step("listing", w.listAtOnce)
 	w.step("listing in turn", w.listInTurn)
 
-	// With the chart's one replica, nobody is served during a restart.
-	s.host.run("kubectl delete", s.kropPods(), timeout)
+	// With the chart's one replica, nobody is served during a restart. The successor of a deleted Pod would find the data still locked.
+	s.kubectl("rollout restart deployment/krop")
+	s.kubectl("rollout status deployment/krop", timeout)
 	s.host.await("true", "kubectl get", s.kropPods(), "-o 'jsonpath={.items[*].status.containerStatuses[0].ready}'")
 	eventually.Succeeds(t, w.serveNeighbour)
 	w.step("starting", func() {
