@@ -96,7 +96,7 @@ func TestWatchAnnouncesChildrenOfTheBlueprintAndResumesAfterCuts(t *testing.T) {
 	expect(watch.Modified, "during")
 
 	// A cut after which the server no longer knows the version: what happened meanwhile is announced, nothing else.
-	cut(proxy)
+	hasListed := cut(proxy)
 	create("meanwhile", ns)
 	at := plane.Object{GVR: configMaps, Namespace: ns, Name: "before"}
 	live, err := p.Get(t.Context(), at)
@@ -106,6 +106,7 @@ func TestWatchAnnouncesChildrenOfTheBlueprintAndResumesAfterCuts(t *testing.T) {
 	if _, err := p.Delete(t.Context(), at, only(live.GetUID())); err != nil {
 		t.Fatal(err)
 	}
+	eventually(t, "the watch is given up for a list", hasListed)
 	proxy.Fail(nil)
 	expect(watch.Added, "meanwhile")
 	expect(watch.Deleted, "before")
@@ -128,9 +129,13 @@ func TestWatchAnnouncesChildrenOfTheBlueprintAndResumesAfterCuts(t *testing.T) {
 }
 
 // cut ends all watches, and keeps them from going on until the proxy's Fail is reset.
-func cut(proxy *planetest.Workspaces) {
+func cut(proxy *planetest.Workspaces) (hasListed func() bool) {
+	var listed atomic.Bool
 	proxy.Fail(func(w http.ResponseWriter, r *http.Request) bool {
 		if strings.HasPrefix(r.URL.Path, "/services/") && r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/configmaps") {
+			if !r.URL.Query().Has("watch") {
+				listed.Store(true)
+			}
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(http.StatusGone)
 			_, _ = w.Write([]byte(`{"kind":"Status","apiVersion":"v1","status":"Failure","reason":"Expired","code":410}`))
@@ -139,6 +144,7 @@ func cut(proxy *planetest.Workspaces) {
 		return false
 	})
 	proxy.CloseClientConnections()
+	return listed.Load
 }
 
 func TestWatchStartsOnceTheKindIsServed(t *testing.T) {

@@ -99,9 +99,10 @@ func TestWatchAllAnnouncesWhateverAnybodyWrote(t *testing.T) {
 	expectEvents(t, events, "DELETED during of consumer1 map[]")
 
 	// After a cut the server no longer knows the version: differences are told, and the next one is the last of them.
-	cut(proxy)
+	hasListed := cut(proxy)
 	create("meanwhile")
 	remove(before)
+	eventually(t, "the watch is given up for a list", hasListed)
 	proxy.Fail(nil)
 	expectEvents(t, events, "ADDED meanwhile of consumer1 map[for:meanwhile]", "DELETED before of consumer1 map[]")
 	create("last")
