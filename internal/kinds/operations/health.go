@@ -130,12 +130,14 @@ func (p *pass) overdue() trouble {
 		return trouble{}
 	}
 	at, isDue := p.op.Schedule.Due(p.status.Handled, p.now)
+	// A short run can end before any status has counted it as active.
+	hasRun := p.status.Active > 0 || !p.status.LastScheduleTime.Equal(p.current.Status.LastScheduleTime)
 	switch before := meta.FindStatusCondition(p.current.Status.Conditions, v1alpha1.ConditionOverdue); {
 	case isDue && p.status.Trigger == p.op.trigger():
 		return trouble{v1alpha1.ReasonRunOverdue, fmt.Sprintf("the run for %s has not started", at.Format(time.RFC3339))}
 	case p.missed != "":
 		return trouble{v1alpha1.ReasonMissedSchedule, p.missed}
-	case before != nil && before.Reason == v1alpha1.ReasonMissedSchedule && p.status.Active == 0: // until the next run
+	case before != nil && before.Reason == v1alpha1.ReasonMissedSchedule && !hasRun:
 		return trouble{before.Reason, before.Message}
 	default:
 		return trouble{}

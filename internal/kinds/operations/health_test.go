@@ -7,9 +7,11 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/component-base/metrics/testutil"
 
+	"go.opendefense.cloud/krop/internal/api/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -113,5 +115,23 @@ func TestAnOperationThatCannotRunIsCounted(t *testing.T) {
 		value, err := testutil.GetGaugeMetricValue(unhealthy.WithLabelValues(notReady))
 		s.must(err)
 		s.equal(fmt.Sprint(value), want)
+	}
+}
+
+func TestAMissedScheduleEndsWithARunThatWasNeverSeenActive(t *testing.T) {
+	schedule, err := operationspec.ParseSchedule("@hourly", time.UTC)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored := &v1alpha1.Operation{}
+	stored.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionOverdue, Reason: v1alpha1.ReasonMissedSchedule}}
+	op := &compiled{Operation: stored, Compiled: operationspec.Compiled{Schedule: &schedule}}
+	p := &pass{session: &session{executor: &executor{op: op}}, current: stored, now: time.Now()}
+	if p.overdue() == (trouble{}) {
+		t.Error("it has ended without a run")
+	}
+	p.status.LastScheduleTime = new(metav1.NewTime(p.now))
+	if got := p.overdue(); got != (trouble{}) {
+		t.Errorf("got %v after a run", got)
 	}
 }
