@@ -162,22 +162,3 @@ func (c *Cache) objectOf(ctx context.Context, v *version) (runtime.Object, error
 }
 
 func tooOld() *apierrors.StatusError { return apierrors.NewResourceExpired("too old resource version") }
-
-// GuaranteedUpdate begins with the object that the caller knows, or else reads etcd. It doesn't begin with the object in the cache, as
-// the generic store would. That may be stale, and then the update, with all dry runs of children, runs a second time.
-func (c *Cache) GuaranteedUpdate(ctx context.Context, key string, destination runtime.Object, ignoreNotFound bool,
-	preconditions *storage.Preconditions, tryUpdate storage.UpdateFunc, known runtime.Object,
-) error {
-	return c.raw.GuaranteedUpdate(ctx, key, destination, ignoreNotFound, preconditions, tryUpdate, known)
-}
-
-// Delete begins with the cached object, which saves a read. If etcd has another version, the storage validates that one.
-func (c *Cache) Delete(ctx context.Context, key string, out runtime.Object, preconditions *storage.Preconditions,
-	validate storage.ValidateObjectFunc, _ runtime.Object, opts storage.DeleteOptions,
-) error {
-	cached := c.current.get(key)
-	if cached != nil {
-		cached = cached.DeepCopyObject()
-	}
-	return c.raw.Delete(ctx, key, out, preconditions, validate, cached, opts)
-}
