@@ -13,7 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
+	apiruntime "k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/apiserver/pkg/storage"
 
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
@@ -131,4 +133,30 @@ func TestALargeKindIsReadInPagesAndKeptOnce(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestLargeWritesLeaveNoBacklogOfEvents(t *testing.T) {
+	store := newStore(t, newKind(t, definition(t, newGroup())))
+	ctx := in(t.Context(), one, namespace)
+	key, stored := store.Main.KeyRootFunc(ctx)+"a", store.Main.Storage.Storage
+	object := decoded(store.Kind, "a", with(slices.Repeat([]any{map[string]any{"name": "a"}}, 2000), "spec", "ports"))
+	object.SetNamespace(namespace)
+	object.SetAnnotations(map[string]string{clusterAnnotation: one.String()})
+	written := &unstructured.Unstructured{}
+	isCached := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if cached := listAll(t, ctx, store, "0").GetResourceVersion(); revision(t, cached) < revision(t, written.GetResourceVersion()) {
+			t.Errorf("the cache is at %s after the write of %s", cached, written.GetResourceVersion())
+		}
+	}
+	label := storage.SimpleUpdate(func(old apiruntime.Object) (apiruntime.Object, error) {
+		old.(*unstructured.Unstructured).SetLabels(labels.Set{"edited": "yes"})
+		return old, nil
+	})
+	isCached(stored.Create(ctx, key, object, written, 0))
+	isCached(stored.GuaranteedUpdate(ctx, key, written, false, nil, label, nil))
+	isCached(stored.Delete(ctx, key, written, nil, storage.ValidateAllObjectFunc, nil, storage.DeleteOptions{}))
 }
