@@ -32,7 +32,7 @@ var deletesOtherThings = map[string]string{
 	"internal/deletion/orphan/store.go request":               "only stores a request; a finalizer holds the object",
 	"pkg/kcp/shardsofconsumers.go saveOne":                    "a record of krop's own",
 	"pkg/kcp/deniedexport.go Delete":                          "passes on a call of a plane; its callers are checked",
-	"internal/storage/watchcache/cache.go Delete":             "passes on a call of a store; its callers are checked",
+	"internal/storage/watchcache/writes.go Delete":            "passes on a call of a store; its callers are checked",
 	"pkg/apiserver/lists.go DeleteCollection":                 "passes on a user's request",
 	"pkg/apiserver/lists.go collectionDeleteHandler":          "passes on a user's request",
 	"pkg/plane/cached.go Delete":                              "passes on a call of a plane; its callers are checked",
