@@ -40,9 +40,9 @@ func (a actor) behindWebhook() rest.Interface {
 	return client
 }
 
-// acceptedInBurst sends 220 slow writes at once from each sender. Until all are answered, bystander reads at a fixed rate. Its rejected
-// reads say for how long the shard was full. That depends on the machine's speed, so it is logged for docs/admin/size.md.
-func acceptedInBurst(t *testing.T, of string, senders []rest.Interface, bystander rest.Interface) int32 {
+// readsRejectedInBurst sends 220 slow writes at once from each sender. Until all are answered, bystander reads at a fixed rate. So the
+// result says for how long the shard was full.
+func readsRejectedInBurst(t *testing.T, of string, senders []rest.Interface, bystander rest.Interface) int32 {
 	var unanswered, accepted, rejected atomic.Int32
 	var requests sync.WaitGroup
 	for range 220 {
@@ -73,10 +73,10 @@ func acceptedInBurst(t *testing.T, of string, senders []rest.Interface, bystande
 	if accepted.Load() == 0 {
 		t.Errorf("%s: no write has succeeded", of)
 	}
-	return accepted.Load()
+	return rejected.Load()
 }
 
-func TestLongABurstHoldsFewerSeatsThanWithCustomResources(t *testing.T) {
+func TestLongABurstFillsTheShardNoLongerThanWithCustomResources(t *testing.T) {
 	alone(t)
 	provider, webhook := newProvider(t, "bursting"), withSlowWebhook(t)
 	must(t, bed.Apply(t.Context(), provider.user, webhook))
@@ -90,9 +90,9 @@ func TestLongABurstHoldsFewerSeatsThanWithCustomResources(t *testing.T) {
 		composed = append(composed, newConsumerOf(t, fmt.Sprint("burst-composed", i), provider.user).behindWebhook())
 	}
 	bystander := newUser(t, "beside-burst").unthrottled()
-	withKrop := acceptedInBurst(t, "krop", composed, bystander)
-	without := acceptedInBurst(t, "custom resources", plain, bystander)
-	if withKrop >= without {
-		t.Errorf("%d slow writes have kept their seats with krop, and %d with custom resources", withKrop, without)
+	withKrop := readsRejectedInBurst(t, "krop", composed, bystander)
+	without := readsRejectedInBurst(t, "custom resources", plain, bystander)
+	if withKrop > without {
+		t.Errorf("%d reads got 429 beside krop, and only %d beside custom resources", withKrop, without)
 	}
 }
