@@ -104,8 +104,8 @@
 
 - name: deletion-orphaned-child-owned-again
   breaks: 'e661a840: a child is never given back to a binding that has orphaned it'
-  file: pkg/compose/ownership.go
-  replace: 'return w.composer.owners.ConfirmOwners(ctx, w.request.Program.Export, w.request.Consumer, wanted)'
+  file: pkg/compose/bindings.go
+  replace: 'return c.owners.ConfirmOwners(ctx, request.Program.Export, request.Consumer, wanted)'
   with: 'return nil'
   package: pkg/compose
   test: TestABindingThatHasOrphanedAChildDoesNotOwnItAgain

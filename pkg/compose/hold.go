@@ -155,6 +155,8 @@ func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstruct
 	if result.Instance, err = recordStatus(ctx, statuses, stored, held.status(request, composition)); err != nil {
 		return nil, nil, err
 	}
+	request.Instance = result.Instance // with the hold
+	result.Err = cmp.Or(result.Err, w.composer.followBindings(ctx, request, w.rows))
 	if held.ofOtherWriter {
 		result.Again = cmp.Or(result.Again, otherWriterRecheck)
 	}

@@ -143,13 +143,19 @@ func (c *Composer) Mark(ctx context.Context, request Request) error {
 		return err
 	}
 	request.Program.ReviewData(request.Instance, composition.Resources, nil)
+	c.noteOccupied(ctx, request, composition.Resources)
 	return c.markAll(ctx, request, named(composition.Resources), composition.Resources)
 }
 
 func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource) error {
-	return c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
-		return cmp.Or(request.withLatePolicy(row, live), request.withPauseNoted(request.remarked(row, inventory, live), live))
+	present, unbound := c.bindingsFor(ctx, request, rows)
+	err := c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+		if unbound != nil && request.goesWithBinding(row) && isKeptWithoutOwner(live) {
+			return nil // it keeps its safeguard until it can get an owner
+		}
+		return cmp.Or(request.withLatePolicy(row, live), request.withPauseNoted(request.remarkedAndReowned(row, inventory, live, present), live))
 	})
+	return cmp.Or(err, unbound)
 }
 
 // childEdit returns a changed copy of a row's child; nil if nothing changes.
@@ -175,17 +181,23 @@ func (c *Composer) mark(ctx context.Context, request Request, row v1alpha1.Compo
 	if err != nil || !request.owns(row, live) {
 		return err
 	}
-	if marked := edit(row, live); marked != nil {
-		_, err = at.Update(ctx, gvr, marked, plane.WriteOptions{FieldManager: engine.FieldManager(request.Instance.GetUID())})
+	marked := edit(row, live)
+	if marked == nil {
+		return nil
 	}
+	if err := c.confirmNewOwners(ctx, request, live, marked); err != nil {
+		return err
+	}
+	_, err = at.Update(ctx, gvr, marked, plane.WriteOptions{FieldManager: engine.FieldManager(request.Instance.GetUID())})
 	return err
 }
 
-// markUnwritten updates the marks of the children that Apply could not write, for example since they wait for a value.
+// markUnwritten updates the marks and owners of the children that Apply could not write, for example since they wait for a value.
 func (w *work) markUnwritten(ctx context.Context, inventory []v1alpha1.ComposedResource) error {
+	present := presentBindings{owners: w.owners, areKnown: w.composer.consumers != nil && w.unbound == nil}
 	outdated := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool {
 		live := w.observed[row.Key()]
-		return live == nil || fate.IsLeaving(row) || w.request.remarked(row, inventory, live) == nil
+		return live == nil || fate.IsLeaving(row) || w.request.remarkedAndReowned(row, inventory, live, present) == nil
 	})
 	return w.composer.markAll(ctx, w.request, outdated, inventory)
 }

@@ -20,6 +20,8 @@ type bindings struct {
 	names []string
 	// deleting says that they are being deleted, which Owners has not noticed.
 	deleting bool
+	// err is why Owners fails.
+	err error
 }
 
 func (b *bindings) Owners(context.Context, v1alpha1.ExportKey, logicalcluster.Name) ([]metav1.OwnerReference, error) {
@@ -27,7 +29,7 @@ func (b *bindings) Owners(context.Context, v1alpha1.ExportKey, logicalcluster.Na
 	for _, name := range b.names {
 		owners = append(owners, metav1.OwnerReference{APIVersion: "apis.kcp.io/v1alpha2", Kind: "APIBinding", Name: name, UID: types.UID("uid-" + name)})
 	}
-	return owners, nil
+	return owners, b.err
 }
 
 func (b *bindings) ConfirmOwners(context.Context, v1alpha1.ExportKey, logicalcluster.Name, []metav1.OwnerReference) error {

@@ -31,8 +31,10 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 	if err != nil {
 		return nil, err
 	}
-	if err := w.confirmNewOwners(ctx, a, live); err != nil {
-		return nil, err
+	if !w.mode.checksOnly && a.node.Target == v1alpha1.TargetConsumer {
+		if err := w.composer.confirmNewOwners(ctx, w.request, live, a.child.Object); err != nil {
+			return nil, err
+		}
 	}
 	live = cmp.Or(a.node.WithLeftoverKeys(a.child.Object, live, options.FieldManager), live)
 	if engine.IsNested(live) && (!w.mode.checksOnly || !w.mode.isUpdate) { // the cause of an update is known after its dry runs
@@ -47,17 +49,6 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 	}
 	options.Disown, options.TakeOver = w.takeover.Disowned(a.ownedExternal(live), a.child.Object, live), a.foreign != nil && !engine.Marked(a.foreign)
 	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, nil), live, options)
-}
-
-// confirmNewOwners reads the bindings again before they become the owners of an existing child that has none. kcp takes a binding off
-// its children when it is deleted with --cascade=orphan. That looks like drift, and if krop put the owner back, kcp would delete the
-// child. The read has to follow that of live, whose resourceVersion the write is bound to.
-func (w *work) confirmNewOwners(ctx context.Context, a attempt, live *unstructured.Unstructured) error {
-	wanted := bindingsOf(a.child.Object)
-	if w.composer.owners == nil || w.mode.checksOnly || a.node.Target != v1alpha1.TargetConsumer || len(wanted) == 0 || len(bindingsOf(live)) > 0 {
-		return nil
-	}
-	return w.composer.owners.ConfirmOwners(ctx, w.request.Program.Export, w.request.Consumer, wanted)
 }
 
 // isLostOwner says whether an owner is a binding that must not own the child: the child has to outlive it, or it is none of the

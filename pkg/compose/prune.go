@@ -110,15 +110,16 @@ func (r remover) split(rows []v1alpha1.ComposedResource) (going, staying []v1alp
 	return going, staying
 }
 
-// keep returns the inventory without the orphans that are gone, and updates the marks of the others. An orphan that can't be
+// keep returns the inventory without the orphans that are gone, and updates the marks and owners of the others. An orphan that can't be
 // reached is no failure of the instance.
 func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
 	var existing []v1alpha1.ComposedResource
 	var gone []removal
+	present, _ := r.composer.bindingsFor(ctx, r.request, orphans)
 	for _, checked := range composing.InParallel(ctx, orphans, func(ctx context.Context, row v1alpha1.ComposedResource) removal {
 		found, err := r.find(ctx, row)
 		if found.live != nil {
-			if row.UID = found.live.GetUID(); r.request.remarked(row, inventory, found.live) != nil {
+			if row.UID = found.live.GetUID(); r.request.remarkedAndReowned(row, inventory, found.live, present) != nil {
 				_ = r.composer.markAll(ctx, r.request, []v1alpha1.ComposedResource{row}, inventory) // the next pass tries again
 			}
 		}

@@ -375,8 +375,8 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 }
 
 // setOwners makes the consumer's bindings the owners of the children in the consumer's workspace, except for children that must
-// outlive these. If the bindings can't be determined, existing children keep their owners, and no new ones are created:
-// without an owner, kcp would not delete them together with the binding.
+// outlive these. If the bindings can't be determined, existing children keep their owners, and none is created or loses its
+// safeguard: without an owner, kcp would not delete them together with the binding.
 func (w *work) setOwners(plan *engine.Plan) {
 	if w.composer.consumers == nil {
 		return
@@ -391,7 +391,7 @@ func (w *work) setOwners(plan *engine.Plan) {
 			case row != nil && row.Occupied:
 			case w.unbound == nil:
 				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), w.owners...))
-			case child.Observed == nil:
+			case child.Observed == nil, isKeptWithoutOwner(child.Observed):
 				w.child(child.Key).err = w.unbound
 			default:
 				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), bindingsOf(child.Observed)...))

@@ -1,0 +1,97 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// presentBindings are to own all children in the consumer's workspace that nothing keeps, also those that no plan writes. kcp deletes a
+// child whose binding was replaced. One without an owner is left behind, since krop's access ends with the binding.
+type presentBindings struct {
+	owners []metav1.OwnerReference
+	// areKnown tells no owners, as in the wait for a successor, from no answer.
+	areKnown bool
+}
+
+// bindingsFor only asks if one of the rows needs an owner.
+func (c *Composer) bindingsFor(ctx context.Context, request Request, rows []v1alpha1.ComposedResource) (presentBindings, error) {
+	if c.consumers == nil || !slices.ContainsFunc(rows, request.goesWithBinding) {
+		return presentBindings{}, nil
+	}
+	owners, err := c.consumers.Owners(ctx, request.Program.Export, request.Consumer)
+	return presentBindings{owners: owners, areKnown: err == nil}, err
+}
+
+func (b presentBindings) areExactly(owners []metav1.OwnerReference) bool {
+	isMissing := func(binding metav1.OwnerReference) bool {
+		return !slices.ContainsFunc(owners, func(owner metav1.OwnerReference) bool { return owner.UID == binding.UID })
+	}
+	return len(owners) == len(b.owners) && !slices.ContainsFunc(b.owners, isMissing)
+}
+
+func (r Request) goesWithBinding(row v1alpha1.ComposedResource) bool {
+	return row.Target == v1alpha1.TargetConsumer && !row.Occupied && !r.outlivesBinding(row.DeletionPolicy)
+}
+
+// reowned is a child with the present bindings as its owners; nil if nothing changes.
+func (r Request) reowned(row v1alpha1.ComposedResource, child *unstructured.Unstructured, present presentBindings) *unstructured.Unstructured {
+	if !present.areKnown || !r.goesWithBinding(row) {
+		return nil
+	}
+	has := bindingsOf(child)
+	if present.areExactly(has) || isTerminating(child) || isReleased(child) || isKeptWithoutOwner(child) {
+		return nil
+	}
+	// An instance from a backup cannot know why its child has no owner.
+	if len(has) == 0 && (deletion.IsHeld(r.Instance) || r.isOlderThan(child)) {
+		return nil
+	}
+	out := child.DeepCopy()
+	out.SetOwnerReferences(append(slices.DeleteFunc(out.GetOwnerReferences(), engine.IsBinding), present.owners...))
+	return out
+}
+
+// isKeptWithoutOwner says whether no binding owns a child in the consumer's workspace, and its marks say why.
+func isKeptWithoutOwner(child *unstructured.Unstructured) bool {
+	marks := child.GetAnnotations()
+	isProtected := marks[v1alpha1.AnnotationInstanceProtected] == "true"
+	policy := v1alpha1.DeletionPolicy(marks[v1alpha1.AnnotationDeletionPolicy])
+	return len(bindingsOf(child)) == 0 && (isProtected || policy.Keeps())
+}
+
+// followBindings updates the owners of an instance's children, and nothing else.
+func (c *Composer) followBindings(ctx context.Context, request Request, inventory []v1alpha1.ComposedResource) error {
+	rows := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool { return !request.goesWithBinding(row) })
+	present, err := c.bindingsFor(ctx, request, rows)
+	if !present.areKnown {
+		return err
+	}
+	return c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+		return request.reowned(row, live, present)
+	})
+}
+
+// remarkedAndReowned puts both changes into one write, since the binding may be deleted between two. It is nil if nothing changes.
+func (r Request) remarkedAndReowned(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource, live *unstructured.Unstructured, present presentBindings) *unstructured.Unstructured {
+	marked := r.remarked(row, inventory, live)
+	return cmp.Or(r.reowned(row, cmp.Or(marked, live), present), marked)
+}
+
+// confirmNewOwners reads the bindings again before they become the owners of an existing child that has none. kcp takes a binding off
+// its children when it is deleted with --cascade=orphan. That looks like drift, and if krop put the owner back, kcp would delete the
+// child. The read has to follow that of live, whose resourceVersion the write is bound to.
+func (c *Composer) confirmNewOwners(ctx context.Context, request Request, live, next *unstructured.Unstructured) error {
+	wanted := bindingsOf(next)
+	if c.owners == nil || len(wanted) == 0 || len(bindingsOf(live)) > 0 {
+		return nil
+	}
+	return c.owners.ConfirmOwners(ctx, request.Program.Export, request.Consumer, wanted)
+}
