@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"context"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -40,6 +41,16 @@ func (a actor) behindWebhook() rest.Interface {
 	return client
 }
 
+// writeSlowly tries again once after a 429, as clients do. Otherwise chance decides the result: a seat that anybody else holds while
+// the burst arrives stays free afterwards, and one is enough for the bystander.
+func writeSlowly(ctx context.Context, sender rest.Interface) error {
+	if err := dryCreateOnce(ctx, sender, "slow"); !apierrors.IsTooManyRequests(err) {
+		return err
+	}
+	time.Sleep(time.Second)
+	return dryCreateOnce(ctx, sender, "slow")
+}
+
 // readsRejectedInBurst sends 220 slow writes at once from each sender. Until all are answered, bystander reads at a fixed rate. So the
 // result says for how long the shard was full.
 func readsRejectedInBurst(t *testing.T, of string, senders []rest.Interface, bystander rest.Interface) int32 {
@@ -50,14 +61,14 @@ func readsRejectedInBurst(t *testing.T, of string, senders []rest.Interface, bys
 			unanswered.Add(1)
 			requests.Go(func() {
 				defer unanswered.Add(-1)
-				if dryCreateOnce(t.Context(), sender, "slow") == nil {
+				if writeSlowly(t.Context(), sender) == nil {
 					accepted.Add(1)
 				}
 			})
 		}
 	}
 	reads := 0
-	for ; unanswered.Load() > 0; time.Sleep(300 * time.Millisecond) {
+	for ; unanswered.Load() > 0; time.Sleep(100 * time.Millisecond) {
 		reads++
 		requests.Go(func() {
 			err := bystander.Get().AbsPath("/api/v1/namespaces/default").MaxRetries(0).Do(t.Context()).Error()
@@ -90,8 +101,11 @@ func TestLongABurstFillsTheShardNoLongerThanWithCustomResources(t *testing.T) {
 		composed = append(composed, newConsumerOf(t, fmt.Sprint("burst-composed", i), provider.user).behindWebhook())
 	}
 	bystander := newUser(t, "beside-burst").unthrottled()
-	withKrop := readsRejectedInBurst(t, "krop", composed, bystander)
-	without := readsRejectedInBurst(t, "custom resources", plain, bystander)
+	var withKrop, without int32
+	for range 3 {
+		withKrop += readsRejectedInBurst(t, "krop", composed, bystander)
+		without += readsRejectedInBurst(t, "custom resources", plain, bystander)
+	}
 	if withKrop > without {
 		t.Errorf("%d reads got 429 beside krop, and only %d beside custom resources", withKrop, without)
 	}
