@@ -148,3 +148,23 @@ func TestARestoredInstanceDoesNotGiveAProtectedChildToTheBinding(t *testing.T) {
 		t.Errorf("kcp would delete the child with %v", owners)
 	}
 }
+
+// The counter does not grow here, as when a plane is down.
+func TestAnOutdatedPassDoesNotGiveAProtectedChildToTheBinding(t *testing.T) {
+	f, _ := newBound(t, switchedData, map[string]any{"size": "1"})
+	f.change(map[string]any{"size": "late"})
+	f.settle()
+	outdated := f.request()
+	f.succeeds(f.annotateAndMark(v1alpha1.AnnotationProtected, "true"))
+	// Otherwise its write would stop the pass.
+	source := f.child("source")
+	source.Annotations[v1alpha1.AnnotationInstanceProtected] = "false"
+	_, err := f.client.CoreV1().ConfigMaps(source.Namespace).Update(t.Context(), source, metav1.UpdateOptions{})
+	f.succeeds(err)
+
+	_, err = f.composer.Apply(t.Context(), outdated, readable{f.store})
+	f.succeeds(err)
+	if child := f.child("data"); len(child.OwnerReferences) > 0 || !deletion.IsProtected(child) {
+		t.Errorf("the child has the owners %v and the annotations %v", child.OwnerReferences, child.Annotations)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/util/retry"
 
+	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -144,18 +145,30 @@ func (c *Composer) Mark(ctx context.Context, request Request) error {
 	}
 	request.Program.ReviewData(request.Instance, composition.Resources, nil)
 	c.noteOccupied(ctx, request, composition.Resources)
-	return c.markAll(ctx, request, named(composition.Resources), composition.Resources)
+	return c.markAll(ctx, request, named(composition.Resources), composition.Resources, nil)
 }
 
-func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource) error {
+// markAll needs no instances if the request has just stored its own.
+func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource, instances optional.InstanceReader) error {
 	present, unbound := c.bindingsFor(ctx, request, rows)
 	err := c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
-		if unbound != nil && request.goesWithBinding(row) && isKeptWithoutOwner(live) {
-			return nil // it keeps its safeguard until it can get an owner
+		// A child keeps its safeguard until it can get an owner. And a user may have set that safeguard during this pass.
+		losesSafeguard := request.goesWithBinding(row) && isKeptWithoutOwner(live)
+		if losesSafeguard && (unbound != nil || !request.hasStoredSafeguards(ctx, instances)) {
+			return nil
 		}
 		return cmp.Or(request.withLatePolicy(row, live), request.withPauseNoted(request.remarkedAndReowned(row, inventory, live, present), live))
 	})
 	return cmp.Or(err, unbound)
+}
+
+// hasStoredSafeguards says whether the stored instance is known to have the protection and the policy of the request's.
+func (r Request) hasStoredSafeguards(ctx context.Context, instances optional.InstanceReader) bool {
+	if instances == nil {
+		return true
+	}
+	current, err := instances.Get(ctx, r.instanceKey())
+	return err == nil && !ChangesMarks(r.Instance, current)
 }
 
 // childEdit returns a changed copy of a row's child; nil if nothing changes.
@@ -199,5 +212,5 @@ func (w *work) markUnwritten(ctx context.Context, inventory []v1alpha1.ComposedR
 		live := w.observed[row.Key()]
 		return live == nil || fate.IsLeaving(row) || w.request.remarkedAndReowned(row, inventory, live, present) == nil
 	})
-	return w.composer.markAll(ctx, w.request, outdated, inventory)
+	return w.composer.markAll(ctx, w.request, outdated, inventory, w.instances)
 }

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
@@ -45,7 +46,8 @@ func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan
 	if err != nil {
 		return nil, err
 	}
-	left, failure := r.inOrder(ctx, r.keep(ctx, composition.Resources, staying), going, request.Program.Removable)
+	inventory := r.keep(ctx, composition.Resources, staying, optional.Or[optional.InstanceReader](statuses, nil))
+	left, failure := r.inOrder(ctx, inventory, going, request.Program.Removable)
 	// In the plan's order; a node without children gets a row that says why. A row that is left may say more than the plan knows.
 	composition.Resources = keepMessages(replaced(engine.Rows(plan, left), left), composition.Resources)
 	recorded, err := recordStatus(ctx, statuses, stored, c.evaluated(request, plan, composition))
@@ -112,7 +114,7 @@ func (r remover) split(rows []v1alpha1.ComposedResource) (going, staying []v1alp
 
 // keep returns the inventory without the orphans that are gone, and updates the marks and owners of the others. An orphan that can't be
 // reached is no failure of the instance.
-func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
+func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.ComposedResource, instances optional.InstanceReader) []v1alpha1.ComposedResource {
 	var existing []v1alpha1.ComposedResource
 	var gone []removal
 	present, _ := r.composer.bindingsFor(ctx, r.request, orphans)
@@ -120,7 +122,7 @@ func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.Compose
 		found, err := r.find(ctx, row)
 		if found.live != nil {
 			if row.UID = found.live.GetUID(); r.request.remarkedAndReowned(row, inventory, found.live, present) != nil {
-				_ = r.composer.markAll(ctx, r.request, []v1alpha1.ComposedResource{row}, inventory) // the next pass tries again
+				_ = r.composer.markAll(ctx, r.request, []v1alpha1.ComposedResource{row}, inventory, instances) // the next pass tries again
 			}
 		}
 		return removal{row: row, gone: found.live == nil && err == nil}
