@@ -17,11 +17,11 @@ import (
 // child whose binding was replaced. One without an owner is left behind, since krop's access ends with the binding.
 type presentBindings struct {
 	owners []metav1.OwnerReference
-	// areKnown tells no owners, as in the wait for a successor, from no answer.
+	// areKnown is false if the bindings were not read. Known owners are empty while a binding waits for its successor.
 	areKnown bool
 }
 
-// bindingsFor only asks if one of the rows needs an owner.
+// bindingsFor reads the consumer's bindings, unless none of the rows needs an owner.
 func (c *Composer) bindingsFor(ctx context.Context, request Request, rows []v1alpha1.ComposedResource) (presentBindings, error) {
 	if c.consumers == nil || !slices.ContainsFunc(rows, request.goesWithBinding) {
 		return presentBindings{}, nil

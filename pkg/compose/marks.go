@@ -148,7 +148,7 @@ func (c *Composer) Mark(ctx context.Context, request Request) error {
 	return c.markAll(ctx, request, named(composition.Resources), composition.Resources, nil)
 }
 
-// markAll needs no instances if the request has just stored its own.
+// markAll updates the marks and owners of the rows' children. instances may be nil if the caller has just stored the instance.
 func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource, instances optional.InstanceReader) error {
 	present, unbound := c.bindingsFor(ctx, request, rows)
 	err := c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
