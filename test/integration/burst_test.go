@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"context"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -41,16 +40,6 @@ func (a actor) behindWebhook() rest.Interface {
 	return client
 }
 
-// writeSlowly tries again once after a 429, as clients do. Otherwise chance decides the result: a seat that anybody else holds while
-// the burst arrives stays free afterwards, and one is enough for the bystander.
-func writeSlowly(ctx context.Context, sender rest.Interface) error {
-	if err := dryCreateOnce(ctx, sender, "slow"); !apierrors.IsTooManyRequests(err) {
-		return err
-	}
-	time.Sleep(time.Second)
-	return dryCreateOnce(ctx, sender, "slow")
-}
-
 // readsRejectedInBurst sends 220 slow writes at once from each sender. Until all are answered, bystander reads at a fixed rate. So the
 // result says for how long the shard was full.
 func readsRejectedInBurst(t *testing.T, of string, senders []rest.Interface, bystander rest.Interface) int32 {
@@ -61,7 +50,7 @@ func readsRejectedInBurst(t *testing.T, of string, senders []rest.Interface, bys
 			unanswered.Add(1)
 			requests.Go(func() {
 				defer unanswered.Add(-1)
-				if writeSlowly(t.Context(), sender) == nil {
+				if dryCreateOnce(t.Context(), sender, "slow") == nil {
 					accepted.Add(1)
 				}
 			})
@@ -101,6 +90,7 @@ func TestLongABurstFillsTheShardNoLongerThanWithCustomResources(t *testing.T) {
 		composed = append(composed, newConsumerOf(t, fmt.Sprint("burst-composed", i), provider.user).behindWebhook())
 	}
 	bystander := newUser(t, "beside-burst").unthrottled()
+	// Turns differ widely: if one seat happens to stay free, that is enough for the bystander.
 	var withKrop, without int32
 	for range 3 {
 		withKrop += readsRejectedInBurst(t, "krop", composed, bystander)
