@@ -103,7 +103,8 @@ func (c *Controller) onlyRollsOut(key v1alpha1.InstanceKey, blueprint *unstructu
 	return now == before
 }
 
-// hashWithoutRollout is the hash of what a blueprint says, without what RollOut writes.
+// hashWithoutRollout is the hash of what a blueprint says, without what RollOut writes. The completed revision counts: when it changes,
+// the export no longer needs the claims of the one before.
 func hashWithoutRollout(blueprint *unstructured.Unstructured) string {
 	conditions, _ := engine.StatusConditions(blueprint) // krop has written them
 	conditions = slices.DeleteFunc(conditions, func(condition metav1.Condition) bool {
@@ -118,8 +119,9 @@ func hashWithoutRollout(blueprint *unstructured.Unstructured) string {
 	for _, own := range []string{"conditions", "rollout", "instances", "consumers", "notReady"} {
 		delete(fields, own)
 	}
+	completed, _, _ := unstructured.NestedInt64(status, "rollout", "completedRevision")
 	return engine.HashOf([]any{
 		blueprint.GetUID(), blueprint.GetGeneration(), blueprint.GetDeletionTimestamp(), blueprint.GetLabels(), blueprint.GetAnnotations(),
-		blueprint.GetFinalizers(), fields, conditions,
+		blueprint.GetFinalizers(), fields, conditions, completed,
 	})
 }

@@ -169,6 +169,24 @@ func TestARolloutGoesOnWhileWorkersAreBusy(t *testing.T) {
 	moved.await(t, 1)
 }
 
+func TestTheEndOfARolloutPublishesTheBlueprintAgain(t *testing.T) {
+	t.Parallel()
+	seen := newLooks()
+	shelf, _ := startBlueprints(t, script{
+		reconcile: func(_ context.Context, key v1alpha1.InstanceKey) (bool, error) {
+			seen.at(key.Name)
+			return true, nil
+		},
+	})
+	for revision := range int64(2) {
+		rollout := map[string]any{"completedRevision": revision + 1}
+		changed := &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{"rollout": rollout}}}
+		changed.SetName("widgets")
+		shelf.events <- watch.Event{Type: watch.Modified, Object: changed}
+		seen.await(t, 1)
+	}
+}
+
 // TestBlueprintsAreServedAfterAStartBeforeAnyIsPublished has some that are loaded before all are listed, and workspaces that don't answer.
 func TestBlueprintsAreServedAfterAStartBeforeAnyIsPublished(t *testing.T) {
 	t.Parallel()
