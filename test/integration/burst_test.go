@@ -2,6 +2,7 @@ package integration
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -41,17 +42,20 @@ func (a actor) behindWebhook() rest.Interface {
 }
 
 // readsRejectedInBurst sends 220 slow writes at once from each sender. Until all are answered, bystander reads at a fixed rate. So the
-// result says for how long the shard was full.
+// result says for how long the shard was full. Once krop has begun to reject the burst, it must not be.
 func readsRejectedInBurst(t *testing.T, of string, senders []rest.Interface, bystander rest.Interface) int32 {
 	var unanswered, accepted, rejected atomic.Int32
+	var kropRejects atomic.Bool
 	var requests sync.WaitGroup
 	for range 220 {
 		for _, sender := range senders {
 			unanswered.Add(1)
 			requests.Go(func() {
 				defer unanswered.Add(-1)
-				if dryCreateOnce(t.Context(), sender, "slow") == nil {
+				if err := dryCreateOnce(t.Context(), sender, "slow"); err == nil {
 					accepted.Add(1)
+				} else if strings.HasPrefix(err.Error(), "over budget") {
+					kropRejects.Store(true)
 				}
 			})
 		}
@@ -59,10 +63,14 @@ func readsRejectedInBurst(t *testing.T, of string, senders []rest.Interface, bys
 	reads := 0
 	for ; unanswered.Load() > 0; time.Sleep(100 * time.Millisecond) {
 		reads++
+		mustPass := kropRejects.Load()
 		requests.Go(func() {
 			err := bystander.Get().AbsPath("/api/v1/namespaces/default").MaxRetries(0).Do(t.Context()).Error()
 			if apierrors.IsTooManyRequests(err) {
 				rejected.Add(1)
+				if mustPass {
+					t.Errorf("%s: a read got 429 after krop had begun to reject the burst", of)
+				}
 			} else if err != nil {
 				t.Logf("%s: a read has failed otherwise: %v", of, err)
 			}
@@ -90,9 +98,9 @@ func TestLongABurstFillsTheShardNoLongerThanWithCustomResources(t *testing.T) {
 		composed = append(composed, newConsumerOf(t, fmt.Sprint("burst-composed", i), provider.user).behindWebhook())
 	}
 	bystander := newUser(t, "beside-burst").unthrottled()
-	// Turns differ widely: if one seat happens to stay free, that is enough for the bystander.
+	// Turns differ widely: in about half of them one seat stays free, which is enough for the bystander. So it takes many to compare.
 	var withKrop, without int32
-	for range 3 {
+	for range 12 {
 		withKrop += readsRejectedInBurst(t, "krop", composed, bystander)
 		without += readsRejectedInBurst(t, "custom resources", plain, bystander)
 	}
