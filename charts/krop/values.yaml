@@ -24,6 +24,7 @@ externalURL: ""
 
 # Where users reach krop for watches, which then occupy no shard: see docs/admin/size.md. "same-origin" if their front-proxy sends
 # /services/krop/ to krop, as with front-proxy-values.yaml. Or https://host:port of krop. If empty, shards forward all watches.
+# After kcp v0.32, "same-origin" redirects nothing: that page says when to use "same-origin-unchecked".
 watchRedirect: ""
 
 kcp:

@@ -93,7 +93,7 @@ type Options struct {
 	FunctionMaxRequests, FunctionMaxLimits map[string]string
 	// Workspace is the path of krop's own workspace. Empty means root:krop.
 	Workspace string
-	// WatchRedirect is how users reach krop: "same-origin", or an address. If it is empty, no watch is redirected.
+	// WatchRedirect is how users reach krop: "same-origin", "same-origin-unchecked", or an address. If it is empty, no watch is redirected.
 	WatchRedirect string
 	// ExternalURL is the address that shards reach krop at. Empty means the one that krop bootstrap was given.
 	ExternalURL       string

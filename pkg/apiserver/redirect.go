@@ -10,11 +10,14 @@ import (
 
 	netutils "k8s.io/utils/net"
 
+	"go.opendefense.cloud/krop/internal/api/watchredirect"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 )
 
-// sameOrigin is the value of --watch-redirect if users reach krop at the address at which they reach kcp.
-const sameOrigin = "same-origin"
+// isSameOrigin says whether a value of --watch-redirect leaves clients at the address at which they reach kcp.
+func isSameOrigin(value string) bool {
+	return value == watchredirect.SameOrigin || value == watchredirect.SameOriginUnchecked
+}
 
 // redirector sends watches around the shard that has authorized them. A shard counts each watch that it forwards as a running request.
 type redirector struct {
@@ -23,8 +26,8 @@ type redirector struct {
 }
 
 func validateWatchRedirect(value string) error {
-	if value != "" && value != sameOrigin && (address("watch-redirect", value) != nil || !canBeDialed(value) || strings.ContainsAny(value, "?#")) {
-		return fmt.Errorf("--watch-redirect: %q is neither %s nor an address like https://host:port", value, sameOrigin)
+	if value != "" && !isSameOrigin(value) && (address("watch-redirect", value) != nil || !canBeDialed(value) || strings.ContainsAny(value, "?#")) {
+		return fmt.Errorf("--watch-redirect: %q is neither %s, %s nor an address like https://host:port", value, watchredirect.SameOrigin, watchredirect.SameOriginUnchecked)
 	}
 	return nil
 }
@@ -38,9 +41,16 @@ func canBeDialed(address string) bool {
 	return err == nil
 }
 
-// redirect answers a watch with a ticket. If it returns false, it has written nothing, and the watch is to be served.
+// redirect answers a watch with a ticket. If it returns false, it has sent nothing, and the watch is to be served.
 func (d redirector) redirect(w http.ResponseWriter, r *http.Request) bool {
 	if !d.applies(r) {
+		return false
+	}
+	switch reaches, known := d.isWithinReach(r); {
+	case !known && d.to == watchredirect.SameOrigin: // with the other values, the administrator vouches for all clients
+		w.Header().Set(watchredirect.HeaderUnknownOrigin, "true")
+		return false
+	case known && !reaches:
 		return false
 	}
 	ticket, err := d.tickets.Issue(r.Context(), useOf(r, callerFrom(r.Context())))
@@ -50,7 +60,7 @@ func (d redirector) redirect(w http.ResponseWriter, r *http.Request) bool {
 	}
 	watchTickets.WithLabelValues(ticketIssued).Inc()
 	location := routeFrom(r.Context()).path + "?"
-	if d.to != sameOrigin {
+	if !isSameOrigin(d.to) {
 		location = strings.TrimRight(d.to, "/") + location
 	}
 	if query := r.URL.Query().Encode(); query != "" {
@@ -72,23 +82,26 @@ func (d redirector) applies(r *http.Request) bool {
 	case r.Method != http.MethodGet || r.Header.Get("Upgrade") != "":
 		return false
 	}
-	return d.isWithinReach(r) && followsRedirects(r.UserAgent(), d.to == sameOrigin)
+	return followsRedirects(r.UserAgent(), isSameOrigin(d.to))
 }
 
 // isWithinReach says whether the client can reach the new address. The shard, its router and each proxy before them add their
-// caller to X-Forwarded-For.
-func (d redirector) isWithinReach(r *http.Request) bool {
-	callers := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
+// caller to X-Forwarded-For. After v0.32, a shard drops that header instead, so that nothing is known.
+func (d redirector) isWithinReach(r *http.Request) (reaches, known bool) {
+	callers := strings.FieldsFunc(strings.Join(r.Header.Values("X-Forwarded-For"), ","), func(c rune) bool { return c == ',' })
 	expected := 1
 	if callerFrom(r.Context()).viaRouter {
 		expected++
 	}
-	if d.to == sameOrigin {
+	if len(callers) < expected {
+		return false, false
+	}
+	if isSameOrigin(d.to) {
 		if expected++; len(callers) < expected { // its origin is the shard, not a front-proxy
-			return false
+			return false, true
 		}
 	}
 	// kubectl proxy may put the workspace before each path, and its clients don't know kcp's CA.
 	hasLocalProxy := len(callers) > expected && net.ParseIP(strings.TrimSpace(callers[0])).IsLoopback()
-	return !hasLocalProxy
+	return !hasLocalProxy, true
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/internal/api/exportmeta"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -55,6 +56,9 @@ func (p *publication) ensureExport(ctx context.Context, existing *apisv1alpha2.A
 	if p.entry != nil {
 		p.entry.Annotate(&wanted.ObjectMeta)
 	}
+	if p.metadata != nil {
+		exportmeta.Copy(&wanted.ObjectMeta, *p.metadata)
+	}
 	if !p.isHome() && !slices.Contains(wanted.Finalizers, v1alpha1.Finalizer) {
 		wanted.Finalizers = append(wanted.Finalizers, v1alpha1.Finalizer)
 	}
@@ -63,11 +67,11 @@ func (p *publication) ensureExport(ctx context.Context, existing *apisv1alpha2.A
 		return existing, nil
 	}
 	p.changed = true
-	return p.writeExport(ctx, wanted, existing != nil)
+	return p.writeExport(ctx, wanted, existing)
 }
 
 // writeExport writes what krop decides about an export.
-func (p *publication) writeExport(ctx context.Context, wanted *apisv1alpha2.APIExport, exists bool) (*apisv1alpha2.APIExport, error) {
+func (p *publication) writeExport(ctx context.Context, wanted, existing *apisv1alpha2.APIExport) (*apisv1alpha2.APIExport, error) {
 	spec, err := p.on.untyped(&apisv1alpha2.APIExportSpec{Resources: wanted.Spec.Resources, PermissionClaims: wanted.Spec.PermissionClaims})
 	if err != nil {
 		return nil, fmt.Errorf("spec of APIExport %s: %w", wanted.Name, err)
@@ -76,16 +80,11 @@ func (p *publication) writeExport(ctx context.Context, wanted *apisv1alpha2.APIE
 	object.SetAPIVersion(Bound().GroupVersion().String())
 	object.SetKind(exportKind)
 	object.SetName(wanted.Name)
-	object.SetLabels(wanted.Labels)
-	if offer := wanted.Annotations[claimscope.Annotation]; offer != "" {
-		v1alpha1.Annotate(object, claimscope.Annotation, offer)
-	}
-	if err := copyEntry(object, wanted.Annotations, exists); err != nil {
-		return nil, fmt.Errorf("annotations of APIExport %s: %w", wanted.Name, err)
-	}
 	object.SetFinalizers(wanted.Finalizers)
 	exports := p.dynamic.Resource(apiExports.WithVersion("v1alpha2"))
-	if !exists {
+	if existing == nil {
+		object.SetLabels(wanted.Labels)
+		object.SetAnnotations(wanted.Annotations)
 		object, err = exports.Create(ctx, object, metav1.CreateOptions{FieldManager: fieldManager, DryRun: p.dryRun})
 		return typedExport(object, explained(err, p.cluster, "create", apiExports))
 	}
@@ -93,12 +92,29 @@ func (p *publication) writeExport(ctx context.Context, wanted *apisv1alpha2.APIE
 	if spec["permissionClaims"] == nil {
 		spec["permissionClaims"] = nil // removes them
 	}
+	metadata := object.Object["metadata"].(map[string]any)
+	metadata["labels"], metadata["annotations"] = changedKeys(existing.Labels, wanted.Labels), changedKeys(existing.Annotations, wanted.Annotations)
 	patch, err := json.Marshal(object)
 	if err != nil {
 		return nil, fmt.Errorf("spec of APIExport %s: %w", wanted.Name, err)
 	}
 	object, err = exports.Patch(ctx, wanted.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager, DryRun: p.dryRun})
 	return typedExport(object, explained(err, p.cluster, "patch", apiExports))
+}
+
+// changedKeys is the merge patch for labels or annotations. It leaves alone what others have written meanwhile.
+func changedKeys(existing, wanted map[string]string) map[string]*string {
+	patch := map[string]*string{}
+	for key := range existing {
+		patch[key] = nil
+	}
+	for key, value := range wanted {
+		patch[key] = &value
+		if before, had := existing[key]; had && before == value {
+			delete(patch, key)
+		}
+	}
+	return patch
 }
 
 func typedExport(object *unstructured.Unstructured, err error) (*apisv1alpha2.APIExport, error) {

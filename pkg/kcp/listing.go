@@ -2,11 +2,9 @@ package kcp
 
 import (
 	"context"
-	"errors"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/api/listing"
@@ -32,18 +30,6 @@ func (p *publication) entryOf(ctx context.Context, program *engine.Program) (*li
 		}
 	}
 	return entry, err
-}
-
-// copyEntry copies the annotations of a listing.Entry. In a patch, null removes the absent ones.
-func copyEntry(to *unstructured.Unstructured, annotations map[string]string, isPatch bool) (err error) {
-	for _, key := range listing.Annotations {
-		if value, has := annotations[key]; has {
-			err = errors.Join(err, unstructured.SetNestedField(to.Object, value, "metadata", "annotations", key))
-		} else if isPatch {
-			err = errors.Join(err, unstructured.SetNestedField(to.Object, nil, "metadata", "annotations", key))
-		}
-	}
-	return err
 }
 
 // sourceOf names the export of a binding in the cluster as listing.Entry does.

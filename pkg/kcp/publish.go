@@ -18,6 +18,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/internal/api/exportmeta"
 	"go.opendefense.cloud/krop/internal/api/listing"
 	"go.opendefense.cloud/krop/internal/api/presentation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -52,7 +53,7 @@ func (c *Client) Publish(ctx context.Context, program *engine.Program, claims []
 }
 
 // Check fails as Publish would, and writes nothing: it asks kcp for the same writes as a dry-run. It adds a warning to the
-// request of ctx if default selectors would change.
+// request of ctx if default selectors would change, or if the export would not get a label or annotation.
 func (c *Client) Check(ctx context.Context, program *engine.Program) error {
 	p, err := c.publicationOf(program)
 	if err != nil {
@@ -68,6 +69,9 @@ func (c *Client) Check(ctx context.Context, program *engine.Program) error {
 		}
 	}
 	p.currentClaims = program.Claims
+	for _, text := range exportmeta.Warnings(*p.metadata) {
+		warning.AddWarning(ctx, "", text)
+	}
 	p.dryRun = []string{metav1.DryRunAll}
 	_, err = p.write(ctx)
 	return err
@@ -139,6 +143,7 @@ type publication struct {
 	stored bool             // by kcp, as any other kind: krop serves none of it
 	dryRun []string         // option of all writes
 
+	metadata      *v1alpha1.SchemaMetadata // if it is nil, the export keeps what it has
 	defaultClaims v1alpha1.DefaultClaims
 	currentClaims []v1alpha1.PermissionClaim // of the revision that is published; other claims keep their default selectors
 
@@ -171,6 +176,10 @@ func (c *Client) publicationOf(program *engine.Program) (*publication, error) {
 	}
 	p.kinds = []publishedKind{{crd, program.SpecHash}}
 	p.defaultClaims = program.DefaultClaims
+	p.metadata = &v1alpha1.SchemaMetadata{}
+	if program.Schema != nil && program.Schema.Metadata != nil {
+		p.metadata = program.Schema.Metadata
+	}
 	return p, nil
 }
 

@@ -53,6 +53,27 @@ func TestPublishingAgainWritesNothing(t *testing.T) {
 	}
 }
 
+func TestAnExportFollowsTheMetadataOfItsSchema(t *testing.T) {
+	w := start(t)
+	program := w.program(t, "listings", "Listing")
+	publish := func(metadata *v1alpha1.SchemaMetadata, want string) {
+		t.Helper()
+		program.Schema = &v1alpha1.Schema{Metadata: metadata}
+		if _, _, err := w.publisher(t).Publish(t.Context(), program, nil); err != nil {
+			t.Fatal(err)
+		}
+		const fields = "jsonpath={.metadata.labels.market},{.metadata.annotations.icon},{.metadata.labels.team}"
+		if got := w.kubectl(t, testbed.Provider, "get", "apiexport", program.Export.Name, "-o", fields); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	listed := &v1alpha1.SchemaMetadata{Labels: map[string]string{"market": "acme"}, Annotations: map[string]string{"icon": "db"}}
+	publish(listed, "acme,db,")
+	w.kubectl(t, testbed.Provider, "label", "--overwrite", "apiexport", program.Export.Name, "team=data", "market=other")
+	publish(listed, "acme,db,data")
+	publish(nil, ",,data")
+}
+
 func TestUnpublishRemovesAllThatWasPublished(t *testing.T) {
 	w := start(t)
 	program := w.program(t, "passings", "Passing")

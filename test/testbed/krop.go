@@ -117,6 +117,9 @@ func (b *Bed) newerArgs() ([]string, error) {
 
 // watchRedirect says how users reach krop.
 func (b *Bed) watchRedirect() string {
+	if b.options.proxied() && os.Getenv(kcpBinariesVariable) != "" {
+		return "same-origin-unchecked" // for a shard that sends X-Forwarded-For, it is the same as same-origin
+	}
 	if b.options.proxied() {
 		return "same-origin"
 	}

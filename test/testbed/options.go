@@ -176,7 +176,16 @@ const (
 	etcdBinary              = "etcd"
 )
 
-// binary is the path of a binary that make builds.
+// kcpBinariesVariable names a folder with another version of kcp's three servers.
+const kcpBinariesVariable = "KROP_KCP_BINARIES"
+
+// binary is the path of a binary that make builds, or that replaces it.
 func (o Options) binary(name string) string {
+	if folder := os.Getenv(kcpBinariesVariable); folder != "" && (name == kcpBinary || name == frontProxyBinary || name == virtualWorkspacesBinary) {
+		if filepath.IsAbs(folder) {
+			return filepath.Join(folder, name)
+		}
+		return filepath.Join(o.Checkout, folder, name) // each package's tests run in another folder
+	}
 	return filepath.Join(o.Checkout, "bin", name)
 }

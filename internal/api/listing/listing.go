@@ -20,9 +20,6 @@ const (
 	annotationNeeds = "extra.apis.kcp.io/krop-needs"
 )
 
-// Annotations are those that hold an Entry.
-var Annotations = []string{annotationKind, annotationDescription, annotationNeeds}
-
 // Entry describes an export. A provider can write anything into it.
 type Entry struct {
 	Kind, Description string

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -20,12 +21,22 @@ const (
 	enableGate       = "Start each shard of kcp with --feature-gates=CacheAPIs=true. Then apply again what was created meanwhile: krop has not stored it."
 )
 
+// testedKcp is the line of releases that the test bed runs.
+const testedKcp = "v0.32"
+
+// testedVersion does not match a build from between two releases.
+var testedVersion = regexp.MustCompile(`\+kcp-` + regexp.QuoteMeta(testedKcp) + `\.\d+$`)
+
 func (a *attempt) checkKcp(ctx context.Context) Outcome {
 	info, err := get[version.Info](ctx, a, rootWorkspace, "/version")
 	var untrusted *tls.CertificateVerificationError
 	switch {
 	case err == nil:
-		return passed(fmt.Sprintf("%s runs %s", a.REST.Host, quote.Text(info.GitVersion)))
+		outcome := passed(fmt.Sprintf("%s runs %s", a.REST.Host, quote.Text(info.GitVersion)))
+		if !testedVersion.MatchString(info.GitVersion) {
+			outcome.Warning = "krop is tested with kcp " + testedKcp + ", and not with this version. See docs/tested.md."
+		}
+		return outcome
 	case errors.As(err, &untrusted):
 		return failed(a.REST.Host+": "+quoted(err), "Put kcp's CA into the kubeconfig, and use a host name that kcp's certificate has.")
 	case apierrors.IsUnauthorized(err), apierrors.IsForbidden(err):

@@ -26,6 +26,8 @@ type Outcome struct {
 	Message string `json:"message"`
 	// Action says how to repair a failure.
 	Action string `json:"action,omitempty"`
+	// Warning is a risk that fails nothing.
+	Warning string `json:"warning,omitempty"`
 }
 
 // Step is a line of the report.
@@ -57,7 +59,7 @@ func (r *Report) Failure() *Step {
 // tablePadding is the blanks between two columns, as kubectl has them.
 const tablePadding = 3
 
-// String is a table of the steps, and then what to repair.
+// String is a table of the steps, and then the warnings and what to repair.
 func (r *Report) String() string {
 	var out strings.Builder // which never fails
 	table := tabwriter.NewWriter(&out, 0, 0, tablePadding, ' ', 0)
@@ -66,6 +68,11 @@ func (r *Report) String() string {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\n", step.Title(), step.Result, step.Message)
 	}
 	_ = table.Flush()
+	for _, step := range r.Steps {
+		if step.Warning != "" {
+			fmt.Fprintf(&out, "\nWarning: %s\n", step.Warning)
+		}
+	}
 	if failure := r.Failure(); failure != nil {
 		fmt.Fprintf(&out, "\nRepair this first: %s\n", failure.Action)
 	}

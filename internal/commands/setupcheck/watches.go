@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/internal/api/watchredirect"
 	"go.opendefense.cloud/krop/internal/clients/quote"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
@@ -21,6 +22,10 @@ func (a *attempt) checkWatches(ctx context.Context) Outcome {
 	switch {
 	case err != nil:
 		return unable("watch blueprints", err)
+	case response.Header.Get(watchredirect.HeaderUnknownOrigin) != "":
+		return failed("krop redirects no watch, since the shard does not say how a client has reached it",
+			"If all clients use the front-proxy, and none does so through kubectl proxy, start krop with --watch-redirect="+watchredirect.SameOriginUnchecked+
+				". Otherwise start it without that flag.")
 	case response.StatusCode == http.StatusOK:
 		return passed("the shard forwards your watches; thousands need --watch-redirect, and a front-proxy if that is same-origin")
 	case response.StatusCode == http.StatusForbidden:
