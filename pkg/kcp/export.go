@@ -47,6 +47,7 @@ func (p *publication) ensureExport(ctx context.Context, existing *apisv1alpha2.A
 	wanted := &apisv1alpha2.APIExport{}
 	if existing != nil {
 		wanted = existing.DeepCopy()
+		p.on.hashesStorage = p.on.hashesStorage || hasStorageHash(existing)
 	}
 	wanted.Name = p.export.Name
 	metav1.SetMetaDataLabel(&wanted.ObjectMeta, v1alpha1.LabelBlueprint, p.owner)
@@ -67,7 +68,12 @@ func (p *publication) ensureExport(ctx context.Context, existing *apisv1alpha2.A
 		return existing, nil
 	}
 	p.changed = true
-	return p.writeExport(ctx, wanted, existing)
+	written, err := p.writeExport(ctx, wanted, existing)
+	if !p.on.hashesStorage && lacksStorageHash(err) {
+		p.on.hashesStorage = true
+		return p.ensureExport(ctx, existing, schemas)
+	}
+	return written, err
 }
 
 // writeExport writes what krop decides about an export.

@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -31,7 +33,8 @@ type version struct {
 	// selectsShards says that endpoint slices say which shards an address is for. Otherwise a shard uses the address that begins with
 	// its own --shard-virtual-workspace-url.
 	selectsShards bool
-	// hashesStorage says that virtual storage needs an identity, which other versions don't know.
+	// hashesStorage says that virtual storage needs an identity, which other versions don't know. Builds from before v0.33 have its
+	// kinds and still need one, so kcp's answers overrule this: see hasStorageHash and lacksStorageHash.
 	hashesStorage bool
 	// namesUsers says that shards set the headers X-Remote-*. Otherwise they pass on what clients send.
 	namesUsers bool
@@ -103,6 +106,19 @@ func virtualStorage(on version, slice sliceKind, export v1alpha1.ExportKey) *api
 		storage.IdentityHash = digest([]byte(export.String())) // any string that no other export has
 	}
 	return storage
+}
+
+// hasStorageHash says whether kcp has kept the identity of an export's storage.
+func hasStorageHash(export *apisv1alpha2.APIExport) bool {
+	return slices.ContainsFunc(export.Spec.Resources, func(resource apisv1alpha2.ResourceSchema) bool {
+		return resource.Storage.Virtual != nil && resource.Storage.Virtual.IdentityHash != ""
+	})
+}
+
+// lacksStorageHash says whether kcp has rejected an export without one.
+func lacksStorageHash(err error) bool {
+	cause, _ := apierrors.StatusCause(err, metav1.CauseTypeFieldValueRequired)
+	return strings.HasSuffix(cause.Field, ".storage.virtual.identityHash")
 }
 
 // untyped is the spec of an export as it is written: the type has a field that only some versions know.

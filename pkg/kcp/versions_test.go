@@ -72,6 +72,22 @@ func TestEachVersionOfKcpIsWrittenOnlyWhatItKnows(t *testing.T) {
 	}
 }
 
+func TestAKcpWithTheNewKindsMayStillNeedTheIdentityOfStorage(t *testing.T) {
+	t.Parallel()
+	user := startStrict(t)
+	become(t, user, "v0.33", false)
+	objects := become(t, user, "v0.32", true) // the new kinds stay
+	awaitDiscovery(t, user, "clustercachedresources")
+	awaitDiscovery(t, user, "clustercachedresourceendpointslices")
+	prepare(t, user)
+	program := &engine.Program{
+		Blueprint: "widgets", SpecHash: "0123456789abcdef", CRD: definition("widgets", "Widget", "integer"),
+		Export: v1alpha1.ExportKey{Cluster: "provider1", Name: "widgets.demo.example.org"},
+	}
+	publish(t, user, program)
+	expectSchemasOnlyForChanges(t, user, objects, program)
+}
+
 // expectSchemasOnlyForChanges edits a published program.
 func expectSchemasOnlyForChanges(t *testing.T, user *rest.Config, objects dynamic.Interface, program *engine.Program) {
 	t.Helper()

@@ -178,7 +178,7 @@ func asProviderOf(t *testing.T, who, provider actor) dynamic.Interface {
 // theEndpoint is where shards reach the offering.
 func theEndpoint(t *testing.T) string {
 	t.Helper()
-	return theOffers(t).kubectl("get", "cachedresourceendpointslices.cache.kcp.io",
+	return theOffers(t).kubectl("get", endpointSlices(t).GroupResource().String(),
 		"bundles.test.example.org", "-o", "jsonpath={.status.endpoints[0].url}")
 }
 

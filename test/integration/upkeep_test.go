@@ -31,13 +31,19 @@ func childless(name, kind string, resources ...any) *unstructured.Unstructured {
 	}}
 }
 
+func endpointSlices(t *testing.T) schema.GroupVersionResource {
+	t.Helper()
+	resource, err := bed.EndpointSlices(t.Context())
+	must(t, err)
+	return resource
+}
+
 func TestPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
 	t.Parallel()
 	provider := theOffers(t)
 	_, err := provider.Resource(blueprints).Create(t.Context(), childless("keepsakes", "Keepsake"), metav1.CreateOptions{})
 	must(t, err)
-	slices := schema.GroupVersionResource{Group: "cache.kcp.io", Version: "v1alpha1", Resource: "cachedresourceendpointslices"}
-	for _, resource := range []schema.GroupVersionResource{exports, slices} {
+	for _, resource := range []schema.GroupVersionResource{exports, endpointSlices(t)} {
 		objects := provider.Resource(resource)
 		var before types.UID
 		eventually(t, resource.Resource+" is published", func() error {

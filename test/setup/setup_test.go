@@ -3,6 +3,7 @@ package setup
 import (
 	"path/filepath"
 	"slices"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -39,10 +40,18 @@ func (i installation) testGood(t *testing.T) {
 	must(t, err)
 	kcp := strings.Replace(i.KCP.Address(), "127.0.0.1", "https://localhost", 1)
 	want = strings.NewReplacer("https://localhost:6443", kcp, "https://localhost:6448", i.KropURL()).Replace(want)
-	if got, code := i.krop(t, "check", "--setup", withProvider, "--wait="+patience.String()); code != 0 || strings.TrimSpace(got.Stdout) != strings.TrimSpace(want) {
+	got, code := i.krop(t, "check", "--setup", withProvider, "--wait="+patience.String())
+	if testbed.OtherKcp() {
+		version := regexp.MustCompile(`runs v\S+`)
+		want = version.ReplaceAllLiteralString(want, version.FindString(got.Stdout))
+		got.Stdout, _, _ = strings.Cut(got.Stdout, "Warning: krop is tested with")
+	}
+	if code != 0 || strings.TrimSpace(got.Stdout) != strings.TrimSpace(want) {
 		t.Errorf("exit code %d with\n%+v\nwant\n%s", code, got, want)
 	}
-	if left := i.kubectl(t, "root:provider", "get", "rgd,graphrevisions,apiexports,apiresourceschemas,cachedresourceendpointslices", "-o=name"); left != "" {
+	endpoints, err := i.EndpointSlices(t.Context())
+	must(t, err)
+	if left := i.kubectl(t, "root:provider", "get", "rgd,graphrevisions,apiexports,apiresourceschemas,"+endpoints.Resource, "-o=name"); left != "" {
 		t.Errorf("the check has left %s", left)
 	}
 }

@@ -117,7 +117,7 @@ func (b *Bed) newerArgs() ([]string, error) {
 
 // watchRedirect says how users reach krop.
 func (b *Bed) watchRedirect() string {
-	if b.options.proxied() && os.Getenv(kcpBinariesVariable) != "" {
+	if b.options.proxied() && OtherKcp() {
 		return "same-origin-unchecked" // for a shard that sends X-Forwarded-For, it is the same as same-origin
 	}
 	if b.options.proxied() {

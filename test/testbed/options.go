@@ -151,6 +151,9 @@ func (o Options) checkBinaries() error {
 	if o.Faults {
 		needed = append(needed, etcdBinary)
 	}
+	if err := checkOtherKcp(); err != nil {
+		return err
+	}
 	for _, name := range needed {
 		if _, err := os.Stat(o.binary(name)); err != nil {
 			return fmt.Errorf("%w: make build testbed-binaries puts it there", err)
@@ -176,16 +179,10 @@ const (
 	etcdBinary              = "etcd"
 )
 
-// kcpBinariesVariable names a folder with another version of kcp's three servers.
-const kcpBinariesVariable = "KROP_KCP_BINARIES"
-
 // binary is the path of a binary that make builds, or that replaces it.
 func (o Options) binary(name string) string {
-	if folder := os.Getenv(kcpBinariesVariable); folder != "" && (name == kcpBinary || name == frontProxyBinary || name == virtualWorkspacesBinary) {
-		if filepath.IsAbs(folder) {
-			return filepath.Join(folder, name)
-		}
-		return filepath.Join(o.Checkout, folder, name) // each package's tests run in another folder
+	if OtherKcp() && (name == kcpBinary || name == frontProxyBinary || name == virtualWorkspacesBinary) {
+		return filepath.Join(os.Getenv(kcpBinariesVariable), name)
 	}
 	return filepath.Join(o.Checkout, "bin", name)
 }

@@ -1,0 +1,43 @@
+package testbed
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+)
+
+// kcpBinariesVariable names a folder with another version of kcp's servers.
+const kcpBinariesVariable = "KROP_KCP_BINARIES"
+
+// OtherKcp says whether the user has replaced the kcp that make builds.
+func OtherKcp() bool { return os.Getenv(kcpBinariesVariable) != "" }
+
+func checkOtherKcp() error {
+	if !OtherKcp() {
+		return nil
+	}
+	folder := os.Getenv(kcpBinariesVariable)
+	if !filepath.IsAbs(folder) { // each package's tests run in their own folder
+		return fmt.Errorf("%s must be an absolute path, and is %q", kcpBinariesVariable, folder)
+	}
+	for _, name := range []string{kcpBinary, frontProxyBinary, virtualWorkspacesBinary} {
+		if _, err := os.Stat(filepath.Join(folder, name)); err != nil {
+			return fmt.Errorf("%s needs all three servers of kcp: %w", kcpBinariesVariable, err)
+		}
+	}
+	return nil
+}
+
+// EndpointSlices is kcp's resource for krop's addresses, whose name depends on its version.
+func (b *Bed) EndpointSlices(ctx context.Context) (schema.GroupVersionResource, error) {
+	group := cachedResources.GroupVersion()
+	served, err := b.Kubectl(Admin).Run(ctx, "api-resources", "--output=name", "--api-group="+group.Group)
+	if newer := "clustercachedresourceendpointslices"; strings.Contains(served.Stdout, newer) {
+		return group.WithResource(newer), err
+	}
+	return group.WithResource("cachedresourceendpointslices"), err
+}
