@@ -2,8 +2,8 @@ package setup
 
 import (
 	"path/filepath"
-	"slices"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
