@@ -15,7 +15,7 @@
   test: TestCopiesStayWhileTheirNestedInstanceCannotBeRead
 
 - name: agent-other-cluster
-  breaks: "docs/consumers/connect-a-cluster.md: a cluster gets no instance of another cluster"
+  breaks: "docs/reference/agent.md: a cluster gets no instance of another cluster"
   file: internal/agent/instance/ownership.go
   replace: "marks[api.AnnotationClusterUID] == string(p.UID) && marks"
   with: "marks"

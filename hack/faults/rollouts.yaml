@@ -7,7 +7,7 @@
   test: TestAFailureThatShowsLateBreaksOneOfFiveInstances
 
 - name: rollouts-crash-forgets-workload
-  breaks: "docs/providers/roll-out-a-change.md: the wait for a changed workload survives a restart"
+  breaks: "docs/reference/rollouts.md: the wait for a changed workload survives a restart"
   file: pkg/compose/counter.go
   replace: "composition.WorkloadChanged = w.workloadChanged"
   with: "composition.WorkloadChanged = false"
