@@ -225,7 +225,10 @@ func TestAdmissionRulesAreNeverSkippedSilently(t *testing.T) {
 	try := func(text, want string) error {
 		return admissionSays(consumer.admissionAnswer("POST", admissionBundles+"?dryRun=All", admissionBundle(text)), want)
 	}
-	const denied = "system:krop:unknown is rude"
+	denied := "system:krop:unknown is rude"
+	if isAfterV032(t) { // the shard names the user
+		denied = "ruled is rude"
+	}
 	eventually(t, "there are no rules", func() error { return try("rude", "201 ") })
 
 	must(t, bed.Apply(t.Context(), provider.user, withAdmissionWebhook(t, "127.0.0.2", "admission/webhook.yaml")))
