@@ -21,6 +21,7 @@ import (
 	"k8s.io/client-go/tools/pager"
 
 	"go.opendefense.cloud/krop/internal/api/notready"
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -129,8 +130,7 @@ func consumersOf(ctx context.Context, kubectl *genericclioptions.ConfigFlags, bl
 func (c *consumer) add(instance *unstructured.Unstructured) {
 	c.Instances++
 	c.Revisions[strconv.FormatInt(engine.RevisionOf(instance), 10)]++
-	state, _, _ := unstructured.NestedString(instance.Object, "status", "state")
-	c.States[state]++
+	c.States[string(readiness.StateOf(instance))]++
 	c.Versions[writtenVersion(instance)]++
 	if found := notready.Of(instance); found != nil {
 		c.NotReady = append(c.NotReady, *found)

@@ -192,7 +192,7 @@ func (d *document) inspect(s *simulation, plan *engine.Plan) (rendered, []proble
 		return r, problems
 	}
 	problems := d.invalidProduced(s.program.Pipeline, plan, s.instance)
-	if err := r.summarize(); err != nil {
+	if err := r.summarize(s.program); err != nil {
 		problems = append(problems, d.problem("", "conditions: "+err.Error()))
 	}
 	return r, problems

@@ -1,22 +1,25 @@
 package cli
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
 
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // summarize fills in status and conditions from the plan. It fails if one of the author's conditions does.
-func (r *rendered) summarize() (err error) {
+func (r *rendered) summarize(program *engine.Program) error {
 	health := engine.Summarize(r.plan, engine.Rows(r.plan, nil), nil)
 	r.status = map[string]any{}
 	maps.Copy(r.status, r.plan.Status)
-	r.status["state"], r.ownConditions = string(health.Summary), health.Conditions
-	r.conditions, _, err = r.plan.Conditions(health.Conditions)
-	return err
+	authors, _, err := r.plan.Conditions(health.Conditions)
+	health, r.conditions = health.WithAuthorsReady(authors)
+	r.ownConditions = health.Conditions
+	return errors.Join(err, readiness.SetState(r.status, health.Summary, readiness.DeclaresState(program.CRD)))
 }
 
 // outcome leaves out krop's own conditions: the state sums them up.

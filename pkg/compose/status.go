@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
@@ -42,12 +43,15 @@ type status struct {
 	stalled bool
 	// reportsGeneration says that status.observedGeneration is set. Otherwise it is the author's, or stays as it is.
 	reportsGeneration bool
+	// declaresState says that the plan's blueprint declares status.state.
+	declaresState bool
 }
 
 // status is the status of an instance whose children are as the plan and the rows say.
 func (w *work) status(plan *engine.Plan, rows []v1alpha1.ComposedResource) status {
 	s := w.composer.evaluated(w.request, plan, w.composition(plan, rows))
 	s.plan, s.stalled = plan, s.stalled || s.health.Summary == v1alpha1.SummaryError && w.isStalled(plan, rows)
+	s.declaresState = readiness.DeclaresState(w.request.Program.CRD)
 	s.partial = len(w.unreadable) > 0 || plan.StatusError != nil || plan.PipelineError != nil
 	for _, state := range w.children {
 		s.partial = s.partial || state.err != nil
@@ -57,10 +61,12 @@ func (w *work) status(plan *engine.Plan, rows []v1alpha1.ComposedResource) statu
 
 // intended is the status of an instance whose children are about to be written. The author's fields stay as they are.
 func (w *work) intended(plan *engine.Plan, rows []v1alpha1.ComposedResource) status {
-	return status{
-		composition: w.composition(plan, rows), health: w.composer.summarize(w.request, plan, rows, nil),
-		reportsGeneration: w.request.Program.ReportsGeneration(),
+	health := w.composer.summarize(w.request, plan, rows, nil)
+	if health.Summary == v1alpha1.SummaryActive {
+		authors, _, _ := plan.Conditions(health.Conditions) // the final status reports an error
+		health, _ = health.WithAuthorsReady(authors)
 	}
+	return status{composition: w.composition(plan, rows), health: health, reportsGeneration: w.request.Program.ReportsGeneration()}
 }
 
 func (w *work) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource) v1alpha1.Composition {
@@ -80,6 +86,7 @@ func (c *Composer) evaluated(request Request, plan *engine.Plan, composition v1a
 		s.health = c.summarize(request, plan, composition.Resources, fmt.Errorf("conditions: %w", err))
 		s.stalled = isLasting(request, rejection.Finding{Err: err})
 	}
+	s.health, s.author = s.health.WithAuthorsReady(s.author)
 	if s.composition.StatusWaitingFor = ""; s.health.Summary == v1alpha1.SummaryActive && len(plan.StatusWaiting) > 0 {
 		s.composition.StatusWaitingFor = engine.Truncated(plan.StatusWaiting[0].String())
 	}
@@ -290,8 +297,7 @@ func setStatus(instance *unstructured.Unstructured, s status) error {
 	own, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&struct {
 		Composition v1alpha1.Composition `json:"composition"`
 		Conditions  []metav1.Condition   `json:"conditions"`
-		State       v1alpha1.Summary     `json:"state"`
-	}{s.composition, conditions, s.health.Summary})
+	}{s.composition, conditions})
 	if err != nil {
 		return fmt.Errorf("status: %w", err)
 	}
@@ -301,10 +307,18 @@ func setStatus(instance *unstructured.Unstructured, s status) error {
 	if before != nil && (s.plan == nil || s.partial) {
 		fields = runtime.DeepCopyJSON(before)
 	}
+	hasAuthorsState := readiness.HasAuthorsState(instance)
+	if !hasAuthorsState {
+		delete(fields, "state") // krop's word must not pass for the author's in a revision that declares the field
+	}
 	if s.plan != nil {
+		hasAuthorsState = s.declaresState
 		maps.Copy(fields, runtime.DeepCopyJSON(s.plan.Status))
 	}
 	maps.Copy(fields, own)
+	if err := readiness.SetState(fields, s.health.Summary, hasAuthorsState); err != nil {
+		return fmt.Errorf("status: %w", err)
+	}
 	if s.reportsGeneration {
 		fields[v1alpha1.FieldObservedGeneration] = s.composition.ObservedGeneration
 	}

@@ -16,6 +16,7 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
@@ -280,8 +281,11 @@ func (c *Call) hash(program *Program) string {
 	instance, status := maps.Clone(c.Instance.Object), map[string]any{}
 	sent, _ := instance["status"].(map[string]any)
 	maps.Copy(status, sent)
-	for _, own := range []string{"conditions", "state", v1alpha1.FieldBlockedBy, v1alpha1.FieldObservedGeneration} {
+	for _, own := range []string{"conditions", v1alpha1.FieldBlockedBy, v1alpha1.FieldObservedGeneration} {
 		delete(status, own)
+	}
+	if !readiness.DeclaresState(program.CRD) {
+		delete(status, "state")
 	}
 	instance["status"] = status
 	parts := []any{c.Export.String(), c.Consumer, program.SpecHash, program.Kinds.Hash(), instance}

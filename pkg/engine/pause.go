@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -54,12 +55,11 @@ func IsOrphaned(instance *unstructured.Unstructured) bool {
 }
 
 func summarizeLeft(instance *unstructured.Unstructured, reason, why, message string) Health {
-	state, _, _ := unstructured.NestedString(instance.Object, "status", "state")
 	unknown := func(condition string) Condition {
 		return Condition{condition, conditionUnknown, reason, message}
 	}
 	return Health{
-		Summary:    cmp.Or(v1alpha1.Summary(state), v1alpha1.SummaryInProgress),
+		Summary:    cmp.Or(readiness.StateOf(instance), v1alpha1.SummaryInProgress),
 		BlockedBy:  phrase([]string{why}),
 		Conditions: []Condition{unknown(v1alpha1.ConditionProgressing), unknown(v1alpha1.ConditionSynced)},
 	}

@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -51,14 +52,12 @@ func Summarize(plan *Plan, rows []v1alpha1.ComposedResource, err error) Health {
 
 // HasFailed reports whether the instance's status is in state ERROR.
 func HasFailed(instance *unstructured.Unstructured) bool {
-	state, _, _ := unstructured.NestedString(instance.Object, "status", "state")
-	return state == string(v1alpha1.SummaryError)
+	return readiness.StateOf(instance) == v1alpha1.SummaryError
 }
 
 // IsReady reports whether the instance's status is in state ACTIVE: all of its children are ready.
 func IsReady(instance *unstructured.Unstructured) bool {
-	state, _, _ := unstructured.NestedString(instance.Object, "status", "state")
-	return state == string(v1alpha1.SummaryActive)
+	return readiness.StateOf(instance) == v1alpha1.SummaryActive
 }
 
 // SummarizeDeleting describes what an instance in deletion waits for: the children that are deleted next, or else the

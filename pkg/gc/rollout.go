@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/internal/api/notready"
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/internal/api/stability"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -135,7 +136,6 @@ func (p progress) isReady() bool {
 }
 
 func progressOf(instance *unstructured.Unstructured) progress {
-	state, _, _ := unstructured.NestedString(instance.Object, "status", "state")
 	rejected, _, _ := unstructured.NestedInt64(instance.Object, "status", "composition", "rejected", "revision")
 	isTemporary, _, _ := unstructured.NestedBool(instance.Object, "status", "composition", "rejected", "temporary")
 	var cause string
@@ -143,7 +143,7 @@ func progressOf(instance *unstructured.Unstructured) progress {
 		cause = engine.HashOf(found)
 	}
 	return progress{
-		revision: engine.RevisionOf(instance), state: v1alpha1.Summary(state), cause: cause, stability: stabilityOf(instance),
+		revision: engine.RevisionOf(instance), state: readiness.StateOf(instance), cause: cause, stability: stabilityOf(instance),
 		rejected: v1alpha1.RejectedRevision{Revision: rejected, Temporary: isTemporary},
 	}
 }

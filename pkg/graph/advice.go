@@ -137,6 +137,8 @@ func (c Commands) adviseInstance(g *Graph) *Advice {
 		return &Advice{Text: removeFinalizers, Command: instance.edit()}
 	case instance.reason == v1alpha1.ReasonFailed: // and no child has: so it is the status or a condition
 		return &Advice{Text: expressionFails}
+	case instance.reason == v1alpha1.ReasonNotReady: // and all children are ready: so it is the blueprint's condition Ready
+		return &Advice{Text: "If this takes too long, ask the provider."}
 	default:
 		return &Advice{Text: "krop is working on it. Wait a moment."}
 	}

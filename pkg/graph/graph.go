@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -61,7 +62,6 @@ func Rows(instance *unstructured.Unstructured) ([]v1alpha1.ComposedResource, err
 
 // status is what krop writes into the status of an instance.
 type status struct {
-	State       v1alpha1.Summary     `json:"state"`
 	Conditions  []metav1.Condition   `json:"conditions"`
 	Composition v1alpha1.Composition `json:"composition"`
 }
@@ -72,7 +72,7 @@ func statusOf(instance *unstructured.Unstructured) (*status, error) {
 		return nil, fmt.Errorf("%s %s: %w", instance.GetKind(), instance.GetName(), err)
 	}
 	own := map[string]any{}
-	for _, name := range []string{"state", "conditions", "composition"} {
+	for _, name := range []string{"conditions", "composition"} {
 		if value, set := fields[name]; set {
 			own[name] = value
 		}
@@ -88,7 +88,7 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 	out := Instance{
 		APIVersion: instance.GetAPIVersion(), Kind: instance.GetKind(), Resource: resource,
 		Namespace: instance.GetNamespace(), Name: instance.GetName(),
-		Ready: metav1.ConditionUnknown, State: status.State, CreatedAt: createdAt(instance),
+		Ready: metav1.ConditionUnknown, State: readiness.StateOf(instance), CreatedAt: createdAt(instance),
 		Protected: v1alpha1.IsProtected(instance), Revision: status.Composition.GraphRevision,
 		pausedBy: v1alpha1.PausedBy(instance), statusWaitingFor: status.Composition.StatusWaitingFor,
 		hasFinalizers: slices.ContainsFunc(v1alpha1.OthersFinalizers(instance), func(name string) bool { return !strings.HasPrefix(name, "agent."+v1alpha1.Prefix) }),

@@ -90,7 +90,7 @@ func branchOf(isLast bool) (branch, below string) {
 	return "├─ ", "│  "
 }
 
-// instanceState is status.state, as kubectl shows it. A blueprint only has the condition Ready.
+// instanceState is krop's summary. A blueprint only has the condition Ready.
 func instanceState(instance Instance) string {
 	state := string(instance.State)
 	if state == "" {

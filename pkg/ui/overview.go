@@ -2,6 +2,8 @@ package ui
 
 import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/api/readiness"
 )
 
 // overview has an instance's own values. Exported pages are made to be shared, and have none.
@@ -14,8 +16,11 @@ type overview struct {
 func overviewOf(instance *unstructured.Unstructured) (_ *overview, err error) {
 	spec, _, _ := unstructured.NestedMap(instance.Object, "spec")
 	status, _, _ := unstructured.NestedMap(instance.Object, "status")
-	for _, field := range []string{"composition", "conditions", "state", "blockedBy", "observedGeneration"} {
+	for _, field := range []string{"composition", "conditions", "blockedBy", "observedGeneration"} {
 		delete(status, field)
+	}
+	if !readiness.HasAuthorsState(instance) {
+		delete(status, "state")
 	}
 	out := &overview{}
 	if out.Spec, err = yamlOf(spec); err != nil {

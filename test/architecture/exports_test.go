@@ -25,6 +25,8 @@ var newExports = map[string][]string{
 	"the compiler passes a field of the blueprint to pkg/kcp": {"engine.Program.DefaultClaims"},
 	"only pkg/kcp reads bindings, and two commands name them": {"kcp.PublishedExport.WideBindings", "kcp.WideBindingsOf", "check.Report.WideBindings"},
 
+	"the composer and krop render combine the two conditions Ready alike": {"engine.Health.WithAuthorsReady"},
+
 	"the composer and the sweep pass them to internal/deletion/fate, which the engine imports": {"engine.Node.Declared", "engine.Plan.DemandFor"},
 	"internal/server passes a flag of krop serve to the composer":                              {"apiserver.Options.HostRequireAdoptionConsent", "compose.Composer.RequireAdoptionConsent"},
 

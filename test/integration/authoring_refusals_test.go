@@ -92,7 +92,7 @@ spec:
     apiVersion: v1alpha1
     kind: Everything
     spec: {count: integer, wrong: "integer | default=many"}
-    status: {state: "${fine.metadata.name}"}
+    status: {blockedBy: "${fine.metadata.name}"}
     additionalPrinterColumns: [{name: Size, type: integer, jsonPath: .spec.size}]
   resources:
   - {id: fine, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: fine}}}
@@ -120,7 +120,7 @@ func TestMistakesOfEveryKindAreRefusedInOneAnswer(t *testing.T) {
 	for _, want := range []string{
 		"* spec.resources[1].deletionPolicy: Unsupported value",
 		"* spec.schema.spec.wrong: ",
-		"* spec.schema.status.state: ",
+		"* spec.schema.status.blockedBy: ",
 		"* spec.schema.additionalPrinterColumns[0].jsonPath: ",
 		"* spec.resources[2].id: ",
 		"* spec.resources[3].template.kind: ",

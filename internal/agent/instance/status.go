@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -97,7 +98,7 @@ func (p *pass) translateGenerations(local *unstructured.Unstructured) {
 
 // summary is the part of a status that says how the instance is.
 type summary struct {
-	State              krop.Summary       `json:"state"`
+	State              krop.Summary       `json:"-"`
 	BlockedBy          string             `json:"blockedBy"`
 	Conditions         []metav1.Condition `json:"conditions"`
 	ObservedGeneration int64              `json:"observedGeneration,omitempty"`
@@ -130,7 +131,8 @@ func (p *pass) overlay(local *unstructured.Unstructured, problem api.Problem) er
 			return err
 		}
 	}
-	return nil
+	status, _ := local.Object["status"].(map[string]any)
+	return readiness.SetState(status, wanted.State, readiness.HasAuthorsState(local))
 }
 
 func (p *pass) summaryOf(problem api.Problem) (summary, error) {

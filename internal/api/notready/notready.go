@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -31,10 +32,9 @@ func Of(instance *unstructured.Unstructured) *v1alpha1.NotReadyInstance {
 	if ready.Status == metav1.ConditionTrue {
 		return nil
 	}
-	state, _, _ := unstructured.NestedString(instance.Object, "status", "state")
 	return &v1alpha1.NotReadyInstance{
 		Workspace: logicalcluster.From(instance).String(), Namespace: instance.GetNamespace(), Name: instance.GetName(),
-		State: v1alpha1.Summary(state), Reason: ready.Reason, Message: ready.Message, Since: &ready.LastTransitionTime,
+		State: readiness.StateOf(instance), Reason: ready.Reason, Message: ready.Message, Since: &ready.LastTransitionTime,
 	}
 }
 

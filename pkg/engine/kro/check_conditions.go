@@ -11,6 +11,8 @@ import (
 	krov1alpha1 "github.com/kubernetes-sigs/kro/api/v1alpha1"
 	krolibrary "github.com/kubernetes-sigs/kro/pkg/cel/library"
 	"github.com/kubernetes-sigs/kro/pkg/graph"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // conditionTypes are the types, as far as they are literals, of the conditions that the expression makes.
@@ -23,6 +25,13 @@ func conditionTypes(expr celast.Expr) []string {
 	}
 	slices.Sort(out)
 	return slices.Compact(out)
+}
+
+// noteReady marks the expression of the author's condition Ready.
+func noteReady(e *checked) {
+	if e.compiled != nil {
+		e.compiled.givesReady = slices.Contains(conditionTypes(e.parsed), v1alpha1.ConditionReady)
+	}
 }
 
 // checkConditionLiterals rejects what a condition can't be, and conditions of the instance that can't be read.

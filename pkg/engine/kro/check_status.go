@@ -149,5 +149,6 @@ func (x *checker) compileCondition(path *field.Path, source *krocel.Expression, 
 		}
 		seen[name] = true
 	}
+	noteReady(e)
 	return e.compiled
 }

@@ -91,7 +91,9 @@ func SpecSchema(blueprint *v1alpha1.ResourceGraphDefinition, limits Limits) (sch
 }
 
 // OwnStatusFields returns the status fields that krop adds to every kind.
-func OwnStatusFields() []string { return append([]string{"conditions"}, ownStatus...) }
+func OwnStatusFields() []string {
+	return slices.Concat([]string{"conditions"}, ownStatus, []string{"state"})
+}
 
 // compilation is one run of the compiler.
 type compilation struct {

@@ -3,6 +3,7 @@ package kro
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/google/cel-go/common/types"
 	"github.com/google/cel-go/common/types/ref"
@@ -15,9 +16,7 @@ import (
 )
 
 // reservedConditions are the types of krop's own conditions, which authors can't use.
-var reservedConditions = map[string]bool{
-	v1alpha1.ConditionReady: true, v1alpha1.ConditionProgressing: true, v1alpha1.ConditionSynced: true,
-}
+var reservedConditions = map[string]bool{v1alpha1.ConditionProgressing: true, v1alpha1.ConditionSynced: true}
 
 // kroConditions maps condition types that authors can read in kro to krop's conditions with the same meaning.
 var kroConditions = map[string]string{
@@ -44,7 +43,7 @@ func (ev *evaluation) authorsConditions(own []engine.Condition) ([]engine.Condit
 	var pending []*engine.Waiting
 	var failures []error
 	for _, e := range ev.graph.conditions {
-		conditions, err := ev.condition(e, scope)
+		conditions, err := ev.guardedCondition(e, scope)
 		var waiting *engine.Waiting
 		switch {
 		case errors.As(err, &waiting):
@@ -59,6 +58,23 @@ func (ev *evaluation) authorsConditions(own []engine.Condition) ([]engine.Condit
 		failures = append(failures, &engine.ExpressionError{Message: fmt.Sprintf("condition type %q is reserved or given more than once", name)})
 	}
 	return kept, distinct(pending), errors.Join(failures...)
+}
+
+// guardedCondition returns Ready=Unknown with the error of an expression that gives Ready, so that an instance is not ready before its
+// author says so. That needs the type before the evaluation.
+func (ev *evaluation) guardedCondition(e *expression, scope *scope) ([]engine.Condition, error) {
+	conditions, err := ev.condition(e, scope)
+	isReady := func(c engine.Condition) bool { return c.Type == v1alpha1.ConditionReady }
+	switch {
+	case e.givesReady && err != nil:
+		unknown := engine.UnknownCondition("", err.Error())
+		unknown.Type = v1alpha1.ConditionReady
+		return []engine.Condition{*unknown}, err
+	case !e.givesReady && slices.ContainsFunc(conditions, isReady):
+		return slices.DeleteFunc(conditions, isReady), ev.failed("", e, errors.New(`condition type "Ready" must be a literal`))
+	default:
+		return conditions, err
+	}
 }
 
 func (ev *evaluation) condition(e *expression, scope *scope) ([]engine.Condition, error) {

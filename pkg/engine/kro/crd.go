@@ -47,7 +47,7 @@ func (c *compilation) definition(spec, status *apiextensionsv1.JSONSchemaProps) 
 	}
 	// krop's own fields are valid: TestTheDefinitionIsValid.
 	properties := root.Properties["status"].Properties
-	properties["state"] = describedString("One word for how the instance is: IN_PROGRESS, ACTIVE, DELETING or ERROR.")
+	properties["state"] = c.stateSchema(properties["state"])
 	// kubectl describe sorts fields by name, so that this short one comes before the long ones.
 	properties[v1alpha1.FieldBlockedBy] = describedString("What keeps the instance from being ready, or from being gone, in short.")
 	properties["conditions"] = conditionsSchema()
@@ -193,6 +193,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"hold":               describedString("Set while krop changes no child, since some are newer than the instance. The value for the annotation confirm-restore."),
 			"namespaceUID":       describedString("The uid of the namespace that the instance belongs to."),
 			"statusWaitingFor":   describedString("The resource and field that the status of a ready instance waits for."),
+			"state":              describedString("IN_PROGRESS, ACTIVE, DELETING or ERROR. Only set if the blueprint declares status.state."),
 			"composite": {
 				Type: "object", Description: "The composite of Crossplane whose resources the instance has taken over.", Required: []string{"name"},
 				Properties: map[string]apiextensionsv1.JSONSchemaProps{

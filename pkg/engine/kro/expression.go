@@ -29,6 +29,8 @@ type expression struct {
 	uses []variableUse
 	// optional are the resources that it reads as none if they are left out.
 	optional []v1alpha1.NodeID
+	// givesReady says that it makes a condition with the literal type Ready.
+	givesReady bool
 }
 
 // newProgram makes a program of a checked expression. It is made in the environment that has no types: a program holds on

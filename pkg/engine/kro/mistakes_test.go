@@ -36,8 +36,13 @@ var mistakes = []struct {
 }{
 	{
 		name:   "condition of krop's own",
-		schema: `    status: {conditions: ['${runtime.newCondition({type: "Ready", status: "True"})}']}`,
-		field:  "spec.schema.status.conditions[0]", words: []string{`"Ready"`, "krop's own"},
+		schema: `    status: {conditions: ['${runtime.newCondition({type: "Synced", status: "True"})}']}`,
+		field:  "spec.schema.status.conditions[0]", words: []string{`"Synced"`, "krop's own"},
+	},
+	{
+		name:   "state that is no string",
+		schema: `    status: {state: '${size(schema.metadata.name)}'}`,
+		field:  "spec.schema.status.state", words: []string{"expected string", "integer"},
 	},
 	{
 		name:   "status field of krop's own",

@@ -76,6 +76,9 @@ func (ev *evaluation) renderOne(n *node, scope *scope, shared map[string]ref.Val
 	if !n.External { // a selector with fewer terms would match more objects
 		n.types.values.withoutNulls(object)
 	}
+	if err := n.checkComputedPolicy(object); err != nil {
+		return nil, err
+	}
 	if n.Namespaced && !n.Selects && out.GetNamespace() == "" {
 		out.SetNamespace(ev.instance.GetNamespace())
 	}

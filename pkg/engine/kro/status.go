@@ -27,6 +27,9 @@ func (ev *evaluation) statusFields() (map[string]any, []*engine.Waiting, error) 
 	for _, field := range ev.graph.status.fields {
 		value, err := ev.statusValue(field)
 		if err == nil {
+			err = ev.checkState(field, value)
+		}
+		if err == nil {
 			err = put(object, field.segments, value)
 		}
 		if err == nil {

@@ -87,8 +87,8 @@ func (c *compilation) checkSchema() {
 	}
 }
 
-// ownStatus are the status fields that krop sets, beside the conditions.
-var ownStatus = []string{v1alpha1.FieldBlockedBy, "composition", "state"}
+// ownStatus are the status fields that authors can't declare.
+var ownStatus = []string{v1alpha1.FieldBlockedBy, "composition"}
 
 func (c *compilation) enum(path *field.Path, value string, allowed ...string) {
 	if !slices.Contains(allowed, value) {

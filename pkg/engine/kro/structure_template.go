@@ -31,6 +31,7 @@ func (c *compilation) checkTemplate(r *resource) {
 		return
 	}
 	dropGenerated(r.object)
+	c.takeDeletionPolicy(r)
 	c.checkKind(r)
 }
 

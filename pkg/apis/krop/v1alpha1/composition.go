@@ -91,6 +91,8 @@ type Composition struct {
 	Composite *CompositeIdentity `json:"composite,omitempty"`
 	// statusWaitingFor names node and path of the first value that the status of a ready instance lacks.
 	StatusWaitingFor string `json:"statusWaitingFor,omitempty"`
+	// state is krop's summary of the instance. It is only set if the blueprint declares status.state.
+	State Summary `json:"state,omitempty"`
 
 	// resources has a row per child, and one for each node that has none yet.
 	//
