@@ -133,8 +133,12 @@ func (b *builder) addSteps(c *composition) error {
 		b.note(c.object, "spec.pipeline", "no step says that an object is ready, so no instance will be: add a last step with the function auto-ready")
 	}
 	for _, from := range c.Spec.Pipeline {
+		input, err := b.prunedInput(c, from)
+		if err != nil {
+			return err
+		}
 		at := from.at
-		to := v1alpha1.PipelineStep{Name: from.Step, Function: FunctionName(from.FunctionRef.Name), Input: from.Input}
+		to := v1alpha1.PipelineStep{Name: from.Step, Function: FunctionName(from.FunctionRef.Name), Input: input}
 		if b.selector != "" {
 			to.Name = label(c.object.GetName()) + "-" + to.Name
 			to.IncludeWhen = b.includeWhen(c)

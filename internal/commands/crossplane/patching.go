@@ -96,7 +96,7 @@ func (p patch) flow() (change object) {
 	if strings.Contains(p.Type, "Environment") {
 		place = environmentPlace
 	}
-	if strings.Contains(p.Type, "To") {
+	if !p.writesResource() {
 		return object{gives: []string{place + p.target()}}
 	}
 	for _, variable := range p.Combine.Variables {

@@ -25,14 +25,21 @@ type patchTarget struct {
 // pathSegment matches a name, or a key or an index in brackets. A key may have dots.
 var pathSegment = regexp.MustCompile(`\[[^\]]*]|[^.\[]+`)
 
+func (p patch) targetPath() (path []string) {
+	for _, segment := range pathSegment.FindAllString(cmp.Or(p.ToFieldPath, p.FromFieldPath), -1) {
+		path = append(path, strings.Trim(segment, `[]"'`))
+	}
+	return path
+}
+
+// writesResource is false for a patch to the composite or to the environment.
+func (p patch) writesResource() bool { return !strings.Contains(p.Type, "To") }
+
 // targets are those of a resource's patches. The environment has no schema, and metadata has no complete one.
 func (in patchingInput) targets(at string, patches []patch) (all []patchTarget) {
 	for i := range patches {
 		for _, p := range in.expand(patches[i : i+1]) {
-			var path []string
-			for _, segment := range pathSegment.FindAllString(cmp.Or(p.ToFieldPath, p.FromFieldPath), -1) {
-				path = append(path, strings.Trim(segment, `[]"'`))
-			}
+			path := p.targetPath()
 			if len(path) > 0 && !strings.Contains(p.Type, "ToEnvironment") && !slices.Contains([]string{"apiVersion", "kind", "metadata"}, path[0]) {
 				all = append(all, patchTarget{fmt.Sprintf("%s.patches[%d]", at, i), path, strings.Contains(p.Type, "ToComposite")})
 			}
@@ -50,6 +57,9 @@ func (b *builder) warnOfUnknownTargets(c *composition) {
 		}
 		own := b.schemaOf(o.gvk)
 		for _, target := range o.targets {
+			if c.hasResourcesMode() && !target.inComposite {
+				continue // it is pruned
+			}
 			kind, root, advice := o.gvk.Kind, own, "correct the patch, or remove it"
 			if target.inComposite {
 				if target.path[0] != "status" {
@@ -95,20 +105,27 @@ func (a *API) definedSchema() *spec.Schema {
 // firstUnknown returns the path up to a field that the schema lacks; empty if it may have all.
 func firstUnknown(s *spec.Schema, path []string) string {
 	for i := 0; i < len(path) && s != nil; i++ {
-		open, _ := s.Extensions.GetBool("x-kubernetes-preserve-unknown-fields")
-		embedded, _ := s.Extensions.GetBool("x-kubernetes-embedded-resource")
-		switch field, declared := s.Properties[path[i]]; {
-		case declared:
-			s = &field
-		case s.Items != nil:
-			s = s.Items.Schema
-		case s.AdditionalProperties != nil:
-			s = s.AdditionalProperties.Schema
-		case open || embedded || len(s.Properties) == 0 || path[i] == "*":
-			return ""
-		default:
+		below, isKnown := schemaBelow(s, path[i])
+		if !isKnown {
 			return strings.Join(path[:i+1], ".")
 		}
+		s = below
 	}
 	return ""
+}
+
+// schemaBelow returns the schema of a field or an item; nil if that can have any content.
+func schemaBelow(s *spec.Schema, name string) (_ *spec.Schema, isKnown bool) {
+	open, _ := s.Extensions.GetBool("x-kubernetes-preserve-unknown-fields")
+	embedded, _ := s.Extensions.GetBool("x-kubernetes-embedded-resource")
+	switch field, declared := s.Properties[name]; {
+	case declared:
+		return &field, true
+	case s.Items != nil:
+		return s.Items.Schema, true
+	case s.AdditionalProperties != nil:
+		return s.AdditionalProperties.Schema, true
+	default:
+		return nil, open || embedded || len(s.Properties) == 0 || name == "*"
+	}
 }

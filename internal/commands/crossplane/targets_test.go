@@ -23,7 +23,7 @@ func TestTheWarningsAboutANestedComposite(t *testing.T) {
 		Kinds: known, APIs: []*crossplane.API{outer, inner}, Composites: sets.New(schema.GroupKind{Group: "example.org", Kind: "App"}),
 	})
 	if err != nil || len(notes) != 2 || !strings.Contains(notes[0].Message, `"krop bind WORKSPACE:apps.example.org"`) ||
-		!strings.Contains(notes[1].Message, `App has no field "spec.sise"`) {
+		!strings.Contains(notes[1].Message, `App (spec.sise)`) {
 		t.Error(notes, err)
 	}
 }
