@@ -51,15 +51,15 @@ func newKinds(config *rest.Config) (*kinds, error) {
 
 // preferred returns each kind in its highest version.
 func (k *kinds) preferred() ([]servedKind, error) {
-	all, err := k.all()
+	all, err := k.inGroups(func(string) bool { return true })
 	return slices.CompactFunc(all, func(a, b servedKind) bool { return a.Group == b.Group && a.Resource == b.Resource }), err
 }
 
 var errNotServed = errors.New("krop serves no such kind in this workspace")
 
-// find takes the highest version if none is given.
+// find takes the highest version if none is given. It reads no other group, which may be slow or broken.
 func (k *kinds) find(wanted metav1.GroupVersionResource) (servedKind, error) {
-	all, err := k.all()
+	all, err := k.inGroups(func(group string) bool { return group == wanted.Group })
 	if err != nil {
 		return servedKind{}, err
 	}
@@ -71,27 +71,22 @@ func (k *kinds) find(wanted metav1.GroupVersionResource) (servedKind, error) {
 	return servedKind{}, fmt.Errorf("%s: %w", schema.GroupVersionResource(wanted).GroupResource(), errNotServed)
 }
 
-// all is sorted by name, and has the highest version of a kind first.
-func (k *kinds) all() ([]servedKind, error) {
+// inGroups is sorted by name, and has the highest version of a kind first.
+func (k *kinds) inGroups(isWanted func(group string) bool) ([]servedKind, error) {
 	documents, err := k.discovery.OpenAPIV3().Paths()
 	if err != nil {
 		return nil, fmt.Errorf("which kinds the workspace has: %w", err)
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
 	out := []servedKind{}
 	for path, document := range documents {
 		version, isGroup := strings.CutPrefix(path, "apis/")
 		gv, err := schema.ParseGroupVersion(version)
-		if !isGroup || err != nil || gv.Version == "" || builtIn(gv.Group) {
+		if !isGroup || err != nil || gv.Version == "" || builtIn(gv.Group) || !isWanted(gv.Group) {
 			continue
 		}
-		found, known := k.known[document.ServerRelativeURL()]
-		if !known {
-			if found, err = k.served(gv, document); err != nil {
-				return nil, fmt.Errorf("the kinds of %s: %w", gv, err)
-			}
-			k.known[document.ServerRelativeURL()] = found
+		found, err := k.cached(gv, document)
+		if err != nil {
+			return nil, fmt.Errorf("the kinds of %s: %w", gv, err)
 		}
 		out = append(out, found...)
 	}
@@ -99,6 +94,24 @@ func (k *kinds) all() ([]servedKind, error) {
 		return cmp.Or(cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.Group, b.Group), kubeversion.CompareKubeAwareVersionStrings(b.Version, a.Version))
 	})
 	return out, nil
+}
+
+// cached holds no lock during a request, so that a slow group delays only those who ask for it.
+func (k *kinds) cached(gv schema.GroupVersion, document openapi.GroupVersion) ([]servedKind, error) {
+	k.mu.Lock()
+	found, known := k.known[document.ServerRelativeURL()]
+	k.mu.Unlock()
+	if known {
+		return found, nil
+	}
+	found, err := k.served(gv, document)
+	if err != nil {
+		return nil, err
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.known[document.ServerRelativeURL()] = found
+	return found, nil
 }
 
 // builtIn says whether a group can't be krop's: kcp reserves these.
