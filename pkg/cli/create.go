@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,11 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apiserver/pkg/cel/openapi/resolver"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/dynamic"
-	"k8s.io/kube-openapi/pkg/validation/spec"
 )
 
 // createTimeout is that of helm install --wait.
@@ -83,7 +79,7 @@ func (o createOptions) run(ctx context.Context, out, notes io.Writer, kindName, 
 	if err != nil {
 		return err
 	}
-	kind, err := findOrderedKind(o.kubectl, kindName)
+	kind, err := findOrderedKind(ctx, o.kubectl, kindName)
 	if err != nil {
 		return err
 	}
@@ -145,48 +141,4 @@ func (o createOptions) instanceOf(kind orderedKind, name string) (*unstructured.
 		return nil, nil, err
 	}
 	return instance, client.Resource(kind.Resource).Namespace(namespace), nil
-}
-
-// orderedKind is a kind as the user's workspace serves it.
-type orderedKind struct {
-	*meta.RESTMapping
-	schema *spec.Schema
-}
-
-// findOrderedKind takes the names that kubectl takes. It does not guess between groups: they can be different providers'.
-func findOrderedKind(kubectl *genericclioptions.ConfigFlags, name string) (orderedKind, error) {
-	apis, err := kubectl.ToDiscoveryClient()
-	if err != nil {
-		return orderedKind{}, err
-	}
-	apis.Invalidate() // the API may have just been bound
-	mapper, err := kubectl.ToRESTMapper()
-	if err != nil {
-		return orderedKind{}, err
-	}
-	versioned, plain := schema.ParseResourceArg(strings.ToLower(name))
-	found, err := mapper.KindsFor(plain.WithVersion(""))
-	if meta.IsNoMatchError(err) && versioned != nil {
-		found, err = mapper.KindsFor(*versioned)
-	}
-	if meta.IsNoMatchError(err) || err == nil && len(found) == 0 {
-		return orderedKind{}, fmt.Errorf("your workspace has no kind %q: find its API with krop catalog WORKSPACE, and run krop bind", name)
-	}
-	if err != nil {
-		return orderedKind{}, err
-	}
-	for _, other := range found {
-		if other.GroupKind() != found[0].GroupKind() {
-			return orderedKind{}, fmt.Errorf("%q is ambiguous: write %s or %s", name, found[0].GroupKind(), other.GroupKind())
-		}
-	}
-	mapping, err := mapper.RESTMapping(found[0].GroupKind(), found[0].Version)
-	if err != nil {
-		return orderedKind{}, err
-	}
-	fields, err := (&resolver.ClientDiscoveryResolver{Discovery: apis}).ResolveSchema(found[0])
-	if err != nil {
-		return orderedKind{}, fmt.Errorf("reading the schema of %s: %w", found[0].Kind, err)
-	}
-	return orderedKind{mapping, fields}, nil
 }

@@ -28,12 +28,12 @@ func completeKind(kubectl *genericclioptions.ConfigFlags) cobra.CompletionFunc {
 }
 
 func completeFields(kubectl *genericclioptions.ConfigFlags) cobra.CompletionFunc {
-	return func(_ *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return func(command *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		directive := cobra.ShellCompDirectiveNoFileComp
 		if len(args) == 0 {
 			return nil, directive
 		}
-		kind, err := findOrderedKind(kubectl, args[0])
+		kind, err := findOrderedKind(command.Context(), kubectl, args[0])
 		if err != nil {
 			return nil, directive
 		}

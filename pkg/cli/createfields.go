@@ -30,13 +30,44 @@ func specOfSettings(fields spec.Schema, settings []string) (map[string]any, erro
 		path, text, hasValue := strings.Cut(setting, "=")
 		err := errors.New("expected FIELD=VALUE")
 		if hasValue {
-			_, err = setAtPath(content, fields, pathInSpec(fields, path), text)
+			err = setField(content, fields, path, text)
 		}
 		if err != nil {
 			failures = append(failures, fmt.Errorf("--set %s: %w", path, err))
 		}
 	}
 	return content, utilerrors.NewAggregate(failures)
+}
+
+// furtherSetting matches ,PATH= with the backslash that may be before it.
+var furtherSetting = regexp.MustCompile(`\\?,\s*([^\s,=]+)=`)
+
+// setField rejects Helm's a=1,b=2 if the spec declares b. Other texts with commas, such as cn=a,dc=b, stay as they are.
+func setField(content map[string]any, fields spec.Schema, path, text string) error {
+	if !isYAMLFor(schemaAtPath(fields, path), text) {
+		for _, match := range slices.Backward(furtherSetting.FindAllStringSubmatchIndex(text, -1)) {
+			start, field := match[0], declaredRoot(fields, text[match[2]:match[3]])
+			switch {
+			case field == "":
+			case text[start] == ',':
+				return fmt.Errorf(`give %s its own --set; if it is a part of the value, write \, for the comma and quote the argument`, field)
+			default:
+				text = text[:start] + text[start+1:]
+			}
+		}
+	}
+	_, err := setAtPath(content, fields, pathInSpec(fields, path), text)
+	return err
+}
+
+// declaredRoot is the first key of a path; empty unless the spec declares it.
+func declaredRoot(fields spec.Schema, path string) string {
+	if next := nextOfPath.FindStringSubmatch(pathInSpec(fields, path)); next != nil {
+		if _, isDeclared := fields.Properties[unescapedKey(next)]; isDeclared {
+			return next[1]
+		}
+	}
+	return ""
 }
 
 // pathInSpec also takes spec.size, as kubectl explain and errors write it.
@@ -120,11 +151,15 @@ func schemaOfItems(of spec.Schema) (spec.Schema, error) {
 	return spec.Schema{}, nil
 }
 
+func isYAMLFor(of spec.Schema, text string) bool {
+	hasBracket := strings.HasPrefix(text, "[") || strings.HasPrefix(text, "{")
+	return hasBracket && !of.Type.Contains("string")
+}
+
 // valueOfText takes a string as it is, whatever it looks like.
 func valueOfText(of spec.Schema, text string) (any, error) {
-	isYAML := strings.HasPrefix(text, "[") || strings.HasPrefix(text, "{")
 	switch {
-	case isYAML && !of.Type.Contains("string"):
+	case isYAMLFor(of, text):
 		var document yaml.Node // keeps the text of scalars
 		// As the value of a key, text after the closing bracket is an error.
 		if err := yaml.Unmarshal([]byte("value: "+text), &document); err != nil {
