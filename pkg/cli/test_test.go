@@ -82,6 +82,7 @@ func TestCasesThatPass(t *testing.T) {
 	inStoreFolder(t)
 	for _, text := range []string{
 		storeCase + `expect: {children: {settings: {data: {share: "5"}}}, waiting: {report: "disks[0].status.phase"}}`,
+		storeCase + "expect: {children: {settings: {immutable: null, data: {other: null}}}, status: {phases: null}}",
 		storeCase + "statuses: {disks: {phase: Bound}}\nexpect: {waiting: {}, status: {state: ACTIVE}, conditions: {Ready: {status: 'True'}}}",
 		storeCase + "statuses: {disks: {phase: Bound}, 'disks[1]': {phase: Lost}}\nexpect: {status: {phases: 'Bound,Lost', state: IN_PROGRESS}}",
 		strings.Replace(storeCase, "{}", "{parts: 10}", 1) + "expect: {error: spec.parts}",
@@ -97,7 +98,11 @@ func TestCasesThatFailEvenWithUpdate(t *testing.T) {
 	inStoreFolder(t)
 	for text, want := range map[string]string{
 		`expect: {children: {settings: {data: {share: "4"}}}}`: "-      share: \"4\"\n    +      share: \"5\"",
-		"expect: {children: {settings: {dta: null}}}":          "-    dta: null",
+		"expect: {children: {settings: {dta: null}}}":          "settings.dta: Forbidden",
+		"expect: {children: {settings: {data: null}}}":         "-    data: null",
+		"expect: {children: {disks: [{spek: null}]}}":          "disks[0].spek: Forbidden",
+		"expect: {children: {report: null}}":                   "write []",
+		"expect: {status: {fases: null}}":                      "status.fases: Forbidden",
 		"expect: {children: {settings: {}}}":                   "+    kind: ConfigMap",
 		"expect: {children: {disks: [{apiVersion: v1}]}}":      "disk-b",
 		"expect: {children: {report: []}}":                     "report waits for",

@@ -62,7 +62,7 @@ func (c *caseRun) read(path string) (err error) {
 			return fmt.Errorf("earlierBlueprint: %w", err)
 		}
 	}
-	return c.checkKeys()
+	return errors.Join(c.checkKeys(), c.checkAbsent())
 }
 
 // check comes to the snapshot last, so that --update records nothing of a case that fails.

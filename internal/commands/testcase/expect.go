@@ -67,11 +67,17 @@ func compareErrors(want, got string) error {
 }
 
 // fieldsLike leaves out the fields that want doesn't name. An empty want gets all, so that it only equals an empty map.
+// A null in want equals an absent field.
 func fieldsLike(want, got Fields) Fields {
 	if want == nil {
 		return nil
 	}
 	out := Fields{}
+	for name, wanted := range want {
+		if wanted == nil {
+			out[name] = nil
+		}
+	}
 	for name, value := range got {
 		if wanted, isNamed := want[name]; isNamed || len(want) == 0 {
 			out[name] = valueLike(wanted, value)

@@ -16,6 +16,35 @@ func CheckFields(at *field.Path, fields Fields, schema *spec.Schema) field.Error
 	return append(errs, unknownFields(at, fields, schema)...)
 }
 
+// CheckAbsent finds the fields that are expected to be null, but that the schema lacks. A misspelled field is always absent.
+func CheckAbsent(at *field.Path, expected any, schema *spec.Schema) field.ErrorList {
+	nulls, _ := onlyNulls(expected)
+	return unknownFields(at, nulls, schema)
+}
+
+// onlyNulls leaves out the fields that lead to no null.
+func onlyNulls(value any) (_ any, hasNull bool) {
+	switch value := value.(type) {
+	case Fields:
+		fields := Fields{}
+		for name, content := range value {
+			if nulls, has := onlyNulls(content); has {
+				fields[name] = nulls
+			}
+		}
+		return fields, len(fields) > 0
+	case []any:
+		var items []any
+		for _, item := range value {
+			nulls, has := onlyNulls(item)
+			items, hasNull = append(items, nulls), hasNull || has
+		}
+		return items, hasNull
+	default:
+		return nil, value == nil
+	}
+}
+
 // unknownFields stands in for Kubernetes' pruning, which needs a structural schema. Built-in kinds have none.
 func unknownFields(at *field.Path, value any, schema *spec.Schema) (errs field.ErrorList) {
 	if schema == nil {
