@@ -26,9 +26,9 @@ func (b *builder) prunedInput(c *composition, s step) (*runtime.RawExtension, er
 	if !valid || !s.converted || len(in.Resources) == 0 {
 		return s.Input, nil
 	}
-	dropped := map[string]sets.Set[string]{}
+	composite, dropped := b.definedSchema(), map[string]sets.Set[string]{}
 	for i := range in.Resources {
-		r, p := &in.Resources[i], pruner{dropped: sets.New[string]()}
+		r, p := &in.Resources[i], pruner{composite: composite, dropped: sets.New[string]()}
 		var of typeRef
 		if utiljson.Unmarshal(r.Base, &of) != nil || utiljson.Unmarshal(r.Base, &p.base) != nil {
 			continue // convertResource has reported it
@@ -74,8 +74,9 @@ func withObjectFields(kind *spec.Schema) *spec.Schema {
 
 // pruner prunes one resource.
 type pruner struct {
-	schema *spec.Schema
-	base   map[string]any
+	// schema is that of the resource's kind. composite is nil if the definition has no schema.
+	schema, composite *spec.Schema
+	base              map[string]any
 	// dropped are the paths of the unknown fields.
 	dropped sets.Set[string]
 }
@@ -120,22 +121,30 @@ func (p pruner) pruneValue(value any, of *spec.Schema, prefix string) {
 	}
 }
 
+// prunePatches replaces a patch by its parts only if one of those is pruned.
 func (p pruner) prunePatches(patches []patch) (kept []patch, isChanged bool) {
 	for _, each := range patches {
-		unknown := firstUnknown(p.schema, each.targetPath())
-		if unknown == "" || !each.writesResource() {
-			kept = append(kept, each)
-			continue
-		}
-		isChanged = true
-		p.dropped.Insert(unknown)
-		p.addRequiredParents(each.targetPath())
-		if each.Policy.FromFieldPath == "Required" { // the resource still has to wait for the value
-			each.ToFieldPath, each.Policy.ToFieldPath = discardedField, ""
+		if pruned, isPruned := p.prunePatch(each); isPruned {
+			kept, isChanged = append(kept, pruned...), true
+		} else {
 			kept = append(kept, each)
 		}
 	}
 	return kept, isChanged
+}
+
+func (p pruner) prunePatch(written patch) (kept []patch, isChanged bool) {
+	unknown := firstUnknown(p.schema, written.targetPath())
+	if unknown == "" || !written.writesResource() {
+		return p.prunePatches(p.splitCopy(written))
+	}
+	p.dropped.Insert(unknown)
+	p.addRequiredParents(written.targetPath())
+	if written.Policy.FromFieldPath != "Required" {
+		return nil, true
+	}
+	written.ToFieldPath, written.Policy.ToFieldPath = discardedField, "" // the resource still has to wait for the value
+	return []patch{written}, true
 }
 
 // addRequiredParents adds the objects that a patch has made on its way, such as spec.forProvider, if the kind requires them.

@@ -25,8 +25,10 @@ type patchTarget struct {
 // pathSegment matches a name, or a key or an index in brackets. A key may have dots.
 var pathSegment = regexp.MustCompile(`\[[^\]]*]|[^.\[]+`)
 
-func (p patch) targetPath() (path []string) {
-	for _, segment := range pathSegment.FindAllString(cmp.Or(p.ToFieldPath, p.FromFieldPath), -1) {
+func (p patch) targetPath() []string { return segmentsOf(cmp.Or(p.ToFieldPath, p.FromFieldPath)) }
+
+func segmentsOf(fieldPath string) (path []string) {
+	for _, segment := range pathSegment.FindAllString(fieldPath, -1) {
 		path = append(path, strings.Trim(segment, `[]"'`))
 	}
 	return path
