@@ -7,6 +7,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 func object(t *testing.T, fields string) *unstructured.Unstructured {
@@ -43,5 +45,17 @@ func TestWhatIsSaidOfAnEarlierSpecStaysBehind(t *testing.T) {
 	observed, _, _ := unstructured.NestedInt64(status.Object, "status", "observedGeneration")
 	if err != nil || observed != 7 || conditions[0].ObservedGeneration != 6 {
 		t.Errorf("%v, %v", status, err)
+	}
+}
+
+func TestAProblemLeavesTheAuthorsStateAlone(t *testing.T) {
+	for remote, want := range map[string]string{"{state: ACTIVE}": "ERROR", "{state: Up, composition: {state: ACTIVE}}": "Up"} {
+		status, err := passWith(t, remote).status(api.Problem{Reason: api.ReasonRejected, Message: "too large"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if shown, _, _ := unstructured.NestedString(status.Object, "status", "state"); shown != want || !engine.HasFailed(status) {
+			t.Errorf("%s becomes %v", remote, status)
+		}
 	}
 }
