@@ -76,6 +76,15 @@ func followFunctions(r reader) {
 	contains(r.t, r.types("provider", r.block(page, "krop render")), "10.0.0.128/25")
 	contains(r.t, r.types("provider", r.block(page, "provider.kubeconfig"), r.block(page, "consumer.kubeconfig")), "network/office", "ACTIVE", "printers", "staff")
 	contains(r.t, r.types("consumer", "! "+r.block(page, "guests")), r.find(page, "text", "guests"))
+	followImportByExample(r)
+}
+
+// followImportByExample needs the function that followFunctions has started.
+func followImportByExample(r reader) {
+	const page = "migrate/from-crossplane.md"
+	r.saves(page, "function-subnets", "network.yaml")
+	contains(r.t, r.types("provider", r.block(page, "--example")), r.find(page, "text", "branches"))
+	contains(r.t, r.types("provider", "cat networks.yaml"), r.find(page, "text", "id: configMaps"))
 }
 
 // servePublicComposition imports the example of function-patch-and-transform that chains both functions, and upgrades one to a broken version.
