@@ -691,6 +691,49 @@ spec:
                       in kubectl explain and in the catalogue.
                     maxLength: 2048
                     type: string
+                  from:
+                    description: from takes more fields of spec and status from the
+                      kind of a resource, with their descriptions, defaults and rules.
+                    properties:
+                      checksum:
+                        description: |-
+                          checksum identifies the subfields of the chosen fields, so that a new version of the kind cannot add any. It is required
+                          if there are subfields. krop import writes it, and krop validate names it.
+                        maxLength: 64
+                        type: string
+                      except:
+                        description: except leaves out parts of the chosen fields.
+                          Its paths begin with spec or status.
+                        items:
+                          type: string
+                        maxItems: 1024
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      resource:
+                        description: resource is the id of a resource that has the
+                          template of a custom resource, and no forEach.
+                        type: string
+                      spec:
+                        description: |-
+                          spec has the paths below the kind's spec that consumers can set. krop adds their values to the template. If the kind has
+                          no spec, the paths begin at its top level.
+                        items:
+                          type: string
+                        maxItems: 1024
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      status:
+                        description: |-
+                          status has the paths below the kind's status that krop copies to the instance. The path conditions adds the object's
+                          conditions, except for the types that the instance has itself.
+                        items:
+                          type: string
+                        maxItems: 1024
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    required:
+                    - resource
+                    type: object
                   group:
                     default: kro.run
                     description: group is the API group of the published kind. Immutable.
@@ -709,6 +752,50 @@ spec:
                         items:
                           description: SpecFields describes the spec of instances.
                           properties:
+                            from:
+                              description: from takes more fields from the kind of
+                                a resource.
+                              properties:
+                                checksum:
+                                  description: |-
+                                    checksum identifies the subfields of the chosen fields, so that a new version of the kind cannot add any. It is required
+                                    if there are subfields. krop import writes it, and krop validate names it.
+                                  maxLength: 64
+                                  type: string
+                                except:
+                                  description: except leaves out parts of the chosen
+                                    fields. Its paths begin with spec or status.
+                                  items:
+                                    type: string
+                                  maxItems: 1024
+                                  type: array
+                                  x-kubernetes-list-type: atomic
+                                resource:
+                                  description: resource is the id of a resource that
+                                    has the template of a custom resource, and no
+                                    forEach.
+                                  type: string
+                                spec:
+                                  description: |-
+                                    spec has the paths below the kind's spec that consumers can set. krop adds their values to the template. If the kind has
+                                    no spec, the paths begin at its top level.
+                                  items:
+                                    type: string
+                                  maxItems: 1024
+                                  type: array
+                                  x-kubernetes-list-type: atomic
+                                status:
+                                  description: |-
+                                    status has the paths below the kind's status that krop copies to the instance. The path conditions adds the object's
+                                    conditions, except for the types that the instance has itself.
+                                  items:
+                                    type: string
+                                  maxItems: 1024
+                                  type: array
+                                  x-kubernetes-list-type: atomic
+                              required:
+                              - resource
+                              type: object
                             spec:
                               description: spec describes the fields, in SimpleSchema.
                               type: object
@@ -729,6 +816,49 @@ spec:
                           apiVersion:
                             description: apiVersion is the version, such as v1alpha1.
                             type: string
+                          from:
+                            description: from takes more fields from the kind of a
+                              resource.
+                            properties:
+                              checksum:
+                                description: |-
+                                  checksum identifies the subfields of the chosen fields, so that a new version of the kind cannot add any. It is required
+                                  if there are subfields. krop import writes it, and krop validate names it.
+                                maxLength: 64
+                                type: string
+                              except:
+                                description: except leaves out parts of the chosen
+                                  fields. Its paths begin with spec or status.
+                                items:
+                                  type: string
+                                maxItems: 1024
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              resource:
+                                description: resource is the id of a resource that
+                                  has the template of a custom resource, and no forEach.
+                                type: string
+                              spec:
+                                description: |-
+                                  spec has the paths below the kind's spec that consumers can set. krop adds their values to the template. If the kind has
+                                  no spec, the paths begin at its top level.
+                                items:
+                                  type: string
+                                maxItems: 1024
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              status:
+                                description: |-
+                                  status has the paths below the kind's status that krop copies to the instance. The path conditions adds the object's
+                                  conditions, except for the types that the instance has itself.
+                                items:
+                                  type: string
+                                maxItems: 1024
+                                type: array
+                                x-kubernetes-list-type: atomic
+                            required:
+                            - resource
+                            type: object
                           spec:
                             description: spec describes the fields, in SimpleSchema.
                             type: object

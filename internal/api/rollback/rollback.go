@@ -26,7 +26,8 @@ func Schema(current, target *v1alpha1.Schema, limits budget.Limits) *v1alpha1.Sc
 	switch read := readBy(target); {
 	case current.APIVersion == target.APIVersion:
 		candidates := slices.Concat([]v1alpha1.SpecFields{fieldsOf(current)}, keptOf(current).Fields, kept.Fields)
-		kept.Fields = adding(fieldsOf(target), candidates, limits)
+		next.From = fromAfter(current.From, target.From)
+		kept.Fields = adding(fieldsOf(&next), candidates, limits)
 		next.PreviousVersions = previousVersions(current, target, limits)
 	case version.CompareKubeAwareVersionStrings(current.APIVersion, target.APIVersion) > 0 && indexOf(current, read.APIVersion) >= 0:
 		// Instances are stored in the later version, so that stays.
@@ -47,7 +48,7 @@ func keptOf(schema *v1alpha1.Schema) v1alpha1.KeptSchema {
 }
 
 func fieldsOf(schema *v1alpha1.Schema) v1alpha1.SpecFields {
-	return v1alpha1.SpecFields{Spec: schema.Spec, Types: schema.Types}
+	return v1alpha1.SpecFields{Spec: schema.Spec, Types: schema.Types, From: schema.From}
 }
 
 // readBy is what the resources beside a schema were written for.
@@ -62,11 +63,14 @@ func adding(own v1alpha1.SpecFields, candidates []v1alpha1.SpecFields, limits bu
 		if equality.Semantic.DeepEqual(own, candidate) {
 			continue
 		}
+		if covers(own.From, candidate.From) || slices.ContainsFunc(kept, func(other v1alpha1.SpecFields) bool { return covers(other.From, candidate.From) }) {
+			candidate.From = nil
+		}
 		more := append(slices.Clip(kept), candidate)
 		after := hashOfAPI(own, more, limits)
 		// The server may have higher limits. What can't be compared here stays, so that no value is lost.
 		isUnknown := after == "" || hashOfAPI(candidate, nil, limits) == ""
-		if after != before || isUnknown {
+		if after != before || isUnknown || candidate.From != nil {
 			kept, before = more, after
 		}
 	}

@@ -14,12 +14,12 @@ import (
 // keptStatus are the fields of the status that target doesn't compute, sorted. Their expressions don't stay: those may read resources
 // that are gone, or be the reason for the rollback.
 func keptStatus(current, target *v1alpha1.Schema) (kept []v1alpha1.KeptStatusField) {
-	paths := leavesOf(current.Status.Raw, nil)
+	paths := statusLeaves(current)
 	for _, each := range slices.Concat(keptOf(current).Status, keptOf(target).Status) {
 		paths = append(paths, each.Path)
 	}
 	slices.SortFunc(paths, slices.Compare)
-	computed := append(leavesOf(target.Status.Raw, nil), []string{"conditions"}) // every kind has these
+	computed := append(statusLeaves(target), []string{"conditions"}) // every kind has these
 	for _, path := range slices.CompactFunc(paths, slices.Equal) {
 		if !slices.ContainsFunc(computed, func(other []string) bool { return slices.Equal(path, other) }) {
 			kept = append(kept, v1alpha1.KeptStatusField{Path: path})

@@ -116,6 +116,10 @@ func (c *compilation) checkExpandedSchema() bool {
 		size.rules, size.states = sizer.ofMarkers(markersOfRule(rule), size.bytes)
 		whole = whole.with(size, 0)
 	}
+	return c.checkSchemaSize(field.NewPath("spec", "schema", "spec"), whole)
+}
+
+func (c *compilation) checkSchemaSize(path *field.Path, whole schemaSize) bool {
 	for _, bounded := range []struct {
 		bound *budget.Bound
 		asked int
@@ -124,7 +128,7 @@ func (c *compilation) checkExpandedSchema() bool {
 		{budget.SchemaBytes, whole.bytes}, {budget.SchemaRules, whole.rules},
 	} {
 		if bounded.asked > c.limits.Of(bounded.bound) {
-			c.reject(field.Forbidden(field.NewPath("spec", "schema", "spec"), c.limits.More(bounded.bound).Error()))
+			c.reject(field.Forbidden(path, c.limits.More(bounded.bound).Error()))
 			return false
 		}
 	}

@@ -153,7 +153,7 @@ func (x *checker) compilePipeline(g *compiledGraph, crd *apiextensionsv1.CustomR
 		}
 	}
 	out.Hash = engine.SpecHash(v1alpha1.ResourceGraphDefinitionSpec{
-		Pipeline: x.spec.Pipeline, Resources: produced, Schema: &v1alpha1.Schema{Spec: x.spec.Schema.Spec, Types: x.spec.Schema.Types, Status: x.spec.Schema.Status},
+		Pipeline: x.spec.Pipeline, Resources: produced, Schema: &v1alpha1.Schema{Spec: x.spec.Schema.Spec, Types: x.spec.Schema.Types, Status: x.spec.Schema.Status, From: x.spec.Schema.From},
 	})
 	return out
 }

@@ -52,7 +52,7 @@ func (x *checker) compileTemplate(r *resource, n *node, env *cel.Env) []*checked
 		at.path = below(r.body(), found.segments)
 		e := x.compileExpression(at, found.expression)
 		x.checkOmit(r, e, path)
-		if e.output != nil {
+		if e.output != nil && !slices.Contains(r.passed, found.expression.Original) {
 			x.checkFieldType(e, x.expectedType(r, found))
 		}
 		if path == namePath || path == namespacePath && n.Namespaced {

@@ -71,7 +71,7 @@ func (s Stage) ResolveKinds(blueprint *v1alpha1.ResourceGraphDefinition, schemas
 }
 
 // SpecSchema returns the schema of the spec that consumers write. It needs no kinds, so that it works for blueprints that
-// don't compile. It is nil if the fields themselves have errors.
+// don't compile. It is nil if the fields themselves have errors, or if some come from a kind.
 func SpecSchema(blueprint *v1alpha1.ResourceGraphDefinition, limits Limits) (schema *apiextensionsv1.JSONSchemaProps) {
 	defer func() {
 		if recover() != nil {
@@ -79,7 +79,7 @@ func SpecSchema(blueprint *v1alpha1.ResourceGraphDefinition, limits Limits) (sch
 		}
 	}()
 	c := newCompilation(blueprint, nil, limits)
-	if c.spec.Schema == nil || !c.checkSize() {
+	if c.spec.Schema == nil || c.spec.Schema.From != nil || !c.checkSize() {
 		return nil
 	}
 	c.checkStructure()
@@ -106,6 +106,9 @@ type compilation struct {
 	status    map[string]any
 	errs      field.ErrorList
 
+	// taken is nil without schema.from.
+	taken *takenFields
+
 	namespaceObjects []engine.Child
 	// writtenHosts is spec.hosts without defaults.
 	writtenHosts *v1alpha1.Hosts
@@ -124,6 +127,8 @@ type resource struct {
 	types *kindType
 	// isolated is engine.Node.Isolated.
 	isolated bool
+	// passed are the expressions that schema.from has added to the template. They have the types of their fields.
+	passed []string
 }
 
 func newCompilation(blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas, limits Limits) *compilation {
@@ -152,6 +157,9 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	c.checkStructure()
 	c.admit()
 	c.resolveKinds()
+	if !c.takeFields() {
+		return nil // each read of a field would be another error
+	}
 	spec, err := c.fields.schema()
 	if err != nil {
 		c.reject(field.Invalid(field.NewPath("spec", "schema", "spec"), field.OmitValueType{}, err.Error()))
@@ -175,9 +183,14 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	graph.host, graph.isolates = checker.compileHostSelection(), c.hosts().Namespaces == v1alpha1.NamespacesIsolated
 	var status *apiextensionsv1.JSONSchemaProps
 	graph.status, status = checker.compileStatus()
+	checker.addTakenStatus(graph.status, status)
 	c.declareKeptStatus(status)
-	graph.conditions = checker.compileConditions()
+	graph.conditions = checker.withTakenConditions(checker.compileConditions())
 	crd := c.definition(spec, status)
+	if c.taken != nil && graph.visible == nil {
+		// An instance may have subfields that only another revision takes.
+		graph.visible = structuralSpec(&crd.Spec.Versions[0])
+	}
 	conversion := c.previousVersions(crd)
 	c.declarePaths(crd)
 	pipeline := checker.compilePipeline(graph, crd)

@@ -35,7 +35,7 @@ func (c *compilation) definition(spec, status *apiextensionsv1.JSONSchemaProps) 
 		from.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties[unusedTypes] = *types
 	}
 	crd := repaired(from)
-	if len(s.Validations) > 0 {
+	if len(s.Validations) > 0 || c.fields.taken != nil {
 		ensureSpec(&crd.Spec.Versions[0])
 	}
 	root := crd.Spec.Versions[0].Schema.OpenAPIV3Schema

@@ -24,6 +24,8 @@ type simpleSchema struct {
 	rules []fieldRule
 	// kept are the specs of the revisions that were rolled back.
 	kept []*fieldSchema
+	// taken are the fields of schema.from; nil without it.
+	taken *fieldSchema
 }
 
 const (
@@ -203,6 +205,9 @@ func (s *simpleSchema) schema() (*apiextensionsv1.JSONSchemaProps, error) {
 		return nil, err
 	}
 	spec.XValidations = slices.Clone(s.rules)
+	if s.taken != nil {
+		spec = withTaken(spec, s.taken)
+	}
 	for _, kept := range s.kept {
 		*spec = withKept(*spec, *kept.DeepCopy())
 	}

@@ -31,7 +31,7 @@ type compiledGraph struct {
 	conditions []*expression
 	// instance is the blueprint's own kind, without status.
 	instance *kindType
-	// visible is the spec without the fields that a rollback has kept; nil if there was none.
+	// visible is the spec without the fields that a rollback has kept; nil if there was none, and no schema.from.
 	visible *structuralschema.Structural
 	// steps are those of the pipeline. If there is one, nodes also has one that stands for its variable.
 	steps []compiledStep
@@ -95,6 +95,9 @@ type template struct {
 }
 
 type templateField struct {
+	// taken is set for a field of the status that schema.from chooses. Its expression gives the whole child.
+	taken *takenStatus
+
 	path       string
 	segments   []fieldpath.Segment
 	expression *expression

@@ -123,7 +123,7 @@ func (c *compilation) visibleSpec(served *fieldSchema) (*fieldSchema, *structura
 	if s.Kept == nil {
 		return served, nil
 	}
-	path, fields := field.NewPath("spec", "schema"), v1alpha1.SpecFields{Spec: s.Spec, Types: s.Types}
+	path, fields := field.NewPath("spec", "schema"), v1alpha1.SpecFields{Spec: s.Spec, Types: s.Types, From: s.From}
 	if as := s.Kept.ReadAs; as != nil {
 		path, fields = keptPath().Child("readAs"), as.SpecFields
 		if !slices.ContainsFunc(s.PreviousVersions, func(v v1alpha1.PreviousVersion) bool { return v.APIVersion == as.APIVersion }) {

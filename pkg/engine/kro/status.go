@@ -66,7 +66,7 @@ func (ev *evaluation) statusValue(field templateField) (any, error) {
 	if err != nil {
 		return nil, ev.failure("", field.expression, scope, err)
 	}
-	value, size, err := sized(result, sentinels.Omit{})
+	value, size, err := field.statusOf(result)
 	if err == nil {
 		err = ev.meter.project(size)
 	}

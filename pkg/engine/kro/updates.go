@@ -51,6 +51,9 @@ func (c *compilation) noteStatusReads(nodes []engine.Node) {
 			continue
 		}
 		fields := sets.New[string]()
+		if c.taken != nil && c.taken.resource.ID == string(node.ID) {
+			fields = sets.KeySet(c.taken.Status.Properties)
+		}
 		for _, read := range reads() {
 			isRead := func(other engine.Node) bool { return string(other.ID) == read[1] }
 			if isRead(node) || node.Collection && !slices.ContainsFunc(nodes, isRead) {

@@ -76,6 +76,9 @@ func (c *compilation) compileVersion(path *field.Path, fields v1alpha1.VersionFi
 	}
 	of := newCompilation(&v1alpha1.ResourceGraphDefinition{Spec: v1alpha1.ResourceGraphDefinitionSpec{Schema: schema}}, nil, c.limits)
 	of.name, of.stage = c.name, c.stage
+	if fields.From != nil && c.taken != nil { // kept fields are compiled before the kinds are known, and takeKept completes them
+		of.fields.taken = &c.taken.Spec
+	}
 	defined := of.versionWithoutStatus()
 	for _, err := range of.errs {
 		if err.Field != "spec.schema.apiVersion" && c.isHeader(err.Field) {
@@ -131,7 +134,11 @@ func (c *compilation) conversionSteps(path *field.Path, previous v1alpha1.Previo
 
 // structuralSpec is nil if the schema has errors, which validation has reported.
 func structuralSpec(defined *apiextensionsv1.CustomResourceDefinitionVersion) *structuralschema.Structural {
-	spec, internal := defined.Schema.OpenAPIV3Schema.Properties["spec"], &apiextensions.JSONSchemaProps{}
+	return structuralOf(defined.Schema.OpenAPIV3Schema.Properties["spec"])
+}
+
+func structuralOf(spec fieldSchema) *structuralschema.Structural {
+	internal := &apiextensions.JSONSchemaProps{}
 	if err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(&spec, internal, nil); err != nil {
 		return nil
 	}

@@ -42,6 +42,9 @@ func (w *write) checkCompatible(ctx context.Context, old, object *unstructured.U
 	if equality.Semantic.DeepEqual(old.Object["spec"], object.Object["spec"]) {
 		return nil // types of status may differ all the same, since kinds have changed: that is no edit
 	}
+	if before.Spec.Schema.From != nil && hasSameGraph(after, old) {
+		return nil // checkKindChange decides, so that settings can still be changed
+	}
 	breaks, err := w.checkVersions(ctx, before, after)
 	if err != nil {
 		return err
@@ -54,7 +57,7 @@ func (w *write) checkCompatible(ctx context.Context, old, object *unstructured.U
 	if len(breaks) == 0 {
 		return nil
 	}
-	use, err := w.use(ctx, before)
+	use, err := w.stores.use(ctx, before)
 	switch {
 	case err != nil, !use.isCertain() && use.doubt == nil:
 		return err
@@ -187,14 +190,14 @@ const (
 )
 
 // use finds out who uses a stored blueprint's kind. It waits for kcp only if that may change the verdict soon.
-func (r *REST) use(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) (usedBy, error) {
-	instances, err := r.stores.instancesOf(ctx, blueprint)
+func (s *stores) use(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) (usedBy, error) {
+	instances, err := s.instancesOf(ctx, blueprint)
 	if err != nil {
 		return usedBy{}, err
 	}
 	use := usedBy{instances: len(instances)}
 	_ = wait.PollUntilContextTimeout(ctx, holdersPoll, holdersPatience, true, func(context.Context) (bool, error) {
-		holders, err := r.stores.adapted.ReadHolders(ctx, exportOf(blueprint))
+		holders, err := s.adapted.ReadHolders(ctx, exportOf(blueprint))
 		use.holders, use.doubt = len(holders), err
 		return err == nil || use.isCertain() || errors.Is(err, kcp.ErrShardDown), nil
 	})

@@ -54,6 +54,11 @@ type SpecFields struct {
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	Types runtime.RawExtension `json:"types,omitempty"`
+
+	// from takes more fields from the kind of a resource.
+	//
+	// +optional
+	From *KindFields `json:"from,omitempty"`
 }
 
 // VersionFields describes the spec of instances in one version.

@@ -245,6 +245,11 @@ type Schema struct {
 	// +kubebuilder:validation:Type=object
 	Types runtime.RawExtension `json:"types,omitempty"`
 
+	// from takes more fields of spec and status from the kind of a resource, with their descriptions, defaults and rules.
+	//
+	// +optional
+	From *KindFields `json:"from,omitempty"`
+
 	// validations are rules for the whole spec, as in a CRD's x-kubernetes-validations. self is the spec.
 	//
 	// +optional

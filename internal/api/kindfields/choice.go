@@ -1,0 +1,57 @@
+package kindfields
+
+import (
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"go.opendefense.cloud/krop/internal/api/knownkinds"
+)
+
+// choice is what the paths say of one field.
+type choice struct {
+	// whole chooses all subfields that are not left out.
+	whole, leftOut bool
+	below          map[string]*choice
+	// at and text are the first path that leads through the field.
+	at   *field.Path
+	text string
+}
+
+func (c *choice) step(name string, at *field.Path, text string) *choice {
+	if c.below == nil {
+		c.below = map[string]*choice{}
+	}
+	if c.below[name] == nil {
+		c.below[name] = &choice{at: at, text: text}
+	}
+	return c.below[name]
+}
+
+func (c *cutter) choose(paths []string, at *field.Path) *choice {
+	root := &choice{}
+	for i, text := range paths {
+		path, last := knownkinds.ParsePath(text), root
+		if path == nil && text != All {
+			c.errs = append(c.errs, field.Invalid(at.Index(i), text, `expected a path, such as storage.size, users[*].name or labels["example.org/team"]`))
+			continue
+		}
+		for _, name := range path {
+			last = last.step(name, at.Index(i), text)
+		}
+		last.whole = true
+	}
+	return root
+}
+
+func (c *cutter) leaveOut(root *choice, paths []string, at *field.Path) {
+	for i, text := range paths {
+		last, isChosen := root, false
+		for _, name := range knownkinds.ParsePath(text) {
+			isChosen = isChosen || last.whole
+			last = last.step(name, at.Index(i), text)
+		}
+		if !isChosen {
+			c.errs = append(c.errs, field.Invalid(at.Index(i), text, "expected a path inside a chosen field, beginning with spec or status"))
+		}
+		last.leftOut = isChosen
+	}
+}

@@ -1,0 +1,91 @@
+package blueprint
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"go.opendefense.cloud/krop/internal/api/kindfields"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// followsKind says whether a blueprint's API may differ from the served program's although nobody has edited it.
+func followsKind(blueprint *v1alpha1.ResourceGraphDefinition, served *engine.Program) bool {
+	return served != nil && served.SpecHash == engine.SpecHash(blueprint.Spec) && blueprint.Spec.Schema.From != nil
+}
+
+// checkKindChange is the check of edits for a change of the kind that the schema takes fields from.
+func (s *stores) checkKindChange(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, served, next *engine.Program) error {
+	if !followsKind(blueprint, served) || consentToBreak(blueprint) != "" {
+		return nil
+	}
+	breaks := breaksOf(blueprint, fieldsOf(served.CRD), fieldsOf(next.CRD))
+	if len(breaks) == 0 {
+		return nil
+	}
+	use, err := s.use(ctx, blueprint)
+	if err != nil {
+		return err
+	}
+	if !use.isCertain() && use.doubt == nil {
+		return nil
+	}
+	return invalid(blueprint.Name, append(breaks, field.Forbidden(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowBreaking),
+		fmt.Sprintf("the kind of resource %q has changed, which breaks existing instances or clients: set this annotation to %q to publish the change",
+			blueprint.Spec.Schema.From.Resource, "true"))))
+}
+
+// withNewSubfields adds to a rejection which fields a new checksum would publish. The compiler does not know the served ones.
+func (c *Compiler) withNewSubfields(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, served *engine.Program, rejection error) error {
+	if !followsKind(blueprint, served) || !isRejection(rejection) {
+		return rejection
+	}
+	path := field.NewPath("spec", "schema", "from")
+	kind, err := c.sourceKind(ctx, blueprint, served)
+	if err != nil {
+		return rejection
+	}
+	taken, errs := kind.Take(blueprint.Spec.Schema.From, path)
+	if len(errs) > 0 {
+		return rejection
+	}
+	fields := fieldsOf(served.CRD)[blueprint.Spec.Schema.APIVersion]
+	known := kindfields.Taken{Spec: *fields["spec"], Status: *fields["status"]}
+	added := outermost(sets.List(taken.Paths().Difference(known.Paths())))
+	if len(added) == 0 {
+		return rejection
+	}
+	message := "new subfields: " + engine.Truncated(strings.Join(added, ", "))
+	return joinRejections(blueprint.Name, []error{rejection, invalid(blueprint.Name, field.ErrorList{field.Forbidden(path, message)})})
+}
+
+// sourceKind is the kind that the served program takes fields from, as it is now.
+func (c *Compiler) sourceKind(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, served *engine.Program) (*kindfields.Kind, error) {
+	schemas, err := c.schemasOf(ctx, served.Export.Cluster, blueprint)
+	if err != nil {
+		return nil, err
+	}
+	node := served.Nodes[slices.IndexFunc(served.Nodes, func(n engine.Node) bool { return string(n.ID) == blueprint.Spec.Schema.From.Resource })]
+	kind, err := schemas.Resolve(node.Target, node.GVK)
+	if err != nil {
+		return nil, err
+	}
+	return kindfields.Of(kind.Schema)
+}
+
+// outermost drops the sorted paths that lead into an earlier one.
+func outermost(paths []string) (kept []string) {
+	for _, path := range paths {
+		if !slices.ContainsFunc(kept, func(outer string) bool {
+			return strings.HasPrefix(path, outer+".") || strings.HasPrefix(path, outer+"[")
+		}) {
+			kept = append(kept, path)
+		}
+	}
+	return kept
+}
