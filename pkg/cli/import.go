@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"go.opendefense.cloud/krop/internal/commands/crdimport"
 	"go.opendefense.cloud/krop/internal/commands/crossplane"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -24,6 +25,7 @@ type importOptions struct {
 	packages           *xpkgs
 	composites, legacy bool
 	isolate            bool
+	crd                crdOptions
 }
 
 var errNothingToImport = errors.New("no blueprint found: expected a ResourceGraphDefinition, or a Composition of Crossplane")
@@ -32,9 +34,12 @@ func newImportCommand() *cobra.Command {
 	options := importOptions{packages: &xpkgs{}}
 	command := &cobra.Command{
 		Use:   "import -f FILE",
-		Short: "Convert a blueprint of kro or a Composition of Crossplane",
+		Short: "Convert a CRD, a blueprint of kro or a Composition of Crossplane",
 		Long: `Convert a blueprint of kro, or a CompositeResourceDefinition of Crossplane with its Compositions, and print the
 result. A blueprint of kro keeps its comments. The command needs no kcp, and changes no file.
+
+An operator's CustomResourceDefinition, alone or with api-syncagent's PublishedResource, becomes a blueprint that
+creates the operator's object on the host. With --output-dir, it comes with a test case.
 
 An Operation, CronOperation or WatchOperation of Crossplane becomes an Operation.
 
@@ -51,6 +56,9 @@ If a blueprint has errors, it is still printed, and the exit code is 1.`,
   # As an offering for many tenants: each consumer's objects go into its own namespaces on the host
   krop import -f rgd.yaml --target host
 
+  # An operator's kind, with three of its fields and a Secret
+  krop import -f crd.yaml --fields instances,storage.size,imageName --secret '{metadata.name}-app' --output-dir postgres
+
   # From Crossplane
   krop import -f xrd.yaml -f composition.yaml --isolate
 
@@ -66,11 +74,12 @@ If a blueprint has errors, it is still printed, and the exit code is 1.`,
 		},
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
-	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with blueprints of kro, or with definitions, Compositions, Functions and packages of Crossplane; - for standard input.")
+	own.StringSliceVarP(&options.files, "filename", "f", nil, "Files and folders with CRDs and PublishedResources, with blueprints of kro, or with definitions, Compositions, Functions and packages of Crossplane; - for standard input.")
 	own.StringSliceVar(&options.schemas, "schemas", nil, "Files and folders that define more kinds: CustomResourceDefinitions, APIResourceSchemas and other blueprints.")
 	own.StringVar(&options.target, "target", "", "Where the resources go: consumer, or host for isolated namespaces on the host. The default is consumer, "+
-		"but host for a Composition of kinds that workspaces don't serve.")
-	own.StringSliceVar(&options.examples, "example", nil, "Files and folders with composite resources, and with objects that their functions observe or read.")
+		"but host for a CRD, and for a Composition of kinds that workspaces don't serve.")
+	own.StringSliceVar(&options.examples, "example", nil, "Files and folders with composite resources, and with objects that their functions observe or read. "+
+		"For a CRD, an object for the test case.")
 	own.StringSliceVar(&options.produces, "produces", nil, "More kinds that the functions of a Composition return, such as apps/v1/Deployment.")
 	own.BoolVar(&options.composites, "composites", false, "For a definition with claimNames, also print a blueprint for the composite kind. "+
 		"The default is to do so only if a Composition or an example has that kind.")
@@ -79,6 +88,7 @@ If a blueprint has errors, it is still printed, and the exit code is 1.`,
 		"Use it to update such a blueprint while it has instances.")
 	options.functions.addTo(own, "NAME=HOST:PORT of a function that runs without TLS. The examples are run to find kinds.")
 	options.packages.addTo(own)
+	options.crd.addTo(own)
 	describe(command, own, nil)
 	command.MarkFlagsOneRequired("filename", "package")
 	return command
@@ -107,7 +117,12 @@ func (o importOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 		converts = crossplane.LegacyConverts
 	}
 	has := func(is func(*document) bool) bool { return slices.ContainsFunc(in.documents, is) }
+	hasOthers := has(func(d *document) bool { return converts(d.Object) || isBlueprint(d.Object) })
 	switch {
+	case !hasOthers && has(func(d *document) bool { return crdimport.Converts(d.Object) }):
+		return o.fromCRD(in, stdin, out, stderr)
+	case o.crd.givenFlag() != "":
+		return fmt.Errorf("--%s is for a CustomResourceDefinition: give one by -f, without blueprints and Compositions", o.crd.givenFlag())
 	case has(func(d *document) bool { return converts(d.Object) }) && !has(func(d *document) bool { return d.fromKro }):
 		examples, warnings, err := readAll(o.examples, stdin)
 		if err != nil {

@@ -49,26 +49,30 @@ and two cases for krop test.`,
 	return command
 }
 
-// create writes only into a folder that it has made itself, and leaves none if it fails.
 func (s starter) create() error {
-	if err := os.Mkdir(s.Folder, 0o755); errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%q already exists: choose another name, or run the command in another folder", s.Folder)
-	} else if err != nil {
-		return err
-	}
-	if err := s.writeFiles(); err != nil {
-		return errors.Join(err, os.RemoveAll(s.Folder))
-	}
-	return nil
-}
-
-func (s starter) writeFiles() error {
 	files, err := s.files()
 	if err != nil {
 		return err
 	}
-	for _, file := range append(files[:], manifest.File{Name: editorSchema, Text: schemas.Blueprint}) {
-		path := filepath.Join(s.Folder, file.Name)
+	return createFolder(s.Folder, append(files[:], manifest.File{Name: editorSchema, Text: schemas.Blueprint}))
+}
+
+// createFolder writes only into a folder that it has made itself, and leaves none if it fails.
+func createFolder(folder string, files []manifest.File) error {
+	if err := os.Mkdir(folder, 0o755); errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("%q already exists: choose another name, or run the command in another folder", folder)
+	} else if err != nil {
+		return err
+	}
+	if err := writeBelow(folder, files); err != nil {
+		return errors.Join(err, os.RemoveAll(folder))
+	}
+	return nil
+}
+
+func writeBelow(folder string, files []manifest.File) error {
+	for _, file := range files {
+		path := filepath.Join(folder, file.Name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return err
 		}

@@ -60,7 +60,7 @@ var upward = []struct {
 	reason string
 }{
 	{
-		"pkg/cli", []string{"internal/commands/crossplane", "internal/commands/manifest", "internal/commands/testcase", "internal/agent/connect", "internal/agent/api/v1alpha1"},
+		"pkg/cli", []string{"internal/commands/crdimport", "internal/commands/crossplane", "internal/commands/manifest", "internal/commands/testcase", "internal/agent/connect", "internal/agent/api/v1alpha1"},
 		"it belongs with the commands, but its path is released",
 	},
 	{

@@ -1,4 +1,5 @@
-package kind
+// Package samples makes up values that fit a schema. Pure.
+package samples
 
 import (
 	"maps"
@@ -11,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// examples are values of a schema, made to find out what a conversion loses: objects with all fields, with the required ones only, and
+// Of returns values of a schema, made to find out what a conversion loses: objects with all fields, with the required ones only, and
 // with each of the others left out. Rules may forbid some of them.
-func examples(schema *structuralschema.Structural) []any {
+func Of(schema *structuralschema.Structural) []any {
 	if len(schema.Properties) == 0 {
 		return leafExamples(schema)
 	}
@@ -24,7 +25,7 @@ func examples(schema *structuralschema.Structural) []any {
 	}
 	for _, name := range slices.Sorted(maps.Keys(schema.Properties)) {
 		property := schema.Properties[name]
-		values := examples(&property)
+		values := Of(&property)
 		if len(values) == 0 {
 			continue
 		}
@@ -42,6 +43,29 @@ func examples(schema *structuralschema.Structural) []any {
 		}
 	}
 	return all
+}
+
+// Least returns a value with only the required fields, at any depth. Rules may forbid it.
+func Least(schema *structuralschema.Structural) any {
+	switch {
+	case schema.Default.Object != nil && schema.Type != "object":
+		return runtime.DeepCopyJSONValue(schema.Default.Object)
+	case schema.XIntOrString:
+		return int64(1)
+	case schema.Items != nil:
+		return []any{Least(schema.Items)}
+	case schema.Type != "object":
+		if values := leafExamples(schema); len(values) > 0 {
+			return values[0]
+		}
+	}
+	object := map[string]any{}
+	if schema.ValueValidation != nil {
+		for _, name := range schema.ValueValidation.Required {
+			object[name] = Least(new(schema.Properties[name]))
+		}
+	}
+	return object
 }
 
 // leafExamples are two values of a field without fields, if its schema allows two.
@@ -85,7 +109,7 @@ func elementExamples(schema *structuralschema.Structural) []any {
 	if schema == nil {
 		return []any{}
 	}
-	values := examples(schema)
+	values := Of(schema)
 	return values[:min(2, len(values))]
 }
 

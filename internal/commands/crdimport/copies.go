@@ -1,0 +1,83 @@
+package crdimport
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// copied is a Secret or ConfigMap that the operator writes, and that comes back to the consumer.
+type copied struct {
+	id, kind string
+	// name has placeholders.
+	name string
+}
+
+var (
+	// placeholder is a field of the operator's object in a name.
+	placeholder = regexp.MustCompile(`\{\.?(\w+(?:\.\w+)*)\}`)
+	namePart    = regexp.MustCompile(`^[a-z0-9.-]*$`)
+)
+
+func (o *Offer) addSecrets(options Options) error {
+	for _, name := range options.Secrets {
+		if err := o.addCopy("Secret", name); err != nil {
+			return fmt.Errorf("--secret %q: %w", name, err)
+		}
+	}
+	return nil
+}
+
+func (o *Offer) addCopy(kind, name string) error {
+	if !o.isNamespaced() || o.schema.Scope == v1alpha1.ScopeCluster {
+		return errors.New("a cluster-scoped kind has no namespace for it: add an externalRef and a template to the blueprint")
+	}
+	fields := placeholder.FindAllStringSubmatch(name, -1)
+	if fields == nil || !namePart.MatchString(placeholder.ReplaceAllString(name, "")) {
+		return errors.New("expected a name that differs for each object, such as {metadata.name}-app or {spec.secretName}")
+	}
+	for _, match := range fields {
+		declared, exists := fieldAt(objectWith(o.kind.Spec, o.kind.Status), knownkinds.ParsePath(o.inInstance(match[1])))
+		mayBeText := exists && slices.Contains([]string{"string", ""}, declared.Type)
+		if !mayBeText && match[1] != "metadata.name" {
+			return fmt.Errorf("%s has no string %s", o.crd.Spec.Names.Kind, match[1])
+		}
+	}
+	if slices.ContainsFunc(o.copies, func(c copied) bool { return c.kind == kind && c.name == name }) {
+		return nil
+	}
+	id := strings.ToLower(kind)
+	if len(o.copies) > 0 {
+		id += strconv.Itoa(len(o.copies) + 1)
+	}
+	o.copies = append(o.copies, copied{id, kind, name})
+	return nil
+}
+
+// resources read the object on the host, and write its copy. In an isolated namespace, names are the same on both sides.
+func (c copied) resources() []resource {
+	named := metadata{Name: placeholder.ReplaceAllString(c.name, "$${"+mainID+".${1}}")}
+	content := map[string]any{"data": "${" + c.id + ".?data}"}
+	if c.kind == "Secret" {
+		content["type"] = "${" + c.id + ".?type}"
+	} else {
+		content["binaryData"] = "${" + c.id + ".?binaryData}"
+	}
+	// An instance that names no Secret must not wait for one.
+	var isNamed []string
+	for _, match := range placeholder.FindAllStringSubmatch(c.name, -1) {
+		if strings.HasPrefix(match[1], "spec.") {
+			isNamed = append(isNamed, fmt.Sprintf("${%s.?%s.hasValue()}", mainID, strings.ReplaceAll(match[1], ".", ".?")))
+		}
+	}
+	return []resource{
+		{ID: c.id, Target: v1alpha1.TargetHost, IncludeWhen: isNamed, ExternalRef: &object{APIVersion: "v1", Kind: c.kind, Metadata: named}},
+		{ID: c.id + "Copy", Template: &object{APIVersion: "v1", Kind: c.kind, Metadata: named, Content: content}},
+	}
+}

@@ -1,0 +1,100 @@
+package crdimport
+
+import (
+	"errors"
+	"strings"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"go.opendefense.cloud/krop/internal/commands/manifest"
+)
+
+// The names of two of Files.
+const (
+	BlueprintFile = "blueprint.yaml"
+	InstanceFile  = "instance.yaml"
+)
+
+type testCase struct {
+	Blueprint string   `yaml:"blueprint"`
+	Instance  string   `yaml:"instance"`
+	Schemas   []string `yaml:"schemas,flow"`
+	Expect    struct {
+		Children map[string]map[string]any `yaml:"children"`
+	} `yaml:"expect"`
+}
+
+// Files are the blueprint, an instance, krop's role on the host, and a test case with the definition.
+func (o *Offer) Files(instance *unstructured.Unstructured) (files []manifest.File, err error) {
+	add := func(name string) func(string, error) {
+		return func(text string, failure error) {
+			files, err = append(files, manifest.File{Name: name, Text: text}), errors.Join(err, failure)
+		}
+	}
+	add(BlueprintFile)(o.Blueprint())
+	add(InstanceFile)(toYAML(instance.Object))
+	add("host-role.yaml")(toYAML(o.role()))
+	add(manifest.CaseFolder + "/example.case.yaml")(toYAML(o.testCase(instance)))
+	add(manifest.CaseFolder + "/crd.yaml")(toYAML(object{
+		o.source.GetAPIVersion(), o.source.GetKind(), metadata{Name: o.crd.Name}, map[string]any{"spec": o.source.Object["spec"]},
+	}))
+	return files, err
+}
+
+// testCase expects the consumer's values and the fixed ones in the operator's object.
+func (o *Offer) testCase(instance *unstructured.Unstructured) testCase {
+	child := specOf(instance)
+	if len(o.kind.Root) > 0 {
+		child = map[string]any{"spec": child}
+	}
+	merge(child, o.fixed.Object)
+	dropEmpty(child)
+	child["kind"] = o.crd.Spec.Names.Kind
+	c := testCase{Blueprint: "../" + BlueprintFile, Instance: "../" + InstanceFile, Schemas: []string{"crd.yaml"}}
+	c.Expect.Children = map[string]map[string]any{mainID: child}
+	return c
+}
+
+func merge(into, from map[string]any) {
+	for name, value := range from {
+		present, isPresent := into[name].(map[string]any)
+		if below, isObject := value.(map[string]any); isObject && isPresent {
+			merge(present, below)
+		} else {
+			into[name] = value
+		}
+	}
+}
+
+// dropEmpty removes the objects that say nothing, since defaults may fill them.
+func dropEmpty(object map[string]any) {
+	for name, value := range object {
+		if below, isObject := value.(map[string]any); isObject {
+			dropEmpty(below)
+			if len(below) == 0 {
+				delete(object, name)
+			}
+		}
+	}
+}
+
+// role has no binding: only the provider knows who krop is on the host.
+func (o *Offer) role() object {
+	rules := []rbacv1.PolicyRule{{
+		APIGroups: []string{o.crd.Spec.Group}, Resources: []string{o.crd.Spec.Names.Plural},
+		Verbs: []string{"get", "list", "watch", "create", "update", "patch", "delete"},
+	}}
+	if o.isNamespaced() {
+		rules = append(rules, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"get", "create"}})
+	}
+	read := sets.New[string]()
+	for _, c := range o.copies {
+		read.Insert(strings.ToLower(c.kind) + "s")
+	}
+	if len(read) > 0 {
+		rules = append(rules, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: sets.List(read), Verbs: []string{"get", "list", "watch"}})
+	}
+	return object{rbacv1.SchemeGroupVersion.String(), "ClusterRole", metadata{Name: "krop-" + o.name()}, map[string]any{"rules": lines(rules...)}}
+}

@@ -1,0 +1,106 @@
+package cli_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// besideQueues changes to a folder with crd.yaml. Edits are pairs of a text and its replacement.
+func besideQueues(t *testing.T, edits ...string) string {
+	t.Helper()
+	crd, err := os.ReadFile("../../test/offerings/testdata/queues.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(t.TempDir())
+	saveFile(t, "crd.yaml", strings.NewReplacer(edits...).Replace(string(crd)))
+	return string(crd)
+}
+
+const publishedQueue = "apiVersion: syncagent.kcp.io/v1alpha1\nkind: PublishedResource\nmetadata: {name: a}\nspec:\n  resource: {apiGroup: mq.example.org, kind: Queue}\n"
+
+func TestAnImportedCRDPassesItsCase(t *testing.T) {
+	for name, c := range map[string]struct {
+		edits                 []string
+		flags, said, rendered string
+	}{
+		"all fields":     {said: "all that the operator can do", rendered: "size: 1"},
+		"some fields":    {flags: "--fields size,disk --set image=1.10 --set disk.class=off", said: `the column "Image"`, rendered: `image: "1.10"`},
+		"no fields":      {flags: `--fields= --status= --set image=a${b"}`, rendered: `image: a${b"}`},
+		"an example":     {flags: "--fields image --example queue.yaml --api a.example.org/v2/Line", said: "cannot set them: size", rendered: "image: mine"},
+		"Secrets":        {flags: "--secret {spec.secretName} --secret {metadata.name}-a", rendered: "kind: Queue"},
+		"projected":      {flags: "-f global.yaml", rendered: "namespace: krop-"},
+		"cluster-scoped": {edits: []string{"Namespaced", "Cluster"}, said: "no namespace isolates", rendered: "name: example-"},
+		"no spec and no status": {
+			edits: []string{"  spec:", "  data:", "  status:", "  more:"}, flags: "--fields data.size --set data.image=a", rendered: "\ndata:\n  image: a",
+		},
+		"no declared fields": {
+			edits: []string{"\n        properties:", "\n        x-kubernetes-preserve-unknown-fields: true\n        example:"}, flags: "-f queue.yaml --status url,conditions", rendered: "size: 3",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			besideQueues(t, c.edits...)
+			saveFile(t, "queue.yaml", "apiVersion: mq.example.org/v1\nkind: Queue\nmetadata: {name: a}\nspec: {image: mine, size: 3}")
+			saveFile(t, "global.yaml", publishedQueue+"  projection: {scope: Cluster}")
+			wantPrinted(t, "import -f crd.yaml --output-dir out "+c.flags, c.said)
+			wantPrinted(t, "test out", "1 case passed")
+			wantPrinted(t, "render -f out/blueprint.yaml -f out/instance.yaml --schemas crd.yaml", c.rendered)
+		})
+	}
+}
+
+func TestImportConvertsAPublishedResourceAndNamesTheRest(t *testing.T) {
+	besideQueues(t)
+	saveFile(t, "published.yaml", publishedQueue+`  projection: {group: a.example.org, kind: Box, versions: {v1: v2}}
+  naming: {name: a}
+  newer: true
+  mutation:
+    spec: [{delete: {path: spec.disk.class}}, {cel: {path: spec.size, expression: "1"}}, {delete: {path: "spec.l.#.a"}}]
+    status: [{regex: {path: status.url}}]
+  related:
+  - {origin: service, resource: configmaps, cleanup: true, object: {template: {template: "{{ .Object.metadata.name }}-ca"}}}
+  - {origin: service, kind: Secret, object: {reference: {path: spec.secretName}}}
+  - {origin: kcp, kind: Secret, object: {reference: {path: spec.image}}}
+  - {origin: service, kind: Secret, object: {reference: {path: spec.image}}, mutation: {spec: [{delete: {path: data.root}}]}}
+`)
+	const command = "import -f crd.yaml -f published.yaml"
+	wantPrinted(t, command, "apiVersion: v2", "name: boxs.a.example.org", "spec: [disk, image, secretName]", "status: [conditions]", "except: [spec.disk.class]",
+		"${main.metadata.name}-ca", "${main.spec.secretName}", `Keeps ${messages}: \e[1m all # of them`,
+		"published.yaml:7: warning: spec.naming: not", "spec.newer: not", "spec[1].cel: not", "spec[2].delete: not", "status[0].regex: not",
+		"related[1].cleanup: not", "related[2]: not", "related[3].mutation: not")
+	if said := run(strings.Fields(command)...); strings.Contains(said, "main.spec.image") || strings.Contains(said, "Error:") {
+		t.Error(said)
+	}
+}
+
+func TestImportOfACRDRejectsBadInput(t *testing.T) {
+	crd := besideQueues(t)
+	saveFile(t, "other.yaml", strings.NewReplacer("Queue", "Topic", "queues", "topics").Replace(crd))
+	saveFile(t, "published.yaml", strings.Replace(publishedQueue, "Queue", "Topic, versions: [v9]", 1))
+	run("init", "app")
+	for flags, want := range map[string]string{
+		"--fields size":                     "Queue requires image",
+		"--fields sise":                     `--fields "sise": spec has no field`,
+		"--status uri":                      `--status "uri": status has no field`,
+		"--set size":                        "--set: expected PATH=VALUE",
+		"--set sise=1":                      "no such field",
+		"--set size=":                       "the value is missing",
+		"--set size=many":                   "expected integer",
+		"--set size=1 --fields size":        "lets consumers set it",
+		"--secret login":                    "differs for each object",
+		"--secret {spec.size}":              "no string spec.size",
+		"--api Line":                        "GROUP/VERSION/KIND",
+		"--crd Topic":                       "expected one of queues.mq.example.org",
+		"--target consumer":                 "go to the host",
+		"--isolate":                         "for Compositions",
+		"--example other.yaml":              "no object has the kind",
+		"--output-dir app":                  "already exists",
+		"-f other.yaml":                     "by --crd",
+		"-f published.yaml":                 "no file defines the kind",
+		"-f published.yaml -f other.yaml":   "no version v9",
+		"-f app/blueprint.yaml --fields id": "--fields is for a CustomResourceDefinition",
+	} {
+		wantPrinted(t, "import -f crd.yaml "+flags, "Error:", want)
+	}
+}
