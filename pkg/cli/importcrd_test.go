@@ -29,7 +29,7 @@ func TestAnImportedCRDPassesItsCase(t *testing.T) {
 		"some fields":    {flags: "--fields size,disk --set image=1.10 --set disk.class=off", said: `the column "Image"`, rendered: `image: "1.10"`},
 		"no fields":      {flags: `--fields= --status= --set image=a${b"}`, rendered: `image: a${b"}`},
 		"an example":     {flags: "--fields image --example queue.yaml --api a.example.org/v2/Line", said: "cannot set them: size", rendered: "image: mine"},
-		"Secrets":        {flags: "--secret {spec.secretName} --secret {metadata.name}-a", rendered: "kind: Queue"},
+		"Secrets":        {flags: "--secret {spec.secretName} --secret {metadata.name}-a", said: "consumers set spec.secretName", rendered: "kind: Queue"},
 		"projected":      {flags: "-f global.yaml", rendered: "namespace: krop-"},
 		"cluster-scoped": {edits: []string{"Namespaced", "Cluster"}, said: "no namespace isolates", rendered: "name: example-"},
 		"no spec and no status": {

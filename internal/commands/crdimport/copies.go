@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"go.opendefense.cloud/krop/internal/api/kindfields"
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -60,9 +61,21 @@ func (o *Offer) addCopy(kind, name string) error {
 	return nil
 }
 
-// resources read the object on the host, and write its copy. In an isolated namespace, names are the same on both sides.
+// warnOfChosenNames needs the chosen fields.
+func (o *Offer) warnOfChosenNames() {
+	for _, c := range o.copies {
+		for _, match := range placeholder.FindAllStringSubmatch(c.name, -1) {
+			if _, isChosen := fieldAt(objectWith(o.taken.Spec, kindfields.Schema{}), knownkinds.ParsePath(o.inInstance(match[1]))); isChosen {
+				o.note("", fmt.Sprintf("consumers set %s, and so can get a copy of other %ss in their own namespace on the host", match[1], c.kind))
+			}
+		}
+	}
+}
+
+// resources read the object on the host, and write its copy. That is named after the instance, however the provider names the child.
 func (c copied) resources() []resource {
 	named := metadata{Name: placeholder.ReplaceAllString(c.name, "$${"+mainID+".${1}}")}
+	copyNamed := metadata{Name: strings.ReplaceAll(named.Name, mainID+".metadata.name", "schema.metadata.name")}
 	content := map[string]any{"data": "${" + c.id + ".?data}"}
 	if c.kind == "Secret" {
 		content["type"] = "${" + c.id + ".?type}"
@@ -78,6 +91,6 @@ func (c copied) resources() []resource {
 	}
 	return []resource{
 		{ID: c.id, Target: v1alpha1.TargetHost, IncludeWhen: isNamed, ExternalRef: &object{APIVersion: "v1", Kind: c.kind, Metadata: named}},
-		{ID: c.id + "Copy", Template: &object{APIVersion: "v1", Kind: c.kind, Metadata: named, Content: content}},
+		{ID: c.id + "Copy", IncludeWhen: isNamed, Template: &object{APIVersion: "v1", Kind: c.kind, Metadata: copyNamed, Content: content}},
 	}
 }

@@ -85,6 +85,7 @@ func New(objects []*unstructured.Unstructured, options Options) (*Offer, error) 
 		}
 	}
 	o.takePresentation()
+	o.warnOfChosenNames()
 	return o, nil
 }
 
