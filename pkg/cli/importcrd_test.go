@@ -74,6 +74,13 @@ func TestImportConvertsAPublishedResourceAndNamesTheRest(t *testing.T) {
 	}
 }
 
+func TestImportLeavesOutAListOfWhichAPartWasHidden(t *testing.T) {
+	besideQueues(t)
+	saveFile(t, "published.yaml", publishedQueue+"  mutation: {status: [{delete: {path: status.conditions.0.message}}]}")
+	wantPrinted(t, "import -f crd.yaml -f published.yaml --secret {metadata.name}",
+		"status: [url]", "all of status.conditions is left out", "consumers set metadata.name")
+}
+
 func TestImportOfACRDRejectsBadInput(t *testing.T) {
 	crd := besideQueues(t)
 	saveFile(t, "other.yaml", strings.NewReplacer("Queue", "Topic", "queues", "topics").Replace(crd))

@@ -110,7 +110,7 @@ func (w *work) checkElsewhere(ctx context.Context, a attempt) (*unstructured.Uns
 		answer.SetNamespace(a.child.Key.Namespace)
 		answer.SetName(a.child.Key.Name)
 		return answer, nil
-	case isInvalidAnywhere(err):
+	case isInvalidAnywhere(err), w.isOffered(a.node) && deniesValue(err):
 		return nil, err
 	default:
 		return nil, errNamespaceToCome
@@ -137,6 +137,21 @@ func isInvalidAnywhere(err error) bool {
 		return false
 	}
 	return said.Code == http.StatusBadRequest || len(rejection.FieldCauses(said)) > 0
+}
+
+// isOffered says whether the API takes its fields from the node's kind. The operator's webhook is then a part of the API's rules.
+func (w *work) isOffered(node *engine.NodePlan) bool {
+	api := w.request.Program.Schema
+	return api != nil && api.From != nil && api.From.Resource == string(node.ID)
+}
+
+// deniesValue says whether a rejection names a field, for a cause that is not about the namespace or about other objects in it.
+func deniesValue(err error) bool {
+	answer := apierrors.APIStatus(nil)
+	return errors.As(err, &answer) && slices.ContainsFunc(rejection.FieldCauses(answer.Status()), func(cause metav1.StatusCause) bool {
+		isLookup := cause.Type == metav1.CauseTypeFieldValueNotFound || cause.Type == metav1.CauseTypeFieldValueDuplicate
+		return !isLookup && cause.Field != "metadata.namespace"
+	})
 }
 
 // skippedWarnings is one warning about all children that were not dry-run, if there are any.

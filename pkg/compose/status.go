@@ -348,10 +348,14 @@ func trim(instance *unstructured.Unstructured, s status, earlier any) error {
 		rows[i].Message, rows[i].WaitingFor, rows[i].DependsOn, rows[i].Details = "", "", nil, nil
 	}
 	s.composition.Resources = rows
-	instance.Object["status"] = map[string]any{}
+	rest := map[string]any{}
 	if earlier != nil {
-		instance.Object["status"] = map[string]any{"conditions": earlier}
+		rest["conditions"] = earlier
 	}
+	if err := readiness.SetState(rest, s.health.Summary, readiness.HasAuthorsState(instance)); err != nil {
+		return fmt.Errorf("status: %w", err)
+	}
+	instance.Object["status"] = rest
 	return setStatus(instance, status{
 		composition: s.composition, evaluated: true, trimmed: true, stalled: true, reportsGeneration: s.reportsGeneration,
 		health: engine.Summarize(nil, rows, fmt.Errorf("fields of status are left out: %w", over)),

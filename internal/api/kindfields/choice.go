@@ -1,6 +1,8 @@
 package kindfields
 
 import (
+	"fmt"
+
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
@@ -26,9 +28,24 @@ func (c *choice) step(name string, at *field.Path, text string) *choice {
 	return c.below[name]
 }
 
+// maxSteps bounds a path. Below an object that keeps unknown fields, any path exists, and costs the square of its length.
+const maxSteps = 32
+
+// rejectsAsTooLong reports a path with too many steps.
+func (c *cutter) rejectsAsTooLong(text string, at *field.Path) bool {
+	isTooLong := len(knownkinds.ParsePath(text)) > maxSteps
+	if isTooLong {
+		c.errs = append(c.errs, field.Invalid(at, field.OmitValueType{}, fmt.Sprintf("a path can have at most %d steps", maxSteps)))
+	}
+	return isTooLong
+}
+
 func (c *cutter) choose(paths []string, at *field.Path) *choice {
 	root := &choice{}
 	for i, text := range paths {
+		if c.rejectsAsTooLong(text, at.Index(i)) {
+			continue
+		}
 		path, last := knownkinds.ParsePath(text), root
 		if path == nil && text != All {
 			c.errs = append(c.errs, field.Invalid(at.Index(i), text, `expected a path, such as storage.size, users[*].name or labels["example.org/team"]`))
@@ -44,6 +61,9 @@ func (c *cutter) choose(paths []string, at *field.Path) *choice {
 
 func (c *cutter) leaveOut(root *choice, paths []string, at *field.Path) {
 	for i, text := range paths {
+		if c.rejectsAsTooLong(text, at.Index(i)) {
+			continue
+		}
 		last, isChosen := root, false
 		for _, name := range knownkinds.ParsePath(text) {
 			isChosen = isChosen || last.whole

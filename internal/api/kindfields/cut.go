@@ -91,16 +91,21 @@ func withElements(of, element Schema, isIntact bool) Schema {
 		return of
 	}
 	*elementsOf(of) = element
-	return Schema{
+	part := Schema{
+		Nullable: of.Nullable, XMapType: of.XMapType,
 		Type: of.Type, Description: of.Description, Items: of.Items, AdditionalProperties: of.AdditionalProperties,
 		MinItems: of.MinItems, MaxItems: of.MaxItems, MinProperties: of.MinProperties, MaxProperties: of.MaxProperties,
 	}
+	if len(of.XListMapKeys) > 0 && sets.KeySet(element.Properties).HasAll(of.XListMapKeys...) {
+		part.XListType, part.XListMapKeys = of.XListType, of.XListMapKeys
+	}
+	return part
 }
 
 // withFields returns an object with some of its fields. What the kind says of the object as a whole, such as a default or oneOf, is left
 // to the kind's API server, which also sees the template's fields.
 func (c *cutter) withFields(of Schema, kept map[string]Schema, intact sets.Set[string], at knownkinds.Path) Schema {
-	part := Schema{Type: "object", Description: of.Description, Properties: kept}
+	part := Schema{Type: "object", Description: of.Description, Properties: kept, Nullable: of.Nullable, XMapType: of.XMapType}
 	if len(of.Properties) > 0 { // the rules of a map don't fit an object
 		part.XValidations = rulesAbout(intact, of.XValidations)
 	}

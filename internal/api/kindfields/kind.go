@@ -96,7 +96,10 @@ func elementsOf(of Schema) *Schema {
 	return ptr.Deref(of.AdditionalProperties, apiextensionsv1.JSONSchemaPropsOrBool{}).Schema
 }
 
-func keepsUnknown(of Schema) bool { return ptr.Deref(of.XPreserveUnknownFields, false) }
+func keepsUnknown(of Schema) bool {
+	more := of.AdditionalProperties
+	return ptr.Deref(of.XPreserveUnknownFields, false) || more != nil && more.Allows && more.Schema == nil
+}
 
 func into(at knownkinds.Path, step string) knownkinds.Path { return append(slices.Clip(at), step) }
 

@@ -55,6 +55,11 @@ func TestTheSpecHasWhatIsChosen(t *testing.T) {
 			kind: `spec: {FIELDS: {l: {type: array, maxItems: 3, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [b], items: {FIELDS: {a: TEXT, b: TEXT}}}}}`,
 			from: `spec: ["l[*].a"]`, want: "FIELDS: {l: {type: array, maxItems: 3, items: {FIELDS: {a: TEXT}}}}",
 		},
+		"elements with their key": {
+			kind: `spec: {FIELDS: {l: {type: array, nullable: true, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [a], items: {required: [a], FIELDS: {a: TEXT, b: TEXT}}}}}`,
+			from: `spec: [l], except: ["spec.l[*].b"]`,
+			want: "FIELDS: {l: {type: array, nullable: true, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [a], items: {required: [a], FIELDS: {a: TEXT}}}}",
+		},
 		"a key of a map":                     {kind: "spec: {FIELDS: {m: {type: object, additionalProperties: TEXT}}}", from: `spec: ['m["a.b"]']`, want: "FIELDS: {m: {FIELDS: {a.b: TEXT}}}"},
 		"a part of an open object is closed": {kind: "spec: {OPEN, FIELDS: {a: TEXT}}", from: "spec: [z]", want: "FIELDS: {z: {OPEN}}"},
 		"an exception closes an open object": {kind: "spec: {OPEN, FIELDS: {a: TEXT, b: TEXT}}", from: "spec: ['*'], except: [spec.b]", want: "FIELDS: {a: TEXT}"},
@@ -84,6 +89,7 @@ func TestTheChecksumChangesExactlyIfAnUnnamedFieldWouldBePublished(t *testing.T)
 	}{
 		{from: "spec: [l]", at: "inner:", added: "new: TEXT", changes: true},
 		{from: "spec: [l]", at: "FIELDS: {inner", added: "OPEN", changes: true},
+		{from: "spec: [l]", at: "FIELDS: {inner", added: "additionalProperties: true", changes: true},
 		{from: "spec: ['*']", at: "m: {", added: "new: TEXT", changes: true},
 		{from: "status: [o]", at: "seen:", added: "new: TEXT", changes: true},
 		{from: "spec: [a, m, l]", at: "m: {", added: "new: TEXT"},
@@ -130,6 +136,15 @@ func TestWrongPathsAreRejected(t *testing.T) {
 	} {
 		if _, err := take(t, nested, from); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %q", from, err, want)
+		}
+	}
+}
+
+func TestAPathIntoAnOpenObjectIsBounded(t *testing.T) {
+	long := strings.Repeat("a.", 100) + "a"
+	for _, from := range []string{"spec: [" + long + "]", "spec: [a], except: [spec." + long + "]"} {
+		if _, err := take(t, "spec: {type: object, OPEN}", from); !strings.Contains(fmt.Sprint(err), "at most 32 steps") {
+			t.Errorf("got %v", err)
 		}
 	}
 }

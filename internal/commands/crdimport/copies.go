@@ -65,7 +65,8 @@ func (o *Offer) addCopy(kind, name string) error {
 func (o *Offer) warnOfChosenNames() {
 	for _, c := range o.copies {
 		for _, match := range placeholder.FindAllStringSubmatch(c.name, -1) {
-			if _, isChosen := fieldAt(objectWith(o.taken.Spec, kindfields.Schema{}), knownkinds.ParsePath(o.inInstance(match[1]))); isChosen {
+			_, isChosen := fieldAt(objectWith(o.taken.Spec, kindfields.Schema{}), knownkinds.ParsePath(o.inInstance(match[1])))
+			if isAnyName := match[1] == "metadata.name" && match[0] == c.name; isChosen || isAnyName {
 				o.note("", fmt.Sprintf("consumers set %s, and so can get a copy of other %ss in their own namespace on the host", match[1], c.kind))
 			}
 		}
@@ -85,7 +86,7 @@ func (c copied) resources() []resource {
 	// An instance that names no Secret must not wait for one.
 	var isNamed []string
 	for _, match := range placeholder.FindAllStringSubmatch(c.name, -1) {
-		if strings.HasPrefix(match[1], "spec.") {
+		if match[1] != "metadata.name" && !strings.HasPrefix(match[1], "status.") {
 			isNamed = append(isNamed, fmt.Sprintf("${%s.?%s.hasValue()}", mainID, strings.ReplaceAll(match[1], ".", ".?")))
 		}
 	}

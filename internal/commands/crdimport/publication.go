@@ -13,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	strictjson "sigs.k8s.io/json"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -146,16 +145,36 @@ func (p *publication) hide(o *Offer, part string, mutations []mutation) {
 	for i, each := range mutations {
 		for verb, settings := range each {
 			at, path := fmt.Sprintf("mutation.%s[%d].%s", part, i, verb), o.inInstance(strings.TrimPrefix(settings["path"], "."))
-			if _, exists := fieldAt(objectWith(o.kind.Spec, o.kind.Status), knownkinds.ParsePath(path)); !exists {
-				p.skip(o, at, fmt.Sprintf("%q is no plain path of a field in spec or status, so nothing is left out or rewritten", settings["path"]))
+			declared := o.declaredPart(path)
+			switch {
+			case declared == "":
+				p.skip(o, at, fmt.Sprintf("%q begins with no field of spec or status, so nothing is left out or rewritten", settings["path"]))
 				continue
-			}
-			o.hidden = append(o.hidden, path)
-			if verb != "delete" {
+			case declared != path:
+				p.skip(o, at, fmt.Sprintf("%q is no plain path of a field, so all of %s is left out of the API", settings["path"], declared))
+			case verb != "delete":
 				p.skip(o, at, path+" is left out of the API: compute it by an expression in the blueprint")
 			}
+			o.hidden = append(o.hidden, declared)
 		}
 	}
+}
+
+// declaredPart is the longest beginning of a path that names a declared field. It ends at a list or a map.
+func (o *Offer) declaredPart(path string) string {
+	steps, schema := strings.Split(path, "."), objectWith(o.kind.Spec, o.kind.Status)
+	for i, step := range steps {
+		below, isDeclared := schema.Properties[step]
+		switch {
+		case isDeclared:
+			schema = below
+		case i == 0, i == 1 && !isOpen(schema):
+			return ""
+		default:
+			return strings.Join(steps[:i], ".")
+		}
+	}
+	return path
 }
 
 // objectField is an action of a Go template that only prints a field of the primary object.

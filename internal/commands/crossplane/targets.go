@@ -121,6 +121,8 @@ func schemaBelow(s *spec.Schema, name string) (_ *spec.Schema, isKnown bool) {
 	open, _ := s.Extensions.GetBool("x-kubernetes-preserve-unknown-fields")
 	embedded, _ := s.Extensions.GetBool("x-kubernetes-embedded-resource")
 	switch field, declared := s.Properties[name]; {
+	case embedded && name == "metadata": // the API server keeps all of ObjectMeta, whatever is declared
+		return nil, true
 	case declared:
 		return &field, true
 	case s.Items != nil:

@@ -33,7 +33,7 @@ func (c *compilation) takeDeletionPolicy(r *resource) {
 // come from a consumer, who could then leave objects on the provider's planes.
 func (n *node) checkComputedPolicy(object map[string]any) error {
 	value, isSet := annotationsIn(object)[policyAnnotation]
-	if !isSet || value == policyDelete || n.DeletionPolicy.Keeps() {
+	if !isSet || value == "" || value == policyDelete || n.DeletionPolicy.Keeps() {
 		return nil
 	}
 	return &engine.ExpressionError{Node: n.ID, Message: "a computed annotation " + policyAnnotation +

@@ -15,6 +15,9 @@ func (c *compilation) stateSchema(inferred apiextensionsv1.JSONSchemaProps) apie
 	if _, isDeclared := c.status["state"]; !isDeclared {
 		return describedString("One word for how the instance is: IN_PROGRESS, ACTIVE, DELETING or ERROR.")
 	}
+	if c.spec.Pipeline != nil && c.spec.Pipeline.Composite != nil {
+		c.reject(field.Forbidden(statusPath().Child("state"), "with pipeline.composite, functions read and write it as compositeState: use that name"))
+	}
 	isTyped := inferred.Type != "" && inferred.XPreserveUnknownFields == nil
 	if isTyped && inferred.Type != "string" {
 		c.reject(field.Invalid(statusPath().Child("state"), field.OmitValueType{},

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/internal/api/variables"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -39,17 +40,15 @@ func (w *write) checkCompatible(ctx context.Context, old, object *unstructured.U
 	if err != nil || before.Spec.Schema == nil {
 		return nil // what can't be read can't be compared
 	}
-	if equality.Semantic.DeepEqual(old.Object["spec"], object.Object["spec"]) {
+	if before.Spec.Schema.From == nil && equality.Semantic.DeepEqual(old.Object["spec"], object.Object["spec"]) {
 		return nil // types of status may differ all the same, since kinds have changed: that is no edit
-	}
-	if before.Spec.Schema.From != nil && hasSameGraph(after, old) {
-		return nil // checkKindChange decides, so that settings can still be changed
 	}
 	breaks, err := w.checkVersions(ctx, before, after)
 	if err != nil {
 		return err
 	}
-	breaks = append(breaksOf(after, w.publishedFields(before), edited), breaks...)
+	published := w.publishedFields(before)
+	breaks = slices.Concat(breaksOf(after, published, edited), uncomparedChoice(before.Spec.Schema, after.Spec.Schema, published), breaks)
 	renaming := composite.Renaming(variables.Expanded(&before.Spec), variables.Expanded(&after.Spec))
 	if renaming != nil {
 		breaks = append(breaks, renaming)
@@ -88,12 +87,20 @@ func breaksOf(blueprint *v1alpha1.ResourceGraphDefinition, before, after version
 			breaks = append(breaks, compat.Breaking(was["spec"], is["spec"], engine.VersionPath(blueprint.Spec.Schema, version).Child("spec"))...)
 		}
 		if was["status"] != nil && is["status"] != nil {
+			if isAuthorsState(was["status"]) != isAuthorsState(is["status"]) {
+				breaks = append(breaks, field.Forbidden(field.NewPath("spec", "schema", "status", "state"),
+					"the field changes between krop's words, such as ACTIVE, and the blueprint's"))
+			}
 			forgetKept(was["status"], is["status"])
 			breaks = append(breaks, compat.Breaking(was["status"], is["status"], field.NewPath("spec", "schema", "status"))...)
 		}
 	}
 	slices.SortStableFunc(breaks, func(a, b *field.Error) int { return cmp.Compare(a.Error(), b.Error()) })
 	return slices.CompactFunc(breaks, func(a, b *field.Error) bool { return a.Error() == b.Error() }) // all versions have one status
+}
+
+func isAuthorsState(status *apiextensionsv1.JSONSchemaProps) bool {
+	return status.Properties["state"].Description == readiness.AuthorsStateDescription
 }
 
 // forgetKept removes the fields from an earlier status that a rollback keeps, or has kept. They have no type to compare.
@@ -137,7 +144,9 @@ func fieldsOf(crd *apiextensionsv1.CustomResourceDefinition) versionFields {
 		}
 		if status := fields["status"]; status != nil {
 			for _, own := range kro.OwnStatusFields() {
-				delete(status.Properties, own)
+				if own != "state" { // an author can take it over
+					delete(status.Properties, own)
+				}
 			}
 		}
 		versions[version.Name] = fields

@@ -93,6 +93,22 @@ func TestBreakingEditIsRefusedByField(t *testing.T) {
 	}
 }
 
+func TestTakingOverTheStateIsBreaking(t *testing.T) {
+	s := start(t)
+	s.create(t, sized)
+	s.holders.clusters = []logicalcluster.Name{"consumer1"}
+	takeOver := []string{"kind: Widget,", "kind: Widget, status: {state: '${config.data.size}'},"}
+	if _, err := s.edit(t, false, takeOver...); !strings.Contains(fmt.Sprint(err), "spec.schema.status.state: Forbidden") {
+		t.Errorf("taking it over: %v", err)
+	}
+	if _, err := s.edit(t, true, takeOver...); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.edit(t, false); !strings.Contains(fmt.Sprint(err), "spec.schema.status.state: Forbidden") {
+		t.Errorf("giving it back: %v", err)
+	}
+}
+
 var (
 	errNotServedYet = fmt.Errorf("at https://kcp.internal: %w", apierrors.NewNotFound(schema.GroupResource{Resource: "apibindings"}, ""))
 	betaDown        = &kcp.ShardError{Shard: "beta", Err: kcp.ErrShardDown}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -19,9 +20,10 @@ func followsKind(blueprint *v1alpha1.ResourceGraphDefinition, served *engine.Pro
 	return served != nil && served.SpecHash == engine.SpecHash(blueprint.Spec) && blueprint.Spec.Schema.From != nil
 }
 
-// checkKindChange is the check of edits for a change of the kind that the schema takes fields from.
+// checkKindChange is the check of edits for a program that no write has examined. The kind that the schema takes fields from may have
+// changed, also since an edit that is not published yet.
 func (s *stores) checkKindChange(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, served, next *engine.Program) error {
-	if !followsKind(blueprint, served) || consentToBreak(blueprint) != "" {
+	if served == nil || blueprint.Spec.Schema.From == nil || consentToBreak(blueprint) != "" {
 		return nil
 	}
 	breaks := breaksOf(blueprint, fieldsOf(served.CRD), fieldsOf(next.CRD))
@@ -36,8 +38,16 @@ func (s *stores) checkKindChange(ctx context.Context, blueprint *v1alpha1.Resour
 		return nil
 	}
 	return invalid(blueprint.Name, append(breaks, field.Forbidden(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowBreaking),
-		fmt.Sprintf("the kind of resource %q has changed, which breaks existing instances or clients: set this annotation to %q to publish the change",
+		fmt.Sprintf("with the present kind of resource %q, the API changes in a way that breaks existing instances or clients: set this annotation to %q to publish the change",
 			blueprint.Spec.Schema.From.Resource, "true"))))
+}
+
+// uncomparedChoice counts any change of a schema as breaking if the fields that it has taken from a kind are not known.
+func uncomparedChoice(before, after *v1alpha1.Schema, published versionFields) field.ErrorList {
+	if before.From == nil || published[before.APIVersion]["spec"] != nil || equality.Semantic.DeepEqual(before, after) {
+		return nil
+	}
+	return field.ErrorList{field.Forbidden(field.NewPath("spec", "schema"), "the API is not served now, so krop cannot tell whether fields are lost")}
 }
 
 // withNewSubfields adds to a rejection which fields a new checksum would publish. The compiler does not know the served ones.

@@ -22,9 +22,9 @@ func (r *Reconciler) renew(ctx context.Context, blueprint *v1alpha1.ResourceGrap
 		if compiled, err = r.Compiler.compileAt(ctx, kro.Admitted, logicalcluster.From(blueprint), blueprint); err != nil {
 			return program, revisions, r.Compiler.withNewSubfields(ctx, blueprint, program, err)
 		}
-	}
-	if err := r.checkKindChange(ctx, blueprint, program, compiled.Program); err != nil {
-		return program, revisions, err
+		if err := r.checkKindChange(ctx, blueprint, program, compiled.Program); err != nil {
+			return program, revisions, err
+		}
 	}
 	revisions, err := r.Revisions.Add(ctx, r.keyOf(blueprint), blueprint.Spec, compiled, revisions)
 	if err != nil {
