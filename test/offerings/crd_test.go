@@ -56,7 +56,8 @@ func (s queueScene) rejects(user testbed.User, spec, want string) {
 func (s queueScene) install(edits ...string) {
 	crd, err := os.ReadFile(queuesCRD)
 	must(s.T, err)
-	must(s.T, bed.Apply(s.Context(), testbed.Host, strings.NewReplacer(edits...).Replace(string(crd))))
+	_, err = bed.Kubectl(testbed.Host).Apply(s.Context(), strings.NewReplacer(edits...).Replace(string(crd)))
+	must(s.T, err)
 }
 
 // startWebhook denies the class floppy.
@@ -99,10 +100,11 @@ func TestAnImportedCRDIsAnOfferingThatItsUpgradesDoNotWiden(t *testing.T) {
 	s.run(testbed.Host, "create clusterrolebinding queues --user=krop --clusterrole=krop-"+queues)
 	must(t, bed.OfferFile(t.Context(), provider, filepath.Join(folder, "blueprint.yaml"), first, second))
 
-	t.Log("The host's rules and webhook reject at apply, also before the consumer has a namespace there.")
+	t.Log("The host's rules reject at apply. Its webhook may depend on the namespace, and so does that only once the consumer has one.")
 	s.rejects(first, "{image: large}", `unknown field "spec.image"`)
 	s.rejects(first, "{size: 7}", "too large for the image")
-	s.rejects(first, "{disk: {class: floppy}}", "no such drive")
+	must(t, s.order(first, "{disk: {class: floppy}}"))
+	s.shows(first, "get queue jobs -o jsonpath={.status.conditions}", "no such drive")
 
 	t.Log("Two consumers use one name, and each gets its own status and Secret.")
 	for i, user := range []testbed.User{first, second} {
