@@ -74,6 +74,15 @@ func TestImportConvertsAPublishedResourceAndNamesTheRest(t *testing.T) {
 	}
 }
 
+func TestAnImportedStateKeepsItsNameIfItIsAString(t *testing.T) {
+	for declared, name := range map[string]string{"string": "state", "integer": "operatorState"} {
+		t.Run(declared, func(t *testing.T) {
+			besideQueues(t, "state: {type: string", "state: {type: "+declared)
+			wantPrinted(t, "import -f crd.yaml", " "+name+": ${main.?status.?state}", "jsonPath: .status."+name)
+		})
+	}
+}
+
 func TestImportOfACRDRejectsBadInput(t *testing.T) {
 	crd := besideQueues(t)
 	saveFile(t, "other.yaml", strings.NewReplacer("Queue", "Topic", "queues", "topics").Replace(crd))

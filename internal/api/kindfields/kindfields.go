@@ -55,7 +55,7 @@ func (k *Kind) Take(from *v1alpha1.KindFields, at *field.Path) (*Taken, field.Er
 func (c *cutter) cutStatus(of Schema, chosen *choice) (status Schema, hasConditions bool) {
 	for _, name := range ownStatus {
 		if named := chosen.below[name]; named != nil && !named.leftOut {
-			c.reject(named, "this field is krop's own: copy it to another name in schema.status")
+			c.reject(named, "this field is krop's own: copy the kind's by an expression in schema.status")
 		}
 	}
 	if named := chosen.below["conditions"]; named != nil && len(named.below) > 0 {

@@ -68,7 +68,7 @@ func (o *Offer) Blueprint() (string, error) {
 	s := o.schema
 	spec := blueprintSpec{Resources: []resource{o.mainResource()}, Schema: blueprintSchema{
 		Group: s.Group, APIVersion: s.APIVersion, Kind: s.Kind, Plural: s.Plural, Scope: s.Scope, Description: s.Description,
-		ShortNames: s.ShortNames, Categories: s.Categories, From: from(*s.From), Status: o.renamed,
+		ShortNames: s.ShortNames, Categories: s.Categories, From: from(*s.From), Status: o.computed,
 		Columns: lines(s.AdditionalPrinterColumns...), Selectable: lines(s.SelectableFields...),
 	}}
 	if s.Scale != nil {

@@ -76,7 +76,7 @@ func (o *Offer) choose(options Options) error {
 		}
 	}
 	from.Spec = o.withoutHidden("spec", spec, from)
-	from.Status = slices.DeleteFunc(o.withoutHidden("status", status, from), o.renameOwn)
+	from.Status = slices.DeleteFunc(o.withoutHidden("status", status, from), o.computeOwn)
 	taken, errs := o.kind.Take(from, nil)
 	if len(errs) > 0 {
 		return inFlags(errs)
@@ -115,8 +115,8 @@ func (o *Offer) withoutHidden(part string, chosen []string, from *v1alpha1.KindF
 	return kept
 }
 
-// renameOwn copies a status field to another name if krop uses its own, and says whether it has.
-func (o *Offer) renameOwn(name string) bool {
+// computeOwn says whether krop has a status field too, and then copies it by an expression.
+func (o *Offer) computeOwn(name string) bool {
 	if !kindfields.IsOwnStatus(name) {
 		return false
 	}
@@ -125,12 +125,21 @@ func (o *Offer) renameOwn(name string) bool {
 		o.note("", fmt.Sprintf("status.%s is krop's own: copy what you need of the operator's in schema.status", name))
 		return true
 	}
-	o.renamed[operators(name)] = fmt.Sprintf("${%s.?status.?%s}", mainID, name)
-	o.note("", fmt.Sprintf("status.%s is krop's own: the operator's comes back as status.%s", name, operators(name)))
+	published := o.statusName(name)
+	o.computed[published] = fmt.Sprintf("${%s.?status.?%s}", mainID, name)
+	if published != name {
+		o.note("", fmt.Sprintf("status.%s is krop's own: the operator's comes back as status.%s", name, published))
+	}
 	return true
 }
 
-func operators(name string) string { return "operator" + strings.ToUpper(name[:1]) + name[1:] }
+// statusName is the name for a status field that krop has too. Only a state that is a string can replace krop's.
+func (o *Offer) statusName(name string) string {
+	if name == "state" && o.kind.Status.Properties[name].Type == "string" {
+		return name
+	}
+	return "operator" + strings.ToUpper(name[:1]) + name[1:]
+}
 
 func (o *Offer) checkRequired() error {
 	var missing []string

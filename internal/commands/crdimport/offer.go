@@ -45,8 +45,8 @@ type Offer struct {
 
 	schema v1alpha1.Schema
 	taken  *kindfields.Taken
-	// renamed has the expressions for status fields whose names krop uses itself, by their new names.
-	renamed map[string]string
+	// computed has the expressions for status fields whose names krop uses itself, by their published names.
+	computed map[string]string
 	// hidden are the paths in an instance that consumers do not get.
 	hidden []string
 	// fixed is the part of the operator's object that --set gives.
@@ -67,7 +67,7 @@ func New(objects []*unstructured.Unstructured, options Options) (*Offer, error) 
 	if err != nil {
 		return nil, err
 	}
-	o := &Offer{source: source, renamed: map[string]string{}}
+	o := &Offer{source: source, computed: map[string]string{}}
 	if err := o.read(publication.versions()); err != nil {
 		return nil, fmt.Errorf("%s: %w", source.GetName(), err)
 	}

@@ -64,8 +64,8 @@ func (o *Offer) translate(jsonPath *string) bool {
 	text := o.inInstance(strings.TrimPrefix(quotedKey.ReplaceAllString(*jsonPath, ".$1"), "."))
 	*jsonPath = "." + text
 	if name, isStatus := strings.CutPrefix(text, "status."); isStatus && kindfields.IsOwnStatus(name) {
-		*jsonPath = ".status." + operators(name)
-		return o.renamed[operators(name)] != ""
+		*jsonPath = ".status." + o.statusName(name)
+		return o.computed[o.statusName(name)] != ""
 	}
 	if strings.HasPrefix(text, "status.conditions") {
 		return o.taken.Conditions && conditionField.MatchString(text)
