@@ -75,7 +75,7 @@ func (s queueScene) startWebhook() {
 	}))
 	s.Cleanup(server.Close)
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	must(s.T, bed.Apply(s.Context(), testbed.Host, fmt.Sprintf(`
+	_, err := bed.Kubectl(testbed.Host).Apply(s.Context(), fmt.Sprintf(`
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata: {name: queues}
@@ -85,7 +85,8 @@ webhooks:
   rules: [{apiGroups: [mq.example.org], apiVersions: [v1], resources: [queues], operations: [CREATE, UPDATE]}]
   sideEffects: None
   failurePolicy: Ignore
-  admissionReviewVersions: [v1]`, server.URL, base64.StdEncoding.EncodeToString(authority))))
+  admissionReviewVersions: [v1]`, server.URL, base64.StdEncoding.EncodeToString(authority)))
+	must(s.T, err)
 }
 
 func TestAnImportedCRDIsAnOfferingThatItsUpgradesDoNotWiden(t *testing.T) {
