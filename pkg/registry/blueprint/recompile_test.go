@@ -31,6 +31,7 @@ const sized = widgets + `
 type planes struct {
 	values string // the type of data; "string" if empty
 	gone   bool
+	queue  string        // the fields in the spec of the kind Queue
 	news   string        // something else has changed in the document that describes ConfigMaps
 	recent time.Duration // since a change was told of; 0 for long ago
 }
@@ -79,6 +80,9 @@ func (l *look) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (kro
 	l.of.mutex.Unlock()
 	if l.now.gone {
 		return kro.Kind{}, &kro.KindNotFoundError{Target: target, GVK: gvk}
+	}
+	if gvk.Kind == "Queue" {
+		return queueKind(gvk, l.now.queue)
 	}
 	kind, err := configMaps{}.Resolve(target, gvk)
 	if err == nil && l.now.values != "" {
