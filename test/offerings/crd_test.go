@@ -13,7 +13,10 @@ import (
 	"testing"
 
 	admissionv1 "k8s.io/api/admission/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -60,7 +63,7 @@ func (s queueScene) install(edits ...string) {
 	must(s.T, err)
 }
 
-// startWebhook denies the class floppy.
+// startWebhook denies the classes floppy and tape. Only for tape does it name the field, as kubebuilder's webhooks do.
 func (s queueScene) startWebhook() {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var review admissionv1.AdmissionReview
@@ -70,6 +73,10 @@ func (s queueScene) startWebhook() {
 		}
 		review.Response = &admissionv1.AdmissionResponse{
 			UID: review.Request.UID, Allowed: !strings.Contains(string(review.Request.Object.Raw), "floppy"), Result: &metav1.Status{Message: "no such drive"},
+		}
+		if strings.Contains(string(review.Request.Object.Raw), `"tape"`) {
+			cause := field.Invalid(field.NewPath("spec", "disk", "class"), "tape", "too slow")
+			review.Response.Allowed, review.Response.Result = false, &apierrors.NewInvalid(schema.GroupKind{Kind: "Queue"}, "jobs", field.ErrorList{cause}).ErrStatus
 		}
 		_ = json.NewEncoder(w).Encode(review) // the API server reports a broken answer
 	}))
@@ -101,9 +108,10 @@ func TestAnImportedCRDIsAnOfferingThatItsUpgradesDoNotWiden(t *testing.T) {
 	s.run(testbed.Host, "create clusterrolebinding queues --user=krop --clusterrole=krop-"+queues)
 	must(t, bed.OfferFile(t.Context(), provider, filepath.Join(folder, "blueprint.yaml"), first, second))
 
-	t.Log("The host's rules reject at apply. Its webhook may depend on the namespace, and so does that only once the consumer has one.")
+	t.Log("The host's rules reject at apply. A denial without a field may depend on the namespace, and so counts only once the consumer has one.")
 	s.rejects(first, "{image: large}", `unknown field "spec.image"`)
 	s.rejects(first, "{size: 7}", "too large for the image")
+	s.rejects(first, "{disk: {class: tape}}", "too slow")
 	must(t, s.order(first, "{disk: {class: floppy}}"))
 	s.shows(first, "get queue jobs -o jsonpath={.status.conditions}", "no such drive")
 
@@ -131,6 +139,14 @@ func TestAnImportedCRDIsAnOfferingThatItsUpgradesDoNotWiden(t *testing.T) {
 	s.shows(provider, compiled, "breaks existing instances")
 	s.shows(provider, compiled, "1,False")
 	must(t, s.order(first, "{size: 4}"))
-	s.run(provider, "annotate rgd "+queues, v1alpha1.AnnotationAllowBreaking+"=true")
+	s.run(provider, "annotate rgd "+queues, v1alpha1.AnnotationAllowBreakingOnce+"=true")
 	s.shows(provider, compiled, "2,True")
+
+	t.Log("It does so too behind an edit that waits for the end of a pause.")
+	s.run(provider, "annotate rgd "+queues, v1alpha1.AnnotationPaused+"=true")
+	s.run(provider, "patch rgd "+queues+" --type=merge -p", `{"spec": {"schema": {"description": "edited"}}}`)
+	s.install("maximum: 9", "maximum: 4")
+	s.shows(provider, "annotate --dry-run=server rgd "+queues+" "+v1alpha1.AnnotationPaused+"-", "breaks existing instances")
+	s.run(provider, "annotate rgd "+queues, v1alpha1.AnnotationPaused+"-", v1alpha1.AnnotationAllowBreaking+"=true")
+	s.shows(provider, compiled, "3,True")
 }

@@ -314,20 +314,20 @@ type Schema struct {
 	// +listType=set
 	Categories []string `json:"categories,omitempty"`
 
-	// metadata is set on the published schema.
+	// metadata is set on the published schema and on the APIExport.
 	//
 	// +optional
 	Metadata *SchemaMetadata `json:"metadata,omitempty"`
 }
 
-// SchemaMetadata is set on the published APIResourceSchema.
+// SchemaMetadata is set on the published APIResourceSchema and APIExport.
 type SchemaMetadata struct {
-	// labels of the published schema.
+	// labels of the published schema and export.
 	//
 	// +optional
 	Labels map[string]string `json:"labels,omitempty"`
 
-	// annotations of the published schema.
+	// annotations of the published schema and export.
 	//
 	// +optional
 	Annotations map[string]string `json:"annotations,omitempty"`
