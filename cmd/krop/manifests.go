@@ -19,14 +19,18 @@ func newManifestsCommand() *cobra.Command {
   workloads  more rights on the host, for Deployments, Jobs and the like. They give providers control of the cluster
   provider   what krop prepare applies in a provider's workspace
   root       what krop bootstrap applies in the workspace root
-  argocd     Argo CD's health check for blueprints and instances, in Lua`,
+  argocd     Argo CD's health check for blueprints and instances, in Lua. With --patch, a merge patch for argocd-cm`,
 		Example: `  krop manifests host | kubectl apply -f -
 
   # If krop runs in the host as a pod
   krop manifests host --krop-user=system:serviceaccount:krop-system:krop
 
   # For a provider's Host, with a ServiceAccount and its token, in two namespaces only
-  krop manifests host --service-account=kube-system/krop --namespaces=databases,backups`,
+  krop manifests host --service-account=kube-system/krop --namespaces=databases,backups
+
+  # Add health checks to Argo CD, and keep its other settings
+  kubectl -n argocd patch configmap argocd-cm --type=merge \
+    --patch "$(krop manifests argocd --patch --kinds=Project.example.org)"`,
 		Args:      cobra.ExactArgs(1),
 		ValidArgs: []string{"host", "workloads", "provider", "root", "argocd"},
 		RunE: func(command *cobra.Command, args []string) error {
@@ -43,6 +47,8 @@ func newManifestsCommand() *cobra.Command {
 	flags.StringVar(&settings.Home, "workspace", kcp.DefaultHome.String(), "path of krop's own workspace")
 	flags.StringVar(&settings.ServiceAccount, "service-account", "", "NAMESPACE/NAME of a ServiceAccount on the host, in place of --krop-user; host also prints it, with a Secret NAME-token")
 	flags.StringSliceVar(&settings.Namespaces, "namespaces", nil, "grant rights on children only in these namespaces of the host")
+	flags.BoolVar(&settings.Patch, "patch", false, "for argocd: print a merge patch for argocd-cm, with health checks for APIBindings, blueprints, Packages and --kinds")
+	flags.StringSliceVar(&settings.Kinds, "kinds", nil, "for argocd --patch: the kinds of your instances, each as Kind.group")
 	command.MarkFlagsMutuallyExclusive("krop-user", "service-account")
 	return command
 }

@@ -22,6 +22,10 @@ type Settings struct {
 	ServiceAccount string
 	// Namespaces are the only ones on a host in which krop gets rights on children. If there are none, it gets them in all.
 	Namespaces []string
+	// Patch asks for Argo CD's health checks as a merge patch for its ConfigMap.
+	Patch bool
+	// Kinds are those of the instances that get a health check in the patch, each as Kind.group.
+	Kinds []string
 }
 
 // Manifests returns a set of manifests, with their comments.
@@ -31,6 +35,12 @@ func Manifests(set string, settings Settings) ([]byte, error) {
 	}
 	if set != "host" && set != "workloads" && (settings.ServiceAccount != "" || len(settings.Namespaces) > 0) {
 		return nil, errors.New("--service-account and --namespaces are only for host and workloads")
+	}
+	if settings.Patch && set != "argocd" {
+		return nil, errors.New("--patch is only for argocd")
+	}
+	if len(settings.Kinds) > 0 && !settings.Patch {
+		return nil, errors.New("--kinds is only for argocd --patch")
 	}
 	switch set {
 	case "host":
@@ -42,7 +52,10 @@ func Manifests(set string, settings Settings) ([]byte, error) {
 	case "provider":
 		return settings.render(filesIn("provider"))
 	case "argocd":
-		return manifests.Applied.ReadFile("argocd/health.lua")
+		if settings.Patch {
+			return argoCDPatch(settings.Kinds)
+		}
+		return manifests.Applied.ReadFile(healthCheck)
 	default:
 		return nil, fmt.Errorf("there are no manifests %q: use host, workloads, provider, root or argocd", set)
 	}
