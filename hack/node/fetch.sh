@@ -4,6 +4,7 @@
 #   --where  only prints the folder
 #   node     Kubernetes, etcd, CoreDNS and the container runtime
 #   tests    Helm, and the programs in the images of test/node
+#   clients  Argo CD and OpenTofu, in the versions that the manual was tested with
 set -euo pipefail
 
 name=${*: -1}
@@ -16,7 +17,11 @@ case $name in
     debs=(busybox-static)
     condas=(kubernetes-helm valkey-server 'postgresql=17')
     ;;
-  *) echo 'usage: fetch.sh [--where] node|tests' >&2 && exit 2 ;;
+  clients)
+    debs=()
+    condas=('argocd-cli=3.4.3' 'opentofu=1.11.5' 'terraform-provider-kubernetes=3.1.0')
+    ;;
+  *) echo 'usage: fetch.sh [--where] node|tests|clients' >&2 && exit 2 ;;
 esac
 key=$(git hash-object --stdin <<<"${debs[*]} ${condas[*]}")
 kept=$(realpath -m "${KROP_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/krop}/packages-$name-${key:0:12}")
@@ -41,8 +46,10 @@ fetch() {
   done
   echo "Downloading ${debs[*]} ${condas[*]} into $kept"
   rm -rf deb conda
-  apt-get download -qq "${debs[@]}" || { echo "node: try apt-get update first" && exit 1; }
-  for deb in *.deb; do dpkg -x "$deb" deb; done
+  if ((${#debs[@]} > 0)); then
+    apt-get download -qq "${debs[@]}" || { echo "node: try apt-get update first" && exit 1; }
+    for deb in *.deb; do dpkg -x "$deb" deb; done
+  fi
   [ "$name" != node ] || wrap_iptables
   CONDA_PKGS_DIRS=$kept/downloads micromamba create --yes --quiet --prefix "$kept/conda" --override-channels --channel conda-forge "${condas[@]}"
   rm -rf downloads ./*.deb

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Packs the images of test/node into bin/node/NAME.tar, from bin/ and from packages of Debian and conda-forge. Beside them go Helm,
-# and the sources of the release that the tests upgrade from.
+# Argo CD, OpenTofu, and the sources of the release that the tests upgrade from.
 # usage: images.sh [NAME...]
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -11,6 +11,7 @@ release=0ebb6d71
 out=$PWD/bin/node
 packages=$(hack/node/fetch.sh tests)
 conda=$packages/conda
+clients=$(hack/node/fetch.sh clients)/conda
 environment="\"Env\":[\"PATH=/bin:$conda/bin\"]"
 mkdir -p "$out"
 work=$(mktemp -d "$out/work.XXXXXX")
@@ -121,4 +122,5 @@ for name; do
   "pack_${name%-*}"
   rm -rf "$root"
 done
-ln -sf "$conda/bin/helm" "$out/helm"
+ln -sf -t "$out" "$conda"/bin/{helm,psql,valkey-server} "$clients"/bin/{argocd,tofu}
+ln -sfn "$clients/plugins" "$out/tofu-plugins"

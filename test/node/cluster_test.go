@@ -27,6 +27,13 @@ func (s *sharedStep) do(t *testing.T, step func()) {
 
 var clusterStep, operatorStep sharedStep
 
+// needOwnNode skips a test in any other cluster.
+func needOwnNode(t *testing.T) {
+	if os.Getenv("NODE_ENTERED") == "" {
+		t.Skip("this test needs the network and the processes of hack/node.sh")
+	}
+}
+
 // needCluster loads the images, and installs cert-manager.
 func needCluster(t *testing.T) {
 	clusterStep.do(t, func() {

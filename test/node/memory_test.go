@@ -44,9 +44,7 @@ var costlyShapes = []shape{
 }
 
 func TestAWorkspaceCannotExhaustTheMemoryOfThePod(t *testing.T) {
-	if os.Getenv("NODE_ENTERED") == "" {
-		t.Skip("this test needs the network and the processes of hack/node.sh")
-	}
+	needOwnNode(t)
 	s := ownSite(t)
 	s.install(checkout, "")
 	expect(t, "the chart's limit", s.host.get(s.kropPods(), "{.items[*].spec.containers[0].resources.limits.memory}"), "2Gi")

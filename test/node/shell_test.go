@@ -16,6 +16,8 @@ type shell struct {
 	user string
 	// program takes a script, and then its arguments.
 	program []string
+	// prelude runs before each command, and is not logged.
+	prelude string
 	input   string
 }
 
@@ -36,7 +38,7 @@ func (s shell) try(words ...string) (string, error) {
 	defer cancel()
 	line := strings.Join(words, " ")
 	// The input is an argument, since kubectl exec can lose its standard input on a busy node.
-	script := []string{`printf %s "$1" | { ` + line + "; }", "sh", s.input}
+	script := []string{`printf %s "$1" | { ` + s.prelude + line + "; }", "sh", s.input}
 	command := exec.CommandContext(ctx, s.program[0], slices.Concat(s.program[1:], script)...)
 	var problems strings.Builder
 	command.Stderr, command.WaitDelay = &problems, time.Minute

@@ -41,13 +41,36 @@ func (s site) newTenants() tenants {
 	return both
 }
 
+var manualsProviderStep sharedStep
+
+// manualsTenants are a new consumer and the provider that the manual names. That one is shared, and offers the Project API.
+func (s site) manualsTenants() tenants {
+	admin := s.login("admin", "root")
+	manualsProviderStep.do(s.t, func() {
+		provider, _ := s.ensureWorkspace(admin, "provider", "provider")
+		provider.run("krop prepare --offer-to=developers", timeout)
+		provider.run("kubectl create clusterrolebinding consumer --clusterrole=krop-offer --user=consumer --dry-run=client -o yaml | kubectl apply -f -")
+		provider.apply(read(s.t, "examples/project/blueprint.yaml"))
+		provider.awaitReady("rgd/projects")
+	})
+	both := tenants{site: s, providerPath: "root:provider"}
+	both.provider = s.login("provider", both.providerPath)
+	both.consumer, _ = s.newWorkspace(admin, "consumer")
+	return both
+}
+
 func (s site) newWorkspace(admin shell, user string) (owner shell, path string) {
 	name := uniqueName(user)
+	s.t.Cleanup(func() { admin.run("kubectl delete --wait=false workspace", name) })
+	return s.ensureWorkspace(admin, user, name)
+}
+
+func (s site) ensureWorkspace(admin shell, user, name string) (owner shell, path string) {
 	path = "root:" + name
 	admin.apply("apiVersion: tenancy.kcp.io/v1alpha1\nkind: Workspace\nmetadata: {name: " + name + "}")
-	s.t.Cleanup(func() { admin.run("kubectl delete --wait=false workspace", name) })
 	admin.run("kubectl wait --for=jsonpath={.status.phase}=Ready workspace", name, timeout)
-	admin.run("kubectl --server https://"+s.frontProxy()+"/clusters/"+path, "create clusterrolebinding owner --clusterrole=cluster-admin --user="+user)
+	admin.run("kubectl create clusterrolebinding owner --clusterrole=cluster-admin --user="+user, "--dry-run=client -o yaml |",
+		"kubectl --server https://"+s.frontProxy()+"/clusters/"+path, "apply -f -")
 	return s.login(user, path), path
 }
 
