@@ -30,6 +30,10 @@ LONG_PACKAGES ?= ./test/shards ./test/chaos ./test/connections ./test/images
 LONG_TESTS := ^TestLong
 LONG_TESTS_IN ?= $(call with-tests,TestLong)
 
+# The tests of test/node that make test-long runs at its end, unless its packages or tests are named.
+long-is-narrowed := $(filter-out file,$(origin LONG_PACKAGES) $(origin LONG_TESTS_IN) $(origin LONG_TESTS))
+export LONG_NODE_TESTS ?= $(if $(long-is-narrowed),,ArgoCD|OpenTofu)
+
 # make test-long runs so many packages at once. Those with many tests begin first, so that no core is idle at the end.
 LONG_JOBS ?= 2
 long-packages = $(call import-paths,$(LONG_PACKAGES))
@@ -189,7 +193,7 @@ test-faults: build demo-binaries apiserver-binary ## Plant each fault of hack/fa
 test-coverage: ## Run make test and make test-e2e, and write what they cover of the product to bin/coverage.txt; BEFORE=FILE lists what only that profile covers
 	@hack/coverage.sh $(BEFORE)
 
-test-long: build testbed-binaries chromium ## Run the long topologies and soak runs, LONG_JOBS=2 packages at once, and list the result and duration of each
+test-long: build testbed-binaries chromium ## Run the long topologies and soak runs, LONG_JOBS=2 packages at once, then Argo CD and OpenTofu on the node, and list the result and duration of each
 	@$(if $(race),hack/races.sh) hack/long.sh "$(LONG_JOBS)" "$(strip $(long-parts))" $(if $(race),-race) $(TEST_FLAGS)
 
 # These tests mostly wait for probes and rollouts, but all at once starve kcp on a busy machine.

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Runs the tests of several packages from one queue, each with its own selection. A failure stops no other package. At the end, it lists
 # each package with its result and duration.
-# usage: [REPORT=FILE] long.sh JOBS "PACKAGE=PATTERN..." [FLAG...]
-#   JOBS    how many packages run at once
-#   REPORT  keeps the events of go test -json
+# usage: [REPORT=FILE] [LONG_NODE_TESTS=PATTERN] long.sh JOBS "PACKAGE=PATTERN..." [FLAG...]
+#   JOBS             how many packages run at once
+#   REPORT           keeps the events of go test -json, without those of the node
+#   LONG_NODE_TESTS  selects tests of make test-node. They run last and alone, if this machine can run the node
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -22,8 +23,23 @@ run_part() {
 export -f run_part
 export results
 
+run_on_node() {
+  local result=ok obstacle
+  SECONDS=0
+  if obstacle=$(hack/node.sh check 2>&1); then
+    make test-node ONLY="$LONG_NODE_TESTS" || result=FAIL
+  else
+    result=skip
+  fi
+  printf '%-4s %5ds  %s\n' "$result" "$SECONDS" "test/node${obstacle:+ ($obstacle)}" >>"$results/summary"
+}
+
 printf '%s\0' "${parts[@]}" | xargs -0 -n 1 -P "$1" bash -c 'run_part "$@"' - "${@:3}"
+if [ -n "${LONG_NODE_TESTS-}" ]; then
+  parts+=(test/node)
+  run_on_node
+fi
 echo
 cat "$results/summary"
 [ -z "${REPORT-}" ] || cat "$results"/*.json >"$REPORT"
-[ "$(grep -c '^ok' "$results/summary")" = "${#parts[@]}" ]
+[ "$(grep -cE '^(ok|skip)' "$results/summary")" = "${#parts[@]}" ]
