@@ -122,5 +122,5 @@ for name; do
   "pack_${name%-*}"
   rm -rf "$root"
 done
-ln -sf -t "$out" "$conda"/bin/{helm,psql,valkey-server} "$clients"/bin/{argocd,tofu}
+ln -sf -t "$out" "$conda"/bin/{helm,valkey-server} "$clients"/bin/{argocd,tofu}
 ln -sfn "$clients/plugins" "$out/tofu-plugins"

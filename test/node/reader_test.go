@@ -39,9 +39,7 @@ func newReader(t *testing.T) reader {
 	}, r.program)
 	must(t, os.WriteFile(filepath.Join(r.home, "state"), nil, 0o600))
 	r.save(".kube/kuberc", kuberc)
-	for _, folder := range []string{"charts", "examples"} {
-		must(t, os.CopyFS(filepath.Join(r.home, folder), os.DirFS(folder)))
-	}
+	must(t, os.CopyFS(filepath.Join(r.home, "charts"), os.DirFS("charts")))
 	return r
 }
 
