@@ -61,7 +61,7 @@ func (r reader) follow(page string, headings ...string) {
 		blocks := section(r.t, page, heading)
 		for i, block := range blocks {
 			if file := saveAs.FindStringSubmatch(block.Before); file != nil {
-				r.save(file[1], r.ownWords.Replace(block.Text))
+				r.save(r.ownWords.Replace(file[1]), r.ownWords.Replace(block.Text))
 			} else if block.Language == "sh" {
 				r.runBlock(block, manual.OutputOf(blocks[i+1:]))
 			}
