@@ -902,17 +902,18 @@ spec:
                     - message: kind is immutable
                       rule: self == oldSelf
                   metadata:
-                    description: metadata is set on the published schema.
+                    description: metadata is set on the published schema and on the
+                      APIExport.
                     properties:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: annotations of the published schema.
+                        description: annotations of the published schema and export.
                         type: object
                       labels:
                         additionalProperties:
                           type: string
-                        description: labels of the published schema.
+                        description: labels of the published schema and export.
                         type: object
                     type: object
                   plural:
