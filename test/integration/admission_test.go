@@ -226,7 +226,9 @@ func TestAdmissionRulesAreNeverSkippedSilently(t *testing.T) {
 		return admissionSays(consumer.admissionAnswer("POST", admissionBundles+"?dryRun=All", admissionBundle(text)), want)
 	}
 	denied := "system:krop:unknown is rude"
-	if isAfterV032(t) { // the shard names the user
+	namesUsers, err := bed.IsAfterV032(t.Context())
+	must(t, err)
+	if namesUsers {
 		denied = "ruled is rude"
 	}
 	eventually(t, "there are no rules", func() error { return try("rude", "201 ") })

@@ -38,11 +38,6 @@ func endpointSlices(t *testing.T) schema.GroupVersionResource {
 	return resource
 }
 
-func isAfterV032(t *testing.T) bool {
-	t.Helper()
-	return endpointSlices(t).Resource != "cachedresourceendpointslices"
-}
-
 func TestPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
 	t.Parallel()
 	provider := theOffers(t)

@@ -21,10 +21,16 @@ import (
 // TestClientsWatchThroughTheFrontProxy begins with what must get no ticket: a client that is stopped can leave a request under way.
 func TestClientsWatchThroughTheFrontProxy(t *testing.T) {
 	s := newWatchScene(t, theBed(t), "watch")
-	t.Run("a client of the shard itself is forwarded", func(t *testing.T) {
+	t.Run("a client of the shard itself is forwarded if krop can tell", func(t *testing.T) {
 		config := configIn(t, s.bed.Kubeconfig(s.consumer))
 		config.Host = "https://" + s.bed.KCP.Address() + "/clusters/" + clusterOf(t, s.bed, s.consumer)
-		s.forbidRedirects(t, func() { s.wantEvent(t, config) })
+		isUnrecognized, err := s.bed.IsAfterV032(t.Context())
+		must(t, err)
+		expect := s.forbidRedirects
+		if isUnrecognized {
+			expect = s.awaitRedirect
+		}
+		expect(t, func() { s.wantEvent(t, config) })
 	})
 	s.testGoClients(t)
 }

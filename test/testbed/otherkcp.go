@@ -32,12 +32,20 @@ func checkOtherKcp() error {
 	return nil
 }
 
+// newerSlices is the name of kcp's endpoint slices after v0.32.
+const newerSlices = "clustercachedresourceendpointslices"
+
+// IsAfterV032 says whether the shards name their users, and drop X-Forwarded-For.
+func (b *Bed) IsAfterV032(ctx context.Context) (bool, error) {
+	served, err := b.Kubectl(Admin).Run(ctx, "api-resources", "--output=name", "--api-group="+cachedResources.Group)
+	return strings.Contains(served.Stdout, newerSlices), err
+}
+
 // EndpointSlices is kcp's resource for krop's addresses, whose name depends on its version.
 func (b *Bed) EndpointSlices(ctx context.Context) (schema.GroupVersionResource, error) {
-	group := cachedResources.GroupVersion()
-	served, err := b.Kubectl(Admin).Run(ctx, "api-resources", "--output=name", "--api-group="+group.Group)
-	if newer := "clustercachedresourceendpointslices"; strings.Contains(served.Stdout, newer) {
-		return group.WithResource(newer), err
+	isNewer, err := b.IsAfterV032(ctx)
+	if isNewer {
+		return cachedResources.GroupVersion().WithResource(newerSlices), err
 	}
-	return group.WithResource("cachedresourceendpointslices"), err
+	return cachedResources.GroupVersion().WithResource("cachedresourceendpointslices"), err
 }

@@ -85,24 +85,16 @@ func (r *reader) followBlocks(l lesson, blocks []manual.Block) {
 			}
 			continue
 		}
-		printed, shown := r.runBlock(block), outputOf(blocks[i+1:])
+		printed, shown := r.runBlock(block), manual.OutputOf(blocks[i+1:])
 		switch {
 		case !slices.EqualFunc(r.failed, l.failing[:min(len(r.failed), len(l.failing))], strings.Contains):
 			r.t.Fatalf("%s: %q failed, want %q", at, r.failed, l.failing)
 		case shown == "" && strings.Contains(printed, "Warning:"):
 			r.t.Errorf("%s does not show the warning in\n%s", at, printed)
-		case shown != "" && !matches(shown, printed):
+		case shown != "" && !manual.Matches(shown, printed):
 			r.t.Errorf("%s shows\n%s\nbut the reader sees\n%s", at, shown, printed)
 		}
 	}
-}
-
-// outputOf is empty unless the following blocks begin with output.
-func outputOf(following []manual.Block) string {
-	if len(following) > 0 && following[0].Language == "text" && following[0].Before == "" {
-		return following[0].Text
-	}
-	return ""
 }
 
 func (r *reader) runBlock(block manual.Block) string {
