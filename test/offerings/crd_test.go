@@ -13,7 +13,9 @@ import (
 	"testing"
 
 	admissionv1 "k8s.io/api/admission/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -60,8 +62,10 @@ func (s queueScene) install(edits ...string) {
 	must(s.T, err)
 }
 
-// startWebhook denies the class floppy.
+// startWebhook denies the class floppy. It names the field, since krop shows consumers no other text of a host.
 func (s queueScene) startWebhook() {
+	denial := apierrors.NewInvalid(schema.GroupKind{Group: "mq.example.org", Kind: "Queue"}, "jobs",
+		field.ErrorList{field.Invalid(field.NewPath("spec", "disk", "class"), "floppy", "no such drive")})
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var review admissionv1.AdmissionReview
 		if err := json.NewDecoder(r.Body).Decode(&review); err != nil {
@@ -69,7 +73,7 @@ func (s queueScene) startWebhook() {
 			return
 		}
 		review.Response = &admissionv1.AdmissionResponse{
-			UID: review.Request.UID, Allowed: !strings.Contains(string(review.Request.Object.Raw), "floppy"), Result: &metav1.Status{Message: "no such drive"},
+			UID: review.Request.UID, Allowed: !strings.Contains(string(review.Request.Object.Raw), "floppy"), Result: &denial.ErrStatus,
 		}
 		_ = json.NewEncoder(w).Encode(review) // the API server reports a broken answer
 	}))
