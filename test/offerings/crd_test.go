@@ -63,7 +63,7 @@ func (s queueScene) install(edits ...string) {
 	must(s.T, err)
 }
 
-// startWebhook denies the classes floppy and tape. Only for tape does it name the field, as kubebuilder's webhooks do.
+// startWebhook denies the classes floppy and tape. Only for tape does it name the field, without which consumers see no text of a host.
 func (s queueScene) startWebhook() {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var review admissionv1.AdmissionReview
@@ -113,7 +113,7 @@ func TestAnImportedCRDIsAnOfferingThatItsUpgradesDoNotWiden(t *testing.T) {
 	s.rejects(first, "{size: 7}", "too large for the image")
 	s.rejects(first, "{disk: {class: tape}}", "too slow")
 	must(t, s.order(first, "{disk: {class: floppy}}"))
-	s.shows(first, "get queue jobs -o jsonpath={.status.conditions}", "no such drive")
+	s.shows(first, "get queue jobs -o jsonpath={.status.conditions}", "400 Bad Request")
 
 	t.Log("Two consumers use one name, and each gets its own status and Secret.")
 	for i, user := range []testbed.User{first, second} {
@@ -126,7 +126,8 @@ func TestAnImportedCRDIsAnOfferingThatItsUpgradesDoNotWiden(t *testing.T) {
 		s.shows(user, "get secret jobs-login -o yaml", base64.StdEncoding.EncodeToString([]byte(user)))
 		s.shows(user, "get queues", "Open")
 	}
-	s.rejects(first, "{disk: {class: floppy}}", "no such drive")
+	s.rejects(first, "{disk: {class: tape}}", "too slow")
+	s.rejects(first, "{disk: {class: floppy}}", "400 Bad Request")
 
 	t.Log("A new subfield is not published.")
 	const compiled = "get rgd " + queues + ` -o jsonpath={.status.revision},{.status.conditions[?(@.type=="Compiled")]['status','message']}`
