@@ -119,7 +119,7 @@ func TestTakenRulesAreNoStricterThanTheKinds(t *testing.T) {
 func TestMistakesInFromAreNamed(t *testing.T) {
 	for declared, want := range map[string]string{
 		"from: {resource: other}":                                              "spec.schema.from.resource: Invalid",
-		"from: {resource: main, spec: [since, sinse]}":                         "spec.schema.from.spec[1]: Invalid",
+		"from: {resource: main, spec: [since, nosuch]}":                         "spec.schema.from.spec[1]: Invalid",
 		"from: {resource: main, spec: [tls]}":                                  "spec.schema.from.checksum: Required",
 		"from: {resource: main, spec: [tls], checksum: old}":                   "spec.schema.from.checksum: Invalid",
 		"from: {resource: main, spec: [tls.days]}":                             "template.spec.tls.issuer: Required",
