@@ -52,6 +52,31 @@ func (k *Kind) Take(from *v1alpha1.KindFields, at *field.Path) (*Taken, field.Er
 	return taken, nil
 }
 
+// Remaining returns a choice without the paths that the kind lacks.
+func (k *Kind) Remaining(from *v1alpha1.KindFields) *v1alpha1.KindFields {
+	rest, whole := from.DeepCopy(), Schema{Properties: map[string]Schema{"spec": k.Spec, "status": k.Status}}
+	rest.Spec, rest.Status, rest.Except = existing(k.Spec, rest.Spec), existing(k.Status, rest.Status), existing(whole, rest.Except)
+	return rest
+}
+
+func existing(schema Schema, paths []string) []string {
+	return slices.DeleteFunc(paths, func(path string) bool {
+		steps := knownkinds.ParsePath(path)
+		_, exists := At(schema, steps)
+		return steps != nil && !exists
+	})
+}
+
+// At returns the schema at the end of a path that is not empty.
+func At(schema Schema, path knownkinds.Path) (_ Schema, exists bool) {
+	for _, step := range path {
+		if schema, exists = Below(schema, step); !exists {
+			break
+		}
+	}
+	return schema, exists
+}
+
 func (c *cutter) cutStatus(of Schema, chosen *choice) (status Schema, hasConditions bool) {
 	for _, name := range ownStatus {
 		if named := chosen.below[name]; named != nil && !named.leftOut {

@@ -44,7 +44,7 @@ func (o *Offer) addCopy(kind, name string) error {
 		return errors.New("expected a name that differs for each object, such as {metadata.name}-app or {spec.secretName}")
 	}
 	for _, match := range fields {
-		declared, exists := fieldAt(objectWith(o.kind.Spec, o.kind.Status), knownkinds.ParsePath(o.inInstance(match[1])))
+		declared, exists := kindfields.At(objectWith(o.kind.Spec, o.kind.Status), knownkinds.ParsePath(o.inInstance(match[1])))
 		mayBeText := exists && slices.Contains([]string{"string", ""}, declared.Type)
 		if !mayBeText && match[1] != "metadata.name" {
 			return fmt.Errorf("%s has no string %s", o.crd.Spec.Names.Kind, match[1])
@@ -65,7 +65,7 @@ func (o *Offer) addCopy(kind, name string) error {
 func (o *Offer) warnOfChosenNames() {
 	for _, c := range o.copies {
 		for _, match := range placeholder.FindAllStringSubmatch(c.name, -1) {
-			_, isChosen := fieldAt(objectWith(o.taken.Spec, kindfields.Schema{}), knownkinds.ParsePath(o.inInstance(match[1])))
+			_, isChosen := kindfields.At(objectWith(o.taken.Spec, kindfields.Schema{}), knownkinds.ParsePath(o.inInstance(match[1])))
 			if isAnyName := match[1] == "metadata.name" && match[0] == c.name; isChosen || isAnyName {
 				o.note("", fmt.Sprintf("consumers set %s, and so can get a copy of other %ss in their own namespace on the host", match[1], c.kind))
 			}

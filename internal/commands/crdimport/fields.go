@@ -38,7 +38,7 @@ func (o *Offer) fix(options Options) error {
 
 // set reads the text as YAML, unless the field is a string: 16.10 and off stay as they are.
 func (o *Offer) set(path knownkinds.Path, text string) error {
-	declared, exists := fieldAt(o.kind.Spec, path)
+	declared, exists := kindfields.At(o.kind.Spec, path)
 	if !exists {
 		return fmt.Errorf("the spec of %s has no such field", o.crd.Spec.Names.Kind)
 	}
@@ -172,15 +172,6 @@ func isWithin(path, outer string) bool {
 
 func isOpen(object kindfields.Schema) bool {
 	return object.AdditionalProperties != nil || object.XPreserveUnknownFields != nil
-}
-
-func fieldAt(schema kindfields.Schema, path knownkinds.Path) (_ kindfields.Schema, exists bool) {
-	for _, step := range path {
-		if schema, exists = kindfields.Below(schema, step); !exists {
-			break
-		}
-	}
-	return schema, exists
 }
 
 // inInstance returns where an instance would have a field of the operator's object.

@@ -70,7 +70,7 @@ func (o *Offer) translate(jsonPath *string) bool {
 	if strings.HasPrefix(text, "status.conditions") {
 		return o.taken.Conditions && conditionField.MatchString(text)
 	}
-	_, isTaken := fieldAt(objectWith(o.taken.Spec, o.taken.Status), knownkinds.ParsePath(subscript.ReplaceAllString(text, "[*]")))
+	_, isTaken := kindfields.At(objectWith(o.taken.Spec, o.taken.Status), knownkinds.ParsePath(subscript.ReplaceAllString(text, "[*]")))
 	return isTaken || strings.HasPrefix(text, "metadata.")
 }
 

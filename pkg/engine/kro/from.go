@@ -53,16 +53,29 @@ func (c *compilation) takeFields() bool {
 	return true
 }
 
-// takeKept skips the fields of a resource that the rollback has removed. The check of edits reports their loss.
+// takeKept skips the fields of a resource that the rollback has removed, and those that its kind has lost. The check of edits reports
+// their loss.
 func (c *compilation) takeKept() {
 	for i, fields := range c.spec.Schema.Kept.Fields {
 		if fields.From == nil || c.resourceWith(fields.From.Resource) == nil {
 			continue
 		}
-		if taken := c.take(fields.From, keptPath().Child("fields").Index(i).Child("from")); taken != nil {
+		if taken := c.take(remaining(fields.From, c.resourceWith(fields.From.Resource)), keptPath().Child("fields").Index(i).Child("from")); taken != nil {
 			c.fields.kept = append(c.fields.kept, &taken.Spec)
 		}
 	}
+}
+
+// remaining leaves it to take to report a kind that can't be read.
+func remaining(from *v1alpha1.KindFields, r *resource) *v1alpha1.KindFields {
+	if r.kind == nil {
+		return from
+	}
+	kind, err := kindfields.Of(r.kind.Schema)
+	if err != nil {
+		return from
+	}
+	return kind.Remaining(from)
 }
 
 func (c *compilation) resourceWith(id string) *resource {

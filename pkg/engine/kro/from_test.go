@@ -116,10 +116,21 @@ func TestTakenRulesAreNoStricterThanTheKinds(t *testing.T) {
 	}
 }
 
+func TestARollbackKeepsOnlyTheFieldsThatTheKindStillHas(t *testing.T) {
+	const declared = "from: {resource: main, spec: [since]}, kept: {fields: [{from: {resource: main, spec: [since, gone, 2fa], status: [gone]}}]}"
+	program, err := compileBroker(t, Submitted, nil, declared, "disk: {}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if fields := program.CRD.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"].Properties; len(fields) != 2 || fields["2fa"].Type != "boolean" {
+		t.Errorf("got %v", fields)
+	}
+}
+
 func TestMistakesInFromAreNamed(t *testing.T) {
 	for declared, want := range map[string]string{
 		"from: {resource: other}":                                              "spec.schema.from.resource: Invalid",
-		"from: {resource: main, spec: [since, nosuch]}":                         "spec.schema.from.spec[1]: Invalid",
+		"from: {resource: main, spec: [since, nosuch]}":                        "spec.schema.from.spec[1]: Invalid",
 		"from: {resource: main, spec: [tls]}":                                  "spec.schema.from.checksum: Required",
 		"from: {resource: main, spec: [tls], checksum: old}":                   "spec.schema.from.checksum: Invalid",
 		"from: {resource: main, spec: [tls.days]}":                             "template.spec.tls.issuer: Required",
