@@ -92,3 +92,14 @@ func TestWhatDoesNotFitAtAllIsRefused(t *testing.T) {
 		t.Errorf("got %v, want the bound to be named", err)
 	}
 }
+
+func TestATrimmedStatusLeavesTheStateToItsAuthor(t *testing.T) {
+	instance := &unstructured.Unstructured{Object: map[string]any{"metadata": map[string]any{"name": "large"}}}
+	plan := &engine.Plan{Status: map[string]any{"copy": strings.Repeat("a", budget.StoredBytes.Default)}}
+	if err := setStatus(instance, status{plan: plan, declaresState: true, health: engine.Summarize(nil, nil, nil)}); err != nil {
+		t.Fatal(err)
+	}
+	if state, _, _ := unstructured.NestedString(instance.Object, "status", "state"); state != "" || !engine.HasFailed(instance) {
+		t.Errorf("got %v", instance.Object["status"])
+	}
+}

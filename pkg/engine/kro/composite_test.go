@@ -130,3 +130,11 @@ func TestAnInvalidCompositeIsRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestACompositeCannotDeclareState(t *testing.T) {
+	text := strings.Replace(placed, "kind: Piped,", "kind: Piped, status: {state: '${schema.spec.mode}'},", 1)
+	_, errs := Compile(blueprintFromYAML(t, []byte(text)), testExport, kindsForTest(t), Limits{})
+	if len(errs) != 1 || !strings.Contains(errs[0].Detail, "compositeState") {
+		t.Errorf("got %v", errs)
+	}
+}
