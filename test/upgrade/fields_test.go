@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -33,6 +34,7 @@ func TestBrokenFieldsAreNoticed(t *testing.T) {
 		{`{}`, `{enum: [a]}`, "allows fewer values"},
 		{`{}`, `{required: [a]}`, "requires more fields"},
 		{`{}`, `{pattern: a}`, "has another pattern"},
+		{`{pattern: a|b}`, `{pattern: a}`, "has another pattern"},
 		{`{maxItems: 2}`, `{maxItems: 1}`, "has a lower maximum"},
 		{`{}`, `{minLength: 1}`, "has a higher minimum"},
 		{`{default: 1}`, `{}`, "has another default"},
@@ -110,7 +112,7 @@ func partsOf(schema jsonSchema) map[string]jsonSchema {
 func restrictions(was, is jsonSchema) map[string]bool {
 	return map[string]bool{
 		"has another type":     is.Type != "" && is.Type != was.Type,
-		"has another pattern":  is.Pattern != "" && is.Pattern != was.Pattern,
+		"has another pattern":  is.Pattern != "" && !keepsAlternatives(was.Pattern, is.Pattern),
 		"has another default":  was.Default != nil && !reflect.DeepEqual(is.Default, was.Default),
 		"allows fewer values":  len(is.Enum) > 0 && (len(was.Enum) == 0 || !containsAll(is.Enum, was.Enum)),
 		"requires more fields": !containsAll(was.Required, is.Required),
@@ -119,6 +121,9 @@ func restrictions(was, is jsonSchema) map[string]bool {
 		"has a higher minimum": raised(was.Minimum, is.Minimum) || raised(was.MinLength, is.MinLength) || raised(was.MinItems, is.MinItems),
 	}
 }
+
+// keepsAlternatives says whether a pattern is the earlier one, perhaps with more alternatives at its end. It then matches all that did.
+func keepsAlternatives(was, is string) bool { return strings.HasPrefix(is+"|", was+"|") }
 
 func lowered[T int64 | float64](was, is *T) bool { return is != nil && (was == nil || *is < *was) }
 
