@@ -100,3 +100,20 @@ func TestAFailureAfterANewRevisionIsNotOnlyBlamedOnTheConsumer(t *testing.T) {
   resources: [{id: a, target: host, name: a, state: Applied, reason: NotReady}]}}`
 	wantExplained(t, graphWith(t, fields, nil), "the provider's change may be the cause")
 }
+
+func TestAnOperatorsObjectIsBlamedBeforeTheSecretThatItHasNotMade(t *testing.T) {
+	const fields = `status: {composition: {
+  references: [{id: secret, state: Pending, reason: ReferenceMissing, %s}],
+  resources: [{id: main, target: host, name: a, state: Applied, reason: NotReady},
+    {id: copy, target: consumer, state: Pending, reason: Pending, waitingFor: secret, dependsOn: [secret.data]}]}}`
+	for reference, want := range map[string]string{
+		`target: host, dependsOn: [main.metadata.name]`:     "main",
+		`target: consumer, dependsOn: [main.metadata.name]`: "secret",
+		`target: host`: "secret",
+	} {
+		got := graphWith(t, fmt.Sprintf(fields, reference), nil).Explain(graph.Commands{})
+		if got.Path[0].ResourceID != want || len(got.Others) != 1 {
+			t.Errorf("%s: the cause is %v, beside %v; want %s beside the other one", reference, got.Path, got.Others, want)
+		}
+	}
+}

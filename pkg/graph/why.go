@@ -163,7 +163,7 @@ func (g *Graph) causes() []Node {
 		}
 	}
 	slices.SortStableFunc(causes, func(a, b Node) int {
-		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(len(g.waitingFor(b)), len(g.waitingFor(a))))
+		return cmp.Or(cmp.Compare(g.rank(a), g.rank(b)), cmp.Compare(len(g.waitingFor(b)), len(g.waitingFor(a))))
 	})
 	return causes
 }
@@ -192,7 +192,7 @@ func (g *Graph) waitingFor(node Node) []string {
 }
 
 // rank orders causes: failures, then what the reader alone can resolve, then what somebody else is expected to do.
-func (n Node) rank() int {
+func (g *Graph) rank(n Node) int {
 	switch reason := n.diagnosis().reason; {
 	case n.blamesPipeline():
 		return -1
@@ -200,11 +200,17 @@ func (n Node) rank() int {
 		return 0
 	case reason == v1alpha1.ReasonClaimNotAccepted, n.details.BlamesPod():
 		return 1
-	case reason == v1alpha1.ReasonDeleting, reason == v1alpha1.ReasonNotWritten, reason == v1alpha1.ReasonNotValidYet:
+	case reason == v1alpha1.ReasonDeleting, reason == v1alpha1.ReasonNotWritten, reason == v1alpha1.ReasonNotValidYet, g.isByproduct(n):
 		return 3
 	default:
 		return 2
 	}
+}
+
+// isByproduct says whether an object on the provider's side is only read, and is found by way of another one. Such is the Secret that an
+// operator makes once its own object works.
+func (g *Graph) isByproduct(n Node) bool {
+	return n.External && n.Plane != v1alpha1.TargetConsumer && slices.ContainsFunc(g.Edges, func(edge Edge) bool { return edge.To == n.ID })
 }
 
 // describe names the object as krop's messages do.
