@@ -193,7 +193,7 @@ func rollBack(command *cobra.Command, kubectl *genericclioptions.ConfigFlags, ar
 		return err
 	}
 	if spec.Schema.Kept != nil {
-		fmt.Fprintln(command.ErrOrStderr(), "The API keeps the fields that were added since. They have no effect until you publish them again.")
+		fmt.Fprintln(command.ErrOrStderr(), "The API keeps the fields that were added since. The children lose what these fields have set, until you publish them again.")
 	}
 	_, err = fmt.Fprintf(out, "rgd/%s rolled back to the content of revision %d\n", blueprint.Name, target.Spec.Revision)
 	return err
