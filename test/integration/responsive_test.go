@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -43,14 +42,18 @@ func TestLongEndlessChangesAreNamedAndNotLostAndTheInstanceRecovers(t *testing.T
 		a.patch(configMaps, "read", patch)
 		provider.patch(configMaps, "of-another-tenant", patch)
 	}
-	poll.Within(3*eventTimeout).Succeeds(t, func() error {
+	// Package poll would pause so long between the changes that krop forgives most of them.
+	for deadline := time.Now().Add(3 * eventTimeout); ; {
 		tick()
 		const names = ": ConfigMap default/child, ConfigMap default/read, the provider's ConfigMap"
-		if got := responsive(); got == nil || got.Status != metav1.ConditionFalse || !strings.HasSuffix(got.Message, names) {
-			return fmt.Errorf("after %d changes the condition is %v", ticks, got)
+		got := responsive()
+		if got != nil && got.Status == metav1.ConditionFalse && strings.HasSuffix(got.Message, names) {
+			break
 		}
-		return nil
-	})
+		if time.Now().After(deadline) {
+			t.Fatalf("after %d changes the condition is %v", ticks, got)
+		}
+	}
 
 	const more = 10
 	versions := map[string]bool{}
