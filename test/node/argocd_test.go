@@ -33,8 +33,21 @@ func TestArgoCDSyncsHealsAndPrunesAnAPIThatIsBoundWhileItRuns(t *testing.T) {
 	b.consumer.run("kubectl annotate project/shop krop.opendefense.cloud/paused-")
 	b.awaitHealth("Project", "Healthy")
 
+	b.correctARejectedCommit(r)
+
 	r.follow(gitopsPage, "Heal and prune")
 	expect(t, "what is left", b.consumer.run("kubectl get project/shop configmap/shop-settings --ignore-not-found -o name"), "")
+}
+
+// correctARejectedCommit expects a retry to use the correction. Otherwise the sync ends as Failed, and a revert starts no other.
+func (b tenants) correctARejectedCommit(r reader) {
+	b.t.Helper()
+	const sync = ".status.operationState"
+	r.run(`sed -i 's/owner: .*/owner: [nobody]/' team/shop.yaml && git commit -qam "Break shop" && git push -q`)
+	b.host.run("kubectl wait", teamApplication, "--for=jsonpath={"+sync+".operation.sync.revision}="+r.run("git rev-parse HEAD"), timeout)
+	b.host.run("kubectl wait", teamApplication, "--for=jsonpath={"+sync+".retryCount}", timeout)
+	r.run("git revert --no-edit HEAD && git push -q")
+	b.host.run("kubectl wait", teamApplication, "--for=jsonpath={"+sync+".phase}=Succeeded", timeout)
 }
 
 func (b tenants) awaitHealth(kind, health string) {
