@@ -26,6 +26,9 @@ type checkOptions struct {
 	setup     bool
 	kropUser  string
 	providers []string
+
+	trial       bool
+	trialParent string
 }
 
 func newCheckCommand() *cobra.Command {
@@ -37,7 +40,7 @@ func newCheckCommand() *cobra.Command {
 their exports, exports and their claims and bindings. Each difference is a line that says what to do about it. The
 exit code is 1 if there is any.
 
-The command only reads. It takes all flags of krop serve, so that the same ones can be given, and uses those below.
+This only reads. The command takes all flags of krop serve, so that the same ones can be given, and uses those below.
 With an embedded etcd, run it on krop's machine and as krop's user. If krop is stopped, the command reads a copy of
 the data directory, which it makes in $TMPDIR.
 
@@ -48,31 +51,43 @@ fails. It changes nothing, and does not test hosts or what krop forwards to kcp'
 Of the flags of krop serve, --setup uses only --workspace and --kubeconfig. The kubeconfig is that of an administrator
 of kcp, by default the one that kubectl uses:
 
-  krop check --setup --provider=root:provider`,
+  krop check --setup --provider=root:provider
+
+With --trial, the command tests the setup, and then uses the installation. On each shard, it makes three workspaces
+below the one that you name, publishes an API, and takes instances through their life. It also tests that no other
+consumer or export sees them. It needs no host, and deletes its workspaces at the end, also after Ctrl-C:
+
+  krop check --trial root`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
+			options.trial = command.Flags().Changed("trial")
+			options.setup = options.setup || options.trial
 			if flags := command.Flags(); !options.setup && (flags.Changed("provider") || flags.Changed("krop-user")) {
 				return errors.New("--provider and --krop-user need --setup")
 			}
-			return options.run(command.Context(), command.OutOrStdout())
+			return options.run(command.Context(), command.OutOrStdout(), command.ErrOrStderr())
 		},
 	}
 	flags := command.Flags()
 	flags.StringVarP(&options.output, "output", "o", "", `Output format: "json", or empty for a table.`)
-	flags.DurationVar(&options.wait, "wait", checkPatience, "How long krop may take to settle what it is working on. What differs for less is not reported. With --setup, how long a failed check is tried again.")
+	flags.DurationVar(&options.wait, "wait", checkPatience, "How long krop may take to settle what it is working on. What differs for less is not reported. With --setup or --trial, how long a failed check is tried again.")
 	flags.BoolVar(&options.setup, "setup", false, "Test the installation from outside, with the kubeconfig of an administrator of kcp.")
-	flags.StringSliceVar(&options.providers, "provider", nil, "With --setup, paths of providers' workspaces to test too. Name one on each shard.")
-	flags.StringVar(&options.kropUser, "krop-user", "krop", "With --setup, the name of krop's user in kcp.")
+	flags.StringVar(&options.trialParent, "trial", "", "Test the setup, and then publish and use an API in temporary workspaces below `PARENT`, a path such as root.")
+	flags.StringSliceVar(&options.providers, "provider", nil, "With --setup or --trial, paths of providers' workspaces to test too. Name one on each shard.")
+	flags.StringVar(&options.kropUser, "krop-user", "krop", "With --setup or --trial, the name of krop's user in kcp.")
 	acceptServeFlags(command, options.Options, "kcp and host", "storage")
 	return command
 }
 
-func (o checkOptions) run(ctx context.Context, out io.Writer) error {
+func (o checkOptions) run(ctx context.Context, out, errOut io.Writer) error {
 	if o.Kubeconfig == "" && !o.setup {
 		return errors.New("--kubeconfig is required")
 	}
 	if o.output != "" && o.output != "json" {
 		return fmt.Errorf("--output: %q is not a format; use json, or leave it out", o.output)
+	}
+	if o.trial {
+		return o.runTrial(ctx, out, errOut)
 	}
 	if o.setup {
 		return o.runSetup(ctx, out)

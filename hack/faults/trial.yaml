@@ -1,0 +1,15 @@
+- name: trial-empty-list
+  breaks: 'docs/admin/check-an-installation.md: an empty list never passes isolation or claim'
+  file: internal/commands/trial/leaks.go
+  replace: 'case !list.has(o.second.instanceName):'
+  with: 'case false:'
+  package: internal/commands/trial
+  test: TestAClaimPassesOnlyWithProof
+
+- name: trial-foreign-workspace
+  breaks: 'docs/admin/check-an-installation.md: the trial deletes only its own workspaces'
+  file: internal/commands/trial/cleanup.go
+  replace: 'case err == nil && t.owns(found):'
+  with: 'case err == nil:'
+  package: internal/commands/trial
+  test: TestTheTrialTouchesOnlyItsOwnWorkspaces

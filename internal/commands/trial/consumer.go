@@ -1,0 +1,93 @@
+package trial
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"go.opendefense.cloud/krop/internal/clients/offerings"
+)
+
+// consumer is a workspace that orders one instance from the provider of a site.
+type consumer struct {
+	*workspace
+	from *site
+	// instanceName differs between the consumers of an order, so that a list says whose instances it has.
+	instanceName string
+	// recordName is that of the child in the provider's workspace. It is known once the instance is ready.
+	recordName string
+}
+
+func (c *consumer) instances() resource {
+	return c.from.server.kropsResource(c.path, "/apis/"+c.from.group+"/v1"+inNamespace+"/"+trials.plural)
+}
+
+func (c *consumer) instance() resource { return c.instances().named(c.instanceName) }
+
+// note is the child in the consumer's workspace.
+func (c *consumer) note() resource {
+	return c.from.server.resource(c.path, configMapsPath).named(c.instanceName + "." + c.from.group)
+}
+
+// record is the child in the provider's workspace.
+func (c *consumer) record() resource {
+	return c.from.server.resource(c.from.provider.path, configMapsPath).named(c.recordName)
+}
+
+// bind does what krop bind does. Failures are pending, since the export reaches another shard only through kcp's cache.
+func (c *consumer) bind(ctx context.Context, b blueprint, options offerings.Options) error {
+	export := c.from.exportOf(b)
+	options.BindingName, options.SkipNeeds = export, true
+	client, err := offerings.New(c.from.configFor(c.workspace), options)
+	if err != nil {
+		return err
+	}
+	plan, err := client.Plan(ctx, offerings.Name{Path: c.from.provider.path, Name: export})
+	if err != nil {
+		return err
+	}
+	return pending(client.Apply(ctx, plan, nil))
+}
+
+func (c *consumer) checkBound(ctx context.Context, b blueprint) error {
+	name := c.from.exportOf(b)
+	return checkReady(ctx, c.from.server.resource(c.path, bindingsPath).named(name), "the APIBinding "+name)
+}
+
+// checkServed waits, since kcp calls a binding ready before it knows where its kinds are served.
+func (c *consumer) checkServed(ctx context.Context) error {
+	return pending(discard(c.instances().open(ctx)))
+}
+
+func (c *consumer) create(ctx context.Context, text string) error {
+	const manifest = "apiVersion: %s/v1\nkind: Trial\nmetadata: {name: %q}\nspec: {text: %q}"
+	return c.instances().Create(ctx, fmt.Sprintf(manifest, c.from.group, c.instanceName, text))
+}
+
+// checkComposed wants the instance to be ready, and both children to have the text.
+func (c *consumer) checkComposed(ctx context.Context, text string) error {
+	found, err := get[instance](ctx, c.instance())
+	if err != nil {
+		return err
+	}
+	if err := found.Status.Conditions.checkReady("the instance"); err != nil {
+		return err
+	}
+	c.recordName = found.Status.Record
+	if err := checkText(ctx, c.note(), "consumer", text); err != nil {
+		return err
+	}
+	return checkText(ctx, c.record(), "provider", text)
+}
+
+func checkText(ctx context.Context, child resource, owner, want string) error {
+	found, err := get[corev1.ConfigMap](ctx, child)
+	if err != nil {
+		return err
+	}
+	if got := found.Data["text"]; got != want {
+		return pending(fmt.Errorf("the child in the %s's workspace has the text %q instead of %q", owner, got, want))
+	}
+	return nil
+}
