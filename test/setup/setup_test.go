@@ -22,6 +22,7 @@ import (
 func TestCheckNamesTheFirstThingToRepair(t *testing.T) {
 	i := install(t, testbed.Options{RedirectWatches: true})
 	t.Run("a good installation passes as in the manual", i.testGood)
+	t.Run("the trial", i.testTrial)
 	t.Run("bad input", i.testInput)
 	t.Run("the kubeconfig", i.testKubeconfig)
 	t.Run("a provider", i.testProvider)
@@ -29,6 +30,7 @@ func TestCheckNamesTheFirstThingToRepair(t *testing.T) {
 	t.Run("krop is down", func(t *testing.T) {
 		i.Krop.Kill()
 		i.fails(t, "route root", "Start krop")
+		i.trialFails(t, map[string]string{"setup": "Start krop"}, withTrial, "--wait=0")
 	})
 }
 
