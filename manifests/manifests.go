@@ -42,9 +42,9 @@ const (
 	Binders = "krop/20-binders.yaml"
 	// ShardRights lets krop's user list kcp's shards. It is for the workspace root.
 	ShardRights = "krop/30-shard-rights.yaml"
-	// EndpointSliceCRD defines the kind that stores krop's address. Its file and those of the next two are in the folder krop.
+	// EndpointSliceCRD defines krop's kind of endpoint slices. The folder krop has a copy, and the files of the next two.
 	EndpointSliceCRD = "provider/10-endpointslice-crd.yaml"
-	// CachedResource is what all endpoint slices refer to, on kcp v0.32.
+	// CachedResource brings such slices to kcp's cache server, on kcp v0.32.
 	CachedResource = "provider/kcp-v0.32/20-cachedresource.yaml"
 	// ClusterCachedResource is the same for kcp v0.33 and later.
 	ClusterCachedResource = "provider/kcp-v0.33/20-clustercachedresource.yaml"

@@ -1,4 +1,5 @@
-# In krop's own workspace, one object of this kind stores the address that `krop bootstrap` was given.
+# An object of this kind tells kcp's shards where krop serves an export. Exports refer to it after kcp v0.32.
+# In krop's own workspace, it also stores the address that `krop bootstrap` was given.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -11,7 +12,6 @@ spec:
     singular: blueprintendpointslice
     kind: BlueprintEndpointSlice
     listKind: BlueprintEndpointSliceList
-    categories: [krop]
   versions:
   - name: v1alpha1
     served: true
@@ -49,3 +49,10 @@ spec:
                         matchAll:
                           description: matchAll says that the address is for all shards.
                           type: boolean
+                        selector:
+                          description: selector chooses shards by their labels.
+                          type: object
+                          properties:
+                            matchLabels:
+                              type: object
+                              additionalProperties: {type: string}

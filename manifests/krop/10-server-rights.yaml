@@ -38,11 +38,18 @@ rules:
 - apiGroups: [core.kcp.io]
   resources: [logicalclusters]
   verbs: [get]
-# To know the address that shards reach krop at.
+# To know the address that shards reach krop at. After kcp v0.32, this is the endpoint slice of krop's own export.
 - apiGroups: [endpoints.krop.opendefense.cloud]
   resources: [blueprintendpointslices]
   resourceNames: [krop.opendefense.cloud]
   verbs: [get]
+- apiGroups: [endpoints.krop.opendefense.cloud]
+  resources: [blueprintendpointslices]
+  verbs: [list, watch]
+- apiGroups: [endpoints.krop.opendefense.cloud]
+  resources: [blueprintendpointslices/status]
+  resourceNames: [krop.opendefense.cloud]
+  verbs: [patch]
 # To see, through krop's own binding, that kcp routes the blueprint kind to krop.
 - apiGroups: [krop.opendefense.cloud]
   resources: [resourcegraphdefinitions]

@@ -65,10 +65,19 @@ rules:
   resources: [partitions]
   resourceNames: [krop-no-shard]
   verbs: [get, create, patch]
-# To remove the endpoint slices that an earlier release has written.
+# After kcp v0.32, krop does that with a kind of its own instead, which it brings to kcp's cache server.
 - apiGroups: [endpoints.krop.opendefense.cloud]
-  resources: [blueprintendpointslices]
-  verbs: [get, delete]
+  resources: [blueprintendpointslices, blueprintendpointslices/status]
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [cache.kcp.io]
+  resources: [cachedresources, clustercachedresources]
+  resourceNames: [krop-endpoints]
+  verbs: [get, create, patch]
+# kcp can forget that kind when it restarts. With this, krop reminds it by an annotation.
+- apiGroups: [apiextensions.k8s.io]
+  resources: [customresourcedefinitions]
+  resourceNames: [blueprintendpointslices.endpoints.krop.opendefense.cloud]
+  verbs: [patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -42,6 +42,7 @@ func (o *Options) addServing(flags *pflag.FlagSet) {
 	})
 	flags.StringVar(&o.ExternalURL, "external-url", o.ExternalURL,
 		"https://host:port at which shards reach krop. Shards of kcp v0.32 use it only if it begins with their --shard-virtual-workspace-url. By default, the address that krop bootstrap was given.")
+	o.EndpointSlices.AddFlag(flags)
 	flags.StringVar(&o.WatchRedirect, "watch-redirect", o.WatchRedirect,
 		"Redirect watches to krop after kcp has authorized them, so that they do not count against a shard's requests. Either same-origin, if the users' front-proxy maps /services/krop/ to krop, or the https://host:port at which all users reach krop. Clients send their credentials for kcp there. After kcp v0.32, shards do not say how a client has reached them: same-origin then redirects nothing, and same-origin-unchecked also redirects clients that bypass the front-proxy or use kubectl proxy. Off by default.")
 }

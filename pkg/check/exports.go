@@ -41,6 +41,7 @@ func (l *look) readPublished(ctx context.Context) error {
 	for _, i := range l.instances {
 		l.providers[i.export.Cluster] = false
 	}
+	l.checkSlices(ctx, l.home.Cluster)
 	delete(l.providers, l.home.Cluster) // krop's own workspace has nothing but the blueprint kind
 	if err := each(ctx, slices.Collect(maps.Keys(l.providers)), l.readExports); err != nil {
 		return err
@@ -54,6 +55,7 @@ func (l *look) readExports(ctx context.Context, provider logicalcluster.Name) {
 		l.notChecked("exports of provider "+provider.String(), err)
 		return
 	}
+	l.checkSlices(ctx, provider)
 	if slices.ContainsFunc(exports, func(export kcp.PublishedExport) bool { return export.Legacy }) {
 		user, err := l.config.Planes.User(ctx, v1alpha1.TargetProvider, v1alpha1.ExportKey{Cluster: provider})
 		if err != nil {
@@ -70,6 +72,16 @@ func (l *look) readExports(ctx context.Context, provider logicalcluster.Name) {
 			l.report.Checked.Exports++
 		}
 	}
+}
+
+func (l *look) checkSlices(ctx context.Context, workspace logicalcluster.Name) {
+	warnings, err := l.config.Published.SliceWarnings(ctx, workspace, l.home)
+	if err != nil {
+		l.notChecked("endpoint slices of workspace "+workspace.String(), err)
+	}
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.report.SliceWarnings = append(l.report.SliceWarnings, warnings...)
 }
 
 func (l *look) readBindings(ctx context.Context, export v1alpha1.ExportKey) {

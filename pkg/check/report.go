@@ -88,6 +88,8 @@ type Report struct {
 	Differences []Difference `json:"differences"`
 	NotChecked  []Unchecked  `json:"notChecked,omitempty"`
 	Checked     Counts       `json:"checked"`
+	// SliceWarnings are no differences: they say what workspaces need for a kcp after v0.32.
+	SliceWarnings []string `json:"sliceWarnings,omitempty"`
 	// Orphans are what krop keeps on purpose. They are no differences.
 	Orphans []v1alpha1.Orphan `json:"orphans,omitempty"`
 	// UnusedNamespaces are no differences either.
@@ -112,6 +114,7 @@ func (r *Report) sort() {
 		return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Reason, b.Reason))
 	})
 	r.NotChecked = slices.Compact(r.NotChecked)
+	slices.Sort(r.SliceWarnings)
 	r.AbsentOwners = sortedOwners(r.AbsentOwners)
 	r.WideBindings = claimscope.SortedBindings(r.WideBindings)
 	orphantext.Sort(r.Orphans)
@@ -134,6 +137,9 @@ func (r *Report) String() string {
 	if len(r.Orphans) > 0 {
 		fmt.Fprintf(&out, "krop keeps %s; see krop orphans --help:\n", v1alpha1.Count(len(r.Orphans), "orphan"))
 		_ = orphantext.Table{Now: time.Now(), Providers: true}.Write(&out, r.Orphans)
+	}
+	for _, warning := range r.SliceWarnings {
+		fmt.Fprintln(&out, "warning:", warning)
 	}
 	for _, unused := range r.UnusedNamespaces {
 		fmt.Fprintf(&out, "unused: namespace %q on %s has no children: delete it if it holds no data that was kept\n", unused.Name, unused.Plane)

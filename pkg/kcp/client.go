@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/internal/api/slicechoice"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -29,6 +30,8 @@ type Config struct {
 	VirtualWorkspacesURL string
 	// Home is the path of krop's own workspace. Empty means DefaultHome.
 	Home logicalcluster.Path
+	// EndpointSlices is the value of --endpoint-slices. Empty means auto.
+	EndpointSlices slicechoice.Choice
 }
 
 // DefaultHome is the workspace that krop's own export lives in, unless configured otherwise.
@@ -40,6 +43,7 @@ type Client struct {
 	// virtual is the address of the virtual workspaces, and external that of krop for shards. Neither ends in a slash.
 	virtual, external string
 	home              logicalcluster.Path
+	sliceChoice       slicechoice.Choice
 	shards            *shardDirectory
 	locations         *locations
 	operations        operationKinds // may be nil
@@ -62,6 +66,7 @@ func New(config Config) (*Client, error) {
 	}
 	client := &Client{config: user, virtual: strings.TrimRight(virtual, "/"), external: strings.TrimRight(config.ExternalURL, "/"), home: config.Home}
 	client.shards, client.locations = &shardDirectory{down: sets.New[string]()}, newLocations()
+	client.sliceChoice = cmp.Or(config.EndpointSlices, slicechoice.Auto)
 	if client.home.Empty() {
 		client.home = DefaultHome
 	}

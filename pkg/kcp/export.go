@@ -92,7 +92,7 @@ func (p *publication) writeExport(ctx context.Context, wanted, existing *apisv1a
 		object.SetLabels(wanted.Labels)
 		object.SetAnnotations(wanted.Annotations)
 		object, err = exports.Create(ctx, object, metav1.CreateOptions{FieldManager: fieldManager, DryRun: p.dryRun})
-		return typedExport(object, explained(err, p.cluster, "create", apiExports))
+		return typedExport(object, p.explainedExportWrite(err, "create"))
 	}
 	// A patch, since kcp may write the status at the same time. It replaces lists as a whole.
 	if spec["permissionClaims"] == nil {
@@ -105,7 +105,7 @@ func (p *publication) writeExport(ctx context.Context, wanted, existing *apisv1a
 		return nil, fmt.Errorf("spec of APIExport %s: %w", wanted.Name, err)
 	}
 	object, err = exports.Patch(ctx, wanted.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager, DryRun: p.dryRun})
-	return typedExport(object, explained(err, p.cluster, "patch", apiExports))
+	return typedExport(object, p.explainedExportWrite(err, "patch"))
 }
 
 // changedKeys is the merge patch for labels or annotations. It leaves alone what others have written meanwhile.
@@ -150,7 +150,7 @@ func (p *publication) offered(schemas []string, published []apisv1alpha2.Permiss
 		wanted.DefaultSelector = p.defaultSelector(claim, published)
 		claims = append(claims, wanted)
 	}
-	return resources, claims
+	return p.withLogEntry(resources), claims
 }
 
 func kcpClaim(claim v1alpha1.PermissionClaim) apisv1alpha2.PermissionClaim {

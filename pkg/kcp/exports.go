@@ -2,7 +2,9 @@ package kcp
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"sync"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
@@ -49,12 +51,15 @@ func (c *Client) Exports(ctx context.Context, cluster logicalcluster.Name) ([]Pu
 	if err != nil && !apierrors.IsForbidden(err) {
 		return nil, explained(err, w.cluster, "list", clusterRoles.GroupResource())
 	}
+	isLegacy := sync.OnceValue(func() bool {
+		return errors.Is(c.checkNotLegacy(ctx, v1alpha1.ExportKey{Cluster: cluster}), ErrLegacySlice)
+	})
 	published := make([]PublishedExport, 0, len(exports.Items))
 	for i := range exports.Items {
 		export := &exports.Items[i]
 		found := PublishedExport{
 			Key: v1alpha1.ExportKey{Cluster: cluster, Name: export.Name}, Owner: export.Labels[v1alpha1.LabelBlueprint],
-			Routed: routed[export.Name], Legacy: sliceKindOf(export) == legacySlices, narrow: narrowResources(export),
+			Routed: routed[export.Name], Legacy: sliceKindOf(export) == ownSlices && isLegacy(), narrow: narrowResources(export),
 			Grantable: err != nil || slices.ContainsFunc(roles.Items, func(role unstructured.Unstructured) bool {
 				return role.GetName() == v1alpha1.BinderRole(export.Name).Name
 			}),

@@ -32,7 +32,7 @@ func isSliceKindUnknown(err error) bool {
 // annotationAnnounced, on the definition of the endpoint slices, is when announceSliceKind has last changed it.
 const annotationAnnounced = v1alpha1.Prefix + "announced"
 
-// announceSliceKind puts the kind of legacy slices back into kcp's REST mapper. After a start, kcp maps all kinds of a workspace
+// announceSliceKind puts krop's kind of slices back into kcp's REST mapper. After a start, kcp maps all kinds of a workspace
 // in one step, which fails for good if the export of one of its bindings is gone, whoever has deleted it. A definition that changes
 // is mapped by itself.
 func (c *Client) announceSliceKind(ctx context.Context, provider logicalcluster.Name) error {

@@ -99,7 +99,7 @@ func (c *Client) Unpublish(ctx context.Context, export v1alpha1.ExportKey, bluep
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(p.deleteSlices(ctx), p.deleteSchemas(ctx, []string{export.Name}, nil)); err != nil || uid == "" {
+	if err := errors.Join(p.deleteUnusedSlices(ctx), p.deleteSchemas(ctx, []string{export.Name}, nil)); err != nil || uid == "" {
 		return err
 	}
 	return p.release(ctx, export.Name, uid) // last: it may be all that holds the workspace
@@ -146,6 +146,8 @@ type publication struct {
 	metadata      *v1alpha1.SchemaMetadata // if it is nil, the export keeps what it has
 	defaultClaims v1alpha1.DefaultClaims
 	currentClaims []v1alpha1.PermissionClaim // of the revision that is published; other claims keep their default selectors
+
+	logSchema string // of the entry PLURAL/log; empty where kcp takes none
 
 	changed         bool  // something had to be written
 	invalidIdentity error // what write has found
@@ -219,7 +221,7 @@ func (p *publication) write(ctx context.Context) (identityHash string, err error
 		return "", err
 	}
 	if existing != nil && export != existing {
-		if err := p.deleteSchemas(ctx, p.kindNames(), append(schemas, schemasOf(existing)...)); err != nil {
+		if err := p.deleteSchemas(ctx, p.kindNames(), append(schemasOf(export), schemasOf(existing)...)); err != nil {
 			return "", err
 		}
 	}

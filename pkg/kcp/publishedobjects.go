@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	// rightsPoll is how soon exports leave their legacy slices after krop prepare has run.
+	// rightsPoll is how soon exports change to the wanted kind of slice after krop prepare has run.
 	rightsPoll = 5 * time.Second
 	// slowRightsPoll is what that grows to, by a tenth of the time without the rights: providers may take weeks to run it.
 	slowRightsPoll, rightsPollShare = 5 * time.Minute, 10
@@ -69,9 +69,13 @@ func (b *Bindings) followPublished(workspace logicalcluster.Name) (stop context.
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	go w.follow(ctx, apiExports.WithVersion("v1alpha2"))
-	go w.followSlices(ctx, func(ctx context.Context) {
-		klog.FromContext(ctx).Info("warning: krop lacks rights on endpoint slices", "cluster", workspace.String(), "reason", b.client.withSetupFlags(ErrLegacySlice).Error())
-		w.follow(ctx, legacySlices.resource)
+	go w.followSlices(ctx, func(ctx context.Context, instead sliceKind) {
+		reason := ErrLegacySlice
+		if instead != ownSlices {
+			reason = errLacksOwnSlices
+		}
+		klog.FromContext(ctx).Info("warning: krop lacks rights on endpoint slices", "cluster", workspace.String(), "reason", b.client.withSetupFlags(reason).Error())
+		w.follow(ctx, instead.resource)
 	})
 	return stop, nil
 }
@@ -91,18 +95,20 @@ func (b *Bindings) exportsChanged(matches func(v1alpha1.ExportKey) bool) {
 	}
 }
 
-// followSlices watches the slices of kcp's own kind. untilAllowed runs for as long as krop has not been given the right to.
-func (w *publishedWatch) followSlices(ctx context.Context, untilAllowed func(context.Context)) {
+// followSlices watches the slices of the kind that new exports get. untilAllowed runs for as long as the workspace lacks that kind, or
+// krop the right to watch it. It is told the kind that exports keep meanwhile.
+func (w *publishedWatch) followSlices(ctx context.Context, untilAllowed func(ctx context.Context, instead sliceKind)) {
 	forbidden, allowed := context.WithCancel(ctx)
-	fallBack := sync.OnceFunc(func() { go untilAllowed(forbidden) })
+	var fallBack sync.Once
 	defer allowed()
 	for began, late := time.Now(), false; ctx.Err() == nil; late = true {
 		pause := rightsPoll
-		resource, err := w.sliceResource(ctx)
+		wanted, instead, err := w.sliceKinds(ctx)
 		if err == nil {
-			if _, err = w.metadata.Resource(resource).List(ctx, metav1.ListOptions{Limit: 1}); apierrors.IsForbidden(err) {
+			_, err = w.metadata.Resource(wanted.resource).List(ctx, metav1.ListOptions{Limit: 1})
+			if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 				w.client.learnUser(err)
-				fallBack()
+				fallBack.Do(func() { go untilAllowed(forbidden, instead) })
 				pause = rightsPause(time.Since(began))
 			}
 		}
@@ -115,9 +121,17 @@ func (w *publishedWatch) followSlices(ctx context.Context, untilAllowed func(con
 	}
 }
 
-func (w *publishedWatch) sliceResource(ctx context.Context) (schema.GroupVersionResource, error) {
+func (w *publishedWatch) sliceKinds(ctx context.Context) (wanted, other sliceKind, _ error) {
 	on, err := w.version(ctx)
-	return on.slices.resource, err
+	if w.client.sliceKindOfNew(on) == ownSlices {
+		return ownSlices, on.slices, err
+	}
+	return on.slices, ownSlices, err
+}
+
+func (w *publishedWatch) sliceResource(ctx context.Context) (schema.GroupVersionResource, error) {
+	wanted, _, err := w.sliceKinds(ctx)
+	return wanted.resource, err
 }
 
 func (w *publishedWatch) follow(ctx context.Context, resource schema.GroupVersionResource) {

@@ -100,7 +100,7 @@ func (c *Client) homePublication(ctx context.Context, home v1alpha1.ExportKey) (
 	if p, err = c.publication(home, HomeExport); err != nil {
 		return nil, "", err
 	}
-	slice, err := p.dynamic.Resource(legacySlices.resource).Get(ctx, HomeExport, metav1.GetOptions{})
+	slice, err := p.dynamic.Resource(ownSlices.resource).Get(ctx, HomeExport, metav1.GetOptions{})
 	if err != nil {
 		return nil, "", fmt.Errorf("krop's address for shards (see krop bootstrap): %w", err)
 	}
@@ -195,19 +195,6 @@ func (c *Client) ping(ctx context.Context, router string) (RouteState, error) {
 	default:
 		return RouteBroken, fmt.Errorf("%s doesn't send %s/ to krop, and answers %s", router, ServicePrefix, response.Status)
 	}
-}
-
-// CheckHomeSlice fails with ErrLegacyHome if an earlier release has published krop's own export.
-func (c *Client) CheckHomeSlice(ctx context.Context, home v1alpha1.ExportKey) error {
-	p, err := c.publication(home, HomeExport)
-	if err != nil {
-		return err
-	}
-	export, err := p.existing(ctx)
-	if sliceKindOf(export) == legacySlices {
-		return ErrLegacyHome
-	}
-	return err
 }
 
 // ProbeShards finds the shards that are down, so that later calls to them fail at once. It is for commands: a Bindings keeps doing that.

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/component-base/metrics"
 	"k8s.io/component-base/metrics/legacyregistry"
 	"k8s.io/klog/v2"
@@ -75,8 +77,12 @@ func (m *RouteMonitor) RunAmong(ctx context.Context, replicas Replicas) error {
 	if err != nil {
 		return err
 	}
-	go watched.followSlices(ctx, func(ctx context.Context) {
-		klog.FromContext(ctx).Info("warning: krop needs its administrator", "reason", m.client.withSetupFlags(ErrLegacyHome).Error())
+	go watched.followSlices(ctx, func(ctx context.Context, instead sliceKind) {
+		reason := ErrLegacyHome
+		if instead != ownSlices {
+			reason = errHomeLacksOwnSlices
+		}
+		klog.FromContext(ctx).Info("warning: krop needs its administrator", "reason", m.client.withSetupFlags(reason).Error())
 	})
 	go m.keepHomeSlice(ctx, home, replicas, sliceChanged)
 	go m.keepTrying(ctx, home)
@@ -119,30 +125,43 @@ func (m *RouteMonitor) keepHomeSlice(ctx context.Context, home v1alpha1.ExportKe
 
 var errEarlierReplicas = errors.New("its addresses get the names of shards when no replica of an earlier release runs any more")
 
+var errHomeNotRouted = errors.New("krop's own export refers to no endpoint slice that this version of kcp has: run krop bootstrap again")
+
 // ensureHomeSlice writes nothing until krop bootstrap has made the export refer to the slice.
 func (c *Client) ensureHomeSlice(ctx context.Context, home v1alpha1.ExportKey, replicas Replicas) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout+slicePatience)
 	defer cancel()
-	if err := c.CheckHomeSlice(ctx, home); errors.Is(err, ErrLegacyHome) {
-		return nil
-	} else if err != nil {
+	kind, err := c.homeSliceKind(ctx, home)
+	if err != nil {
 		return err
 	}
 	p, address, err := c.homePublication(ctx, home)
 	if err != nil {
 		return err
 	}
-	slice, err := p.prepareSlice(ctx, p.on.slices)
+	var slice *unstructured.Unstructured
+	ensureEndpoints := p.ensureBorrowedEndpoints
+	switch {
+	case kind == p.on.slices:
+		slice, err = p.prepareBorrowedSlice(ctx, kind)
+	case kind != ownSlices:
+		return c.withSetupFlags(errHomeNotRouted)
+	case !p.on.selectsShards:
+		return nil // it has one address, which krop bootstrap has written
+	default:
+		p.slices, ensureEndpoints = ownSlices, p.ensureOwnEndpoints
+		slice, err = p.dynamic.Resource(endpointSlices).Get(ctx, HomeExport, metav1.GetOptions{})
+	}
 	if err != nil {
 		return err
 	}
 	wanted := p.wantedEndpoints(ctx, address, slice)
 	if namesShards(wanted) && !namesShards(statusOf(slice).Endpoints) {
 		if all, err := replicas.AllKnowShards(ctx); !all {
-			return errors.Join(p.ensureEndpoints(ctx, slice, withoutShardNames(wanted)), cmp.Or(err, errEarlierReplicas))
+			return errors.Join(ensureEndpoints(ctx, slice, withoutShardNames(wanted)), cmp.Or(err, errEarlierReplicas))
 		}
 	}
-	return p.ensureEndpoints(ctx, slice, wanted)
+	return ensureEndpoints(ctx, slice, wanted)
 }
 
 func (m *RouteMonitor) keepChecking(ctx context.Context, home v1alpha1.ExportKey) {

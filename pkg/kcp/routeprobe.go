@@ -66,10 +66,8 @@ func (c *Client) probeOn(ctx context.Context, shard Shard, export v1alpha1.Expor
 		return nil
 	case several && apierrors.HasStatusCause(err, v1alpha1.CauseTypeNotFromShard):
 		return shardFault{shard.Name, "krop takes it for a user; see --shard-names and --shard-router-names"}
-	case several && isSliceKindUnknown(err) && export.Name == HomeExport:
-		return shardFault{shard.Name, c.withSetupFlags(ErrLegacyHome).Error()}
-	case several && isSliceKindUnknown(err):
-		return fmt.Errorf("%w: %w", shardFault{shard.Name, c.withSetupFlags(ErrLegacySlice).Error()}, err)
+	case several && isSliceKindUnknown(err) && c.isElsewhere(export.Cluster, shard):
+		return shardFault{shard.Name, c.adviceForOtherShards(ctx, export).Error()}
 	case several && isUnresolved(err):
 		return fmt.Errorf("%w on the shard %s: %w", ErrRouteLost, shard.Name, err)
 	case isUnresolved(err):
@@ -77,6 +75,12 @@ func (c *Client) probeOn(ctx context.Context, shard Shard, export v1alpha1.Expor
 	default:
 		return fmt.Errorf("reading %s through kcp: %w", resource.GroupResource(), err)
 	}
+}
+
+// isElsewhere says that a workspace was last seen on another shard.
+func (c *Client) isElsewhere(cluster logicalcluster.Name, shard Shard) bool {
+	last := c.LastShardOf(cluster)
+	return last != "" && last != shard.Name
 }
 
 func checkProbeToken(shard Shard, token string) error {

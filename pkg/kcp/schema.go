@@ -120,7 +120,8 @@ func (p *publication) deleteSchemas(ctx context.Context, kinds, keep []string) e
 		return explained(err, p.cluster, "list", apiResourceSchemas)
 	}
 	for _, schema := range list.Items {
-		if !slices.Contains(kinds, schema.Spec.Names.Plural+"."+schema.Spec.Group) || slices.Contains(keep, schema.Name) {
+		isOfKinds := slices.Contains(kinds, schema.Spec.Names.Plural+"."+schema.Spec.Group) || strings.HasPrefix(schema.Name, p.logSchemaPrefix())
+		if !isOfKinds || slices.Contains(keep, schema.Name) {
 			continue
 		}
 		if err := schemas.Delete(ctx, schema.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {

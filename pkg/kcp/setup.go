@@ -57,7 +57,7 @@ func Prepare(ctx context.Context, config SetupConfig) error {
 	if err := s.applyPartition(ctx); err != nil {
 		return err
 	}
-	if err := s.apply(ctx, manifests.KropRights); err != nil {
+	if err := s.apply(ctx, manifests.EndpointSliceCRD, manifests.KropRights); err != nil {
 		return err
 	}
 	if err := s.createAbsent(ctx, manifests.ChildKinds); err != nil {
@@ -67,7 +67,7 @@ func Prepare(ctx context.Context, config SetupConfig) error {
 		return err
 	}
 	s.checkRoute(ctx)
-	return nil
+	return s.awaitSliceKind(ctx)
 }
 
 // checkRoute warns if the workspace's shard doesn't know where krop is. It doesn't need krop to run.
@@ -144,9 +144,13 @@ func (s *setup) applySlices(ctx context.Context) error {
 	if err := s.applyPartition(ctx); err != nil {
 		return err
 	}
-	if err := s.apply(ctx, manifests.EndpointSliceCRD, s.on.manifest); err != nil {
+	if err := s.apply(ctx, manifests.EndpointSliceCRD); err != nil {
 		return err
 	}
+	return s.awaitSliceKind(ctx)
+}
+
+func (s *setup) awaitSliceKind(ctx context.Context) error {
 	return poll(ctx, "the kind of the endpoint slices", func(ctx context.Context) (bool, error) {
 		_, err := s.dynamic.Resource(endpointSlices).List(ctx, metav1.ListOptions{Limit: 1})
 		return served(err)
@@ -176,10 +180,7 @@ func (s *setup) bind(ctx context.Context) error {
 // and never looks at it.
 func (s *setup) awaitCache(ctx context.Context) error {
 	what := fmt.Sprintf("the %s %s (is kcp's feature gate CacheAPIs on?)", s.on.cached.GroupResource(), cachedResourceName)
-	return poll(ctx, what, func(ctx context.Context) (bool, error) {
-		phase, err := s.cachedResourcePhase(ctx, s.on)
-		return phase == cachedResourceReady, err
-	})
+	return poll(ctx, what, func(ctx context.Context) (bool, error) { return s.isCaching(ctx, s.on) })
 }
 
 func (s *setup) apply(ctx context.Context, names ...string) error {

@@ -25,6 +25,11 @@ type endpointShards struct {
 
 func forAllShards(address string) endpoint { return endpoint{address, &endpointShards{MatchAll: true}} }
 
+func forShard(shard Shard, address string) endpoint {
+	selector := &metav1.LabelSelector{MatchLabels: map[string]string{"name": shard.Name}}
+	return endpoint{askedBy(shard, address), &endpointShards{Selector: selector}}
+}
+
 // knownShards is empty if the shards can't be listed.
 func (c *Client) knownShards(ctx context.Context) []Shard {
 	shards, err := c.Shards(ctx)
@@ -50,8 +55,7 @@ func (v version) endpoints(address string, shards []Shard) (endpoints []endpoint
 	}
 	if v.selectsShards && len(shards) > 1 {
 		for _, shard := range shards {
-			selector := &metav1.LabelSelector{MatchLabels: map[string]string{"name": shard.Name}}
-			endpoints = append(endpoints, endpoint{askedBy(shard, address), &endpointShards{Selector: selector}})
+			endpoints = append(endpoints, forShard(shard, address))
 		}
 	}
 	return endpoints

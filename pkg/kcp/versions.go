@@ -38,15 +38,21 @@ type version struct {
 	hashesStorage bool
 	// namesUsers says that shards set the headers X-Remote-*. Otherwise they pass on what clients send.
 	namesUsers bool
+	// sharesCachedKinds says that kcp may take a kind behind its own kind of slice for shared, read-only data. Any export that claims
+	// the kind then lists the objects of all consumers. Such a kcp also wants the verb bind on the cached resource: never grant that.
+	sharesCachedKinds bool
+	// mayDeclareSubresources says that exports may have entries for subresources: see ensureLogSchema.
+	mayDeclareSubresources bool
 }
 
 var cacheGroup = schema.GroupVersion{Group: "cache.kcp.io", Version: "v1alpha1"}
 
-// versions are those that are supported: v0.33 and later, and v0.32.
+// versions are those that krop knows: v0.33 and later, and v0.32.
 var versions = []version{
 	{
 		cached: cacheGroup.WithResource("clustercachedresources"), manifest: manifests.ClusterCachedResource, selectsShards: true, namesUsers: true,
 		slices: sliceKind{cacheGroup.WithResource("clustercachedresourceendpointslices"), "ClusterCachedResourceEndpointSlice"}, cachedField: "clusterCachedResource",
+		sharesCachedKinds: true, mayDeclareSubresources: true,
 	},
 	{
 		cached: cacheGroup.WithResource("cachedresources"), manifest: manifests.CachedResource, hashesStorage: true,
@@ -66,7 +72,7 @@ func (w *workspace) version(ctx context.Context) (version, error) {
 			return version, nil
 		}
 	}
-	return version{}, fmt.Errorf("workspace %s: kcp has neither %s nor %s; krop supports kcp v0.32 and v0.33", w.cluster, versions[0].cached.GroupResource(), versions[1].cached.GroupResource())
+	return version{}, fmt.Errorf("workspace %s: kcp has neither %s nor %s; krop needs kcp v0.32 or later", w.cluster, versions[0].cached.GroupResource(), versions[1].cached.GroupResource())
 }
 
 // NamesUsers says whether the users that shards name can be believed, by the version of kcp that a workspace is on.
@@ -79,7 +85,8 @@ func (c *Client) NamesUsers(ctx context.Context, cluster logicalcluster.Name) (b
 	return on.namesUsers, err
 }
 
-// cachedResourceName is the object in krop's own workspace that all endpoint slices refer to.
+// cachedResourceName is the object that brings a workspace's slices of krop's kind to kcp's cache server. All slices of kcp's kind
+// refer to the one in krop's own workspace.
 const cachedResourceName = "krop-endpoints"
 
 // cachedResourcePhase reads how far kcp is with bringing a workspace's endpoint slices to its cache server.

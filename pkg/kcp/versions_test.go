@@ -45,6 +45,9 @@ func TestEachVersionOfKcpIsWrittenOnlyWhatItKnows(t *testing.T) {
 			sliceResource := schema.GroupVersionResource{Group: "cache.kcp.io", Version: "v1alpha1", Resource: version.cached + "endpointslices"}
 			awaitDiscovery(t, user, version.cached+"s")
 			awaitDiscovery(t, user, sliceResource.Resource)
+			if !version.hashed {
+				sliceResource = ownSlices
+			}
 			prepare(t, user)
 			program := &engine.Program{
 				Blueprint: "widgets", SpecHash: "0123456789abcdef", CRD: definition("widgets", "Widget", "integer"),
@@ -111,13 +114,20 @@ func expectSchemasOnlyForChanges(t *testing.T, user *rest.Config, objects dynami
 // startStrict starts a server that rejects unknown fields, and returns its administrator.
 func startStrict(t *testing.T) *rest.Config {
 	t.Helper()
+	return startStrictWith(t, &newerKcp{shards: 1})
+}
+
+func startStrictWith(t *testing.T, behaviour *newerKcp) *rest.Config {
+	t.Helper()
 	server, err := planetest.Start(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(server.Stop)
 	workspaces := planetest.NewWorkspaces(t, server.Admin)
-	workspaces.Fail(rejectUnknownFields)
+	workspaces.Fail(func(w http.ResponseWriter, r *http.Request) bool {
+		return behaviour.answers(w, r) || rejectUnknownFields(w, r)
+	})
 	return workspaces.User(server.Admin)
 }
 

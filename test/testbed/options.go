@@ -59,6 +59,7 @@ type Options struct {
 	AuditNamespace string
 	// PlainWorkspaces gives the users that tests add a type of workspace without kcp's APIs for tenancy and topology. kcp needs less than
 	// half of the processor time for those. Provider, Consumer and Consumer2 always have the type universal.
+	// Such providers also get the CRD of krop's endpoint slices only if krop may use them.
 	PlainWorkspaces bool
 	// WithoutKrop leaves out krop, and with it what a provider applies to use it.
 	WithoutKrop bool
@@ -69,6 +70,8 @@ type Options struct {
 	EtcdMembers int
 	// RedirectWatches has krop redirect users' watches: to the front-proxy's path for krop, or else to KropURL. An older krop forwards them.
 	RedirectWatches bool
+	// EndpointSlices is the --endpoint-slices of krop serve and krop bootstrap. If empty, KROP_ENDPOINT_SLICES in the environment says it.
+	EndpointSlices string
 	// KropFlags are added to those of krop serve.
 	KropFlags []string
 	// KropEnv is added to the environment of krop serve, as NAME=value.

@@ -1,6 +1,7 @@
 package testbed
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -8,6 +9,8 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/internal/api/slicechoice"
 )
 
 // kcpBinariesVariable names a folder with another version of kcp's servers.
@@ -41,11 +44,32 @@ func (b *Bed) IsAfterV032(ctx context.Context) (bool, error) {
 	return strings.Contains(served.Stdout, newerSlices), err
 }
 
-// EndpointSlices is kcp's resource for krop's addresses, whose name depends on its version.
+// ownSlices is krop's kind of endpoint slices.
+var ownSlices = schema.GroupVersionResource{Group: "endpoints.krop.opendefense.cloud", Version: "v1alpha1", Resource: "blueprintendpointslices"}
+
+func (o Options) sliceChoice() slicechoice.Choice {
+	return cmp.Or(slicechoice.Choice(o.EndpointSlices), slicechoice.Choice(os.Getenv("KROP_ENDPOINT_SLICES")), slicechoice.Auto)
+}
+
+// sliceFlags is empty for the default, since an older krop lacks the flag.
+func (o Options) sliceFlags() []string {
+	if o.sliceChoice() == slicechoice.Auto {
+		return nil
+	}
+	return []string{"--endpoint-slices=" + string(o.sliceChoice())}
+}
+
+func (o Options) mayUseOwnSlices() bool { return OtherKcp() || o.sliceChoice() == slicechoice.Krop }
+
+// EndpointSlices is the resource in which new exports have krop's addresses.
 func (b *Bed) EndpointSlices(ctx context.Context) (schema.GroupVersionResource, error) {
 	isNewer, err := b.IsAfterV032(ctx)
-	if isNewer {
+	switch choice := b.options.sliceChoice(); {
+	case choice == slicechoice.Krop, choice == slicechoice.Auto && isNewer:
+		return ownSlices, err
+	case isNewer:
 		return cachedResources.GroupVersion().WithResource(newerSlices), err
+	default:
+		return cachedResources.GroupVersion().WithResource("cachedresourceendpointslices"), err
 	}
-	return cachedResources.GroupVersion().WithResource("cachedresourceendpointslices"), err
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -32,6 +33,8 @@ const (
 	// bindingName and cachedResourceName are those in manifests/provider.
 	bindingName        = "krop.opendefense.cloud"
 	cachedResourceName = "krop-endpoints"
+	// sliceDefinitionFile is in manifests/provider.
+	sliceDefinitionFile = "10-endpointslice-crd.yaml"
 	// plainType is that of setup/plain-type.yaml.
 	plainType = "plain"
 )
@@ -90,19 +93,39 @@ func (b *Bed) PrepareProvider(ctx context.Context, provider User) error {
 		return err
 	}
 	folder := filepath.Join(b.options.Checkout, manifests.ProviderFolder)
-	apply := []string{"apply", "-f", folder}
+	apply := b.applyOfFolder(provider, folder)
 	if forVersion := filepath.Join(folder, kcpVersion); exists(forVersion) { // only in some older checkouts
 		apply = append(apply, "-f", forVersion)
 	}
 	if _, err := b.Kubectl(provider).Run(ctx, apply...); err != nil {
 		return err
 	}
-	if exists(filepath.Join(folder, "10-endpointslice-crd.yaml")) { // an older krop has a kind of its own for slices
+	if !exists(filepath.Join(folder, "20-partition.yaml")) { // the oldest manifests have a cached resource instead
 		if err := b.Await(ctx, provider, cachedResources, cachedResourceName, phaseIs("Ready")); err != nil {
 			return err
 		}
 	}
+	if b.options.mayUseOwnSlices() && exists(filepath.Join(folder, sliceDefinitionFile)) {
+		if err := b.awaitPath(ctx, provider, "/apis/"+ownSlices.GroupVersion().String()+"/"+ownSlices.Resource); err != nil {
+			return err
+		}
+	}
 	return b.AwaitBound(ctx, provider, bindingName)
+}
+
+// applyOfFolder saves a plain workspace the CRD that it won't use: with one, kcp builds the workspace's OpenAPI for it alone.
+func (b *Bed) applyOfFolder(provider User, folder string) []string {
+	if b.workspaceType(provider) != plainType || b.options.mayUseOwnSlices() {
+		return []string{"apply", "-f", folder}
+	}
+	args := []string{"apply"}
+	files, _ := fs.Glob(os.DirFS(folder), "*.yaml") // fails only for a malformed pattern
+	for _, file := range files {
+		if file != sliceDefinitionFile {
+			args = append(args, "-f", filepath.Join(folder, file))
+		}
+	}
+	return args
 }
 
 // AddProvider adds a user who can publish, and whose APIs Consumer may bind.

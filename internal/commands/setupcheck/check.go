@@ -82,6 +82,8 @@ type attempt struct {
 	export    v1alpha1.ExportKey // set by checkBootstrap
 	endpoints []endpoint         // set by checkBootstrap
 	routes    []*route           // set by checkShards
+
+	usesOwnSlices bool // krop's own export does; set by checkBootstrap
 }
 
 func newAttempt(config Config) (_ *attempt, err error) {

@@ -46,6 +46,8 @@ func (a *attempt) checkProvider(ctx context.Context, workspace string) Outcome {
 	if err != nil {
 		return unable("create SubjectAccessReviews there", err)
 	}
+	lacksOwnSlices := slices.ContainsFunc(missing, isForOwnSlices) || a.lacksSliceDefinition(ctx, workspace)
+	missing = slices.DeleteFunc(missing, a.isForOtherSlices)
 	if needed := slices.DeleteFunc(slices.Clone(missing), isOptional); len(needed) > 0 {
 		return failed(a.describe(needed), prepare+otherUser)
 	}
@@ -55,6 +57,9 @@ func (a *attempt) checkProvider(ctx context.Context, workspace string) Outcome {
 	}
 	if len(missing) > 0 {
 		outcome.Message += "; optional: " + a.describe(missing)
+	}
+	if lacksOwnSlices {
+		outcome.Warning = workspace + " lacks the CRD or the rights for krop's endpoint slices, which kcp needs after v0.32. " + prepare
 	}
 	return outcome
 }

@@ -32,6 +32,7 @@ func (a *attempt) checkOwnRights(ctx context.Context) Outcome {
 		if err != nil {
 			return unable("create SubjectAccessReviews in "+in.workspace, err)
 		}
+		missing = slices.DeleteFunc(missing, a.isForOtherSlices)
 		if len(missing) > 0 {
 			return failed("in "+in.workspace+", "+a.describe(missing), a.bootstrapAdvice()+otherUser)
 		}

@@ -118,6 +118,7 @@ spec:
               group: {type: string}
               version: {type: string}
               resource: {type: string}
+              names: {type: array, items: {type: string}}
           status: {type: object, default: {phase: Ready}, properties: {phase: {type: string}}}
 ---
 apiVersion: apiextensions.k8s.io/v1
