@@ -12,7 +12,9 @@ const repairPublishing = "Most likely kcp wants a right that krop prepare does n
 	"Check that this command has the version of krop's server, and that --krop-user names the server's user. " +
 	"Do not grant bind on a cached resource: kcp may then show all instances to other exports. " + useOwnSlices
 
-const useOwnSlices = "After kcp v0.32, exports must refer to krop's BlueprintEndpointSlice: see docs/admin/upgrade.md."
+const aboutSlices = "--endpoint-slices in docs/admin/upgrade-kcp.md."
+
+const useOwnSlices = "After kcp v0.32, exports must refer to krop's BlueprintEndpointSlice: see " + aboutSlices
 
 // blueprint is one of the trial's. Its spec takes the API group.
 type blueprint struct{ plural, spec string }

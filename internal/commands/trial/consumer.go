@@ -19,9 +19,11 @@ type consumer struct {
 	recordName string
 }
 
-func (c *consumer) instances() resource {
-	return c.from.server.kropsResource(c.path, "/apis/"+c.from.group+"/v1"+inNamespace+"/"+trials.plural)
+func (c *consumer) instancesOf(b blueprint) resource {
+	return c.from.server.kropsResource(c.path, "/apis/"+c.from.group+"/v1"+inNamespace+"/"+b.plural)
 }
+
+func (c *consumer) instances() resource { return c.instancesOf(trials) }
 
 func (c *consumer) instance() resource { return c.instances().named(c.instanceName) }
 
@@ -56,8 +58,8 @@ func (c *consumer) checkBound(ctx context.Context, b blueprint) error {
 }
 
 // checkServed waits, since kcp calls a binding ready before it knows where its kinds are served.
-func (c *consumer) checkServed(ctx context.Context) error {
-	return pending(discard(c.instances().open(ctx)))
+func (c *consumer) checkServed(ctx context.Context, b blueprint) error {
+	return pending(discard(c.instancesOf(b).open(ctx)))
 }
 
 func (c *consumer) create(ctx context.Context, text string) error {

@@ -53,7 +53,8 @@ func (o *order) checkIsolation(ctx context.Context) (success, error) {
 	)
 }
 
-// checkClaim publishes an export that claims the kind. The first consumer rejects that claim, and the second accepts it.
+// checkClaim looks through the export of useSecondAPI, whose own kind need not be served. The first consumer has rejected its
+// claim, and the second accepts it.
 func (o *order) checkClaim(ctx context.Context) (success, error) {
 	var virtual *server
 	err := o.until(ctx, func() (err error) {
@@ -63,11 +64,7 @@ func (o *order) checkClaim(ctx context.Context) (success, error) {
 	if err != nil {
 		return success{}, err
 	}
-	if err := o.from.publish(ctx, claimants); err != nil {
-		return success{}, err
-	}
 	return success{message: "another export sees an instance only where its claim is accepted"}, o.until(ctx,
-		func() error { return o.first.bind(ctx, claimants, offerings.Options{Reject: []string{"*"}}) },
 		func() error { return o.first.checkBound(ctx, claimants) },
 		func() error { return o.second.bind(ctx, claimants, offerings.Options{Claims: offerings.ClaimsAll}) },
 		func() error { return pending(o.checkViewOfClaimant(ctx, virtual)) },

@@ -56,6 +56,10 @@ func (o *order) steps() []step {
 		},
 		{name: "edit", run: o.edit, isIndependent: true, action: repairWrites},
 		{name: "log", run: o.readLog, isIndependent: true, action: "Check that this command has the version of krop's server, and read krop's log."},
+		{
+			name: "second-api", run: o.useSecondAPI, isIndependent: true,
+			action: "Most likely this kcp brings only one endpoint slice of a workspace to its cache server. See " + aboutSlices,
+		},
 		{name: "isolation", run: o.checkIsolation, isIndependent: true, action: "The step could not tell what a consumer sees. Read krop's log, and run the trial again."},
 		{
 			name: "claim", run: o.checkClaim, isIndependent: true,
@@ -70,7 +74,7 @@ func (o *order) repairBinding() string {
 		return "Most likely the shard cannot read the export's endpoint slice. Check that kcp's cache server runs, and read the shard's log."
 	}
 	return "If the step passes within each shard, this kcp finds the export's endpoint slice only on the provider's shard, " +
-		"or the shards have no common cache server. See docs/admin/run-with-shards.md."
+		"or the shards have no common cache server. See " + aboutSlices
 }
 
 func (o *order) bind(ctx context.Context) (success, error) {
@@ -79,8 +83,8 @@ func (o *order) bind(ctx context.Context) (success, error) {
 		func() error { return o.second.bind(ctx, trials, offerings.Options{}) },
 		func() error { return o.first.checkBound(ctx, trials) },
 		func() error { return o.second.checkBound(ctx, trials) },
-		func() error { return o.first.checkServed(ctx) },
-		func() error { return o.second.checkServed(ctx) },
+		func() error { return o.first.checkServed(ctx, trials) },
+		func() error { return o.second.checkServed(ctx, trials) },
 	)
 }
 
@@ -171,6 +175,19 @@ func (o *order) readLog(ctx context.Context) (success, error) {
 			"Upgrade krop's server, or restart it if you have upgraded kcp."}
 	}
 	return success{message: "kcp forwards the subresource log to krop"}, err
+}
+
+// useSecondAPI is needed since a newer kcp caches the slice of each export by itself, and may do so only once in a workspace.
+func (o *order) useSecondAPI(ctx context.Context) (success, error) {
+	if err := o.from.publish(ctx, claimants); err != nil {
+		return success{}, err
+	}
+	return success{message: "a second blueprint of the provider is served too"}, o.until(ctx,
+		func() error { return o.first.bind(ctx, claimants, offerings.Options{Reject: []string{"*"}}) },
+		func() error { return o.first.checkBound(ctx, claimants) },
+		func() error { return o.first.checkServed(ctx, claimants) },
+		func() error { return o.first.checkServed(ctx, trials) },
+	)
 }
 
 func (o *order) delete(ctx context.Context) (success, error) {

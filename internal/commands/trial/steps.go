@@ -3,6 +3,7 @@ package trial
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"go.opendefense.cloud/krop/internal/clients/quote"
@@ -79,5 +80,20 @@ func failed(err error, action string) setupcheck.Outcome {
 	if diagnosed, ok := errors.AsType[diagnosedError](err); ok {
 		action = diagnosed.action
 	}
-	return setupcheck.Outcome{Result: setupcheck.Failed, Message: quote.Text(err.Error()), Action: action}
+	return setupcheck.Outcome{Result: setupcheck.Failed, Message: quoted(err), Action: action}
+}
+
+// maxWords holds krop's explanation and kcp's reason after it, which quote.Text alone would cut off.
+const maxWords = 150
+
+// quoted makes one printable line of an error, which may have a server's words.
+func quoted(err error) string {
+	words := strings.Fields(err.Error())
+	if len(words) > maxWords {
+		words = append(words[:maxWords], "…")
+	}
+	for i, word := range words {
+		words[i] = quote.Text(word)
+	}
+	return strings.Join(words, " ")
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // titleWidth fits the titles with short names of shards. A longer one widens the rows from there on.
-const titleWidth = len("isolation beta from root")
+const titleWidth = len("second-api beta from root")
 
 // table prints a step's title when it begins, and the rest of its row when it ends. It ignores errors: the trial has to clean up
 // even if nobody reads its output any more.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/internal/commands/setupcheck"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -219,6 +220,37 @@ func TestUnschedulableShardsAreNamed(t *testing.T) {
 	if err == nil {
 		t.Error("a trial on no shard passes")
 	}
+}
+
+func TestAMessageIsOneBoundedLineWithTheCauseAtItsEnd(t *testing.T) {
+	long := strings.Repeat("word\x1b\n", maxWords-1) + "cause"
+	want := strings.Repeat("word ", maxWords-1) + "cause"
+	for said, want := range map[string]string{long: want, long + " more": want + " …"} {
+		if got := quoted(errors.New(said)); got != want {
+			t.Errorf("got %q", got)
+		}
+	}
+}
+
+func TestASecondAPIWithoutARouteFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		kcp := answers(func(r *http.Request) answer {
+			switch {
+			case strings.HasSuffix(r.URL.Path, inNamespace+"/"+claimants.plural):
+				return ofKcp(500, `{"message":"error resolving resource"}`)
+			case r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, bindingsPath):
+				return ofKcp(200, `{"apiVersion":"v1","kind":"List","items":[]}`)
+			default:
+				return ofKrop(200, `{"apiVersion":"v1","kind":"Object","status":{"conditions":[{"type":"Ready","status":"True"}]}}`)
+			}
+		})
+		o := orderOn(kcp)
+		o.REST = &rest.Config{Host: o.server.address.String(), Transport: kcp}
+		got := o.attempt(t.Context(), step{run: o.useSecondAPI})
+		if got.Result != setupcheck.Failed || !strings.Contains(got.Message, "error resolving resource") {
+			t.Errorf("got %+v", got)
+		}
+	})
 }
 
 func TestAParentMustBeAPath(t *testing.T) {
