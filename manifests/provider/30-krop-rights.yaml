@@ -43,6 +43,20 @@ rules:
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]
   verbs: [create]
+# With these, krop asks kcp which APIExports and WorkspaceTypes your blueprints may refer to. It impersonates itself, which drops its
+# rights in other workspaces, and makes a dry run. Only children with such references need them.
+- apiGroups: [""]
+  resources: [users]
+  resourceNames: [krop]
+  verbs: [impersonate]
+- apiGroups: [apis.kcp.io]
+  resources: [apiexportendpointslices]
+  resourceNames: [krop-access-review]
+  verbs: [create, patch]
+- apiGroups: [tenancy.kcp.io]
+  resources: [workspaces]
+  resourceNames: [krop-access-review]
+  verbs: [create, patch]
 # With these, the admission policies and webhooks of this workspace apply to instances.
 - apiGroups: [admissionregistration.k8s.io]
   resources:

@@ -229,6 +229,9 @@ func (s *setup) customize(object *unstructured.Unstructured) error {
 	case "APIBinding":
 		return unstructured.SetNestedField(object.Object, s.Home, "spec", "reference", "export", "path")
 	case "ClusterRole":
+		if err := setImpersonatedUser(object, s.KropUser); err != nil {
+			return err
+		}
 		return addOwnKinds(object, s.kinds)
 	case "ClusterRoleBinding":
 		if object.GetName() == usageBindersRole {

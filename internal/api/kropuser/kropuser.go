@@ -13,6 +13,8 @@ import (
 const (
 	// Unknown stands for a user whose server doesn't say its name.
 	Unknown = "NAME_OF_KROPS_USER"
+	// Impersonate is the verb of the one rule that names krop's user as a resource.
+	Impersonate = "impersonate"
 	// defaultName is the default of --krop-user.
 	defaultName = "krop"
 )

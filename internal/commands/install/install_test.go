@@ -82,7 +82,7 @@ func TestManifestsFollowTheSettings(t *testing.T) {
 	for set, parts := range map[string][]string{
 		"host":      {user, "name: krop-kinds", "name: krop-child-kinds", "# The kinds that", "# Source: manifests/host/20-child-kinds.yaml"},
 		"workloads": {user, "deployments"},
-		"provider":  {user, `path: "root:other"`, "kind: Partition"},
+		"provider":  {user, `path: "root:other"`, "kind: Partition", `resourceNames: ["a\nb: c"]`},
 		"root":      {user, `name: "krop-shard-reader:root:other"`},
 		"argocd":    {"Healthy"},
 	} {

@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"go.opendefense.cloud/krop/internal/api/kropuser"
 	"go.opendefense.cloud/krop/manifests"
 )
 
@@ -109,6 +110,12 @@ func (s Settings) customize(file string, object *yaml.Node) {
 	switch field(object, "kind").Value {
 	case "APIBinding":
 		setText(field(object, "spec", "reference", "export", "path"), s.Home)
+	case "ClusterRole":
+		for _, rule := range field(object, "rules").Content {
+			if field(rule, "verbs").Content[0].Value == kropuser.Impersonate {
+				setText(field(rule, "resourceNames").Content[0], s.User)
+			}
+		}
 	case "ClusterRoleBinding":
 		for _, subject := range field(object, "subjects").Content {
 			if field(subject, "kind").Value == "User" {

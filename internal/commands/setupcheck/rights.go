@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apiserver/pkg/authentication/user"
 
+	"go.opendefense.cloud/krop/internal/api/kropuser"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -49,6 +50,9 @@ func (a *attempt) missingRights(ctx context.Context, workspace, manifest string)
 	reviews.SetLimit(parallelReviews)
 	denied := make([]right, len(rights))
 	for i, each := range rights {
+		if each.Verb == kropuser.Impersonate {
+			each.Name = a.KropUser
+		}
 		reviews.Go(func() error {
 			got, err := review(ctx, a, workspace, "/apis/authorization.k8s.io/v1/subjectaccessreviews", authorizationv1.SubjectAccessReview{
 				Spec: authorizationv1.SubjectAccessReviewSpec{User: a.KropUser, Groups: []string{user.AllAuthenticated}, ResourceAttributes: &each},
