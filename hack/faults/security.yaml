@@ -109,3 +109,27 @@
   with: ')'
   package: pkg/apiserver
   test: TestAuditSaysWhichClusterAndExport
+
+- name: security-lent-rights
+  breaks: 'docs/security.md: a child refers only to exports and workspace types that its provider may use'
+  file: internal/admission/lending/provider.go
+  replace: 'review(ctx, confined, r)'
+  with: 'review(ctx, []*rest.Config{p.krop, confined}[0], r)'
+  package: pkg/kcp
+  test: TestKropLendsItsRightsToNobody
+
+- name: security-mutated-binding
+  breaks: "docs/security.md: a provider's webhook or policy cannot turn an APIBinding to another export"
+  file: pkg/plane/lending.go
+  replace: 'return &confined, nil'
+  with: 'return p.server, nil'
+  package: pkg/kcp
+  test: TestKropLendsItsRightsToNobody
+
+- name: security-successor-without-grant
+  breaks: 'docs/providers/refer-to-other-workspaces.md: krop deletes no child to replace it if the grant is missing'
+  file: internal/admission/lending/errors.go
+  replace: 'name), obstacle}'
+  with: 'name), nil}'
+  package: pkg/compose
+  test: TestAChildStaysIfItsSuccessorLacksAGrant

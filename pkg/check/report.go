@@ -96,6 +96,8 @@ type Report struct {
 	AbsentOwners []absentOwner `json:"absentOwners,omitempty"`
 	// WideBindings are no differences: consumers decide what they grant.
 	WideBindings []claimscope.WideBinding `json:"wideBindings,omitempty"`
+	// MissingGrants are no differences: krop keeps these children, but would not create them again.
+	MissingGrants []missingGrant `json:"missingGrants,omitempty"`
 }
 
 // drop removes the differences of one object.
@@ -114,6 +116,7 @@ func (r *Report) sort() {
 	r.NotChecked = slices.Compact(r.NotChecked)
 	r.AbsentOwners = sortedOwners(r.AbsentOwners)
 	r.WideBindings = claimscope.SortedBindings(r.WideBindings)
+	slices.SortFunc(r.MissingGrants, func(a, b missingGrant) int { return cmp.Compare(a.String(), b.String()) })
 	orphantext.Sort(r.Orphans)
 }
 
@@ -143,6 +146,9 @@ func (r *Report) String() string {
 	}
 	for _, wide := range r.WideBindings {
 		fmt.Fprintln(&out, wide)
+	}
+	for _, missing := range r.MissingGrants {
+		fmt.Fprintln(&out, missing)
 	}
 	for _, u := range r.NotChecked {
 		fmt.Fprintf(&out, "not checked: %s: %s\n", u.What, u.Reason)

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/admission/lending"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
@@ -69,7 +70,7 @@ func (w *work) checkSuccessor(ctx context.Context, at plane.Plane, a attempt) er
 	options.Strict = a.node.Produced || a.node.UpdatePolicy == v1alpha1.UpdateReplace // an unknown field is no reason to replace a child
 	_, err := at.Create(ctx, a.node.GVR, successor, options)
 	if apierrors.IsAlreadyExists(err) && !a.row.Nested {
-		return nil
+		return lending.OnceDeleted(err)
 	}
 	return err
 }

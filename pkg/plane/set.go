@@ -147,11 +147,12 @@ func (s *Set) For(ctx context.Context, target v1alpha1.Target, export v1alpha1.E
 	}
 	own := *shared.(*server) // all consumers of a plane share its slots
 	own.consumer, own.target = consumer, target
+	workspace := workspacePlane{server: &own, kcp: s.kcp, provider: export.Cluster}
 	if target == v1alpha1.TargetConsumer {
 		url := strings.TrimSuffix(config.Host, "/clusters/"+consumer.String())
-		return s.consumers.Complete(s.cached(&own, url, consumer), export, consumer), nil
+		return s.consumers.Complete(s.cached(workspace, url, consumer), export, consumer), nil
 	}
-	return s.cached(&own, config.Host, ""), nil
+	return s.cached(workspace, config.Host, ""), nil
 }
 
 // Config decides where a target is, and who krop is there. No other place does. Clients other than a Plane are made from it, for
@@ -161,7 +162,7 @@ func (s *Set) Config(ctx context.Context, target v1alpha1.Target, export v1alpha
 	case v1alpha1.TargetConsumer:
 		return s.consumerConfig(ctx, export, consumer)
 	case v1alpha1.TargetProvider:
-		return at(s.kcp, s.kcp.Host+"/clusters/"+export.Cluster.String()), nil
+		return inWorkspace(s.kcp, export.Cluster), nil
 	case v1alpha1.TargetHost:
 		return s.hostConfig(ctx)
 	default:

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/admission/lending"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -66,6 +67,7 @@ func problemOf(of composing.Instance, f Finding) *Problem {
 	var expression *engine.ExpressionError
 	var exists *ExistsError
 	var over *budget.Over
+	var reference *lending.Error
 	denial, denied := plane.DeniedBy(f.Err)
 	answer := apierrors.APIStatus(nil)
 	own := f.Key.Target == v1alpha1.TargetConsumer
@@ -85,6 +87,10 @@ func problemOf(of composing.Instance, f Finding) *Problem {
 		return nameTaken(v1alpha1.NameReserved, f.Err.Error())
 	case errors.Is(f.Err, ErrOvertaken):
 		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonNotWritten, ErrOvertaken.Error())
+	case errors.As(f.Err, &reference) && plane.IsTransient(reference):
+		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonPlaneUnavailable, reference.Status().Message)
+	case errors.As(f.Err, &reference):
+		return newProblem(http.StatusForbidden, v1alpha1.ReasonChildRejected, engine.Truncated(reference.Status().Message))
 	case denied && own:
 		p := newProblem(http.StatusForbidden, v1alpha1.ReasonClaimNotAccepted, permission(of, f, denial))
 		p.Details = &v1alpha1.RowDetails{Claim: denial.Resource.String()}

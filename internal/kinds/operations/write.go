@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/admission/lending"
 	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/internal/api/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -20,7 +21,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-const managerPrefix = "krop-operation-"
+const managerPrefix = lending.OperationManagerPrefix
 
 func describeWrite(write v1alpha1.RunWrite) string {
 	return fmt.Sprintf("%s %q (%s)", write.Kind, path.Join(write.Namespace, write.Name), strings.TrimSpace(string(write.Target)+" "+write.Host))
