@@ -31,6 +31,8 @@ var newExports = map[string][]string{
 	"internal/server passes a flag of krop serve to the composer":                              {"apiserver.Options.HostRequireAdoptionConsent", "compose.Composer.RequireAdoptionConsent"},
 
 	"internal/server passes a flag of krop serve to the memory budget": {"apiserver.Options.MaxMemoryPerWorkspace"},
+
+	"the report is the JSON of krop check": {"check.Report.MissingGrants"},
 }
 
 func TestPkgExportsNothingNew(t *testing.T) {

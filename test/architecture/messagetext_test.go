@@ -39,6 +39,7 @@ var textReaders = map[string]string{
 	"pkg/plane:asInvalid":                 "API servers name unknown and mistyped fields only in their text",
 	"pkg/registry/etcd:isEarlyCompaction": "raft only logs this error",
 
+	"internal/admission/lending:isAllowedDespite": "kcp's admission answers everything with a 403 without a cause",
 	"internal/composing/rejection:ReasonOfAnswer": "an exceeded quota is a 403 without a cause",
 
 	// What earlier releases have stored. Their words can't change any more.
