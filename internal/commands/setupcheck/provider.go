@@ -61,6 +61,9 @@ func (a *attempt) checkProvider(ctx context.Context, workspace string) Outcome {
 
 // isOptional says that a provider may take the right away. The comments in manifests.KropRights say what is lost.
 func isOptional(r right) bool {
+	if r.Verb == "impersonate" || r.Name == "krop-access-review" {
+		return true
+	}
 	return r.Verb == "bind" || slices.Contains([]string{"clusterroles", "events", "customresourcedefinitions", "blueprintendpointslices"}, r.Resource)
 }
 
