@@ -87,6 +87,9 @@ rules:
   resources: [cachedresources, clustercachedresources]
   resourceNames: [krop-endpoints]
   verbs: [get, create, patch]
+- apiGroups: [cache.kcp.io]
+  resources: [cachedresources, clustercachedresources]
+  verbs: [list, watch]
 # kcp can forget that kind when it restarts. With this, krop reminds it by an annotation.
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]

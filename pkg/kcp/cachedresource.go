@@ -23,6 +23,9 @@ func (p *publication) ensureCachedResource(ctx context.Context) error {
 	if !apierrors.IsNotFound(err) {
 		return explained(err, p.cluster, "get", p.on.cached.GroupResource())
 	}
+	if err := p.releaseFormerCachedResource(ctx); err != nil {
+		return err
+	}
 	isLeftToKcp, err := p.leavesCachingToKcp(ctx)
 	if err != nil || isLeftToKcp {
 		return err
@@ -102,6 +105,9 @@ func (b *bootstrap) applyCachedResource(ctx context.Context, home v1alpha1.Expor
 	}
 	p.on = b.own.on
 	return b.own.each(ctx, []string{p.on.manifest}, func(ctx context.Context, object *unstructured.Unstructured) (string, error) {
+		if err := p.releaseFormerCachedResource(ctx); err != nil {
+			return "", err
+		}
 		_, err := p.cachedResourcePhase(ctx, p.on)
 		if !apierrors.IsNotFound(err) {
 			return outcomeUnchanged, err

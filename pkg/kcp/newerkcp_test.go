@@ -22,6 +22,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/internal/api/slicechoice"
+	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -31,10 +32,12 @@ var (
 	ownSlices       = schema.GroupVersionResource{Group: "endpoints.krop.opendefense.cloud", Version: "v1alpha1", Resource: "blueprintendpointslices"}
 	borrowedSlices  = schema.GroupVersionResource{Group: "cache.kcp.io", Version: "v1alpha1", Resource: "clustercachedresourceendpointslices"}
 	cachedResources = borrowedSlices.GroupVersion().WithResource("clustercachedresources")
+	formerSlices    = borrowedSlices.GroupVersion().WithResource("cachedresourceendpointslices")
+	formerCached    = borrowedSlices.GroupVersion().WithResource("cachedresources")
 	resourceSchemas = schema.GroupVersionResource{Group: "apis.kcp.io", Version: "v1alpha1", Resource: "apiresourceschemas"}
 )
 
-const ownKind, borrowedKind = "BlueprintEndpointSlice", "ClusterCachedResourceEndpointSlice"
+const ownKind, borrowedKind, formerKind = "BlueprintEndpointSlice", "ClusterCachedResourceEndpointSlice", "CachedResourceEndpointSlice"
 
 // refusal is a 403 for the writes of a resource whose body has a text.
 type refusal struct{ resource, body, message string }
@@ -105,7 +108,7 @@ func TestPublishingAfterV032(t *testing.T) {
 	awaitDiscovery(t, s.user, "cachedresourceendpointslices")
 	prepare(t, s.user)
 	for i, c := range sliceCases {
-		if c.before == "v0.32" {
+		if strings.HasPrefix(string(c.before), "v0.32") {
 			publish(t, s.user, programOf(fmt.Sprint("cases", i)))
 		}
 	}
@@ -132,11 +135,12 @@ var sliceCases = []struct {
 	{"a new export does not fall back to a kind that leaks", "", "auto", 1, []refusal{noRightsOnOwn}, ""},
 	{"nor does one that has changed over", "krop", "auto", 2, []refusal{noRightsOnOwn}, ""},
 	{"an upgrade", "v0.32", "auto", 1, nil, ownKind},
-	{"an upgrade without krop prepare", "v0.32", "auto", 1, []refusal{noRightsOnOwn}, borrowedKind},
-	{"an upgrade without it, to a kcp that refuses its kind", "v0.32", "auto", 1, []refusal{noRightsOnOwn, noBind}, ""},
-	{"an upgrade with several shards", "v0.32", "auto", 2, nil, borrowedKind},
-	{"the same to a kcp that refuses its kind", "v0.32", "auto", 2, []refusal{noBind}, ownKind},
-	{"the same without krop prepare", "v0.32", "auto", 2, []refusal{noRightsOnOwn, noBind}, ""},
+	{"an upgrade without krop prepare", "v0.32", "auto", 1, []refusal{noRightsOnOwn, noBind}, formerKind},
+	{"an upgrade with several shards", "v0.32", "auto", 2, []refusal{noBind}, formerKind},
+	{"the same with the flag", "v0.32", "krop", 2, nil, ownKind},
+	{"the same with its other value", "v0.32", "kcp", 2, nil, borrowedKind},
+	{"an upgrade that loses the slice", "v0.32, lost", "auto", 2, nil, ownKind},
+	{"the same without krop prepare", "v0.32, lost", "auto", 1, []refusal{noRightsOnOwn}, ""},
 	{"a working export", "kcp", "auto", 1, nil, ownKind},
 	{"a working export with several shards", "kcp", "auto", 2, nil, borrowedKind},
 	{"a working export with unknown shards", "kcp", "auto", 0, nil, borrowedKind},
@@ -153,6 +157,12 @@ func (s newerScene) testKinds(t *testing.T) {
 			if c.before == slicechoice.Krop || c.before == slicechoice.Kcp {
 				s.publish(t, c.before, program)
 			}
+			if c.before == "v0.32, lost" {
+				err := s.objects.Resource(formerSlices).Delete(t.Context(), program.Export.Name, metav1.DeleteOptions{})
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
 			s.set(c.shards, c.refusals...)
 			if c.want == "" {
 				_, _, err := s.client(t, c.choice).Publish(t.Context(), program, nil)
@@ -164,20 +174,20 @@ func (s newerScene) testKinds(t *testing.T) {
 			if got := s.publish(t, c.choice, program)[0].Storage.Virtual.Reference.Kind; got != c.want {
 				t.Fatalf("the export refers to a %s, want a %s", got, c.want)
 			}
-			used, unused := ownSlices, borrowedSlices
-			if c.want == borrowedKind {
-				used, unused = unused, used
+			resources := map[string]schema.GroupVersionResource{ownKind: ownSlices, borrowedKind: borrowedSlices, formerKind: formerSlices}
+			for kind, resource := range resources {
+				if kind != c.want && s.has(t, resource, program.Export.Name) {
+					t.Errorf("a %s is left", kind)
+				}
 			}
-			status := fmt.Sprint(get(t, s.objects, used, program.Export.Name).Object["status"])
-			if !strings.Contains(status, "matchAll:true") || strings.Contains(status, "name:shard-1") != (c.shards > 1) {
+			status := fmt.Sprint(get(t, s.objects, resources[c.want], program.Export.Name).Object["status"])
+			isWritten := c.want != formerKind
+			if strings.Contains(status, "matchAll:true") != isWritten || strings.Contains(status, "name:shard-1") != (isWritten && c.shards > 1) {
 				t.Errorf("the slice has %s", status)
-			}
-			if s.has(t, unused, program.Export.Name) {
-				t.Errorf("one of the %s is left", unused.Resource)
 			}
 			warnings, err := s.client(t, c.choice).SliceWarnings(t.Context(), program.Export.Cluster, v1alpha1.ExportKey{})
 			said := strings.Join(warnings, "\n")
-			if err != nil || strings.Contains(said, program.Export.Name) != (c.want == borrowedKind) ||
+			if err != nil || strings.Contains(said, program.Export.Name) != (c.want != ownKind) ||
 				strings.Contains(said, "krop prepare") != slices.Contains(c.refusals, noRightsOnOwn) {
 				t.Errorf("the warnings are %q, %v", warnings, err)
 			}
@@ -186,6 +196,14 @@ func (s newerScene) testKinds(t *testing.T) {
 }
 
 func (s newerScene) testCaching(t *testing.T) {
+	former, err := manifests.Objects(manifests.CachedResource)
+	if err == nil {
+		former[0].SetFinalizers([]string{"example.org/other", "cache.kcp.io/cachedresource"})
+		_, err = s.objects.Resource(formerCached).Create(t.Context(), former[0], metav1.CreateOptions{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, c := range []struct {
 		name     string
 		shards   int
@@ -197,6 +215,9 @@ func (s newerScene) testCaching(t *testing.T) {
 		if got := s.has(t, cachedResources, "krop-endpoints"); got != c.creates {
 			t.Errorf("%s: krop has created its cached resource: %t", c.name, got)
 		}
+	}
+	if got := get(t, s.objects, formerCached, "krop-endpoints").GetFinalizers(); !slices.Equal(got, []string{"example.org/other"}) {
+		t.Errorf("the cached resource of v0.32 has the finalizers %q", got)
 	}
 	if spec := fmt.Sprint(get(t, s.objects, cachedResources, "krop-endpoints").Object["spec"]); strings.Contains(spec, "names") {
 		t.Errorf("it is not for all slices: %s", spec)

@@ -44,6 +44,8 @@ type publishedWatch struct {
 	client   *Client
 	metadata metadata.Interface
 	changed  func(export string)
+	// onOwnSlices is called whenever krop's kind turns out to be the one to watch.
+	onOwnSlices func()
 }
 
 func (c *Client) watchPublished(cluster logicalcluster.Name, changed func(export string)) (*publishedWatch, error) {
@@ -54,7 +56,7 @@ func (c *Client) watchPublished(cluster logicalcluster.Name, changed func(export
 		return nil, fmt.Errorf("client for %s: %w", cluster, err)
 	}
 	w, err := c.workspace(cluster.Path())
-	return &publishedWatch{workspace: w, client: c, metadata: client, changed: changed}, err
+	return &publishedWatch{workspace: w, client: c, metadata: client, changed: changed, onOwnSlices: func() {}}, err
 }
 
 // followPublished watches what krop publishes in a workspace until stop is called.
@@ -68,6 +70,7 @@ func (b *Bindings) followPublished(workspace logicalcluster.Name) (stop context.
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background())
+	w.onOwnSlices = sync.OnceFunc(func() { go w.followCachedResource(ctx) })
 	go w.follow(ctx, apiExports.WithVersion("v1alpha2"))
 	go w.followSlices(ctx, func(ctx context.Context, instead sliceKind) {
 		reason := ErrLegacySlice
@@ -131,7 +134,29 @@ func (w *publishedWatch) sliceKinds(ctx context.Context) (wanted, other sliceKin
 
 func (w *publishedWatch) sliceResource(ctx context.Context) (schema.GroupVersionResource, error) {
 	wanted, _, err := w.sliceKinds(ctx)
+	if err == nil && wanted == ownSlices {
+		w.onOwnSlices()
+	}
 	return wanted.resource, err
+}
+
+// followCachedResource watches what brings the slices of krop's kind to the shards.
+func (w *publishedWatch) followCachedResource(ctx context.Context) {
+	source := w.source(func(ctx context.Context) (schema.GroupVersionResource, error) {
+		on, err := w.version(ctx)
+		return on.cached, err
+	})
+	observer := cachedResources{&publishedObjects{publishedWatch: w, versions: map[string]string{}}}
+	plane.Reflect[*metav1.PartialObjectMetadata](ctx, "cached resources of "+w.cluster.String(), source, observer)
+}
+
+// cachedResources are observed for their deletion. A change is reported under the object's name, which no export has.
+type cachedResources struct{ *publishedObjects }
+
+// Remove implements plane.Observer.
+func (c cachedResources) Remove(id plane.ObjectID, _ *metav1.PartialObjectMetadata) {
+	delete(c.versions, id.Name)
+	c.changed(everyExport)
 }
 
 func (w *publishedWatch) follow(ctx context.Context, resource schema.GroupVersionResource) {

@@ -125,8 +125,6 @@ func (m *RouteMonitor) keepHomeSlice(ctx context.Context, home v1alpha1.ExportKe
 
 var errEarlierReplicas = errors.New("its addresses get the names of shards when no replica of an earlier release runs any more")
 
-var errHomeNotRouted = errors.New("krop's own export refers to no endpoint slice that this version of kcp has: run krop bootstrap again")
-
 // ensureHomeSlice writes nothing until krop bootstrap has made the export refer to the slice.
 func (c *Client) ensureHomeSlice(ctx context.Context, home v1alpha1.ExportKey, replicas Replicas) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout+slicePatience)
@@ -144,10 +142,8 @@ func (c *Client) ensureHomeSlice(ctx context.Context, home v1alpha1.ExportKey, r
 	switch {
 	case kind == p.on.slices:
 		slice, err = p.prepareBorrowedSlice(ctx, kind)
-	case kind != ownSlices:
-		return c.withSetupFlags(errHomeNotRouted)
-	case !p.on.selectsShards:
-		return nil // it has one address, which krop bootstrap has written
+	case kind != ownSlices, !p.on.selectsShards:
+		return nil // it can't get an address for each shard
 	default:
 		p.slices, ensureEndpoints = ownSlices, p.ensureOwnEndpoints
 		slice, err = p.dynamic.Resource(endpointSlices).Get(ctx, HomeExport, metav1.GetOptions{})

@@ -99,7 +99,7 @@ func (p *publication) ensureRoutedExport(ctx context.Context, existing *apisv1al
 	if err != nil || p.dryRun != nil {
 		return export, err
 	}
-	if p.slices.isBorrowed() {
+	if p.slices == p.on.slices {
 		err = p.ensureBorrowedEndpoints(ctx, slice, wanted)
 	}
 	// A move is complete when the new slice has krop's endpoints. One that was interrupted may find kcp's own there.
@@ -152,6 +152,9 @@ func (p *publication) applyOptions() metav1.ApplyOptions {
 
 // wantedEndpoints are those for kcp's shards. While these are unknown, no shard loses the address that it has.
 func (p *publication) wantedEndpoints(ctx context.Context, address string, slice *unstructured.Unstructured) []endpoint {
+	if p.on.isFormer(p.slices) {
+		return statusOf(slice).Endpoints
+	}
 	if p.slices == ownSlices && !p.on.selectsShards {
 		return []endpoint{forAllShards(address)} // no other shard reads it, and it stays right after an upgrade of kcp
 	}

@@ -44,7 +44,11 @@ func (c *Client) SliceWarnings(ctx context.Context, cluster logicalcluster.Name,
 	case isOutdated:
 		warn(c.withSetupFlags(errLacksOwnSlices).Error())
 	}
-	exposed, err := p.exposedExports(ctx)
+	exposed, former, err := p.borrowingExports(ctx)
+	if len(former) > 0 {
+		warn(fmt.Sprintf("kcp no longer updates the endpoint slices of %s, which are from before its upgrade: "+
+			"see docs/admin/upgrade-kcp.md", strings.Join(former, ", ")))
+	}
 	if len(exposed) > 0 {
 		warn(fmt.Sprintf("kcp may show all objects of %s to any export that claims them, since they use kcp's kind of endpoint slice: "+
 			"see --endpoint-slices in docs/admin/upgrade-kcp.md", strings.Join(exposed, ", ")))
@@ -112,21 +116,24 @@ func (c *Client) checkNotLegacy(ctx context.Context, export v1alpha1.ExportKey) 
 	}
 }
 
-// exposedExports are those of krop in the workspace whose kinds kcp may take for shared data.
-func (p *publication) exposedExports(ctx context.Context) (names []string, _ error) {
+// borrowingExports names the workspace's exports that should not have a slice of kcp's kind: of its present one, and of a former one.
+func (p *publication) borrowingExports(ctx context.Context) (present, former []string, _ error) {
 	if !p.on.sharesCachedKinds {
-		return nil, nil
+		return nil, nil, nil
 	}
 	exports, err := p.kcp.ApisV1alpha2().APIExports().List(ctx, metav1.ListOptions{LabelSelector: v1alpha1.LabelBlueprint})
 	if err != nil {
-		return nil, explained(err, p.cluster, "list", apiExports)
+		return nil, nil, explained(err, p.cluster, "list", apiExports)
 	}
 	for i := range exports.Items {
-		if sliceKindOf(&exports.Items[i]).isBorrowed() {
-			names = append(names, exports.Items[i].Name)
+		switch kind := sliceKindOf(&exports.Items[i]); {
+		case kind == p.on.slices:
+			present = append(present, exports.Items[i].Name)
+		case p.on.isFormer(kind):
+			former = append(former, exports.Items[i].Name)
 		}
 	}
-	return names, nil
+	return present, former, nil
 }
 
 // pathForPeople is the workspace's id if its path can't be read.

@@ -2,6 +2,7 @@ package kcp
 
 import (
 	"context"
+	"errors"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -18,20 +19,19 @@ type sliceFacts struct {
 	severalShards bool
 }
 
-// kinds lists the kinds to try. The second is for a workspace in which kcp refuses the first.
+// kinds lists the kinds to try. The second is for a workspace that can't have the first. After v0.32, no export changes to kcp's kind
+// unless the administrator asks for it, since that may leak its instances.
 func (f sliceFacts) kinds() []sliceKind {
-	borrowed, isAuto := f.on.slices, f.choice == slicechoice.Auto
+	isAuto := f.choice == slicechoice.Auto
 	switch {
 	case f.choice == slicechoice.Kcp, isAuto && !f.on.sharesCachedKinds:
-		return []sliceKind{borrowed, ownSlices}
+		return []sliceKind{f.on.slices, ownSlices}
 	case !f.before.isBorrowed():
-		// An export gets a kind that may leak its instances only if the administrator asks for it.
 		return []sliceKind{ownSlices}
-	case isAuto && f.severalShards:
-		// Other shards may not resolve krop's kind.
-		return []sliceKind{borrowed, ownSlices}
+	case isAuto && f.severalShards: // other shards may not resolve krop's kind
+		return []sliceKind{f.before, ownSlices}
 	default:
-		return []sliceKind{ownSlices, borrowed}
+		return []sliceKind{ownSlices, f.before}
 	}
 }
 
@@ -54,30 +54,32 @@ func (c *Client) sliceKinds(ctx context.Context, on version, before sliceKind) [
 func (p *publication) prepareSlice(ctx context.Context, before sliceKind) (*unstructured.Unstructured, error) {
 	kinds := p.client.sliceKinds(ctx, p.on, before)
 	slice, refusal := p.prepareSliceOf(ctx, kinds[0], before)
+	if errors.Is(refusal, errFormerSliceGone) {
+		return p.prepareOwnSlice(ctx)
+	}
 	if !apierrors.IsForbidden(refusal) || len(kinds) == 1 || kinds[0] == before {
 		return slice, refusal // a refusal may pass, so it takes no export from a slice that it should keep
 	}
-	isForNew := kinds[1] == p.client.sliceKindOfNew(p.on)
-	if kinds[1] == ownSlices && !isForNew {
-		// Where krop's kind is not wanted, it only serves a workspace that an earlier release has set up for it.
-		_, err := p.cachedResourcePhase(ctx, p.on)
-		if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
-			return nil, refusal
-		}
-		if err != nil {
-			return nil, err
-		}
+	var err error
+	if kinds[1] == ownSlices { // where it is not wanted, it only serves a workspace that is set up for it already
+		_, err = p.cachedResourcePhase(ctx, p.on)
 	}
-	slice, err := p.prepareSliceOf(ctx, kinds[1], before)
-	if apierrors.IsForbidden(err) && !isForNew {
+	if err == nil {
+		slice, err = p.prepareSliceOf(ctx, kinds[1], before)
+	}
+	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) || errors.Is(err, errFormerSliceGone) {
 		return nil, refusal
 	}
 	return slice, err
 }
 
 func (p *publication) prepareSliceOf(ctx context.Context, kind, before sliceKind) (*unstructured.Unstructured, error) {
-	if kind == ownSlices {
+	switch kind {
+	case ownSlices:
 		return p.prepareOwnSlice(ctx)
+	case p.on.slices:
+		return p.prepareBorrowedSlice(ctx, before)
+	default:
+		return p.keepFormerSlice(ctx, kind)
 	}
-	return p.prepareBorrowedSlice(ctx, before)
 }

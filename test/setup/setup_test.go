@@ -27,6 +27,7 @@ func TestCheckNamesTheFirstThingToRepair(t *testing.T) {
 	t.Run("the kubeconfig", i.testKubeconfig)
 	t.Run("a provider", i.testProvider)
 	t.Run("krop's workspace", i.testHome)
+	t.Run("krop's own endpoint slices", i.testOwnSlices)
 	t.Run("krop is down", func(t *testing.T) {
 		i.Krop.Kill()
 		i.fails(t, "route root", "Start krop")

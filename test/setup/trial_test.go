@@ -90,8 +90,15 @@ func (i installation) testLeaks(t *testing.T) {
 // testMissingRight keeps krop from writing endpoint slices, of whatever kind, in the trial's workspace.
 func (i installation) testMissingRight(t *testing.T) {
 	t.Parallel()
-	slices := regexp.MustCompile(`(cachedresource|blueprint)endpointslices`)
-	faulty := i.through(t, func(r *http.Request) {
+	faulty := i.withoutRightsOn(t, `(cachedresource|blueprint)endpointslices`)
+	i.trialFails(t, map[string]string{"publish root": "endpointslices"}, withTrial, faulty)
+}
+
+// withoutRightsOn returns the flag for a kubeconfig with which a trial grants krop no rights on the resources that match.
+func (i installation) withoutRightsOn(t *testing.T, pattern string) string {
+	t.Helper()
+	resources := regexp.MustCompile(pattern)
+	return i.through(t, func(r *http.Request) {
 		if r.Method != http.MethodPatch || !strings.Contains(r.URL.Path, "/clusterroles/") {
 			return
 		}
@@ -99,10 +106,9 @@ func (i installation) testMissingRight(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-		role = slices.ReplaceAll(role, []byte("others"))
+		role = resources.ReplaceAll(role, []byte("others"))
 		r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(role)), int64(len(role))
 	})
-	i.trialFails(t, map[string]string{"publish root": "endpointslices"}, withTrial, faulty)
 }
 
 // testInterrupt ends a trial that has instances. The reader of its table ends too, as tee would.
