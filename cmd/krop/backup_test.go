@@ -17,8 +17,8 @@ import (
 	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"go.opendefense.cloud/krop/internal/commands/backup"
 	"go.opendefense.cloud/krop/internal/server"
+	"go.opendefense.cloud/krop/internal/storage/backup"
 	"go.opendefense.cloud/krop/internal/storage/storageformat"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"

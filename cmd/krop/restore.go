@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"go.opendefense.cloud/krop/internal/commands/backup"
 	"go.opendefense.cloud/krop/internal/server"
+	"go.opendefense.cloud/krop/internal/storage/backup"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 )
 
