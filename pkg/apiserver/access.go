@@ -24,6 +24,18 @@ const (
 	auditCluster = "krop.opendefense.cloud/cluster"
 )
 
+// auditUser is the audit annotation for whom a shard asks. The event's own user is the shard.
+const auditUser = "krop.opendefense.cloud/user"
+
+// auditAskedFor records the user only if the shard itself has named it. Shards of kcp v0.32 pass on any name that the client sends, and
+// always add X-Forwarded-For. Later ones replace the name, and always drop that header. So each request shows which kind of shard has
+// sent it, also in the middle of kcp's upgrade.
+func auditAskedFor(r *http.Request, who *caller) {
+	if who.isShard() && who.askedFor != nil && len(r.Header.Values("X-Forwarded-For")) == 0 {
+		audit.AddAuditAnnotation(r.Context(), auditUser, who.askedFor.GetName())
+	}
+}
+
 // directAccess says what a user needs who doesn't go through kcp.
 const directAccess = "that takes the right to do so in the workspace, and an APIBinding there that accepts the permission claim " +
 	"{group: authorization.k8s.io, resource: subjectaccessreviews, verbs: [create]}"
@@ -44,6 +56,7 @@ func (a access) check(r *http.Request) (*registry.Served, error) {
 	ctx := r.Context()
 	found, who := routeFrom(ctx), callerFrom(ctx)
 	audit.AddAuditAnnotations(ctx, auditExport, found.export.String(), auditCluster, found.cluster.String())
+	auditAskedFor(r, who)
 	attributes, err := filters.GetAuthorizerAttributes(ctx)
 	if err != nil {
 		return nil, apierrors.NewInternalError(err)
