@@ -13,6 +13,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/internal/api/optional"
+	"go.opendefense.cloud/krop/internal/clients/certexpiry"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -34,7 +35,8 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 		documents: map[v1alpha1.ExportKey]*exportDocuments{},
 	}
 	fairness := newFairness(c.Options.Limits, needs.Catalog.Height, needs.Seats)
-	limited := withTicketLimits(fairness.limit(served), cmp.Or(c.watchLifetime, minWatch))
+	certificates := certexpiry.NewMonitor(c.Options.certificates())
+	limited := withTicketLimits(fairness.limit(withCertificates(served, certificates)), cmp.Or(c.watchLifetime, minWatch))
 	c.Generic.BuildHandlerChainFunc = surfaces{export: limited, forwarder: c.forwarder}.buildHandlerChain
 	if needs.Tickets != nil { // also without --watch-redirect, which other replicas may have
 		c.Generic.Authentication.Authenticator = ticketAuthenticator{tickets: needs.Tickets, others: c.Generic.Authentication.Authenticator}
@@ -52,7 +54,7 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 	}
 	// Exports are loaded with the catalog. This is no check of /readyz, so that ?exclude=catalog still excludes both.
 	healthz.InstallPathHandler(generic.Handler.NonGoRestfulMux, "/readyz/exports", catalogSynced(needs.Catalog))
-	return &Server{generic: generic}, nil
+	return &Server{generic: generic, certificates: certificates}, nil
 }
 
 func versionHandler(generic *genericapiserver.Config) http.Handler {
@@ -64,11 +66,15 @@ func versionHandler(generic *genericapiserver.Config) http.Handler {
 
 // Server serves exports.
 type Server struct {
-	generic *genericapiserver.GenericAPIServer
+	generic      *genericapiserver.GenericAPIServer
+	certificates *certexpiry.Monitor
 }
 
 // Run serves until ctx ends, and returns once the requests in flight are answered.
 func (s *Server) Run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go s.certificates.Run(ctx)
 	if err := s.generic.PrepareRun().RunWithContext(ctx); err != nil {
 		return fmt.Errorf("serving: %w", err)
 	}

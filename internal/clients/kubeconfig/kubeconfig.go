@@ -36,6 +36,18 @@ func Transport(file string, build func(*rest.Config) (http.RoundTripper, error))
 	return newReloading(file, build)
 }
 
+// TLS returns the certificates that a kubeconfig has or names now. There are none if the file's name is empty.
+func TLS(file string) (rest.TLSClientConfig, error) {
+	if file == "" {
+		return rest.TLSClientConfig{}, nil
+	}
+	config, err := parse(file)
+	if err != nil {
+		return rest.TLSClientConfig{}, err
+	}
+	return config.TLSClientConfig, nil
+}
+
 // InCluster is Load for the service account of krop's pod, whose files client-go reloads.
 func InCluster() (*rest.Config, error) {
 	config, err := rest.InClusterConfig()

@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"go.opendefense.cloud/krop/internal/clients/certexpiry"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -19,7 +21,9 @@ func (r *route) checkCertificates(ctx context.Context) Outcome {
 	}
 	switch got := r.probe(ctx, r.workspace); {
 	case got.servedByKrop:
-		return passed("the shard trusts krop, and krop knows it as a shard")
+		outcome := passed("the shard trusts krop, and krop knows it as a shard")
+		outcome.Warning = expiryWarning(got.expiring)
+		return outcome
 	case got.code == http.StatusUnauthorized:
 		return failed("the shard's client certificate is rejected at "+r.target(),
 			"Check that the shard's --shard-client-cert-file has not expired, and that krop's --client-ca-file has its CA. "+
@@ -32,6 +36,22 @@ func (r *route) checkCertificates(ctx context.Context) Outcome {
 	default:
 		return unknown
 	}
+}
+
+// expiryWarning is empty if no certificate expires soon.
+func expiryWarning(expiring []certexpiry.Expiry) string {
+	if len(expiring) == 0 {
+		return ""
+	}
+	var text strings.Builder
+	for _, expiry := range expiring {
+		verb := "expires"
+		if expiry.Time.Before(time.Now()) {
+			verb = "expired"
+		}
+		fmt.Fprintf(&text, "The certificate %q %s at %s. ", expiry.Name, verb, expiry.Time.Format(time.RFC3339))
+	}
+	return text.String() + "See docs/admin/monitor.md for what to renew."
 }
 
 // explainServingCertificate says why the shard cannot connect to an address at which krop answers.

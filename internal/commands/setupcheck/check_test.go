@@ -9,6 +9,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/internal/api/watchredirect"
+	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
 func attemptAt(t *testing.T, handler http.HandlerFunc) *attempt {
@@ -29,6 +30,22 @@ func TestAnUntestedKcpPassesWithAWarning(t *testing.T) {
 		a.step(t.Context(), "kcp", "", a.checkKcp)
 		if report := a.report.String(); a.report.Failure() != nil || strings.Contains(report, "\nWarning: ") != warns {
 			t.Errorf("%s:\n%s", version, report)
+		}
+	}
+}
+
+func TestExpiringCertificatesPassWithOneWarningForAllShards(t *testing.T) {
+	a := attemptAt(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set(kcp.HeaderServedBy, "krop")
+		w.Header().Set("X-Krop-Expiring-Certificate", "host-client=2000-01-01T00:00:00Z, serving=2999-01-01T00:00:00Z")
+	})
+	a.probes = map[string]answer{}
+	for _, shard := range []string{"root", "beta"} {
+		a.step(t.Context(), "certificates", shard, (&route{attempt: a, workspace: shard}).checkCertificates)
+	}
+	for _, want := range []string{`"host-client" expired at 2000`, `"serving" expires at 2999`} {
+		if report := a.report.String(); a.report.Failure() != nil || strings.Count(report, want) != 1 {
+			t.Errorf("want %s once:\n%s", want, report)
 		}
 	}
 }

@@ -68,8 +68,10 @@ func (r *Report) String() string {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\n", step.Title(), step.Result, step.Message)
 	}
 	_ = table.Flush()
+	printed := map[string]bool{} // the steps of several shards may have the same warning
 	for _, step := range r.Steps {
-		if step.Warning != "" {
+		if step.Warning != "" && !printed[step.Warning] {
+			printed[step.Warning] = true
 			fmt.Fprintf(&out, "\nWarning: %s\n", step.Warning)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/clients/certexpiry"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
@@ -27,7 +28,9 @@ type answer struct {
 	code int
 	// servedByKrop says that krop has accepted the request as a shard's.
 	servedByKrop bool
-	body         []byte
+	// expiring are the certificates that krop warns of.
+	expiring []certexpiry.Expiry
+	body     []byte
 	// err is nil for a success, and a StatusError for other answers.
 	err error
 }
@@ -47,6 +50,7 @@ func (a *attempt) send(ctx context.Context, method, workspace, path string, body
 	}
 	defer func() { _ = response.Body.Close() }()
 	got := answer{code: response.StatusCode, servedByKrop: response.Header.Get(kcp.HeaderServedBy) != ""}
+	got.expiring = certexpiry.Announced(response.Header)
 	if got.body, err = io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes)); err != nil {
 		return answer{err: err}
 	}
