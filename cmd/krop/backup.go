@@ -22,6 +22,7 @@ const standardStream = "-"
 
 func newBackupCommand() *cobra.Command {
 	options := apiserver.NewOptions()
+	var list bool
 	command := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Save krop's storage to a file",
@@ -32,12 +33,23 @@ If FILE exists, it is replaced once the new backup is complete and verified. The
 of another storage. With -, redirect to a new file: the shell empties an existing one before the backup begins.
 
 The command takes all flags of krop serve, and uses those below. With an embedded etcd, run it on krop's machine
-and as krop's user. If krop is stopped, the command copies the data directory to $TMPDIR.`,
-		Args: cobra.ExactArgs(1),
+and as krop's user. If krop is stopped, the command copies the data directory to $TMPDIR.
+
+With --backup-dir, krop serve takes backups on a schedule. --list shows them.`,
+		Args: func(command *cobra.Command, args []string) error {
+			if list {
+				return nil // an error from here would become "expects FILE"
+			}
+			return cobra.ExactArgs(1)(command, args)
+		},
 		RunE: func(command *cobra.Command, args []string) error {
+			if list {
+				return listBackups(options.BackupDir, args, command.OutOrStdout())
+			}
 			return saveBackup(command.Context(), options.Etcd, args[0], command.OutOrStdout(), command.ErrOrStderr())
 		},
 	}
+	command.Flags().BoolVar(&list, "list", false, "Save nothing, and list the scheduled backups in --backup-dir, the oldest first.")
 	acceptServeFlags(command, options, "storage")
 	return command
 }

@@ -68,6 +68,21 @@ func watchIsExpired(t *testing.T, s *server.Storage, revision int64) {
 	}
 }
 
+func TestWrongUseOfScheduledBackupsIsExplained(t *testing.T) {
+	dir := "--backup-dir=" + t.TempDir()
+	for want, args := range map[string][]string{
+		"needs --backup-dir":      {"backup", "--list"},
+		"takes no FILE":           {"backup", "--list", "krop.db", dir},
+		"has no scheduled backup": {"backup", "--list", dir},
+		"no such file":            {"backup", "--list", dir + "/absent"},
+		"--backup-keep is 0":      {"serve", "--backup-keep=0", dir},
+		"--backup-interval is 0s": {"serve", "--backup-interval=0", dir},
+	} {
+		_, err := runKrop(t, nil, args...)
+		failsWith(t, err, want)
+	}
+}
+
 func TestRefusedRestoreChangesNothing(t *testing.T) {
 	root := t.TempDir()
 	dir := filepath.Join(root, "data")

@@ -12,6 +12,7 @@ func (o *Options) AddFlags(sets *cliflag.NamedFlagSets) {
 	o.addTrust(sets.FlagSet("trust"))
 	o.addClients(sets.FlagSet("kcp and host"))
 	o.addStorage(sets.FlagSet("storage"))
+	o.addBackups(sets.FlagSet("scheduled backups"))
 	o.addComposition(sets.FlagSet("composition and limits"))
 	o.Audit.AddFlags(sets.FlagSet("audit"))
 	addIgnored(sets.FlagSet("kcp-operator"))

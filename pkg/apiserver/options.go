@@ -112,6 +112,11 @@ type Options struct {
 	ComposeTimeout    time.Duration
 	// Limits are the bounds that differ from their defaults.
 	Limits budget.Limits
+
+	// BackupDir gets a backup in each BackupInterval, of which the newest BackupKeep stay. If it is empty, the server takes none.
+	BackupDir      string
+	BackupInterval time.Duration
+	BackupKeep     int
 }
 
 // NewOptions returns the defaults.
@@ -139,5 +144,7 @@ func NewOptions() *Options {
 		OrphanGracePeriod:   defaultGracePeriod,
 		ComposeTimeout:      defaultComposeTimeout,
 		Limits:              budget.Limits{},
+		BackupInterval:      defaultBackupInterval,
+		BackupKeep:          defaultBackupKeep,
 	}
 }

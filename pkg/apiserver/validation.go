@@ -23,6 +23,7 @@ func (o *Options) Validate() []error {
 	var problems []error
 	for _, check := range []func() []error{
 		o.validateServing, o.validateTrust, o.validateNames, o.validateClients, o.Etcd.Validate, o.validateLimits, o.Audit.Validate, o.Tracing.Validate,
+		o.validateBackups,
 	} {
 		problems = append(problems, check()...)
 	}

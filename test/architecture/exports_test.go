@@ -18,19 +18,11 @@ import (
 )
 
 // latestRelease has all names of the earlier ones, as test/upgrade checks.
-const latestRelease = "0ebb6d71"
+const latestRelease = "c4e83e9c"
 
 // newExports are the names that pkg/ has gained since then, by the reason why they can't be internal.
 var newExports = map[string][]string{
-	"the compiler passes a field of the blueprint to pkg/kcp": {"engine.Program.DefaultClaims"},
-	"only pkg/kcp reads bindings, and two commands name them": {"kcp.PublishedExport.WideBindings", "kcp.WideBindingsOf", "check.Report.WideBindings"},
-
-	"the composer and krop render combine the two conditions Ready alike": {"engine.Health.WithAuthorsReady"},
-
-	"the composer and the sweep pass them to internal/deletion/fate, which the engine imports": {"engine.Node.Declared", "engine.Plan.DemandFor"},
-	"internal/server passes a flag of krop serve to the composer":                              {"apiserver.Options.HostRequireAdoptionConsent", "compose.Composer.RequireAdoptionConsent"},
-
-	"internal/server passes a flag of krop serve to the memory budget": {"apiserver.Options.MaxMemoryPerWorkspace"},
+	"internal/server passes flags of krop serve to the schedule of backups": {"apiserver.Options.BackupDir", "apiserver.Options.BackupInterval", "apiserver.Options.BackupKeep"},
 }
 
 func TestPkgExportsNothingNew(t *testing.T) {

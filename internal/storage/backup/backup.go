@@ -15,6 +15,9 @@ import (
 	"go.opendefense.cloud/krop/internal/storage/datadir"
 )
 
+// partialInfix is in the name of a backup that is still being written.
+const partialInfix = ".part-"
+
 // Write writes a backup of a running etcd, and verifies its checksum.
 func Write(ctx context.Context, from clientv3.Maintenance, to io.Writer) error {
 	answer, err := from.SnapshotWithVersion(ctx)
@@ -27,15 +30,23 @@ func Write(ctx context.Context, from clientv3.Maintenance, to io.Writer) error {
 
 // Save writes a backup to a file that only this user can read. An existing file is replaced only by a complete backup.
 func Save(ctx context.Context, from clientv3.Maintenance, file string) error {
+	return saveChecked(ctx, from, file, func(string) error { return nil })
+}
+
+// saveChecked is Save with a last check of the complete backup, before it gets its name.
+func saveChecked(ctx context.Context, from clientv3.Maintenance, file string, check func(snapshot string) error) error {
 	if info, err := os.Lstat(file); err == nil && !info.Mode().IsRegular() {
 		return fmt.Errorf("%s is not a regular file: name a file, or - for standard output", file)
 	}
-	partial, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+".part-")
+	partial, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+partialInfix)
 	if err != nil {
 		return fmt.Errorf("creating the backup: %w", err)
 	}
 	defer func() { _ = os.Remove(partial.Name()) }()
 	if err := errors.Join(Write(ctx, from, partial), partial.Sync(), partial.Close()); err != nil {
+		return err
+	}
+	if err := check(partial.Name()); err != nil {
 		return err
 	}
 	if err := os.Rename(partial.Name(), file); err != nil {
