@@ -101,6 +101,20 @@ storage:
     # A Secret with ca.crt, tls.crt and tls.key.
     secret: ""
 
+# Backups that krop's pod takes on a schedule: see docs/admin/back-up-and-restore.md.
+backup:
+  enabled: false
+  interval: 1h
+  # How many stay. The volume needs room for one more.
+  keep: 24
+  # It stays when the release is uninstalled.
+  volume:
+    size: 20Gi
+    # The cluster's default if empty. Prefer one that does not fail together with storage.volume.
+    storageClassName: ""
+    # Use this claim instead of a new one. Required with storage.etcd.servers, where it has to be ReadWriteMany.
+    existingClaim: ""
+
 # The Kubernetes cluster where blueprints may create children with target: host.
 host:
   # The cluster that krop runs in is the host.

@@ -17,7 +17,14 @@ import (
 // samples are values by series.
 type samples map[string]float64
 
-func TestAlertsOfStorageShardsOrphansAndOperationsFire(t *testing.T) {
+// Times are in seconds. All samples are taken and evaluated at now.
+const (
+	hour = 3600
+	day  = 24 * hour
+	now  = 1000 * day
+)
+
+func TestAlertsFire(t *testing.T) {
 	const (
 		size, quota, gib = "krop_storage_size_bytes", "krop_storage_quota_bytes", 1 << 30
 		expiring         = `krop_gc_orphans{cause="BindingAbsent", expires="true", instance="a"}`
@@ -25,6 +32,9 @@ func TestAlertsOfStorageShardsOrphansAndOperationsFire(t *testing.T) {
 		kept             = `krop_gc_orphans{cause="BindingAbsent", expires="false", instance="a"}`
 		failing, overdue = `krop_operation_conditions{condition="Failing"}`, `krop_operation_conditions{condition="Overdue"}`
 		notReady         = `krop_operation_conditions{condition="NotReady"}`
+		saved, interval  = "krop_backup_last_success_timestamp_seconds", "krop_backup_interval_seconds"
+		serving          = `krop_certificate_expiration_timestamp_seconds{certificate="serving"}`
+		authority        = `krop_certificate_expiration_timestamp_seconds{certificate="kcp-ca"}`
 	)
 	alerts, err := monitoring.Alerts(checkout)
 	if err != nil {
@@ -39,6 +49,17 @@ func TestAlertsOfStorageShardsOrphansAndOperationsFire(t *testing.T) {
 		{"KropStorageFillsUp", samples{size: 6 * gib, quota: 8 * gib}, nil},
 		{"KropStorageFillsUp", samples{size: gib, quota: 0}, nil},
 		{"KropStorageFillsUp", samples{size: 1.75 * gib}, []float64{0.875}},
+		{"KropBackupOld", samples{saved: now - 3*hour, interval: hour}, []float64{3 * hour}},
+		{"KropBackupOld", samples{saved: now - 3*hour, interval: 2 * hour}, nil},
+		{"KropBackupOld", samples{saved: now - 3*hour, saved + `{instance="b"}`: now, interval: hour}, nil},
+		{"KropBackupOld", samples{saved: now - 3*hour, saved + `{job="other"}`: now, interval: hour}, []float64{3 * hour}},
+		{"KropBackupOld", samples{saved: 0, interval: hour}, nil},
+		{"KropBackupMissing", samples{saved: 0}, []float64{0}},
+		{"KropBackupMissing", samples{saved: now}, nil},
+		{"KropBackupMissing", samples{}, nil},
+		{"KropCertificateExpiresSoon", samples{serving: now + 6*day, authority: now + 8*day}, []float64{6 * day}},
+		{"KropCertificateExpires", samples{serving: now + hour, authority: now + 2*day}, []float64{hour}},
+		{"KropCertificateExpires", samples{serving: now - hour}, []float64{-hour}},
 		{"KropMemoryFillsUp", samples{"krop_memory_live_bytes": 5 * gib, "krop_memory_limit_bytes": 8 * gib}, []float64{0.625}},
 		{"KropMemoryFillsUp", samples{"krop_memory_live_bytes": 4 * gib, "krop_memory_limit_bytes": 8 * gib}, nil},
 		{"KropWorkspaceFillsUp", samples{"krop_memory_largest_workspace_bytes": 7, "krop_memory_workspace_budget_bytes": 8}, []float64{0.875}},
@@ -72,7 +93,7 @@ func (s samples) evaluate(t *testing.T, expression string) (values []float64) {
 	t.Helper()
 	stored := &storage.MockQueryable{MockQuerier: &storage.MockQuerier{SelectMockFunction: s.matching}}
 	engine := promql.NewEngine(promql.EngineOpts{MaxSamples: 1000, Timeout: time.Minute})
-	query, err := engine.NewInstantQuery(t.Context(), stored, nil, expression, time.UnixMilli(0))
+	query, err := engine.NewInstantQuery(t.Context(), stored, nil, expression, time.Unix(now, 0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +116,7 @@ func (s samples) matching(_ bool, _ *storage.SelectHints, matchers ...*labels.Ma
 			return storage.ErrSeriesSet(err)
 		}
 		if labels.Selector(matchers).Matches(metric) {
-			found.series = append(found.series, promql.Series{Metric: metric, Floats: []promql.FPoint{{F: value}}})
+			found.series = append(found.series, promql.Series{Metric: metric, Floats: []promql.FPoint{{T: now * 1000, F: value}}})
 		}
 	}
 	return found

@@ -181,7 +181,12 @@ func TestWrongValuesFailWithASentence(t *testing.T) {
 		{"with-kcp-chart", values{"certificates.clientCA": "users"}, "kcp.release and certificates.clientCA exclude each other"},
 		{"with-kcp-chart", values{"certificates.authorityKey": "ca.crt"}, "kcp.release and certificates.authorityKey exclude each other"},
 		{"with-kcp-chart", values{"kcp.user": "kcp-shard"}, "kcp-shard is the name of a shard"},
+		{"replicas", values{"backup.enabled": true}, "needs backup.volume.existingClaim, which is ReadWriteMany"},
+		{"one-replica", values{"backup.enabled": true, "backup.volume.existingClaim": "krop"}, "backups need a second volume"},
+		{"one-replica", values{"backup.enabled": true, "backup.volume": nil}, "upgrade with --reset-then-reuse-values"},
 		// What values.schema.json finds.
+		{"one-replica", values{"backup.interval": "0s"}, "at '/backup/interval'"},
+		{"one-replica", values{"backup.keep": int64(0)}, "at '/backup/keep'"},
 		{"one-replica", values{"registryProxy.url": "http://user:password@proxy"}, "at '/registryProxy/url'"},
 		{"one-replica", values{"certificates.authorityKey": "tls.key"}, "at '/certificates/authorityKey'"},
 		{"one-replica", values{"orphanGracePeriod": "3d"}, "at '/orphanGracePeriod'"},

@@ -18,6 +18,7 @@ func withOptions(t *testing.T) values {
 		"allowedAddresses":          []any{"*.example.org:443", "10.8.0.0/16"},
 		"registryProxy":             values{"url": "http://proxy:3128", "loginSecret": "proxy-login", "noProxy": []any{"10.8.0.0/16"}},
 		"host.functionEgress":       []any{"*:443"}, "host.functionMaxRequests": values{"cpu": 0.5}, "host.functionMaxLimits": values{"cpu": int64(4), "memory": "4Gi"},
+		"backup":    values{"enabled": true, "interval": "1h30m", "keep": int64(7)},
 		"bootstrap": values{"enabled": true, "kubeconfigSecret": "admin"},
 	})
 }
@@ -29,6 +30,7 @@ func TestValuesBecomeFlags(t *testing.T) {
 	for i, flags := range [][]string{
 		{"serve", workspace, "--etcd-prefix=/second", "--host-identity=4f1c", "--function-namespace=functions", "--orphan-grace-period=72h", "--provider-grace-period=1h30m", "--allowed-plaintext-addresses=*.functions.svc:9443", "--allowed-addresses=*.example.org:443,10.8.0.0/16",
 			"--registry-proxy=http://proxy:3128", "--registry-no-proxy=10.8.0.0/16", "--host-require-adoption-consent",
+			"--backup-interval=1h30m", "--backup-keep=7",
 			"--function-egress=*:443", "--function-max-requests=cpu=0.5", "--function-max-limits=cpu=4", "--function-max-limits=memory=4Gi"},
 		{"bootstrap", workspace},
 	} {

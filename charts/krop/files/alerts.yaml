@@ -119,6 +119,41 @@ groups:
           summary: krop's etcd has used {{ $value | humanizePercentage }} of its quota
           description: A full etcd rejects writes. If etcd does not report its quota, this alert assumes 2 GiB.
           action: Free space as docs/admin/manage-storage.md describes, and look for large instances that change often.
+      - alert: KropBackupOld
+        # By job, so that one installation's backups do not hide another's.
+        expr: |
+          time() - max by (namespace, job) (krop_backup_last_success_timestamp_seconds > 0)
+            > 2 * max by (namespace, job) (krop_backup_interval_seconds)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: krop's last good backup is {{ $value | humanizeDuration }} old
+          description: A restore would lose all changes since then. Usually the volume of the backups is full.
+          action: Find "scheduled backup failed" in the log. See docs/admin/back-up-and-restore.md.
+      - alert: KropBackupMissing
+        expr: max by (namespace, job) (krop_backup_last_success_timestamp_seconds) == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: krop has a schedule for backups, but no backup of its storage
+          description: No backup has succeeded yet, or krop cannot read their volume.
+          action: Find "scheduled backup failed" in the log. See docs/admin/back-up-and-restore.md.
+      - alert: KropCertificateExpiresSoon
+        expr: min by (namespace, job, certificate) (krop_certificate_expiration_timestamp_seconds) - time() < 7 * 86400
+        for: 2h # a shard's renewed certificate counts for another hour
+        labels: {severity: warning}
+        annotations:
+          summary: krop's certificate {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}
+          description: The connections that use it will fail.
+          action: Renew it, or find out why cert-manager has not. See docs/admin/monitor.md for its file.
+      - alert: KropCertificateExpires
+        expr: min by (namespace, job, certificate) (krop_certificate_expiration_timestamp_seconds) - time() < 86400
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: krop's certificate {{ $labels.certificate }} expires within a day, or has expired
+          description: The connections that use it fail from then on.
+          action: Renew it now. See docs/admin/monitor.md for its file.
       - alert: KropMemoryFillsUp
         expr: max(krop_memory_live_bytes / krop_memory_limit_bytes) > 0.6
         for: 5m

@@ -2,6 +2,7 @@
 {{- $bootstraps := and $v.kcp.release (not $v.maintenance) }}
 {{- $name := include "krop.name" . }}
 {{- $embedded := not $v.storage.etcd.servers }}
+{{- $backsUp := ($v.backup).enabled }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -120,6 +121,11 @@ spec:
             {{- if $v.storage.encryptionSecret }}
             - --encryption-provider-config=/etc/krop/encryption/config.yaml
             {{- end }}
+            {{- if $backsUp }}
+            - --backup-dir=/var/lib/krop-backups
+            - --backup-interval={{ $v.backup.interval }}
+            - --backup-keep={{ int $v.backup.keep }}
+            {{- end }}
             {{- if $v.host.inCluster }}
             - --host-in-cluster
             {{- end }}
@@ -227,6 +233,10 @@ spec:
             - name: data-copy
               mountPath: /var/lib/krop-copy
             {{- end }}
+            {{- if $backsUp }}
+            - name: scheduled-backups
+              mountPath: /var/lib/krop-backups
+            {{- end }}
             {{- with $v.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -258,6 +268,11 @@ spec:
         - name: data
           persistentVolumeClaim:
             claimName: {{ $v.storage.volume.existingClaim | default $name }}
+        {{- end }}
+        {{- if $backsUp }}
+        - name: scheduled-backups
+          persistentVolumeClaim:
+            claimName: {{ $v.backup.volume.existingClaim | default (printf "%s-backups" $name) }}
         {{- end }}
         {{- with $v.extraVolumes }}
         {{- toYaml . | nindent 8 }}

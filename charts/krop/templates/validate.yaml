@@ -94,3 +94,15 @@
 {{- if and (or ($v.registryProxy).loginSecret ($v.registryProxy).noProxy) (not ($v.registryProxy).url) }}
   {{- fail "registryProxy.loginSecret and registryProxy.noProxy need registryProxy.url" }}
 {{- end }}
+{{- if ($v.backup).enabled }}
+  {{- if not (and $v.backup.interval $v.backup.keep $v.backup.volume) }}
+    {{- fail "backup.enabled needs backup.interval, backup.keep and backup.volume: upgrade with --reset-then-reuse-values to get their defaults" }}
+  {{- end }}
+  {{- $claim := $v.backup.volume.existingClaim }}
+  {{- if and $v.storage.etcd.servers (not $claim) }}
+    {{- fail "backup.enabled with storage.etcd.servers needs backup.volume.existingClaim, which is ReadWriteMany: several pods mount it at once, even during the upgrade of one replica" }}
+  {{- end }}
+  {{- if and (not $v.storage.etcd.servers) (eq ($claim | default "") ($v.storage.volume.existingClaim | default (include "krop.name" .))) }}
+    {{- fail "backup.volume.existingClaim is the claim of krop's data: backups need a second volume" }}
+  {{- end }}
+{{- end }}
