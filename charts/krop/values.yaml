@@ -27,6 +27,10 @@ externalURL: ""
 # After kcp v0.32, "same-origin" redirects nothing: that page says when to use "same-origin-unchecked".
 watchRedirect: ""
 
+# The kind of endpoint slice that exports refer to: "auto", "krop" or "kcp". If empty, krop's default applies. Read
+# docs/admin/upgrade-kcp.md before you set it.
+endpointSlices: ""
+
 kcp:
   # The release of kcp's own chart in this namespace, which needs kcp-values.yaml. krop then gets its certificates from kcp's Issuers,
   # derives the addresses, and bootstraps in an init container.

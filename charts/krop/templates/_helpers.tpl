@@ -97,6 +97,9 @@ args:
   {{- end }}
   - --external-url={{ $v.externalURL }}
   - --krop-user={{ $v.kcp.user }}
+  {{- with $v.endpointSlices }}
+  - --endpoint-slices={{ . }}
+  {{- end }}
   {{- with $v.kcp.workspace }}
   - --workspace={{ . }}
   {{- end }}

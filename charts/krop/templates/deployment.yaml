@@ -80,6 +80,9 @@ spec:
             {{- else }}
             - --kubeconfig=/etc/krop/config/kubeconfig
             {{- end }}
+            {{- with $v.endpointSlices }}
+            - --endpoint-slices={{ . }}
+            {{- end }}
             {{- with $v.kcp.workspace }}
             - --workspace={{ . }}
             {{- end }}
