@@ -12,7 +12,7 @@ import (
 	"go.opendefense.cloud/krop/internal/storage/backup"
 )
 
-const mebibyte = 1 << 20
+const kibibyte = 1 << 10
 
 // listBackups stands in for ls, which krop's image lacks. It opens no storage, since that may be lost.
 func listBackups(dir string, args []string, out io.Writer) error {
@@ -32,7 +32,7 @@ func listBackups(dir string, args []string, out io.Writer) error {
 	table := printers.GetNewTabWriter(out)
 	fmt.Fprintln(table, "FILE\tSIZE\tAGE")
 	for _, file := range files {
-		fmt.Fprintf(table, "%s\t%.1fMi\t%s\n", file.Path, float64(file.Bytes)/mebibyte, duration.HumanDuration(time.Since(file.Taken)))
+		fmt.Fprintf(table, "%s\t%dKi\t%s\n", file.Path, file.Bytes/kibibyte, duration.HumanDuration(time.Since(file.Taken)))
 	}
 	return table.Flush()
 }

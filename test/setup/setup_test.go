@@ -30,6 +30,7 @@ func TestCheckNamesTheFirstThingToRepair(t *testing.T) {
 		i.Krop.Kill()
 		i.fails(t, "route root", "Start krop")
 	})
+	t.Run("certificates, backups and the audit log", i.testOperations)
 }
 
 func (i installation) testGood(t *testing.T) {
