@@ -1,11 +1,17 @@
 #!/usr/bin/env bash
 # Prints a folder that has the sources of an older commit, and its krop in bin/. It is built once, and kept beside the binaries of the
 # test bed. Don't write to it.
-# usage: older.sh COMMIT
+# usage: older.sh [--sources] COMMIT
+#   --sources  builds nothing
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-version=${1:?usage: older.sh COMMIT}
+builds=true
+if [ "${1-}" = --sources ]; then
+  builds=false
+  shift
+fi
+version=${1:?usage: older.sh [--sources] COMMIT}
 commit=$(git rev-parse --quiet --verify "$version^{commit}") || {
   echo "this clone does not have $version: run git fetch --unshallow" >&2
   exit 1
@@ -30,8 +36,11 @@ use_todays_libraries() {
   go -C "$kept" work use ./.today
 }
 
-if [ ! -x "$kept/bin/krop" ]; then
+if [ ! -x "$kept/bin/krop" ] && [ ! -e "$kept/.unpacked" ]; then
   git archive "$commit" | tar -x -C "$kept"
+  touch "$kept/.unpacked"
+fi
+if $builds && [ ! -x "$kept/bin/krop" ]; then
   # Today's libraries are in the build cache, which saves minutes. If the commit does not compile with them, it gets its own.
   use_todays_libraries
   build 2>/dev/null || { go work edit -dropuse=./.today && build; }

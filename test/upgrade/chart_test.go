@@ -24,7 +24,7 @@ func chartIn(dir string) string { return filepath.Join(dir, "charts", "krop") }
 func TestPromisedChartValues(t *testing.T) {
 	t.Parallel()
 	forEach(t, releases, func(t *testing.T, release string) {
-		before := copyOf(t, chartIn(checkoutOf(t, release)))
+		before := copyOf(t, chartIn(sourcesOf(t, release)))
 		if formats[release] >= formats[format6] {
 			must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/chart")))
 		}
@@ -35,7 +35,7 @@ func TestPromisedChartValues(t *testing.T) {
 func TestPromisedValuesOfTheAgentsChart(t *testing.T) {
 	t.Parallel()
 	forEach(t, laterReleases, func(t *testing.T, release string) {
-		before := copyOf(t, chartIn(checkoutOf(t, release))+"-agent")
+		before := copyOf(t, chartIn(sourcesOf(t, release))+"-agent")
 		must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/agent")))
 		wantNone(t, brokenValues(t, before, chartIn(checkout)+"-agent"))
 	})

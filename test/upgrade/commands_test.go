@@ -10,9 +10,13 @@ import (
 	"testing"
 )
 
-func TestPromisedCommandsAndFlags(t *testing.T) {
+func TestPromisedCommandsAndFlags(t *testing.T) { keepsCommands(t, built(releases)) }
+
+func TestLongCommandsAndFlagsOfSupersededReleases(t *testing.T) { keepsCommands(t, superseded) }
+
+func keepsCommands(t *testing.T, versions []string) {
 	t.Parallel()
-	forEach(t, releases, func(t *testing.T, release string) {
+	forEach(t, versions, func(t *testing.T, release string) {
 		wantNone(t, brokenCommands(t, checkoutOf(t, release), checkout))
 	})
 }

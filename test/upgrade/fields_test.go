@@ -20,7 +20,7 @@ type jsonSchema = apiextensionsv1.JSONSchemaProps
 func TestPromisedFieldsOfOwnKinds(t *testing.T) {
 	t.Parallel()
 	forEach(t, releases, func(t *testing.T, release string) {
-		wantNone(t, narrowed("kinds", ownKinds(t, checkoutOf(t, release)), ownKinds(t, checkout)))
+		wantNone(t, narrowed("kinds", ownKinds(t, sourcesOf(t, release)), ownKinds(t, checkout)))
 	})
 }
 

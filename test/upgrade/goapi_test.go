@@ -31,10 +31,14 @@ var moved = map[string]string{
 	"internal/dialer":     "internal/clients/dialer",
 }
 
-func TestPromisedGoAPI(t *testing.T) {
+func TestPromisedGoAPI(t *testing.T) { keepsGoAPI(t, built(releases)) }
+
+func TestLongGoAPIOfSupersededReleases(t *testing.T) { keepsGoAPI(t, superseded) }
+
+func keepsGoAPI(t *testing.T, versions []string) {
 	t.Parallel()
 	now := goAPIOf(t, checkout)
-	forEach(t, releases, func(t *testing.T, release string) {
+	forEach(t, versions, func(t *testing.T, release string) {
 		wantNone(t, brokenGoAPI(goAPIOf(t, checkoutOf(t, release)), now))
 	})
 }

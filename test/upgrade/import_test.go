@@ -57,7 +57,7 @@ func (c importCase) run(t *testing.T, version string, flags ...string) importRes
 // importCases takes the files of releases, since those of the checkout may get flags and fields that the older krop lacks.
 func importCases(t *testing.T) []importCase {
 	t.Helper()
-	older, newer := checkoutOf(t, format5), checkoutOf(t, format6)
+	older, newer := sourcesOf(t, format5), sourcesOf(t, format6)
 	function := startFunction(t, `{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "key", "namespace": "keys"}}`)
 	cases := []importCase{
 		{older, "-f examples/crossplane"},

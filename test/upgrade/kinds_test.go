@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,11 +26,26 @@ func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
 	t.Parallel()
 	s, older := startWithServices(t, latest)
 	fillFormat6(s) // first, since its restart resets the metrics
+	fillFormat7(s)
+	settle := func(s shell) {
+		awaitTheWaitingRollout(s)
+		awaitOnlyTheHold(s)
+	}
+	opensWhole(s, older, releasedData{release: latest, plurals: []string{"vaults", "signs", "mailboxes"}, settle: settle, expect: expectRecountedDisks})
+	format6Holds(s)
+	format7Holds(s)
+	settled(t, s.bed)
+}
+
+func TestLongDataOfFormat6OpensWhole(t *testing.T) {
+	t.Parallel()
+	s, older := startWithServices(t, format6)
+	fillFormat6(s)
 	expect := func(s shell, stored objects) {
 		expectRecountedDisks(s, stored)
 		expectRecompiledTeams(s, stored)
 	}
-	opensWhole(s, older, releasedData{release: latest, plurals: []string{"vaults", "signs"}, settle: awaitOnlyTheHold, expect: expect})
+	opensWhole(s, older, releasedData{release: format6, plurals: []string{"vaults", "signs"}, settle: awaitOnlyTheHold, expect: expect})
 	format6Holds(s)
 	settled(t, s.bed)
 }
@@ -76,6 +92,9 @@ func opensWhole(s shell, older string, data releasedData) {
 	}
 	data.settle(s)
 	stored, composed, served := data.everything(t, bed), children(t, bed), observe(t, bed)
+	if *record && slices.Contains(superseded, data.release) {
+		recordStored(t, bed, data.release)
+	}
 
 	replace(t, older, checkout)
 	restart(t, bed)

@@ -17,21 +17,31 @@ const (
 	baseline = "06783dd47419"
 	// oldest is the first commit whose data krop opens.
 	oldest = "0dddb9ce303a"
-	// format5 and format6 are the first releases that write these storage formats.
+	// format5 to format7 are the first releases that write these storage formats.
 	format5 = "a99e00fc"
 	format6 = "0ebb6d71"
+	format7 = "c4e83e9c"
 	// latest is the last release.
-	latest = format6
+	latest = format7
 )
 
 // releases are the commits whose promises hold, from the oldest on.
-var releases = []string{baseline, format5, format6}
+var releases = []string{baseline, format5, format6, format7}
 
 // formats are those of the data of the releases.
-var formats = map[string]int{baseline: 2, format5: 5, format6: 6}
+var formats = map[string]int{baseline: 2, format5: 5, format6: 6, format7: 7}
 
 // laterReleases have the agent, and all of krop's kinds.
 var laterReleases = releases[1:]
+
+// superseded are the releases that only long tests compile, so that CI does not grow with each release. The next release has all
+// their Go names, flags, routes and metrics, and CI compares with that one. It also reads their sources and what they have stored.
+var superseded = []string{format6}
+
+// built leaves out the superseded releases.
+func built(versions []string) []string {
+	return slices.DeleteFunc(slices.Clone(versions), func(version string) bool { return slices.Contains(superseded, version) })
+}
 
 // forEach runs a test for several versions at once.
 func forEach(t *testing.T, versions []string, test func(t *testing.T, version string)) {
@@ -47,7 +57,16 @@ func forEach(t *testing.T, versions []string, test func(t *testing.T, version st
 // checkoutOf has the sources of a version, and its krop. All tests share it. A clone without the version fails the test.
 func checkoutOf(t *testing.T, version string) string {
 	t.Helper()
+	if slices.Contains(superseded, version) && !strings.HasPrefix(t.Name(), "TestLong") && !*record {
+		t.Fatalf("only long tests may build %s: use sourcesOf", version)
+	}
 	return strings.TrimSpace(run(t, filepath.Join(checkout, "hack", "older.sh"), version))
+}
+
+// sourcesOf is checkoutOf without the krop.
+func sourcesOf(t *testing.T, version string) string {
+	t.Helper()
+	return strings.TrimSpace(run(t, filepath.Join(checkout, "hack", "older.sh"), "--sources", version))
 }
 
 func kropIn(dir string) string { return filepath.Join(dir, "bin", "krop") }

@@ -17,7 +17,7 @@ import (
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-var record = flag.Bool("record", false, "write to testdata/commands what the latest release prints")
+var record = flag.Bool("record", false, "write to testdata/commands what the latest release prints, and to testdata/stored what a superseded one stores")
 
 // recordingPause lets the release finish its work before a command that only reads is recorded.
 const recordingPause = 2 * time.Second
@@ -55,7 +55,7 @@ type reader struct {
 func (r reader) follow(release string) {
 	examples, file := filepath.Join(r.dir, "examples"), filepath.Join("testdata", "commands", release+".txt")
 	must(r.t, os.RemoveAll(examples))
-	must(r.t, os.CopyFS(examples, os.DirFS(filepath.Join(checkoutOf(r.t, release), "examples"))))
+	must(r.t, os.CopyFS(examples, os.DirFS(filepath.Join(sourcesOf(r.t, release), "examples"))))
 	transcript, err := os.ReadFile(file)
 	must(r.t, err)
 	if *record {

@@ -26,16 +26,20 @@ import (
 
 // releasedMetrics is how many metrics a release shows with one instance. Some only show once they have counted something:
 // TestDataOfTheLatestReleaseOpensWhole compares those of functions, operations and packages.
-var releasedMetrics = map[string]int{baseline: 15, format5: 24, format6: 34}
+var releasedMetrics = map[string]int{baseline: 15, format5: 24, format6: 34, format7: 40}
 
-// One test bed goes through all releases. TestOlderDataKeepsItsUIDs shows that this comparison can fail.
-func TestPromisedRoutesMetricsAndInstanceFields(t *testing.T) {
+func TestPromisedRoutesMetricsAndInstanceFields(t *testing.T) { keepsServing(t, built(releases)) }
+
+func TestLongRoutesAndMetricsOfSupersededReleases(t *testing.T) { keepsServing(t, superseded) }
+
+// keepsServing takes one test bed through the versions. TestOlderDataKeepsItsUIDs shows that this comparison can fail.
+func keepsServing(t *testing.T, versions []string) {
 	t.Parallel()
-	older := replaceable(t, baseline)
+	older := replaceable(t, versions[0])
 	bed := start(t, testbed.Options{Checkout: older, WithoutHost: true})
 	kubectl(t, bed, testbed.Consumer, "apply", "-f", "testdata/project.yaml")
-	promised := []served{observeRelease(t, bed, baseline)}
-	for _, release := range laterReleases {
+	promised := []served{observeRelease(t, bed, versions[0])}
+	for _, release := range versions[1:] {
 		replace(t, older, checkoutOf(t, release))
 		restart(t, bed)
 		setUpWorkspaces(t, bed, older)
@@ -171,7 +175,7 @@ func (o *observer) readProbes() {
 	o.get("/readyz/exports") // not in the list of checks
 }
 
-// Releases only show pacedCalls if the calls of two workspaces happen to overlap. So internal/admission/seats compares it.
+// Older releases only show pacedCalls if the calls of two workspaces happen to overlap. So internal/admission/seats compares it.
 const pacedCalls = "krop_shard_paced_calls_total"
 
 func (o *observer) readMetrics() {

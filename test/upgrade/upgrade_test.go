@@ -39,7 +39,11 @@ var (
 
 // TestUpgradeUnderLoad: two replicas of an older version are replaced, one after the other. No write is refused, but for those that
 // resent explains, nothing is lost, and children of instances that nobody touches only get their marks.
-func TestUpgradeUnderLoad(t *testing.T) { forEach(t, laterReleases, upgradeUnderLoad) }
+func TestUpgradeUnderLoad(t *testing.T) { forEach(t, built(laterReleases), upgradeUnderLoad) }
+
+func TestLongUpgradeOfSupersededReleasesUnderLoad(t *testing.T) {
+	forEach(t, superseded, upgradeUnderLoad)
+}
 
 func TestLongUpgradeOfTheBaselineUnderLoad(t *testing.T) { upgradeUnderLoad(t, baseline) }
 
