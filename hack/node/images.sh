@@ -7,7 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 # shellcheck source=hack/node/common.sh
 . hack/node/common.sh
 
-release=0ebb6d71
+release=c4e83e9c
 out=$PWD/bin/node
 packages=$(hack/node/fetch.sh tests)
 conda=$packages/conda
@@ -38,7 +38,7 @@ add_from_conda() {
 add_shell() {
   local applet
   add_programs "$packages/deb/bin/busybox"
-  for applet in sh cat httpd sleep tail wget; do ln -s busybox "$root/bin/$applet"; done
+  for applet in sh cat httpd rm sleep tail wget; do ln -s busybox "$root/bin/$applet"; done
 }
 
 # usage: finish [CONFIG-FIELDS [IMAGE]]
