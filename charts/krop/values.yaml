@@ -27,6 +27,10 @@ externalURL: ""
 # After kcp v0.32, "same-origin" redirects nothing: that page says when to use "same-origin-unchecked".
 watchRedirect: ""
 
+# The kind of endpoint slice that exports refer to: "auto", "krop" or "kcp". If empty, krop's default applies. Read
+# docs/admin/upgrade-kcp.md before you set it.
+endpointSlices: ""
+
 kcp:
   # The release of kcp's own chart in this namespace, which needs kcp-values.yaml. krop then gets its certificates from kcp's Issuers,
   # derives the addresses, and bootstraps in an init container.
@@ -100,6 +104,20 @@ storage:
     servers: []
     # A Secret with ca.crt, tls.crt and tls.key.
     secret: ""
+
+# Backups that krop's pod takes on a schedule: see docs/admin/back-up-and-restore.md.
+backup:
+  enabled: false
+  interval: 1h
+  # How many stay. The volume needs room for one more.
+  keep: 24
+  # It stays when the release is uninstalled.
+  volume:
+    size: 20Gi
+    # The cluster's default if empty. Prefer one that does not fail together with storage.volume.
+    storageClassName: ""
+    # Use this claim instead of a new one. Required with storage.etcd.servers, where it has to be ReadWriteMany.
+    existingClaim: ""
 
 # The Kubernetes cluster where blueprints may create children with target: host.
 host:

@@ -17,8 +17,8 @@ import (
 	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"go.opendefense.cloud/krop/internal/commands/backup"
 	"go.opendefense.cloud/krop/internal/server"
+	"go.opendefense.cloud/krop/internal/storage/backup"
 	"go.opendefense.cloud/krop/internal/storage/storageformat"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -65,6 +65,21 @@ func watchIsExpired(t *testing.T, s *server.Storage, revision int64) {
 		}
 	case <-time.After(wait.ForeverTestTimeout):
 		t.Error("an old watch stays silent")
+	}
+}
+
+func TestWrongUseOfScheduledBackupsIsExplained(t *testing.T) {
+	dir := "--backup-dir=" + t.TempDir()
+	for want, args := range map[string][]string{
+		"needs --backup-dir":      {"backup", "--list"},
+		"takes no FILE":           {"backup", "--list", "krop.db", dir},
+		"has no scheduled backup": {"backup", "--list", dir},
+		"no such file":            {"backup", "--list", dir + "/absent"},
+		"--backup-keep is 0":      {"serve", "--backup-keep=0", dir},
+		"--backup-interval is 0s": {"serve", "--backup-interval=0", dir},
+	} {
+		_, err := runKrop(t, nil, args...)
+		failsWith(t, err, want)
 	}
 }
 

@@ -115,6 +115,11 @@ type Options struct {
 	ComposeTimeout    time.Duration
 	// Limits are the bounds that differ from their defaults.
 	Limits budget.Limits
+
+	// BackupDir gets a backup in each BackupInterval, of which the newest BackupKeep stay. If it is empty, the server takes none.
+	BackupDir      string
+	BackupInterval time.Duration
+	BackupKeep     int
 }
 
 // NewOptions returns the defaults.
@@ -142,5 +147,7 @@ func NewOptions() *Options {
 		OrphanGracePeriod:   defaultGracePeriod,
 		ComposeTimeout:      defaultComposeTimeout,
 		Limits:              budget.Limits{},
+		BackupInterval:      defaultBackupInterval,
+		BackupKeep:          defaultBackupKeep,
 	}
 }

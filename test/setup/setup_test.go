@@ -33,6 +33,7 @@ func TestCheckNamesTheFirstThingToRepair(t *testing.T) {
 		i.fails(t, "route root", "Start krop")
 		i.trialFails(t, map[string]string{"setup": "Start krop"}, withTrial, "--wait=0")
 	})
+	t.Run("certificates, backups and the audit log", i.testOperations)
 }
 
 func (i installation) testGood(t *testing.T) {
