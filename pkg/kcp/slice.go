@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/api/slicechoice"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -155,8 +156,10 @@ func (p *publication) wantedEndpoints(ctx context.Context, address string, slice
 	if p.on.isFormer(p.slices) {
 		return statusOf(slice).Endpoints
 	}
-	if p.slices == ownSlices && !p.on.selectsShards {
-		return []endpoint{forAllShards(address)} // no other shard reads it, and it stays right after an upgrade of kcp
+	// On v0.32, krop's kind has one address where it stores krop's own, and where an earlier release may still read it.
+	hasOneAddress := p.isHome() || p.client.sliceChoice != slicechoice.Krop
+	if p.slices == ownSlices && !p.on.selectsShards && hasOneAddress {
+		return []endpoint{forAllShards(address)}
 	}
 	shards := p.client.knownShards(ctx)
 	had := slices.DeleteFunc(statusOf(slice).Endpoints, func(e endpoint) bool { return !strings.Contains(e.URL, ServiceURL("", p.export)) })

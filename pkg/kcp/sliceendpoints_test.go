@@ -8,6 +8,11 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/rest"
+
+	"go.opendefense.cloud/krop/internal/api/slicechoice"
 )
 
 func TestEachShardFindsOneAddress(t *testing.T) {
@@ -71,5 +76,19 @@ func TestMissingRightsAreTriedLessAndLessOften(t *testing.T) {
 	}
 	if first, last := rightsPause(0), rightsPause(24*time.Hour); tries > 400 || first != rightsPoll || last != slowRightsPoll {
 		t.Errorf("%d tries in a day, with pauses from %s to %s", tries, first, last)
+	}
+}
+
+func TestAChosenSliceOfKropsKindHasAnAddressForTheProvidersShard(t *testing.T) {
+	client, err := New(Config{REST: &rest.Config{Host: "https://kcp"}, EndpointSlices: slicechoice.Krop})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client.shards.set([]Shard{{Name: "beta", VirtualWorkspaceURL: "https://beta"}, {Name: "root", VirtualWorkspaceURL: "https://root"}})
+	client.shards.followed.Store(true)
+	p := &publication{client: client, on: versions[len(versions)-1], slices: ownSlices}
+	got := p.wantedEndpoints(t.Context(), "https://root/services/krop/provider/notes", &unstructured.Unstructured{})
+	if len(got) != 2 || got[1].URL != "https://beta/services/krop/provider/notes/shards/beta" {
+		t.Errorf("got %v", got)
 	}
 }

@@ -41,7 +41,7 @@ func (b *Bed) bootstrapKrop(ctx context.Context) error {
 	}
 	command := exec.CommandContext(ctx, b.options.binary(kropBinary), "bootstrap",
 		"--kubeconfig="+b.Kubeconfig(Admin), "--krop-user="+kropUser, "--external-url="+b.virtualWorkspacesURL())
-	command.Args = append(command.Args, b.options.sliceFlags()...)
+	command.Args = append(command.Args, sliceFlags()...)
 	output, err := command.CombinedOutput()
 	if logErr := os.WriteFile(b.layout.log("krop-bootstrap"), output, 0o600); logErr != nil {
 		return fmt.Errorf("keep the output of krop bootstrap: %w", logErr)
@@ -93,7 +93,7 @@ func (b *Bed) kropArgs() ([]string, error) {
 	}, kubeconfigs...)
 	args = append(args, b.requestHeaderArgs(frontProxyName)...)
 	args = append(args, b.storageArg())
-	args = append(args, b.options.sliceFlags()...)
+	args = append(args, sliceFlags()...)
 	if b.options.proxied() {
 		args = append(args, "--shard-router-names="+routerName)
 	}

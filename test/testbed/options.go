@@ -70,8 +70,6 @@ type Options struct {
 	EtcdMembers int
 	// RedirectWatches has krop redirect users' watches: to the front-proxy's path for krop, or else to KropURL. An older krop forwards them.
 	RedirectWatches bool
-	// EndpointSlices is the --endpoint-slices of krop serve and krop bootstrap. If empty, KROP_ENDPOINT_SLICES in the environment says it.
-	EndpointSlices string
 	// KropFlags are added to those of krop serve.
 	KropFlags []string
 	// KropEnv is added to the environment of krop serve, as NAME=value.

@@ -47,24 +47,24 @@ func (b *Bed) IsAfterV032(ctx context.Context) (bool, error) {
 // ownSlices is krop's kind of endpoint slices.
 var ownSlices = schema.GroupVersionResource{Group: "endpoints.krop.opendefense.cloud", Version: "v1alpha1", Resource: "blueprintendpointslices"}
 
-func (o Options) sliceChoice() slicechoice.Choice {
-	return cmp.Or(slicechoice.Choice(o.EndpointSlices), slicechoice.Choice(os.Getenv("KROP_ENDPOINT_SLICES")), slicechoice.Auto)
+func sliceChoice() slicechoice.Choice {
+	return cmp.Or(slicechoice.Choice(os.Getenv("KROP_ENDPOINT_SLICES")), slicechoice.Auto)
 }
 
 // sliceFlags is empty for the default, since an older krop lacks the flag.
-func (o Options) sliceFlags() []string {
-	if o.sliceChoice() == slicechoice.Auto {
+func sliceFlags() []string {
+	if sliceChoice() == slicechoice.Auto {
 		return nil
 	}
-	return []string{"--endpoint-slices=" + string(o.sliceChoice())}
+	return []string{"--endpoint-slices=" + string(sliceChoice())}
 }
 
-func (o Options) mayUseOwnSlices() bool { return OtherKcp() || o.sliceChoice() == slicechoice.Krop }
+func mayUseOwnSlices() bool { return OtherKcp() || sliceChoice() == slicechoice.Krop }
 
 // EndpointSlices is the resource in which new exports have krop's addresses.
 func (b *Bed) EndpointSlices(ctx context.Context) (schema.GroupVersionResource, error) {
 	isNewer, err := b.IsAfterV032(ctx)
-	switch choice := b.options.sliceChoice(); {
+	switch choice := sliceChoice(); {
 	case choice == slicechoice.Krop, choice == slicechoice.Auto && isNewer:
 		return ownSlices, err
 	case isNewer:

@@ -105,7 +105,7 @@ func (b *Bed) PrepareProvider(ctx context.Context, provider User) error {
 			return err
 		}
 	}
-	if b.options.mayUseOwnSlices() && exists(filepath.Join(folder, sliceDefinitionFile)) {
+	if mayUseOwnSlices() && exists(filepath.Join(folder, sliceDefinitionFile)) {
 		if err := b.awaitPath(ctx, provider, "/apis/"+ownSlices.GroupVersion().String()+"/"+ownSlices.Resource); err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func (b *Bed) PrepareProvider(ctx context.Context, provider User) error {
 
 // applyOfFolder saves a plain workspace the CRD that it won't use: with one, kcp builds the workspace's OpenAPI for it alone.
 func (b *Bed) applyOfFolder(provider User, folder string) []string {
-	if b.workspaceType(provider) != plainType || b.options.mayUseOwnSlices() {
+	if b.workspaceType(provider) != plainType || mayUseOwnSlices() {
 		return []string{"apply", "-f", folder}
 	}
 	args := []string{"apply"}
