@@ -86,7 +86,7 @@ rules:
 - apiGroups: [cache.kcp.io]
   resources: [cachedresources, clustercachedresources]
   resourceNames: [krop-endpoints]
-  verbs: [get, create, patch]
+  verbs: [get, create, patch, delete]
 - apiGroups: [cache.kcp.io]
   resources: [cachedresources, clustercachedresources]
   verbs: [list, watch]

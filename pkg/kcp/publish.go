@@ -99,7 +99,7 @@ func (c *Client) Unpublish(ctx context.Context, export v1alpha1.ExportKey, bluep
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(p.deleteUnusedSlices(ctx), p.deleteSchemas(ctx, []string{export.Name}, nil)); err != nil || uid == "" {
+	if err := errors.Join(p.deleteUnusedSlices(ctx), p.deleteUnusedCachedResource(ctx), p.deleteSchemas(ctx, []string{export.Name}, nil)); err != nil || uid == "" {
 		return err
 	}
 	return p.release(ctx, export.Name, uid) // last: it may be all that holds the workspace

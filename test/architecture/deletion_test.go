@@ -49,6 +49,7 @@ var deletesOtherThings = map[string]string{
 	"internal/agent/instance/copies.go delete":                "the agent's own copy of a Secret or a ConfigMap",
 	"internal/agent/connect/connect.go grant":                 "the ServiceAccount whose tokens the user revokes",
 	"pkg/kcp/publish.go delete":                               "what krop has published, and can publish again",
+	"pkg/kcp/cachedresourceend.go deleteUnusedCachedResource": "what krop has published, and can publish again",
 	"pkg/kcp/schema.go deleteSchemas":                         "what krop has published, and can publish again",
 	"pkg/registry/blueprint/revisions.go delete":              "revisions that no instance uses",
 	"pkg/registry/blueprint/revisions.go deleteUnusedSchemas": "revisions that no instance uses",

@@ -1,0 +1,97 @@
+package kcp
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+)
+
+// kcp can't finalize a cached resource once the CRD of its kind is gone, and it deletes a workspace's objects in any order. So krop's
+// cached resource must not outlive the last export, whose finalizer keeps krop's rights in a workspace that is being deleted.
+
+// deleteUnusedCachedResource deletes it if krop has created it, and no export needs it. It has no data: an export that is published at
+// the same time gets a new one.
+func (p *publication) deleteUnusedCachedResource(ctx context.Context) (err error) {
+	p.on, err = p.version(ctx)
+	if err != nil {
+		return err
+	}
+	cached := p.dynamic.Resource(p.on.cached)
+	found, err := cached.Get(ctx, cachedResourceName, metav1.GetOptions{})
+	if err != nil || !isAppliedByKrop(found) {
+		return unlessAbsentOrDenied(err)
+	}
+	isEnding, err := p.isEnding(ctx)
+	if err != nil {
+		return unlessAbsentOrDenied(err)
+	}
+	if !isEnding {
+		others, err := p.dynamic.Resource(endpointSlices).List(ctx, metav1.ListOptions{Limit: 1})
+		if err != nil || len(others.Items) > 0 {
+			return unlessAbsentOrDenied(err)
+		}
+	}
+	err = cached.Delete(ctx, cachedResourceName, metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(found.GetUID()))})
+	if err != nil {
+		return unlessAbsentOrDenied(err)
+	}
+	err = wait.PollUntilContextTimeout(ctx, bootstrapPoll, slicePatience, true, func(ctx context.Context) (bool, error) {
+		present, err := cached.Get(ctx, cachedResourceName, metav1.GetOptions{})
+		return err != nil || present.GetUID() != found.GetUID(), unlessAbsentOrDenied(err)
+	})
+	switch {
+	case !wait.Interrupted(err):
+		return err
+	case isEnding:
+		return p.releaseCachedResource(ctx, p.on.cached)
+	default:
+		return nil // the CRD stays, so kcp can finish later
+	}
+}
+
+func isAppliedByKrop(object *unstructured.Unstructured) bool {
+	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool { return entry.Manager == fieldManager })
+}
+
+// unlessAbsentOrDenied drops the errors of a workspace that is not set up for krop's kind of slices.
+func unlessAbsentOrDenied(err error) error {
+	if apierrors.IsNotFound(err) || isDeniedByShard(err) {
+		return nil
+	}
+	return err
+}
+
+// releaseFormerCachedResource is for an upgraded kcp, which runs no controller for the kind that it has renamed.
+func (p *publication) releaseFormerCachedResource(ctx context.Context) error {
+	former := versions[len(versions)-1].cached
+	if former == p.on.cached {
+		return nil
+	}
+	return p.releaseCachedResource(ctx, former)
+}
+
+// releaseCachedResource removes kcp's finalizer, which would block the deletion of the workspace.
+func (p *publication) releaseCachedResource(ctx context.Context, resource schema.GroupVersionResource) error {
+	found, err := p.dynamic.Resource(resource).Get(ctx, cachedResourceName, metav1.GetOptions{})
+	if err != nil {
+		return unlessAbsentOrDenied(err)
+	}
+	finalizer := resource.Group + "/" + strings.ToLower(found.GetKind())
+	at := slices.Index(found.GetFinalizers(), finalizer)
+	if at < 0 {
+		return nil
+	}
+	path := fmt.Sprintf("/metadata/finalizers/%d", at)
+	patch := fmt.Appendf(nil, `[{"op":"test","path":%q,"value":%q},{"op":"remove","path":%[1]q}]`, path, finalizer)
+	options := metav1.PatchOptions{FieldManager: fieldManager, DryRun: p.dryRun}
+	_, err = p.dynamic.Resource(resource).Patch(ctx, cachedResourceName, types.JSONPatchType, patch, options)
+	return unlessAbsentOrDenied(err)
+}
