@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	corev1alpha1 "github.com/kcp-dev/sdk/apis/core/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -31,6 +32,7 @@ func (t *trial) cleanUp(ctx context.Context) setupcheck.Outcome {
 		withdrawing = cmp.Or(withdrawing, s.withdraw(ctx))
 	}
 	workspaces := t.requestedWorkspaces()
+	t.awaitScheduled(ctx, workspaces)
 	for _, w := range workspaces {
 		deleting = cmp.Or(deleting, t.deleteWorkspace(ctx, w))
 	}
@@ -67,6 +69,22 @@ func (s *site) withdraw(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// awaitScheduled gives kcp time to finish what an interrupted trial has begun: it may never finalize a workspace that is deleted while
+// it is being scheduled.
+func (t *trial) awaitScheduled(ctx context.Context, workspaces []*workspace) {
+	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
+	defer cancel()
+	for _, w := range workspaces {
+		_ = t.until(ctx, func() error { // one that stays unready is deleted anyway
+			found, err := t.findOwn(ctx, w)
+			if found == nil || found.Status.Phase == corev1alpha1.LogicalClusterPhaseReady {
+				return err
+			}
+			return pending(fmt.Errorf("%s is not ready", w.path))
+		})
+	}
 }
 
 // deleteWorkspace deletes only a workspace with this trial's random id in its name and in its label. The UID keeps kcp from deleting

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -89,6 +90,26 @@ func TestTheCleanupSaysHowToFindWhatIsLeft(t *testing.T) {
 			}).cleanUp(t.Context())
 			if got.Result != want || !strings.Contains(got.Action+got.Warning, "-l "+labelTrial+"=mine") {
 				t.Errorf("%d: got %+v", code, got)
+			}
+		})
+	}
+}
+
+func TestAWorkspaceIsNotDeletedWhileKcpSchedulesIt(t *testing.T) {
+	for _, takes := range []time.Duration{5 * time.Second, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			all, began := parent{ownProvider: "mine"}, time.Now()
+			siteWithLostCreates(t, func(r *http.Request) answer {
+				if r.Method == http.MethodDelete && time.Since(began) < min(takes, cleanupTimeout) {
+					t.Errorf("it is deleted after %s", time.Since(began))
+				}
+				if r.Method == http.MethodGet && all[path.Base(r.URL.Path)] != "" && time.Since(began) < takes {
+					return ofKcp(200, fmt.Sprintf(`{"metadata":{"uid":%q,"labels":{%q:"mine"}},"status":{"phase":"Scheduling"}}`, ownProvider, labelTrial))
+				}
+				return all.answer(r)
+			}).cleanUp(t.Context())
+			if len(all) > 0 {
+				t.Errorf("%v is left", all)
 			}
 		})
 	}
