@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -23,6 +24,9 @@ func listBackups(dir string, args []string, out io.Writer) error {
 		return errors.New("--list needs --backup-dir, which the chart sets with backup.enabled")
 	}
 	files, err := backup.List(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("--backup-dir: %w; the server creates it with its first backup, a minute after its start", err)
+	}
 	if err != nil {
 		return fmt.Errorf("--backup-dir: %w", err)
 	}

@@ -2,6 +2,8 @@ package apiserver
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -32,5 +34,19 @@ func (o *Options) validateBackups() (problems []error) {
 	if o.BackupKeep < 1 {
 		problems = append(problems, fmt.Errorf("--backup-keep is %d, and must be at least 1", o.BackupKeep))
 	}
+	info, err := os.Stat(o.BackupDir)
+	if err == nil && !info.IsDir() {
+		problems = append(problems, fmt.Errorf("--backup-dir %s is not a directory", o.BackupDir))
+	}
+	if len(o.Etcd.Servers) == 0 && isWithin(o.BackupDir, o.Etcd.DataDir) {
+		problems = append(problems, fmt.Errorf("--backup-dir %s is in --data-dir, so the backups would be lost with the data", o.BackupDir))
+	}
 	return problems
+}
+
+func isWithin(path, dir string) bool {
+	path, pathErr := filepath.Abs(path)
+	dir, dirErr := filepath.Abs(dir)
+	relative, err := filepath.Rel(dir, path)
+	return pathErr == nil && dirErr == nil && err == nil && filepath.IsLocal(relative)
 }
