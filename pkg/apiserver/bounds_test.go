@@ -21,6 +21,8 @@ func startShared(t *testing.T) (*bed, *slowStorage) {
 	t.Helper()
 	b := start(t, func(o *apiserver.Options) {
 		o.Limits[budget.Reads], o.Limits[budget.ReadsPerConsumer], o.Limits[budget.WatchesPerConsumer] = 4, 1, 1
+		// A request holds a seat of the shard until it is refused, so a flood would race for both bounds.
+		o.Limits[budget.RequestsPerShard] = 10_000
 	})
 	slow := &slowStorage{mainStorage: mainStorage{b.store.Main}, entered: make(chan string, 1000), release: make(chan struct{})}
 	served := servedAs(export, b.store)
