@@ -69,8 +69,8 @@ func (r Request) endsBorrowing(live *unstructured.Unstructured) bool {
 
 // removeBorrowedMark updates an object that has consented. An apply would leave a mark that a restore of the host has written.
 func (w *work) removeBorrowedMark(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	options := w.writeOptions()
-	if options.DryRun || !w.request.endsBorrowing(live) {
+	options := w.scope.writeOptions()
+	if options.DryRun || !w.scope.request.endsBorrowing(live) {
 		return live, nil
 	}
 	owned := live.DeepCopy()
@@ -80,7 +80,7 @@ func (w *work) removeBorrowedMark(ctx context.Context, at plane.Plane, a attempt
 
 // lacksRequiredConsent says whether the administrator forbids the adoption. To take back a child after a restore is none.
 func (w *work) lacksRequiredConsent(a attempt) bool {
-	return w.composer.RequireAdoptionConsent && !engine.Marked(a.foreign) && w.request.borrows(a, a.foreign)
+	return w.scope.composer.RequireAdoptionConsent && !engine.Marked(a.foreign) && w.scope.request.borrows(a, a.foreign)
 }
 
 // borrowingWarnings is one warning about the objects that the dry runs have begun to borrow, if there are any.
@@ -96,5 +96,5 @@ func (w *work) borrowingWarnings(rows []v1alpha1.ComposedResource) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("adopted on the shared host without consent: %s. krop neither deletes such an object nor shows its logs "+
-		"until the host's administrator annotates it with %s", engine.Truncated(strings.Join(children, ", ")), w.request.consent())}
+		"until the host's administrator annotates it with %s", engine.Truncated(strings.Join(children, ", ")), w.scope.request.consent())}
 }

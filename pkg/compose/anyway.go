@@ -12,7 +12,7 @@ import (
 // markAnyway marks what krop would also do for the stored instance: revert what somebody else has changed, create what somebody has
 // deleted, follow an object that the instance reads.
 func (w *work) markAnyway(ctx context.Context, changed []compared) {
-	if !w.mode.isUpdate || len(changed) == 0 {
+	if !w.scope.mode.isUpdate || len(changed) == 0 {
 		return
 	}
 	anyway := map[child]compared{}
@@ -34,7 +34,7 @@ func (w *work) markAnyway(ctx context.Context, changed []compared) {
 
 // changesAnyway is what krop would do for the stored instance.
 func (w *work) changesAnyway(ctx context.Context) []compared {
-	stored, plan := w.trial(ctx, w.request.stored(), false)
+	stored, plan := w.trial(ctx, w.scope.request.stored(), false)
 	if stored == nil {
 		return nil // its inventory can't be read, which the caller has noticed
 	}

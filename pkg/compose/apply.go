@@ -41,7 +41,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 			w.handOverCreated(ctx, statuses)
 		}
 	}()
-	stored := w.request.Instance
+	stored := w.scope.request.Instance
 	if stored.GetDeletionTimestamp() != nil {
 		return &Result{Instance: stored.DeepCopy(), Plan: plan}, nil
 	}
@@ -146,20 +146,20 @@ func (w *work) conclude(ctx context.Context, plan *engine.Plan, stored *unstruct
 	// A revision counts even if no child was written for it. One that waits now must show a restore later.
 	w.counter = w.counterOfRevision()
 	result = &Result{Plan: plan, Seen: w.seen(), Again: again(plan)}
-	if missing := w.request.Unaccepted; len(missing) > 0 {
-		w.composer.record(w.request, events.Event{
-			Warning: true, Reason: v1alpha1.ReasonClaimNotAccepted, Message: DescribeUnaccepted(w.request.Program, missing),
+	if missing := w.scope.request.Unaccepted; len(missing) > 0 {
+		w.scope.composer.record(w.scope.request, events.Event{
+			Warning: true, Reason: v1alpha1.ReasonClaimNotAccepted, Message: DescribeUnaccepted(w.scope.request.Program, missing),
 		})
 	}
 	result.Warnings, result.Err = w.failures(ctx, plan)
 	rows := w.describeRows(plan)
 	diagnoser := w.diagnoser(plan)
-	result.Unready = workload.Instance{Key: w.request.instanceKey(), Host: w.request.hostKey(), Planes: w.composer.planes, Children: diagnoser.Unready(rows)}
-	result.Contested = len(w.composer.contests.Describe(w.request.Instance.GetUID(), rows)) > 0
+	result.Unready = workload.Instance{Key: w.scope.request.instanceKey(), Host: w.scope.request.hostKey(), Planes: w.scope.composer.planes, Children: diagnoser.Unready(rows)}
+	result.Contested = len(w.scope.composer.contests.Describe(w.scope.request.Instance.GetUID(), rows)) > 0
 	result.Instance, err = recordStatus(ctx, statuses, stored, w.status(plan, rows))
 	if err == nil {
-		w.composer.recordCauses(w.request, diagnoser, rows)
-		w.request.Instance = result.Instance // for its counter
+		w.scope.composer.recordCauses(w.scope.request, diagnoser, rows)
+		w.scope.request.Instance = result.Instance // for its counter
 		result.Err = cmp.Or(result.Err, w.endRuns(ctx, rows), w.markUnwritten(ctx, rows))
 	}
 	return result, err
@@ -192,22 +192,22 @@ func (w *work) failures(ctx context.Context, plan *engine.Plan) (warnings []stri
 	for i := range plan.Nodes {
 		if node := &plan.Nodes[i]; node.Err != nil && node.Err != plan.PipelineError && !w.isBlocked(node) {
 			warnings = append(warnings, node.Err.Error())
-			w.composer.record(w.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: node.Err.Error()})
+			w.scope.composer.record(w.scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: node.Err.Error()})
 			if first == nil && budget.IsBusy(node.Err) {
 				first = node.Err
 			}
 		}
 	}
 	for _, f := range w.failedForGood(plan) {
-		reason, awaitsClaim := v1alpha1.ReasonChildFailed, w.awaitsClaim(f.Key.Target, f.Err)
+		reason, awaitsClaim := v1alpha1.ReasonChildFailed, w.scope.awaitsClaim(f.Key.Target, f.Err)
 		if awaitsClaim {
 			reason = v1alpha1.ReasonClaimNotAccepted
 		}
-		failure := w.composer.tell(ctx, w.request, f, reason)
-		if !w.awaitsOthers(plan, f) { // preflight has warned of that
+		failure := w.scope.composer.tell(ctx, w.scope.request, f, reason)
+		if !w.scope.awaitsOthers(plan, f) { // preflight has warned of that
 			warnings = append(warnings, failure.Error())
 		}
-		if first == nil && (!awaitsClaim || w.isAccepted(f.Key.GroupResource)) { // krop is notified when a claim is accepted
+		if first == nil && (!awaitsClaim || w.scope.isAccepted(f.Key.GroupResource)) { // krop is notified when a claim is accepted
 			first = failure
 		}
 	}

@@ -44,23 +44,23 @@ type caching struct {
 // baseline is 0 if the work must not use the cache. No event corrects the answer to a dry run, a move ends by deleting, and a guarded
 // Secret is checked before and after each read.
 func (w *work) baseline() childcache.Moment {
-	origin := w.request.origin()
-	isGuarded := slices.ContainsFunc(w.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
-	if w.request.isLive || w.mode.isPreview || w.move != nil || isGuarded || origin.GetResourceVersion() == "" {
+	origin := w.scope.request.origin()
+	isGuarded := slices.ContainsFunc(w.scope.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
+	if w.scope.request.isLive || w.scope.mode.isPreview || w.scope.move != nil || isGuarded || origin.GetResourceVersion() == "" {
 		return 0
 	}
-	return w.composer.Cache.Since(origin)
+	return w.scope.composer.Cache.Since(origin)
 }
 
 // cachedSince is 0 if the work reads all live. So does one that decides whose external objects are: a client's write, a handover, or the
 // pass of an instance that shares one.
 func (w *work) cachedSince() childcache.Moment {
-	program := w.request.Program
+	program := w.scope.request.Program
 	isComposite := program.Pipeline != nil && program.Pipeline.Composite != nil
 	if !isComposite && !slices.ContainsFunc(program.Nodes, func(node engine.Node) bool { return node.Managed }) {
 		return w.caching.baseline
 	}
-	if w.mode.isWrite || w.takeover.Record() != nil || nameguard.SharesExternal(w.request.origin()) {
+	if w.scope.mode.isWrite || w.scope.takeover.Record() != nil || nameguard.SharesExternal(w.scope.request.origin()) {
 		return 0
 	}
 	return w.caching.baseline
@@ -69,7 +69,7 @@ func (w *work) cachedSince() childcache.Moment {
 // referenceSince is 0 if a node's object is read live. The export's watch doesn't cover what is read through another export, and it is
 // behind krop's own writes of children.
 func (w *work) referenceSince(node *engine.NodePlan) childcache.Moment {
-	if !w.caching.readsReferences || w.readerOf(node).Program != w.request.Program || w.children[node.Reference.Object()] != nil {
+	if !w.caching.readsReferences || w.scope.readerOf(node).Program != w.scope.request.Program || w.children[node.Reference.Object()] != nil {
 		return 0
 	}
 	return w.caching.baseline
@@ -81,7 +81,7 @@ func (w *work) firstPlan(ctx context.Context) (*work, *engine.Plan, error) {
 	w.caching = caching{baseline: w.baseline(), references: map[engine.ReferenceKey]lookup{}}
 	since := w.cachedSince()
 	// A client expects its write to see the object that it has changed just before.
-	w.caching.readsReferences = since != 0 && !w.mode.isWrite
+	w.caching.readsReferences = since != 0 && !w.scope.mode.isWrite
 	w.observe(ctx, since)
 	for {
 		plan := w.plan(ctx)
@@ -92,7 +92,7 @@ func (w *work) firstPlan(ctx context.Context) (*work, *engine.Plan, error) {
 		if !w.caching.wasLate {
 			return w, plan, nil
 		}
-		next, err := w.composer.begin(ctx, w.request, w.mode)
+		next, err := w.scope.composer.begin(ctx, w.scope.request, w.scope.mode)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -175,12 +175,12 @@ func isSameVersion(a, b *unstructured.Unstructured) bool {
 // functions, through a parent, or by a reference to a child.
 func (w *work) restsOnAll(plan *engine.Plan) bool {
 	demand := plan.Demands()
-	if w.suspectsRestore(w.request.Instance) || slices.ContainsFunc(w.rows, func(row v1alpha1.ComposedResource) bool {
+	if w.suspectsRestore(w.scope.request.Instance) || slices.ContainsFunc(w.rows, func(row v1alpha1.ComposedResource) bool {
 		return row.Name != "" && (fate.IsLeaving(row) || demand(row) != engine.Wanted)
 	}) {
 		return true
 	}
-	passesOn := w.request.Program.Pipeline != nil || IsNestedInstance(w.request.Instance)
+	passesOn := w.scope.request.Program.Pipeline != nil || IsNestedInstance(w.scope.request.Instance)
 	for reference := range w.references {
 		passesOn = passesOn || w.children[reference.ObjectKey] != nil
 	}
@@ -188,6 +188,6 @@ func (w *work) restsOnAll(plan *engine.Plan) bool {
 }
 
 func (w *work) changesStatus(plan *engine.Plan) bool {
-	next := w.request.Instance.DeepCopy()
-	return setStatus(next, w.status(plan, w.describeRows(plan))) != nil || !equality.Semantic.DeepEqual(next.Object["status"], w.request.Instance.Object["status"])
+	next := w.scope.request.Instance.DeepCopy()
+	return setStatus(next, w.status(plan, w.describeRows(plan))) != nil || !equality.Semantic.DeepEqual(next.Object["status"], w.scope.request.Instance.Object["status"])
 }

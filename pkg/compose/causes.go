@@ -19,8 +19,8 @@ import (
 
 // attributeToRevision notes the cause in the rows that the plan doesn't want, if the instance is just getting another revision.
 func (w *work) attributeToRevision(plan *engine.Plan) {
-	program := w.request.Program
-	if !w.movesRevision() {
+	program := w.scope.request.Program
+	if !w.scope.movesRevision() {
 		return
 	}
 	for i, row := range w.rows {
@@ -29,8 +29,8 @@ func (w *work) attributeToRevision(plan *engine.Plan) {
 		}
 		revision := fate.Revision{
 			After:          plan.DemandFor(row),
-			Allowed:        program.AllowDataLoss[row.ID] > max(w.revision, 1),
-			Preview:        w.mode.previewsEdit,
+			Allowed:        program.AllowDataLoss[row.ID] > max(w.scope.revision, 1),
+			Preview:        w.scope.mode.previewsEdit,
 			MayReplaceData: mayReplaceData(plan, row),
 		}
 		if row.Nested || revision.MayReplaceData {
@@ -41,15 +41,15 @@ func (w *work) attributeToRevision(plan *engine.Plan) {
 }
 
 // movesRevision says whether the instance gets another revision. One that names none has the first.
-func (w *work) movesRevision() bool {
-	to := w.request.Program.Revision
-	return to != w.revision && to != max(w.revision, 1)
+func (s *scope) movesRevision() bool {
+	to := s.request.Program.Revision
+	return to != s.revision && to != max(s.revision, 1)
 }
 
 // attributeToUpdate notes the cause in the rows that an update drops or changes. It also plans the instance as it was, with the same
 // objects: what that plan does too is not the update's doing.
 func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
-	if !w.mode.isUpdate {
+	if !w.scope.mode.isUpdate {
 		return
 	}
 	if !slices.ContainsFunc(w.rows, func(row v1alpha1.ComposedResource) bool { return row.Name != "" && mayLoseData(plan, row) }) {
@@ -65,7 +65,7 @@ func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 		}
 		state := w.child(row.Key())
 		update := fate.Update{
-			By: w.request.causeOfUpdate(), Before: earlier.DemandFor(row), After: plan.DemandFor(row),
+			By: w.scope.request.causeOfUpdate(), Before: earlier.DemandFor(row), After: plan.DemandFor(row),
 			Destructive: row.Nested || state.replaces, HashBefore: plannedHash(earlier, row), HashAfter: plannedHash(plan, row),
 		}
 		if state.live != nil {
@@ -118,10 +118,10 @@ func (r Request) causeOfUpdate() v1alpha1.Cause {
 }
 
 // withCause is the update of a nested instance with the annotation that says why it is made.
-func (w *work) withCause(a attempt) *unstructured.Unstructured {
+func (s *scope) withCause(a attempt) *unstructured.Unstructured {
 	cause := v1alpha1.CauseReferenceChanged
-	hasOtherRevision := w.mode.isUpdate && engine.RevisionOf(w.request.Before) != w.request.Program.Revision
-	if w.movesRevision() || hasOtherRevision || w.request.causeOfUpdate() == v1alpha1.CauseRevisionChanged {
+	hasOtherRevision := s.mode.isUpdate && engine.RevisionOf(s.request.Before) != s.request.Program.Revision
+	if s.movesRevision() || hasOtherRevision || s.request.causeOfUpdate() == v1alpha1.CauseRevisionChanged {
 		cause = v1alpha1.CauseRevisionChanged
 	}
 	update := a.child.Object.DeepCopy()
@@ -148,7 +148,7 @@ func plannedHash(plan *engine.Plan, row v1alpha1.ComposedResource) string {
 // planBefore plans the stored instance with the objects that the work has read. It dry-runs what krop would write anyway, since other
 // children may depend on that. It returns nil if the stored inventory can't be read.
 func (w *work) planBefore(ctx context.Context) *engine.Plan {
-	_, plan := w.trial(ctx, w.request.stored(), true)
+	_, plan := w.trial(ctx, w.scope.request.stored(), true)
 	return plan
 }
 

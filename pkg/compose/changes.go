@@ -22,7 +22,7 @@ const maxChangedBytes = 1 << 20
 func (w *work) changes(ctx context.Context, plan *engine.Plan, rows []v1alpha1.ComposedResource) *v1alpha1.Changes {
 	changed, unchanged := w.compare(plan, rows)
 	w.markAnyway(ctx, changed)
-	redact := w.request.Redact
+	redact := w.scope.request.Redact
 	if redact == nil {
 		redact = redacted
 	}
@@ -47,7 +47,7 @@ type compared struct {
 func (w *work) compare(plan *engine.Plan, rows []v1alpha1.ComposedResource) (changed []compared, unchanged int) {
 	c := changing{
 		work: w, plan: plan, wanted: map[v1alpha1.ObjectKey]engine.Child{}, replaced: map[string]v1alpha1.ComposedResource{},
-		after: map[v1alpha1.ObjectKey]*unstructured.Unstructured{}, secretive: secretive(w.request.Program),
+		after: map[v1alpha1.ObjectKey]*unstructured.Unstructured{}, secretive: secretive(w.scope.request.Program),
 	}
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
@@ -177,9 +177,9 @@ func (c *changing) written(child engine.Child, state *childState, change *v1alph
 		change.Action = v1alpha1.ActionReplace
 	case isTerminating(before):
 		change.Action, before, after = v1alpha1.ActionReplace, nil, child.Object
-	case c.otherWriterOf(state) != "" && c.request.changesContent(before, after, c.otherWriterOf(state)):
+	case c.otherWriterOf(state) != "" && c.scope.request.changesContent(before, after, c.otherWriterOf(state)):
 		change.Action = v1alpha1.ActionUpdate // its user has to see what a confirmation would do
-	case row == nil || !c.request.owns(*row, before):
+	case row == nil || !c.scope.request.owns(*row, before):
 		// What it was is not the instance's to tell.
 		change.Action, before, after = v1alpha1.ActionAdopt, nil, c.plan.Node(v1alpha1.NodeID(change.ID)).WithExternal(child.Object, nil)
 	default:
@@ -251,7 +251,7 @@ func (c *changing) unmarked(object *unstructured.Unstructured) *unstructured.Uns
 	if object == nil {
 		return nil
 	}
-	out := engine.Unmarked(object, c.request.Instance.GetUID())
+	out := engine.Unmarked(object, c.scope.request.Instance.GetUID())
 	if _, isProduced := out.GetAnnotations()[v1alpha1.AnnotationProducedKey]; isProduced {
 		unstructured.RemoveNestedField(out.Object, "metadata", "annotations", v1alpha1.AnnotationProducedKey)
 		unstructured.RemoveNestedField(out.Object, "metadata", "labels", v1alpha1.LabelComposite)

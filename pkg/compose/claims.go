@@ -23,27 +23,27 @@ func DescribeUnaccepted(program *engine.Program, claims []v1alpha1.PermissionCla
 
 // awaitsClaim says whether a child of a stored instance can't be reached because the consumer has revoked a claim, or never
 // accepted it. The child is left as it is until the claim is accepted.
-func (w *work) awaitsClaim(target v1alpha1.Target, err error) bool {
+func (s *scope) awaitsClaim(target v1alpha1.Target, err error) bool {
 	_, denied := plane.DeniedBy(err)
-	return denied && target == v1alpha1.TargetConsumer && w.mode.awaitsClaims
+	return denied && target == v1alpha1.TargetConsumer && s.mode.awaitsClaims
 }
 
 // isAccepted says whether krop has seen the consumer accept the claim on a resource. kcp's authorizer may learn of that later, and no
 // event says when.
-func (w *work) isAccepted(resource schema.GroupResource) bool {
-	claims := slices.DeleteFunc(claimscope.Needs(w.request.Program), func(claim v1alpha1.PermissionClaim) bool { return claim.GroupResource() != resource })
-	if w.composer.consumers == nil || len(claims) == 0 {
+func (s *scope) isAccepted(resource schema.GroupResource) bool {
+	claims := slices.DeleteFunc(claimscope.Needs(s.request.Program), func(claim v1alpha1.PermissionClaim) bool { return claim.GroupResource() != resource })
+	if s.composer.consumers == nil || len(claims) == 0 {
 		return false
 	}
-	missing, known := w.composer.consumers.Unaccepted(w.request.Program.Export, w.request.Consumer, claims)
+	missing, known := s.composer.consumers.Unaccepted(s.request.Program.Export, s.request.Consumer, claims)
 	return known && len(missing) == 0
 }
 
 // unaccepted returns the resources that krop can't create in the consumer's workspace, since the consumer has not accepted a claim.
 // For a new instance, it asks kcp again, since krop would reject the instance.
-func (w *work) unaccepted(ctx context.Context) sets.Set[schema.GroupResource] {
-	consumers, export, creating := w.composer.consumers, w.request.Program.Export, []v1alpha1.PermissionClaim{}
-	for _, claim := range w.request.Program.Claims {
+func (s *scope) unaccepted(ctx context.Context) sets.Set[schema.GroupResource] {
+	consumers, export, creating := s.composer.consumers, s.request.Program.Export, []v1alpha1.PermissionClaim{}
+	for _, claim := range s.request.Program.Claims {
 		if slices.Contains(claim.Verbs, "create") {
 			creating = append(creating, v1alpha1.PermissionClaim{Group: claim.Group, Resource: claim.Resource, Verbs: []string{"create"}})
 		}
@@ -51,10 +51,10 @@ func (w *work) unaccepted(ctx context.Context) sets.Set[schema.GroupResource] {
 	var missing []v1alpha1.PermissionClaim
 	switch {
 	case consumers == nil || len(creating) == 0:
-	case w.mode.awaitsClaims:
-		missing, _ = consumers.Unaccepted(export, w.request.Consumer, creating)
+	case s.mode.awaitsClaims:
+		missing, _ = consumers.Unaccepted(export, s.request.Consumer, creating)
 	default:
-		missing = consumers.ConfirmUnaccepted(ctx, export, w.request.Consumer, creating)
+		missing = consumers.ConfirmUnaccepted(ctx, export, s.request.Consumer, creating)
 	}
 	resources := sets.New[schema.GroupResource]()
 	for _, claim := range missing {
@@ -79,7 +79,7 @@ func (w *work) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings 
 	if len(pending) == 0 {
 		return nil
 	}
-	unaccepted := w.unaccepted(ctx)
+	unaccepted := w.scope.unaccepted(ctx)
 	for _, node := range pending {
 		if resource := node.GVR.GroupResource(); unaccepted.Has(resource) {
 			findings = append(findings, rejection.Finding{Node: node, Key: v1alpha1.ObjectKey{Target: node.Target, GroupResource: resource}, Err: denied(resource)})
@@ -90,10 +90,10 @@ func (w *work) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings 
 
 // denyNew finds the new children of a stored instance that can't be created, since the consumer has not accepted the claim for them.
 func (w *work) denyNew(ctx context.Context, plan *engine.Plan) {
-	if !w.mode.awaitsClaims {
+	if !w.scope.mode.awaitsClaims {
 		return // preflight has done it
 	}
-	unaccepted := w.unaccepted(ctx)
+	unaccepted := w.scope.unaccepted(ctx)
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
 			state := w.child(child.Key)
@@ -108,7 +108,7 @@ func (w *work) denyNew(ctx context.Context, plan *engine.Plan) {
 // child may exist. Then the deletion of the instance would wait for the claim.
 func (w *work) withoutDenied(rows []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
 	for i := range rows {
-		if key := rows[i].Key(); w.row(key) == nil && w.awaitsClaim(key.Target, w.child(key).err) {
+		if key := rows[i].Key(); w.row(key) == nil && w.scope.awaitsClaim(key.Target, w.child(key).err) {
 			rows[i].Namespace, rows[i].Name = "", ""
 		}
 	}

@@ -11,8 +11,8 @@ import (
 
 // readerOf is the request with whose claims a node reads. The Secret of a nested instance is read through that one's export, which has
 // the same provider. So the parent needs no claim on all of the consumer's Secrets.
-func (w *work) readerOf(node *engine.NodePlan) Request {
-	request := w.request
+func (s *scope) readerOf(node *engine.NodePlan) Request {
+	request := s.request
 	if node.Origin.Name != "" && node.GVR.GroupResource() == corev1.Resource("secrets") {
 		request.Program = &engine.Program{Export: node.Origin}
 	}

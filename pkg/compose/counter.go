@@ -45,7 +45,7 @@ func (r Request) withCounter(child, live *unstructured.Unstructured, counter int
 func (w *work) newestCounter() (newest int64) {
 	for _, state := range w.children {
 		if state.live != nil {
-			newest = max(newest, deletion.CounterOn(state.live, w.request.Instance.GetUID()))
+			newest = max(newest, deletion.CounterOn(state.live, w.scope.request.Instance.GetUID()))
 		}
 	}
 	return newest
@@ -77,7 +77,7 @@ func (r Request) notingPauseOnData(edit childEdit) childEdit {
 
 // counterOfRevision is the counter for the next children. It grows once if they are written for another revision.
 func (w *work) counterOfRevision() int64 {
-	if !w.movesRevision() || w.counter != deletion.CounterOf(w.request.Instance) {
+	if !w.scope.movesRevision() || w.counter != deletion.CounterOf(w.scope.request.Instance) {
 		return w.counter
 	}
 	return w.counter + 1
@@ -91,8 +91,8 @@ func (w *work) recordCounter(ctx context.Context, counter int64, stored *unstruc
 	}
 	w.counter, composition.Counter, composition.Hold = counter, counter, ""
 	composition.WorkloadChanged = w.workloadChanged
-	if w.movesRevision() {
-		composition.PendingRevision = w.request.Program.Revision
+	if w.scope.movesRevision() {
+		composition.PendingRevision = w.scope.request.Program.Revision
 	}
 	return recordComposition(ctx, statuses, stored, composition)
 }

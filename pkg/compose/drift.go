@@ -32,7 +32,7 @@ func (w *work) driftOf(a attempt, object *unstructured.Unstructured) engine.Drif
 	if a.node.Composed {
 		desired = composite.WithResolved(desired, object)
 	}
-	return engine.DriftOf(a.node.WithExternal(desired, nil), object, w.writeOptions().FieldManager)
+	return engine.DriftOf(a.node.WithExternal(desired, nil), object, w.scope.writeOptions().FieldManager)
 }
 
 // comparedObjects are not changed in place: each plan, read and write makes new ones.
@@ -58,15 +58,15 @@ func (w *work) isUpToDate(a attempt) bool {
 	if drift.Hash == "" {
 		return true
 	}
-	_, known := w.composer.normalized.Get(normalized{live.GetUID(), a.hash(), drift.Hash})
+	_, known := w.scope.composer.normalized.Get(normalized{live.GetUID(), a.hash(), drift.Hash})
 	return known
 }
 
 // isOutdated says whether an existing child has to be written, whatever others have done to it.
 func (w *work) isOutdated(a attempt) bool {
 	live := a.child.Observed
-	return a.hash() != hashOf(live) || a.node.LacksGenerated(live) || a.losesOwner() || a.ownedExternal(live) != nil || w.request.endsBorrowing(live) ||
-		a.node.WithLeftoverKeys(a.child.Object, live, w.writeOptions().FieldManager) != nil
+	return a.hash() != hashOf(live) || a.node.LacksGenerated(live) || a.losesOwner() || a.ownedExternal(live) != nil || w.scope.request.endsBorrowing(live) ||
+		a.node.WithLeftoverKeys(a.child.Object, live, w.scope.writeOptions().FieldManager) != nil
 }
 
 // noteNormalized remembers the drift of an object that the API server has answered a write with. krop's own answer may already have a
@@ -74,7 +74,7 @@ func (w *work) isOutdated(a attempt) bool {
 func (w *work) noteNormalized(a attempt, answer *unstructured.Unstructured) {
 	drift, before := w.driftOf(a, answer), a.child.Observed
 	if drift.Hash != "" && (!engine.IsNested(answer) || before != nil && w.driftOf(a, before).Hash == drift.Hash) {
-		w.composer.normalized.Add(normalized{answer.GetUID(), a.hash(), drift.Hash}, struct{}{}, normalizedMemory)
+		w.scope.composer.normalized.Add(normalized{answer.GetUID(), a.hash(), drift.Hash}, struct{}{}, normalizedMemory)
 	}
 }
 
@@ -82,7 +82,7 @@ func (w *work) noteNormalized(a attempt, answer *unstructured.Unstructured) {
 // fields, even if it changes no value.
 func (w *work) isOnlyNormalized(ctx context.Context, at plane.Plane, a attempt) bool {
 	live := a.child.Observed
-	if w.mode.checksOnly || live == nil || w.isOutdated(a) || !hasSameMarks(live, a.child.Object) {
+	if w.scope.mode.checksOnly || live == nil || w.isOutdated(a) || !hasSameMarks(live, a.child.Object) {
 		return false
 	}
 	drift := w.driftOf(a, live)

@@ -92,7 +92,7 @@ const sampleName = "krop-sample"
 // would be in its own. An error that may come from the other namespace, such as a quota or a policy, proves nothing: then the
 // dry run counts as skipped.
 func (w *work) checkElsewhere(ctx context.Context, a attempt) (*unstructured.Unstructured, error) {
-	at, err := w.plane(ctx, a.child.Key.Target)
+	at, err := w.scope.plane(ctx, a.child.Key.Target)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func (w *work) checkElsewhere(ctx context.Context, a attempt) (*unstructured.Uns
 	var answer *unstructured.Unstructured
 	for _, name := range []string{a.child.Key.Name, sampleName} { // another object may have the first name there
 		object.SetName(name)
-		if answer, err = at.Create(ctx, a.node.GVR, object, w.createOptions(a.node.Node)); !apierrors.IsAlreadyExists(err) {
+		if answer, err = at.Create(ctx, a.node.GVR, object, w.scope.createOptions(a.node.Node)); !apierrors.IsAlreadyExists(err) {
 			break
 		}
 	}
@@ -119,7 +119,7 @@ func (w *work) checkElsewhere(ctx context.Context, a attempt) (*unstructured.Uns
 
 // existingNamespace is the instance's own if it is on the plane, or the one that every API server has.
 func (w *work) existingNamespace(target v1alpha1.Target) string {
-	if own := w.request.Instance.GetNamespace(); own != "" && target == v1alpha1.TargetConsumer {
+	if own := w.scope.request.Instance.GetNamespace(); own != "" && target == v1alpha1.TargetConsumer {
 		return own
 	}
 	return metav1.NamespaceDefault
@@ -141,7 +141,7 @@ func isInvalidAnywhere(err error) bool {
 
 // isOffered says whether the API takes its fields from the node's kind. The operator's webhook is then a part of the API's rules.
 func (w *work) isOffered(node *engine.NodePlan) bool {
-	api := w.request.Program.Schema
+	api := w.scope.request.Program.Schema
 	return api != nil && api.From != nil && api.From.Resource == string(node.ID)
 }
 

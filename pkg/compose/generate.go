@@ -25,7 +25,7 @@ func drawValue(key engine.GeneratedKey) string {
 // replicas draw, one fails, reads the Secret, and keeps the other's values.
 func (w *work) withGenerated(a attempt, live *unstructured.Unstructured) attempt {
 	draw := drawValue
-	if w.mode.checksOnly {
+	if w.scope.mode.checksOnly {
 		draw = engine.GeneratedKey.Placeholder
 	}
 	a.child.Object = a.node.WithGenerated(a.child.Object, live, draw)

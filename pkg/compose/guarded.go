@@ -20,7 +20,7 @@ func (s *childState) refuse(err error) { s.err, s.rejected = err, "" }
 // guardNames keeps the instance from names of other consumers, and reserves its own unless dryRun is set. Children that name a
 // taken one fail. It returns true if the plan has, or would read, such a Secret: then it must be dropped, and the next one lacks it.
 func (w *work) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool) (isOutdated bool) {
-	if w.composer.Reservations == nil {
+	if w.scope.composer.Reservations == nil {
 		return false
 	}
 	for _, state := range w.children {
@@ -28,7 +28,7 @@ func (w *work) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool) (
 			state.err = nil // this plan may have another name
 		}
 	}
-	guard := nameguard.Guard{Store: w.composer.Reservations, PlaneOf: w.plane, Instance: w.request.subject(), Plan: plan, DryRun: dryRun, Memory: &w.checkedNames}
+	guard := nameguard.Guard{Store: w.scope.composer.Reservations, PlaneOf: w.scope.plane, Instance: w.scope.request.subject(), Plan: plan, DryRun: dryRun, Memory: &w.checkedNames}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		for _, key := range node.GuardedSecrets {
@@ -37,7 +37,7 @@ func (w *work) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool) (
 				w.child(child).refuse(err)
 			}
 			if err != nil && node.Reference != nil && node.Reference.Object() == key && node.Unreadable == "" {
-				reason := w.composer.report(ctx, w.request, rejection.Finding{Node: node, Key: key, Err: err}).Message
+				reason := w.scope.composer.report(ctx, w.scope.request, rejection.Finding{Node: node, Key: key, Err: err}).Message
 				w.references[node.Reference.Key()], w.unreadable[node.Reference.Key()] = engine.ReadResult{Failure: reason}, err
 				isOutdated = true
 			}
@@ -55,12 +55,12 @@ func (w *work) guardChildren(ctx context.Context, guard nameguard.Guard) (isOutd
 		return false
 	}
 	// A name that a child has is never refused. The resync reads children live, and finds those who have begun to share it.
-	if !nameguard.SharesExternal(w.request.origin()) {
+	if !nameguard.SharesExternal(w.scope.request.origin()) {
 		guard.Resting = w.cached()
 	}
-	guard.Passed, guard.Since = w.composer.passed, w.caching.baseline
+	guard.Passed, guard.Since = w.scope.composer.passed, w.caching.baseline
 	// A client's write has reserved its names in Preflight, after it had confirmed their inputs.
-	guard.IsUnconfirmed = !w.mode.checksOnly && !w.mode.isWrite && len(w.unconfirmed()) > 0
+	guard.IsUnconfirmed = !w.scope.mode.checksOnly && !w.scope.mode.isWrite && len(w.unconfirmed()) > 0
 	for i := range guard.Plan.Nodes {
 		node := &guard.Plan.Nodes[i]
 		if !guard.Covers(node) {
@@ -69,7 +69,7 @@ func (w *work) guardChildren(ctx context.Context, guard nameguard.Guard) (isOutd
 		for _, child := range node.Children {
 			isOutdated = w.guardChild(ctx, guard, node, child) || isOutdated
 			// A request that has lost a race for one name must not take the next from the winner.
-			if w.mode.checksOnly && nameguard.IsRefusal(w.child(child.Key).err) {
+			if w.scope.mode.checksOnly && nameguard.IsRefusal(w.child(child.Key).err) {
 				guard.DryRun = true
 			}
 		}
@@ -99,7 +99,7 @@ func (w *work) guardChild(ctx context.Context, guard nameguard.Guard, node *engi
 	}
 	state.refuse(err)
 	if state.live == nil && !plane.IsTransient(err) { // otherwise only a write finds an object to adopt or to take back
-		if found := w.read(ctx, reading{key: child.Key, gvr: node.GVR}); found.err == nil {
+		if found := w.scope.read(ctx, reading{key: child.Key, gvr: node.GVR}); found.err == nil {
 			w.recordRead(found)
 			return true
 		}
@@ -109,8 +109,8 @@ func (w *work) guardChild(ctx context.Context, guard nameguard.Guard, node *engi
 
 // reserveNames reserves the names of a write that has no findings. It returns the findings as they are then.
 func (w *work) reserveNames(ctx context.Context, plan *engine.Plan, findings []rejection.Finding) []rejection.Finding {
-	isGuarded := !w.checkedNames.IsEmpty() || slices.ContainsFunc(w.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
-	if !isGuarded || !w.mode.isWrite || w.mode.isPreview || len(findings) > 0 {
+	isGuarded := !w.checkedNames.IsEmpty() || slices.ContainsFunc(w.scope.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
+	if !isGuarded || !w.scope.mode.isWrite || w.scope.mode.isPreview || len(findings) > 0 {
 		return findings
 	}
 	w.guardNames(ctx, plan, false)
@@ -120,5 +120,5 @@ func (w *work) reserveNames(ctx context.Context, plan *engine.Plan, findings []r
 // onlyReadsTaken says that a finding is no reason to reject an update. The name may come from the status of a child, and then only
 // changes after the update.
 func (w *work) onlyReadsTaken(f rejection.Finding) bool {
-	return w.mode.awaitsClaims && f.Node.External && errors.Is(f.Err, reservation.ErrTaken)
+	return w.scope.mode.awaitsClaims && f.Node.External && errors.Is(f.Err, reservation.ErrTaken)
 }

@@ -19,9 +19,9 @@ const statusRounds = maxChanges - 1
 
 // beginTakeover only fails for a create, which must not be stored with the wrong identity. Otherwise, the pipeline fails.
 func (w *work) beginTakeover(ctx context.Context, stored v1alpha1.Composition) error {
-	w.takeover.Identity = stored.Composite
-	isNew := w.mode.checksOnly && w.mode.isCreate && stored.ObservedGeneration == 0 && stored.Composite == nil
-	if pipeline := w.request.Program.Pipeline; pipeline == nil || pipeline.Composite == nil {
+	w.scope.takeover.Identity = stored.Composite
+	isNew := w.scope.mode.checksOnly && w.scope.mode.isCreate && stored.ObservedGeneration == 0 && stored.Composite == nil
+	if pipeline := w.scope.request.Program.Pipeline; pipeline == nil || pipeline.Composite == nil {
 		return nil
 	}
 	if !isNew && stored.Composite == nil {
@@ -32,11 +32,11 @@ func (w *work) beginTakeover(ctx context.Context, stored v1alpha1.Composition) e
 		return nil
 	}
 	if !engine.IsPipelineError(err) {
-		logger(ctx, w.request).Info("handover can't be read", "err", engine.Truncated(err.Error()))
+		logger(ctx, w.scope.request).Info("handover can't be read", "err", engine.Truncated(err.Error()))
 		err = &engine.UnavailableError{Message: "krop can't find out now whether the provider has resources for this instance; its log has the details", Cause: err}
 	}
 	if isNew {
-		return reject(w.request, []rejection.Finding{{Err: err}})
+		return reject(w.scope.request, []rejection.Finding{{Err: err}})
 	}
 	w.stop(err)
 	return nil
@@ -44,24 +44,24 @@ func (w *work) beginTakeover(ctx context.Context, stored v1alpha1.Composition) e
 
 // observeHanded reads the waiting objects. A new instance also gets the identity and the status of their composite.
 func (w *work) observeHanded(ctx context.Context, isNew bool) error {
-	candidates, err := w.takeover.Read(ctx, w.composer.planes, w.request.subject(), w.rows)
+	candidates, err := w.scope.takeover.Read(ctx, w.scope.composer.planes, w.scope.request.subject(), w.rows)
 	for _, candidate := range candidates {
 		w.recordRead(reading{key: candidate.Child, object: candidate.Object})
 		try := w.attemptOf(&engine.NodePlan{Node: candidate.Node}, engine.Child{Key: candidate.Child})
 		if try.foreign == nil || w.isAvailable(try) {
-			w.takeover.Show(candidate)
+			w.scope.takeover.Show(candidate)
 		}
 	}
-	record := w.takeover.Record()
+	record := w.scope.takeover.Record()
 	if err != nil || record == nil || !isNew {
 		return err
 	}
-	instance, err := w.takeover.BecomeComposite(w.request.Instance)
+	instance, err := w.scope.takeover.BecomeComposite(w.scope.request.Instance)
 	if err != nil {
 		return err
 	}
 	presetStatus(instance, record.Status)
-	w.request.Instance, w.calls.statusRounds = instance, statusRounds
+	w.scope.request.Instance, w.calls.statusRounds = instance, statusRounds
 	return nil
 }
 
@@ -82,7 +82,7 @@ func (w *work) refreshStatus(plan *engine.Plan) bool {
 		return false
 	}
 	w.calls.statusRounds--
-	presetStatus(w.request.Instance, plan.Status)
+	presetStatus(w.scope.request.Instance, plan.Status)
 	return true
 }
 
@@ -91,7 +91,7 @@ func (w *work) stopsForHanded(plan *engine.Plan) bool {
 	if w.calls.stopped != nil {
 		return false
 	}
-	err := w.takeover.CheckAnswer(plan)
+	err := w.scope.takeover.CheckAnswer(plan)
 	if err != nil {
 		w.stop(err)
 	}
@@ -100,18 +100,18 @@ func (w *work) stopsForHanded(plan *engine.Plan) bool {
 
 // nestedFirst holds back other writes until the nested composites are instances. Before that, functions lack their connection details.
 func (w *work) nestedFirst(next []attempt) []attempt {
-	isWaiting := func(a attempt) bool { return w.takeover.IsWaiting(a.child) }
+	isWaiting := func(a attempt) bool { return w.scope.takeover.IsWaiting(a.child) }
 	isNested := func(a attempt) bool { return isWaiting(a) && a.child.Key.Target != v1alpha1.TargetHost }
 	hasFailed := func(key v1alpha1.ObjectKey) bool {
 		state := w.children[key]
 		return state != nil && state.err != nil && w.observed[key] == nil
 	}
 	switch {
-	case w.mode.checksOnly:
+	case w.scope.mode.checksOnly:
 		return next
 	case slices.ContainsFunc(next, isNested):
 		return slices.DeleteFunc(next, func(a attempt) bool { return !isNested(a) })
-	case slices.ContainsFunc(w.takeover.WaitingNested(), hasFailed): // new children go on, since it may need one of them
+	case slices.ContainsFunc(w.scope.takeover.WaitingNested(), hasFailed): // new children go on, since it may need one of them
 		return slices.DeleteFunc(next, isWaiting)
 	default:
 		return next
@@ -120,7 +120,7 @@ func (w *work) nestedFirst(next []attempt) []attempt {
 
 // withInherited is the existing object as an apply has to see it.
 func (w *work) withInherited(a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	if w.takeover.Identity == nil || a.child.Key.Target != v1alpha1.TargetHost || !isReleased(live) {
+	if w.scope.takeover.Identity == nil || a.child.Key.Target != v1alpha1.TargetHost || !isReleased(live) {
 		return live, nil
 	}
 	return composite.WithInheritedFields(live)

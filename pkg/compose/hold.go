@@ -48,7 +48,7 @@ func (w *work) suspectsRestore(stored *unstructured.Unstructured) bool {
 
 // findHold takes the last plan of a dry run. It returns nil if the children may follow it.
 func (w *work) findHold(ctx context.Context, plan *engine.Plan) *hold {
-	instance := w.request.Instance
+	instance := w.scope.request.Instance
 	w.findRenamedOfNamesake(ctx, plan)
 	if !w.suspectsRestore(instance) {
 		return nil
@@ -83,7 +83,7 @@ func (w *work) holdToken() string {
 	if writer := w.otherWriter(); writer != "" {
 		return tokenOf(string(writer))
 	}
-	return w.request.holdToken(w.newestCounter())
+	return w.scope.request.holdToken(w.newestCounter())
 }
 
 func (r Request) holdToken(newest int64) string {
@@ -93,7 +93,7 @@ func (r Request) holdToken(newest int64) string {
 // turnsBack says whether following the plan would change a child that may be newer than the instance. planned is nil if the plan lacks it.
 func (w *work) turnsBack(state *childState, planned *attempt) bool {
 	live := state.live
-	if live != nil && w.request.isOlderThan(live) {
+	if live != nil && w.scope.request.isOlderThan(live) {
 		wasLeft := hashOf(live) == "" // by a release, a move or markLeft
 		return planned == nil || wasLeft || !keepsSafeguards(planned.child.Object, live) || w.mayChangeContent(state, *planned)
 	}
@@ -115,7 +115,7 @@ func (w *work) mayChangeContent(state *childState, planned attempt) bool {
 	if tried == nil || state.err != nil || state.skipped != nil || !w.isSettled(state, planned) {
 		return true
 	}
-	return w.request.changesContent(state.live, tried, cmp.Or(w.otherWriterOf(state), w.request.Instance.GetUID()))
+	return w.scope.request.changesContent(state.live, tried, cmp.Or(w.otherWriterOf(state), w.scope.request.Instance.GetUID()))
 }
 
 // keepsSafeguards says whether a child would keep its protection, its policy and its mark of data.
@@ -131,7 +131,7 @@ func keepsSafeguards(planned, live *unstructured.Unstructured) bool {
 // holdOrContinue stores a hold, or else a counter that no child exceeds. If the instance only seems old because another replica has just
 // changed it, both fail with a Conflict.
 func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, *Result, error) {
-	request := w.request
+	request := w.scope.request
 	request.Instance = stored
 	composition, err := engine.CompositionOf(stored)
 	if err != nil {
@@ -150,19 +150,19 @@ func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstruct
 	}
 	result := &Result{Plan: plan, Seen: w.seen(), Warnings: []string{held.message()}, Again: again(plan)}
 	if failed := trial.failedChildren(plan); len(failed) > 0 { // no event comes when a plane is back
-		result.Err = w.composer.report(ctx, request, failed[0])
+		result.Err = w.scope.composer.report(ctx, request, failed[0])
 	}
 	if result.Instance, err = recordStatus(ctx, statuses, stored, held.status(request, composition)); err != nil {
 		return nil, nil, err
 	}
 	request.Instance = result.Instance // with the hold
-	result.Err = cmp.Or(result.Err, w.composer.followBindings(ctx, request, w.rows))
+	result.Err = cmp.Or(result.Err, w.scope.composer.followBindings(ctx, request, w.rows))
 	if held.ofOtherWriter {
 		result.Again = cmp.Or(result.Again, otherWriterRecheck)
 	}
 	if composition.Hold == "" {
 		logger(ctx, request).Info("instance is held, since it is older than its children")
-		w.composer.record(request, events.Event{Warning: true, Reason: v1alpha1.ReasonHeld, Message: held.message()})
+		w.scope.composer.record(request, events.Event{Warning: true, Reason: v1alpha1.ReasonHeld, Message: held.message()})
 	}
 	return result.Instance, result, nil
 }
@@ -178,7 +178,7 @@ func (w *work) admitHeld(result *Result, rows []v1alpha1.ComposedResource, held 
 	}
 	copyCauses(composition.Resources, rows)
 	result.Warnings = append(result.Warnings, held.message())
-	return result, setStatus(result.Instance, held.status(w.request, composition))
+	return result, setStatus(result.Instance, held.status(w.scope.request, composition))
 }
 
 // asUnwritten takes the results of dry runs out of rows.

@@ -36,20 +36,20 @@ func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstruct
 	if err := w.prepareNamespace(ctx, a.child.Key); err != nil {
 		return nil, err
 	}
-	created, err := at.Create(ctx, a.node.GVR, a.child.Object, w.createOptions(a.node.Node))
+	created, err := at.Create(ctx, a.node.GVR, a.child.Object, w.scope.createOptions(a.node.Node))
 	if errors.Is(err, claimscope.ErrHidden) {
 		return nil, hiddenObject()
 	}
-	if w.mode.checksOnly || !a.node.Isolated || !lacksNamespace(err) || !engine.IsIsolatedNamespace(a.child.Key.Namespace) { // a takeover leaves children outside
+	if w.scope.mode.checksOnly || !a.node.Isolated || !lacksNamespace(err) || !engine.IsIsolatedNamespace(a.child.Key.Namespace) { // a takeover leaves children outside
 		return created, err
 	}
-	if !w.setup.IsEmpty(w.request.subject()) { // the namespace has gone since it was set up
+	if !w.setup.IsEmpty(w.scope.request.subject()) { // the namespace has gone since it was set up
 		return nil, err
 	}
-	if err := namespacesetup.Create(ctx, w.request.subject(), at, a.child.Key.Namespace); err != nil {
+	if err := namespacesetup.Create(ctx, w.scope.request.subject(), at, a.child.Key.Namespace); err != nil {
 		return nil, err
 	}
-	return at.Create(ctx, a.node.GVR, a.child.Object, w.createOptions(a.node.Node))
+	return at.Create(ctx, a.node.GVR, a.child.Object, w.scope.createOptions(a.node.Node))
 }
 
 // prepareNamespace sets up the isolated namespace of a new child. Of dry runs, only that of a move looks at the namespace.
@@ -57,10 +57,10 @@ func (w *work) prepareNamespace(ctx context.Context, child v1alpha1.ObjectKey) e
 	switch name := namespacesetup.NamespaceOf(child); {
 	case name == "":
 		return nil
-	case !w.mode.checksOnly:
-		return w.setup.Write(ctx, w.request.subject(), name)
-	case w.move != nil:
-		return w.setup.CheckNames(ctx, w.request.subject(), name)
+	case !w.scope.mode.checksOnly:
+		return w.setup.Write(ctx, w.scope.request.subject(), name)
+	case w.scope.move != nil:
+		return w.setup.CheckNames(ctx, w.scope.request.subject(), name)
 	default:
 		return nil
 	}
@@ -72,12 +72,12 @@ func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (las
 	lacksSecret := slices.ContainsFunc(plan.Connections, func(node engine.NodePlan) bool {
 		return node.Reference != nil && len(w.references[node.Reference.Key()].Objects) == 0
 	})
-	isResting := w.request.Program.Pipeline != nil && len(w.cached()) > 0 && !lacksSecret
-	if isResting && w.setup.IsEmpty(w.request.subject()) {
+	isResting := w.scope.request.Program.Pipeline != nil && len(w.cached()) > 0 && !lacksSecret
+	if isResting && w.setup.IsEmpty(w.scope.request.subject()) {
 		return nil
 	}
-	for _, failure := range w.setup.Ensure(ctx, w.request.subject(), plan, w.move != nil) {
-		w.composer.record(w.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: failure.Error()})
+	for _, failure := range w.setup.Ensure(ctx, w.scope.request.subject(), plan, w.scope.move != nil) {
+		w.scope.composer.record(w.scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: failure.Error()})
 		last = failure
 	}
 	return last
@@ -85,7 +85,7 @@ func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (las
 
 // protectSetup keeps children from overwriting the labels and objects of an isolated namespace.
 func (w *work) protectSetup(plan *engine.Plan) {
-	for _, key := range w.setup.Protect(w.request.subject(), plan) {
+	for _, key := range w.setup.Protect(w.scope.request.subject(), plan) {
 		if state := w.child(key); state.err == nil {
 			state.err = rejection.ErrNameOfSetup
 		}

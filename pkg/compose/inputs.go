@@ -22,7 +22,7 @@ func (w *work) inputsOf(plan *engine.Plan) sets.Set[v1alpha1.ObjectKey] {
 	if len(w.unsettled) == 0 {
 		return nil
 	}
-	fields := optional.Or[optional.ChangedInputs](w.request.Program.Graph.Start(w.request.Instance), nil)
+	fields := optional.Or[optional.ChangedInputs](w.scope.request.Program.Graph.Start(w.scope.request.Instance), nil)
 	now, later := sets.New[v1alpha1.NodeID](), sets.New[v1alpha1.NodeID]()
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]

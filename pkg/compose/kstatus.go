@@ -73,7 +73,7 @@ func (w *work) isStalled(plan *engine.Plan, rows []v1alpha1.ComposedResource) bo
 			failures = append(failures, rejection.Finding{Err: failure})
 		}
 	}
-	return slices.ContainsFunc(failures, func(f rejection.Finding) bool { return isLasting(w.request, f) && !w.awaitsOthers(plan, f) })
+	return slices.ContainsFunc(failures, func(f rejection.Finding) bool { return isLasting(w.scope.request, f) && !w.scope.awaitsOthers(plan, f) })
 }
 
 // isLasting is false for outages, and for what often follows a moment later: rights, quotas, namespaces and kinds.

@@ -27,11 +27,11 @@ func (w *work) markLeft(ctx context.Context, plan *engine.Plan, next []attempt) 
 	replaced := slices.DeleteFunc(named(engine.Rows(plan, w.rows)), func(row v1alpha1.ComposedResource) bool {
 		return !mayStayAsOrphan(row) || !created.Has(place(row.Key()))
 	})
-	return w.composer.editAll(ctx, w.request, replaced, func(_ v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
-		if isTerminating(live) || hashOf(live) == "" || deletion.CounterOn(live, w.request.Instance.GetUID()) > w.counter {
+	return w.scope.composer.editAll(ctx, w.scope.request, replaced, func(_ v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+		if isTerminating(live) || hashOf(live) == "" || deletion.CounterOn(live, w.scope.request.Instance.GetUID()) > w.counter {
 			return nil
 		}
-		left := w.request.withCounter(live, nil, w.counter)
+		left := w.scope.request.withCounter(live, nil, w.counter)
 		unstructured.RemoveNestedField(left.Object, "metadata", "annotations", v1alpha1.AnnotationDesiredHash)
 		return left
 	})

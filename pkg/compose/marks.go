@@ -59,17 +59,17 @@ func (w *work) setMarks(plan *engine.Plan) {
 			delete(annotations, v1alpha1.AnnotationInstanceKept)
 			row := v1alpha1.ComposedResource{Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name}
 			class.ForObject(child.Observed, false).PutInto(&row)
-			maps.Copy(annotations, w.request.marksOf(row, w.rows))
-			if node.Target == v1alpha1.TargetConsumer && node.DeletionPolicy == v1alpha1.DeletionRetain && len(w.owners) > 0 {
-				annotations[v1alpha1.AnnotationBindings] = strings.Join(w.bindingUIDs(), ",")
+			maps.Copy(annotations, w.scope.request.marksOf(row, w.rows))
+			if node.Target == v1alpha1.TargetConsumer && node.DeletionPolicy == v1alpha1.DeletionRetain && len(w.scope.owners) > 0 {
+				annotations[v1alpha1.AnnotationBindings] = strings.Join(w.scope.bindingUIDs(), ",")
 			}
 			child.Object.SetAnnotations(annotations)
 		}
 	}
 }
 
-func (w *work) bindingUIDs() (uids []string) {
-	for _, owner := range w.owners {
+func (s *scope) bindingUIDs() (uids []string) {
+	for _, owner := range s.owners {
 		uids = append(uids, string(owner.UID))
 	}
 	return uids
@@ -207,10 +207,10 @@ func (c *Composer) mark(ctx context.Context, request Request, row v1alpha1.Compo
 
 // markUnwritten updates the marks and owners of the children that Apply could not write, for example since they wait for a value.
 func (w *work) markUnwritten(ctx context.Context, inventory []v1alpha1.ComposedResource) error {
-	present := presentBindings{owners: w.owners, areKnown: w.composer.consumers != nil && w.unbound == nil}
+	present := presentBindings{owners: w.scope.owners, areKnown: w.scope.composer.consumers != nil && w.scope.unbound == nil}
 	outdated := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool {
 		live := w.observed[row.Key()]
-		return live == nil || fate.IsLeaving(row) || w.request.remarkedAndReowned(row, inventory, live, present) == nil
+		return live == nil || fate.IsLeaving(row) || w.scope.request.remarkedAndReowned(row, inventory, live, present) == nil
 	})
-	return w.composer.markAll(ctx, w.request, outdated, inventory, w.instances)
+	return w.scope.composer.markAll(ctx, w.scope.request, outdated, inventory, w.instances)
 }

@@ -15,34 +15,34 @@ import (
 // withMovedValues is withGenerated for a new child. While the instance moves, the values come from the host that it leaves. If they
 // can't be read, the attempt fails: new ones would not fit the restored data.
 func (w *work) withMovedValues(ctx context.Context, a attempt) attempt {
-	if w.move == nil || len(a.node.Generated) == 0 || w.mode.checksOnly {
+	if w.scope.move == nil || len(a.node.Generated) == 0 || w.scope.mode.checksOnly {
 		return w.withGenerated(a, nil)
 	}
-	i := slices.IndexFunc(w.move.Resources, func(row v1alpha1.ComposedResource) bool { return row.Key() == a.child.Key && row.UID != "" })
+	i := slices.IndexFunc(w.scope.move.Resources, func(row v1alpha1.ComposedResource) bool { return row.Key() == a.child.Key && row.UID != "" })
 	if i < 0 {
 		return w.withGenerated(a, nil)
 	}
-	old, err := w.readFormer(ctx, w.move.Resources[i])
+	old, err := w.readFormer(ctx, w.scope.move.Resources[i])
 	switch {
 	case old != nil:
 		return w.withGenerated(a, old)
-	case w.move.Resources[i].HoldsData == v1alpha1.DataNone:
+	case w.scope.move.Resources[i].HoldsData == v1alpha1.DataNone:
 		return w.withGenerated(a, nil)
 	}
-	logger(ctx, w.request).Info("generated values can't be read on the previous host", "host", w.move.From, "child", composing.ChildName(a.child.Key), "err", err)
+	logger(ctx, w.scope.request).Info("generated values can't be read on the previous host", "host", w.scope.move.From, "child", composing.ChildName(a.child.Key), "err", err)
 	a.err = fmt.Errorf("the generated values can't be read on the previous host: %w", plane.ErrNotReachable)
 	return a
 }
 
 // readFormer returns nil unless the previous host has the row's child.
 func (w *work) readFormer(ctx context.Context, row v1alpha1.ComposedResource) (*unstructured.Unstructured, error) {
-	export := w.request.Program.Export
-	at, err := plane.On(w.composer.planes, export.Host(w.move.From)).For(ctx, row.Target, export, w.request.Consumer)
+	export := w.scope.request.Program.Export
+	at, err := plane.On(w.scope.composer.planes, export.Host(w.scope.move.From)).For(ctx, row.Target, export, w.scope.request.Consumer)
 	if err != nil {
 		return nil, err
 	}
 	old, err := at.Get(ctx, plane.Object{GVR: row.GVR(), Namespace: row.Namespace, Name: row.Name})
-	if err != nil || !w.request.owns(row, old) {
+	if err != nil || !w.scope.request.owns(row, old) {
 		return nil, err
 	}
 	return old, nil

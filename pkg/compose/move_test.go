@@ -13,11 +13,11 @@ import (
 
 func TestAMoveGeneratesNoNewPasswordWhileThePreviousHostCannotBeRead(t *testing.T) {
 	row := v1alpha1.ComposedResource{Target: v1alpha1.TargetHost, APIVersion: "v1", Resource: "secrets", Name: "login", UID: "old", HoldsData: v1alpha1.DataHeld}
-	w := &work{
+	w := &work{scope: &scope{
 		composer: New(new(plane.Set), nil),
 		request:  Request{Program: &engine.Program{}, Instance: &unstructured.Unstructured{}},
 		move:     &v1alpha1.Move{From: "missing", Resources: []v1alpha1.ComposedResource{row}},
-	}
+	}}
 	node := &engine.NodePlan{Node: &engine.Node{Generated: []engine.GeneratedKey{{}}}}
 	if got := w.withMovedValues(t.Context(), attempt{node: node, child: engine.Child{Key: row.Key()}}); !errors.Is(got.err, plane.ErrNotReachable) {
 		t.Errorf("got %v, want %v", got.err, plane.ErrNotReachable)

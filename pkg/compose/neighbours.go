@@ -40,12 +40,12 @@ func (w *work) checkLeftClaims(key v1alpha1.ObjectKey) error {
 	if key.GroupResource != deletion.StatefulSets {
 		return nil
 	}
-	child := w.request.childAt(key)
-	for _, of := range w.composer.Neighbours.LeftClaims(child) {
+	child := w.scope.request.childAt(key)
+	for _, of := range w.scope.composer.Neighbours.LeftClaims(child) {
 		if of.Cluster != child.Instance.Cluster.String() || of.Namespace != child.Instance.Namespace {
 			return rejection.ErrOthersClaims
 		}
-		if err := deletion.CheckNamespace(w.request.Instance, of.NamespaceUID, child.NamespaceUID); err != nil {
+		if err := deletion.CheckNamespace(w.scope.request.Instance, of.NamespaceUID, child.NamespaceUID); err != nil {
 			return err
 		}
 	}
@@ -55,7 +55,7 @@ func (w *work) checkLeftClaims(key v1alpha1.ObjectKey) error {
 // checkNamespace fails if the object in a child's place was made for an instance of this name in an earlier namespace. What is in the
 // present namespace was put there by its users, and an isolated namespace belongs to no instance.
 func (w *work) checkNamespace(a attempt) error {
-	request, marks, key := w.request, a.foreign.GetAnnotations(), a.child.Key
+	request, marks, key := w.scope.request, a.foreign.GetAnnotations(), a.child.Key
 	isInside := key.Target == v1alpha1.TargetConsumer && key.Namespace == request.Instance.GetNamespace()
 	isOfKey := request.isNamedBy(a.foreign) || marks[v1alpha1.AnnotationReleasedBy] == request.instanceKey().String()
 	if !isOfKey || isInside || a.node.Isolated && engine.IsContainer(key) {

@@ -23,8 +23,8 @@ func TestAParentOnlyPassesOnARequestThatItsUserHasMade(t *testing.T) {
 	} {
 		nested := &unstructured.Unstructured{}
 		v1alpha1.Annotate(nested, v1alpha1.AnnotationDesiredHash, "planned")
-		w := &work{revision: 1, request: Request{Program: &engine.Program{Revision: c.revision}, Instance: &unstructured.Unstructured{}}}
-		update := w.withCause(attempt{child: engine.Child{Object: nested}, row: v1alpha1.ComposedResource{RequestedHash: c.requestedHash}})
+		s := &scope{revision: 1, request: Request{Program: &engine.Program{Revision: c.revision}, Instance: &unstructured.Unstructured{}}}
+		update := s.withCause(attempt{child: engine.Child{Object: nested}, row: v1alpha1.ComposedResource{RequestedHash: c.requestedHash}})
 		if got := update.GetAnnotations()[v1alpha1.AnnotationCause]; got != string(c.want) {
 			t.Errorf("%s: the cause is %q, want %s", name, got, c.want)
 		}

@@ -53,13 +53,13 @@ func isRejectedForOthers(plan *engine.Plan, node v1alpha1.NodeID, said metav1.St
 	return len(fields) > 0 && !slices.ContainsFunc(fields, func(cause metav1.StatusCause) bool { return !plan.IsFromReference(node, cause.Field) })
 }
 
-func (w *work) awaitsOthers(plan *engine.Plan, f rejection.Finding) bool {
-	return v1alpha1.WaitsForOthers(w.request.Instance) && dependsOnOthers(plan, f)
+func (s *scope) awaitsOthers(plan *engine.Plan, f rejection.Finding) bool {
+	return v1alpha1.WaitsForOthers(s.request.Instance) && dependsOnOthers(plan, f)
 }
 
 // accepts says whether there are no findings but those that a write waits for.
 func (w *work) accepts(plan *engine.Plan, findings []rejection.Finding) bool {
-	return !slices.ContainsFunc(findings, func(f rejection.Finding) bool { return !w.mode.isWrite || !w.awaitsOthers(plan, f) })
+	return !slices.ContainsFunc(findings, func(f rejection.Finding) bool { return !w.scope.mode.isWrite || !w.scope.awaitsOthers(plan, f) })
 }
 
 // verdict rejects a request for its findings, or returns a warning if the instance waits for all of them.
@@ -67,16 +67,16 @@ func (w *work) verdict(plan *engine.Plan, findings []rejection.Finding) (warning
 	if len(findings) == 0 {
 		return nil, nil
 	}
-	if !w.mode.isWrite {
-		return nil, reject(w.request, findings)
+	if !w.scope.mode.isWrite {
+		return nil, reject(w.scope.request, findings)
 	}
 	if w.accepts(plan, findings) {
-		awaited := reject(w.request, findings).ErrStatus.Details.Causes
+		awaited := reject(w.scope.request, findings).ErrStatus.Details.Causes
 		return []string{"accepted, and waits for other objects: " + engine.Truncated(rejection.Summary(awaited))}, nil
 	}
-	rejected := rejectWrite(w.request, w.mode, findings)
+	rejected := rejectWrite(w.scope.request, w.scope.mode, findings)
 	if !slices.ContainsFunc(findings, func(f rejection.Finding) bool { return !dependsOnOthers(plan, f) }) {
-		suggestWaiting(&rejected.ErrStatus, engine.Marked(w.request.Instance))
+		suggestWaiting(&rejected.ErrStatus, engine.Marked(w.scope.request.Instance))
 	}
 	return nil, rejected
 }
@@ -118,7 +118,7 @@ func (w *work) describeAwaited(plan *engine.Plan, row *v1alpha1.ComposedResource
 	} else if f.Node != nil && f.Node.Err != nil {
 		f.Err = f.Node.Err
 	}
-	if w.awaitsOthers(plan, f) {
+	if w.scope.awaitsOthers(plan, f) {
 		row.State, row.Message = v1alpha1.StatePending, engine.Truncated(engine.Describe(*row)+engine.WaitsForOther+row.Message)
 	}
 }

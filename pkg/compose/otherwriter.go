@@ -21,7 +21,7 @@ func (w *work) otherWriterOf(state *childState) types.UID {
 	if state.row >= 0 {
 		row = w.rows[state.row]
 	}
-	return w.request.otherWriterOf(state.live, row)
+	return w.scope.request.otherWriterOf(state.live, row)
 }
 
 func (r Request) otherWriterOf(live *unstructured.Unstructured, row v1alpha1.ComposedResource) types.UID {

@@ -16,9 +16,9 @@ import (
 
 // apply updates an existing child, and leaves its external fields as they are.
 func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	options := w.writeOptions()
+	options := w.scope.writeOptions()
 	// An apply leaves owners that others have written, as a restore does.
-	if owners := live.GetOwnerReferences(); !w.mode.checksOnly && slices.ContainsFunc(owners, a.isLostOwner) {
+	if owners := live.GetOwnerReferences(); !w.scope.mode.checksOnly && slices.ContainsFunc(owners, a.isLostOwner) {
 		disowned := live.DeepCopy()
 		disowned.SetOwnerReferences(slices.DeleteFunc(owners, a.isLostOwner))
 		var err error
@@ -26,28 +26,28 @@ func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstr
 			return nil, err
 		}
 	}
-	a.child.Object = w.request.withBorrowedMark(a, live)
+	a.child.Object = w.scope.request.withBorrowedMark(a, live)
 	live, err := w.removeBorrowedMark(ctx, at, a, live)
 	if err != nil {
 		return nil, err
 	}
-	if !w.mode.checksOnly && a.node.Target == v1alpha1.TargetConsumer {
-		if err := w.composer.confirmNewOwners(ctx, w.request, live, a.child.Object); err != nil {
+	if !w.scope.mode.checksOnly && a.node.Target == v1alpha1.TargetConsumer {
+		if err := w.scope.composer.confirmNewOwners(ctx, w.scope.request, live, a.child.Object); err != nil {
 			return nil, err
 		}
 	}
 	live = cmp.Or(a.node.WithLeftoverKeys(a.child.Object, live, options.FieldManager), live)
-	if engine.IsNested(live) && (!w.mode.checksOnly || !w.mode.isUpdate) { // the cause of an update is known after its dry runs
-		a.child.Object = w.withCause(a)
+	if engine.IsNested(live) && (!w.scope.mode.checksOnly || !w.scope.mode.isUpdate) { // the cause of an update is known after its dry runs
+		a.child.Object = w.scope.withCause(a)
 	}
 	live, err = w.withInherited(a, live)
 	if err != nil {
 		return nil, err
 	}
-	if w.mode.checksOnly {
+	if w.scope.mode.checksOnly {
 		return w.dryRunApply(ctx, at, a, live)
 	}
-	options.Disown, options.TakeOver = w.takeover.Disowned(a.ownedExternal(live), a.child.Object, live), a.foreign != nil && !engine.Marked(a.foreign)
+	options.Disown, options.TakeOver = w.scope.takeover.Disowned(a.ownedExternal(live), a.child.Object, live), a.foreign != nil && !engine.Marked(a.foreign)
 	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, nil), live, options)
 }
 
@@ -60,8 +60,8 @@ func (a attempt) isLostOwner(owner metav1.OwnerReference) bool {
 
 // dryRunApply can't give up external fields. So that the API server doesn't remove them, it applies their present values.
 func (w *work) dryRunApply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	live = w.request.withOtherWritersFields(live, a.row)
-	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, live), live, w.dryRunOptions())
+	live = w.scope.request.withOtherWritersFields(live, a.row)
+	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, live), live, w.scope.dryRunOptions())
 }
 
 // ownedExternal returns the external fields that krop still owns in the child; nil if there are none.
@@ -78,11 +78,11 @@ func (w *work) adoptable(a attempt) bool {
 // or that is part of the instance is not foreign. A former child comes back with whatever controller it has.
 func (w *work) foreignController(a attempt) *metav1.OwnerReference {
 	controller := metav1.GetControllerOf(a.foreign)
-	if controller == nil || engine.Marked(a.foreign) || a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == w.request.instanceKey().String() {
+	if controller == nil || engine.Marked(a.foreign) || a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == w.scope.request.instanceKey().String() {
 		return nil
 	}
 	isNamed := func(owner metav1.OwnerReference) bool { return owner.UID == controller.UID }
-	if controller.UID == w.request.Instance.GetUID() || slices.ContainsFunc(a.child.Object.GetOwnerReferences(), isNamed) {
+	if controller.UID == w.scope.request.Instance.GetUID() || slices.ContainsFunc(a.child.Object.GetOwnerReferences(), isNamed) {
 		return nil
 	}
 	for _, child := range w.observed {
@@ -101,13 +101,13 @@ func (w *work) isAvailable(a attempt) bool {
 	releasedBy := a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy]
 	isRetained := a.foreign.GetAnnotations()[v1alpha1.AnnotationRetained] != ""
 	switch {
-	case isRetained && !isWrittenFor(a.foreign, w.request.Instance.GetUID()):
+	case isRetained && !isWrittenFor(a.foreign, w.scope.request.Instance.GetUID()):
 		return false
 	case w.checkNamespace(a) != nil:
 		return false
 	case engine.Marked(a.foreign):
 		return w.takesBack(a)
-	case releasedBy == w.request.instanceKey().String():
+	case releasedBy == w.scope.request.instanceKey().String():
 		return true
 	case releasedBy == "" && w.isWrittenForOther(a.foreign):
 		return false
@@ -120,6 +120,6 @@ func (w *work) isAvailable(a attempt) bool {
 // only removed krop's labels, and krop is about to restore them.
 func (w *work) isWrittenForOther(object *unstructured.Unstructured) bool {
 	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-		return v1alpha1.InstanceOfManager(entry.Manager) != "" && entry.Manager != engine.FieldManager(w.request.Instance.GetUID())
+		return v1alpha1.InstanceOfManager(entry.Manager) != "" && entry.Manager != engine.FieldManager(w.scope.request.Instance.GetUID())
 	})
 }

@@ -61,19 +61,19 @@ type calls struct {
 func (w *work) planInput() engine.PlanInput {
 	input := engine.PlanInput{
 		Observed: w.observed, Read: w.references, Replies: w.calls.replies, Status: w.calls.status, AcceptEmpty: w.calls.acceptsEmpty,
-		Host: w.request.host, Before: w.request.Before,
+		Host: w.scope.request.host, Before: w.scope.request.Before,
 	}
-	if w.request.Program.Pipeline == nil {
+	if w.scope.request.Program.Pipeline == nil {
 		return input
 	}
 	maps.DeleteFunc(w.calls.adoptions, func(_ string, a engine.Adoption) bool { return w.child(a.Child).foreign != a.Object })
 	input.Adoptions = w.calls.adoptions
-	if w.takeover.Identity != nil {
+	if w.scope.takeover.Identity != nil {
 		wanted := slices.DeleteFunc(slices.Clone(w.stored), fate.IsLeaving)
-		input.Adoptions = w.takeover.Adoptions(wanted, w.rows, w.observed)
+		input.Adoptions = w.scope.takeover.Adoptions(wanted, w.rows, w.observed)
 		maps.Copy(input.Adoptions, w.calls.adoptions)
 	}
-	if record := w.takeover.Record(); record != nil {
+	if record := w.scope.takeover.Record(); record != nil {
 		input.HandedDetails = record.Details
 	}
 	for i := range w.rows {
@@ -89,7 +89,7 @@ func (w *work) planInput() engine.PlanInput {
 // whether a new plan is needed.
 func (w *work) followPipeline(ctx context.Context, plan *engine.Plan) bool {
 	switch {
-	case w.request.Instance.GetDeletionTimestamp() != nil:
+	case w.scope.request.Instance.GetDeletionTimestamp() != nil:
 		return false
 	case plan.Call != nil:
 		if w.calls.replies == nil {
@@ -99,7 +99,7 @@ func (w *work) followPipeline(ctx context.Context, plan *engine.Plan) bool {
 		return true
 	case w.noteAdoptions(plan), w.refreshStatus(plan), w.recoversStatus(plan), w.stopsForHanded(plan):
 		return true
-	case isEmptyAnswer(plan) && w.mode.isUpdate && !w.calls.triedEmpty:
+	case isEmptyAnswer(plan) && w.scope.mode.isUpdate && !w.calls.triedEmpty:
 		w.calls.triedEmpty = true
 		switch earlier := w.planBefore(ctx); {
 		case earlier == nil, isEmptyAnswer(earlier):
@@ -150,10 +150,10 @@ func (w *work) call(ctx context.Context, call *engine.Call) engine.Reply {
 	if w.calls.stopped != nil {
 		return engine.Reply{Err: w.calls.stopped}
 	}
-	call.Fresh = w.calls.compares || w.mode.checksOnly && w.mode.isUpdate
-	answer, err := w.composer.run(ctx, w.request, call)
+	call.Fresh = w.calls.compares || w.scope.mode.checksOnly && w.scope.mode.isUpdate
+	answer, err := w.scope.composer.run(ctx, w.scope.request, call)
 	if err == nil {
-		err = w.calls.checkSettling(call, answer, maxCalls+len(w.request.Program.Nodes))
+		err = w.calls.checkSettling(call, answer, maxCalls+len(w.scope.request.Program.Nodes))
 	}
 	if engine.IsUnavailable(err) || errors.As(err, new(unsettledOutput)) {
 		w.calls.stopped = err
@@ -227,10 +227,10 @@ func (c *calls) checkSettling(call *engine.Call, answer *engine.Answer, limit in
 // rehearse dry-runs what a pass is about to write, as Preflight has done for a request. Otherwise, children would be written before it is
 // noticed that the output doesn't settle, or that the functions have not seen an existing object. It returns the plan to go on with.
 func (w *work) rehearse(ctx context.Context, plan *engine.Plan) *engine.Plan {
-	if plan.Answer == nil || !plan.CallsFunctions() || w.mode.isWrite || len(w.next(plan)) == 0 {
+	if plan.Answer == nil || !plan.CallsFunctions() || w.scope.mode.isWrite || len(w.next(plan)) == 0 {
 		return plan
 	}
-	trial, _ := w.trial(ctx, w.request, false)
+	trial, _ := w.trial(ctx, w.scope.request, false)
 	if trial == nil {
 		return plan // the work has read the same inventory
 	}
@@ -258,7 +258,7 @@ func (w *work) showStatus(plan *engine.Plan) bool {
 	}
 	shown := w.calls.status
 	if shown == nil {
-		shown, _ = w.request.Instance.Object["status"].(map[string]any)
+		shown, _ = w.scope.request.Instance.Object["status"].(map[string]any)
 	}
 	for name, value := range plan.Status {
 		if !equality.Semantic.DeepEqual(shown[name], value) {
@@ -305,11 +305,11 @@ func (w *work) reportPipeline(ctx context.Context, plan *engine.Plan) (warnings 
 		if engine.IsUnavailable(failure) || budget.IsBusy(failure) {
 			reason, retry = v1alpha1.ReasonFunctionUnavailable, failure
 		}
-		w.composer.record(w.request, events.Event{Warning: true, Reason: reason, Message: message})
+		w.scope.composer.record(w.scope.request, events.Event{Warning: true, Reason: reason, Message: message})
 		return []string{message}, retry
 	}
 	if plan.Answer != nil {
-		w.composer.reportResults(ctx, w.request, plan.Answer.Results)
+		w.scope.composer.reportResults(ctx, w.scope.request, plan.Answer.Results)
 	}
 	return pipelineWarnings(plan), nil
 }

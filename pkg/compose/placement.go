@@ -32,19 +32,19 @@ func (noFleet) Siblings(v1alpha1.ExportKey) []*engine.Program { return nil }
 
 // schedule chooses the Host of an instance whose blueprint has no expression for it. If all are unschedulable, the plan has the first.
 func (w *work) schedule(ctx context.Context) error {
-	program := w.request.Program
-	if program.SelectsHost || len(program.Hosts) < 2 || !placement.NeedsHost(w.request.subject()) {
+	program := w.scope.request.Program
+	if program.SelectsHost || len(program.Hosts) < 2 || !placement.NeedsHost(w.scope.request.subject()) {
 		return nil
 	}
-	if record := w.takeover.Record(); record != nil && slices.Contains(program.Hosts, record.Host) {
-		w.request.host = record.Host
+	if record := w.scope.takeover.Record(); record != nil && slices.Contains(program.Hosts, record.Host) {
+		w.scope.request.host = record.Host
 		return nil
 	}
-	host, err := placement.FirstSchedulable(ctx, w.composer.Fleet, program)
+	host, err := placement.FirstSchedulable(ctx, w.scope.composer.Fleet, program)
 	if err != nil {
-		return reject(w.request, []rejection.Finding{hostFinding(err)})
+		return reject(w.scope.request, []rejection.Finding{hostFinding(err)})
 	}
-	w.request.host = host
+	w.scope.request.host = host
 	return nil
 }
 
@@ -54,19 +54,19 @@ func hostFinding(err error) rejection.Finding {
 
 // admitHost returns the plan's Host, unless a new instance takes back children on another one.
 func (w *work) admitHost(ctx context.Context, plan *engine.Plan) (host string, warnings []string, err error) {
-	if !w.mode.placesInstance || plan.HostError != nil || w.takeover.Record() != nil {
+	if !w.scope.mode.placesInstance || plan.HostError != nil || w.scope.takeover.Record() != nil {
 		return plan.Host, nil, nil
 	}
 	placer := placement.Placer{
-		Hosts: w.composer.Fleet, Planes: w.composer.planes, Neighbours: w.composer.Neighbours,
-		Instance: w.request.subject(), IsFormerChild: w.isFormerChild,
+		Hosts: w.scope.composer.Fleet, Planes: w.scope.composer.planes, Neighbours: w.scope.composer.Neighbours,
+		Instance: w.scope.request.subject(), IsFormerChild: w.isFormerChild,
 	}
 	host, warnings, err = placer.Admit(ctx, plan)
 	switch {
 	case errors.Is(err, placement.ErrUnschedulable):
 		return "", nil, placer.RejectUnschedulable(plan)
 	case err != nil:
-		return "", nil, reject(w.request, []rejection.Finding{hostFinding(err)})
+		return "", nil, reject(w.scope.request, []rejection.Finding{hostFinding(err)})
 	default:
 		return host, warnings, nil
 	}
@@ -76,7 +76,7 @@ func (w *work) admitHost(ctx context.Context, plan *engine.Plan) (host string, w
 func (w *work) isFormerChild(node *engine.NodePlan, child engine.Child, found *unstructured.Unstructured) bool {
 	a := attempt{node: node, child: child, foreign: found}
 	isLeftByMove := engine.Marked(found) && hashOf(found) == ""
-	isOfKey := w.request.isNamedBy(found) || found.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == w.request.instanceKey().String()
+	isOfKey := w.scope.request.isNamedBy(found) || found.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == w.scope.request.instanceKey().String()
 	isRetained := found.GetAnnotations()[v1alpha1.AnnotationRetained] != ""
 	if !isOfKey || isLeftByMove || isTerminating(found) {
 		return false

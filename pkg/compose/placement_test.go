@@ -38,11 +38,11 @@ func TestANewInstanceSkipsNoHostWhoseStateIsUnknown(t *testing.T) {
 		"unread":        {errors.Join(plane.ErrNotReachable, context.DeadlineExceeded), ""},
 	} {
 		program := &engine.Program{Hosts: []string{"first", "second"}, Nodes: []engine.Node{{Target: v1alpha1.TargetHost}}}
-		w := &work{composer: New(new(plane.Set), nil), request: Request{Program: program, Instance: &unstructured.Unstructured{}}}
-		w.composer.Fleet = firstHostClosed{why: c.why}
+		w := &work{scope: &scope{composer: New(new(plane.Set), nil), request: Request{Program: program, Instance: &unstructured.Unstructured{}}}}
+		w.scope.composer.Fleet = firstHostClosed{why: c.why}
 		err := w.schedule(t.Context())
-		if w.request.host != c.want || apierrors.IsServiceUnavailable(err) != (c.want == "") {
-			t.Errorf("after a Host that is %s, the instance gets %q and %v, want %q or else 503", name, w.request.host, err, c.want)
+		if w.scope.request.host != c.want || apierrors.IsServiceUnavailable(err) != (c.want == "") {
+			t.Errorf("after a Host that is %s, the instance gets %q and %v, want %q or else 503", name, w.scope.request.host, err, c.want)
 		}
 	}
 }

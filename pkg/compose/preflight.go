@@ -55,7 +55,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 		return c.Preflight(planning, request)
 	}
 	// Pending children have had no dry run, which would have shown a missing claim.
-	if !w.mode.awaitsClaims {
+	if !w.scope.mode.awaitsClaims {
 		findings = append(findings, w.awaitedDenials(ctx, plan)...)
 	}
 	var warnings []string
@@ -94,7 +94,7 @@ func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
 // stopsAt says whether this is the last plan, since it exceeds a limit whatever further calls show. They can only affect the nodes
 // that mayChange selects.
 func (w *work) stopsAt(plan *engine.Plan, mayChange func(*engine.NodePlan) bool) (isOver bool) {
-	if !w.mode.stopsAtLimits {
+	if !w.scope.mode.stopsAtLimits {
 		return false
 	}
 	for i := range plan.Nodes {
@@ -112,7 +112,7 @@ func (w *work) stopsAt(plan *engine.Plan, mayChange func(*engine.NodePlan) bool)
 
 func (w *work) check(ctx context.Context, plan *engine.Plan, a attempt) attempt {
 	if a.child.Observed == nil {
-		if a.err = w.request.reserve(a.child.Key); a.err != nil {
+		if a.err = w.scope.request.reserve(a.child.Key); a.err != nil {
 			return a
 		}
 	}
@@ -139,9 +139,9 @@ func withoutServerFields(answer *unstructured.Unstructured) *unstructured.Unstru
 // findings are all reasons not to store the instance.
 func (w *work) findings(plan *engine.Plan) []rejection.Finding {
 	var findings []rejection.Finding
-	if w.request.NamespaceDenied != nil {
-		key := v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, GroupResource: namespaces, Name: w.request.Instance.GetNamespace()}
-		findings = append(findings, rejection.Finding{Key: key, Err: w.request.NamespaceDenied})
+	if w.scope.request.NamespaceDenied != nil {
+		key := v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, GroupResource: namespaces, Name: w.scope.request.Instance.GetNamespace()}
+		findings = append(findings, rejection.Finding{Key: key, Err: w.scope.request.NamespaceDenied})
 	}
 	if plan.HostError != nil {
 		findings = append(findings, rejection.Finding{Err: plan.HostError})
@@ -156,7 +156,7 @@ func (w *work) findings(plan *engine.Plan) []rejection.Finding {
 		}
 	}
 	for _, failed := range w.failedForGood(plan) {
-		if !w.awaitsClaim(failed.Key.Target, failed.Err) && !w.onlyReadsTaken(failed) {
+		if !w.scope.awaitsClaim(failed.Key.Target, failed.Err) && !w.onlyReadsTaken(failed) {
 			findings = append(findings, failed)
 		}
 	}
@@ -182,24 +182,24 @@ func (w *work) blames(outcome engine.Outcome, failure *engine.ExpressionError) b
 // admitted returns the result of a preflight without findings. For a dry run, it has the status that the instance would have after
 // all children are applied. Otherwise it has the status until then.
 func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []string) (*Result, error) {
-	instance := w.request.Instance.DeepCopy()
+	instance := w.scope.request.Instance.DeepCopy()
 	if !slices.Contains(instance.GetFinalizers(), v1alpha1.Finalizer) {
 		instance.SetFinalizers(append(instance.GetFinalizers(), v1alpha1.Finalizer))
 	}
 	rows := w.describeRows(plan)
 	result := &Result{Instance: instance, Plan: plan, Seen: w.seen(), Cached: w.cached(), Warnings: slices.Concat(warnings, w.skippedWarnings(plan), notValidWarnings(rows))}
 	if held := w.findHold(ctx, plan); held != nil {
-		if w.mode.listsChanges {
+		if w.scope.mode.listsChanges {
 			result.Changes = onlyIfConfirmed(w.changes(ctx, plan, rows), rows)
 		}
 		return w.admitHeld(result, rows, held)
 	}
 	w.counter = max(w.counter, w.newestCounter()) + 1
-	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.borrowingWarnings(rows), w.takeover.Warnings(plan))
+	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.borrowingWarnings(rows), w.scope.takeover.Warnings(plan))
 	var next status
-	if w.mode.isPreview {
+	if w.scope.mode.isPreview {
 		next, result.Warnings = w.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)
-		if w.mode.listsChanges {
+		if w.scope.mode.listsChanges {
 			result.Changes = w.changes(ctx, plan, rows)
 		}
 	} else {

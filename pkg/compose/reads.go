@@ -27,8 +27,8 @@ type reading struct {
 	writer types.UID
 }
 
-func (w *work) read(ctx context.Context, r reading) reading {
-	at, err := w.plane(ctx, r.key.Target)
+func (s *scope) read(ctx context.Context, r reading) reading {
+	at, err := s.plane(ctx, r.key.Target)
 	if err != nil {
 		r.err = err
 		return r
@@ -43,12 +43,12 @@ func (w *work) observe(ctx context.Context, since childcache.Moment) {
 	var seen []reading
 	var unread []v1alpha1.ComposedResource
 	for _, row := range w.rows {
-		isFound := row.ProducedKey != "" && w.request.Seen[row.Key()] != nil // by a dry run: functions must see it before anything is written
-		if row.Name == "" || row.UID == "" && row.RunResult == "" && !isFound || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !w.mode.checksOnly {
+		isFound := row.ProducedKey != "" && w.scope.request.Seen[row.Key()] != nil // by a dry run: functions must see it before anything is written
+		if row.Name == "" || row.UID == "" && row.RunResult == "" && !isFound || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !w.scope.mode.checksOnly {
 			continue
 		}
-		if object := w.request.Seen[row.Key()]; object != nil {
-			seen = append(seen, reading{key: row.Key(), row: row, object: object, isCached: w.request.Cached.Has(row.Key())})
+		if object := w.scope.request.Seen[row.Key()]; object != nil {
+			seen = append(seen, reading{key: row.Key(), row: row, object: object, isCached: w.scope.request.Cached.Has(row.Key())})
 		} else {
 			unread = append(unread, row)
 		}
@@ -60,11 +60,11 @@ func (w *work) observe(ctx context.Context, since childcache.Moment) {
 }
 
 func (w *work) readChild(ctx context.Context, row v1alpha1.ComposedResource, since childcache.Moment) reading {
-	r, cached := reading{key: row.Key(), gvr: w.request.version(row), row: row}, &childcache.Read{Since: since, UID: row.UID}
+	r, cached := reading{key: row.Key(), gvr: w.scope.request.version(row), row: row}, &childcache.Read{Since: since, UID: row.UID}
 	if since != 0 && r.gvr == row.GVR() { // the watch of another version may be behind
 		ctx = childcache.WithRead(ctx, cached)
 	}
-	if r = w.read(ctx, r); r.err != nil && w.composer.stored().IsGone(ctx, w.request.instanceKey(), row) { // its API may be withdrawn
+	if r = w.scope.read(ctx, r); r.err != nil && w.scope.composer.stored().IsGone(ctx, w.scope.request.instanceKey(), row) { // its API may be withdrawn
 		r.err = apierrors.NewNotFound(r.key.GroupResource, r.key.Name)
 	}
 	r.isCached = cached.Hit && r.err == nil
@@ -83,7 +83,7 @@ func (w *work) recordRead(r reading) {
 	delete(w.observed, r.key)
 	state.live, state.foreign = r.object, nil
 	switch {
-	case r.err == nil && row != nil && w.request.owns(*row, r.object):
+	case r.err == nil && row != nil && w.scope.request.owns(*row, r.object):
 		w.observed[r.key] = r.object
 	case r.err == nil:
 		state.foreign = r.object

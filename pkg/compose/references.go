@@ -40,7 +40,7 @@ func (w *work) plan(ctx context.Context) *engine.Plan {
 		plan = w.readAndPlan(ctx)
 	}
 	// Data and policies come first: owners and marks follow from them.
-	w.request.Program.ReviewData(w.request.Instance, w.rows, w.observed)
+	w.scope.request.Program.ReviewData(w.scope.request.Instance, w.rows, w.observed)
 	// Any plan may show that a child only leaves with a dependency, which its user has not asked for.
 	w.attributeToDependencies(plan)
 	// A binding may only own the children that their policy lets go with it.
@@ -60,12 +60,12 @@ func (w *work) plan(ctx context.Context) *engine.Plan {
 func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 	for {
 		input := w.planInput()
-		if w.mode.checksOnly { // a flood of requests would keep the CPU busy for minutes after their clients have left
+		if w.scope.mode.checksOnly { // a flood of requests would keep the CPU busy for minutes after their clients have left
 			input.Abandoned = func() bool { return ctx.Err() != nil }
 		}
-		plan := w.request.Program.PlanWith(w.request.Instance, w.request.Consumer, input)
-		w.request.host, w.secrets = plan.Host, w.redactorOf(plan)
-		if w.guardNames(ctx, plan, w.mode.checksOnly) {
+		plan := w.scope.request.Program.PlanWith(w.scope.request.Instance, w.scope.request.Consumer, input)
+		w.scope.request.host, w.secrets = plan.Host, w.redactorOf(plan)
+		if w.guardNames(ctx, plan, w.scope.mode.checksOnly) {
 			continue
 		}
 		unread, references := w.unread(plan)
@@ -78,8 +78,8 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 		if w.stopsAt(plan, hasDependencies) {
 			return plan
 		}
-		if w.request.Reads != nil {
-			w.request.Reads(references)
+		if w.scope.request.Reads != nil {
+			w.scope.request.Reads(references)
 		}
 		for _, done := range composing.InParallel(ctx, unread, w.readReference) {
 			w.recordReference(ctx, done)
@@ -90,7 +90,7 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 func (w *work) recordReference(ctx context.Context, done lookup) {
 	key, read := done.node.Reference.Key(), engine.ReadResult{Objects: done.objects}
 	if done.err != nil {
-		read.Failure = w.composer.report(ctx, w.readerOf(done.node), done.finding()).Message
+		read.Failure = w.scope.composer.report(ctx, w.scope.readerOf(done.node), done.finding()).Message
 		w.unreadable[key] = done.err
 	}
 	w.references[key] = read
@@ -132,7 +132,7 @@ func (w *work) unread(plan *engine.Plan) (unread []lookup, references []engine.R
 func (w *work) readReference(ctx context.Context, l lookup) lookup {
 	if l = w.readUnfiltered(ctx, l); l.node.Reference.Target == v1alpha1.TargetHost {
 		l.objects = slices.DeleteFunc(l.objects, func(object *unstructured.Unstructured) bool {
-			return engine.IsOfOtherProvider(object, w.request.Program.Export.Cluster)
+			return engine.IsOfOtherProvider(object, w.scope.request.Program.Export.Cluster)
 		})
 	}
 	return l
@@ -141,17 +141,17 @@ func (w *work) readReference(ctx context.Context, l lookup) lookup {
 // readUnfiltered reads what a node refers to, whoever owns it.
 func (w *work) readUnfiltered(ctx context.Context, l lookup) lookup {
 	reference := l.node.Reference
-	at, err := w.composer.plane(ctx, w.readerOf(l.node), reference.Target)
+	at, err := w.scope.composer.plane(ctx, w.scope.readerOf(l.node), reference.Target)
 	if err != nil {
 		l.err = err
 		return l
 	}
 	if reference.Selector != nil {
-		limit := w.request.Program.Limits.Of(budget.SelectedObjects)
+		limit := w.scope.request.Program.Limits.Of(budget.SelectedObjects)
 		l.objects, l.err = at.List(ctx, reference.GVR, reference.Namespace, reference.Selector, limit)
 		return l
 	}
-	cached := &childcache.Read{Reader: w.request.Program.Export, Since: w.referenceSince(l.node)}
+	cached := &childcache.Read{Reader: w.scope.request.Program.Export, Since: w.referenceSince(l.node)}
 	object, err := at.Get(childcache.WithRead(ctx, cached), plane.Object{GVR: reference.GVR, Namespace: reference.Namespace, Name: reference.Name})
 	switch {
 	case err == nil:

@@ -94,9 +94,9 @@ func TestExpressionThatFailsOnWhatAControllerWroteDoesNotKeepTheUserFromWriting(
 
 func TestAParentWaitsForANestedInstanceByItsCauseAlone(t *testing.T) {
 	n, plan := node("n", v1alpha1.TargetConsumer, secrets), &engine.Plan{}
-	nested := &work{request: requestOf("inner")}
-	nested.mode.isWrite = true
-	nested.request.Instance.SetLabels(map[string]string{v1alpha1.LabelInstanceUID: "outer"})
+	nested := &work{scope: &scope{request: requestOf("inner")}}
+	nested.scope.mode.isWrite = true
+	nested.scope.request.Instance.SetLabels(map[string]string{v1alpha1.LabelInstanceUID: "outer"})
 	_, err := nested.verdict(plan, []rejection.Finding{about(n, "s", hiddenObject())})
 	rejected, is := errors.AsType[*apierrors.StatusError](err)
 	if !is {

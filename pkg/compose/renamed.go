@@ -52,7 +52,7 @@ func (r Request) showsSuccessor(child reading) bool {
 func (w *work) withRenamed(ctx context.Context, readings []reading) []reading {
 	var renamed []reading
 	searched := sets.New[v1alpha1.ObjectKey]()
-	mayBeReplaced := slices.ContainsFunc(readings, w.request.showsSuccessor)
+	mayBeReplaced := slices.ContainsFunc(readings, w.scope.request.showsSuccessor)
 	for _, data := range readings {
 		mayBeOutdated := data.isLost() || mayBeReplaced
 		if !mayBeOutdated || !mayHoldData(data.row) || searched.Has(place(data.key)) {
@@ -103,7 +103,7 @@ func (w *work) findRenamedOfNamesake(ctx context.Context, plan *engine.Plan) {
 func (w *work) namesake() (uid types.UID) {
 	for _, state := range w.children {
 		if state.live != nil {
-			uid = max(uid, deletion.OtherWriterOf(state.live, w.request.Instance, w.request.instanceKey(), v1alpha1.ComposedResource{}))
+			uid = max(uid, deletion.OtherWriterOf(state.live, w.scope.request.Instance, w.scope.request.instanceKey(), v1alpha1.ComposedResource{}))
 		}
 	}
 	return uid
@@ -111,15 +111,15 @@ func (w *work) namesake() (uid types.UID) {
 
 // newerBeside lists the data in a row's place that was written for a later state of the instance, or for its successor.
 func (w *work) newerBeside(ctx context.Context, row v1alpha1.ComposedResource) (found []reading, _ error) {
-	at, err := w.plane(ctx, row.Target)
+	at, err := w.scope.plane(ctx, row.Target)
 	if err != nil {
 		return nil, err
 	}
 	// The instance may have been created again since the backup, so its UID is not selected.
 	own := labels.SelectorFromSet(labels.Set{
-		v1alpha1.LabelConsumerCluster: w.request.Consumer.String(), v1alpha1.LabelBlueprint: engine.BlueprintLabel(w.request.Program.Blueprint),
+		v1alpha1.LabelConsumerCluster: w.scope.request.Consumer.String(), v1alpha1.LabelBlueprint: engine.BlueprintLabel(w.scope.request.Program.Blueprint),
 	})
-	objects, err := at.List(ctx, w.request.version(row), row.Namespace, own, w.request.Program.Limits.Of(budget.Children))
+	objects, err := at.List(ctx, w.scope.request.version(row), row.Namespace, own, w.scope.request.Program.Limits.Of(budget.Children))
 	for _, object := range objects {
 		key := row.Key()
 		key.Name = object.GetName()
@@ -127,7 +127,7 @@ func (w *work) newerBeside(ctx context.Context, row v1alpha1.ComposedResource) (
 		if w.row(key) != nil || isTerminating(object) || fate.OfUnlisted(key, nil, object, false).Mark == v1alpha1.DataNone {
 			continue
 		}
-		if writer := w.successorOn(ctx, object, row); writer != "" || w.request.isOlderThan(object) {
+		if writer := w.successorOn(ctx, object, row); writer != "" || w.scope.request.isOlderThan(object) {
 			found = append(found, reading{key: key, object: object, writer: writer})
 		}
 	}
@@ -137,11 +137,11 @@ func (w *work) newerBeside(ctx context.Context, row v1alpha1.ComposedResource) (
 // successorOn returns the instance that has written an object, if that instance had taken the place of this one. row is what the
 // search is for.
 func (w *work) successorOn(ctx context.Context, object *unstructured.Unstructured, row v1alpha1.ComposedResource) types.UID {
-	instance := w.request.Instance
+	instance := w.scope.request.Instance
 	if row.UID != "" && object.GetCreationTimestamp().Time.Before(instance.GetCreationTimestamp().Time) {
 		return "" // the row's child is newer
 	}
-	if writer := deletion.OtherWriterOf(object, instance, w.request.instanceKey(), v1alpha1.ComposedResource{}); writer != "" {
+	if writer := deletion.OtherWriterOf(object, instance, w.scope.request.instanceKey(), v1alpha1.ComposedResource{}); writer != "" {
 		return writer
 	}
 	// The successor of a nested instance can have another name, which the parent has chosen. A sibling would be stored.
@@ -149,7 +149,7 @@ func (w *work) successorOn(ctx context.Context, object *unstructured.Unstructure
 	if row.UID == "" || root == "" || root != object.GetAnnotations()[v1alpha1.AnnotationRootInstance] {
 		return ""
 	}
-	if writer, isBeside := w.request.writerBeside(object); isBeside && w.composer.stored().IsGone(ctx, w.request.instanceKey(), writer) {
+	if writer, isBeside := w.scope.request.writerBeside(object); isBeside && w.scope.composer.stored().IsGone(ctx, w.scope.request.instanceKey(), writer) {
 		return writer.UID
 	}
 	return ""

@@ -44,7 +44,7 @@ func (w *work) replace(ctx context.Context, at plane.Plane, a attempt, live *uns
 	if err := w.checkSuccessor(ctx, at, a); err != nil {
 		return nil, err
 	}
-	if w.mode.checksOnly {
+	if w.scope.mode.checksOnly {
 		return a.child.Object, nil
 	}
 	a.row = *cmp.Or(w.row(a.child.Key), &a.row) // one that is taken back has just got its row
@@ -66,7 +66,7 @@ func (w *work) checkSuccessor(ctx context.Context, at plane.Plane, a attempt) er
 	if a.row.Nested {
 		successor.SetName(sampleName)
 	}
-	options := w.dryRunOptions()
+	options := w.scope.dryRunOptions()
 	options.Strict = a.node.Produced || a.node.UpdatePolicy == v1alpha1.UpdateReplace // an unknown field is no reason to replace a child
 	_, err := at.Create(ctx, a.node.GVR, successor, options)
 	if apierrors.IsAlreadyExists(err) && !a.row.Nested {
@@ -80,7 +80,7 @@ func (w *work) checkSuccessor(ctx context.Context, at plane.Plane, a attempt) er
 func (w *work) replacer(ctx context.Context, node *engine.NodePlan, row v1alpha1.ComposedResource, live *unstructured.Unstructured, hash string) (remover, error) {
 	cause := fate.CauseOfWrite(row, hash, v1alpha1.CauseRevisionChanged)
 	fate.OfReplaced(fate.Listed(row, node.Declared(), live), node.DeletionPolicy).PutInto(&row)
-	r, err := w.composer.removerOf(ctx, w.request, []v1alpha1.ComposedResource{row}, w.rows, deletion.Facts{Cause: cause})
+	r, err := w.scope.composer.removerOf(ctx, w.scope.request, []v1alpha1.ComposedResource{row}, w.rows, deletion.Facts{Cause: cause})
 	if err != nil {
 		return r, err
 	}

@@ -30,14 +30,14 @@ func (w *work) checkCurrent(ctx context.Context, next []attempt, stored *unstruc
 	if w.instances == nil || ctx.Err() != nil || !slices.ContainsFunc(next, attempt.mayUndoNewer) {
 		return nil
 	}
-	current, err := w.instances.Get(ctx, w.request.instanceKey())
+	current, err := w.instances.Get(ctx, w.scope.request.instanceKey())
 	if err != nil {
 		return fmt.Errorf("reading the instance: %w", err)
 	}
 	revision := engine.RevisionOf(current)
-	if current.GetUID() != stored.GetUID() || isTerminating(current) || w.request.Program.ChangesPlan(stored, current) || ChangesMarks(stored, current) ||
-		revision != engine.RevisionOf(stored) && revision != w.request.Program.Revision {
-		return apierrors.NewConflict(w.request.Program.Resource(), stored.GetName(), errOutdated)
+	if current.GetUID() != stored.GetUID() || isTerminating(current) || w.scope.request.Program.ChangesPlan(stored, current) || ChangesMarks(stored, current) ||
+		revision != engine.RevisionOf(stored) && revision != w.scope.request.Program.Revision {
+		return apierrors.NewConflict(w.scope.request.Program.Resource(), stored.GetName(), errOutdated)
 	}
 	return nil
 }
@@ -67,9 +67,9 @@ func (w *work) handOverCreated(ctx context.Context, statuses StatusWriter) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	err := retry.OnError(retry.DefaultRetry, isSuperseded, func() error {
-		current, err := w.instances.Get(ctx, w.request.instanceKey())
+		current, err := w.instances.Get(ctx, w.scope.request.instanceKey())
 		switch {
-		case err == nil && current.GetUID() == w.request.Instance.GetUID() && slices.Contains(current.GetFinalizers(), v1alpha1.Finalizer):
+		case err == nil && current.GetUID() == w.scope.request.Instance.GetUID() && slices.Contains(current.GetFinalizers(), v1alpha1.Finalizer):
 			return addRows(ctx, statuses, current, created)
 		case err == nil, apierrors.IsNotFound(err):
 			return w.removeCreated(ctx, created)
@@ -78,7 +78,7 @@ func (w *work) handOverCreated(ctx context.Context, statuses StatusWriter) {
 		}
 	})
 	if err != nil {
-		logger(ctx, w.request).Error(err, "children of an outdated write may be left")
+		logger(ctx, w.scope.request).Error(err, "children of an outdated write may be left")
 	}
 }
 
@@ -112,7 +112,7 @@ func (w *work) removeCreated(ctx context.Context, created []v1alpha1.ComposedRes
 	for i := range created {
 		created[i].UID = "" // so that the labels count: the other replica may have released the child
 	}
-	r := remover{composer: w.composer, request: w.request, inventory: w.rows, cause: deletion.CauseSuperseded}
+	r := remover{composer: w.scope.composer, request: w.scope.request, inventory: w.rows, cause: deletion.CauseSuperseded}
 	_, err := r.inOrder(ctx, created, created, slices.Clone)
 	return err
 }

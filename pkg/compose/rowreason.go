@@ -18,7 +18,7 @@ func (w *work) describeReferences(plan *engine.Plan) []v1alpha1.ComposedReferenc
 		if i < 0 {
 			continue
 		}
-		p := rejection.Classify(w.request.subject(), f)
+		p := rejection.Classify(w.scope.request.subject(), f)
 		if references[i].Details = p.Details; p.Reason != v1alpha1.ReasonChildRejected {
 			references[i].Reason = p.Reason
 		}

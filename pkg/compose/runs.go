@@ -50,13 +50,13 @@ func (w *work) endRuns(ctx context.Context, inventory []v1alpha1.ComposedResourc
 		return live == nil || !isHeld(live) || row.RunHash != "" && row.RunResult == "" && !isTerminating(live)
 	})
 	return cmp.Or(composing.InParallel(ctx, ended, func(ctx context.Context, row v1alpha1.ComposedResource) error {
-		at, err := w.plane(ctx, row.Target)
+		at, err := w.scope.plane(ctx, row.Target)
 		if err == nil {
-			_, err = EndRun(ctx, at, w.request.version(row), w.observed[row.Key()])
+			_, err = EndRun(ctx, at, w.scope.request.version(row), w.observed[row.Key()])
 		}
 		if err == nil || isSuperseded(err) { // an event follows
 			return nil
 		}
-		return w.composer.report(ctx, w.request, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err})
+		return w.scope.composer.report(ctx, w.scope.request, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err})
 	})...)
 }

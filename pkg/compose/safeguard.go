@@ -25,7 +25,7 @@ func (c *Composer) Safeguard(ctx context.Context, request Request) error {
 	if err := c.editAll(ctx, request, named(w.rows), request.notingPauseOnData(w.safeguarded)); err != nil {
 		return err
 	}
-	return w.unbound
+	return w.scope.unbound
 }
 
 // safeguarded is nil if nothing changes.
@@ -34,9 +34,9 @@ func (w *work) safeguarded(row v1alpha1.ComposedResource, live *unstructured.Uns
 		return nil
 	}
 	out := live.DeepCopy()
-	out.SetAnnotations(saferMarks(live.GetAnnotations(), w.request.marksOf(row, w.rows)))
+	out.SetAnnotations(saferMarks(live.GetAnnotations(), w.scope.request.marksOf(row, w.rows)))
 	if present := bindingsOf(live); row.Target == v1alpha1.TargetConsumer && len(present) > 0 {
-		if wanted := w.ownersFor(row, present); !equality.Semantic.DeepEqual(present, wanted) {
+		if wanted := w.scope.ownersFor(row, present); !equality.Semantic.DeepEqual(present, wanted) {
 			out.SetOwnerReferences(append(slices.DeleteFunc(live.GetOwnerReferences(), engine.IsBinding), wanted...))
 		}
 	}
@@ -50,14 +50,14 @@ func (w *work) safeguarded(row v1alpha1.ComposedResource, live *unstructured.Uns
 }
 
 // ownersFor returns the bindings that are to own a child in place of the present ones.
-func (w *work) ownersFor(row v1alpha1.ComposedResource, present []metav1.OwnerReference) []metav1.OwnerReference {
+func (s *scope) ownersFor(row v1alpha1.ComposedResource, present []metav1.OwnerReference) []metav1.OwnerReference {
 	switch {
-	case row.Occupied, w.request.outlivesBinding(row.DeletionPolicy):
+	case row.Occupied, s.request.outlivesBinding(row.DeletionPolicy):
 		return nil
-	case w.composer.consumers == nil, w.unbound != nil:
+	case s.composer.consumers == nil, s.unbound != nil:
 		return present
 	default:
-		return w.owners
+		return s.owners
 	}
 }
 

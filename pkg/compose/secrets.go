@@ -28,7 +28,7 @@ func (w *work) redactorOf(plan *engine.Plan) *redact.Redactor {
 				r.AddSecrets(child.Object)
 			}
 		}
-		if record := w.takeover.Record(); record != nil {
+		if record := w.scope.takeover.Record(); record != nil {
 			r.AddData(record.Details)
 		}
 	})

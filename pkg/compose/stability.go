@@ -26,8 +26,8 @@ func (w *work) recordRevisionChange(ctx context.Context, next []attempt, stored 
 
 func (w *work) revisionChangesWorkload(next []attempt) bool {
 	// Children that wait for others get the revision in a later pass.
-	isMoving := w.movesRevision() || !engine.IsReady(w.request.Instance)
-	return isMoving && stability.CanBegin(w.request.Previous) && slices.ContainsFunc(next, attempt.changesWorkload)
+	isMoving := w.scope.movesRevision() || !engine.IsReady(w.scope.request.Instance)
+	return isMoving && stability.CanBegin(w.scope.request.Previous) && slices.ContainsFunc(next, attempt.changesWorkload)
 }
 
 // changesWorkload counts each custom resource as a workload, since its operator may run anything.
@@ -42,9 +42,9 @@ func (a attempt) changesWorkload() bool {
 // previous is what the status says about the instance's move to its revision.
 func (w *work) previous() *v1alpha1.PreviousRevision {
 	if w.workloadChanged {
-		return stability.Begin(w.request.Previous)
+		return stability.Begin(w.scope.request.Previous)
 	}
-	return w.request.Previous
+	return w.scope.request.Previous
 }
 
 // observeStability records whether the instance stays ready, if a rollout may ask that.

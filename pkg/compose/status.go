@@ -49,9 +49,9 @@ type status struct {
 
 // status is the status of an instance whose children are as the plan and the rows say.
 func (w *work) status(plan *engine.Plan, rows []v1alpha1.ComposedResource) status {
-	s := w.composer.evaluated(w.request, plan, w.composition(plan, rows))
+	s := w.scope.composer.evaluated(w.scope.request, plan, w.composition(plan, rows))
 	s.plan, s.stalled = plan, s.stalled || s.health.Summary == v1alpha1.SummaryError && w.isStalled(plan, rows)
-	s.declaresState = readiness.DeclaresState(w.request.Program.CRD)
+	s.declaresState = readiness.DeclaresState(w.scope.request.Program.CRD)
 	s.partial = len(w.unreadable) > 0 || plan.StatusError != nil || plan.PipelineError != nil
 	for _, state := range w.children {
 		s.partial = s.partial || state.err != nil
@@ -61,19 +61,19 @@ func (w *work) status(plan *engine.Plan, rows []v1alpha1.ComposedResource) statu
 
 // intended is the status of an instance whose children are about to be written. The author's fields stay as they are.
 func (w *work) intended(plan *engine.Plan, rows []v1alpha1.ComposedResource) status {
-	health := w.composer.summarize(w.request, plan, rows, nil)
+	health := w.scope.composer.summarize(w.scope.request, plan, rows, nil)
 	if health.Summary == v1alpha1.SummaryActive {
 		authors, _, _ := plan.Conditions(health.Conditions) // the final status reports an error
 		health, _ = health.WithAuthorsReady(authors)
 	}
-	return status{composition: w.composition(plan, rows), health: health, reportsGeneration: w.request.Program.ReportsGeneration()}
+	return status{composition: w.composition(plan, rows), health: health, reportsGeneration: w.scope.request.Program.ReportsGeneration()}
 }
 
 func (w *work) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource) v1alpha1.Composition {
 	return v1alpha1.Composition{
-		GraphRevision: w.request.Program.Revision, Previous: w.previous(), Rejected: w.request.Rejected, Host: plan.Host, Move: w.move,
-		Counter: w.counter, NamespaceUID: deletion.NamespaceOf(w.request.Instance), Composite: w.takeover.Identity,
-		ObservedGeneration: w.request.Instance.GetGeneration(), Resources: rows, References: w.describeReferences(plan),
+		GraphRevision: w.scope.request.Program.Revision, Previous: w.previous(), Rejected: w.scope.request.Rejected, Host: plan.Host, Move: w.scope.move,
+		Counter: w.counter, NamespaceUID: deletion.NamespaceOf(w.scope.request.Instance), Composite: w.scope.takeover.Identity,
+		ObservedGeneration: w.scope.request.Instance.GetGeneration(), Resources: rows, References: w.describeReferences(plan),
 	}
 }
 
@@ -164,7 +164,7 @@ func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
 	}
 	w.describeNotValidYet(plan, rows)
 	w.diagnoser(plan).Explain(rows)
-	w.request.acknowledgeLosses(rows)
+	w.scope.request.acknowledgeLosses(rows)
 	rows = keepMessages(rows, w.stored)
 	failed := map[string]v1alpha1.ComposedResource{}
 	for _, row := range rows {
@@ -196,10 +196,10 @@ func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + ": " + rejection.ErrOvertaken.Error()}.PutInto(row)
 	case state.err != nil:
 		row.State, row.WaitingFor = v1alpha1.StateFailed, ""
-		if w.awaitsClaim(key.Target, state.err) {
+		if w.scope.awaitsClaim(key.Target, state.err) {
 			row.State = v1alpha1.StatePending
 		}
-		rejection.Classify(w.request.subject(), rejection.Finding{Node: nodeOf(*row), Key: key, Err: state.err}).PutInto(row)
+		rejection.Classify(w.scope.request.subject(), rejection.Finding{Node: nodeOf(*row), Key: key, Err: state.err}).PutInto(row)
 	case state.skipped != nil:
 		row.State = v1alpha1.StateUnverified
 		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: state.skipped.Error()}.PutInto(row)

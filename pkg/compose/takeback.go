@@ -43,10 +43,10 @@ func (r Request) isNamedBy(object *unstructured.Unstructured) bool {
 // one of this key with another UID is gone. checkCurrent makes sure that this one isn't.
 func (w *work) takesBack(a attempt) bool {
 	annotations := a.foreign.GetAnnotations()
-	switch named := w.request.isNamedBy(a.foreign); {
-	case w.request.isCopyFor(a.node.Node, a.foreign):
-		return !a.isReplaced() || annotations[v1alpha1.AnnotationReleasedBy] == w.request.instanceKey().String()
-	case annotations[v1alpha1.AnnotationReleasedBy] == w.request.instanceKey().String():
+	switch named := w.scope.request.isNamedBy(a.foreign); {
+	case w.scope.request.isCopyFor(a.node.Node, a.foreign):
+		return !a.isReplaced() || annotations[v1alpha1.AnnotationReleasedBy] == w.scope.request.instanceKey().String()
+	case annotations[v1alpha1.AnnotationReleasedBy] == w.scope.request.instanceKey().String():
 		return named || annotations[v1alpha1.AnnotationInstance] == "" // somebody has handed it over
 	case !named || a.child.Key.Target != v1alpha1.TargetConsumer:
 		return named
@@ -64,7 +64,7 @@ func (a attempt) isReplaced() bool {
 func (w *work) isRetainedByUnbinding(object *unstructured.Unstructured) bool {
 	bindings := object.GetAnnotations()[v1alpha1.AnnotationBindings]
 	return bindings != "" && deletion.OfChild(object).Policy == v1alpha1.DeletionRetain &&
-		!sets.New(w.bindingUIDs()...).HasAny(strings.Split(bindings, ",")...)
+		!sets.New(w.scope.bindingUIDs()...).HasAny(strings.Split(bindings, ",")...)
 }
 
 // isOtherCreation says whether krop has created the object at another time than the row's child. A copy of that child is none.
@@ -109,12 +109,12 @@ func (w *work) inTheWay(a attempt) error {
 	}
 	if w.lacksRequiredConsent(a) && w.isAvailable(a) {
 		exists.Public = true
-		exists.Remedy = "it already exists, and adoption on the shared host needs consent: ask the host's administrator to annotate it with " + w.request.consent()
+		exists.Remedy = "it already exists, and adoption on the shared host needs consent: ask the host's administrator to annotate it with " + w.scope.request.consent()
 		return exists
 	}
-	handOver := fmt.Sprintf("delete it, or hand it over with the annotation %s='%s'", v1alpha1.AnnotationReleasedBy, w.request.instanceKey())
+	handOver := fmt.Sprintf("delete it, or hand it over with the annotation %s='%s'", v1alpha1.AnnotationReleasedBy, w.scope.request.instanceKey())
 	switch other := a.foreign.GetAnnotations()[v1alpha1.AnnotationInstance]; {
-	case other != "" && !w.request.isNamedBy(a.foreign) && !w.request.isCopyFor(a.node.Node, a.foreign):
+	case other != "" && !w.scope.request.isNamedBy(a.foreign) && !w.scope.request.isCopyFor(a.node.Node, a.foreign):
 	case w.isRetainedByUnbinding(a.foreign):
 		exists.Remedy = "it holds data that was retained when its instance was deleted with the APIBinding: " + handOver
 		exists.Conflict = v1alpha1.NameOfReleasableObject

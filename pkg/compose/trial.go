@@ -14,7 +14,7 @@ func (w *work) trial(ctx context.Context, request Request, fresh bool) (*work, *
 	for key := range w.cached() { // trials decide about holds and data
 		delete(request.Seen, key)
 	}
-	trial, err := w.composer.begin(ctx, request, modeOf(request, forTrial))
+	trial, err := w.scope.composer.begin(ctx, request, modeOf(request, forTrial))
 	if err != nil {
 		return nil, nil
 	}

@@ -45,11 +45,11 @@ func (w *work) mayBecomeValid(child engine.Child, err error) bool {
 	if !errors.As(err, &answer) || !isMalformed(err) {
 		return false
 	}
-	rejected := composite.Rejected{Object: child.Object, Instance: w.request.Instance, Key: child.ProducedKey}
+	rejected := composite.Rejected{Object: child.Object, Instance: w.scope.request.Instance, Key: child.ProducedKey}
 	if details := answer.Status().Details; details != nil {
 		rejected.Causes = rejection.Distinct(details.Causes)
 	}
-	for _, step := range w.request.Program.Pipeline.Steps {
+	for _, step := range w.scope.request.Program.Pipeline.Steps {
 		if step.Function != v1alpha1.FunctionAutoReady {
 			rejected.Inputs = append(rejected.Inputs, step.Input)
 		}
@@ -68,7 +68,7 @@ func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
 	for _, f := range lacking {
 		// An update that breaks an existing child gets no credit for siblings that it doesn't touch.
 		row := w.row(f.Key)
-		breaks := w.mode.checksOnly && w.child(f.Key).live != nil && row != nil && row.Reason != v1alpha1.ReasonNotValidYet
+		breaks := w.scope.mode.checksOnly && w.child(f.Key).live != nil && row != nil && row.Reason != v1alpha1.ReasonNotValidYet
 		if written || unfinished && !breaks {
 			waiting[f.Key] = engine.Truncated(w.describeLack(f))
 		}
@@ -86,7 +86,7 @@ func (w *work) siblingsToCome(plan *engine.Plan, lacking []rejection.Finding) (u
 			w.isRejectedBelow(node, row) || slices.ContainsFunc(lacking, func(f rejection.Finding) bool { return f.Key == row.Key() }) {
 			continue
 		}
-		written = written || w.mode.checksOnly && state.attempts > 0 && (state.live == nil || state.settled != hashOf(state.live))
+		written = written || w.scope.mode.checksOnly && state.attempts > 0 && (state.live == nil || state.settled != hashOf(state.live))
 		unfinished = unfinished || row.State != v1alpha1.StateReady || state.live != nil && composite.AwaitsController(state.live)
 	}
 	return unfinished, written
@@ -104,7 +104,7 @@ func (w *work) isRejectedBelow(node *engine.NodePlan, row v1alpha1.ComposedResou
 
 // describeLack sorts the causes. API servers list them in any order, and each pass would write another status.
 func (w *work) describeLack(f rejection.Finding) string {
-	p := rejection.Classify(w.request.subject(), f)
+	p := rejection.Classify(w.scope.request.subject(), f)
 	var fields []string
 	for _, cause := range p.Causes {
 		if cause.Field != "" && cause.Field != "<nil>" {

@@ -11,7 +11,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/api/redact"
-	"go.opendefense.cloud/krop/internal/composing/handover"
 	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
@@ -24,25 +23,19 @@ import (
 // that can be written now, and plan again, until there is nothing left to write. In Preflight, the writes are dry runs. The state
 // only changes between parallel steps.
 type work struct {
-	composer *Composer
-	request  Request
-	mode     mode
+	scope *scope
+
 	// rows are the inventory. When a child is known to be gone, its row loses the UID, so that another child of the same name can
 	// be created.
 	rows []v1alpha1.ComposedResource
 	// stored is the inventory as the call found it.
 	stored []v1alpha1.ComposedResource
-	// move is set while the instance has children on its previous host.
-	move *v1alpha1.Move
-	// revision is the one that the instance had then.
-	revision int64
 	// counter is what children note when they are written. It is stored before that.
 	counter int64
 	// workloadChanged says that this call, or one that was interrupted, has changed a workload for a new revision.
 	workloadChanged bool
 	// unstored says that rows must be stored before the next children are written.
 	unstored bool
-
 	children map[v1alpha1.ObjectKey]*childState
 	// readings are the children as the work has found them at its beginning.
 	readings []reading
@@ -56,18 +49,22 @@ type work struct {
 	// unsettled are the nodes with children that must still be written or have failed, and all nodes that depend on them. Their
 	// dependents wait, since the next plan may change them.
 	unsettled map[v1alpha1.NodeID]bool
-	// owners are references to the consumer's bindings. unbound is the error if they can't be determined.
-	owners  []metav1.OwnerReference
-	unbound error
-	calls   calls
+	calls     calls
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
-	instances optional.InstanceReader
-
-	// These subjects keep their own state.
-	takeover     handover.Takeover
+	instances    optional.InstanceReader
 	setup        *namespacesetup.Setup
 	checkedNames nameguard.Memory
 	caching      caching
+}
+
+// newWork connects the stages of a call.
+func newWork(s *scope, stored v1alpha1.Composition) *work {
+	w := &work{
+		scope: s, stored: stored.Resources, counter: stored.Counter, workloadChanged: stored.WorkloadChanged,
+		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{}, references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{},
+		setup: namespacesetup.New(s.composer.planes, s.composer.Fleet, s.composer.setups),
+	}
+	return w
 }
 
 // childState is what is known about one child.
@@ -100,19 +97,15 @@ func (c *Composer) begin(ctx context.Context, request Request, mode mode) (*work
 	if err != nil {
 		return nil, err
 	}
-	w := &work{
-		composer: c, request: request, mode: mode, stored: composition.Resources, revision: composition.GraphRevision, counter: composition.Counter,
-		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{}, move: composition.Move, workloadChanged: composition.WorkloadChanged,
-		references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, setup: namespacesetup.New(c.planes, c.Fleet, c.setups),
-	}
-	if !w.movesRevision() {
+	w := newWork(&scope{composer: c, request: request, mode: mode, revision: composition.GraphRevision, move: composition.Move}, composition)
+	if !w.scope.movesRevision() {
 		request.Program.CompleteRows(composition.Resources)
 	}
 	c.noteOccupied(ctx, request, composition.Resources)
 	w.setInventory(composition.Resources)
 	isChild := func(node engine.Node) bool { return node.Target == v1alpha1.TargetConsumer && !node.External }
 	if c.consumers != nil && slices.ContainsFunc(request.Program.Nodes, isChild) {
-		w.owners, w.unbound = c.consumers.Owners(ctx, request.Program.Export, request.Consumer)
+		w.scope.owners, w.scope.unbound = c.consumers.Owners(ctx, request.Program.Export, request.Consumer)
 	}
 	if err := w.beginTakeover(ctx, composition); err != nil {
 		return nil, err
@@ -154,23 +147,23 @@ func (w *work) row(key v1alpha1.ObjectKey) *v1alpha1.ComposedResource {
 	return nil
 }
 
-func (w *work) plane(ctx context.Context, target v1alpha1.Target) (plane.Plane, error) {
-	return w.composer.plane(ctx, w.request, target)
+func (s *scope) plane(ctx context.Context, target v1alpha1.Target) (plane.Plane, error) {
+	return s.composer.plane(ctx, s.request, target)
 }
 
-func (w *work) writeOptions() plane.WriteOptions {
-	return plane.WriteOptions{FieldManager: engine.FieldManager(w.request.Instance.GetUID()), DryRun: w.mode.checksOnly}
+func (s *scope) writeOptions() plane.WriteOptions {
+	return plane.WriteOptions{FieldManager: engine.FieldManager(s.request.Instance.GetUID()), DryRun: s.mode.checksOnly}
 }
 
 // createOptions has the API server check the fields of a produced object. Those of a template were checked when it was compiled.
-func (w *work) createOptions(node *engine.Node) plane.WriteOptions {
-	options := w.writeOptions()
+func (s *scope) createOptions(node *engine.Node) plane.WriteOptions {
+	options := s.writeOptions()
 	options.Strict = node.Produced
 	return options
 }
 
-func (w *work) dryRunOptions() plane.WriteOptions {
-	options := w.writeOptions()
+func (s *scope) dryRunOptions() plane.WriteOptions {
+	options := s.writeOptions()
 	options.DryRun = true
 	return options
 }
@@ -240,7 +233,7 @@ func (w *work) next(plan *engine.Plan) []attempt {
 				w.unsettled[node.ID] = true
 			case !w.isSettled(state, try):
 				w.unsettled[node.ID] = true
-				if w.mode.checksOnly && node.Produced && child.Observed != nil && child.Observed.GetUID() == "" { // it still doesn't exist
+				if w.scope.mode.checksOnly && node.Produced && child.Observed != nil && child.Observed.GetUID() == "" { // it still doesn't exist
 					try.child.Observed, try.foreign = nil, state.live
 				}
 				next = append(next, try)
@@ -291,7 +284,7 @@ func isTerminating(live *unstructured.Unstructured) bool { return live.GetDeleti
 func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 	ctx, end := childSpan(ctx, a.node.ID, a.child.Key)
 	defer end()
-	at, err := w.plane(ctx, a.child.Key.Target)
+	at, err := w.scope.plane(ctx, a.child.Key.Target)
 	if err != nil {
 		a.err = err
 		return a
@@ -305,7 +298,7 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 		live = a.foreign
 	}
 	planned := a
-	a.child.Object = w.request.withCounter(engine.WithData(a.withCreation(live)), live, w.counter)
+	a.child.Object = w.scope.request.withCounter(engine.WithData(a.withCreation(live)), live, w.counter)
 	switch a.child.Object = a.withRunFinalizer(live); {
 	case live == nil:
 		if a = w.withMovedValues(ctx, a); a.err != nil {
@@ -324,12 +317,12 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 	}
 	a.err = rejection.ExplainQuantities(a.child.Object, rejection.Concise(a.err, a.node.UpdatePolicy))
 	if errors.Is(a.err, errReplaced) || apierrors.IsAlreadyExists(a.err) || apierrors.IsConflict(a.err) || live != nil && plane.IsGone(a.err) {
-		now := w.read(ctx, reading{key: a.child.Key, gvr: a.node.GVR})
+		now := w.scope.read(ctx, reading{key: a.child.Key, gvr: a.node.GVR})
 		a.found = &now
 	}
-	if a.err == nil && !w.mode.checksOnly {
+	if a.err == nil && !w.scope.mode.checksOnly {
 		w.noteNormalized(planned, a.answer)
-		w.composer.wrote(ctx, w.request, a, live)
+		w.scope.composer.wrote(ctx, w.scope.request, a, live)
 	}
 	return a
 }
@@ -346,11 +339,11 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 	case a.err == nil:
 		state.foreign, state.replaces = nil, a.replaces
 		// The next attempt gives up external fields, and reverts what others have done to a nested instance during this one.
-		if w.mode.checksOnly || a.ownedExternal(a.answer) == nil && !engine.IsNested(a.answer) {
+		if w.scope.mode.checksOnly || a.ownedExternal(a.answer) == nil && !engine.IsNested(a.answer) {
 			state.settled = a.hash()
 		}
 		w.observed[key] = a.answer
-		if w.mode.checksOnly {
+		if w.scope.mode.checksOnly {
 			break
 		}
 		state.live = a.answer
@@ -378,21 +371,21 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 // outlive these. If the bindings can't be determined, existing children keep their owners, and none is created or loses its
 // safeguard: without an owner, kcp would not delete them together with the binding.
 func (w *work) setOwners(plan *engine.Plan) {
-	if w.composer.consumers == nil {
+	if w.scope.composer.consumers == nil {
 		return
 	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if node.Target != v1alpha1.TargetConsumer || w.request.outlivesBinding(node.DeletionPolicy) {
+		if node.Target != v1alpha1.TargetConsumer || w.scope.request.outlivesBinding(node.DeletionPolicy) {
 			continue
 		}
 		for _, child := range node.Children {
 			switch row := w.row(child.Key); {
 			case row != nil && row.Occupied:
-			case w.unbound == nil:
-				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), w.owners...))
+			case w.scope.unbound == nil:
+				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), w.scope.owners...))
 			case child.Observed == nil, isKeptWithoutOwner(child.Observed):
-				w.child(child.Key).err = w.unbound
+				w.child(child.Key).err = w.scope.unbound
 			default:
 				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), bindingsOf(child.Observed)...))
 			}
