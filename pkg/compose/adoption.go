@@ -87,8 +87,8 @@ func (w *work) lacksRequiredConsent(a attempt) bool {
 func (w *work) borrowingWarnings(rows []v1alpha1.ComposedResource) []string {
 	var children []string
 	for _, row := range named(rows) {
-		live := w.child(row.Key()).live
-		if live != nil && !engine.Marked(live) && fate.IsBorrowed(w.observed[row.Key()]) {
+		live := w.inventory.child(row.Key()).live
+		if live != nil && !engine.Marked(live) && fate.IsBorrowed(w.inventory.observed[row.Key()]) {
 			children = append(children, engine.Describe(row))
 		}
 	}

@@ -53,7 +53,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	// Each round writes one level of dependencies.
 	for {
 		// A restored instance must not turn newer children back. Each round asks, since a write may find another child.
-		if w.suspectsRestore(stored) {
+		if w.inventory.suspectsRestore(stored) {
 			var held *Result
 			stored, held, err = w.holdOrContinue(ctx, stored, statuses)
 			if held != nil || err != nil {
@@ -112,7 +112,7 @@ func (c *Composer) noteOutcome(request Request, result *Result, err error) {
 func (w *work) forgetReplacedUIDs(next []attempt) {
 	for _, a := range next {
 		if a.foreign != nil && w.adoptable(a) {
-			w.forgetUID(a.child.Key)
+			w.inventory.forgetUID(a.child.Key)
 		}
 	}
 }
@@ -120,21 +120,21 @@ func (w *work) forgetReplacedUIDs(next []attempt) {
 // recordIdentities adds all children of the plan to the stored inventory before any of them is written. Even after a crash, the
 // controller can find them.
 func (w *work) recordIdentities(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
-	rows := w.withoutDenied(engine.Rows(plan, w.rows))
-	if !w.unstored && !w.hasNew(rows) {
+	rows := w.inventory.withoutDenied(engine.Rows(plan, w.inventory.rows))
+	if !w.inventory.unstored && !w.inventory.hasNew(rows) {
 		return stored, nil
 	}
 	recorded, err := recordStatus(ctx, statuses, stored, w.intended(plan, rows))
 	if err != nil {
 		return nil, err
 	}
-	w.setInventory(rows)
+	w.inventory.setInventory(rows)
 	return recorded, nil
 }
 
-func (w *work) hasNew(rows []v1alpha1.ComposedResource) bool {
+func (inv *inventory) hasNew(rows []v1alpha1.ComposedResource) bool {
 	for i := range rows {
-		if rows[i].Name != "" && w.row(rows[i].Key()) == nil {
+		if rows[i].Name != "" && inv.row(rows[i].Key()) == nil {
 			return true
 		}
 	}
@@ -144,8 +144,8 @@ func (w *work) hasNew(rows []v1alpha1.ComposedResource) bool {
 // conclude stores what has become of the children.
 func (w *work) conclude(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (result *Result, err error) {
 	// A revision counts even if no child was written for it. One that waits now must show a restore later.
-	w.counter = w.counterOfRevision()
-	result = &Result{Plan: plan, Seen: w.seen(), Again: again(plan)}
+	w.inventory.counter = w.inventory.counterOfRevision()
+	result = &Result{Plan: plan, Seen: w.inventory.seen(), Again: again(plan)}
 	if missing := w.scope.request.Unaccepted; len(missing) > 0 {
 		w.scope.composer.record(w.scope.request, events.Event{
 			Warning: true, Reason: v1alpha1.ReasonClaimNotAccepted, Message: DescribeUnaccepted(w.scope.request.Program, missing),
@@ -190,7 +190,7 @@ func recordStatus(ctx context.Context, statuses StatusWriter, stored *unstructur
 func (w *work) failures(ctx context.Context, plan *engine.Plan) (warnings []string, first error) {
 	warnings, first = w.reportPipeline(ctx, plan)
 	for i := range plan.Nodes {
-		if node := &plan.Nodes[i]; node.Err != nil && node.Err != plan.PipelineError && !w.isBlocked(node) {
+		if node := &plan.Nodes[i]; node.Err != nil && node.Err != plan.PipelineError && !w.inventory.isBlocked(node) {
 			warnings = append(warnings, node.Err.Error())
 			w.scope.composer.record(w.scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: node.Err.Error()})
 			if first == nil && budget.IsBusy(node.Err) {

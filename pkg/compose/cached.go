@@ -69,7 +69,7 @@ func (w *work) cachedSince() childcache.Moment {
 // referenceSince is 0 if a node's object is read live. The export's watch doesn't cover what is read through another export, and it is
 // behind krop's own writes of children.
 func (w *work) referenceSince(node *engine.NodePlan) childcache.Moment {
-	if !w.caching.readsReferences || w.scope.readerOf(node).Program != w.scope.request.Program || w.children[node.Reference.Object()] != nil {
+	if !w.caching.readsReferences || w.scope.readerOf(node).Program != w.scope.request.Program || w.inventory.children[node.Reference.Object()] != nil {
 		return 0
 	}
 	return w.caching.baseline
@@ -97,16 +97,16 @@ func (w *work) firstPlan(ctx context.Context) (*work, *engine.Plan, error) {
 			return nil, nil, err
 		}
 		next.caching.baseline = w.caching.baseline
-		next.recordReads(w.readings)
+		next.inventory.recordReads(w.inventory.readings)
 		w = next
 	}
 }
 
 // cached are the children that the work only knows from the cache.
-func (w *work) cached() sets.Set[v1alpha1.ObjectKey] {
+func (inv *inventory) cached() sets.Set[v1alpha1.ObjectKey] {
 	keys := sets.New[v1alpha1.ObjectKey]()
-	for _, r := range w.readings {
-		if r.isCached && w.child(r.key).live == r.object {
+	for _, r := range inv.readings {
+		if r.isCached && inv.child(r.key).live == r.object {
 			keys.Insert(r.key)
 		}
 	}
@@ -115,7 +115,7 @@ func (w *work) cached() sets.Set[v1alpha1.ObjectKey] {
 
 // unconfirmed are the children and the referenced objects that the work only knows from the cache.
 func (w *work) unconfirmed() sets.Set[v1alpha1.ObjectKey] {
-	keys := w.cached()
+	keys := w.inventory.cached()
 	for reference := range w.caching.references {
 		keys.Insert(reference.ObjectKey)
 	}
@@ -133,16 +133,16 @@ func (w *work) confirm(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]
 
 func (w *work) confirmChildren(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]) (late int) {
 	var asked []*reading
-	for i, r := range w.readings {
-		if r.isCached && objects.Has(r.key) && w.child(r.key).live == r.object {
-			asked = append(asked, &w.readings[i])
+	for i, r := range w.inventory.readings {
+		if r.isCached && objects.Has(r.key) && w.inventory.child(r.key).live == r.object {
+			asked = append(asked, &w.inventory.readings[i])
 		}
 	}
 	for i, now := range composing.InParallel(ctx, asked, func(ctx context.Context, r *reading) reading { return w.readChild(ctx, r.row, 0) }) {
 		if now.err != nil || !isSameVersion(now.object, asked[i].object) {
 			late++
-			w.recordRead(now)
-			w.child(now.key).settled = "" // the result of its dry run is replaced
+			w.inventory.recordRead(now)
+			w.inventory.child(now.key).settled = "" // the result of its dry run is replaced
 		}
 		*asked[i] = now
 	}
@@ -175,16 +175,16 @@ func isSameVersion(a, b *unstructured.Unstructured) bool {
 // functions, through a parent, or by a reference to a child.
 func (w *work) restsOnAll(plan *engine.Plan) bool {
 	demand := plan.Demands()
-	if w.suspectsRestore(w.scope.request.Instance) || slices.ContainsFunc(w.rows, func(row v1alpha1.ComposedResource) bool {
+	if w.inventory.suspectsRestore(w.scope.request.Instance) || slices.ContainsFunc(w.inventory.rows, func(row v1alpha1.ComposedResource) bool {
 		return row.Name != "" && (fate.IsLeaving(row) || demand(row) != engine.Wanted)
 	}) {
 		return true
 	}
 	passesOn := w.scope.request.Program.Pipeline != nil || IsNestedInstance(w.scope.request.Instance)
 	for reference := range w.references {
-		passesOn = passesOn || w.children[reference.ObjectKey] != nil
+		passesOn = passesOn || w.inventory.children[reference.ObjectKey] != nil
 	}
-	return passesOn && (len(w.unsettled) > 0 || w.changesStatus(plan))
+	return passesOn && (len(w.inventory.unsettled) > 0 || w.changesStatus(plan))
 }
 
 func (w *work) changesStatus(plan *engine.Plan) bool {

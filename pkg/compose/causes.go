@@ -23,7 +23,7 @@ func (w *work) attributeToRevision(plan *engine.Plan) {
 	if !w.scope.movesRevision() {
 		return
 	}
-	for i, row := range w.rows {
+	for i, row := range w.inventory.rows {
 		if row.Name == "" {
 			continue
 		}
@@ -36,7 +36,7 @@ func (w *work) attributeToRevision(plan *engine.Plan) {
 		if row.Nested || revision.MayReplaceData {
 			revision.HashAfter = plannedHash(plan, row)
 		}
-		fate.AfterRevision(&w.rows[i], revision)
+		fate.AfterRevision(&w.inventory.rows[i], revision)
 	}
 }
 
@@ -52,18 +52,18 @@ func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 	if !w.scope.mode.isUpdate {
 		return
 	}
-	if !slices.ContainsFunc(w.rows, func(row v1alpha1.ComposedResource) bool { return row.Name != "" && mayLoseData(plan, row) }) {
+	if !slices.ContainsFunc(w.inventory.rows, func(row v1alpha1.ComposedResource) bool { return row.Name != "" && mayLoseData(plan, row) }) {
 		return
 	}
 	earlier := w.planBefore(ctx)
 	if earlier == nil { // then data stays, as if nobody had asked
 		return
 	}
-	for i, row := range w.rows {
+	for i, row := range w.inventory.rows {
 		if row.Name == "" || !mayLoseData(plan, row) {
 			continue
 		}
-		state := w.child(row.Key())
+		state := w.inventory.child(row.Key())
 		update := fate.Update{
 			By: w.scope.request.causeOfUpdate(), Before: earlier.DemandFor(row), After: plan.DemandFor(row),
 			Destructive: row.Nested || state.replaces, HashBefore: plannedHash(earlier, row), HashAfter: plannedHash(plan, row),
@@ -71,7 +71,7 @@ func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 		if state.live != nil {
 			update.HashLive = hashOf(state.live)
 		}
-		fate.AfterUpdate(&w.rows[i], update)
+		fate.AfterUpdate(&w.inventory.rows[i], update)
 	}
 	w.attributeToDependencies(plan)
 }
@@ -83,9 +83,9 @@ func mayLoseData(plan *engine.Plan, row v1alpha1.ComposedResource) bool {
 
 // attributeToDependencies finds the children that only leave with something that they read. That may show after the update is stored.
 func (w *work) attributeToDependencies(plan *engine.Plan) {
-	for i, row := range w.rows {
+	for i, row := range w.inventory.rows {
 		if row.Cause != "" && plan.IsExcludedWithDependency(v1alpha1.NodeID(row.ID)) {
-			fate.AsSideEffect(&w.rows[i])
+			fate.AsSideEffect(&w.inventory.rows[i])
 		}
 	}
 }
@@ -94,7 +94,7 @@ func (w *work) attributeToDependencies(plan *engine.Plan) {
 func (w *work) sideEffects(rows []v1alpha1.ComposedResource) (warnings []string) {
 	kept := map[v1alpha1.Cause][]string{}
 	for _, row := range rows {
-		if row.State == v1alpha1.StateOrphaned && !fate.IsLeaving(*w.row(row.Key())) {
+		if row.State == v1alpha1.StateOrphaned && !fate.IsLeaving(*w.inventory.row(row.Key())) {
 			kept[row.Cause] = append(kept[row.Cause], engine.Describe(row))
 		}
 	}

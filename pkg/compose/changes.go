@@ -110,14 +110,14 @@ func (c *changing) pair(rows []v1alpha1.ComposedResource) {
 			continue
 		}
 		successor := node.Children[0].Key
-		if successor.GroupResource == row.Key().GroupResource && successor.Target == row.Target && c.child(successor).live == nil {
+		if successor.GroupResource == row.Key().GroupResource && successor.Target == row.Target && c.inventory.child(successor).live == nil {
 			c.replaced[row.ID] = row
 		}
 	}
 }
 
 func (c *changing) isDeleted(row v1alpha1.ComposedResource) bool {
-	return row.Name != "" && row.State == v1alpha1.StateDeleting && !row.DeletionPolicy.Keeps() && c.child(row.Key()).live != nil
+	return row.Name != "" && row.State == v1alpha1.StateDeleting && !row.DeletionPolicy.Keeps() && c.inventory.child(row.Key()).live != nil
 }
 
 // of returns what would happen to the child of a row; nil if the row has no child and won't get one.
@@ -125,7 +125,7 @@ func (c *changing) of(row v1alpha1.ComposedResource) *v1alpha1.ChildChange {
 	change := &v1alpha1.ChildChange{ID: row.ID, Target: row.Target, Kind: row.Kind, Namespace: row.Namespace, Name: row.Name}
 	state := &childState{}
 	if row.Name != "" {
-		state = c.child(row.Key())
+		state = c.inventory.child(row.Key())
 	}
 	child, wanted := c.wanted[row.Key()]
 	switch {
@@ -137,7 +137,7 @@ func (c *changing) of(row v1alpha1.ComposedResource) *v1alpha1.ChildChange {
 		change.Action, change.Message = v1alpha1.ActionRelease, row.Message
 	case wanted && child.Run.CleanedUp:
 		change.Action = v1alpha1.ActionUpdate // of no field
-	case wanted && state.err == nil && (c.observed[row.Key()] != nil || state.skipped != nil):
+	case wanted && state.err == nil && (c.inventory.observed[row.Key()] != nil || state.skipped != nil):
 		c.written(child, state, change)
 	case row.State == v1alpha1.StateIgnored || row.State == v1alpha1.StateReady:
 		return nil
@@ -148,7 +148,7 @@ func (c *changing) of(row v1alpha1.ComposedResource) *v1alpha1.ChildChange {
 }
 
 func (c *changing) removed(row v1alpha1.ComposedResource, change *v1alpha1.ChildChange) *v1alpha1.ChildChange {
-	state := c.child(row.Key())
+	state := c.inventory.child(row.Key())
 	if successor, is := c.replaced[row.ID]; is && successor.Key() == row.Key() || state.live == nil && state.err == nil {
 		return nil // its successor's row says it, or it is gone
 	}
@@ -161,23 +161,23 @@ func (c *changing) removed(row v1alpha1.ComposedResource, change *v1alpha1.Child
 // written describes a child that would be created or updated. It would look like the result of its dry run or, without a dry run,
 // like the blueprint says.
 func (c *changing) written(child engine.Child, state *childState, change *v1alpha1.ChildChange) {
-	before, after := state.live, c.observed[child.Key]
+	before, after := state.live, c.inventory.observed[child.Key]
 	if state.skipped != nil {
 		change.Message = "dry run skipped: " + state.skipped.Error()
 		after = child.Object
 	}
 	predecessor, replaces := c.replaced[change.ID]
-	row := c.row(child.Key)
+	row := c.inventory.row(child.Key)
 	switch {
 	case before == nil && replaces:
-		change.Action, before = v1alpha1.ActionReplace, c.child(predecessor.Key()).live
+		change.Action, before = v1alpha1.ActionReplace, c.inventory.child(predecessor.Key()).live
 	case before == nil:
 		change.Action, after = v1alpha1.ActionCreate, child.Object // without defaults, which nobody has asked for
 	case state.replaces:
 		change.Action = v1alpha1.ActionReplace
 	case isTerminating(before):
 		change.Action, before, after = v1alpha1.ActionReplace, nil, child.Object
-	case c.otherWriterOf(state) != "" && c.scope.request.changesContent(before, after, c.otherWriterOf(state)):
+	case c.inventory.otherWriterOf(state) != "" && c.scope.request.changesContent(before, after, c.inventory.otherWriterOf(state)):
 		change.Action = v1alpha1.ActionUpdate // its user has to see what a confirmation would do
 	case row == nil || !c.scope.request.owns(*row, before):
 		// What it was is not the instance's to tell.

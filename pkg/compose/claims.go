@@ -96,7 +96,7 @@ func (w *work) denyNew(ctx context.Context, plan *engine.Plan) {
 	unaccepted := w.scope.unaccepted(ctx)
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
-			state := w.child(child.Key)
+			state := w.inventory.child(child.Key)
 			if child.Key.Target == v1alpha1.TargetConsumer && state.row < 0 && state.err == nil && unaccepted.Has(child.Key.GroupResource) {
 				state.err = denied(child.Key.GroupResource)
 			}
@@ -106,9 +106,9 @@ func (w *work) denyNew(ctx context.Context, plan *engine.Plan) {
 
 // withoutDenied removes the names of new children that krop may not create from the inventory. A row with a name means that the
 // child may exist. Then the deletion of the instance would wait for the claim.
-func (w *work) withoutDenied(rows []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
+func (inv *inventory) withoutDenied(rows []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
 	for i := range rows {
-		if key := rows[i].Key(); w.row(key) == nil && w.scope.awaitsClaim(key.Target, w.child(key).err) {
+		if key := rows[i].Key(); inv.row(key) == nil && inv.scope.awaitsClaim(key.Target, inv.child(key).err) {
 			rows[i].Namespace, rows[i].Name = "", ""
 		}
 	}

@@ -42,10 +42,10 @@ func (r Request) withCounter(child, live *unstructured.Unstructured, counter int
 }
 
 // newestCounter is the highest one on the children that were read.
-func (w *work) newestCounter() (newest int64) {
-	for _, state := range w.children {
+func (inv *inventory) newestCounter() (newest int64) {
+	for _, state := range inv.children {
 		if state.live != nil {
-			newest = max(newest, deletion.CounterOn(state.live, w.scope.request.Instance.GetUID()))
+			newest = max(newest, deletion.CounterOn(state.live, inv.scope.request.Instance.GetUID()))
 		}
 	}
 	return newest
@@ -76,11 +76,11 @@ func (r Request) notingPauseOnData(edit childEdit) childEdit {
 }
 
 // counterOfRevision is the counter for the next children. It grows once if they are written for another revision.
-func (w *work) counterOfRevision() int64 {
-	if !w.scope.movesRevision() || w.counter != deletion.CounterOf(w.scope.request.Instance) {
-		return w.counter
+func (inv *inventory) counterOfRevision() int64 {
+	if !inv.scope.movesRevision() || inv.counter != deletion.CounterOf(inv.scope.request.Instance) {
+		return inv.counter
 	}
-	return w.counter + 1
+	return inv.counter + 1
 }
 
 // recordCounter also ends a hold.
@@ -89,8 +89,8 @@ func (w *work) recordCounter(ctx context.Context, counter int64, stored *unstruc
 	if err != nil {
 		return nil, err
 	}
-	w.counter, composition.Counter, composition.Hold = counter, counter, ""
-	composition.WorkloadChanged = w.workloadChanged
+	w.inventory.counter, composition.Counter, composition.Hold = counter, counter, ""
+	composition.WorkloadChanged = w.inventory.workloadChanged
 	if w.scope.movesRevision() {
 		composition.PendingRevision = w.scope.request.Program.Revision
 	}

@@ -9,8 +9,10 @@ import (
 
 func (w *work) diagnoser(plan *engine.Plan) diagnosis.Diagnoser {
 	return diagnosis.Diagnoser{
-		Plan: plan, Observed: w.observed, Stored: w.stored, Causes: w.scope.request.Causes, Secrets: w.secretsIfComplete(),
-		IsChanged: func(row v1alpha1.ComposedResource) bool { return w.isToBeWritten(row) || w.scope.movesRevision() },
+		Plan: plan, Observed: w.inventory.observed, Stored: w.inventory.stored, Causes: w.scope.request.Causes, Secrets: w.secretsIfComplete(),
+		IsChanged: func(row v1alpha1.ComposedResource) bool {
+			return w.inventory.isToBeWritten(row) || w.scope.movesRevision()
+		},
 	}
 }
 

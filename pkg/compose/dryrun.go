@@ -159,7 +159,7 @@ func (w *work) skippedWarnings(plan *engine.Plan) []string {
 	var children []string
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
-			if why := w.child(child.Key).skipped; why != nil {
+			if why := w.inventory.child(child.Key).skipped; why != nil {
 				children = append(children, fmt.Sprintf("%s: %v", composing.Describe(&plan.Nodes[i], child.Key), why))
 			}
 		}

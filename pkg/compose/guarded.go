@@ -23,7 +23,7 @@ func (w *work) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool) (
 	if w.scope.composer.Reservations == nil {
 		return false
 	}
-	for _, state := range w.children {
+	for _, state := range w.inventory.children {
 		if nameguard.IsRefusal(state.err) {
 			state.err = nil // this plan may have another name
 		}
@@ -32,9 +32,9 @@ func (w *work) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool) (
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		for _, key := range node.GuardedSecrets {
-			refused, err := guard.CheckSecret(ctx, node, key, w.seen())
+			refused, err := guard.CheckSecret(ctx, node, key, w.inventory.seen())
 			for _, child := range refused {
-				w.child(child).refuse(err)
+				w.inventory.child(child).refuse(err)
 			}
 			if err != nil && node.Reference != nil && node.Reference.Object() == key && node.Unreadable == "" {
 				reason := w.scope.composer.report(ctx, w.scope.request, rejection.Finding{Node: node, Key: key, Err: err}).Message
@@ -56,7 +56,7 @@ func (w *work) guardChildren(ctx context.Context, guard nameguard.Guard) (isOutd
 	}
 	// A name that a child has is never refused. The resync reads children live, and finds those who have begun to share it.
 	if !nameguard.SharesExternal(w.scope.request.origin()) {
-		guard.Resting = w.cached()
+		guard.Resting = w.inventory.cached()
 	}
 	guard.Passed, guard.Since = w.scope.composer.passed, w.caching.baseline
 	// A client's write has reserved its names in Preflight, after it had confirmed their inputs.
@@ -69,7 +69,7 @@ func (w *work) guardChildren(ctx context.Context, guard nameguard.Guard) (isOutd
 		for _, child := range node.Children {
 			isOutdated = w.guardChild(ctx, guard, node, child) || isOutdated
 			// A request that has lost a race for one name must not take the next from the winner.
-			if w.scope.mode.checksOnly && nameguard.IsRefusal(w.child(child.Key).err) {
+			if w.scope.mode.checksOnly && nameguard.IsRefusal(w.inventory.child(child.Key).err) {
 				guard.DryRun = true
 			}
 		}
@@ -79,9 +79,9 @@ func (w *work) guardChildren(ctx context.Context, guard nameguard.Guard) (isOutd
 
 // guardChild fails a child that leads to something of another consumer. It returns true if it has read objects that the plan lacks.
 func (w *work) guardChild(ctx context.Context, guard nameguard.Guard, node *engine.NodePlan, child engine.Child) (isOutdated bool) {
-	state := w.child(child.Key)
+	state := w.inventory.child(child.Key)
 	hasFailed := state.err != nil && state.rejected == ""
-	isInTheWay := state.foreign != nil && !w.adoptable(w.attemptOf(node, child))
+	isInTheWay := state.foreign != nil && !w.adoptable(w.inventory.attemptOf(node, child))
 	if hasFailed || isInTheWay {
 		return false // it is not written anyway
 	}
@@ -100,7 +100,7 @@ func (w *work) guardChild(ctx context.Context, guard nameguard.Guard, node *engi
 	state.refuse(err)
 	if state.live == nil && !plane.IsTransient(err) { // otherwise only a write finds an object to adopt or to take back
 		if found := w.scope.read(ctx, reading{key: child.Key, gvr: node.GVR}); found.err == nil {
-			w.recordRead(found)
+			w.inventory.recordRead(found)
 			return true
 		}
 	}

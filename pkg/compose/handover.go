@@ -44,10 +44,10 @@ func (w *work) beginTakeover(ctx context.Context, stored v1alpha1.Composition) e
 
 // observeHanded reads the waiting objects. A new instance also gets the identity and the status of their composite.
 func (w *work) observeHanded(ctx context.Context, isNew bool) error {
-	candidates, err := w.scope.takeover.Read(ctx, w.scope.composer.planes, w.scope.request.subject(), w.rows)
+	candidates, err := w.scope.takeover.Read(ctx, w.scope.composer.planes, w.scope.request.subject(), w.inventory.rows)
 	for _, candidate := range candidates {
-		w.recordRead(reading{key: candidate.Child, object: candidate.Object})
-		try := w.attemptOf(&engine.NodePlan{Node: candidate.Node}, engine.Child{Key: candidate.Child})
+		w.inventory.recordRead(reading{key: candidate.Child, object: candidate.Object})
+		try := w.inventory.attemptOf(&engine.NodePlan{Node: candidate.Node}, engine.Child{Key: candidate.Child})
 		if try.foreign == nil || w.isAvailable(try) {
 			w.scope.takeover.Show(candidate)
 		}
@@ -103,8 +103,8 @@ func (w *work) nestedFirst(next []attempt) []attempt {
 	isWaiting := func(a attempt) bool { return w.scope.takeover.IsWaiting(a.child) }
 	isNested := func(a attempt) bool { return isWaiting(a) && a.child.Key.Target != v1alpha1.TargetHost }
 	hasFailed := func(key v1alpha1.ObjectKey) bool {
-		state := w.children[key]
-		return state != nil && state.err != nil && w.observed[key] == nil
+		state := w.inventory.children[key]
+		return state != nil && state.err != nil && w.inventory.observed[key] == nil
 	}
 	switch {
 	case w.scope.mode.checksOnly:

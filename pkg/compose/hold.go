@@ -42,28 +42,28 @@ const tokenLength = 7
 func tokenOf(occasion string) string { return "k" + engine.HashOf(occasion)[:tokenLength] }
 
 // suspectsRestore says whether Apply has to decide about a hold before it goes on.
-func (w *work) suspectsRestore(stored *unstructured.Unstructured) bool {
-	return deletion.IsHeld(stored) || w.newestCounter() > w.counter || w.otherWriter() != ""
+func (inv *inventory) suspectsRestore(stored *unstructured.Unstructured) bool {
+	return deletion.IsHeld(stored) || inv.newestCounter() > inv.counter || inv.otherWriter() != ""
 }
 
 // findHold takes the last plan of a dry run. It returns nil if the children may follow it.
 func (w *work) findHold(ctx context.Context, plan *engine.Plan) *hold {
 	instance := w.scope.request.Instance
 	w.findRenamedOfNamesake(ctx, plan)
-	if !w.suspectsRestore(instance) {
+	if !w.inventory.suspectsRestore(instance) {
 		return nil
 	}
 	composition, _ := engine.CompositionOf(instance) // begin has read it
-	held := &hold{token: cmp.Or(composition.Hold, w.holdToken()), ofOtherWriter: w.otherWriter() != ""}
+	held := &hold{token: cmp.Or(composition.Hold, w.holdToken()), ofOtherWriter: w.inventory.otherWriter() != ""}
 	planned := map[v1alpha1.ObjectKey]*attempt{}
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
-			planned[child.Key] = new(w.attemptOf(&plan.Nodes[i], child))
+			planned[child.Key] = new(w.inventory.attemptOf(&plan.Nodes[i], child))
 		}
 	}
-	rows := named(engine.Rows(plan, w.rows))
+	rows := named(engine.Rows(plan, w.inventory.rows))
 	for _, row := range rows {
-		switch state := w.child(row.Key()); {
+		switch state := w.inventory.child(row.Key()); {
 		case state.live == nil && state.err != nil && row.UID != "":
 			held.children = append(held.children, engine.Describe(row)+" (it can't be read now)")
 		case w.abandonsRenamed(row, rows):
@@ -80,10 +80,10 @@ func (w *work) findHold(ctx context.Context, plan *engine.Plan) *hold {
 
 // holdToken stays the same while another writer's children are taken back level by level, so that one confirmation covers them all.
 func (w *work) holdToken() string {
-	if writer := w.otherWriter(); writer != "" {
+	if writer := w.inventory.otherWriter(); writer != "" {
 		return tokenOf(string(writer))
 	}
-	return w.scope.request.holdToken(w.newestCounter())
+	return w.scope.request.holdToken(w.inventory.newestCounter())
 }
 
 func (r Request) holdToken(newest int64) string {
@@ -98,7 +98,7 @@ func (w *work) turnsBack(state *childState, planned *attempt) bool {
 		return planned == nil || wasLeft || !keepsSafeguards(planned.child.Object, live) || w.mayChangeContent(state, *planned)
 	}
 	switch {
-	case planned == nil, w.otherWriterOf(state) == "": // another writer's child is never pruned
+	case planned == nil, w.inventory.otherWriterOf(state) == "": // another writer's child is never pruned
 		return false
 	case planned.row.UID != "": // the instance is from a backup, and so are its protection and its policy
 		return !keepsSafeguards(planned.child.Object, live) || w.mayChangeContent(state, *planned)
@@ -111,11 +111,11 @@ func (w *work) turnsBack(state *childState, planned *attempt) bool {
 
 // mayChangeContent is also true if a child needs a dry run, and has had none that succeeded.
 func (w *work) mayChangeContent(state *childState, planned attempt) bool {
-	tried := w.observed[planned.child.Key]
+	tried := w.inventory.observed[planned.child.Key]
 	if tried == nil || state.err != nil || state.skipped != nil || !w.isSettled(state, planned) {
 		return true
 	}
-	return w.scope.request.changesContent(state.live, tried, cmp.Or(w.otherWriterOf(state), w.scope.request.Instance.GetUID()))
+	return w.scope.request.changesContent(state.live, tried, cmp.Or(w.inventory.otherWriterOf(state), w.scope.request.Instance.GetUID()))
 }
 
 // keepsSafeguards says whether a child would keep its protection, its policy and its mark of data.
@@ -138,17 +138,17 @@ func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstruct
 		return nil, nil, err
 	}
 	trial, plan := w.trial(ctx, request, false)
-	for key, state := range w.children { // the trial may have failed before it came to one
-		trial.child(key).live = cmp.Or(trial.child(key).live, state.live)
+	for key, state := range w.inventory.children { // the trial may have failed before it came to one
+		trial.inventory.child(key).live = cmp.Or(trial.inventory.child(key).live, state.live)
 	}
 	held := trial.findHold(ctx, plan)
 	if held == nil {
-		if newest := max(w.newestCounter(), trial.newestCounter()); newest > w.counter || composition.Hold != "" {
-			stored, err = w.recordCounter(ctx, max(w.counter, newest)+1, stored, statuses)
+		if newest := max(w.inventory.newestCounter(), trial.inventory.newestCounter()); newest > w.inventory.counter || composition.Hold != "" {
+			stored, err = w.recordCounter(ctx, max(w.inventory.counter, newest)+1, stored, statuses)
 		}
 		return stored, nil, err
 	}
-	result := &Result{Plan: plan, Seen: w.seen(), Warnings: []string{held.message()}, Again: again(plan)}
+	result := &Result{Plan: plan, Seen: w.inventory.seen(), Warnings: []string{held.message()}, Again: again(plan)}
 	if failed := trial.failedChildren(plan); len(failed) > 0 { // no event comes when a plane is back
 		result.Err = w.scope.composer.report(ctx, request, failed[0])
 	}
@@ -156,7 +156,7 @@ func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstruct
 		return nil, nil, err
 	}
 	request.Instance = result.Instance // with the hold
-	result.Err = cmp.Or(result.Err, w.scope.composer.followBindings(ctx, request, w.rows))
+	result.Err = cmp.Or(result.Err, w.scope.composer.followBindings(ctx, request, w.inventory.rows))
 	if held.ofOtherWriter {
 		result.Again = cmp.Or(result.Again, otherWriterRecheck)
 	}

@@ -72,7 +72,7 @@ func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (las
 	lacksSecret := slices.ContainsFunc(plan.Connections, func(node engine.NodePlan) bool {
 		return node.Reference != nil && len(w.references[node.Reference.Key()].Objects) == 0
 	})
-	isResting := w.scope.request.Program.Pipeline != nil && len(w.cached()) > 0 && !lacksSecret
+	isResting := w.scope.request.Program.Pipeline != nil && len(w.inventory.cached()) > 0 && !lacksSecret
 	if isResting && w.setup.IsEmpty(w.scope.request.subject()) {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (las
 // protectSetup keeps children from overwriting the labels and objects of an isolated namespace.
 func (w *work) protectSetup(plan *engine.Plan) {
 	for _, key := range w.setup.Protect(w.scope.request.subject(), plan) {
-		if state := w.child(key); state.err == nil {
+		if state := w.inventory.child(key); state.err == nil {
 			state.err = rejection.ErrNameOfSetup
 		}
 	}

@@ -19,29 +19,29 @@ func (w *work) inputsOf(plan *engine.Plan) sets.Set[v1alpha1.ObjectKey] {
 	if w.next(plan); w.restsOnAll(plan) {
 		return w.unconfirmed()
 	}
-	if len(w.unsettled) == 0 {
+	if len(w.inventory.unsettled) == 0 {
 		return nil
 	}
 	fields := optional.Or[optional.ChangedInputs](w.scope.request.Program.Graph.Start(w.scope.request.Instance), nil)
 	now, later := sets.New[v1alpha1.NodeID](), sets.New[v1alpha1.NodeID]()
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if !w.unsettled[node.ID] {
+		if !w.inventory.unsettled[node.ID] {
 			continue
 		}
 		later.Insert(node.DependsOn...)
 		// A write may drop its dependents from the plan, and a child itself shows whether it holds data.
-		if w.isBlocked(node) {
+		if w.inventory.isBlocked(node) {
 			later.Insert(node.ID)
 		}
 		for _, child := range node.Children {
-			if try := w.attemptOf(node, child); !w.isSettled(w.child(child.Key), try) {
+			if try := w.inventory.attemptOf(node, child); !w.isSettled(w.inventory.child(child.Key), try) {
 				now.Insert(try.inputs(fields)...)
 			}
 		}
 	}
-	w.caching.outline, w.caching.deferred = outlineOf(plan), w.objectsBehind(plan, later)
-	return w.objectsBehind(plan, now)
+	w.caching.outline, w.caching.deferred = outlineOf(plan), w.inventory.objectsBehind(plan, later)
+	return w.inventory.objectsBehind(plan, now)
 }
 
 // inputs are the nodes that a write rests on. A field that keeps its value needs none: the write fails unless the child is as it was read.
@@ -57,7 +57,7 @@ func (a attempt) inputs(fields optional.ChangedInputs) []v1alpha1.NodeID {
 }
 
 // objectsBehind adds to the nodes all that they depend on, and returns their children and referenced objects.
-func (w *work) objectsBehind(plan *engine.Plan, nodes sets.Set[v1alpha1.NodeID]) sets.Set[v1alpha1.ObjectKey] {
+func (inv *inventory) objectsBehind(plan *engine.Plan, nodes sets.Set[v1alpha1.NodeID]) sets.Set[v1alpha1.ObjectKey] {
 	keys := sets.New[v1alpha1.ObjectKey]()
 	for _, node := range slices.Backward(plan.Nodes) { // dependents come first
 		if !nodes.Has(node.ID) {
@@ -68,7 +68,7 @@ func (w *work) objectsBehind(plan *engine.Plan, nodes sets.Set[v1alpha1.NodeID])
 			keys.Insert(node.Reference.Object())
 		}
 	}
-	for _, row := range w.rows {
+	for _, row := range inv.rows {
 		if nodes.Has(v1alpha1.NodeID(row.ID)) {
 			keys.Insert(row.Key())
 		}
@@ -99,7 +99,7 @@ func (w *work) confirmDeferred(ctx context.Context, plan *engine.Plan) bool {
 	if len(deferred) == 0 {
 		return true
 	}
-	if !w.repeatsWrite() && slices.Equal(outlineOf(plan), w.caching.outline) {
+	if !w.inventory.repeatsWrite() && slices.Equal(outlineOf(plan), w.caching.outline) {
 		return true
 	}
 	w.caching.deferred = nil
@@ -111,8 +111,8 @@ func (w *work) confirmDeferred(ctx context.Context, plan *engine.Plan) bool {
 }
 
 // repeatsWrite says whether a child is tried again, as after a conflict. Then the write may change other fields than at first.
-func (w *work) repeatsWrite() bool {
-	for _, state := range w.children {
+func (inv *inventory) repeatsWrite() bool {
+	for _, state := range inv.children {
 		if state.attempts > 0 && state.settled == "" {
 			return true
 		}

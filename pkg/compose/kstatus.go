@@ -64,11 +64,11 @@ func (w *work) isStalled(plan *engine.Plan, rows []v1alpha1.ComposedResource) bo
 		failures = append(failures, rejection.Finding{Err: plan.PipelineError})
 	}
 	for i := range plan.Nodes {
-		if node := &plan.Nodes[i]; node.Err != nil && !w.isBlocked(node) {
+		if node := &plan.Nodes[i]; node.Err != nil && !w.inventory.isBlocked(node) {
 			failures = append(failures, rejection.Finding{Node: node, Err: node.Err})
 		}
 	}
-	if len(w.unsettled) == 0 { // or else what they read may change
+	if len(w.inventory.unsettled) == 0 { // or else what they read may change
 		for _, failure := range rejection.ExpressionErrors(plan.StatusError) {
 			failures = append(failures, rejection.Finding{Err: failure})
 		}

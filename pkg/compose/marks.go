@@ -59,7 +59,7 @@ func (w *work) setMarks(plan *engine.Plan) {
 			delete(annotations, v1alpha1.AnnotationInstanceKept)
 			row := v1alpha1.ComposedResource{Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name}
 			class.ForObject(child.Observed, false).PutInto(&row)
-			maps.Copy(annotations, w.scope.request.marksOf(row, w.rows))
+			maps.Copy(annotations, w.scope.request.marksOf(row, w.inventory.rows))
 			if node.Target == v1alpha1.TargetConsumer && node.DeletionPolicy == v1alpha1.DeletionRetain && len(w.scope.owners) > 0 {
 				annotations[v1alpha1.AnnotationBindings] = strings.Join(w.scope.bindingUIDs(), ",")
 			}
@@ -209,7 +209,7 @@ func (c *Composer) mark(ctx context.Context, request Request, row v1alpha1.Compo
 func (w *work) markUnwritten(ctx context.Context, inventory []v1alpha1.ComposedResource) error {
 	present := presentBindings{owners: w.scope.owners, areKnown: w.scope.composer.consumers != nil && w.scope.unbound == nil}
 	outdated := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool {
-		live := w.observed[row.Key()]
+		live := w.inventory.observed[row.Key()]
 		return live == nil || fate.IsLeaving(row) || w.scope.request.remarkedAndReowned(row, inventory, live, present) == nil
 	})
 	return w.scope.composer.markAll(ctx, w.scope.request, outdated, inventory, w.instances)

@@ -113,7 +113,7 @@ func (w *work) describeAwaited(plan *engine.Plan, row *v1alpha1.ComposedResource
 		return
 	}
 	f := rejection.Finding{Node: plan.Node(v1alpha1.NodeID(row.ID)), Key: row.Key()}
-	if state := w.children[f.Key]; state != nil && state.err != nil {
+	if state := w.inventory.children[f.Key]; state != nil && state.err != nil {
 		f.Err = state.err
 	} else if f.Node != nil && f.Node.Err != nil {
 		f.Err = f.Node.Err

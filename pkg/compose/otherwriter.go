@@ -16,12 +16,12 @@ import (
 // hashes cover the UID. So a dry run has to show exactly what taking the data back would change.
 
 // otherWriterOf is deletion.OtherWriterOfData for a child as it was read.
-func (w *work) otherWriterOf(state *childState) types.UID {
+func (inv *inventory) otherWriterOf(state *childState) types.UID {
 	var row v1alpha1.ComposedResource
 	if state.row >= 0 {
-		row = w.rows[state.row]
+		row = inv.rows[state.row]
 	}
-	return w.scope.request.otherWriterOf(state.live, row)
+	return inv.scope.request.otherWriterOf(state.live, row)
 }
 
 func (r Request) otherWriterOf(live *unstructured.Unstructured, row v1alpha1.ComposedResource) types.UID {
@@ -32,12 +32,12 @@ func (r Request) otherWriterOf(live *unstructured.Unstructured, row v1alpha1.Com
 }
 
 // otherWriter is one of these for all children, and the same one in each pass.
-func (w *work) otherWriter() (uid types.UID) {
-	for _, state := range w.children {
-		uid = max(uid, w.otherWriterOf(state))
+func (inv *inventory) otherWriter() (uid types.UID) {
+	for _, state := range inv.children {
+		uid = max(uid, inv.otherWriterOf(state))
 	}
-	for i := range w.readings {
-		uid = max(uid, w.readings[i].writer)
+	for i := range inv.readings {
+		uid = max(uid, inv.readings[i].writer)
 	}
 	return uid
 }
@@ -75,7 +75,7 @@ func (a attempt) withFormerStatus(tried *unstructured.Unstructured) *unstructure
 // recoversStatus says whether functions have to see the status that they derive from another writer's children. They pass values from
 // child to child through it, and a new instance has none.
 func (w *work) recoversStatus(plan *engine.Plan) bool {
-	if w.calls.statusRetries >= maxChanges-1 || w.otherWriter() == "" || !w.showStatus(plan) {
+	if w.calls.statusRetries >= maxChanges-1 || w.inventory.otherWriter() == "" || !w.showStatus(plan) {
 		return false
 	}
 	w.calls.statusRetries++

@@ -85,7 +85,7 @@ func (w *work) foreignController(a attempt) *metav1.OwnerReference {
 	if controller.UID == w.scope.request.Instance.GetUID() || slices.ContainsFunc(a.child.Object.GetOwnerReferences(), isNamed) {
 		return nil
 	}
-	for _, child := range w.observed {
+	for _, child := range w.inventory.observed {
 		if child != nil && child.GetUID() == controller.UID {
 			return nil
 		}

@@ -60,25 +60,25 @@ type calls struct {
 
 func (w *work) planInput() engine.PlanInput {
 	input := engine.PlanInput{
-		Observed: w.observed, Read: w.references, Replies: w.calls.replies, Status: w.calls.status, AcceptEmpty: w.calls.acceptsEmpty,
+		Observed: w.inventory.observed, Read: w.references, Replies: w.calls.replies, Status: w.calls.status, AcceptEmpty: w.calls.acceptsEmpty,
 		Host: w.scope.request.host, Before: w.scope.request.Before,
 	}
 	if w.scope.request.Program.Pipeline == nil {
 		return input
 	}
-	maps.DeleteFunc(w.calls.adoptions, func(_ string, a engine.Adoption) bool { return w.child(a.Child).foreign != a.Object })
+	maps.DeleteFunc(w.calls.adoptions, func(_ string, a engine.Adoption) bool { return w.inventory.child(a.Child).foreign != a.Object })
 	input.Adoptions = w.calls.adoptions
 	if w.scope.takeover.Identity != nil {
-		wanted := slices.DeleteFunc(slices.Clone(w.stored), fate.IsLeaving)
-		input.Adoptions = w.scope.takeover.Adoptions(wanted, w.rows, w.observed)
+		wanted := slices.DeleteFunc(slices.Clone(w.inventory.stored), fate.IsLeaving)
+		input.Adoptions = w.scope.takeover.Adoptions(wanted, w.inventory.rows, w.inventory.observed)
 		maps.Copy(input.Adoptions, w.calls.adoptions)
 	}
 	if record := w.scope.takeover.Record(); record != nil {
 		input.HandedDetails = record.Details
 	}
-	for i := range w.rows {
-		row := &w.rows[i]
-		if state := w.children[row.Key()]; row.UID != "" && state != nil && state.err != nil && state.live == nil {
+	for i := range w.inventory.rows {
+		row := &w.inventory.rows[i]
+		if state := w.inventory.children[row.Key()]; row.UID != "" && state != nil && state.err != nil && state.live == nil {
 			input.Unread = append(input.Unread, row.Key())
 		}
 	}
@@ -124,7 +124,7 @@ func (w *work) noteAdoptions(plan *engine.Plan) (found bool) {
 		}
 		for _, child := range node.Children {
 			_, known := w.calls.adoptions[child.ProducedKey]
-			if try := w.attemptOf(node, child); !known && try.foreign != nil && w.adoptable(try) {
+			if try := w.inventory.attemptOf(node, child); !known && try.foreign != nil && w.adoptable(try) {
 				w.calls.adoptions[child.ProducedKey], found = engine.Adoption{Child: child.Key, Object: try.foreign}, true
 			}
 		}
@@ -158,7 +158,7 @@ func (w *work) call(ctx context.Context, call *engine.Call) engine.Reply {
 	if engine.IsUnavailable(err) || errors.As(err, new(unsettledOutput)) {
 		w.calls.stopped = err
 	}
-	for _, state := range w.children { // attempts only count against one answer
+	for _, state := range w.inventory.children { // attempts only count against one answer
 		if state.settled != "" {
 			state.attempts = min(state.attempts, 1)
 		}
@@ -238,9 +238,9 @@ func (w *work) rehearse(ctx context.Context, plan *engine.Plan) *engine.Plan {
 	if isOutdated {
 		w.stop(trial.calls.stopped)
 	}
-	for key, object := range trial.seen() {
-		if state := w.child(key); state.live == nil && state.err == nil {
-			w.recordRead(reading{key: key, object: object})
+	for key, object := range trial.inventory.seen() {
+		if state := w.inventory.child(key); state.live == nil && state.err == nil {
+			w.inventory.recordRead(reading{key: key, object: object})
 			isOutdated = true
 		}
 	}

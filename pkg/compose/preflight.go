@@ -82,7 +82,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 
 // checkAll dry-runs the children, and returns the plan that follows from the results.
 func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
-	for next := w.next(plan); (len(next) > 0 || w.retriesWithStatus(plan)) && !w.stopsAt(plan, w.isBlocked); next = w.next(plan) {
+	for next := w.next(plan); (len(next) > 0 || w.retriesWithStatus(plan)) && !w.stopsAt(plan, w.inventory.isBlocked); next = w.next(plan) {
 		for _, done := range composing.InParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.check(ctx, plan, a) }) {
 			w.recordAttempt(plan, done)
 		}
@@ -151,7 +151,7 @@ func (w *work) findings(plan *engine.Plan) []rejection.Finding {
 	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if node.Err != nil && node.Err != plan.HostError && node.Err != plan.PipelineError && !w.isBlocked(node) && w.blames(node.Outcome, node.Err) {
+		if node.Err != nil && node.Err != plan.HostError && node.Err != plan.PipelineError && !w.inventory.isBlocked(node) && w.blames(node.Outcome, node.Err) {
 			findings = append(findings, rejection.Finding{Node: node, Err: node.Err})
 		}
 	}
@@ -160,7 +160,7 @@ func (w *work) findings(plan *engine.Plan) []rejection.Finding {
 			findings = append(findings, failed)
 		}
 	}
-	if len(w.unsettled) > 0 {
+	if len(w.inventory.unsettled) > 0 {
 		return findings // what status expressions read may change
 	}
 	for _, failure := range rejection.ExpressionErrors(plan.StatusError) {
@@ -175,7 +175,7 @@ func (w *work) findings(plan *engine.Plan) []rejection.Finding {
 // expression may have failed because of what a child's controller has written. If it reads no field of the instance, the user can't
 // correct it by changing the instance, so that krop doesn't reject updates for it.
 func (w *work) blames(outcome engine.Outcome, failure *engine.ExpressionError) bool {
-	isUpdate := slices.ContainsFunc(w.rows, func(row v1alpha1.ComposedResource) bool { return row.UID != "" })
+	isUpdate := slices.ContainsFunc(w.inventory.rows, func(row v1alpha1.ComposedResource) bool { return row.UID != "" })
 	return outcome == engine.Failed || len(failure.Fields) > 0 || !isUpdate
 }
 
@@ -187,14 +187,14 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 		instance.SetFinalizers(append(instance.GetFinalizers(), v1alpha1.Finalizer))
 	}
 	rows := w.describeRows(plan)
-	result := &Result{Instance: instance, Plan: plan, Seen: w.seen(), Cached: w.cached(), Warnings: slices.Concat(warnings, w.skippedWarnings(plan), notValidWarnings(rows))}
+	result := &Result{Instance: instance, Plan: plan, Seen: w.inventory.seen(), Cached: w.inventory.cached(), Warnings: slices.Concat(warnings, w.skippedWarnings(plan), notValidWarnings(rows))}
 	if held := w.findHold(ctx, plan); held != nil {
 		if w.scope.mode.listsChanges {
 			result.Changes = onlyIfConfirmed(w.changes(ctx, plan, rows), rows)
 		}
 		return w.admitHeld(result, rows, held)
 	}
-	w.counter = max(w.counter, w.newestCounter()) + 1
+	w.inventory.counter = max(w.inventory.counter, w.inventory.newestCounter()) + 1
 	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.borrowingWarnings(rows), w.scope.takeover.Warnings(plan))
 	var next status
 	if w.scope.mode.isPreview {
@@ -205,7 +205,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 	} else {
 		for i := range rows {
 			row := &rows[i]
-			if row.Name != "" && w.isToBeWritten(*row) && (row.State == v1alpha1.StateApplied || row.State == v1alpha1.StateReady) {
+			if row.Name != "" && w.inventory.isToBeWritten(*row) && (row.State == v1alpha1.StateApplied || row.State == v1alpha1.StateReady) {
 				row.State, row.WaitingFor = v1alpha1.StatePending, ""
 				composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + " " + engine.NotWrittenYet}.PutInto(row)
 			}
@@ -220,6 +220,6 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 
 // isToBeWritten says whether the row describes the result of a dry run. The request may end before the child is written, and
 // until then the stored instance must not count as ready.
-func (w *work) isToBeWritten(row v1alpha1.ComposedResource) bool {
-	return w.child(row.Key()).attempts > 0
+func (inv *inventory) isToBeWritten(row v1alpha1.ComposedResource) bool {
+	return inv.child(row.Key()).attempts > 0
 }

@@ -42,7 +42,7 @@ func (s *scope) read(ctx context.Context, r reading) reading {
 func (w *work) observe(ctx context.Context, since childcache.Moment) {
 	var seen []reading
 	var unread []v1alpha1.ComposedResource
-	for _, row := range w.rows {
+	for _, row := range w.inventory.rows {
 		isFound := row.ProducedKey != "" && w.scope.request.Seen[row.Key()] != nil // by a dry run: functions must see it before anything is written
 		if row.Name == "" || row.UID == "" && row.RunResult == "" && !isFound || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !w.scope.mode.checksOnly {
 			continue
@@ -56,7 +56,7 @@ func (w *work) observe(ctx context.Context, since childcache.Moment) {
 	read := composing.InParallel(ctx, unread, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
 		return w.readChild(ctx, row, since)
 	})
-	w.recordReads(w.withRenamed(ctx, append(seen, read...)))
+	w.inventory.recordReads(w.withRenamed(ctx, append(seen, read...)))
 }
 
 func (w *work) readChild(ctx context.Context, row v1alpha1.ComposedResource, since childcache.Moment) reading {
@@ -71,25 +71,25 @@ func (w *work) readChild(ctx context.Context, row v1alpha1.ComposedResource, sin
 	return r
 }
 
-func (w *work) recordReads(readings []reading) {
-	w.readings = readings
+func (inv *inventory) recordReads(readings []reading) {
+	inv.readings = readings
 	for _, r := range readings {
-		w.recordRead(r)
+		inv.recordRead(r)
 	}
 }
 
-func (w *work) recordRead(r reading) {
-	state, row := w.child(r.key), w.row(r.key)
-	delete(w.observed, r.key)
+func (inv *inventory) recordRead(r reading) {
+	state, row := inv.child(r.key), inv.row(r.key)
+	delete(inv.observed, r.key)
 	state.live, state.foreign = r.object, nil
 	switch {
-	case r.err == nil && row != nil && w.scope.request.owns(*row, r.object):
-		w.observed[r.key] = r.object
+	case r.err == nil && row != nil && inv.scope.request.owns(*row, r.object):
+		inv.observed[r.key] = r.object
 	case r.err == nil:
 		state.foreign = r.object
 	case plane.IsGone(r.err):
 		noteLoss(row)
-		w.forgetUID(r.key)
+		inv.forgetUID(r.key)
 	default:
 		state.err = r.err
 	}

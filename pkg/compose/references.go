@@ -40,7 +40,7 @@ func (w *work) plan(ctx context.Context) *engine.Plan {
 		plan = w.readAndPlan(ctx)
 	}
 	// Data and policies come first: owners and marks follow from them.
-	w.scope.request.Program.ReviewData(w.scope.request.Instance, w.rows, w.observed)
+	w.scope.request.Program.ReviewData(w.scope.request.Instance, w.inventory.rows, w.inventory.observed)
 	// Any plan may show that a child only leaves with a dependency, which its user has not asked for.
 	w.attributeToDependencies(plan)
 	// A binding may only own the children that their policy lets go with it.

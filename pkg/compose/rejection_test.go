@@ -74,7 +74,7 @@ func TestDryRunThatTellsNothingAboutTheWriteIsSkipped(t *testing.T) {
 func TestExpressionThatFailsOnWhatAControllerWroteDoesNotKeepTheUserFromWriting(t *testing.T) {
 	late := &engine.ExpressionError{Node: "n", Expression: "int(n.status.port)", Message: "not a number"}
 	ofInput := &engine.ExpressionError{Node: "n", Expression: "int(schema.spec.port)", Fields: []string{"spec.port"}, Message: "not a number"}
-	created, updated := &work{}, &work{rows: []v1alpha1.ComposedResource{{Name: "n", UID: "u"}}}
+	created, updated := &work{inventory: &inventory{}}, &work{inventory: &inventory{rows: []v1alpha1.ComposedResource{{Name: "n", UID: "u"}}}}
 	for name, c := range map[string]struct {
 		work    *work
 		outcome engine.Outcome

@@ -80,14 +80,14 @@ func asUnreadable(readings []reading, err error) []reading {
 
 // findRenamedOfNamesake is for an instance that is applied again, and has lost nothing that it knows of. It follows the dry runs.
 func (w *work) findRenamedOfNamesake(ctx context.Context, plan *engine.Plan) {
-	namesake := w.namesake()
+	namesake := w.inventory.namesake()
 	if namesake == "" {
 		return
 	}
 	searched := sets.New[v1alpha1.ObjectKey]()
-	for _, row := range named(engine.Rows(plan, w.rows)) {
+	for _, row := range named(engine.Rows(plan, w.inventory.rows)) {
 		at := place(row.Key())
-		if !w.isMissingData(row) || searched.Has(at) {
+		if !w.inventory.isMissingData(row) || searched.Has(at) {
 			continue
 		}
 		searched.Insert(at)
@@ -95,15 +95,15 @@ func (w *work) findRenamedOfNamesake(ctx context.Context, plan *engine.Plan) {
 		if plane.IsTransient(err) { // this holds the instance until a search succeeds
 			found = []reading{{key: at, writer: namesake}}
 		}
-		w.readings = append(w.readings, found...)
+		w.inventory.readings = append(w.inventory.readings, found...)
 	}
 }
 
 // namesake is another instance of this name that has left a child, with or without data; empty if there is none.
-func (w *work) namesake() (uid types.UID) {
-	for _, state := range w.children {
+func (inv *inventory) namesake() (uid types.UID) {
+	for _, state := range inv.children {
 		if state.live != nil {
-			uid = max(uid, deletion.OtherWriterOf(state.live, w.scope.request.Instance, w.scope.request.instanceKey(), v1alpha1.ComposedResource{}))
+			uid = max(uid, deletion.OtherWriterOf(state.live, inv.scope.request.Instance, inv.scope.request.instanceKey(), v1alpha1.ComposedResource{}))
 		}
 	}
 	return uid
@@ -124,7 +124,7 @@ func (w *work) newerBeside(ctx context.Context, row v1alpha1.ComposedResource) (
 		key := row.Key()
 		key.Name = object.GetName()
 		// krop may not have seen the finalizer yet that shows the object's data.
-		if w.row(key) != nil || isTerminating(object) || fate.OfUnlisted(key, nil, object, false).Mark == v1alpha1.DataNone {
+		if w.inventory.row(key) != nil || isTerminating(object) || fate.OfUnlisted(key, nil, object, false).Mark == v1alpha1.DataNone {
 			continue
 		}
 		if writer := w.successorOn(ctx, object, row); writer != "" || w.scope.request.isOlderThan(object) {
@@ -166,8 +166,8 @@ func (r Request) writerBeside(child *unstructured.Unstructured) (v1alpha1.Compos
 	}, isBeside
 }
 
-func (w *work) isMissingData(row v1alpha1.ComposedResource) bool {
-	return mayHoldData(row) && w.child(row.Key()).live == nil
+func (inv *inventory) isMissingData(row v1alpha1.ComposedResource) bool {
+	return mayHoldData(row) && inv.child(row.Key()).live == nil
 }
 
 // abandonsRenamed says whether the plan would create a child, or return to an older one, and leave out newer data beside it.
@@ -177,7 +177,7 @@ func (w *work) abandonsRenamed(row v1alpha1.ComposedResource, planned []v1alpha1
 		if !r.isUnlisted() || place(r.key) != place(row.Key()) || slices.ContainsFunc(planned, isSame) {
 			return false
 		}
-		return w.isMissingData(row) || r.writer != ""
+		return w.inventory.isMissingData(row) || r.writer != ""
 	}
-	return mayHoldData(row) && slices.ContainsFunc(w.readings, isLeftOut)
+	return mayHoldData(row) && slices.ContainsFunc(w.inventory.readings, isLeftOut)
 }

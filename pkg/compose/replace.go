@@ -47,7 +47,7 @@ func (w *work) replace(ctx context.Context, at plane.Plane, a attempt, live *uns
 	if w.scope.mode.checksOnly {
 		return a.child.Object, nil
 	}
-	a.row = *cmp.Or(w.row(a.child.Key), &a.row) // one that is taken back has just got its row
+	a.row = *cmp.Or(w.inventory.row(a.child.Key), &a.row) // one that is taken back has just got its row
 	r, err := w.replacer(ctx, a.node, a.row, live, a.hash())
 	if err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func (w *work) checkSuccessor(ctx context.Context, at plane.Plane, a attempt) er
 func (w *work) replacer(ctx context.Context, node *engine.NodePlan, row v1alpha1.ComposedResource, live *unstructured.Unstructured, hash string) (remover, error) {
 	cause := fate.CauseOfWrite(row, hash, v1alpha1.CauseRevisionChanged)
 	fate.OfReplaced(fate.Listed(row, node.Declared(), live), node.DeletionPolicy).PutInto(&row)
-	r, err := w.scope.composer.removerOf(ctx, w.scope.request, []v1alpha1.ComposedResource{row}, w.rows, deletion.Facts{Cause: cause})
+	r, err := w.scope.composer.removerOf(ctx, w.scope.request, []v1alpha1.ComposedResource{row}, w.inventory.rows, deletion.Facts{Cause: cause})
 	if err != nil {
 		return r, err
 	}
@@ -101,7 +101,7 @@ func (w *work) checkReplacements(ctx context.Context, plan *engine.Plan) (findin
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		for _, child := range node.Children {
-			state, row := w.child(child.Key), w.row(child.Key)
+			state, row := w.inventory.child(child.Key), w.inventory.row(child.Key)
 			if !state.replaces || row == nil || state.live == nil {
 				continue
 			}

@@ -60,7 +60,7 @@ func ChangesMarks(old, updated metav1.Object) bool {
 // handOverCreated is called if Apply could not store its result. It puts the children that it has created into the inventory as that is
 // now. If the instance is gone, it deletes them. What it can't do is left to the sweep.
 func (w *work) handOverCreated(ctx context.Context, statuses StatusWriter) {
-	created := slices.DeleteFunc(named(w.rows), func(row v1alpha1.ComposedResource) bool { return !w.child(row.Key()).created })
+	created := slices.DeleteFunc(named(w.inventory.rows), func(row v1alpha1.ComposedResource) bool { return !w.inventory.child(row.Key()).created })
 	if w.instances == nil || len(created) == 0 {
 		return
 	}
@@ -112,7 +112,7 @@ func (w *work) removeCreated(ctx context.Context, created []v1alpha1.ComposedRes
 	for i := range created {
 		created[i].UID = "" // so that the labels count: the other replica may have released the child
 	}
-	r := remover{composer: w.scope.composer, request: w.scope.request, inventory: w.rows, cause: deletion.CauseSuperseded}
+	r := remover{composer: w.scope.composer, request: w.scope.request, inventory: w.inventory.rows, cause: deletion.CauseSuperseded}
 	_, err := r.inOrder(ctx, created, created, slices.Clone)
 	return err
 }

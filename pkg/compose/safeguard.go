@@ -21,8 +21,8 @@ func (c *Composer) Safeguard(ctx context.Context, request Request) error {
 	if err != nil {
 		return err
 	}
-	request.Program.ReviewData(request.Instance, w.rows, nil)
-	if err := c.editAll(ctx, request, named(w.rows), request.notingPauseOnData(w.safeguarded)); err != nil {
+	request.Program.ReviewData(request.Instance, w.inventory.rows, nil)
+	if err := c.editAll(ctx, request, named(w.inventory.rows), request.notingPauseOnData(w.safeguarded)); err != nil {
 		return err
 	}
 	return w.scope.unbound
@@ -34,7 +34,7 @@ func (w *work) safeguarded(row v1alpha1.ComposedResource, live *unstructured.Uns
 		return nil
 	}
 	out := live.DeepCopy()
-	out.SetAnnotations(saferMarks(live.GetAnnotations(), w.scope.request.marksOf(row, w.rows)))
+	out.SetAnnotations(saferMarks(live.GetAnnotations(), w.scope.request.marksOf(row, w.inventory.rows)))
 	if present := bindingsOf(live); row.Target == v1alpha1.TargetConsumer && len(present) > 0 {
 		if wanted := w.scope.ownersFor(row, present); !equality.Semantic.DeepEqual(present, wanted) {
 			out.SetOwnerReferences(append(slices.DeleteFunc(live.GetOwnerReferences(), engine.IsBinding), wanted...))
@@ -44,7 +44,7 @@ func (w *work) safeguarded(row v1alpha1.ComposedResource, live *unstructured.Uns
 		return nil
 	}
 	if !fate.InRow(row).MayHaveOwner() {
-		disownBySiblings(out, w.rows)
+		disownBySiblings(out, w.inventory.rows)
 	}
 	return out
 }

@@ -14,10 +14,10 @@ import (
 // redactorOf knows all Secrets that the work has read or written, and those that the plan is about to write.
 func (w *work) redactorOf(plan *engine.Plan) *redact.Redactor {
 	return redact.Lazy(func(r *redact.Redactor) {
-		for _, object := range w.observed {
+		for _, object := range w.inventory.observed {
 			r.AddSecrets(object)
 		}
-		for _, first := range w.readings { // with the values that this work has replaced
+		for _, first := range w.inventory.readings { // with the values that this work has replaced
 			r.AddSecrets(first.object)
 		}
 		for _, read := range w.references {
@@ -42,7 +42,7 @@ func (w *work) secretsIfComplete() *redact.Redactor {
 			return nil
 		}
 	}
-	for key, state := range w.children {
+	for key, state := range w.inventory.children {
 		if key.GroupResource == secrets && state.err != nil && state.live == nil {
 			return nil
 		}

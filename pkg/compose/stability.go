@@ -16,11 +16,11 @@ import (
 // recordRevisionChange stores what must be known after a crash, before children are written for another revision: that revision, the next
 // counter, and that a workload changes. The next pass would find that up to date, and the rollout would not wait for it.
 func (w *work) recordRevisionChange(ctx context.Context, next []attempt, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
-	counter, isFirstChange := w.counterOfRevision(), !w.workloadChanged && w.revisionChangesWorkload(next)
-	if counter == w.counter && !isFirstChange {
+	counter, isFirstChange := w.inventory.counterOfRevision(), !w.inventory.workloadChanged && w.revisionChangesWorkload(next)
+	if counter == w.inventory.counter && !isFirstChange {
 		return stored, nil
 	}
-	w.workloadChanged = w.workloadChanged || isFirstChange
+	w.inventory.workloadChanged = w.inventory.workloadChanged || isFirstChange
 	return w.recordCounter(ctx, counter, stored, statuses)
 }
 
@@ -40,11 +40,11 @@ func (a attempt) changesWorkload() bool {
 }
 
 // previous is what the status says about the instance's move to its revision.
-func (w *work) previous() *v1alpha1.PreviousRevision {
-	if w.workloadChanged {
-		return stability.Begin(w.scope.request.Previous)
+func (inv *inventory) previous() *v1alpha1.PreviousRevision {
+	if inv.workloadChanged {
+		return stability.Begin(inv.scope.request.Previous)
 	}
-	return w.scope.request.Previous
+	return inv.scope.request.Previous
 }
 
 // observeStability records whether the instance stays ready, if a rollout may ask that.

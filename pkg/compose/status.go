@@ -53,7 +53,7 @@ func (w *work) status(plan *engine.Plan, rows []v1alpha1.ComposedResource) statu
 	s.plan, s.stalled = plan, s.stalled || s.health.Summary == v1alpha1.SummaryError && w.isStalled(plan, rows)
 	s.declaresState = readiness.DeclaresState(w.scope.request.Program.CRD)
 	s.partial = len(w.unreadable) > 0 || plan.StatusError != nil || plan.PipelineError != nil
-	for _, state := range w.children {
+	for _, state := range w.inventory.children {
 		s.partial = s.partial || state.err != nil
 	}
 	return s
@@ -71,8 +71,8 @@ func (w *work) intended(plan *engine.Plan, rows []v1alpha1.ComposedResource) sta
 
 func (w *work) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource) v1alpha1.Composition {
 	return v1alpha1.Composition{
-		GraphRevision: w.scope.request.Program.Revision, Previous: w.previous(), Rejected: w.scope.request.Rejected, Host: plan.Host, Move: w.scope.move,
-		Counter: w.counter, NamespaceUID: deletion.NamespaceOf(w.scope.request.Instance), Composite: w.scope.takeover.Identity,
+		GraphRevision: w.scope.request.Program.Revision, Previous: w.inventory.previous(), Rejected: w.scope.request.Rejected, Host: plan.Host, Move: w.scope.move,
+		Counter: w.inventory.counter, NamespaceUID: deletion.NamespaceOf(w.scope.request.Instance), Composite: w.scope.takeover.Identity,
 		ObservedGeneration: w.scope.request.Instance.GetGeneration(), Resources: rows, References: w.describeReferences(plan),
 	}
 }
@@ -140,13 +140,13 @@ func (w *work) failedChildren(plan *engine.Plan) []rejection.Finding {
 		node := &plan.Nodes[i]
 		for _, child := range node.Children {
 			planned[child.Key] = true
-			if err := w.child(child.Key).err; err != nil {
+			if err := w.inventory.child(child.Key).err; err != nil {
 				findings = append(findings, rejection.Finding{Node: node, Key: child.Key, Err: err})
 			}
 		}
 	}
-	for _, row := range w.rows {
-		if err := w.child(row.Key()).err; row.Name != "" && !planned[row.Key()] && err != nil {
+	for _, row := range w.inventory.rows {
+		if err := w.inventory.child(row.Key()).err; row.Name != "" && !planned[row.Key()] && err != nil {
 			findings = append(findings, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err})
 		}
 	}
@@ -155,7 +155,7 @@ func (w *work) failedChildren(plan *engine.Plan) []rejection.Finding {
 
 // describeRows is the plan's inventory, with what this call has found out about each child.
 func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
-	rows := engine.Rows(plan, w.rows)
+	rows := engine.Rows(plan, w.inventory.rows)
 	for i := range rows {
 		if rows[i].Name != "" {
 			w.describeRow(plan, &rows[i])
@@ -165,7 +165,7 @@ func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
 	w.describeNotValidYet(plan, rows)
 	w.diagnoser(plan).Explain(rows)
 	w.scope.request.acknowledgeLosses(rows)
-	rows = keepMessages(rows, w.stored)
+	rows = keepMessages(rows, w.inventory.stored)
 	failed := map[string]v1alpha1.ComposedResource{}
 	for _, row := range rows {
 		if _, known := failed[row.ID]; row.State == v1alpha1.StateFailed && !known {
@@ -175,12 +175,12 @@ func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
 	for i := range rows {
 		w.describeReason(plan, &rows[i], failed)
 	}
-	return w.withoutDenied(rows)
+	return w.inventory.withoutDenied(rows)
 }
 
 func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 	key := row.Key()
-	state, observed := w.child(key), w.observed[key]
+	state, observed := w.inventory.child(key), w.inventory.observed[key]
 	if row.RequestedHash != "" && state.live != nil && row.RequestedHash == hashOf(state.live) {
 		fate.EndRequest(row)
 	}
@@ -223,7 +223,7 @@ func (w *work) describeReason(plan *engine.Plan, row *v1alpha1.ComposedResource,
 		// Follow the unsettled dependencies to the first node that blocks the others.
 		node := plan.Node(v1alpha1.NodeID(row.ID))
 		for node != nil {
-			dependency, blocked := w.unsettledDependency(node)
+			dependency, blocked := w.inventory.unsettledDependency(node)
 			if !blocked {
 				break
 			}

@@ -10,8 +10,8 @@ import (
 // trial dry-runs a request in a work of its own, from the objects that this one has read. It reserves no names. If fresh is set, it uses no
 // cached answer of a function. Both results are nil if the inventory can't be read.
 func (w *work) trial(ctx context.Context, request Request, fresh bool) (*work, *engine.Plan) {
-	request.Seen, request.Cached, request.Names = w.seen(), nil, nil
-	for key := range w.cached() { // trials decide about holds and data
+	request.Seen, request.Cached, request.Names = w.inventory.seen(), nil, nil
+	for key := range w.inventory.cached() { // trials decide about holds and data
 		delete(request.Seen, key)
 	}
 	trial, err := w.scope.composer.begin(ctx, request, modeOf(request, forTrial))

@@ -29,7 +29,7 @@ func (w *work) lackingValues(plan *engine.Plan) (lacking []rejection.Finding) {
 			continue
 		}
 		for _, child := range node.Children {
-			if err := w.child(child.Key).err; w.mayBecomeValid(child, err) {
+			if err := w.inventory.child(child.Key).err; w.mayBecomeValid(child, err) {
 				lacking = append(lacking, rejection.Finding{Node: node, Key: child.Key, Err: err})
 			}
 		}
@@ -67,8 +67,8 @@ func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
 	unfinished, written := w.siblingsToCome(plan, lacking)
 	for _, f := range lacking {
 		// An update that breaks an existing child gets no credit for siblings that it doesn't touch.
-		row := w.row(f.Key)
-		breaks := w.scope.mode.checksOnly && w.child(f.Key).live != nil && row != nil && row.Reason != v1alpha1.ReasonNotValidYet
+		row := w.inventory.row(f.Key)
+		breaks := w.scope.mode.checksOnly && w.inventory.child(f.Key).live != nil && row != nil && row.Reason != v1alpha1.ReasonNotValidYet
 		if written || unfinished && !breaks {
 			waiting[f.Key] = engine.Truncated(w.describeLack(f))
 		}
@@ -81,8 +81,8 @@ func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
 func (w *work) siblingsToCome(plan *engine.Plan, lacking []rejection.Finding) (unfinished, written bool) {
 	for _, row := range engine.Rows(plan, nil) {
 		node := plan.Node(v1alpha1.NodeID(row.ID))
-		state := cmp.Or(w.children[row.Key()], &childState{})
-		if row.State == v1alpha1.StateIgnored || composite.IsConnectionKey(row.ProducedKey) || !node.Produced || w.isBlocked(node) ||
+		state := cmp.Or(w.inventory.children[row.Key()], &childState{})
+		if row.State == v1alpha1.StateIgnored || composite.IsConnectionKey(row.ProducedKey) || !node.Produced || w.inventory.isBlocked(node) ||
 			w.isRejectedBelow(node, row) || slices.ContainsFunc(lacking, func(f rejection.Finding) bool { return f.Key == row.Key() }) {
 			continue
 		}
@@ -95,10 +95,10 @@ func (w *work) siblingsToCome(plan *engine.Plan, lacking []rejection.Finding) (u
 // isRejectedBelow says whether a row is of a nested instance that has failed for a rejected child. That instance can't know that its parent
 // may still pass it a value.
 func (w *work) isRejectedBelow(node *engine.NodePlan, row v1alpha1.ComposedResource) bool {
-	if row.State != v1alpha1.StateUnhealthy || !row.Nested || node == nil || !node.Composed || w.observed[row.Key()] == nil {
+	if row.State != v1alpha1.StateUnhealthy || !row.Nested || node == nil || !node.Composed || w.inventory.observed[row.Key()] == nil {
 		return false
 	}
-	below, err := engine.CompositionOf(w.observed[row.Key()])
+	below, err := engine.CompositionOf(w.inventory.observed[row.Key()])
 	return err == nil && slices.ContainsFunc(below.Resources, func(r v1alpha1.ComposedResource) bool { return r.Reason == v1alpha1.ReasonChildRejected })
 }
 

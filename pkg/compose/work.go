@@ -23,33 +23,15 @@ import (
 // that can be written now, and plan again, until there is nothing left to write. In Preflight, the writes are dry runs. The state
 // only changes between parallel steps.
 type work struct {
-	scope *scope
+	scope     *scope
+	inventory *inventory
 
-	// rows are the inventory. When a child is known to be gone, its row loses the UID, so that another child of the same name can
-	// be created.
-	rows []v1alpha1.ComposedResource
-	// stored is the inventory as the call found it.
-	stored []v1alpha1.ComposedResource
-	// counter is what children note when they are written. It is stored before that.
-	counter int64
-	// workloadChanged says that this call, or one that was interrupted, has changed a workload for a new revision.
-	workloadChanged bool
-	// unstored says that rows must be stored before the next children are written.
-	unstored bool
-	children map[v1alpha1.ObjectKey]*childState
-	// readings are the children as the work has found them at its beginning.
-	readings []reading
-	// observed are the existing children. In a dry run, it also has the results of dry runs.
-	observed engine.Observed
 	// references is what the instance refers to, and unreadable why it could not be read.
 	references engine.ReadResults
 	unreadable map[engine.ReferenceKey]error
 	// secrets knows the Secrets of the last plan. It must not be used in parallel.
 	secrets *redact.Redactor
-	// unsettled are the nodes with children that must still be written or have failed, and all nodes that depend on them. Their
-	// dependents wait, since the next plan may change them.
-	unsettled map[v1alpha1.NodeID]bool
-	calls     calls
+	calls   calls
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
 	instances    optional.InstanceReader
 	setup        *namespacesetup.Setup
@@ -60,9 +42,11 @@ type work struct {
 // newWork connects the stages of a call.
 func newWork(s *scope, stored v1alpha1.Composition) *work {
 	w := &work{
+		scope: s, references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, setup: namespacesetup.New(s.composer.planes, s.composer.Fleet, s.composer.setups),
+	}
+	w.inventory = &inventory{
 		scope: s, stored: stored.Resources, counter: stored.Counter, workloadChanged: stored.WorkloadChanged,
-		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{}, references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{},
-		setup: namespacesetup.New(s.composer.planes, s.composer.Fleet, s.composer.setups),
+		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{},
 	}
 	return w
 }
@@ -102,7 +86,7 @@ func (c *Composer) begin(ctx context.Context, request Request, mode mode) (*work
 		request.Program.CompleteRows(composition.Resources)
 	}
 	c.noteOccupied(ctx, request, composition.Resources)
-	w.setInventory(composition.Resources)
+	w.inventory.setInventory(composition.Resources)
 	isChild := func(node engine.Node) bool { return node.Target == v1alpha1.TargetConsumer && !node.External }
 	if c.consumers != nil && slices.ContainsFunc(request.Program.Nodes, isChild) {
 		w.scope.owners, w.scope.unbound = c.consumers.Owners(ctx, request.Program.Export, request.Consumer)
@@ -117,32 +101,32 @@ func (c *Composer) begin(ctx context.Context, request Request, mode mode) (*work
 	return w, nil
 }
 
-func (w *work) setInventory(rows []v1alpha1.ComposedResource) {
-	w.rows, w.unstored = rows, false
-	for _, state := range w.children {
+func (inv *inventory) setInventory(rows []v1alpha1.ComposedResource) {
+	inv.rows, inv.unstored = rows, false
+	for _, state := range inv.children {
 		state.row = -1
 	}
 	for i := range rows {
 		if rows[i].Name != "" {
-			w.child(rows[i].Key()).row = i
+			inv.child(rows[i].Key()).row = i
 		}
 	}
 }
 
 // child is the state of a child. It must not be called in parallel.
-func (w *work) child(key v1alpha1.ObjectKey) *childState {
-	state := w.children[key]
+func (inv *inventory) child(key v1alpha1.ObjectKey) *childState {
+	state := inv.children[key]
 	if state == nil {
 		state = &childState{row: -1}
-		w.children[key] = state
+		inv.children[key] = state
 	}
 	return state
 }
 
 // row is the child's row of the inventory; nil if it isn't listed.
-func (w *work) row(key v1alpha1.ObjectKey) *v1alpha1.ComposedResource {
-	if i := w.child(key).row; i >= 0 {
-		return &w.rows[i]
+func (inv *inventory) row(key v1alpha1.ObjectKey) *v1alpha1.ComposedResource {
+	if i := inv.child(key).row; i >= 0 {
+		return &inv.rows[i]
 	}
 	return nil
 }
@@ -169,9 +153,9 @@ func (s *scope) dryRunOptions() plane.WriteOptions {
 }
 
 // seen are the instance's children as they were last read or written.
-func (w *work) seen() map[v1alpha1.ObjectKey]*unstructured.Unstructured {
-	seen := make(map[v1alpha1.ObjectKey]*unstructured.Unstructured, len(w.children))
-	for key, state := range w.children {
+func (inv *inventory) seen() map[v1alpha1.ObjectKey]*unstructured.Unstructured {
+	seen := make(map[v1alpha1.ObjectKey]*unstructured.Unstructured, len(inv.children))
+	for key, state := range inv.children {
 		if state.live != nil && state.foreign == nil {
 			seen[key] = state.live
 		}
@@ -180,9 +164,9 @@ func (w *work) seen() map[v1alpha1.ObjectKey]*unstructured.Unstructured {
 }
 
 // forgetUID removes the UID from a child's row, so that another object can take its place.
-func (w *work) forgetUID(key v1alpha1.ObjectKey) {
-	if row := w.row(key); row != nil && row.UID != "" {
-		row.UID, w.unstored = "", true
+func (inv *inventory) forgetUID(key v1alpha1.ObjectKey) {
+	if row := inv.row(key); row != nil && row.UID != "" {
+		row.UID, inv.unstored = "", true
 	}
 }
 
@@ -202,9 +186,9 @@ type attempt struct {
 	err      error
 }
 
-func (w *work) attemptOf(node *engine.NodePlan, child engine.Child) attempt {
-	a := attempt{node: node, child: child, foreign: w.child(child.Key).foreign}
-	if row := w.row(child.Key); row != nil {
+func (inv *inventory) attemptOf(node *engine.NodePlan, child engine.Child) attempt {
+	a := attempt{node: node, child: child, foreign: inv.child(child.Key).foreign}
+	if row := inv.row(child.Key); row != nil {
 		a.row = *row
 	}
 	return a
@@ -215,24 +199,24 @@ func (a attempt) hash() string { return hashOf(a.child.Object) }
 // next returns the children that are not up to date and can be written now, since all dependencies of their nodes are settled. It
 // also updates unsettled.
 func (w *work) next(plan *engine.Plan) []attempt {
-	w.unsettled = map[v1alpha1.NodeID]bool{}
+	w.inventory.unsettled = map[v1alpha1.NodeID]bool{}
 	var next []attempt
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if w.isBlocked(node) {
-			w.unsettled[node.ID] = true
+		if w.inventory.isBlocked(node) {
+			w.inventory.unsettled[node.ID] = true
 			continue
 		}
 		for _, child := range node.Children {
-			state, try := w.child(child.Key), w.attemptOf(node, child)
+			state, try := w.inventory.child(child.Key), w.inventory.attemptOf(node, child)
 			if state.rejected != "" && state.rejected != try.hash() {
 				state.err, state.rejected, state.attempts = nil, "", 1
 			}
 			switch {
 			case state.err != nil, try.awaitsSuccessor():
-				w.unsettled[node.ID] = true
+				w.inventory.unsettled[node.ID] = true
 			case !w.isSettled(state, try):
-				w.unsettled[node.ID] = true
+				w.inventory.unsettled[node.ID] = true
 				if w.scope.mode.checksOnly && node.Produced && child.Observed != nil && child.Observed.GetUID() == "" { // it still doesn't exist
 					try.child.Observed, try.foreign = nil, state.live
 				}
@@ -244,14 +228,14 @@ func (w *work) next(plan *engine.Plan) []attempt {
 }
 
 // isBlocked says whether the node depends on an unsettled one.
-func (w *work) isBlocked(node *engine.NodePlan) bool {
-	_, blocked := w.unsettledDependency(node)
+func (inv *inventory) isBlocked(node *engine.NodePlan) bool {
+	_, blocked := inv.unsettledDependency(node)
 	return blocked
 }
 
-func (w *work) unsettledDependency(node *engine.NodePlan) (v1alpha1.NodeID, bool) {
+func (inv *inventory) unsettledDependency(node *engine.NodePlan) (v1alpha1.NodeID, bool) {
 	for _, dependency := range node.DependsOn {
-		if w.unsettled[dependency] {
+		if inv.unsettled[dependency] {
 			return dependency, true
 		}
 	}
@@ -298,7 +282,7 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 		live = a.foreign
 	}
 	planned := a
-	a.child.Object = w.scope.request.withCounter(engine.WithData(a.withCreation(live)), live, w.counter)
+	a.child.Object = w.scope.request.withCounter(engine.WithData(a.withCreation(live)), live, w.inventory.counter)
 	switch a.child.Object = a.withRunFinalizer(live); {
 	case live == nil:
 		if a = w.withMovedValues(ctx, a); a.err != nil {
@@ -329,7 +313,7 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 
 // recordAttempt stores the result of an attempt, and decides whether the child is tried again.
 func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
-	key, state := a.child.Key, w.child(a.child.Key)
+	key, state := a.child.Key, w.inventory.child(a.child.Key)
 	state.attempts++
 	if a.child.Observed == nil && a.foreign == nil && (a.err == nil || plane.IsTransient(a.err) || errors.Is(a.err, context.Canceled)) {
 		state.created = true
@@ -342,17 +326,17 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 		if w.scope.mode.checksOnly || a.ownedExternal(a.answer) == nil && !engine.IsNested(a.answer) {
 			state.settled = a.hash()
 		}
-		w.observed[key] = a.answer
+		w.inventory.observed[key] = a.answer
 		if w.scope.mode.checksOnly {
 			break
 		}
 		state.live = a.answer
-		if row := w.row(key); row != nil {
+		if row := w.inventory.row(key); row != nil {
 			row.UID, row.Creation = a.answer.GetUID(), a.answer.GetAnnotations()[v1alpha1.AnnotationCreation]
 			w.reread(key)
 		}
 	case a.found != nil && again && !a.isBlockedBelow():
-		w.recordRead(*a.found)
+		w.inventory.recordRead(*a.found)
 	case a.isOvertaken():
 		state.err = rejection.ErrOvertaken
 	case isSkipped(a.err):
@@ -380,12 +364,12 @@ func (w *work) setOwners(plan *engine.Plan) {
 			continue
 		}
 		for _, child := range node.Children {
-			switch row := w.row(child.Key); {
+			switch row := w.inventory.row(child.Key); {
 			case row != nil && row.Occupied:
 			case w.scope.unbound == nil:
 				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), w.scope.owners...))
 			case child.Observed == nil, isKeptWithoutOwner(child.Observed):
-				w.child(child.Key).err = w.scope.unbound
+				w.inventory.child(child.Key).err = w.scope.unbound
 			default:
 				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), bindingsOf(child.Observed)...))
 			}
