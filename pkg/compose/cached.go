@@ -43,60 +43,60 @@ type caching struct {
 
 // baseline is 0 if the work must not use the cache. No event corrects the answer to a dry run, a move ends by deleting, and a guarded
 // Secret is checked before and after each read.
-func (w *work) baseline() childcache.Moment {
-	origin := w.scope.request.origin()
-	isGuarded := slices.ContainsFunc(w.scope.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
-	if w.scope.request.isLive || w.scope.mode.isPreview || w.scope.move != nil || isGuarded || origin.GetResourceVersion() == "" {
+func (rd *reader) baseline() childcache.Moment {
+	origin := rd.scope.request.origin()
+	isGuarded := slices.ContainsFunc(rd.scope.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
+	if rd.scope.request.isLive || rd.scope.mode.isPreview || rd.scope.move != nil || isGuarded || origin.GetResourceVersion() == "" {
 		return 0
 	}
-	return w.scope.composer.Cache.Since(origin)
+	return rd.scope.composer.Cache.Since(origin)
 }
 
 // cachedSince is 0 if the work reads all live. So does one that decides whose external objects are: a client's write, a handover, or the
 // pass of an instance that shares one.
-func (w *work) cachedSince() childcache.Moment {
-	program := w.scope.request.Program
+func (rd *reader) cachedSince() childcache.Moment {
+	program := rd.scope.request.Program
 	isComposite := program.Pipeline != nil && program.Pipeline.Composite != nil
 	if !isComposite && !slices.ContainsFunc(program.Nodes, func(node engine.Node) bool { return node.Managed }) {
-		return w.caching.baseline
+		return rd.caching.baseline
 	}
-	if w.scope.mode.isWrite || w.scope.takeover.Record() != nil || nameguard.SharesExternal(w.scope.request.origin()) {
+	if rd.scope.mode.isWrite || rd.scope.takeover.Record() != nil || nameguard.SharesExternal(rd.scope.request.origin()) {
 		return 0
 	}
-	return w.caching.baseline
+	return rd.caching.baseline
 }
 
 // referenceSince is 0 if a node's object is read live. The export's watch doesn't cover what is read through another export, and it is
 // behind krop's own writes of children.
-func (w *work) referenceSince(node *engine.NodePlan) childcache.Moment {
-	if !w.caching.readsReferences || w.scope.readerOf(node).Program != w.scope.request.Program || w.inventory.children[node.Reference.Object()] != nil {
+func (rd *reader) referenceSince(node *engine.NodePlan) childcache.Moment {
+	if !rd.caching.readsReferences || rd.scope.readerOf(node).Program != rd.scope.request.Program || rd.inventory.children[node.Reference.Object()] != nil {
 		return 0
 	}
-	return w.caching.baseline
+	return rd.caching.baseline
 }
 
 // firstPlan observes the children and plans. If a cached object that matters turns out to be late, it starts over with a new work,
 // since planning leaves causes in the inventory.
 func (w *work) firstPlan(ctx context.Context) (*work, *engine.Plan, error) {
-	w.caching = caching{baseline: w.baseline(), references: map[engine.ReferenceKey]lookup{}}
-	since := w.cachedSince()
+	w.reader.caching = caching{baseline: w.reader.baseline(), references: map[engine.ReferenceKey]lookup{}}
+	since := w.reader.cachedSince()
 	// A client expects its write to see the object that it has changed just before.
-	w.caching.readsReferences = since != 0 && !w.scope.mode.isWrite
-	w.observe(ctx, since)
+	w.reader.caching.readsReferences = since != 0 && !w.scope.mode.isWrite
+	w.reader.observe(ctx, since)
 	for {
 		plan := w.plan(ctx)
-		w.caching.readsReferences = false
-		if len(w.unconfirmed()) > 0 {
-			w.confirm(ctx, w.inputsOf(plan))
+		w.reader.caching.readsReferences = false
+		if len(w.reader.unconfirmed()) > 0 {
+			w.reader.confirm(ctx, w.inputsOf(plan))
 		}
-		if !w.caching.wasLate {
+		if !w.reader.caching.wasLate {
 			return w, plan, nil
 		}
 		next, err := w.scope.composer.begin(ctx, w.scope.request, w.scope.mode)
 		if err != nil {
 			return nil, nil, err
 		}
-		next.caching.baseline = w.caching.baseline
+		next.reader.caching.baseline = w.reader.caching.baseline
 		next.inventory.recordReads(w.inventory.readings)
 		w = next
 	}
@@ -114,55 +114,55 @@ func (inv *inventory) cached() sets.Set[v1alpha1.ObjectKey] {
 }
 
 // unconfirmed are the children and the referenced objects that the work only knows from the cache.
-func (w *work) unconfirmed() sets.Set[v1alpha1.ObjectKey] {
-	keys := w.inventory.cached()
-	for reference := range w.caching.references {
+func (rd *reader) unconfirmed() sets.Set[v1alpha1.ObjectKey] {
+	keys := rd.inventory.cached()
+	for reference := range rd.caching.references {
 		keys.Insert(reference.ObjectKey)
 	}
 	return keys
 }
 
 // confirm reads those of the objects live that are from the cache, and says whether all were up to date. If not, the last plan is outdated.
-func (w *work) confirm(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]) bool {
-	late := w.confirmChildren(ctx, objects) + w.confirmReferences(ctx, objects)
+func (rd *reader) confirm(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]) bool {
+	late := rd.confirmChildren(ctx, objects) + rd.confirmReferences(ctx, objects)
 	if late > 0 {
-		w.caching.wasLate = true
+		rd.caching.wasLate = true
 	}
 	return late == 0
 }
 
-func (w *work) confirmChildren(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]) (late int) {
+func (rd *reader) confirmChildren(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]) (late int) {
 	var asked []*reading
-	for i, r := range w.inventory.readings {
-		if r.isCached && objects.Has(r.key) && w.inventory.child(r.key).live == r.object {
-			asked = append(asked, &w.inventory.readings[i])
+	for i, r := range rd.inventory.readings {
+		if r.isCached && objects.Has(r.key) && rd.inventory.child(r.key).live == r.object {
+			asked = append(asked, &rd.inventory.readings[i])
 		}
 	}
-	for i, now := range composing.InParallel(ctx, asked, func(ctx context.Context, r *reading) reading { return w.readChild(ctx, r.row, 0) }) {
+	for i, now := range composing.InParallel(ctx, asked, func(ctx context.Context, r *reading) reading { return rd.readChild(ctx, r.row, 0) }) {
 		if now.err != nil || !isSameVersion(now.object, asked[i].object) {
 			late++
-			w.inventory.recordRead(now)
-			w.inventory.child(now.key).settled = "" // the result of its dry run is replaced
+			rd.inventory.recordRead(now)
+			rd.inventory.child(now.key).settled = "" // the result of its dry run is replaced
 		}
 		*asked[i] = now
 	}
 	return late
 }
 
-func (w *work) confirmReferences(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]) (late int) {
+func (rd *reader) confirmReferences(ctx context.Context, objects sets.Set[v1alpha1.ObjectKey]) (late int) {
 	var asked []lookup
-	for key, cached := range w.caching.references {
+	for key, cached := range rd.caching.references {
 		if objects.Has(key.ObjectKey) {
 			asked = append(asked, lookup{node: cached.node})
-			w.caching.readsReferences = false
+			rd.caching.readsReferences = false
 		}
 	}
-	for _, now := range composing.InParallel(ctx, asked, w.readReference) {
-		cached := w.caching.references[now.node.Reference.Key()]
+	for _, now := range composing.InParallel(ctx, asked, rd.readReference) {
+		cached := rd.caching.references[now.node.Reference.Key()]
 		if now.err != nil || !slices.EqualFunc(now.objects, cached.objects, isSameVersion) {
 			late++
 		}
-		w.recordReference(ctx, now)
+		rd.recordReference(ctx, now)
 	}
 	return late
 }
@@ -181,7 +181,7 @@ func (w *work) restsOnAll(plan *engine.Plan) bool {
 		return true
 	}
 	passesOn := w.scope.request.Program.Pipeline != nil || IsNestedInstance(w.scope.request.Instance)
-	for reference := range w.references {
+	for reference := range w.reader.references {
 		passesOn = passesOn || w.inventory.children[reference.ObjectKey] != nil
 	}
 	return passesOn && (len(w.inventory.unsettled) > 0 || w.changesStatus(plan))

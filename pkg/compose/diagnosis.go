@@ -9,7 +9,7 @@ import (
 
 func (w *work) diagnoser(plan *engine.Plan) diagnosis.Diagnoser {
 	return diagnosis.Diagnoser{
-		Plan: plan, Observed: w.inventory.observed, Stored: w.inventory.stored, Causes: w.scope.request.Causes, Secrets: w.secretsIfComplete(),
+		Plan: plan, Observed: w.inventory.observed, Stored: w.inventory.stored, Causes: w.scope.request.Causes, Secrets: w.reader.secretsIfComplete(),
 		IsChanged: func(row v1alpha1.ComposedResource) bool {
 			return w.inventory.isToBeWritten(row) || w.scope.movesRevision()
 		},

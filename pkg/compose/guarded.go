@@ -38,7 +38,7 @@ func (w *work) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool) (
 			}
 			if err != nil && node.Reference != nil && node.Reference.Object() == key && node.Unreadable == "" {
 				reason := w.scope.composer.report(ctx, w.scope.request, rejection.Finding{Node: node, Key: key, Err: err}).Message
-				w.references[node.Reference.Key()], w.unreadable[node.Reference.Key()] = engine.ReadResult{Failure: reason}, err
+				w.reader.references[node.Reference.Key()], w.reader.unreadable[node.Reference.Key()] = engine.ReadResult{Failure: reason}, err
 				isOutdated = true
 			}
 		}
@@ -58,9 +58,9 @@ func (w *work) guardChildren(ctx context.Context, guard nameguard.Guard) (isOutd
 	if !nameguard.SharesExternal(w.scope.request.origin()) {
 		guard.Resting = w.inventory.cached()
 	}
-	guard.Passed, guard.Since = w.scope.composer.passed, w.caching.baseline
+	guard.Passed, guard.Since = w.scope.composer.passed, w.reader.caching.baseline
 	// A client's write has reserved its names in Preflight, after it had confirmed their inputs.
-	guard.IsUnconfirmed = !w.scope.mode.checksOnly && !w.scope.mode.isWrite && len(w.unconfirmed()) > 0
+	guard.IsUnconfirmed = !w.scope.mode.checksOnly && !w.scope.mode.isWrite && len(w.reader.unconfirmed()) > 0
 	for i := range guard.Plan.Nodes {
 		node := &guard.Plan.Nodes[i]
 		if !guard.Covers(node) {
@@ -91,9 +91,9 @@ func (w *work) guardChild(ctx context.Context, guard nameguard.Guard, node *engi
 	}
 	if errors.Is(err, nameguard.ErrCached) {
 		if guard.Resting.Has(child.Key) { // that is enough for a name that it has
-			w.confirm(ctx, sets.New(child.Key))
+			w.reader.confirm(ctx, sets.New(child.Key))
 		} else {
-			w.confirm(ctx, w.unconfirmed())
+			w.reader.confirm(ctx, w.reader.unconfirmed())
 		}
 		return true
 	}

@@ -70,7 +70,7 @@ func (w *work) prepareNamespace(ctx context.Context, child v1alpha1.ObjectKey) e
 func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (last error) {
 	// A pipeline's pass only keeps cached children if it changes nothing. A missing Secret may have gone with its namespace.
 	lacksSecret := slices.ContainsFunc(plan.Connections, func(node engine.NodePlan) bool {
-		return node.Reference != nil && len(w.references[node.Reference.Key()].Objects) == 0
+		return node.Reference != nil && len(w.reader.references[node.Reference.Key()].Objects) == 0
 	})
 	isResting := w.scope.request.Program.Pipeline != nil && len(w.inventory.cached()) > 0 && !lacksSecret
 	if isResting && w.setup.IsEmpty(w.scope.request.subject()) {

@@ -17,7 +17,7 @@ import (
 // inputsOf returns the objects that must be up to date to follow the first plan.
 func (w *work) inputsOf(plan *engine.Plan) sets.Set[v1alpha1.ObjectKey] {
 	if w.next(plan); w.restsOnAll(plan) {
-		return w.unconfirmed()
+		return w.reader.unconfirmed()
 	}
 	if len(w.inventory.unsettled) == 0 {
 		return nil
@@ -40,7 +40,7 @@ func (w *work) inputsOf(plan *engine.Plan) sets.Set[v1alpha1.ObjectKey] {
 			}
 		}
 	}
-	w.caching.outline, w.caching.deferred = outlineOf(plan), w.inventory.objectsBehind(plan, later)
+	w.reader.caching.outline, w.reader.caching.deferred = outlineOf(plan), w.inventory.objectsBehind(plan, later)
 	return w.inventory.objectsBehind(plan, now)
 }
 
@@ -94,19 +94,19 @@ func outlineOf(plan *engine.Plan) (outline []outlined) {
 }
 
 // confirmDeferred says whether a later plan may be followed. If not, the work has read all objects live, and needs a new one.
-func (w *work) confirmDeferred(ctx context.Context, plan *engine.Plan) bool {
-	deferred := w.caching.deferred
+func (rd *reader) confirmDeferred(ctx context.Context, plan *engine.Plan) bool {
+	deferred := rd.caching.deferred
 	if len(deferred) == 0 {
 		return true
 	}
-	if !w.inventory.repeatsWrite() && slices.Equal(outlineOf(plan), w.caching.outline) {
+	if !rd.inventory.repeatsWrite() && slices.Equal(outlineOf(plan), rd.caching.outline) {
 		return true
 	}
-	w.caching.deferred = nil
-	if w.confirm(ctx, deferred) {
+	rd.caching.deferred = nil
+	if rd.confirm(ctx, deferred) {
 		return true
 	}
-	w.confirm(ctx, w.unconfirmed()) // the news may reach children with further inputs
+	rd.confirm(ctx, rd.unconfirmed()) // the news may reach children with further inputs
 	return false
 }
 

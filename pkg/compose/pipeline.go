@@ -60,7 +60,7 @@ type calls struct {
 
 func (w *work) planInput() engine.PlanInput {
 	input := engine.PlanInput{
-		Observed: w.inventory.observed, Read: w.references, Replies: w.calls.replies, Status: w.calls.status, AcceptEmpty: w.calls.acceptsEmpty,
+		Observed: w.inventory.observed, Read: w.reader.references, Replies: w.calls.replies, Status: w.calls.status, AcceptEmpty: w.calls.acceptsEmpty,
 		Host: w.scope.request.host, Before: w.scope.request.Before,
 	}
 	if w.scope.request.Program.Pipeline == nil {

@@ -50,7 +50,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	isTransient := func(f rejection.Finding) bool { return plane.IsTransient(f.Err) }
 	isFinal := len(findings) > 0 && !slices.ContainsFunc(findings, isTransient)
 	// No later pass corrects a rejection, so it must not rest on a cached child that is outdated.
-	if isFinal && ctx.Err() == nil && !w.confirm(ctx, w.unconfirmed()) {
+	if isFinal && ctx.Err() == nil && !w.reader.confirm(ctx, w.reader.unconfirmed()) {
 		request.Seen, request.isLive = nil, true
 		return c.Preflight(planning, request)
 	}

@@ -39,32 +39,32 @@ func (s *scope) read(ctx context.Context, r reading) reading {
 
 // observe reads all children that are known to have been written. For the others, the first write fails with AlreadyExists
 // if they exist. So does that of a child that was to be deleted, if it is wanted again. If since is 0, it does not ask the cache.
-func (w *work) observe(ctx context.Context, since childcache.Moment) {
+func (rd *reader) observe(ctx context.Context, since childcache.Moment) {
 	var seen []reading
 	var unread []v1alpha1.ComposedResource
-	for _, row := range w.inventory.rows {
-		isFound := row.ProducedKey != "" && w.scope.request.Seen[row.Key()] != nil // by a dry run: functions must see it before anything is written
-		if row.Name == "" || row.UID == "" && row.RunResult == "" && !isFound || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !w.scope.mode.checksOnly {
+	for _, row := range rd.inventory.rows {
+		isFound := row.ProducedKey != "" && rd.scope.request.Seen[row.Key()] != nil // by a dry run: functions must see it before anything is written
+		if row.Name == "" || row.UID == "" && row.RunResult == "" && !isFound || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !rd.scope.mode.checksOnly {
 			continue
 		}
-		if object := w.scope.request.Seen[row.Key()]; object != nil {
-			seen = append(seen, reading{key: row.Key(), row: row, object: object, isCached: w.scope.request.Cached.Has(row.Key())})
+		if object := rd.scope.request.Seen[row.Key()]; object != nil {
+			seen = append(seen, reading{key: row.Key(), row: row, object: object, isCached: rd.scope.request.Cached.Has(row.Key())})
 		} else {
 			unread = append(unread, row)
 		}
 	}
 	read := composing.InParallel(ctx, unread, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
-		return w.readChild(ctx, row, since)
+		return rd.readChild(ctx, row, since)
 	})
-	w.inventory.recordReads(w.withRenamed(ctx, append(seen, read...)))
+	rd.inventory.recordReads(rd.withRenamed(ctx, append(seen, read...)))
 }
 
-func (w *work) readChild(ctx context.Context, row v1alpha1.ComposedResource, since childcache.Moment) reading {
-	r, cached := reading{key: row.Key(), gvr: w.scope.request.version(row), row: row}, &childcache.Read{Since: since, UID: row.UID}
+func (rd *reader) readChild(ctx context.Context, row v1alpha1.ComposedResource, since childcache.Moment) reading {
+	r, cached := reading{key: row.Key(), gvr: rd.scope.request.version(row), row: row}, &childcache.Read{Since: since, UID: row.UID}
 	if since != 0 && r.gvr == row.GVR() { // the watch of another version may be behind
 		ctx = childcache.WithRead(ctx, cached)
 	}
-	if r = w.scope.read(ctx, r); r.err != nil && w.scope.composer.stored().IsGone(ctx, w.scope.request.instanceKey(), row) { // its API may be withdrawn
+	if r = rd.scope.read(ctx, r); r.err != nil && rd.scope.composer.stored().IsGone(ctx, rd.scope.request.instanceKey(), row) { // its API may be withdrawn
 		r.err = apierrors.NewNotFound(r.key.GroupResource, r.key.Name)
 	}
 	r.isCached = cached.Hit && r.err == nil

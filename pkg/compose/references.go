@@ -36,7 +36,7 @@ func (l lookup) finding() rejection.Finding {
 func (w *work) plan(ctx context.Context) *engine.Plan {
 	plan := w.readAndPlan(ctx)
 	// This comes before the steps that leave causes in the inventory.
-	if !w.confirmDeferred(ctx, plan) {
+	if !w.reader.confirmDeferred(ctx, plan) {
 		plan = w.readAndPlan(ctx)
 	}
 	// Data and policies come first: owners and marks follow from them.
@@ -64,11 +64,11 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 			input.Abandoned = func() bool { return ctx.Err() != nil }
 		}
 		plan := w.scope.request.Program.PlanWith(w.scope.request.Instance, w.scope.request.Consumer, input)
-		w.scope.request.host, w.secrets = plan.Host, w.redactorOf(plan)
+		w.scope.request.host, w.reader.secrets = plan.Host, w.reader.redactorOf(plan)
 		if w.guardNames(ctx, plan, w.scope.mode.checksOnly) {
 			continue
 		}
-		unread, references := w.unread(plan)
+		unread, references := w.reader.unread(plan)
 		if len(unread) == 0 {
 			if w.followPipeline(ctx, plan) {
 				continue
@@ -81,23 +81,23 @@ func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
 		if w.scope.request.Reads != nil {
 			w.scope.request.Reads(references)
 		}
-		for _, done := range composing.InParallel(ctx, unread, w.readReference) {
-			w.recordReference(ctx, done)
+		for _, done := range composing.InParallel(ctx, unread, w.reader.readReference) {
+			w.reader.recordReference(ctx, done)
 		}
 	}
 }
 
-func (w *work) recordReference(ctx context.Context, done lookup) {
+func (rd *reader) recordReference(ctx context.Context, done lookup) {
 	key, read := done.node.Reference.Key(), engine.ReadResult{Objects: done.objects}
 	if done.err != nil {
-		read.Failure = w.scope.composer.report(ctx, w.scope.readerOf(done.node), done.finding()).Message
-		w.unreadable[key] = done.err
+		read.Failure = rd.scope.composer.report(ctx, rd.scope.readerOf(done.node), done.finding()).Message
+		rd.unreadable[key] = done.err
 	}
-	w.references[key] = read
+	rd.references[key] = read
 	if done.isCached {
-		w.caching.references[key] = done
+		rd.caching.references[key] = done
 	} else {
-		delete(w.caching.references, key)
+		delete(rd.caching.references, key)
 	}
 }
 
@@ -115,11 +115,11 @@ func readingNodes(plan *engine.Plan) (reading []*engine.NodePlan) {
 	return reading
 }
 
-func (w *work) unread(plan *engine.Plan) (unread []lookup, references []engine.Reference) {
+func (rd *reader) unread(plan *engine.Plan) (unread []lookup, references []engine.Reference) {
 	seen := map[engine.ReferenceKey]bool{}
 	for _, node := range readingNodes(plan) {
 		key := node.Reference.Key()
-		if _, read := w.references[key]; !read && !seen[key] {
+		if _, read := rd.references[key]; !read && !seen[key] {
 			seen[key] = true
 			unread, references = append(unread, lookup{node: node}), append(references, *node.Reference)
 		}
@@ -129,29 +129,29 @@ func (w *work) unread(plan *engine.Plan) (unread []lookup, references []engine.R
 
 // readReference reads what a node refers to. All providers share krop's rights on the host, so the children of other providers count
 // as absent there.
-func (w *work) readReference(ctx context.Context, l lookup) lookup {
-	if l = w.readUnfiltered(ctx, l); l.node.Reference.Target == v1alpha1.TargetHost {
+func (rd *reader) readReference(ctx context.Context, l lookup) lookup {
+	if l = rd.readUnfiltered(ctx, l); l.node.Reference.Target == v1alpha1.TargetHost {
 		l.objects = slices.DeleteFunc(l.objects, func(object *unstructured.Unstructured) bool {
-			return engine.IsOfOtherProvider(object, w.scope.request.Program.Export.Cluster)
+			return engine.IsOfOtherProvider(object, rd.scope.request.Program.Export.Cluster)
 		})
 	}
 	return l
 }
 
 // readUnfiltered reads what a node refers to, whoever owns it.
-func (w *work) readUnfiltered(ctx context.Context, l lookup) lookup {
+func (rd *reader) readUnfiltered(ctx context.Context, l lookup) lookup {
 	reference := l.node.Reference
-	at, err := w.scope.composer.plane(ctx, w.scope.readerOf(l.node), reference.Target)
+	at, err := rd.scope.composer.plane(ctx, rd.scope.readerOf(l.node), reference.Target)
 	if err != nil {
 		l.err = err
 		return l
 	}
 	if reference.Selector != nil {
-		limit := w.scope.request.Program.Limits.Of(budget.SelectedObjects)
+		limit := rd.scope.request.Program.Limits.Of(budget.SelectedObjects)
 		l.objects, l.err = at.List(ctx, reference.GVR, reference.Namespace, reference.Selector, limit)
 		return l
 	}
-	cached := &childcache.Read{Reader: w.scope.request.Program.Export, Since: w.referenceSince(l.node)}
+	cached := &childcache.Read{Reader: rd.scope.request.Program.Export, Since: rd.referenceSince(l.node)}
 	object, err := at.Get(childcache.WithRead(ctx, cached), plane.Object{GVR: reference.GVR, Namespace: reference.Namespace, Name: reference.Name})
 	switch {
 	case err == nil:
@@ -172,15 +172,15 @@ func isAbsent(target v1alpha1.Target, err error) bool {
 
 // reread forgets the earlier content of an object that was just written, since an instance may refer to its own children. Lists are
 // only read again by the next call: if children were created for each element of a list that contains them, this would never end.
-func (w *work) reread(key v1alpha1.ObjectKey) {
-	maps.DeleteFunc(w.references, func(reference engine.ReferenceKey, _ engine.ReadResult) bool { return reference.ObjectKey == key })
+func (rd *reader) reread(key v1alpha1.ObjectKey) {
+	maps.DeleteFunc(rd.references, func(reference engine.ReferenceKey, _ engine.ReadResult) bool { return reference.ObjectKey == key })
 }
 
 // unreadableReferences are the nodes of the plan whose references could not be read.
-func (w *work) unreadableReferences(plan *engine.Plan) []rejection.Finding {
+func (rd *reader) unreadableReferences(plan *engine.Plan) []rejection.Finding {
 	var findings []rejection.Finding
 	for _, node := range readingNodes(plan) {
-		if err := w.unreadable[node.Reference.Key()]; err != nil {
+		if err := rd.unreadable[node.Reference.Key()]; err != nil {
 			findings = append(findings, lookup{node: node, err: err}.finding())
 		}
 	}

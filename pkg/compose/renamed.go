@@ -49,16 +49,16 @@ func (r Request) showsSuccessor(child reading) bool {
 }
 
 // withRenamed adds the newer children that lie beside data which may be outdated, and that the inventory lacks.
-func (w *work) withRenamed(ctx context.Context, readings []reading) []reading {
+func (rd *reader) withRenamed(ctx context.Context, readings []reading) []reading {
 	var renamed []reading
 	searched := sets.New[v1alpha1.ObjectKey]()
-	mayBeReplaced := slices.ContainsFunc(readings, w.scope.request.showsSuccessor)
+	mayBeReplaced := slices.ContainsFunc(readings, rd.scope.request.showsSuccessor)
 	for _, data := range readings {
 		mayBeOutdated := data.isLost() || mayBeReplaced
 		if !mayBeOutdated || !mayHoldData(data.row) || searched.Has(place(data.key)) {
 			continue
 		}
-		found, err := w.newerBeside(ctx, data.row)
+		found, err := rd.newerBeside(ctx, data.row)
 		if plane.IsTransient(err) { // a lasting error must not keep the child from being created again
 			return asUnreadable(readings, err)
 		}
@@ -91,7 +91,7 @@ func (w *work) findRenamedOfNamesake(ctx context.Context, plan *engine.Plan) {
 			continue
 		}
 		searched.Insert(at)
-		found, err := w.newerBeside(ctx, row)
+		found, err := w.reader.newerBeside(ctx, row)
 		if plane.IsTransient(err) { // this holds the instance until a search succeeds
 			found = []reading{{key: at, writer: namesake}}
 		}
@@ -110,24 +110,24 @@ func (inv *inventory) namesake() (uid types.UID) {
 }
 
 // newerBeside lists the data in a row's place that was written for a later state of the instance, or for its successor.
-func (w *work) newerBeside(ctx context.Context, row v1alpha1.ComposedResource) (found []reading, _ error) {
-	at, err := w.scope.plane(ctx, row.Target)
+func (rd *reader) newerBeside(ctx context.Context, row v1alpha1.ComposedResource) (found []reading, _ error) {
+	at, err := rd.scope.plane(ctx, row.Target)
 	if err != nil {
 		return nil, err
 	}
 	// The instance may have been created again since the backup, so its UID is not selected.
 	own := labels.SelectorFromSet(labels.Set{
-		v1alpha1.LabelConsumerCluster: w.scope.request.Consumer.String(), v1alpha1.LabelBlueprint: engine.BlueprintLabel(w.scope.request.Program.Blueprint),
+		v1alpha1.LabelConsumerCluster: rd.scope.request.Consumer.String(), v1alpha1.LabelBlueprint: engine.BlueprintLabel(rd.scope.request.Program.Blueprint),
 	})
-	objects, err := at.List(ctx, w.scope.request.version(row), row.Namespace, own, w.scope.request.Program.Limits.Of(budget.Children))
+	objects, err := at.List(ctx, rd.scope.request.version(row), row.Namespace, own, rd.scope.request.Program.Limits.Of(budget.Children))
 	for _, object := range objects {
 		key := row.Key()
 		key.Name = object.GetName()
 		// krop may not have seen the finalizer yet that shows the object's data.
-		if w.inventory.row(key) != nil || isTerminating(object) || fate.OfUnlisted(key, nil, object, false).Mark == v1alpha1.DataNone {
+		if rd.inventory.row(key) != nil || isTerminating(object) || fate.OfUnlisted(key, nil, object, false).Mark == v1alpha1.DataNone {
 			continue
 		}
-		if writer := w.successorOn(ctx, object, row); writer != "" || w.scope.request.isOlderThan(object) {
+		if writer := rd.successorOn(ctx, object, row); writer != "" || rd.scope.request.isOlderThan(object) {
 			found = append(found, reading{key: key, object: object, writer: writer})
 		}
 	}
@@ -136,12 +136,12 @@ func (w *work) newerBeside(ctx context.Context, row v1alpha1.ComposedResource) (
 
 // successorOn returns the instance that has written an object, if that instance had taken the place of this one. row is what the
 // search is for.
-func (w *work) successorOn(ctx context.Context, object *unstructured.Unstructured, row v1alpha1.ComposedResource) types.UID {
-	instance := w.scope.request.Instance
+func (rd *reader) successorOn(ctx context.Context, object *unstructured.Unstructured, row v1alpha1.ComposedResource) types.UID {
+	instance := rd.scope.request.Instance
 	if row.UID != "" && object.GetCreationTimestamp().Time.Before(instance.GetCreationTimestamp().Time) {
 		return "" // the row's child is newer
 	}
-	if writer := deletion.OtherWriterOf(object, instance, w.scope.request.instanceKey(), v1alpha1.ComposedResource{}); writer != "" {
+	if writer := deletion.OtherWriterOf(object, instance, rd.scope.request.instanceKey(), v1alpha1.ComposedResource{}); writer != "" {
 		return writer
 	}
 	// The successor of a nested instance can have another name, which the parent has chosen. A sibling would be stored.
@@ -149,7 +149,7 @@ func (w *work) successorOn(ctx context.Context, object *unstructured.Unstructure
 	if row.UID == "" || root == "" || root != object.GetAnnotations()[v1alpha1.AnnotationRootInstance] {
 		return ""
 	}
-	if writer, isBeside := w.scope.request.writerBeside(object); isBeside && w.scope.composer.stored().IsGone(ctx, w.scope.request.instanceKey(), writer) {
+	if writer, isBeside := rd.scope.request.writerBeside(object); isBeside && rd.scope.composer.stored().IsGone(ctx, rd.scope.request.instanceKey(), writer) {
 		return writer.UID
 	}
 	return ""

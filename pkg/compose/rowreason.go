@@ -11,7 +11,7 @@ import (
 // describeReferences adds to the plan's references why they could not be read.
 func (w *work) describeReferences(plan *engine.Plan) []v1alpha1.ComposedReference {
 	references := plan.ComposedReferences()
-	for _, f := range w.unreadableReferences(plan) {
+	for _, f := range w.reader.unreadableReferences(plan) {
 		i := slices.IndexFunc(references, func(r v1alpha1.ComposedReference) bool {
 			return r.ID == string(f.Node.ID) && r.Reason == v1alpha1.ReasonReadFailed
 		})

@@ -52,7 +52,7 @@ func (w *work) status(plan *engine.Plan, rows []v1alpha1.ComposedResource) statu
 	s := w.scope.composer.evaluated(w.scope.request, plan, w.composition(plan, rows))
 	s.plan, s.stalled = plan, s.stalled || s.health.Summary == v1alpha1.SummaryError && w.isStalled(plan, rows)
 	s.declaresState = readiness.DeclaresState(w.scope.request.Program.CRD)
-	s.partial = len(w.unreadable) > 0 || plan.StatusError != nil || plan.PipelineError != nil
+	s.partial = len(w.reader.unreadable) > 0 || plan.StatusError != nil || plan.PipelineError != nil
 	for _, state := range w.inventory.children {
 		s.partial = s.partial || state.err != nil
 	}
@@ -134,7 +134,7 @@ func describeRejected(kept int64, rejected v1alpha1.RejectedRevision) string {
 // failedChildren are the children that could not be read, checked or written, with those that only the inventory lists, and the
 // references that could not be read.
 func (w *work) failedChildren(plan *engine.Plan) []rejection.Finding {
-	findings := w.unreadableReferences(plan)
+	findings := w.reader.unreadableReferences(plan)
 	planned := map[v1alpha1.ObjectKey]bool{}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
@@ -205,7 +205,7 @@ func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: state.skipped.Error()}.PutInto(row)
 	case observed != nil && isTerminating(observed) && !plan.IsCleanedUp(*row):
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""
-		why := goingAway(observed, row.Target, w.secrets)
+		why := goingAway(observed, row.Target, w.reader.secrets)
 		why.Message = engine.Describe(*row) + " " + why.Message + engine.CreatedAgain
 		why.PutInto(row)
 	}

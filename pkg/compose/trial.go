@@ -19,11 +19,11 @@ func (w *work) trial(ctx context.Context, request Request, fresh bool) (*work, *
 		return nil, nil
 	}
 	trial.calls.compares = fresh
-	maps.Copy(trial.references, w.references)
-	for key := range w.caching.references {
-		delete(trial.references, key)
+	maps.Copy(trial.reader.references, w.reader.references)
+	for key := range w.reader.caching.references {
+		delete(trial.reader.references, key)
 	}
-	trial.observe(ctx, 0)
+	trial.reader.observe(ctx, 0)
 	return trial, trial.checkAll(ctx, trial.plan(ctx))
 }
 

@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/optional"
-	"go.opendefense.cloud/krop/internal/api/redact"
 	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
@@ -25,29 +24,23 @@ import (
 type work struct {
 	scope     *scope
 	inventory *inventory
+	reader    *reader
 
-	// references is what the instance refers to, and unreadable why it could not be read.
-	references engine.ReadResults
-	unreadable map[engine.ReferenceKey]error
-	// secrets knows the Secrets of the last plan. It must not be used in parallel.
-	secrets *redact.Redactor
-	calls   calls
+	calls calls
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
 	instances    optional.InstanceReader
 	setup        *namespacesetup.Setup
 	checkedNames nameguard.Memory
-	caching      caching
 }
 
 // newWork connects the stages of a call.
 func newWork(s *scope, stored v1alpha1.Composition) *work {
-	w := &work{
-		scope: s, references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}, setup: namespacesetup.New(s.composer.planes, s.composer.Fleet, s.composer.setups),
-	}
+	w := &work{scope: s, setup: namespacesetup.New(s.composer.planes, s.composer.Fleet, s.composer.setups)}
 	w.inventory = &inventory{
 		scope: s, stored: stored.Resources, counter: stored.Counter, workloadChanged: stored.WorkloadChanged,
 		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{},
 	}
+	w.reader = &reader{scope: s, inventory: w.inventory, references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}}
 	return w
 }
 
@@ -333,7 +326,7 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 		state.live = a.answer
 		if row := w.inventory.row(key); row != nil {
 			row.UID, row.Creation = a.answer.GetUID(), a.answer.GetAnnotations()[v1alpha1.AnnotationCreation]
-			w.reread(key)
+			w.reader.reread(key)
 		}
 	case a.found != nil && again && !a.isBlockedBelow():
 		w.inventory.recordRead(*a.found)
@@ -344,7 +337,7 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 	case lacksNamespace(a.err) && creates(plan, a.node.Target, namespaces) && again:
 		// The namespace was written at the same time. It exists when this child is tried again.
 	default:
-		state.err = w.redactedError(a)
+		state.err = w.reader.redactedError(a)
 		if a.node.Produced && apierrors.IsInvalid(a.err) || a.node.Composed && isMalformed(a.err) {
 			state.rejected = a.hash()
 		}
