@@ -49,7 +49,7 @@
 - name: deletion-retained-data
   breaks: 'docs/consumers/protect-data.md: data with the policy Retain is not taken back until somebody allows it'
   file: pkg/compose/takeback.go
-  replace: '!a.isReplaced() && !w.isRetainedByUnbinding(a.foreign)'
+  replace: '!a.isReplaced() && !o.isRetainedByUnbinding(a.foreign)'
   with: '!a.isReplaced()'
   package: pkg/compose
   test: TestRetainedDataThatHasOutlivedItsBindingIsOnlyTakenBackOnRequest

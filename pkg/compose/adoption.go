@@ -79,16 +79,16 @@ func (w *work) removeBorrowedMark(ctx context.Context, at plane.Plane, a attempt
 }
 
 // lacksRequiredConsent says whether the administrator forbids the adoption. To take back a child after a restore is none.
-func (w *work) lacksRequiredConsent(a attempt) bool {
-	return w.scope.composer.RequireAdoptionConsent && !engine.Marked(a.foreign) && w.scope.request.borrows(a, a.foreign)
+func (o *ownership) lacksRequiredConsent(a attempt) bool {
+	return o.scope.composer.RequireAdoptionConsent && !engine.Marked(a.foreign) && o.scope.request.borrows(a, a.foreign)
 }
 
 // borrowingWarnings is one warning about the objects that the dry runs have begun to borrow, if there are any.
-func (w *work) borrowingWarnings(rows []v1alpha1.ComposedResource) []string {
+func (o *ownership) borrowingWarnings(rows []v1alpha1.ComposedResource) []string {
 	var children []string
 	for _, row := range named(rows) {
-		live := w.inventory.child(row.Key()).live
-		if live != nil && !engine.Marked(live) && fate.IsBorrowed(w.inventory.observed[row.Key()]) {
+		live := o.inventory.child(row.Key()).live
+		if live != nil && !engine.Marked(live) && fate.IsBorrowed(o.inventory.observed[row.Key()]) {
 			children = append(children, engine.Describe(row))
 		}
 	}
@@ -96,5 +96,5 @@ func (w *work) borrowingWarnings(rows []v1alpha1.ComposedResource) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("adopted on the shared host without consent: %s. krop neither deletes such an object nor shows its logs "+
-		"until the host's administrator annotates it with %s", engine.Truncated(strings.Join(children, ", ")), w.scope.request.consent())}
+		"until the host's administrator annotates it with %s", engine.Truncated(strings.Join(children, ", ")), o.scope.request.consent())}
 }

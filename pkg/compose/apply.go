@@ -70,7 +70,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 			break
 		}
 		// A row with the UID of an earlier child would disown the adopted one, so it is stored without.
-		w.forgetReplacedUIDs(next)
+		w.ownership.forgetReplacedUIDs(next)
 		// Store what a crash must not lose: the counter that the children will note, and their names.
 		if stored, err = w.recordRevisionChange(ctx, next, stored, statuses); err != nil {
 			return nil, err
@@ -109,10 +109,10 @@ func (c *Composer) noteOutcome(request Request, result *Result, err error) {
 }
 
 // forgetReplacedUIDs clears the rows whose attempts adopt an object.
-func (w *work) forgetReplacedUIDs(next []attempt) {
+func (o *ownership) forgetReplacedUIDs(next []attempt) {
 	for _, a := range next {
-		if a.foreign != nil && w.adoptable(a) {
-			w.inventory.forgetUID(a.child.Key)
+		if a.foreign != nil && o.adoptable(a) {
+			o.inventory.forgetUID(a.child.Key)
 		}
 	}
 }

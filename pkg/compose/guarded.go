@@ -81,7 +81,7 @@ func (w *work) guardChildren(ctx context.Context, guard nameguard.Guard) (isOutd
 func (w *work) guardChild(ctx context.Context, guard nameguard.Guard, node *engine.NodePlan, child engine.Child) (isOutdated bool) {
 	state := w.inventory.child(child.Key)
 	hasFailed := state.err != nil && state.rejected == ""
-	isInTheWay := state.foreign != nil && !w.adoptable(w.inventory.attemptOf(node, child))
+	isInTheWay := state.foreign != nil && !w.ownership.adoptable(w.inventory.attemptOf(node, child))
 	if hasFailed || isInTheWay {
 		return false // it is not written anyway
 	}

@@ -48,7 +48,7 @@ func (w *work) observeHanded(ctx context.Context, isNew bool) error {
 	for _, candidate := range candidates {
 		w.inventory.recordRead(reading{key: candidate.Child, object: candidate.Object})
 		try := w.inventory.attemptOf(&engine.NodePlan{Node: candidate.Node}, engine.Child{Key: candidate.Child})
-		if try.foreign == nil || w.isAvailable(try) {
+		if try.foreign == nil || w.ownership.isAvailable(try) {
 			w.scope.takeover.Show(candidate)
 		}
 	}

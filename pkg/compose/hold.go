@@ -102,7 +102,7 @@ func (w *work) turnsBack(state *childState, planned *attempt) bool {
 		return false
 	case planned.row.UID != "": // the instance is from a backup, and so are its protection and its policy
 		return !keepsSafeguards(planned.child.Object, live) || w.mayChangeContent(state, *planned)
-	case planned.foreign != nil && !w.adoptable(*planned): // no confirmation would end this conflict
+	case planned.foreign != nil && !w.ownership.adoptable(*planned): // no confirmation would end this conflict
 		return false
 	default:
 		return w.mayChangeContent(state, *planned)

@@ -54,8 +54,8 @@ func (w *work) checkLeftClaims(key v1alpha1.ObjectKey) error {
 
 // checkNamespace fails if the object in a child's place was made for an instance of this name in an earlier namespace. What is in the
 // present namespace was put there by its users, and an isolated namespace belongs to no instance.
-func (w *work) checkNamespace(a attempt) error {
-	request, marks, key := w.scope.request, a.foreign.GetAnnotations(), a.child.Key
+func (o *ownership) checkNamespace(a attempt) error {
+	request, marks, key := o.scope.request, a.foreign.GetAnnotations(), a.child.Key
 	isInside := key.Target == v1alpha1.TargetConsumer && key.Namespace == request.Instance.GetNamespace()
 	isOfKey := request.isNamedBy(a.foreign) || marks[v1alpha1.AnnotationReleasedBy] == request.instanceKey().String()
 	if !isOfKey || isInside || a.node.Isolated && engine.IsContainer(key) {

@@ -14,6 +14,12 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
+// ownership decides whether the instance may take an object that is in the place of a child. It asks no plane.
+type ownership struct {
+	scope     *scope
+	inventory *inventory
+}
+
 // apply updates an existing child, and leaves its external fields as they are.
 func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	options := w.scope.writeOptions()
@@ -70,22 +76,22 @@ func (a attempt) ownedExternal(live *unstructured.Unstructured) *fieldpath.Set {
 }
 
 // adoptable says whether the instance may adopt an existing object.
-func (w *work) adoptable(a attempt) bool {
-	return w.isAvailable(a) && w.foreignController(a) == nil && !w.lacksRequiredConsent(a)
+func (o *ownership) adoptable(a attempt) bool {
+	return o.isAvailable(a) && o.foreignController(a) == nil && !o.lacksRequiredConsent(a)
 }
 
 // foreignController returns the controller with which an adopted object would be deleted; nil if there is none. One that the template names
 // or that is part of the instance is not foreign. A former child comes back with whatever controller it has.
-func (w *work) foreignController(a attempt) *metav1.OwnerReference {
+func (o *ownership) foreignController(a attempt) *metav1.OwnerReference {
 	controller := metav1.GetControllerOf(a.foreign)
-	if controller == nil || engine.Marked(a.foreign) || a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == w.scope.request.instanceKey().String() {
+	if controller == nil || engine.Marked(a.foreign) || a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == o.scope.request.instanceKey().String() {
 		return nil
 	}
 	isNamed := func(owner metav1.OwnerReference) bool { return owner.UID == controller.UID }
-	if controller.UID == w.scope.request.Instance.GetUID() || slices.ContainsFunc(a.child.Object.GetOwnerReferences(), isNamed) {
+	if controller.UID == o.scope.request.Instance.GetUID() || slices.ContainsFunc(a.child.Object.GetOwnerReferences(), isNamed) {
 		return nil
 	}
-	for _, child := range w.inventory.observed {
+	for _, child := range o.inventory.observed {
 		if child != nil && child.GetUID() == controller.UID {
 			return nil
 		}
@@ -97,19 +103,19 @@ func (w *work) foreignController(a attempt) *metav1.OwnerReference {
 // adoption, or an earlier instance of the same name has released it. On planes that tenants share, nobody else may adopt what an
 // instance has released: it may have another tenant's data. What was retained is nobody's until its annotation is removed, unless this
 // very instance has left it behind: then its blueprint has changed, and wants it again.
-func (w *work) isAvailable(a attempt) bool {
+func (o *ownership) isAvailable(a attempt) bool {
 	releasedBy := a.foreign.GetAnnotations()[v1alpha1.AnnotationReleasedBy]
 	isRetained := a.foreign.GetAnnotations()[v1alpha1.AnnotationRetained] != ""
 	switch {
-	case isRetained && !isWrittenFor(a.foreign, w.scope.request.Instance.GetUID()):
+	case isRetained && !isWrittenFor(a.foreign, o.scope.request.Instance.GetUID()):
 		return false
-	case w.checkNamespace(a) != nil:
+	case o.checkNamespace(a) != nil:
 		return false
 	case engine.Marked(a.foreign):
-		return w.takesBack(a)
-	case releasedBy == w.scope.request.instanceKey().String():
+		return o.takesBack(a)
+	case releasedBy == o.scope.request.instanceKey().String():
 		return true
-	case releasedBy == "" && w.isWrittenForOther(a.foreign):
+	case releasedBy == "" && o.isWrittenForOther(a.foreign):
 		return false
 	default:
 		return a.node.ConflictPolicy == v1alpha1.ConflictAdopt && (releasedBy == "" || a.child.Key.Target == v1alpha1.TargetConsumer || a.node.Isolated)
@@ -118,8 +124,8 @@ func (w *work) isAvailable(a attempt) bool {
 
 // isWrittenForOther says whether krop has written the object for another instance. If that instance has not released it, somebody has
 // only removed krop's labels, and krop is about to restore them.
-func (w *work) isWrittenForOther(object *unstructured.Unstructured) bool {
+func (o *ownership) isWrittenForOther(object *unstructured.Unstructured) bool {
 	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
-		return v1alpha1.InstanceOfManager(entry.Manager) != "" && entry.Manager != engine.FieldManager(w.scope.request.Instance.GetUID())
+		return v1alpha1.InstanceOfManager(entry.Manager) != "" && entry.Manager != engine.FieldManager(o.scope.request.Instance.GetUID())
 	})
 }

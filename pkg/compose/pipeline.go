@@ -124,7 +124,7 @@ func (w *work) noteAdoptions(plan *engine.Plan) (found bool) {
 		}
 		for _, child := range node.Children {
 			_, known := w.calls.adoptions[child.ProducedKey]
-			if try := w.inventory.attemptOf(node, child); !known && try.foreign != nil && w.adoptable(try) {
+			if try := w.inventory.attemptOf(node, child); !known && try.foreign != nil && w.ownership.adoptable(try) {
 				w.calls.adoptions[child.ProducedKey], found = engine.Adoption{Child: child.Key, Object: try.foreign}, true
 			}
 		}

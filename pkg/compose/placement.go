@@ -59,7 +59,7 @@ func (w *work) admitHost(ctx context.Context, plan *engine.Plan) (host string, w
 	}
 	placer := placement.Placer{
 		Hosts: w.scope.composer.Fleet, Planes: w.scope.composer.planes, Neighbours: w.scope.composer.Neighbours,
-		Instance: w.scope.request.subject(), IsFormerChild: w.isFormerChild,
+		Instance: w.scope.request.subject(), IsFormerChild: w.ownership.isFormerChild,
 	}
 	host, warnings, err = placer.Admit(ctx, plan)
 	switch {
@@ -73,15 +73,15 @@ func (w *work) admitHost(ctx context.Context, plan *engine.Plan) (host string, w
 }
 
 // isFormerChild is also true of retained data, so that the instance is rejected there, and doesn't start empty elsewhere.
-func (w *work) isFormerChild(node *engine.NodePlan, child engine.Child, found *unstructured.Unstructured) bool {
+func (o *ownership) isFormerChild(node *engine.NodePlan, child engine.Child, found *unstructured.Unstructured) bool {
 	a := attempt{node: node, child: child, foreign: found}
 	isLeftByMove := engine.Marked(found) && hashOf(found) == ""
-	isOfKey := w.scope.request.isNamedBy(found) || found.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == w.scope.request.instanceKey().String()
+	isOfKey := o.scope.request.isNamedBy(found) || found.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == o.scope.request.instanceKey().String()
 	isRetained := found.GetAnnotations()[v1alpha1.AnnotationRetained] != ""
 	if !isOfKey || isLeftByMove || isTerminating(found) {
 		return false
 	}
-	return isRetained || w.isAvailable(a)
+	return isRetained || o.isAvailable(a)
 }
 
 // preflightOn checks a new instance again, on the Host that has its former children.

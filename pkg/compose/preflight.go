@@ -195,7 +195,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 		return w.admitHeld(result, rows, held)
 	}
 	w.inventory.counter = max(w.inventory.counter, w.inventory.newestCounter()) + 1
-	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.borrowingWarnings(rows), w.scope.takeover.Warnings(plan))
+	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.ownership.borrowingWarnings(rows), w.scope.takeover.Warnings(plan))
 	var next status
 	if w.scope.mode.isPreview {
 		next, result.Warnings = w.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)

@@ -41,17 +41,17 @@ func (r Request) isNamedBy(object *unstructured.Unstructured) bool {
 
 // takesBack says whether the instance takes an object that has the labels of an instance. etcd has one instance for each key, so
 // one of this key with another UID is gone. checkCurrent makes sure that this one isn't.
-func (w *work) takesBack(a attempt) bool {
+func (o *ownership) takesBack(a attempt) bool {
 	annotations := a.foreign.GetAnnotations()
-	switch named := w.scope.request.isNamedBy(a.foreign); {
-	case w.scope.request.isCopyFor(a.node.Node, a.foreign):
-		return !a.isReplaced() || annotations[v1alpha1.AnnotationReleasedBy] == w.scope.request.instanceKey().String()
-	case annotations[v1alpha1.AnnotationReleasedBy] == w.scope.request.instanceKey().String():
+	switch named := o.scope.request.isNamedBy(a.foreign); {
+	case o.scope.request.isCopyFor(a.node.Node, a.foreign):
+		return !a.isReplaced() || annotations[v1alpha1.AnnotationReleasedBy] == o.scope.request.instanceKey().String()
+	case annotations[v1alpha1.AnnotationReleasedBy] == o.scope.request.instanceKey().String():
 		return named || annotations[v1alpha1.AnnotationInstance] == "" // somebody has handed it over
 	case !named || a.child.Key.Target != v1alpha1.TargetConsumer:
 		return named
 	default:
-		return !a.isReplaced() && !w.isRetainedByUnbinding(a.foreign)
+		return !a.isReplaced() && !o.isRetainedByUnbinding(a.foreign)
 	}
 }
 
@@ -61,10 +61,10 @@ func (a attempt) isReplaced() bool {
 }
 
 // isRetainedByUnbinding says whether a child with the policy Retain has outlived the bindings of its instance.
-func (w *work) isRetainedByUnbinding(object *unstructured.Unstructured) bool {
+func (o *ownership) isRetainedByUnbinding(object *unstructured.Unstructured) bool {
 	bindings := object.GetAnnotations()[v1alpha1.AnnotationBindings]
 	return bindings != "" && deletion.OfChild(object).Policy == v1alpha1.DeletionRetain &&
-		!sets.New(w.scope.bindingUIDs()...).HasAny(strings.Split(bindings, ",")...)
+		!sets.New(o.scope.bindingUIDs()...).HasAny(strings.Split(bindings, ",")...)
 }
 
 // isOtherCreation says whether krop has created the object at another time than the row's child. A copy of that child is none.
@@ -96,26 +96,26 @@ func isWrittenFor(object *unstructured.Unstructured, instance types.UID) bool {
 }
 
 // inTheWay is the error for an object that the instance may not take.
-func (w *work) inTheWay(a attempt) error {
+func (o *ownership) inTheWay(a attempt) error {
 	exists := &rejection.ExistsError{Object: a.foreign, Policy: a.node.ConflictPolicy}
-	if err := w.checkNamespace(a); err != nil && !exists.IsRetained() {
+	if err := o.checkNamespace(a); err != nil && !exists.IsRetained() {
 		return err
 	}
-	if controller := w.foreignController(a); controller != nil && w.isAvailable(a) {
+	if controller := o.foreignController(a); controller != nil && o.isAvailable(a) {
 		exists.Public = true // but for its controller, the instance would have the whole object
 		exists.Remedy = fmt.Sprintf("it already exists and would be deleted with its controller %q: krop adopts it once that owner reference is removed",
 			engine.Truncated(controller.Kind+"/"+controller.Name))
 		return exists
 	}
-	if w.lacksRequiredConsent(a) && w.isAvailable(a) {
+	if o.lacksRequiredConsent(a) && o.isAvailable(a) {
 		exists.Public = true
-		exists.Remedy = "it already exists, and adoption on the shared host needs consent: ask the host's administrator to annotate it with " + w.scope.request.consent()
+		exists.Remedy = "it already exists, and adoption on the shared host needs consent: ask the host's administrator to annotate it with " + o.scope.request.consent()
 		return exists
 	}
-	handOver := fmt.Sprintf("delete it, or hand it over with the annotation %s='%s'", v1alpha1.AnnotationReleasedBy, w.scope.request.instanceKey())
+	handOver := fmt.Sprintf("delete it, or hand it over with the annotation %s='%s'", v1alpha1.AnnotationReleasedBy, o.scope.request.instanceKey())
 	switch other := a.foreign.GetAnnotations()[v1alpha1.AnnotationInstance]; {
-	case other != "" && !w.scope.request.isNamedBy(a.foreign) && !w.scope.request.isCopyFor(a.node.Node, a.foreign):
-	case w.isRetainedByUnbinding(a.foreign):
+	case other != "" && !o.scope.request.isNamedBy(a.foreign) && !o.scope.request.isCopyFor(a.node.Node, a.foreign):
+	case o.isRetainedByUnbinding(a.foreign):
 		exists.Remedy = "it holds data that was retained when its instance was deleted with the APIBinding: " + handOver
 		exists.Conflict = v1alpha1.NameOfReleasableObject
 	case a.isReplaced():

@@ -25,6 +25,7 @@ type work struct {
 	scope     *scope
 	inventory *inventory
 	reader    *reader
+	ownership *ownership
 
 	calls calls
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
@@ -41,6 +42,7 @@ func newWork(s *scope, stored v1alpha1.Composition) *work {
 		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{},
 	}
 	w.reader = &reader{scope: s, inventory: w.inventory, references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}}
+	w.ownership = &ownership{scope: s, inventory: w.inventory}
 	return w
 }
 
@@ -268,8 +270,8 @@ func (w *work) writeChild(ctx context.Context, a attempt) attempt {
 	}
 	live := a.child.Observed
 	if live == nil && a.foreign != nil {
-		if !w.adoptable(a) {
-			a.err = w.inTheWay(a)
+		if !w.ownership.adoptable(a) {
+			a.err = w.ownership.inTheWay(a)
 			return a
 		}
 		live = a.foreign
