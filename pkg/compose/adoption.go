@@ -68,7 +68,7 @@ func (r Request) endsBorrowing(live *unstructured.Unstructured) bool {
 }
 
 // removeBorrowedMark updates an object that has consented. An apply would leave a mark that a restore of the host has written.
-func (w *work) removeBorrowedMark(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+func (w *writer) removeBorrowedMark(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	options := w.scope.writeOptions()
 	if options.DryRun || !w.scope.request.endsBorrowing(live) {
 		return live, nil

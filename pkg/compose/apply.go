@@ -84,7 +84,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		if err := w.checkCurrent(ctx, next, stored); err != nil {
 			return nil, err
 		}
-		for _, done := range composing.InParallel(ctx, next, w.writeChild) {
+		for _, done := range composing.InParallel(ctx, next, w.writer.writeChild) {
 			w.recordAttempt(plan, done)
 		}
 		// The answers have the values that the next level reads.

@@ -27,7 +27,7 @@ type normalized struct {
 	desired, drift string
 }
 
-func (w *work) driftOf(a attempt, object *unstructured.Unstructured) engine.Drift {
+func (w *writer) driftOf(a attempt, object *unstructured.Unstructured) engine.Drift {
 	desired := a.node.WithGenerated(a.child.Object, object, engine.GeneratedKey.Placeholder)
 	if a.node.Composed {
 		desired = composite.WithResolved(desired, object)
@@ -39,7 +39,7 @@ func (w *work) driftOf(a attempt, object *unstructured.Unstructured) engine.Drif
 type comparedObjects struct{ desired, live *unstructured.Unstructured }
 
 // isStillUpToDate is isUpToDate without repeating a comparison, which is the costliest step of a pass. It must not be called in parallel.
-func (w *work) isStillUpToDate(state *childState, a attempt) bool {
+func (w *writer) isStillUpToDate(state *childState, a attempt) bool {
 	objects := comparedObjects{a.child.Object, a.child.Observed}
 	if state.upToDate != objects && !w.isUpToDate(a) {
 		return false
@@ -49,7 +49,7 @@ func (w *work) isStillUpToDate(state *childState, a attempt) bool {
 }
 
 // isUpToDate says whether it is known that applying an existing child would change nothing.
-func (w *work) isUpToDate(a attempt) bool {
+func (w *writer) isUpToDate(a attempt) bool {
 	live := a.child.Observed
 	if w.isOutdated(a) {
 		return false
@@ -63,7 +63,7 @@ func (w *work) isUpToDate(a attempt) bool {
 }
 
 // isOutdated says whether an existing child has to be written, whatever others have done to it.
-func (w *work) isOutdated(a attempt) bool {
+func (w *writer) isOutdated(a attempt) bool {
 	live := a.child.Observed
 	return a.hash() != hashOf(live) || a.node.LacksGenerated(live) || a.losesOwner() || a.ownedExternal(live) != nil || w.scope.request.endsBorrowing(live) ||
 		a.node.WithLeftoverKeys(a.child.Object, live, w.scope.writeOptions().FieldManager) != nil
@@ -71,7 +71,7 @@ func (w *work) isOutdated(a attempt) bool {
 
 // noteNormalized remembers the drift of an object that the API server has answered a write with. krop's own answer may already have a
 // later change of the metadata, so the drift of a nested instance only counts if the write has left it as it was.
-func (w *work) noteNormalized(a attempt, answer *unstructured.Unstructured) {
+func (w *writer) noteNormalized(a attempt, answer *unstructured.Unstructured) {
 	drift, before := w.driftOf(a, answer), a.child.Observed
 	if drift.Hash != "" && (!engine.IsNested(answer) || before != nil && w.driftOf(a, before).Hash == drift.Hash) {
 		w.scope.composer.normalized.Add(normalized{answer.GetUID(), a.hash(), drift.Hash}, struct{}{}, normalizedMemory)
@@ -80,7 +80,7 @@ func (w *work) noteNormalized(a attempt, answer *unstructured.Unstructured) {
 
 // isOnlyNormalized asks the API server about drift that no other manager has written. A real apply would change who owns which
 // fields, even if it changes no value.
-func (w *work) isOnlyNormalized(ctx context.Context, at plane.Plane, a attempt) bool {
+func (w *writer) isOnlyNormalized(ctx context.Context, at plane.Plane, a attempt) bool {
 	live := a.child.Observed
 	if w.scope.mode.checksOnly || live == nil || w.isOutdated(a) || !hasSameMarks(live, a.child.Object) {
 		return false

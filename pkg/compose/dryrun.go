@@ -91,7 +91,7 @@ const sampleName = "krop-sample"
 // checkElsewhere dry-runs a child whose namespace doesn't exist yet in one that exists, and answers with the object as it
 // would be in its own. An error that may come from the other namespace, such as a quota or a policy, proves nothing: then the
 // dry run counts as skipped.
-func (w *work) checkElsewhere(ctx context.Context, a attempt) (*unstructured.Unstructured, error) {
+func (w *writer) checkElsewhere(ctx context.Context, a attempt) (*unstructured.Unstructured, error) {
 	at, err := w.scope.plane(ctx, a.child.Key.Target)
 	if err != nil {
 		return nil, err
@@ -118,7 +118,7 @@ func (w *work) checkElsewhere(ctx context.Context, a attempt) (*unstructured.Uns
 }
 
 // existingNamespace is the instance's own if it is on the plane, or the one that every API server has.
-func (w *work) existingNamespace(target v1alpha1.Target) string {
+func (w *writer) existingNamespace(target v1alpha1.Target) string {
 	if own := w.scope.request.Instance.GetNamespace(); own != "" && target == v1alpha1.TargetConsumer {
 		return own
 	}
@@ -140,7 +140,7 @@ func isInvalidAnywhere(err error) bool {
 }
 
 // isOffered says whether the API takes its fields from the node's kind. The operator's webhook is then a part of the API's rules.
-func (w *work) isOffered(node *engine.NodePlan) bool {
+func (w *writer) isOffered(node *engine.NodePlan) bool {
 	api := w.scope.request.Program.Schema
 	return api != nil && api.From != nil && api.From.Resource == string(node.ID)
 }

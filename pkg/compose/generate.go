@@ -23,7 +23,7 @@ func drawValue(key engine.GeneratedKey) string {
 
 // withGenerated is the attempt with the values to write. The write is a create, or has the resourceVersion of live. So if two
 // replicas draw, one fails, reads the Secret, and keeps the other's values.
-func (w *work) withGenerated(a attempt, live *unstructured.Unstructured) attempt {
+func (w *writer) withGenerated(a attempt, live *unstructured.Unstructured) attempt {
 	draw := drawValue
 	if w.scope.mode.checksOnly {
 		draw = engine.GeneratedKey.Placeholder

@@ -119,7 +119,7 @@ func (w *work) nestedFirst(next []attempt) []attempt {
 }
 
 // withInherited is the existing object as an apply has to see it.
-func (w *work) withInherited(a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+func (w *writer) withInherited(a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	if w.scope.takeover.Identity == nil || a.child.Key.Target != v1alpha1.TargetHost || !isReleased(live) {
 		return live, nil
 	}

@@ -112,7 +112,7 @@ func (w *work) turnsBack(state *childState, planned *attempt) bool {
 // mayChangeContent is also true if a child needs a dry run, and has had none that succeeded.
 func (w *work) mayChangeContent(state *childState, planned attempt) bool {
 	tried := w.inventory.observed[planned.child.Key]
-	if tried == nil || state.err != nil || state.skipped != nil || !w.isSettled(state, planned) {
+	if tried == nil || state.err != nil || state.skipped != nil || !w.writer.isSettled(state, planned) {
 		return true
 	}
 	return w.scope.request.changesContent(state.live, tried, cmp.Or(w.inventory.otherWriterOf(state), w.scope.request.Instance.GetUID()))

@@ -29,7 +29,7 @@ func (c *Composer) plane(ctx context.Context, request Request, target v1alpha1.T
 
 // create creates a child, and its isolated namespace if that is absent. The namespace is no child: other instances use it too, and it may
 // hold retained data.
-func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstructured.Unstructured, error) {
+func (w *writer) create(ctx context.Context, at plane.Plane, a attempt) (*unstructured.Unstructured, error) {
 	if err := w.checkLeftClaims(a.child.Key); err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func (w *work) create(ctx context.Context, at plane.Plane, a attempt) (*unstruct
 }
 
 // prepareNamespace sets up the isolated namespace of a new child. Of dry runs, only that of a move looks at the namespace.
-func (w *work) prepareNamespace(ctx context.Context, child v1alpha1.ObjectKey) error {
+func (w *writer) prepareNamespace(ctx context.Context, child v1alpha1.ObjectKey) error {
 	switch name := namespacesetup.NamespaceOf(child); {
 	case name == "":
 		return nil
@@ -73,10 +73,10 @@ func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (las
 		return node.Reference != nil && len(w.reader.references[node.Reference.Key()].Objects) == 0
 	})
 	isResting := w.scope.request.Program.Pipeline != nil && len(w.inventory.cached()) > 0 && !lacksSecret
-	if isResting && w.setup.IsEmpty(w.scope.request.subject()) {
+	if isResting && w.writer.setup.IsEmpty(w.scope.request.subject()) {
 		return nil
 	}
-	for _, failure := range w.setup.Ensure(ctx, w.scope.request.subject(), plan, w.scope.move != nil) {
+	for _, failure := range w.writer.setup.Ensure(ctx, w.scope.request.subject(), plan, w.scope.move != nil) {
 		w.scope.composer.record(w.scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: failure.Error()})
 		last = failure
 	}
@@ -85,7 +85,7 @@ func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (las
 
 // protectSetup keeps children from overwriting the labels and objects of an isolated namespace.
 func (w *work) protectSetup(plan *engine.Plan) {
-	for _, key := range w.setup.Protect(w.scope.request.subject(), plan) {
+	for _, key := range w.writer.setup.Protect(w.scope.request.subject(), plan) {
 		if state := w.inventory.child(key); state.err == nil {
 			state.err = rejection.ErrNameOfSetup
 		}

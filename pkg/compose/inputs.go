@@ -35,7 +35,7 @@ func (w *work) inputsOf(plan *engine.Plan) sets.Set[v1alpha1.ObjectKey] {
 			later.Insert(node.ID)
 		}
 		for _, child := range node.Children {
-			if try := w.inventory.attemptOf(node, child); !w.isSettled(w.inventory.child(child.Key), try) {
+			if try := w.inventory.attemptOf(node, child); !w.writer.isSettled(w.inventory.child(child.Key), try) {
 				now.Insert(try.inputs(fields)...)
 			}
 		}

@@ -14,7 +14,7 @@ import (
 
 // withMovedValues is withGenerated for a new child. While the instance moves, the values come from the host that it leaves. If they
 // can't be read, the attempt fails: new ones would not fit the restored data.
-func (w *work) withMovedValues(ctx context.Context, a attempt) attempt {
+func (w *writer) withMovedValues(ctx context.Context, a attempt) attempt {
 	if w.scope.move == nil || len(a.node.Generated) == 0 || w.scope.mode.checksOnly {
 		return w.withGenerated(a, nil)
 	}
@@ -35,7 +35,7 @@ func (w *work) withMovedValues(ctx context.Context, a attempt) attempt {
 }
 
 // readFormer returns nil unless the previous host has the row's child.
-func (w *work) readFormer(ctx context.Context, row v1alpha1.ComposedResource) (*unstructured.Unstructured, error) {
+func (w *writer) readFormer(ctx context.Context, row v1alpha1.ComposedResource) (*unstructured.Unstructured, error) {
 	export := w.scope.request.Program.Export
 	at, err := plane.On(w.scope.composer.planes, export.Host(w.scope.move.From)).For(ctx, row.Target, export, w.scope.request.Consumer)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 func TestAMoveGeneratesNoNewPasswordWhileThePreviousHostCannotBeRead(t *testing.T) {
 	row := v1alpha1.ComposedResource{Target: v1alpha1.TargetHost, APIVersion: "v1", Resource: "secrets", Name: "login", UID: "old", HoldsData: v1alpha1.DataHeld}
-	w := &work{scope: &scope{
+	w := &writer{scope: &scope{
 		composer: New(new(plane.Set), nil),
 		request:  Request{Program: &engine.Program{}, Instance: &unstructured.Unstructured{}},
 		move:     &v1alpha1.Move{From: "missing", Resources: []v1alpha1.ComposedResource{row}},

@@ -36,7 +36,7 @@ func (c *Composer) noteOccupied(ctx context.Context, request Request, rows []v1a
 }
 
 // checkLeftClaims fails if a new child is a StatefulSet that would get somebody else's volumes.
-func (w *work) checkLeftClaims(key v1alpha1.ObjectKey) error {
+func (w *writer) checkLeftClaims(key v1alpha1.ObjectKey) error {
 	if key.GroupResource != deletion.StatefulSets {
 		return nil
 	}

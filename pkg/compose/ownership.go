@@ -21,7 +21,7 @@ type ownership struct {
 }
 
 // apply updates an existing child, and leaves its external fields as they are.
-func (w *work) apply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+func (w *writer) apply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	options := w.scope.writeOptions()
 	// An apply leaves owners that others have written, as a restore does.
 	if owners := live.GetOwnerReferences(); !w.scope.mode.checksOnly && slices.ContainsFunc(owners, a.isLostOwner) {
@@ -65,7 +65,7 @@ func (a attempt) isLostOwner(owner metav1.OwnerReference) bool {
 }
 
 // dryRunApply can't give up external fields. So that the API server doesn't remove them, it applies their present values.
-func (w *work) dryRunApply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+func (w *writer) dryRunApply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	live = w.scope.request.withOtherWritersFields(live, a.row)
 	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, live), live, w.scope.dryRunOptions())
 }

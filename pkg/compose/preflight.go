@@ -83,7 +83,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 // checkAll dry-runs the children, and returns the plan that follows from the results.
 func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
 	for next := w.next(plan); (len(next) > 0 || w.retriesWithStatus(plan)) && !w.stopsAt(plan, w.inventory.isBlocked); next = w.next(plan) {
-		for _, done := range composing.InParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.check(ctx, plan, a) }) {
+		for _, done := range composing.InParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.writer.check(ctx, plan, a) }) {
 			w.recordAttempt(plan, done)
 		}
 		plan = w.plan(ctx)
@@ -110,7 +110,7 @@ func (w *work) stopsAt(plan *engine.Plan, mayChange func(*engine.NodePlan) bool)
 	return isOver
 }
 
-func (w *work) check(ctx context.Context, plan *engine.Plan, a attempt) attempt {
+func (w *writer) check(ctx context.Context, plan *engine.Plan, a attempt) attempt {
 	if a.child.Observed == nil {
 		if a.err = w.scope.request.reserve(a.child.Key); a.err != nil {
 			return a

@@ -40,7 +40,7 @@ func (a attempt) awaitsSuccessor() bool {
 
 // replace deletes a child if its successor can be created. A dry run answers with the successor instead, and leaves the rule to
 // checkReplacements: who has asked for the change is only known when all children are checked.
-func (w *work) replace(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+func (w *writer) replace(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	if err := w.checkSuccessor(ctx, at, a); err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (w *work) replace(ctx context.Context, at plane.Plane, a attempt, live *uns
 }
 
 // checkSuccessor dry-runs the create. API servers find the name taken after all other checks, except for krop itself.
-func (w *work) checkSuccessor(ctx context.Context, at plane.Plane, a attempt) error {
+func (w *writer) checkSuccessor(ctx context.Context, at plane.Plane, a attempt) error {
 	successor := a.child.Object.DeepCopy()
 	if a.row.Nested {
 		successor.SetName(sampleName)
@@ -77,7 +77,7 @@ func (w *work) checkSuccessor(ctx context.Context, at plane.Plane, a attempt) er
 
 // replacer returns the remover of a child that is to be replaced, or an error if the rule keeps it. A change that nobody has
 // asked for counts as one of the revision, which deletes the least.
-func (w *work) replacer(ctx context.Context, node *engine.NodePlan, row v1alpha1.ComposedResource, live *unstructured.Unstructured, hash string) (remover, error) {
+func (w *writer) replacer(ctx context.Context, node *engine.NodePlan, row v1alpha1.ComposedResource, live *unstructured.Unstructured, hash string) (remover, error) {
 	cause := fate.CauseOfWrite(row, hash, v1alpha1.CauseRevisionChanged)
 	fate.OfReplaced(fate.Listed(row, node.Declared(), live), node.DeletionPolicy).PutInto(&row)
 	r, err := w.scope.composer.removerOf(ctx, w.scope.request, []v1alpha1.ComposedResource{row}, w.inventory.rows, deletion.Facts{Cause: cause})
@@ -105,7 +105,7 @@ func (w *work) checkReplacements(ctx context.Context, plan *engine.Plan) (findin
 			if !state.replaces || row == nil || state.live == nil {
 				continue
 			}
-			switch r, err := w.replacer(ctx, node, *row, state.live, hashOf(child.Object)); {
+			switch r, err := w.writer.replacer(ctx, node, *row, state.live, hashOf(child.Object)); {
 			case err != nil:
 				findings = append(findings, rejection.Finding{Node: node, Key: child.Key, Err: err})
 			case r.facts(*row, nil).Data != v1alpha1.DataNone:

@@ -26,23 +26,27 @@ type work struct {
 	inventory *inventory
 	reader    *reader
 	ownership *ownership
+	writer    *writer
 
 	calls calls
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
 	instances    optional.InstanceReader
-	setup        *namespacesetup.Setup
 	checkedNames nameguard.Memory
 }
 
 // newWork connects the stages of a call.
 func newWork(s *scope, stored v1alpha1.Composition) *work {
-	w := &work{scope: s, setup: namespacesetup.New(s.composer.planes, s.composer.Fleet, s.composer.setups)}
+	w := &work{scope: s}
 	w.inventory = &inventory{
 		scope: s, stored: stored.Resources, counter: stored.Counter, workloadChanged: stored.WorkloadChanged,
 		children: map[v1alpha1.ObjectKey]*childState{}, observed: engine.Observed{},
 	}
 	w.reader = &reader{scope: s, inventory: w.inventory, references: engine.ReadResults{}, unreadable: map[engine.ReferenceKey]error{}}
 	w.ownership = &ownership{scope: s, inventory: w.inventory}
+	w.writer = &writer{
+		scope: s, inventory: w.inventory, ownership: w.ownership,
+		setup: namespacesetup.New(s.composer.planes, s.composer.Fleet, s.composer.setups),
+	}
 	return w
 }
 
@@ -210,7 +214,7 @@ func (w *work) next(plan *engine.Plan) []attempt {
 			switch {
 			case state.err != nil, try.awaitsSuccessor():
 				w.inventory.unsettled[node.ID] = true
-			case !w.isSettled(state, try):
+			case !w.writer.isSettled(state, try):
 				w.inventory.unsettled[node.ID] = true
 				if w.scope.mode.checksOnly && node.Produced && child.Observed != nil && child.Observed.GetUID() == "" { // it still doesn't exist
 					try.child.Observed, try.foreign = nil, state.live
@@ -238,7 +242,7 @@ func (inv *inventory) unsettledDependency(node *engine.NodePlan) (v1alpha1.NodeI
 }
 
 // isSettled says whether there is nothing to be done about a child now.
-func (w *work) isSettled(s *childState, next attempt) bool {
+func (w *writer) isSettled(s *childState, next attempt) bool {
 	if s.attempts >= maxAttempts || s.settled != "" && s.settled == next.hash() {
 		return true
 	}
@@ -260,7 +264,7 @@ func bindingsOf(object *unstructured.Unstructured) []metav1.OwnerReference {
 func isTerminating(live *unstructured.Unstructured) bool { return live.GetDeletionTimestamp() != nil }
 
 // writeChild creates or updates one child. In a dry run, the API server only checks the write.
-func (w *work) writeChild(ctx context.Context, a attempt) attempt {
+func (w *writer) writeChild(ctx context.Context, a attempt) attempt {
 	ctx, end := childSpan(ctx, a.node.ID, a.child.Key)
 	defer end()
 	at, err := w.scope.plane(ctx, a.child.Key.Target)
