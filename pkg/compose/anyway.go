@@ -38,7 +38,7 @@ func (w *work) changesAnyway(ctx context.Context) []compared {
 	if stored == nil {
 		return nil // its inventory can't be read, which the caller has noticed
 	}
-	changed, _ := stored.compare(plan, stored.describeRows(plan))
+	changed, _ := stored.compare(plan, stored.report.describeRows(plan))
 	return changed
 }
 

@@ -124,7 +124,7 @@ func (w *work) recordIdentities(ctx context.Context, plan *engine.Plan, stored *
 	if !w.inventory.unstored && !w.inventory.hasNew(rows) {
 		return stored, nil
 	}
-	recorded, err := recordStatus(ctx, statuses, stored, w.intended(plan, rows))
+	recorded, err := recordStatus(ctx, statuses, stored, w.report.intended(plan, rows))
 	if err != nil {
 		return nil, err
 	}
@@ -152,11 +152,11 @@ func (w *work) conclude(ctx context.Context, plan *engine.Plan, stored *unstruct
 		})
 	}
 	result.Warnings, result.Err = w.failures(ctx, plan)
-	rows := w.describeRows(plan)
-	diagnoser := w.diagnoser(plan)
+	rows := w.report.describeRows(plan)
+	diagnoser := w.report.diagnoser(plan)
 	result.Unready = workload.Instance{Key: w.scope.request.instanceKey(), Host: w.scope.request.hostKey(), Planes: w.scope.composer.planes, Children: diagnoser.Unready(rows)}
 	result.Contested = len(w.scope.composer.contests.Describe(w.scope.request.Instance.GetUID(), rows)) > 0
-	result.Instance, err = recordStatus(ctx, statuses, stored, w.status(plan, rows))
+	result.Instance, err = recordStatus(ctx, statuses, stored, w.report.status(plan, rows))
 	if err == nil {
 		w.scope.composer.recordCauses(w.scope.request, diagnoser, rows)
 		w.scope.request.Instance = result.Instance // for its counter
@@ -198,7 +198,7 @@ func (w *work) failures(ctx context.Context, plan *engine.Plan) (warnings []stri
 			}
 		}
 	}
-	for _, f := range w.failedForGood(plan) {
+	for _, f := range w.report.failedForGood(plan) {
 		reason, awaitsClaim := v1alpha1.ReasonChildFailed, w.scope.awaitsClaim(f.Key.Target, f.Err)
 		if awaitsClaim {
 			reason = v1alpha1.ReasonClaimNotAccepted

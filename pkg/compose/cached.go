@@ -184,10 +184,10 @@ func (w *work) restsOnAll(plan *engine.Plan) bool {
 	for reference := range w.reader.references {
 		passesOn = passesOn || w.inventory.children[reference.ObjectKey] != nil
 	}
-	return passesOn && (len(w.inventory.unsettled) > 0 || w.changesStatus(plan))
+	return passesOn && (len(w.inventory.unsettled) > 0 || w.report.changesStatus(plan))
 }
 
-func (w *work) changesStatus(plan *engine.Plan) bool {
-	next := w.scope.request.Instance.DeepCopy()
-	return setStatus(next, w.status(plan, w.describeRows(plan))) != nil || !equality.Semantic.DeepEqual(next.Object["status"], w.scope.request.Instance.Object["status"])
+func (r *report) changesStatus(plan *engine.Plan) bool {
+	next := r.scope.request.Instance.DeepCopy()
+	return setStatus(next, r.status(plan, r.describeRows(plan))) != nil || !equality.Semantic.DeepEqual(next.Object["status"], r.scope.request.Instance.Object["status"])
 }

@@ -7,11 +7,11 @@ import (
 	"go.opendefense.cloud/krop/pkg/events"
 )
 
-func (w *work) diagnoser(plan *engine.Plan) diagnosis.Diagnoser {
+func (r *report) diagnoser(plan *engine.Plan) diagnosis.Diagnoser {
 	return diagnosis.Diagnoser{
-		Plan: plan, Observed: w.inventory.observed, Stored: w.inventory.stored, Causes: w.scope.request.Causes, Secrets: w.reader.secretsIfComplete(),
+		Plan: plan, Observed: r.inventory.observed, Stored: r.inventory.stored, Causes: r.scope.request.Causes, Secrets: r.reader.secretsIfComplete(),
 		IsChanged: func(row v1alpha1.ComposedResource) bool {
-			return w.inventory.isToBeWritten(row) || w.scope.movesRevision()
+			return r.inventory.isToBeWritten(row) || r.scope.movesRevision()
 		},
 	}
 }

@@ -149,7 +149,7 @@ func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstruct
 		return stored, nil, err
 	}
 	result := &Result{Plan: plan, Seen: w.inventory.seen(), Warnings: []string{held.message()}, Again: again(plan)}
-	if failed := trial.failedChildren(plan); len(failed) > 0 { // no event comes when a plane is back
+	if failed := trial.report.failedChildren(plan); len(failed) > 0 { // no event comes when a plane is back
 		result.Err = w.scope.composer.report(ctx, request, failed[0])
 	}
 	if result.Instance, err = recordStatus(ctx, statuses, stored, held.status(request, composition)); err != nil {
@@ -174,7 +174,7 @@ func (w *work) admitHeld(result *Result, rows []v1alpha1.ComposedResource, held 
 		return nil, err
 	}
 	if len(composition.Resources) == 0 { // a new instance needs its revision and its host, and the sweep spares what it lists
-		composition = w.composition(result.Plan, asUnwritten(rows))
+		composition = w.report.composition(result.Plan, asUnwritten(rows))
 	}
 	copyCauses(composition.Resources, rows)
 	result.Warnings = append(result.Warnings, held.message())

@@ -55,25 +55,25 @@ func (s status) kstatus(instance *unstructured.Unstructured, had metav1.Conditio
 }
 
 // isStalled says whether something has failed that trying again doesn't repair, and that the instance doesn't wait for.
-func (w *work) isStalled(plan *engine.Plan, rows []v1alpha1.ComposedResource) bool {
+func (r *report) isStalled(plan *engine.Plan, rows []v1alpha1.ComposedResource) bool {
 	if slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.State == v1alpha1.StateUnhealthy }) {
 		return true
 	}
-	failures := w.failedForGood(plan)
+	failures := r.failedForGood(plan)
 	if plan.PipelineError != nil {
 		failures = append(failures, rejection.Finding{Err: plan.PipelineError})
 	}
 	for i := range plan.Nodes {
-		if node := &plan.Nodes[i]; node.Err != nil && !w.inventory.isBlocked(node) {
+		if node := &plan.Nodes[i]; node.Err != nil && !r.inventory.isBlocked(node) {
 			failures = append(failures, rejection.Finding{Node: node, Err: node.Err})
 		}
 	}
-	if len(w.inventory.unsettled) == 0 { // or else what they read may change
+	if len(r.inventory.unsettled) == 0 { // or else what they read may change
 		for _, failure := range rejection.ExpressionErrors(plan.StatusError) {
 			failures = append(failures, rejection.Finding{Err: failure})
 		}
 	}
-	return slices.ContainsFunc(failures, func(f rejection.Finding) bool { return isLasting(w.scope.request, f) && !w.scope.awaitsOthers(plan, f) })
+	return slices.ContainsFunc(failures, func(f rejection.Finding) bool { return isLasting(r.scope.request, f) && !r.scope.awaitsOthers(plan, f) })
 }
 
 // isLasting is false for outages, and for what often follows a moment later: rights, quotas, namespaces and kinds.

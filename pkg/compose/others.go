@@ -108,17 +108,17 @@ func rejectWrite(request Request, mode mode, findings []rejection.Finding) *Reje
 }
 
 // describeAwaited makes a failed row Pending if it waits for another object.
-func (w *work) describeAwaited(plan *engine.Plan, row *v1alpha1.ComposedResource) {
+func (r *report) describeAwaited(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 	if row.State != v1alpha1.StateFailed {
 		return
 	}
 	f := rejection.Finding{Node: plan.Node(v1alpha1.NodeID(row.ID)), Key: row.Key()}
-	if state := w.inventory.children[f.Key]; state != nil && state.err != nil {
+	if state := r.inventory.children[f.Key]; state != nil && state.err != nil {
 		f.Err = state.err
 	} else if f.Node != nil && f.Node.Err != nil {
 		f.Err = f.Node.Err
 	}
-	if w.scope.awaitsOthers(plan, f) {
+	if r.scope.awaitsOthers(plan, f) {
 		row.State, row.Message = v1alpha1.StatePending, engine.Truncated(engine.Describe(*row)+engine.WaitsForOther+row.Message)
 	}
 }

@@ -155,7 +155,7 @@ func (w *work) findings(plan *engine.Plan) []rejection.Finding {
 			findings = append(findings, rejection.Finding{Node: node, Err: node.Err})
 		}
 	}
-	for _, failed := range w.failedForGood(plan) {
+	for _, failed := range w.report.failedForGood(plan) {
 		if !w.scope.awaitsClaim(failed.Key.Target, failed.Err) && !w.onlyReadsTaken(failed) {
 			findings = append(findings, failed)
 		}
@@ -186,7 +186,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 	if !slices.Contains(instance.GetFinalizers(), v1alpha1.Finalizer) {
 		instance.SetFinalizers(append(instance.GetFinalizers(), v1alpha1.Finalizer))
 	}
-	rows := w.describeRows(plan)
+	rows := w.report.describeRows(plan)
 	result := &Result{Instance: instance, Plan: plan, Seen: w.inventory.seen(), Cached: w.inventory.cached(), Warnings: slices.Concat(warnings, w.skippedWarnings(plan), notValidWarnings(rows))}
 	if held := w.findHold(ctx, plan); held != nil {
 		if w.scope.mode.listsChanges {
@@ -198,7 +198,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.ownership.borrowingWarnings(rows), w.scope.takeover.Warnings(plan))
 	var next status
 	if w.scope.mode.isPreview {
-		next, result.Warnings = w.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)
+		next, result.Warnings = w.report.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)
 		if w.scope.mode.listsChanges {
 			result.Changes = w.changes(ctx, plan, rows)
 		}
@@ -210,7 +210,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 				composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + " " + engine.NotWrittenYet}.PutInto(row)
 			}
 		}
-		next = w.intended(plan, rows)
+		next = w.report.intended(plan, rows)
 	}
 	if err := setStatus(instance, next); err != nil {
 		return nil, err

@@ -48,32 +48,32 @@ type status struct {
 }
 
 // status is the status of an instance whose children are as the plan and the rows say.
-func (w *work) status(plan *engine.Plan, rows []v1alpha1.ComposedResource) status {
-	s := w.scope.composer.evaluated(w.scope.request, plan, w.composition(plan, rows))
-	s.plan, s.stalled = plan, s.stalled || s.health.Summary == v1alpha1.SummaryError && w.isStalled(plan, rows)
-	s.declaresState = readiness.DeclaresState(w.scope.request.Program.CRD)
-	s.partial = len(w.reader.unreadable) > 0 || plan.StatusError != nil || plan.PipelineError != nil
-	for _, state := range w.inventory.children {
+func (r *report) status(plan *engine.Plan, rows []v1alpha1.ComposedResource) status {
+	s := r.scope.composer.evaluated(r.scope.request, plan, r.composition(plan, rows))
+	s.plan, s.stalled = plan, s.stalled || s.health.Summary == v1alpha1.SummaryError && r.isStalled(plan, rows)
+	s.declaresState = readiness.DeclaresState(r.scope.request.Program.CRD)
+	s.partial = len(r.reader.unreadable) > 0 || plan.StatusError != nil || plan.PipelineError != nil
+	for _, state := range r.inventory.children {
 		s.partial = s.partial || state.err != nil
 	}
 	return s
 }
 
 // intended is the status of an instance whose children are about to be written. The author's fields stay as they are.
-func (w *work) intended(plan *engine.Plan, rows []v1alpha1.ComposedResource) status {
-	health := w.scope.composer.summarize(w.scope.request, plan, rows, nil)
+func (r *report) intended(plan *engine.Plan, rows []v1alpha1.ComposedResource) status {
+	health := r.scope.composer.summarize(r.scope.request, plan, rows, nil)
 	if health.Summary == v1alpha1.SummaryActive {
 		authors, _, _ := plan.Conditions(health.Conditions) // the final status reports an error
 		health, _ = health.WithAuthorsReady(authors)
 	}
-	return status{composition: w.composition(plan, rows), health: health, reportsGeneration: w.scope.request.Program.ReportsGeneration()}
+	return status{composition: r.composition(plan, rows), health: health, reportsGeneration: r.scope.request.Program.ReportsGeneration()}
 }
 
-func (w *work) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource) v1alpha1.Composition {
+func (r *report) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource) v1alpha1.Composition {
 	return v1alpha1.Composition{
-		GraphRevision: w.scope.request.Program.Revision, Previous: w.inventory.previous(), Rejected: w.scope.request.Rejected, Host: plan.Host, Move: w.scope.move,
-		Counter: w.inventory.counter, NamespaceUID: deletion.NamespaceOf(w.scope.request.Instance), Composite: w.scope.takeover.Identity,
-		ObservedGeneration: w.scope.request.Instance.GetGeneration(), Resources: rows, References: w.describeReferences(plan),
+		GraphRevision: r.scope.request.Program.Revision, Previous: r.inventory.previous(), Rejected: r.scope.request.Rejected, Host: plan.Host, Move: r.scope.move,
+		Counter: r.inventory.counter, NamespaceUID: deletion.NamespaceOf(r.scope.request.Instance), Composite: r.scope.takeover.Identity,
+		ObservedGeneration: r.scope.request.Instance.GetGeneration(), Resources: rows, References: r.describeReferences(plan),
 	}
 }
 
@@ -133,20 +133,20 @@ func describeRejected(kept int64, rejected v1alpha1.RejectedRevision) string {
 
 // failedChildren are the children that could not be read, checked or written, with those that only the inventory lists, and the
 // references that could not be read.
-func (w *work) failedChildren(plan *engine.Plan) []rejection.Finding {
-	findings := w.reader.unreadableReferences(plan)
+func (r *report) failedChildren(plan *engine.Plan) []rejection.Finding {
+	findings := r.reader.unreadableReferences(plan)
 	planned := map[v1alpha1.ObjectKey]bool{}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		for _, child := range node.Children {
 			planned[child.Key] = true
-			if err := w.inventory.child(child.Key).err; err != nil {
+			if err := r.inventory.child(child.Key).err; err != nil {
 				findings = append(findings, rejection.Finding{Node: node, Key: child.Key, Err: err})
 			}
 		}
 	}
-	for _, row := range w.inventory.rows {
-		if err := w.inventory.child(row.Key()).err; row.Name != "" && !planned[row.Key()] && err != nil {
+	for _, row := range r.inventory.rows {
+		if err := r.inventory.child(row.Key()).err; row.Name != "" && !planned[row.Key()] && err != nil {
 			findings = append(findings, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err})
 		}
 	}
@@ -154,18 +154,18 @@ func (w *work) failedChildren(plan *engine.Plan) []rejection.Finding {
 }
 
 // describeRows is the plan's inventory, with what this call has found out about each child.
-func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
-	rows := engine.Rows(plan, w.inventory.rows)
+func (r *report) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
+	rows := engine.Rows(plan, r.inventory.rows)
 	for i := range rows {
 		if rows[i].Name != "" {
-			w.describeRow(plan, &rows[i])
+			r.describeRow(plan, &rows[i])
 		}
-		w.describeAwaited(plan, &rows[i])
+		r.describeAwaited(plan, &rows[i])
 	}
-	w.describeNotValidYet(plan, rows)
-	w.diagnoser(plan).Explain(rows)
-	w.scope.request.acknowledgeLosses(rows)
-	rows = keepMessages(rows, w.inventory.stored)
+	r.describeNotValidYet(plan, rows)
+	r.diagnoser(plan).Explain(rows)
+	r.scope.request.acknowledgeLosses(rows)
+	rows = keepMessages(rows, r.inventory.stored)
 	failed := map[string]v1alpha1.ComposedResource{}
 	for _, row := range rows {
 		if _, known := failed[row.ID]; row.State == v1alpha1.StateFailed && !known {
@@ -173,14 +173,14 @@ func (w *work) describeRows(plan *engine.Plan) []v1alpha1.ComposedResource {
 		}
 	}
 	for i := range rows {
-		w.describeReason(plan, &rows[i], failed)
+		r.describeReason(plan, &rows[i], failed)
 	}
-	return w.inventory.withoutDenied(rows)
+	return r.inventory.withoutDenied(rows)
 }
 
-func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
+func (r *report) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 	key := row.Key()
-	state, observed := w.inventory.child(key), w.inventory.observed[key]
+	state, observed := r.inventory.child(key), r.inventory.observed[key]
 	if row.RequestedHash != "" && state.live != nil && row.RequestedHash == hashOf(state.live) {
 		fate.EndRequest(row)
 	}
@@ -196,16 +196,16 @@ func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + ": " + rejection.ErrOvertaken.Error()}.PutInto(row)
 	case state.err != nil:
 		row.State, row.WaitingFor = v1alpha1.StateFailed, ""
-		if w.scope.awaitsClaim(key.Target, state.err) {
+		if r.scope.awaitsClaim(key.Target, state.err) {
 			row.State = v1alpha1.StatePending
 		}
-		rejection.Classify(w.scope.request.subject(), rejection.Finding{Node: nodeOf(*row), Key: key, Err: state.err}).PutInto(row)
+		rejection.Classify(r.scope.request.subject(), rejection.Finding{Node: nodeOf(*row), Key: key, Err: state.err}).PutInto(row)
 	case state.skipped != nil:
 		row.State = v1alpha1.StateUnverified
 		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: state.skipped.Error()}.PutInto(row)
 	case observed != nil && isTerminating(observed) && !plan.IsCleanedUp(*row):
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""
-		why := goingAway(observed, row.Target, w.reader.secrets)
+		why := goingAway(observed, row.Target, r.reader.secrets)
 		why.Message = engine.Describe(*row) + " " + why.Message + engine.CreatedAgain
 		why.PutInto(row)
 	}
@@ -215,7 +215,7 @@ func (w *work) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) {
 }
 
 // describeReason says of a pending child what is wrong with the node that it waits for.
-func (w *work) describeReason(plan *engine.Plan, row *v1alpha1.ComposedResource, failed map[string]v1alpha1.ComposedResource) {
+func (r *report) describeReason(plan *engine.Plan, row *v1alpha1.ComposedResource, failed map[string]v1alpha1.ComposedResource) {
 	if row.State != v1alpha1.StatePending {
 		return
 	}
@@ -223,7 +223,7 @@ func (w *work) describeReason(plan *engine.Plan, row *v1alpha1.ComposedResource,
 		// Follow the unsettled dependencies to the first node that blocks the others.
 		node := plan.Node(v1alpha1.NodeID(row.ID))
 		for node != nil {
-			dependency, blocked := w.inventory.unsettledDependency(node)
+			dependency, blocked := r.inventory.unsettledDependency(node)
 			if !blocked {
 				break
 			}

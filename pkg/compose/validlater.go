@@ -22,14 +22,14 @@ import (
 const waitsForSiblings = " is not valid yet, and waits for other children: "
 
 // lackingValues are the rejected children that a value from a sibling could make valid.
-func (w *work) lackingValues(plan *engine.Plan) (lacking []rejection.Finding) {
+func (r *report) lackingValues(plan *engine.Plan) (lacking []rejection.Finding) {
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		if !node.Composed {
 			continue
 		}
 		for _, child := range node.Children {
-			if err := w.inventory.child(child.Key).err; w.mayBecomeValid(child, err) {
+			if err := r.inventory.child(child.Key).err; r.mayBecomeValid(child, err) {
 				lacking = append(lacking, rejection.Finding{Node: node, Key: child.Key, Err: err})
 			}
 		}
@@ -40,16 +40,16 @@ func (w *work) lackingValues(plan *engine.Plan) (lacking []rejection.Finding) {
 // isMalformed says whether an API has rejected an object for its content.
 func isMalformed(err error) bool { return apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) }
 
-func (w *work) mayBecomeValid(child engine.Child, err error) bool {
+func (r *report) mayBecomeValid(child engine.Child, err error) bool {
 	var answer apierrors.APIStatus
 	if !errors.As(err, &answer) || !isMalformed(err) {
 		return false
 	}
-	rejected := composite.Rejected{Object: child.Object, Instance: w.scope.request.Instance, Key: child.ProducedKey}
+	rejected := composite.Rejected{Object: child.Object, Instance: r.scope.request.Instance, Key: child.ProducedKey}
 	if details := answer.Status().Details; details != nil {
 		rejected.Causes = rejection.Distinct(details.Causes)
 	}
-	for _, step := range w.scope.request.Program.Pipeline.Steps {
+	for _, step := range r.scope.request.Program.Pipeline.Steps {
 		if step.Function != v1alpha1.FunctionAutoReady {
 			rejected.Inputs = append(rejected.Inputs, step.Input)
 		}
@@ -58,19 +58,19 @@ func (w *work) mayBecomeValid(child engine.Child, err error) bool {
 }
 
 // notValidYet returns a message for each rejected child that waits for its siblings.
-func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
-	lacking := w.lackingValues(plan)
+func (r *report) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
+	lacking := r.lackingValues(plan)
 	if len(lacking) == 0 {
 		return nil
 	}
 	waiting := map[v1alpha1.ObjectKey]string{}
-	unfinished, written := w.siblingsToCome(plan, lacking)
+	unfinished, written := r.siblingsToCome(plan, lacking)
 	for _, f := range lacking {
 		// An update that breaks an existing child gets no credit for siblings that it doesn't touch.
-		row := w.inventory.row(f.Key)
-		breaks := w.scope.mode.checksOnly && w.inventory.child(f.Key).live != nil && row != nil && row.Reason != v1alpha1.ReasonNotValidYet
+		row := r.inventory.row(f.Key)
+		breaks := r.scope.mode.checksOnly && r.inventory.child(f.Key).live != nil && row != nil && row.Reason != v1alpha1.ReasonNotValidYet
 		if written || unfinished && !breaks {
-			waiting[f.Key] = engine.Truncated(w.describeLack(f))
+			waiting[f.Key] = engine.Truncated(r.describeLack(f))
 		}
 	}
 	return waiting
@@ -78,15 +78,15 @@ func (w *work) notValidYet(plan *engine.Plan) map[v1alpha1.ObjectKey]string {
 
 // siblingsToCome says whether a child may still bring a value, and whether one is about to be created or changed. Children that lack one, or that come
 // after such a child, bring none.
-func (w *work) siblingsToCome(plan *engine.Plan, lacking []rejection.Finding) (unfinished, written bool) {
+func (r *report) siblingsToCome(plan *engine.Plan, lacking []rejection.Finding) (unfinished, written bool) {
 	for _, row := range engine.Rows(plan, nil) {
 		node := plan.Node(v1alpha1.NodeID(row.ID))
-		state := cmp.Or(w.inventory.children[row.Key()], &childState{})
-		if row.State == v1alpha1.StateIgnored || composite.IsConnectionKey(row.ProducedKey) || !node.Produced || w.inventory.isBlocked(node) ||
-			w.isRejectedBelow(node, row) || slices.ContainsFunc(lacking, func(f rejection.Finding) bool { return f.Key == row.Key() }) {
+		state := cmp.Or(r.inventory.children[row.Key()], &childState{})
+		if row.State == v1alpha1.StateIgnored || composite.IsConnectionKey(row.ProducedKey) || !node.Produced || r.inventory.isBlocked(node) ||
+			r.isRejectedBelow(node, row) || slices.ContainsFunc(lacking, func(f rejection.Finding) bool { return f.Key == row.Key() }) {
 			continue
 		}
-		written = written || w.scope.mode.checksOnly && state.attempts > 0 && (state.live == nil || state.settled != hashOf(state.live))
+		written = written || r.scope.mode.checksOnly && state.attempts > 0 && (state.live == nil || state.settled != hashOf(state.live))
 		unfinished = unfinished || row.State != v1alpha1.StateReady || state.live != nil && composite.AwaitsController(state.live)
 	}
 	return unfinished, written
@@ -94,17 +94,17 @@ func (w *work) siblingsToCome(plan *engine.Plan, lacking []rejection.Finding) (u
 
 // isRejectedBelow says whether a row is of a nested instance that has failed for a rejected child. That instance can't know that its parent
 // may still pass it a value.
-func (w *work) isRejectedBelow(node *engine.NodePlan, row v1alpha1.ComposedResource) bool {
-	if row.State != v1alpha1.StateUnhealthy || !row.Nested || node == nil || !node.Composed || w.inventory.observed[row.Key()] == nil {
+func (r *report) isRejectedBelow(node *engine.NodePlan, row v1alpha1.ComposedResource) bool {
+	if row.State != v1alpha1.StateUnhealthy || !row.Nested || node == nil || !node.Composed || r.inventory.observed[row.Key()] == nil {
 		return false
 	}
-	below, err := engine.CompositionOf(w.inventory.observed[row.Key()])
+	below, err := engine.CompositionOf(r.inventory.observed[row.Key()])
 	return err == nil && slices.ContainsFunc(below.Resources, func(r v1alpha1.ComposedResource) bool { return r.Reason == v1alpha1.ReasonChildRejected })
 }
 
 // describeLack sorts the causes. API servers list them in any order, and each pass would write another status.
-func (w *work) describeLack(f rejection.Finding) string {
-	p := rejection.Classify(w.scope.request.subject(), f)
+func (r *report) describeLack(f rejection.Finding) string {
+	p := rejection.Classify(r.scope.request.subject(), f)
 	var fields []string
 	for _, cause := range p.Causes {
 		if cause.Field != "" && cause.Field != "<nil>" {
@@ -117,15 +117,15 @@ func (w *work) describeLack(f rejection.Finding) string {
 }
 
 // failedForGood are the failed children without those that are not valid yet.
-func (w *work) failedForGood(plan *engine.Plan) []rejection.Finding {
-	waiting := w.notValidYet(plan)
-	return slices.DeleteFunc(w.failedChildren(plan), func(f rejection.Finding) bool { return waiting[f.Key] != "" })
+func (r *report) failedForGood(plan *engine.Plan) []rejection.Finding {
+	waiting := r.notValidYet(plan)
+	return slices.DeleteFunc(r.failedChildren(plan), func(f rejection.Finding) bool { return waiting[f.Key] != "" })
 }
 
-func (w *work) describeNotValidYet(plan *engine.Plan, rows []v1alpha1.ComposedResource) {
-	waiting := w.notValidYet(plan)
+func (r *report) describeNotValidYet(plan *engine.Plan, rows []v1alpha1.ComposedResource) {
+	waiting := r.notValidYet(plan)
 	isUnfinished := sync.OnceValue(func() bool {
-		unfinished, _ := w.siblingsToCome(plan, w.lackingValues(plan))
+		unfinished, _ := r.siblingsToCome(plan, r.lackingValues(plan))
 		return unfinished
 	})
 	for i := range rows {
@@ -133,7 +133,7 @@ func (w *work) describeNotValidYet(plan *engine.Plan, rows []v1alpha1.ComposedRe
 		case waiting[row.Key()] != "":
 			row.State = v1alpha1.StatePending
 			composing.Explanation{Reason: v1alpha1.ReasonNotValidYet, Message: waiting[row.Key()]}.PutInto(row)
-		case row.Nested && w.isRejectedBelow(plan.Node(v1alpha1.NodeID(row.ID)), *row) && isUnfinished():
+		case row.Nested && r.isRejectedBelow(plan.Node(v1alpha1.NodeID(row.ID)), *row) && isUnfinished():
 			row.State = v1alpha1.StateApplied
 			composing.Explanation{Reason: v1alpha1.ReasonNotValidYet, Message: engine.Describe(*row) + waitsForSiblings + row.Message}.PutInto(row)
 		}
@@ -152,7 +152,7 @@ func notValidWarnings(rows []v1alpha1.ComposedResource) (warnings []string) {
 // retriesWithStatus says whether a dry run is worth another plan: a child is about to be rejected, and the functions have not seen the status
 // that they have returned. That may have the value. maxCalls is no bound here: a status that alternates needs no new call.
 func (w *work) retriesWithStatus(plan *engine.Plan) bool {
-	if w.calls.statusRetries == maxChanges || len(w.lackingValues(plan)) == len(w.notValidYet(plan)) || !w.showStatus(plan) {
+	if w.calls.statusRetries == maxChanges || len(w.report.lackingValues(plan)) == len(w.report.notValidYet(plan)) || !w.showStatus(plan) {
 		return false
 	}
 	w.calls.statusRetries++

@@ -27,6 +27,7 @@ type work struct {
 	reader    *reader
 	ownership *ownership
 	writer    *writer
+	report    *report
 
 	calls calls
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
@@ -47,6 +48,7 @@ func newWork(s *scope, stored v1alpha1.Composition) *work {
 		scope: s, inventory: w.inventory, ownership: w.ownership,
 		setup: namespacesetup.New(s.composer.planes, s.composer.Fleet, s.composer.setups),
 	}
+	w.report = &report{scope: s, inventory: w.inventory, reader: w.reader}
 	return w
 }
 
