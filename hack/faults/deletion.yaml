@@ -33,7 +33,7 @@
 - name: deletion-allow-data-loss
   breaks: 'docs/deletion.md: a revision deletes data only if allow-data-loss names it'
   file: pkg/compose/causes.go
-  replace: 'program.AllowDataLoss[row.ID] > max(w.scope.revision, 1)'
+  replace: 'program.AllowDataLoss[row.ID] > max(p.scope.revision, 1)'
   with: 'len(program.AllowDataLoss) > 0'
   package: pkg/compose
   test: TestARevisionOnlyDeletesDataThatAllowDataLossHasNamedSinceTheLastOne

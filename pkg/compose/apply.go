@@ -62,8 +62,8 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		}
 		next := w.next(plan)
 		// Functions may make more children from the new status, and storing that causes no pass.
-		if len(next) == 0 && w.showStatus(plan) {
-			plan = w.plan(ctx)
+		if len(next) == 0 && w.planner.showStatus(plan) {
+			plan = w.planner.plan(ctx)
 			next = w.next(plan)
 		}
 		if len(next) == 0 {
@@ -88,7 +88,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 			w.recordAttempt(plan, done)
 		}
 		// The answers have the values that the next level reads.
-		plan = w.plan(ctx)
+		plan = w.planner.plan(ctx)
 	}
 
 	// The status comes last, since it describes all that was written.

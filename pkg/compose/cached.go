@@ -84,7 +84,7 @@ func (w *work) firstPlan(ctx context.Context) (*work, *engine.Plan, error) {
 	w.reader.caching.readsReferences = since != 0 && !w.scope.mode.isWrite
 	w.reader.observe(ctx, since)
 	for {
-		plan := w.plan(ctx)
+		plan := w.planner.plan(ctx)
 		w.reader.caching.readsReferences = false
 		if len(w.reader.unconfirmed()) > 0 {
 			w.reader.confirm(ctx, w.inputsOf(plan))

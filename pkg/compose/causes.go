@@ -18,25 +18,25 @@ import (
 // and the child may be pruned much later. So its row stores the cause, until the plan wants the child again.
 
 // attributeToRevision notes the cause in the rows that the plan doesn't want, if the instance is just getting another revision.
-func (w *work) attributeToRevision(plan *engine.Plan) {
-	program := w.scope.request.Program
-	if !w.scope.movesRevision() {
+func (p *planner) attributeToRevision(plan *engine.Plan) {
+	program := p.scope.request.Program
+	if !p.scope.movesRevision() {
 		return
 	}
-	for i, row := range w.inventory.rows {
+	for i, row := range p.inventory.rows {
 		if row.Name == "" {
 			continue
 		}
 		revision := fate.Revision{
 			After:          plan.DemandFor(row),
-			Allowed:        program.AllowDataLoss[row.ID] > max(w.scope.revision, 1),
-			Preview:        w.scope.mode.previewsEdit,
+			Allowed:        program.AllowDataLoss[row.ID] > max(p.scope.revision, 1),
+			Preview:        p.scope.mode.previewsEdit,
 			MayReplaceData: mayReplaceData(plan, row),
 		}
 		if row.Nested || revision.MayReplaceData {
 			revision.HashAfter = plannedHash(plan, row)
 		}
-		fate.AfterRevision(&w.inventory.rows[i], revision)
+		fate.AfterRevision(&p.inventory.rows[i], revision)
 	}
 }
 
@@ -73,7 +73,7 @@ func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 		}
 		fate.AfterUpdate(&w.inventory.rows[i], update)
 	}
-	w.attributeToDependencies(plan)
+	w.planner.attributeToDependencies(plan)
 }
 
 // mayLoseData says whether following the plan may delete the row's child, or something that belongs to it.
@@ -82,10 +82,10 @@ func mayLoseData(plan *engine.Plan, row v1alpha1.ComposedResource) bool {
 }
 
 // attributeToDependencies finds the children that only leave with something that they read. That may show after the update is stored.
-func (w *work) attributeToDependencies(plan *engine.Plan) {
-	for i, row := range w.inventory.rows {
+func (p *planner) attributeToDependencies(plan *engine.Plan) {
+	for i, row := range p.inventory.rows {
 		if row.Cause != "" && plan.IsExcludedWithDependency(v1alpha1.NodeID(row.ID)) {
-			fate.AsSideEffect(&w.inventory.rows[i])
+			fate.AsSideEffect(&p.inventory.rows[i])
 		}
 	}
 }

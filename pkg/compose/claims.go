@@ -89,14 +89,14 @@ func (w *work) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings 
 }
 
 // denyNew finds the new children of a stored instance that can't be created, since the consumer has not accepted the claim for them.
-func (w *work) denyNew(ctx context.Context, plan *engine.Plan) {
-	if !w.scope.mode.awaitsClaims {
+func (p *planner) denyNew(ctx context.Context, plan *engine.Plan) {
+	if !p.scope.mode.awaitsClaims {
 		return // preflight has done it
 	}
-	unaccepted := w.scope.unaccepted(ctx)
+	unaccepted := p.scope.unaccepted(ctx)
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
-			state := w.inventory.child(child.Key)
+			state := p.inventory.child(child.Key)
 			if child.Key.Target == v1alpha1.TargetConsumer && state.row < 0 && state.err == nil && unaccepted.Has(child.Key.GroupResource) {
 				state.err = denied(child.Key.GroupResource)
 			}

@@ -38,7 +38,7 @@ func (w *work) beginTakeover(ctx context.Context, stored v1alpha1.Composition) e
 	if isNew {
 		return reject(w.scope.request, []rejection.Finding{{Err: err}})
 	}
-	w.stop(err)
+	w.planner.stop(err)
 	return nil
 }
 
@@ -61,7 +61,7 @@ func (w *work) observeHanded(ctx context.Context, isNew bool) error {
 		return err
 	}
 	presetStatus(instance, record.Status)
-	w.scope.request.Instance, w.calls.statusRounds = instance, statusRounds
+	w.scope.request.Instance, w.planner.calls.statusRounds = instance, statusRounds
 	return nil
 }
 
@@ -76,24 +76,24 @@ func presetStatus(instance *unstructured.Unstructured, fields map[string]any) {
 }
 
 // refreshStatus says whether the handed objects give a newer status than the record has. That may be months old if the instance was lost.
-func (w *work) refreshStatus(plan *engine.Plan) bool {
-	if w.calls.statusRounds == 0 || !w.showStatus(plan) {
-		w.calls.statusRounds = 0
+func (p *planner) refreshStatus(plan *engine.Plan) bool {
+	if p.calls.statusRounds == 0 || !p.showStatus(plan) {
+		p.calls.statusRounds = 0
 		return false
 	}
-	w.calls.statusRounds--
-	presetStatus(w.scope.request.Instance, plan.Status)
+	p.calls.statusRounds--
+	presetStatus(p.scope.request.Instance, plan.Status)
 	return true
 }
 
 // stopsForHanded stops the pipeline if its answer would leave a running resource for a new one, and says whether it has.
-func (w *work) stopsForHanded(plan *engine.Plan) bool {
-	if w.calls.stopped != nil {
+func (p *planner) stopsForHanded(plan *engine.Plan) bool {
+	if p.calls.stopped != nil {
 		return false
 	}
-	err := w.scope.takeover.CheckAnswer(plan)
+	err := p.scope.takeover.CheckAnswer(plan)
 	if err != nil {
-		w.stop(err)
+		p.stop(err)
 	}
 	return err != nil
 }

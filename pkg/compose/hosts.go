@@ -84,9 +84,9 @@ func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (las
 }
 
 // protectSetup keeps children from overwriting the labels and objects of an isolated namespace.
-func (w *work) protectSetup(plan *engine.Plan) {
-	for _, key := range w.writer.setup.Protect(w.scope.request.subject(), plan) {
-		if state := w.inventory.child(key); state.err == nil {
+func (p *planner) protectSetup(plan *engine.Plan) {
+	for _, key := range p.writer.setup.Protect(p.scope.request.subject(), plan) {
+		if state := p.inventory.child(key); state.err == nil {
 			state.err = rejection.ErrNameOfSetup
 		}
 	}

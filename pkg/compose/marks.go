@@ -45,7 +45,7 @@ func (r Request) marksOf(row v1alpha1.ComposedResource, inventory []v1alpha1.Com
 }
 
 // setMarks puts the marks on the children of a plan, in place of any that their templates have.
-func (w *work) setMarks(plan *engine.Plan) {
+func (p *planner) setMarks(plan *engine.Plan) {
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		class := fate.Class{Data: fate.Data(node.DataFound()), Policy: node.DeletionPolicy}
@@ -59,9 +59,9 @@ func (w *work) setMarks(plan *engine.Plan) {
 			delete(annotations, v1alpha1.AnnotationInstanceKept)
 			row := v1alpha1.ComposedResource{Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name}
 			class.ForObject(child.Observed, false).PutInto(&row)
-			maps.Copy(annotations, w.scope.request.marksOf(row, w.inventory.rows))
-			if node.Target == v1alpha1.TargetConsumer && node.DeletionPolicy == v1alpha1.DeletionRetain && len(w.scope.owners) > 0 {
-				annotations[v1alpha1.AnnotationBindings] = strings.Join(w.scope.bindingUIDs(), ",")
+			maps.Copy(annotations, p.scope.request.marksOf(row, p.inventory.rows))
+			if node.Target == v1alpha1.TargetConsumer && node.DeletionPolicy == v1alpha1.DeletionRetain && len(p.scope.owners) > 0 {
+				annotations[v1alpha1.AnnotationBindings] = strings.Join(p.scope.bindingUIDs(), ",")
 			}
 			child.Object.SetAnnotations(annotations)
 		}

@@ -74,11 +74,11 @@ func (a attempt) withFormerStatus(tried *unstructured.Unstructured) *unstructure
 
 // recoversStatus says whether functions have to see the status that they derive from another writer's children. They pass values from
 // child to child through it, and a new instance has none.
-func (w *work) recoversStatus(plan *engine.Plan) bool {
-	if w.calls.statusRetries >= maxChanges-1 || w.inventory.otherWriter() == "" || !w.showStatus(plan) {
+func (p *planner) recoversStatus(plan *engine.Plan) bool {
+	if p.calls.statusRetries >= maxChanges-1 || p.inventory.otherWriter() == "" || !p.showStatus(plan) {
 		return false
 	}
-	w.calls.statusRetries++
+	p.calls.statusRetries++
 	return true
 }
 

@@ -58,27 +58,27 @@ type calls struct {
 	drops   int
 }
 
-func (w *work) planInput() engine.PlanInput {
+func (p *planner) planInput() engine.PlanInput {
 	input := engine.PlanInput{
-		Observed: w.inventory.observed, Read: w.reader.references, Replies: w.calls.replies, Status: w.calls.status, AcceptEmpty: w.calls.acceptsEmpty,
-		Host: w.scope.request.host, Before: w.scope.request.Before,
+		Observed: p.inventory.observed, Read: p.reader.references, Replies: p.calls.replies, Status: p.calls.status, AcceptEmpty: p.calls.acceptsEmpty,
+		Host: p.scope.request.host, Before: p.scope.request.Before,
 	}
-	if w.scope.request.Program.Pipeline == nil {
+	if p.scope.request.Program.Pipeline == nil {
 		return input
 	}
-	maps.DeleteFunc(w.calls.adoptions, func(_ string, a engine.Adoption) bool { return w.inventory.child(a.Child).foreign != a.Object })
-	input.Adoptions = w.calls.adoptions
-	if w.scope.takeover.Identity != nil {
-		wanted := slices.DeleteFunc(slices.Clone(w.inventory.stored), fate.IsLeaving)
-		input.Adoptions = w.scope.takeover.Adoptions(wanted, w.inventory.rows, w.inventory.observed)
-		maps.Copy(input.Adoptions, w.calls.adoptions)
+	maps.DeleteFunc(p.calls.adoptions, func(_ string, a engine.Adoption) bool { return p.inventory.child(a.Child).foreign != a.Object })
+	input.Adoptions = p.calls.adoptions
+	if p.scope.takeover.Identity != nil {
+		wanted := slices.DeleteFunc(slices.Clone(p.inventory.stored), fate.IsLeaving)
+		input.Adoptions = p.scope.takeover.Adoptions(wanted, p.inventory.rows, p.inventory.observed)
+		maps.Copy(input.Adoptions, p.calls.adoptions)
 	}
-	if record := w.scope.takeover.Record(); record != nil {
+	if record := p.scope.takeover.Record(); record != nil {
 		input.HandedDetails = record.Details
 	}
-	for i := range w.inventory.rows {
-		row := &w.inventory.rows[i]
-		if state := w.inventory.children[row.Key()]; row.UID != "" && state != nil && state.err != nil && state.live == nil {
+	for i := range p.inventory.rows {
+		row := &p.inventory.rows[i]
+		if state := p.inventory.children[row.Key()]; row.UID != "" && state != nil && state.err != nil && state.live == nil {
 			input.Unread = append(input.Unread, row.Key())
 		}
 	}
@@ -87,26 +87,26 @@ func (w *work) planInput() engine.PlanInput {
 
 // followPipeline runs the plan's call, finds objects that functions have yet to see, or finds out whether an empty answer is wanted. It says
 // whether a new plan is needed.
-func (w *work) followPipeline(ctx context.Context, plan *engine.Plan) bool {
+func (p *planner) followPipeline(ctx context.Context, plan *engine.Plan) bool {
 	switch {
-	case w.scope.request.Instance.GetDeletionTimestamp() != nil:
+	case p.scope.request.Instance.GetDeletionTimestamp() != nil:
 		return false
 	case plan.Call != nil:
-		if w.calls.replies == nil {
-			w.calls.replies, w.calls.changes, w.calls.adoptions = map[string]engine.Reply{}, map[string]int{}, map[string]engine.Adoption{}
+		if p.calls.replies == nil {
+			p.calls.replies, p.calls.changes, p.calls.adoptions = map[string]engine.Reply{}, map[string]int{}, map[string]engine.Adoption{}
 		}
-		w.calls.replies[plan.Call.Hash] = w.call(ctx, plan.Call)
+		p.calls.replies[plan.Call.Hash] = p.call(ctx, plan.Call)
 		return true
-	case w.noteAdoptions(plan), w.refreshStatus(plan), w.recoversStatus(plan), w.stopsForHanded(plan):
+	case p.noteAdoptions(plan), p.refreshStatus(plan), p.recoversStatus(plan), p.stopsForHanded(plan):
 		return true
-	case isEmptyAnswer(plan) && w.scope.mode.isUpdate && !w.calls.triedEmpty:
-		w.calls.triedEmpty = true
-		switch earlier := w.planBefore(ctx); {
+	case isEmptyAnswer(plan) && p.scope.mode.isUpdate && !p.calls.triedEmpty:
+		p.calls.triedEmpty = true
+		switch earlier := p.trials.planBefore(ctx); {
 		case earlier == nil, isEmptyAnswer(earlier):
 		case isUnavailable(earlier):
-			w.stop(earlier.PipelineError.Cause)
+			p.stop(earlier.PipelineError.Cause)
 		default:
-			w.calls.acceptsEmpty = true
+			p.calls.acceptsEmpty = true
 		}
 		return true
 	default:
@@ -116,16 +116,16 @@ func (w *work) followPipeline(ctx context.Context, plan *engine.Plan) bool {
 
 // noteAdoptions finds the objects that produced children would take over, and says whether one is new. The functions took such a child for
 // missing, and may have given it a new password. They never see an object that the instance may not take.
-func (w *work) noteAdoptions(plan *engine.Plan) (found bool) {
+func (p *planner) noteAdoptions(plan *engine.Plan) (found bool) {
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		if !node.Produced {
 			continue
 		}
 		for _, child := range node.Children {
-			_, known := w.calls.adoptions[child.ProducedKey]
-			if try := w.inventory.attemptOf(node, child); !known && try.foreign != nil && w.ownership.adoptable(try) {
-				w.calls.adoptions[child.ProducedKey], found = engine.Adoption{Child: child.Key, Object: try.foreign}, true
+			_, known := p.calls.adoptions[child.ProducedKey]
+			if try := p.inventory.attemptOf(node, child); !known && try.foreign != nil && p.ownership.adoptable(try) {
+				p.calls.adoptions[child.ProducedKey], found = engine.Adoption{Child: child.Key, Object: try.foreign}, true
 			}
 		}
 	}
@@ -141,24 +141,24 @@ func isUnavailable(plan *engine.Plan) bool {
 }
 
 // stop makes all further plans fail.
-func (w *work) stop(err error) {
-	w.calls.stopped = err
-	clear(w.calls.replies)
+func (p *planner) stop(err error) {
+	p.calls.stopped = err
+	clear(p.calls.replies)
 }
 
-func (w *work) call(ctx context.Context, call *engine.Call) engine.Reply {
-	if w.calls.stopped != nil {
-		return engine.Reply{Err: w.calls.stopped}
+func (p *planner) call(ctx context.Context, call *engine.Call) engine.Reply {
+	if p.calls.stopped != nil {
+		return engine.Reply{Err: p.calls.stopped}
 	}
-	call.Fresh = w.calls.compares || w.scope.mode.checksOnly && w.scope.mode.isUpdate
-	answer, err := w.scope.composer.run(ctx, w.scope.request, call)
+	call.Fresh = p.calls.compares || p.scope.mode.checksOnly && p.scope.mode.isUpdate
+	answer, err := p.scope.composer.run(ctx, p.scope.request, call)
 	if err == nil {
-		err = w.calls.checkSettling(call, answer, maxCalls+len(w.scope.request.Program.Nodes))
+		err = p.calls.checkSettling(call, answer, maxCalls+len(p.scope.request.Program.Nodes))
 	}
 	if engine.IsUnavailable(err) || errors.As(err, new(unsettledOutput)) {
-		w.calls.stopped = err
+		p.calls.stopped = err
 	}
-	for _, state := range w.inventory.children { // attempts only count against one answer
+	for _, state := range p.inventory.children { // attempts only count against one answer
 		if state.settled != "" {
 			state.attempts = min(state.attempts, 1)
 		}
@@ -234,9 +234,9 @@ func (w *work) rehearse(ctx context.Context, plan *engine.Plan) *engine.Plan {
 	if trial == nil {
 		return plan // the work has read the same inventory
 	}
-	isOutdated := errors.As(trial.calls.stopped, new(unsettledOutput))
+	isOutdated := errors.As(trial.planner.calls.stopped, new(unsettledOutput))
 	if isOutdated {
-		w.stop(trial.calls.stopped)
+		w.planner.stop(trial.planner.calls.stopped)
 	}
 	for key, object := range trial.inventory.seen() {
 		if state := w.inventory.child(key); state.live == nil && state.err == nil {
@@ -245,24 +245,24 @@ func (w *work) rehearse(ctx context.Context, plan *engine.Plan) *engine.Plan {
 		}
 	}
 	if isOutdated {
-		return w.plan(ctx)
+		return w.planner.plan(ctx)
 	}
 	return plan
 }
 
 // showStatus lets the next call see the status that is about to be stored, and says whether that is news. Compositions pass values from
 // one child to another through the status, and krop's own write of it causes no pass.
-func (w *work) showStatus(plan *engine.Plan) bool {
+func (p *planner) showStatus(plan *engine.Plan) bool {
 	if plan.Answer == nil || !plan.CallsFunctions() {
 		return false
 	}
-	shown := w.calls.status
+	shown := p.calls.status
 	if shown == nil {
-		shown, _ = w.scope.request.Instance.Object["status"].(map[string]any)
+		shown, _ = p.scope.request.Instance.Object["status"].(map[string]any)
 	}
 	for name, value := range plan.Status {
 		if !equality.Semantic.DeepEqual(shown[name], value) {
-			w.calls.status = plan.Status
+			p.calls.status = plan.Status
 			return true
 		}
 	}

@@ -82,19 +82,19 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 
 // checkAll dry-runs the children, and returns the plan that follows from the results.
 func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
-	for next := w.next(plan); (len(next) > 0 || w.retriesWithStatus(plan)) && !w.stopsAt(plan, w.inventory.isBlocked); next = w.next(plan) {
+	for next := w.next(plan); (len(next) > 0 || w.planner.retriesWithStatus(plan)) && !w.planner.stopsAt(plan, w.inventory.isBlocked); next = w.next(plan) {
 		for _, done := range composing.InParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.writer.check(ctx, plan, a) }) {
 			w.recordAttempt(plan, done)
 		}
-		plan = w.plan(ctx)
+		plan = w.planner.plan(ctx)
 	}
 	return plan
 }
 
 // stopsAt says whether this is the last plan, since it exceeds a limit whatever further calls show. They can only affect the nodes
 // that mayChange selects.
-func (w *work) stopsAt(plan *engine.Plan, mayChange func(*engine.NodePlan) bool) (isOver bool) {
-	if !w.scope.mode.stopsAtLimits {
+func (p *planner) stopsAt(plan *engine.Plan, mayChange func(*engine.NodePlan) bool) (isOver bool) {
+	if !p.scope.mode.stopsAtLimits {
 		return false
 	}
 	for i := range plan.Nodes {

@@ -33,56 +33,56 @@ func (l lookup) finding() rejection.Finding {
 }
 
 // plan makes a plan whose children can be written as they are.
-func (w *work) plan(ctx context.Context) *engine.Plan {
-	plan := w.readAndPlan(ctx)
+func (p *planner) plan(ctx context.Context) *engine.Plan {
+	plan := p.readAndPlan(ctx)
 	// This comes before the steps that leave causes in the inventory.
-	if !w.reader.confirmDeferred(ctx, plan) {
-		plan = w.readAndPlan(ctx)
+	if !p.reader.confirmDeferred(ctx, plan) {
+		plan = p.readAndPlan(ctx)
 	}
 	// Data and policies come first: owners and marks follow from them.
-	w.scope.request.Program.ReviewData(w.scope.request.Instance, w.inventory.rows, w.inventory.observed)
+	p.scope.request.Program.ReviewData(p.scope.request.Instance, p.inventory.rows, p.inventory.observed)
 	// Any plan may show that a child only leaves with a dependency, which its user has not asked for.
-	w.attributeToDependencies(plan)
+	p.attributeToDependencies(plan)
 	// A binding may only own the children that their policy lets go with it.
-	w.setOwners(plan)
+	p.setOwners(plan)
 	// The marks repeat data and policy on each child, for a sweep that no longer has the instance.
-	w.setMarks(plan)
+	p.setMarks(plan)
 	// These two fail new children before they are tried. They keep any error of the steps above.
-	w.protectSetup(plan)
-	w.denyNew(ctx, plan)
+	p.protectSetup(plan)
+	p.denyNew(ctx, plan)
 	// This comes last, since the cause of a new revision replaces those that the rows have so far.
-	w.attributeToRevision(plan)
+	p.attributeToRevision(plan)
 	return plan
 }
 
 // readAndPlan makes a plan from the observed children. It also reads the objects that the instance only refers to, and plans again, since
 // they may determine further objects to read. It reads each object once. Then it does the same with calls of the pipeline.
-func (w *work) readAndPlan(ctx context.Context) *engine.Plan {
+func (p *planner) readAndPlan(ctx context.Context) *engine.Plan {
 	for {
-		input := w.planInput()
-		if w.scope.mode.checksOnly { // a flood of requests would keep the CPU busy for minutes after their clients have left
+		input := p.planInput()
+		if p.scope.mode.checksOnly { // a flood of requests would keep the CPU busy for minutes after their clients have left
 			input.Abandoned = func() bool { return ctx.Err() != nil }
 		}
-		plan := w.scope.request.Program.PlanWith(w.scope.request.Instance, w.scope.request.Consumer, input)
-		w.scope.request.host, w.reader.secrets = plan.Host, w.reader.redactorOf(plan)
-		if w.guardNames(ctx, plan, w.scope.mode.checksOnly) {
+		plan := p.scope.request.Program.PlanWith(p.scope.request.Instance, p.scope.request.Consumer, input)
+		p.scope.request.host, p.reader.secrets = plan.Host, p.reader.redactorOf(plan)
+		if p.guardNames(ctx, plan, p.scope.mode.checksOnly) {
 			continue
 		}
-		unread, references := w.reader.unread(plan)
+		unread, references := p.reader.unread(plan)
 		if len(unread) == 0 {
-			if w.followPipeline(ctx, plan) {
+			if p.followPipeline(ctx, plan) {
 				continue
 			}
 			return plan
 		}
-		if w.stopsAt(plan, hasDependencies) {
+		if p.stopsAt(plan, hasDependencies) {
 			return plan
 		}
-		if w.scope.request.Reads != nil {
-			w.scope.request.Reads(references)
+		if p.scope.request.Reads != nil {
+			p.scope.request.Reads(references)
 		}
-		for _, done := range composing.InParallel(ctx, unread, w.reader.readReference) {
-			w.reader.recordReference(ctx, done)
+		for _, done := range composing.InParallel(ctx, unread, p.reader.readReference) {
+			p.reader.recordReference(ctx, done)
 		}
 	}
 }

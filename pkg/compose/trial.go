@@ -18,13 +18,13 @@ func (w *work) trial(ctx context.Context, request Request, fresh bool) (*work, *
 	if err != nil {
 		return nil, nil
 	}
-	trial.calls.compares = fresh
+	trial.planner.calls.compares = fresh
 	maps.Copy(trial.reader.references, w.reader.references)
 	for key := range w.reader.caching.references {
 		delete(trial.reader.references, key)
 	}
 	trial.reader.observe(ctx, 0)
-	return trial, trial.checkAll(ctx, trial.plan(ctx))
+	return trial, trial.checkAll(ctx, trial.planner.plan(ctx))
 }
 
 // stored is the request for the instance as it was before the update.

@@ -151,10 +151,10 @@ func notValidWarnings(rows []v1alpha1.ComposedResource) (warnings []string) {
 
 // retriesWithStatus says whether a dry run is worth another plan: a child is about to be rejected, and the functions have not seen the status
 // that they have returned. That may have the value. maxCalls is no bound here: a status that alternates needs no new call.
-func (w *work) retriesWithStatus(plan *engine.Plan) bool {
-	if w.calls.statusRetries == maxChanges || len(w.report.lackingValues(plan)) == len(w.report.notValidYet(plan)) || !w.showStatus(plan) {
+func (p *planner) retriesWithStatus(plan *engine.Plan) bool {
+	if p.calls.statusRetries == maxChanges || len(p.report.lackingValues(plan)) == len(p.report.notValidYet(plan)) || !p.showStatus(plan) {
 		return false
 	}
-	w.calls.statusRetries++
+	p.calls.statusRetries++
 	return true
 }

@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/optional"
-	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -28,11 +27,10 @@ type work struct {
 	ownership *ownership
 	writer    *writer
 	report    *report
+	planner   *planner
 
-	calls calls
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
-	instances    optional.InstanceReader
-	checkedNames nameguard.Memory
+	instances optional.InstanceReader
 }
 
 // newWork connects the stages of a call.
@@ -49,6 +47,10 @@ func newWork(s *scope, stored v1alpha1.Composition) *work {
 		setup: namespacesetup.New(s.composer.planes, s.composer.Fleet, s.composer.setups),
 	}
 	w.report = &report{scope: s, inventory: w.inventory, reader: w.reader}
+	w.planner = &planner{
+		scope: s, inventory: w.inventory, reader: w.reader, ownership: w.ownership,
+		writer: w.writer, report: w.report, trials: w,
+	}
 	return w
 }
 
@@ -355,22 +357,22 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 // setOwners makes the consumer's bindings the owners of the children in the consumer's workspace, except for children that must
 // outlive these. If the bindings can't be determined, existing children keep their owners, and none is created or loses its
 // safeguard: without an owner, kcp would not delete them together with the binding.
-func (w *work) setOwners(plan *engine.Plan) {
-	if w.scope.composer.consumers == nil {
+func (p *planner) setOwners(plan *engine.Plan) {
+	if p.scope.composer.consumers == nil {
 		return
 	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if node.Target != v1alpha1.TargetConsumer || w.scope.request.outlivesBinding(node.DeletionPolicy) {
+		if node.Target != v1alpha1.TargetConsumer || p.scope.request.outlivesBinding(node.DeletionPolicy) {
 			continue
 		}
 		for _, child := range node.Children {
-			switch row := w.inventory.row(child.Key); {
+			switch row := p.inventory.row(child.Key); {
 			case row != nil && row.Occupied:
-			case w.scope.unbound == nil:
-				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), w.scope.owners...))
+			case p.scope.unbound == nil:
+				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), p.scope.owners...))
 			case child.Observed == nil, isKeptWithoutOwner(child.Observed):
-				w.inventory.child(child.Key).err = w.scope.unbound
+				p.inventory.child(child.Key).err = p.scope.unbound
 			default:
 				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), bindingsOf(child.Observed)...))
 			}
