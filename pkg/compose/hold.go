@@ -47,28 +47,28 @@ func (inv *inventory) suspectsRestore(stored *unstructured.Unstructured) bool {
 }
 
 // findHold takes the last plan of a dry run. It returns nil if the children may follow it.
-func (w *work) findHold(ctx context.Context, plan *engine.Plan) *hold {
-	instance := w.scope.request.Instance
-	w.findRenamedOfNamesake(ctx, plan)
-	if !w.inventory.suspectsRestore(instance) {
+func (rs *restore) findHold(ctx context.Context, plan *engine.Plan) *hold {
+	instance := rs.scope.request.Instance
+	rs.findRenamedOfNamesake(ctx, plan)
+	if !rs.inventory.suspectsRestore(instance) {
 		return nil
 	}
 	composition, _ := engine.CompositionOf(instance) // begin has read it
-	held := &hold{token: cmp.Or(composition.Hold, w.holdToken()), ofOtherWriter: w.inventory.otherWriter() != ""}
+	held := &hold{token: cmp.Or(composition.Hold, rs.holdToken()), ofOtherWriter: rs.inventory.otherWriter() != ""}
 	planned := map[v1alpha1.ObjectKey]*attempt{}
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
-			planned[child.Key] = new(w.inventory.attemptOf(&plan.Nodes[i], child))
+			planned[child.Key] = new(rs.inventory.attemptOf(&plan.Nodes[i], child))
 		}
 	}
-	rows := named(engine.Rows(plan, w.inventory.rows))
+	rows := named(engine.Rows(plan, rs.inventory.rows))
 	for _, row := range rows {
-		switch state := w.inventory.child(row.Key()); {
+		switch state := rs.inventory.child(row.Key()); {
 		case state.live == nil && state.err != nil && row.UID != "":
 			held.children = append(held.children, engine.Describe(row)+" (it can't be read now)")
-		case w.abandonsRenamed(row, rows):
+		case rs.abandonsRenamed(row, rows):
 			held.children = append(held.children, engine.Describe(row)+" (a newer child may have taken its place)")
-		case w.turnsBack(state, planned[row.Key()]):
+		case rs.turnsBack(state, planned[row.Key()]):
 			held.children = append(held.children, engine.Describe(row))
 		}
 	}
@@ -79,11 +79,11 @@ func (w *work) findHold(ctx context.Context, plan *engine.Plan) *hold {
 }
 
 // holdToken stays the same while another writer's children are taken back level by level, so that one confirmation covers them all.
-func (w *work) holdToken() string {
-	if writer := w.inventory.otherWriter(); writer != "" {
+func (rs *restore) holdToken() string {
+	if writer := rs.inventory.otherWriter(); writer != "" {
 		return tokenOf(string(writer))
 	}
-	return w.scope.request.holdToken(w.inventory.newestCounter())
+	return rs.scope.request.holdToken(rs.inventory.newestCounter())
 }
 
 func (r Request) holdToken(newest int64) string {
@@ -91,31 +91,31 @@ func (r Request) holdToken(newest int64) string {
 }
 
 // turnsBack says whether following the plan would change a child that may be newer than the instance. planned is nil if the plan lacks it.
-func (w *work) turnsBack(state *childState, planned *attempt) bool {
+func (rs *restore) turnsBack(state *childState, planned *attempt) bool {
 	live := state.live
-	if live != nil && w.scope.request.isOlderThan(live) {
+	if live != nil && rs.scope.request.isOlderThan(live) {
 		wasLeft := hashOf(live) == "" // by a release, a move or markLeft
-		return planned == nil || wasLeft || !keepsSafeguards(planned.child.Object, live) || w.mayChangeContent(state, *planned)
+		return planned == nil || wasLeft || !keepsSafeguards(planned.child.Object, live) || rs.mayChangeContent(state, *planned)
 	}
 	switch {
-	case planned == nil, w.inventory.otherWriterOf(state) == "": // another writer's child is never pruned
+	case planned == nil, rs.inventory.otherWriterOf(state) == "": // another writer's child is never pruned
 		return false
 	case planned.row.UID != "": // the instance is from a backup, and so are its protection and its policy
-		return !keepsSafeguards(planned.child.Object, live) || w.mayChangeContent(state, *planned)
-	case planned.foreign != nil && !w.ownership.adoptable(*planned): // no confirmation would end this conflict
+		return !keepsSafeguards(planned.child.Object, live) || rs.mayChangeContent(state, *planned)
+	case planned.foreign != nil && !rs.ownership.adoptable(*planned): // no confirmation would end this conflict
 		return false
 	default:
-		return w.mayChangeContent(state, *planned)
+		return rs.mayChangeContent(state, *planned)
 	}
 }
 
 // mayChangeContent is also true if a child needs a dry run, and has had none that succeeded.
-func (w *work) mayChangeContent(state *childState, planned attempt) bool {
-	tried := w.inventory.observed[planned.child.Key]
-	if tried == nil || state.err != nil || state.skipped != nil || !w.writer.isSettled(state, planned) {
+func (rs *restore) mayChangeContent(state *childState, planned attempt) bool {
+	tried := rs.inventory.observed[planned.child.Key]
+	if tried == nil || state.err != nil || state.skipped != nil || !rs.writer.isSettled(state, planned) {
 		return true
 	}
-	return w.scope.request.changesContent(state.live, tried, cmp.Or(w.inventory.otherWriterOf(state), w.scope.request.Instance.GetUID()))
+	return rs.scope.request.changesContent(state.live, tried, cmp.Or(rs.inventory.otherWriterOf(state), rs.scope.request.Instance.GetUID()))
 }
 
 // keepsSafeguards says whether a child would keep its protection, its policy and its mark of data.
@@ -141,7 +141,7 @@ func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstruct
 	for key, state := range w.inventory.children { // the trial may have failed before it came to one
 		trial.inventory.child(key).live = cmp.Or(trial.inventory.child(key).live, state.live)
 	}
-	held := trial.findHold(ctx, plan)
+	held := trial.restore.findHold(ctx, plan)
 	if held == nil {
 		if newest := max(w.inventory.newestCounter(), trial.inventory.newestCounter()); newest > w.inventory.counter || composition.Hold != "" {
 			stored, err = w.recordCounter(ctx, max(w.inventory.counter, newest)+1, stored, statuses)

@@ -188,7 +188,7 @@ func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []strin
 	}
 	rows := w.report.describeRows(plan)
 	result := &Result{Instance: instance, Plan: plan, Seen: w.inventory.seen(), Cached: w.inventory.cached(), Warnings: slices.Concat(warnings, w.skippedWarnings(plan), notValidWarnings(rows))}
-	if held := w.findHold(ctx, plan); held != nil {
+	if held := w.restore.findHold(ctx, plan); held != nil {
 		if w.scope.mode.listsChanges {
 			result.Changes = onlyIfConfirmed(w.changes(ctx, plan, rows), rows)
 		}

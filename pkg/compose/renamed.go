@@ -79,23 +79,23 @@ func asUnreadable(readings []reading, err error) []reading {
 }
 
 // findRenamedOfNamesake is for an instance that is applied again, and has lost nothing that it knows of. It follows the dry runs.
-func (w *work) findRenamedOfNamesake(ctx context.Context, plan *engine.Plan) {
-	namesake := w.inventory.namesake()
+func (rs *restore) findRenamedOfNamesake(ctx context.Context, plan *engine.Plan) {
+	namesake := rs.inventory.namesake()
 	if namesake == "" {
 		return
 	}
 	searched := sets.New[v1alpha1.ObjectKey]()
-	for _, row := range named(engine.Rows(plan, w.inventory.rows)) {
+	for _, row := range named(engine.Rows(plan, rs.inventory.rows)) {
 		at := place(row.Key())
-		if !w.inventory.isMissingData(row) || searched.Has(at) {
+		if !rs.inventory.isMissingData(row) || searched.Has(at) {
 			continue
 		}
 		searched.Insert(at)
-		found, err := w.reader.newerBeside(ctx, row)
+		found, err := rs.reader.newerBeside(ctx, row)
 		if plane.IsTransient(err) { // this holds the instance until a search succeeds
 			found = []reading{{key: at, writer: namesake}}
 		}
-		w.inventory.readings = append(w.inventory.readings, found...)
+		rs.inventory.readings = append(rs.inventory.readings, found...)
 	}
 }
 
@@ -171,13 +171,13 @@ func (inv *inventory) isMissingData(row v1alpha1.ComposedResource) bool {
 }
 
 // abandonsRenamed says whether the plan would create a child, or return to an older one, and leave out newer data beside it.
-func (w *work) abandonsRenamed(row v1alpha1.ComposedResource, planned []v1alpha1.ComposedResource) bool {
+func (rs *restore) abandonsRenamed(row v1alpha1.ComposedResource, planned []v1alpha1.ComposedResource) bool {
 	isLeftOut := func(r reading) bool {
 		isSame := func(other v1alpha1.ComposedResource) bool { return other.Key() == r.key }
 		if !r.isUnlisted() || place(r.key) != place(row.Key()) || slices.ContainsFunc(planned, isSame) {
 			return false
 		}
-		return w.inventory.isMissingData(row) || r.writer != ""
+		return rs.inventory.isMissingData(row) || r.writer != ""
 	}
-	return mayHoldData(row) && slices.ContainsFunc(w.inventory.readings, isLeftOut)
+	return mayHoldData(row) && slices.ContainsFunc(rs.inventory.readings, isLeftOut)
 }

@@ -28,6 +28,7 @@ type work struct {
 	writer    *writer
 	report    *report
 	planner   *planner
+	restore   *restore
 
 	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
 	instances optional.InstanceReader
@@ -51,6 +52,7 @@ func newWork(s *scope, stored v1alpha1.Composition) *work {
 		scope: s, inventory: w.inventory, reader: w.reader, ownership: w.ownership,
 		writer: w.writer, report: w.report, trials: w,
 	}
+	w.restore = &restore{scope: s, inventory: w.inventory, reader: w.reader, ownership: w.ownership, writer: w.writer}
 	return w
 }
 
