@@ -11,12 +11,12 @@ import (
 
 // markAnyway marks what krop would also do for the stored instance: revert what somebody else has changed, create what somebody has
 // deleted, follow an object that the instance reads.
-func (w *work) markAnyway(ctx context.Context, changed []compared) {
-	if !w.scope.mode.isUpdate || len(changed) == 0 {
+func (p *preflight) markAnyway(ctx context.Context, changed []compared) {
+	if !p.scope.mode.isUpdate || len(changed) == 0 {
 		return
 	}
 	anyway := map[child]compared{}
-	for _, each := range w.changesAnyway(ctx) {
+	for _, each := range p.changesAnyway(ctx) {
 		anyway[each.child] = each
 	}
 	for _, each := range changed {
@@ -33,12 +33,12 @@ func (w *work) markAnyway(ctx context.Context, changed []compared) {
 }
 
 // changesAnyway is what krop would do for the stored instance.
-func (w *work) changesAnyway(ctx context.Context) []compared {
-	stored, plan := w.trial(ctx, w.scope.request.stored(), false)
+func (p *preflight) changesAnyway(ctx context.Context) []compared {
+	stored, plan := p.work.trial(ctx, p.scope.request.stored(), false)
 	if stored == nil {
 		return nil // its inventory can't be read, which the caller has noticed
 	}
-	changed, _ := stored.compare(plan, stored.report.describeRows(plan))
+	changed, _ := newPreflight(stored).compare(plan, stored.report.describeRows(plan))
 	return changed
 }
 

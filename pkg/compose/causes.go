@@ -48,32 +48,32 @@ func (s *scope) movesRevision() bool {
 
 // attributeToUpdate notes the cause in the rows that an update drops or changes. It also plans the instance as it was, with the same
 // objects: what that plan does too is not the update's doing.
-func (w *work) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
-	if !w.scope.mode.isUpdate {
+func (p *preflight) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
+	if !p.scope.mode.isUpdate {
 		return
 	}
-	if !slices.ContainsFunc(w.inventory.rows, func(row v1alpha1.ComposedResource) bool { return row.Name != "" && mayLoseData(plan, row) }) {
+	if !slices.ContainsFunc(p.inventory.rows, func(row v1alpha1.ComposedResource) bool { return row.Name != "" && mayLoseData(plan, row) }) {
 		return
 	}
-	earlier := w.planBefore(ctx)
+	earlier := p.work.planBefore(ctx)
 	if earlier == nil { // then data stays, as if nobody had asked
 		return
 	}
-	for i, row := range w.inventory.rows {
+	for i, row := range p.inventory.rows {
 		if row.Name == "" || !mayLoseData(plan, row) {
 			continue
 		}
-		state := w.inventory.child(row.Key())
+		state := p.inventory.child(row.Key())
 		update := fate.Update{
-			By: w.scope.request.causeOfUpdate(), Before: earlier.DemandFor(row), After: plan.DemandFor(row),
+			By: p.scope.request.causeOfUpdate(), Before: earlier.DemandFor(row), After: plan.DemandFor(row),
 			Destructive: row.Nested || state.replaces, HashBefore: plannedHash(earlier, row), HashAfter: plannedHash(plan, row),
 		}
 		if state.live != nil {
 			update.HashLive = hashOf(state.live)
 		}
-		fate.AfterUpdate(&w.inventory.rows[i], update)
+		fate.AfterUpdate(&p.inventory.rows[i], update)
 	}
-	w.planner.attributeToDependencies(plan)
+	p.planner.attributeToDependencies(plan)
 }
 
 // mayLoseData says whether following the plan may delete the row's child, or something that belongs to it.
@@ -91,10 +91,10 @@ func (p *planner) attributeToDependencies(plan *engine.Plan) {
 }
 
 // sideEffects warns of the children that an update makes orphans of.
-func (w *work) sideEffects(rows []v1alpha1.ComposedResource) (warnings []string) {
+func (p *preflight) sideEffects(rows []v1alpha1.ComposedResource) (warnings []string) {
 	kept := map[v1alpha1.Cause][]string{}
 	for _, row := range rows {
-		if row.State == v1alpha1.StateOrphaned && !fate.IsLeaving(*w.inventory.row(row.Key())) {
+		if row.State == v1alpha1.StateOrphaned && !fate.IsLeaving(*p.inventory.row(row.Key())) {
 			kept[row.Cause] = append(kept[row.Cause], engine.Describe(row))
 		}
 	}

@@ -19,10 +19,10 @@ import (
 const maxChangedBytes = 1 << 20
 
 // changes says what would happen to the children. rows is the inventory after preflight.
-func (w *work) changes(ctx context.Context, plan *engine.Plan, rows []v1alpha1.ComposedResource) *v1alpha1.Changes {
-	changed, unchanged := w.compare(plan, rows)
-	w.markAnyway(ctx, changed)
-	redact := w.scope.request.Redact
+func (p *preflight) changes(ctx context.Context, plan *engine.Plan, rows []v1alpha1.ComposedResource) *v1alpha1.Changes {
+	changed, unchanged := p.compare(plan, rows)
+	p.markAnyway(ctx, changed)
+	redact := p.scope.request.Redact
 	if redact == nil {
 		redact = redacted
 	}
@@ -44,10 +44,11 @@ type compared struct {
 }
 
 // compare compares the existing children with the results of their dry runs.
-func (w *work) compare(plan *engine.Plan, rows []v1alpha1.ComposedResource) (changed []compared, unchanged int) {
+func (p *preflight) compare(plan *engine.Plan, rows []v1alpha1.ComposedResource) (changed []compared, unchanged int) {
 	c := changing{
-		work: w, plan: plan, wanted: map[v1alpha1.ObjectKey]engine.Child{}, replaced: map[string]v1alpha1.ComposedResource{},
-		after: map[v1alpha1.ObjectKey]*unstructured.Unstructured{}, secretive: secretive(w.scope.request.Program),
+		scope: p.scope, inventory: p.inventory,
+		plan: plan, wanted: map[v1alpha1.ObjectKey]engine.Child{}, replaced: map[string]v1alpha1.ComposedResource{},
+		after: map[v1alpha1.ObjectKey]*unstructured.Unstructured{}, secretive: secretive(p.scope.request.Program),
 	}
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
@@ -91,9 +92,10 @@ func shorten(change *v1alpha1.ChildChange, left int) int {
 }
 
 type changing struct {
-	*work
-	plan   *engine.Plan
-	wanted map[v1alpha1.ObjectKey]engine.Child
+	scope     *scope
+	inventory *inventory
+	plan      *engine.Plan
+	wanted    map[v1alpha1.ObjectKey]engine.Child
 	// replaced are children that are deleted while another child of the same node takes their place, by node.
 	replaced map[string]v1alpha1.ComposedResource
 	// after is what children would look like that would be written.

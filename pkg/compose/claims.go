@@ -69,7 +69,7 @@ func denied(resource schema.GroupResource) error {
 
 // awaitedDenials finds children that can't be created yet, since a value is missing, and that krop couldn't create later either,
 // since the consumer has not accepted the claim. So the consumer learns of it at once, and not when the value arrives.
-func (w *work) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings []rejection.Finding) {
+func (p *preflight) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings []rejection.Finding) {
 	var pending []*engine.NodePlan
 	for i := range plan.Nodes {
 		if node := &plan.Nodes[i]; node.Outcome == engine.Pending && !node.External && node.Target == v1alpha1.TargetConsumer {
@@ -79,7 +79,7 @@ func (w *work) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings 
 	if len(pending) == 0 {
 		return nil
 	}
-	unaccepted := w.scope.unaccepted(ctx)
+	unaccepted := p.scope.unaccepted(ctx)
 	for _, node := range pending {
 		if resource := node.GVR.GroupResource(); unaccepted.Has(resource) {
 			findings = append(findings, rejection.Finding{Node: node, Key: v1alpha1.ObjectKey{Target: node.Target, GroupResource: resource}, Err: denied(resource)})

@@ -155,11 +155,11 @@ func deniesValue(err error) bool {
 }
 
 // skippedWarnings is one warning about all children that were not dry-run, if there are any.
-func (w *work) skippedWarnings(plan *engine.Plan) []string {
+func (p *preflight) skippedWarnings(plan *engine.Plan) []string {
 	var children []string
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
-			if why := w.inventory.child(child.Key).skipped; why != nil {
+			if why := p.inventory.child(child.Key).skipped; why != nil {
 				children = append(children, fmt.Sprintf("%s: %v", composing.Describe(&plan.Nodes[i], child.Key), why))
 			}
 		}

@@ -108,17 +108,17 @@ func (p *planner) guardChild(ctx context.Context, guard nameguard.Guard, node *e
 }
 
 // reserveNames reserves the names of a write that has no findings. It returns the findings as they are then.
-func (w *work) reserveNames(ctx context.Context, plan *engine.Plan, findings []rejection.Finding) []rejection.Finding {
-	isGuarded := !w.planner.checkedNames.IsEmpty() || slices.ContainsFunc(w.scope.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
-	if !isGuarded || !w.scope.mode.isWrite || w.scope.mode.isPreview || len(findings) > 0 {
+func (p *preflight) reserveNames(ctx context.Context, plan *engine.Plan, findings []rejection.Finding) []rejection.Finding {
+	isGuarded := !p.planner.checkedNames.IsEmpty() || slices.ContainsFunc(p.scope.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
+	if !isGuarded || !p.scope.mode.isWrite || p.scope.mode.isPreview || len(findings) > 0 {
 		return findings
 	}
-	w.planner.guardNames(ctx, plan, false)
-	return w.findings(plan)
+	p.planner.guardNames(ctx, plan, false)
+	return p.findings(plan)
 }
 
 // onlyReadsTaken says that a finding is no reason to reject an update. The name may come from the status of a child, and then only
 // changes after the update.
-func (w *work) onlyReadsTaken(f rejection.Finding) bool {
-	return w.scope.mode.awaitsClaims && f.Node.External && errors.Is(f.Err, reservation.ErrTaken)
+func (p *preflight) onlyReadsTaken(f rejection.Finding) bool {
+	return p.scope.mode.awaitsClaims && f.Node.External && errors.Is(f.Err, reservation.ErrTaken)
 }

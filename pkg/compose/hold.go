@@ -168,17 +168,17 @@ func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstruct
 }
 
 // admitHeld lets a write be stored with the hold. As in a pause, the inventory stays, and only learns what the user has asked for.
-func (w *work) admitHeld(result *Result, rows []v1alpha1.ComposedResource, held *hold) (*Result, error) {
+func (p *preflight) admitHeld(result *Result, rows []v1alpha1.ComposedResource, held *hold) (*Result, error) {
 	composition, err := engine.CompositionOf(result.Instance)
 	if err != nil {
 		return nil, err
 	}
 	if len(composition.Resources) == 0 { // a new instance needs its revision and its host, and the sweep spares what it lists
-		composition = w.report.composition(result.Plan, asUnwritten(rows))
+		composition = p.report.composition(result.Plan, asUnwritten(rows))
 	}
 	copyCauses(composition.Resources, rows)
 	result.Warnings = append(result.Warnings, held.message())
-	return result, setStatus(result.Instance, held.status(w.scope.request, composition))
+	return result, setStatus(result.Instance, held.status(p.scope.request, composition))
 }
 
 // asUnwritten takes the results of dry runs out of rows.

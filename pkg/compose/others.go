@@ -58,25 +58,25 @@ func (s *scope) awaitsOthers(plan *engine.Plan, f rejection.Finding) bool {
 }
 
 // accepts says whether there are no findings but those that a write waits for.
-func (w *work) accepts(plan *engine.Plan, findings []rejection.Finding) bool {
-	return !slices.ContainsFunc(findings, func(f rejection.Finding) bool { return !w.scope.mode.isWrite || !w.scope.awaitsOthers(plan, f) })
+func (p *preflight) accepts(plan *engine.Plan, findings []rejection.Finding) bool {
+	return !slices.ContainsFunc(findings, func(f rejection.Finding) bool { return !p.scope.mode.isWrite || !p.scope.awaitsOthers(plan, f) })
 }
 
 // verdict rejects a request for its findings, or returns a warning if the instance waits for all of them.
-func (w *work) verdict(plan *engine.Plan, findings []rejection.Finding) (warnings []string, err error) {
+func (p *preflight) verdict(plan *engine.Plan, findings []rejection.Finding) (warnings []string, err error) {
 	if len(findings) == 0 {
 		return nil, nil
 	}
-	if !w.scope.mode.isWrite {
-		return nil, reject(w.scope.request, findings)
+	if !p.scope.mode.isWrite {
+		return nil, reject(p.scope.request, findings)
 	}
-	if w.accepts(plan, findings) {
-		awaited := reject(w.scope.request, findings).ErrStatus.Details.Causes
+	if p.accepts(plan, findings) {
+		awaited := reject(p.scope.request, findings).ErrStatus.Details.Causes
 		return []string{"accepted, and waits for other objects: " + engine.Truncated(rejection.Summary(awaited))}, nil
 	}
-	rejected := rejectWrite(w.scope.request, w.scope.mode, findings)
+	rejected := rejectWrite(p.scope.request, p.scope.mode, findings)
 	if !slices.ContainsFunc(findings, func(f rejection.Finding) bool { return !dependsOnOthers(plan, f) }) {
-		suggestWaiting(&rejected.ErrStatus, engine.Marked(w.scope.request.Instance))
+		suggestWaiting(&rejected.ErrStatus, engine.Marked(p.scope.request.Instance))
 	}
 	return nil, rejected
 }

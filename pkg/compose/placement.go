@@ -53,20 +53,20 @@ func hostFinding(err error) rejection.Finding {
 }
 
 // admitHost returns the plan's Host, unless a new instance takes back children on another one.
-func (w *work) admitHost(ctx context.Context, plan *engine.Plan) (host string, warnings []string, err error) {
-	if !w.scope.mode.placesInstance || plan.HostError != nil || w.scope.takeover.Record() != nil {
+func (p *preflight) admitHost(ctx context.Context, plan *engine.Plan) (host string, warnings []string, err error) {
+	if !p.scope.mode.placesInstance || plan.HostError != nil || p.scope.takeover.Record() != nil {
 		return plan.Host, nil, nil
 	}
 	placer := placement.Placer{
-		Hosts: w.scope.composer.Fleet, Planes: w.scope.composer.planes, Neighbours: w.scope.composer.Neighbours,
-		Instance: w.scope.request.subject(), IsFormerChild: w.ownership.isFormerChild,
+		Hosts: p.scope.composer.Fleet, Planes: p.scope.composer.planes, Neighbours: p.scope.composer.Neighbours,
+		Instance: p.scope.request.subject(), IsFormerChild: p.ownership.isFormerChild,
 	}
 	host, warnings, err = placer.Admit(ctx, plan)
 	switch {
 	case errors.Is(err, placement.ErrUnschedulable):
 		return "", nil, placer.RejectUnschedulable(plan)
 	case err != nil:
-		return "", nil, reject(w.scope.request, []rejection.Finding{hostFinding(err)})
+		return "", nil, reject(p.scope.request, []rejection.Finding{hostFinding(err)})
 	default:
 		return host, warnings, nil
 	}

@@ -32,6 +32,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	if err != nil {
 		return nil, err
 	}
+	p := newPreflight(w)
 	ctx = Enter(ctx, PhasePreflight)
 	// Take the rounds of Apply with dry runs. All later steps need their results.
 	plan = w.checkAll(ctx, plan)
@@ -39,14 +40,14 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 		return nil, err // nobody waits for the answer
 	}
 	// The search for former children needs their names, which only the last plan has.
-	host, ofHost, err := w.admitHost(ctx, plan)
+	host, ofHost, err := p.admitHost(ctx, plan)
 	if err != nil {
 		return &Result{Plan: plan}, err
 	}
 	if host != plan.Host {
 		return c.preflightOn(planning, request, host)
 	}
-	findings := w.findings(plan)
+	findings := p.findings(plan)
 	isTransient := func(f rejection.Finding) bool { return plane.IsTransient(f.Err) }
 	isFinal := len(findings) > 0 && !slices.ContainsFunc(findings, isTransient)
 	// No later pass corrects a rejection, so it must not rest on a cached child that is outdated.
@@ -56,28 +57,47 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	}
 	// Pending children have had no dry run, which would have shown a missing claim.
 	if !w.scope.mode.awaitsClaims {
-		findings = append(findings, w.awaitedDenials(ctx, plan)...)
+		findings = append(findings, p.awaitedDenials(ctx, plan)...)
 	}
 	var warnings []string
 	// Finding what the user has asked for may take a second round of dry runs, so a rejected write skips it.
-	if w.accepts(plan, findings) {
-		w.attributeToUpdate(ctx, plan)
+	if p.accepts(plan, findings) {
+		p.attributeToUpdate(ctx, plan)
 		// Whether data may be replaced depends on who has asked.
 		var more []rejection.Finding
-		more, warnings = w.checkReplacements(ctx, plan)
+		more, warnings = p.checkReplacements(ctx, plan)
 		findings = append(findings, more...)
 	}
 	// This is the last check, so that a rejected write reserves nothing.
-	findings = w.reserveNames(ctx, plan, findings)
+	findings = p.reserveNames(ctx, plan, findings)
 	// The answer refers to the log for what it withholds.
 	for _, f := range findings {
 		c.report(ctx, request, f)
 	}
-	awaited, err := w.verdict(plan, findings)
+	awaited, err := p.verdict(plan, findings)
 	if err != nil {
 		return &Result{Plan: plan}, err
 	}
-	return w.admitted(ctx, plan, slices.Concat(ofHost, warnings, awaited))
+	return p.admitted(ctx, plan, slices.Concat(ofHost, warnings, awaited))
+}
+
+// preflight judges the dry runs of a work: it rejects the request, or returns the instance to store.
+type preflight struct {
+	scope     *scope
+	inventory *inventory
+	ownership *ownership
+	writer    *writer
+	report    *report
+	planner   *planner
+	restore   *restore
+	work      *work
+}
+
+func newPreflight(w *work) *preflight {
+	return &preflight{
+		scope: w.scope, inventory: w.inventory, ownership: w.ownership, writer: w.writer,
+		report: w.report, planner: w.planner, restore: w.restore, work: w,
+	}
 }
 
 // checkAll dry-runs the children, and returns the plan that follows from the results.
@@ -137,11 +157,11 @@ func withoutServerFields(answer *unstructured.Unstructured) *unstructured.Unstru
 }
 
 // findings are all reasons not to store the instance.
-func (w *work) findings(plan *engine.Plan) []rejection.Finding {
+func (p *preflight) findings(plan *engine.Plan) []rejection.Finding {
 	var findings []rejection.Finding
-	if w.scope.request.NamespaceDenied != nil {
-		key := v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, GroupResource: namespaces, Name: w.scope.request.Instance.GetNamespace()}
-		findings = append(findings, rejection.Finding{Key: key, Err: w.scope.request.NamespaceDenied})
+	if p.scope.request.NamespaceDenied != nil {
+		key := v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, GroupResource: namespaces, Name: p.scope.request.Instance.GetNamespace()}
+		findings = append(findings, rejection.Finding{Key: key, Err: p.scope.request.NamespaceDenied})
 	}
 	if plan.HostError != nil {
 		findings = append(findings, rejection.Finding{Err: plan.HostError})
@@ -151,20 +171,20 @@ func (w *work) findings(plan *engine.Plan) []rejection.Finding {
 	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if node.Err != nil && node.Err != plan.HostError && node.Err != plan.PipelineError && !w.inventory.isBlocked(node) && w.blames(node.Outcome, node.Err) {
+		if node.Err != nil && node.Err != plan.HostError && node.Err != plan.PipelineError && !p.inventory.isBlocked(node) && p.blames(node.Outcome, node.Err) {
 			findings = append(findings, rejection.Finding{Node: node, Err: node.Err})
 		}
 	}
-	for _, failed := range w.report.failedForGood(plan) {
-		if !w.scope.awaitsClaim(failed.Key.Target, failed.Err) && !w.onlyReadsTaken(failed) {
+	for _, failed := range p.report.failedForGood(plan) {
+		if !p.scope.awaitsClaim(failed.Key.Target, failed.Err) && !p.onlyReadsTaken(failed) {
 			findings = append(findings, failed)
 		}
 	}
-	if len(w.inventory.unsettled) > 0 {
+	if len(p.inventory.unsettled) > 0 {
 		return findings // what status expressions read may change
 	}
 	for _, failure := range rejection.ExpressionErrors(plan.StatusError) {
-		if failure.Node == "" && w.blames(engine.Desired, failure) {
+		if failure.Node == "" && p.blames(engine.Desired, failure) {
 			findings = append(findings, rejection.Finding{Err: failure})
 		}
 	}
@@ -174,43 +194,43 @@ func (w *work) findings(plan *engine.Plan) []rejection.Finding {
 // blames says whether a failed expression is a reason to reject this write. A failed template always is. A readyWhen or status
 // expression may have failed because of what a child's controller has written. If it reads no field of the instance, the user can't
 // correct it by changing the instance, so that krop doesn't reject updates for it.
-func (w *work) blames(outcome engine.Outcome, failure *engine.ExpressionError) bool {
-	isUpdate := slices.ContainsFunc(w.inventory.rows, func(row v1alpha1.ComposedResource) bool { return row.UID != "" })
+func (p *preflight) blames(outcome engine.Outcome, failure *engine.ExpressionError) bool {
+	isUpdate := slices.ContainsFunc(p.inventory.rows, func(row v1alpha1.ComposedResource) bool { return row.UID != "" })
 	return outcome == engine.Failed || len(failure.Fields) > 0 || !isUpdate
 }
 
 // admitted returns the result of a preflight without findings. For a dry run, it has the status that the instance would have after
 // all children are applied. Otherwise it has the status until then.
-func (w *work) admitted(ctx context.Context, plan *engine.Plan, warnings []string) (*Result, error) {
-	instance := w.scope.request.Instance.DeepCopy()
+func (p *preflight) admitted(ctx context.Context, plan *engine.Plan, warnings []string) (*Result, error) {
+	instance := p.scope.request.Instance.DeepCopy()
 	if !slices.Contains(instance.GetFinalizers(), v1alpha1.Finalizer) {
 		instance.SetFinalizers(append(instance.GetFinalizers(), v1alpha1.Finalizer))
 	}
-	rows := w.report.describeRows(plan)
-	result := &Result{Instance: instance, Plan: plan, Seen: w.inventory.seen(), Cached: w.inventory.cached(), Warnings: slices.Concat(warnings, w.skippedWarnings(plan), notValidWarnings(rows))}
-	if held := w.restore.findHold(ctx, plan); held != nil {
-		if w.scope.mode.listsChanges {
-			result.Changes = onlyIfConfirmed(w.changes(ctx, plan, rows), rows)
+	rows := p.report.describeRows(plan)
+	result := &Result{Instance: instance, Plan: plan, Seen: p.inventory.seen(), Cached: p.inventory.cached(), Warnings: slices.Concat(warnings, p.skippedWarnings(plan), notValidWarnings(rows))}
+	if held := p.restore.findHold(ctx, plan); held != nil {
+		if p.scope.mode.listsChanges {
+			result.Changes = onlyIfConfirmed(p.changes(ctx, plan, rows), rows)
 		}
-		return w.admitHeld(result, rows, held)
+		return p.admitHeld(result, rows, held)
 	}
-	w.inventory.counter = max(w.inventory.counter, w.inventory.newestCounter()) + 1
-	result.Warnings = slices.Concat(result.Warnings, w.sideEffects(rows), w.ownership.borrowingWarnings(rows), w.scope.takeover.Warnings(plan))
+	p.inventory.counter = max(p.inventory.counter, p.inventory.newestCounter()) + 1
+	result.Warnings = slices.Concat(result.Warnings, p.sideEffects(rows), p.ownership.borrowingWarnings(rows), p.scope.takeover.Warnings(plan))
 	var next status
-	if w.scope.mode.isPreview {
-		next, result.Warnings = w.report.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)
-		if w.scope.mode.listsChanges {
-			result.Changes = w.changes(ctx, plan, rows)
+	if p.scope.mode.isPreview {
+		next, result.Warnings = p.report.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)
+		if p.scope.mode.listsChanges {
+			result.Changes = p.changes(ctx, plan, rows)
 		}
 	} else {
 		for i := range rows {
 			row := &rows[i]
-			if row.Name != "" && w.inventory.isToBeWritten(*row) && (row.State == v1alpha1.StateApplied || row.State == v1alpha1.StateReady) {
+			if row.Name != "" && p.inventory.isToBeWritten(*row) && (row.State == v1alpha1.StateApplied || row.State == v1alpha1.StateReady) {
 				row.State, row.WaitingFor = v1alpha1.StatePending, ""
 				composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + " " + engine.NotWrittenYet}.PutInto(row)
 			}
 		}
-		next = w.report.intended(plan, rows)
+		next = p.report.intended(plan, rows)
 	}
 	if err := setStatus(instance, next); err != nil {
 		return nil, err

@@ -74,9 +74,9 @@ func TestDryRunThatTellsNothingAboutTheWriteIsSkipped(t *testing.T) {
 func TestExpressionThatFailsOnWhatAControllerWroteDoesNotKeepTheUserFromWriting(t *testing.T) {
 	late := &engine.ExpressionError{Node: "n", Expression: "int(n.status.port)", Message: "not a number"}
 	ofInput := &engine.ExpressionError{Node: "n", Expression: "int(schema.spec.port)", Fields: []string{"spec.port"}, Message: "not a number"}
-	created, updated := &work{inventory: &inventory{}}, &work{inventory: &inventory{rows: []v1alpha1.ComposedResource{{Name: "n", UID: "u"}}}}
+	created, updated := &preflight{inventory: &inventory{}}, &preflight{inventory: &inventory{rows: []v1alpha1.ComposedResource{{Name: "n", UID: "u"}}}}
 	for name, c := range map[string]struct {
-		work    *work
+		work    *preflight
 		outcome engine.Outcome
 		err     *engine.ExpressionError
 		want    bool
@@ -94,7 +94,7 @@ func TestExpressionThatFailsOnWhatAControllerWroteDoesNotKeepTheUserFromWriting(
 
 func TestAParentWaitsForANestedInstanceByItsCauseAlone(t *testing.T) {
 	n, plan := node("n", v1alpha1.TargetConsumer, secrets), &engine.Plan{}
-	nested := &work{scope: &scope{request: requestOf("inner")}}
+	nested := &preflight{scope: &scope{request: requestOf("inner")}}
 	nested.scope.mode.isWrite = true
 	nested.scope.request.Instance.SetLabels(map[string]string{v1alpha1.LabelInstanceUID: "outer"})
 	_, err := nested.verdict(plan, []rejection.Finding{about(n, "s", hiddenObject())})

@@ -97,15 +97,15 @@ func (w *writer) replacer(ctx context.Context, node *engine.NodePlan, row v1alph
 }
 
 // checkReplacements asks the rule about all children that dry runs have found to be replaced. It warns of the data that goes with them.
-func (w *work) checkReplacements(ctx context.Context, plan *engine.Plan) (findings []rejection.Finding, warnings []string) {
+func (p *preflight) checkReplacements(ctx context.Context, plan *engine.Plan) (findings []rejection.Finding, warnings []string) {
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		for _, child := range node.Children {
-			state, row := w.inventory.child(child.Key), w.inventory.row(child.Key)
+			state, row := p.inventory.child(child.Key), p.inventory.row(child.Key)
 			if !state.replaces || row == nil || state.live == nil {
 				continue
 			}
-			switch r, err := w.writer.replacer(ctx, node, *row, state.live, hashOf(child.Object)); {
+			switch r, err := p.writer.replacer(ctx, node, *row, state.live, hashOf(child.Object)); {
 			case err != nil:
 				findings = append(findings, rejection.Finding{Node: node, Key: child.Key, Err: err})
 			case r.facts(*row, nil).Data != v1alpha1.DataNone:
