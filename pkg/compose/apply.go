@@ -33,12 +33,12 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	if err != nil {
 		return nil, err
 	}
-	w.instances = optional.Or[optional.InstanceReader](statuses, nil)
+	ap := newApplier(w, optional.Or[optional.InstanceReader](statuses, nil))
 	defer func() {
 		c.noteOutcome(request, result, err)
 		// Somebody else has changed or deleted the instance, so its inventory may lack what this pass has created.
 		if isSuperseded(err) {
-			w.handOverCreated(ctx, statuses)
+			ap.handOverCreated(ctx, statuses)
 		}
 	}()
 	stored := w.scope.request.Instance
@@ -46,16 +46,16 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		return &Result{Instance: stored.DeepCopy(), Plan: plan}, nil
 	}
 	// Dry-run the output of functions before the first write: it may never settle.
-	plan = w.rehearse(ctx, plan)
+	plan = ap.rehearse(ctx, plan)
 	// Namespaces come before the children in them. One that fails does not stop the other children.
-	sideErr := w.ensureHostNamespaces(ctx, plan)
+	sideErr := ap.ensureHostNamespaces(ctx, plan)
 
 	// Each round writes one level of dependencies.
 	for {
 		// A restored instance must not turn newer children back. Each round asks, since a write may find another child.
 		if w.inventory.suspectsRestore(stored) {
 			var held *Result
-			stored, held, err = w.holdOrContinue(ctx, stored, statuses)
+			stored, held, err = ap.holdOrContinue(ctx, stored, statuses)
 			if held != nil || err != nil {
 				return held, err
 			}
@@ -72,16 +72,16 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		// A row with the UID of an earlier child would disown the adopted one, so it is stored without.
 		w.ownership.forgetReplacedUIDs(next)
 		// Store what a crash must not lose: the counter that the children will note, and their names.
-		if stored, err = w.recordRevisionChange(ctx, next, stored, statuses); err != nil {
+		if stored, err = ap.recordRevisionChange(ctx, next, stored, statuses); err != nil {
 			return nil, err
 		}
-		if stored, err = w.recordIdentities(ctx, plan, stored, statuses); err != nil {
+		if stored, err = ap.recordIdentities(ctx, plan, stored, statuses); err != nil {
 			return nil, err
 		}
 		// Orphans must show a restore before other data takes their place.
-		sideErr = cmp.Or(sideErr, w.markLeft(ctx, plan, next))
+		sideErr = cmp.Or(sideErr, ap.markLeft(ctx, plan, next))
 		// This follows all reads, so that a replica that stood still overwrites nothing with outdated values.
-		if err := w.checkCurrent(ctx, next, stored); err != nil {
+		if err := ap.checkCurrent(ctx, next, stored); err != nil {
 			return nil, err
 		}
 		for _, done := range composing.InParallel(ctx, next, w.writer.writeChild) {
@@ -92,11 +92,32 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	}
 
 	// The status comes last, since it describes all that was written.
-	result, err = w.conclude(ctx, plan, stored, statuses)
+	result, err = ap.conclude(ctx, plan, stored, statuses)
 	if sideErr != nil && result.Err == nil {
 		result.Warnings, result.Err = append(result.Warnings, sideErr.Error()), sideErr
 	}
 	return result, err
+}
+
+// applier has the steps of Apply before and after the writes of children. It is the only stage that stores the instance.
+type applier struct {
+	scope     *scope
+	inventory *inventory
+	reader    *reader
+	writer    *writer
+	report    *report
+	planner   *planner
+	work      *work
+
+	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
+	instances optional.InstanceReader
+}
+
+func newApplier(w *work, instances optional.InstanceReader) *applier {
+	return &applier{
+		scope: w.scope, inventory: w.inventory, reader: w.reader, writer: w.writer,
+		report: w.report, planner: w.planner, work: w, instances: instances,
+	}
 }
 
 // noteOutcome lets the next pass use cached children only if this one has succeeded. result is nil after a panic.
@@ -119,16 +140,16 @@ func (o *ownership) forgetReplacedUIDs(next []attempt) {
 
 // recordIdentities adds all children of the plan to the stored inventory before any of them is written. Even after a crash, the
 // controller can find them.
-func (w *work) recordIdentities(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
-	rows := w.inventory.withoutDenied(engine.Rows(plan, w.inventory.rows))
-	if !w.inventory.unstored && !w.inventory.hasNew(rows) {
+func (ap *applier) recordIdentities(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
+	rows := ap.inventory.withoutDenied(engine.Rows(plan, ap.inventory.rows))
+	if !ap.inventory.unstored && !ap.inventory.hasNew(rows) {
 		return stored, nil
 	}
-	recorded, err := recordStatus(ctx, statuses, stored, w.report.intended(plan, rows))
+	recorded, err := recordStatus(ctx, statuses, stored, ap.report.intended(plan, rows))
 	if err != nil {
 		return nil, err
 	}
-	w.inventory.setInventory(rows)
+	ap.inventory.setInventory(rows)
 	return recorded, nil
 }
 
@@ -142,25 +163,25 @@ func (inv *inventory) hasNew(rows []v1alpha1.ComposedResource) bool {
 }
 
 // conclude stores what has become of the children.
-func (w *work) conclude(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (result *Result, err error) {
+func (ap *applier) conclude(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (result *Result, err error) {
 	// A revision counts even if no child was written for it. One that waits now must show a restore later.
-	w.inventory.counter = w.inventory.counterOfRevision()
-	result = &Result{Plan: plan, Seen: w.inventory.seen(), Again: again(plan)}
-	if missing := w.scope.request.Unaccepted; len(missing) > 0 {
-		w.scope.composer.record(w.scope.request, events.Event{
-			Warning: true, Reason: v1alpha1.ReasonClaimNotAccepted, Message: DescribeUnaccepted(w.scope.request.Program, missing),
+	ap.inventory.counter = ap.inventory.counterOfRevision()
+	result = &Result{Plan: plan, Seen: ap.inventory.seen(), Again: again(plan)}
+	if missing := ap.scope.request.Unaccepted; len(missing) > 0 {
+		ap.scope.composer.record(ap.scope.request, events.Event{
+			Warning: true, Reason: v1alpha1.ReasonClaimNotAccepted, Message: DescribeUnaccepted(ap.scope.request.Program, missing),
 		})
 	}
-	result.Warnings, result.Err = w.failures(ctx, plan)
-	rows := w.report.describeRows(plan)
-	diagnoser := w.report.diagnoser(plan)
-	result.Unready = workload.Instance{Key: w.scope.request.instanceKey(), Host: w.scope.request.hostKey(), Planes: w.scope.composer.planes, Children: diagnoser.Unready(rows)}
-	result.Contested = len(w.scope.composer.contests.Describe(w.scope.request.Instance.GetUID(), rows)) > 0
-	result.Instance, err = recordStatus(ctx, statuses, stored, w.report.status(plan, rows))
+	result.Warnings, result.Err = ap.failures(ctx, plan)
+	rows := ap.report.describeRows(plan)
+	diagnoser := ap.report.diagnoser(plan)
+	result.Unready = workload.Instance{Key: ap.scope.request.instanceKey(), Host: ap.scope.request.hostKey(), Planes: ap.scope.composer.planes, Children: diagnoser.Unready(rows)}
+	result.Contested = len(ap.scope.composer.contests.Describe(ap.scope.request.Instance.GetUID(), rows)) > 0
+	result.Instance, err = recordStatus(ctx, statuses, stored, ap.report.status(plan, rows))
 	if err == nil {
-		w.scope.composer.recordCauses(w.scope.request, diagnoser, rows)
-		w.scope.request.Instance = result.Instance // for its counter
-		result.Err = cmp.Or(result.Err, w.endRuns(ctx, rows), w.markUnwritten(ctx, rows))
+		ap.scope.composer.recordCauses(ap.scope.request, diagnoser, rows)
+		ap.scope.request.Instance = result.Instance // for its counter
+		result.Err = cmp.Or(result.Err, ap.endRuns(ctx, rows), ap.markUnwritten(ctx, rows))
 	}
 	return result, err
 }
@@ -187,27 +208,27 @@ func recordStatus(ctx context.Context, statuses StatusWriter, stored *unstructur
 // failures returns all errors as warnings, and the first error that is worth a retry. Errors of reading or writing a child are,
 // since others may remove the cause. A failed expression isn't: it only succeeds after something that it reads has changed, which
 // is an event.
-func (w *work) failures(ctx context.Context, plan *engine.Plan) (warnings []string, first error) {
-	warnings, first = w.reportPipeline(ctx, plan)
+func (ap *applier) failures(ctx context.Context, plan *engine.Plan) (warnings []string, first error) {
+	warnings, first = ap.reportPipeline(ctx, plan)
 	for i := range plan.Nodes {
-		if node := &plan.Nodes[i]; node.Err != nil && node.Err != plan.PipelineError && !w.inventory.isBlocked(node) {
+		if node := &plan.Nodes[i]; node.Err != nil && node.Err != plan.PipelineError && !ap.inventory.isBlocked(node) {
 			warnings = append(warnings, node.Err.Error())
-			w.scope.composer.record(w.scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: node.Err.Error()})
+			ap.scope.composer.record(ap.scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: node.Err.Error()})
 			if first == nil && budget.IsBusy(node.Err) {
 				first = node.Err
 			}
 		}
 	}
-	for _, f := range w.report.failedForGood(plan) {
-		reason, awaitsClaim := v1alpha1.ReasonChildFailed, w.scope.awaitsClaim(f.Key.Target, f.Err)
+	for _, f := range ap.report.failedForGood(plan) {
+		reason, awaitsClaim := v1alpha1.ReasonChildFailed, ap.scope.awaitsClaim(f.Key.Target, f.Err)
 		if awaitsClaim {
 			reason = v1alpha1.ReasonClaimNotAccepted
 		}
-		failure := w.scope.composer.tell(ctx, w.scope.request, f, reason)
-		if !w.scope.awaitsOthers(plan, f) { // preflight has warned of that
+		failure := ap.scope.composer.tell(ctx, ap.scope.request, f, reason)
+		if !ap.scope.awaitsOthers(plan, f) { // preflight has warned of that
 			warnings = append(warnings, failure.Error())
 		}
-		if first == nil && (!awaitsClaim || w.scope.isAccepted(f.Key.GroupResource)) { // krop is notified when a claim is accepted
+		if first == nil && (!awaitsClaim || ap.scope.isAccepted(f.Key.GroupResource)) { // krop is notified when a claim is accepted
 			first = failure
 		}
 	}

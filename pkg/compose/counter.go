@@ -84,15 +84,15 @@ func (inv *inventory) counterOfRevision() int64 {
 }
 
 // recordCounter also ends a hold.
-func (w *work) recordCounter(ctx context.Context, counter int64, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
+func (ap *applier) recordCounter(ctx context.Context, counter int64, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
 	composition, err := engine.CompositionOf(stored)
 	if err != nil {
 		return nil, err
 	}
-	w.inventory.counter, composition.Counter, composition.Hold = counter, counter, ""
-	composition.WorkloadChanged = w.inventory.workloadChanged
-	if w.scope.movesRevision() {
-		composition.PendingRevision = w.scope.request.Program.Revision
+	ap.inventory.counter, composition.Counter, composition.Hold = counter, counter, ""
+	composition.WorkloadChanged = ap.inventory.workloadChanged
+	if ap.scope.movesRevision() {
+		composition.PendingRevision = ap.scope.request.Program.Revision
 	}
 	return recordComposition(ctx, statuses, stored, composition)
 }

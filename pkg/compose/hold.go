@@ -130,39 +130,39 @@ func keepsSafeguards(planned, live *unstructured.Unstructured) bool {
 
 // holdOrContinue stores a hold, or else a counter that no child exceeds. If the instance only seems old because another replica has just
 // changed it, both fail with a Conflict.
-func (w *work) holdOrContinue(ctx context.Context, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, *Result, error) {
-	request := w.scope.request
+func (ap *applier) holdOrContinue(ctx context.Context, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, *Result, error) {
+	request := ap.scope.request
 	request.Instance = stored
 	composition, err := engine.CompositionOf(stored)
 	if err != nil {
 		return nil, nil, err
 	}
-	trial, plan := w.trial(ctx, request, false)
-	for key, state := range w.inventory.children { // the trial may have failed before it came to one
+	trial, plan := ap.work.trial(ctx, request, false)
+	for key, state := range ap.inventory.children { // the trial may have failed before it came to one
 		trial.inventory.child(key).live = cmp.Or(trial.inventory.child(key).live, state.live)
 	}
 	held := trial.restore.findHold(ctx, plan)
 	if held == nil {
-		if newest := max(w.inventory.newestCounter(), trial.inventory.newestCounter()); newest > w.inventory.counter || composition.Hold != "" {
-			stored, err = w.recordCounter(ctx, max(w.inventory.counter, newest)+1, stored, statuses)
+		if newest := max(ap.inventory.newestCounter(), trial.inventory.newestCounter()); newest > ap.inventory.counter || composition.Hold != "" {
+			stored, err = ap.recordCounter(ctx, max(ap.inventory.counter, newest)+1, stored, statuses)
 		}
 		return stored, nil, err
 	}
-	result := &Result{Plan: plan, Seen: w.inventory.seen(), Warnings: []string{held.message()}, Again: again(plan)}
+	result := &Result{Plan: plan, Seen: ap.inventory.seen(), Warnings: []string{held.message()}, Again: again(plan)}
 	if failed := trial.report.failedChildren(plan); len(failed) > 0 { // no event comes when a plane is back
-		result.Err = w.scope.composer.report(ctx, request, failed[0])
+		result.Err = ap.scope.composer.report(ctx, request, failed[0])
 	}
 	if result.Instance, err = recordStatus(ctx, statuses, stored, held.status(request, composition)); err != nil {
 		return nil, nil, err
 	}
 	request.Instance = result.Instance // with the hold
-	result.Err = cmp.Or(result.Err, w.scope.composer.followBindings(ctx, request, w.inventory.rows))
+	result.Err = cmp.Or(result.Err, ap.scope.composer.followBindings(ctx, request, ap.inventory.rows))
 	if held.ofOtherWriter {
 		result.Again = cmp.Or(result.Again, otherWriterRecheck)
 	}
 	if composition.Hold == "" {
 		logger(ctx, request).Info("instance is held, since it is older than its children")
-		w.scope.composer.record(request, events.Event{Warning: true, Reason: v1alpha1.ReasonHeld, Message: held.message()})
+		ap.scope.composer.record(request, events.Event{Warning: true, Reason: v1alpha1.ReasonHeld, Message: held.message()})
 	}
 	return result.Instance, result, nil
 }

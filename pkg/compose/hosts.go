@@ -67,17 +67,17 @@ func (w *writer) prepareNamespace(ctx context.Context, child v1alpha1.ObjectKey)
 }
 
 // ensureHostNamespaces records an event for each namespace that can't be set up, and returns the last of these errors.
-func (w *work) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (last error) {
+func (ap *applier) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (last error) {
 	// A pipeline's pass only keeps cached children if it changes nothing. A missing Secret may have gone with its namespace.
 	lacksSecret := slices.ContainsFunc(plan.Connections, func(node engine.NodePlan) bool {
-		return node.Reference != nil && len(w.reader.references[node.Reference.Key()].Objects) == 0
+		return node.Reference != nil && len(ap.reader.references[node.Reference.Key()].Objects) == 0
 	})
-	isResting := w.scope.request.Program.Pipeline != nil && len(w.inventory.cached()) > 0 && !lacksSecret
-	if isResting && w.writer.setup.IsEmpty(w.scope.request.subject()) {
+	isResting := ap.scope.request.Program.Pipeline != nil && len(ap.inventory.cached()) > 0 && !lacksSecret
+	if isResting && ap.writer.setup.IsEmpty(ap.scope.request.subject()) {
 		return nil
 	}
-	for _, failure := range w.writer.setup.Ensure(ctx, w.scope.request.subject(), plan, w.scope.move != nil) {
-		w.scope.composer.record(w.scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: failure.Error()})
+	for _, failure := range ap.writer.setup.Ensure(ctx, ap.scope.request.subject(), plan, ap.scope.move != nil) {
+		ap.scope.composer.record(ap.scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: failure.Error()})
 		last = failure
 	}
 	return last

@@ -14,8 +14,8 @@ import (
 
 // markLeft notes on orphans that other data of their kind is about to be created. An instance from a backup that still uses such an orphan
 // then finds it newer and left, as after a release. Otherwise nothing in its inventory would show the restore.
-func (w *work) markLeft(ctx context.Context, plan *engine.Plan, next []attempt) error {
-	if !slices.ContainsFunc(w.inventory.rows, mayStayAsOrphan) {
+func (ap *applier) markLeft(ctx context.Context, plan *engine.Plan, next []attempt) error {
+	if !slices.ContainsFunc(ap.inventory.rows, mayStayAsOrphan) {
 		return nil
 	}
 	created := sets.New[v1alpha1.ObjectKey]()
@@ -24,14 +24,14 @@ func (w *work) markLeft(ctx context.Context, plan *engine.Plan, next []attempt) 
 			created.Insert(place(a.child.Key))
 		}
 	}
-	replaced := slices.DeleteFunc(named(engine.Rows(plan, w.inventory.rows)), func(row v1alpha1.ComposedResource) bool {
+	replaced := slices.DeleteFunc(named(engine.Rows(plan, ap.inventory.rows)), func(row v1alpha1.ComposedResource) bool {
 		return !mayStayAsOrphan(row) || !created.Has(place(row.Key()))
 	})
-	return w.scope.composer.editAll(ctx, w.scope.request, replaced, func(_ v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
-		if isTerminating(live) || hashOf(live) == "" || deletion.CounterOn(live, w.scope.request.Instance.GetUID()) > w.inventory.counter {
+	return ap.scope.composer.editAll(ctx, ap.scope.request, replaced, func(_ v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+		if isTerminating(live) || hashOf(live) == "" || deletion.CounterOn(live, ap.scope.request.Instance.GetUID()) > ap.inventory.counter {
 			return nil
 		}
-		left := w.scope.request.withCounter(live, nil, w.inventory.counter)
+		left := ap.scope.request.withCounter(live, nil, ap.inventory.counter)
 		unstructured.RemoveNestedField(left.Object, "metadata", "annotations", v1alpha1.AnnotationDesiredHash)
 		return left
 	})

@@ -206,11 +206,11 @@ func (c *Composer) mark(ctx context.Context, request Request, row v1alpha1.Compo
 }
 
 // markUnwritten updates the marks and owners of the children that Apply could not write, for example since they wait for a value.
-func (w *work) markUnwritten(ctx context.Context, inventory []v1alpha1.ComposedResource) error {
-	present := presentBindings{owners: w.scope.owners, areKnown: w.scope.composer.consumers != nil && w.scope.unbound == nil}
+func (ap *applier) markUnwritten(ctx context.Context, inventory []v1alpha1.ComposedResource) error {
+	present := presentBindings{owners: ap.scope.owners, areKnown: ap.scope.composer.consumers != nil && ap.scope.unbound == nil}
 	outdated := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool {
-		live := w.inventory.observed[row.Key()]
-		return live == nil || fate.IsLeaving(row) || w.scope.request.remarkedAndReowned(row, inventory, live, present) == nil
+		live := ap.inventory.observed[row.Key()]
+		return live == nil || fate.IsLeaving(row) || ap.scope.request.remarkedAndReowned(row, inventory, live, present) == nil
 	})
-	return w.scope.composer.markAll(ctx, w.scope.request, outdated, inventory, w.instances)
+	return ap.scope.composer.markAll(ctx, ap.scope.request, outdated, inventory, ap.instances)
 }

@@ -226,26 +226,26 @@ func (c *calls) checkSettling(call *engine.Call, answer *engine.Answer, limit in
 
 // rehearse dry-runs what a pass is about to write, as Preflight has done for a request. Otherwise, children would be written before it is
 // noticed that the output doesn't settle, or that the functions have not seen an existing object. It returns the plan to go on with.
-func (w *work) rehearse(ctx context.Context, plan *engine.Plan) *engine.Plan {
-	if plan.Answer == nil || !plan.CallsFunctions() || w.scope.mode.isWrite || len(w.next(plan)) == 0 {
+func (ap *applier) rehearse(ctx context.Context, plan *engine.Plan) *engine.Plan {
+	if plan.Answer == nil || !plan.CallsFunctions() || ap.scope.mode.isWrite || len(ap.work.next(plan)) == 0 {
 		return plan
 	}
-	trial, _ := w.trial(ctx, w.scope.request, false)
+	trial, _ := ap.work.trial(ctx, ap.scope.request, false)
 	if trial == nil {
 		return plan // the work has read the same inventory
 	}
 	isOutdated := errors.As(trial.planner.calls.stopped, new(unsettledOutput))
 	if isOutdated {
-		w.planner.stop(trial.planner.calls.stopped)
+		ap.planner.stop(trial.planner.calls.stopped)
 	}
 	for key, object := range trial.inventory.seen() {
-		if state := w.inventory.child(key); state.live == nil && state.err == nil {
-			w.inventory.recordRead(reading{key: key, object: object})
+		if state := ap.inventory.child(key); state.live == nil && state.err == nil {
+			ap.inventory.recordRead(reading{key: key, object: object})
 			isOutdated = true
 		}
 	}
 	if isOutdated {
-		return w.planner.plan(ctx)
+		return ap.planner.plan(ctx)
 	}
 	return plan
 }
@@ -299,17 +299,17 @@ func describeResult(result engine.StepResult) string {
 }
 
 // reportPipeline records events about the pipeline of a stored instance. It returns warnings, and an error that is worth a retry.
-func (w *work) reportPipeline(ctx context.Context, plan *engine.Plan) (warnings []string, retry error) {
+func (ap *applier) reportPipeline(ctx context.Context, plan *engine.Plan) (warnings []string, retry error) {
 	if failure := plan.PipelineError; failure != nil {
 		reason, message := v1alpha1.ReasonPipelineFailed, engine.Truncated(failure.Error())
 		if engine.IsUnavailable(failure) || budget.IsBusy(failure) {
 			reason, retry = v1alpha1.ReasonFunctionUnavailable, failure
 		}
-		w.scope.composer.record(w.scope.request, events.Event{Warning: true, Reason: reason, Message: message})
+		ap.scope.composer.record(ap.scope.request, events.Event{Warning: true, Reason: reason, Message: message})
 		return []string{message}, retry
 	}
 	if plan.Answer != nil {
-		w.scope.composer.reportResults(ctx, w.scope.request, plan.Answer.Results)
+		ap.scope.composer.reportResults(ctx, ap.scope.request, plan.Answer.Results)
 	}
 	return pipelineWarnings(plan), nil
 }

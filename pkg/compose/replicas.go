@@ -26,18 +26,18 @@ const cleanupTimeout = 30 * time.Second
 
 // checkCurrent fails with Conflict or NotFound if the attempts would overwrite objects for an outdated instance. It is called after
 // the objects were read. If one changes after that, its resourceVersion stops the write.
-func (w *work) checkCurrent(ctx context.Context, next []attempt, stored *unstructured.Unstructured) error {
-	if w.instances == nil || ctx.Err() != nil || !slices.ContainsFunc(next, attempt.mayUndoNewer) {
+func (ap *applier) checkCurrent(ctx context.Context, next []attempt, stored *unstructured.Unstructured) error {
+	if ap.instances == nil || ctx.Err() != nil || !slices.ContainsFunc(next, attempt.mayUndoNewer) {
 		return nil
 	}
-	current, err := w.instances.Get(ctx, w.scope.request.instanceKey())
+	current, err := ap.instances.Get(ctx, ap.scope.request.instanceKey())
 	if err != nil {
 		return fmt.Errorf("reading the instance: %w", err)
 	}
 	revision := engine.RevisionOf(current)
-	if current.GetUID() != stored.GetUID() || isTerminating(current) || w.scope.request.Program.ChangesPlan(stored, current) || ChangesMarks(stored, current) ||
-		revision != engine.RevisionOf(stored) && revision != w.scope.request.Program.Revision {
-		return apierrors.NewConflict(w.scope.request.Program.Resource(), stored.GetName(), errOutdated)
+	if current.GetUID() != stored.GetUID() || isTerminating(current) || ap.scope.request.Program.ChangesPlan(stored, current) || ChangesMarks(stored, current) ||
+		revision != engine.RevisionOf(stored) && revision != ap.scope.request.Program.Revision {
+		return apierrors.NewConflict(ap.scope.request.Program.Resource(), stored.GetName(), errOutdated)
 	}
 	return nil
 }
@@ -59,26 +59,26 @@ func ChangesMarks(old, updated metav1.Object) bool {
 
 // handOverCreated is called if Apply could not store its result. It puts the children that it has created into the inventory as that is
 // now. If the instance is gone, it deletes them. What it can't do is left to the sweep.
-func (w *work) handOverCreated(ctx context.Context, statuses StatusWriter) {
-	created := slices.DeleteFunc(named(w.inventory.rows), func(row v1alpha1.ComposedResource) bool { return !w.inventory.child(row.Key()).created })
-	if w.instances == nil || len(created) == 0 {
+func (ap *applier) handOverCreated(ctx context.Context, statuses StatusWriter) {
+	created := slices.DeleteFunc(named(ap.inventory.rows), func(row v1alpha1.ComposedResource) bool { return !ap.inventory.child(row.Key()).created })
+	if ap.instances == nil || len(created) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	err := retry.OnError(retry.DefaultRetry, isSuperseded, func() error {
-		current, err := w.instances.Get(ctx, w.scope.request.instanceKey())
+		current, err := ap.instances.Get(ctx, ap.scope.request.instanceKey())
 		switch {
-		case err == nil && current.GetUID() == w.scope.request.Instance.GetUID() && slices.Contains(current.GetFinalizers(), v1alpha1.Finalizer):
+		case err == nil && current.GetUID() == ap.scope.request.Instance.GetUID() && slices.Contains(current.GetFinalizers(), v1alpha1.Finalizer):
 			return addRows(ctx, statuses, current, created)
 		case err == nil, apierrors.IsNotFound(err):
-			return w.removeCreated(ctx, created)
+			return ap.removeCreated(ctx, created)
 		default:
 			return err
 		}
 	})
 	if err != nil {
-		logger(ctx, w.scope.request).Error(err, "children of an outdated write may be left")
+		logger(ctx, ap.scope.request).Error(err, "children of an outdated write may be left")
 	}
 }
 
@@ -108,11 +108,11 @@ func addRows(ctx context.Context, statuses StatusWriter, instance *unstructured.
 	return err
 }
 
-func (w *work) removeCreated(ctx context.Context, created []v1alpha1.ComposedResource) error {
+func (ap *applier) removeCreated(ctx context.Context, created []v1alpha1.ComposedResource) error {
 	for i := range created {
 		created[i].UID = "" // so that the labels count: the other replica may have released the child
 	}
-	r := remover{composer: w.scope.composer, request: w.scope.request, inventory: w.inventory.rows, cause: deletion.CauseSuperseded}
+	r := remover{composer: ap.scope.composer, request: ap.scope.request, inventory: ap.inventory.rows, cause: deletion.CauseSuperseded}
 	_, err := r.inOrder(ctx, created, created, slices.Clone)
 	return err
 }

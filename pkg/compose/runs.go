@@ -44,19 +44,19 @@ func EndRun(ctx context.Context, at plane.Plane, gvr schema.GroupVersionResource
 }
 
 // endRuns lets go of the children of a stored inventory that have nothing more to tell.
-func (w *work) endRuns(ctx context.Context, inventory []v1alpha1.ComposedResource) error {
+func (ap *applier) endRuns(ctx context.Context, inventory []v1alpha1.ComposedResource) error {
 	ended := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool {
-		live := w.inventory.observed[row.Key()]
+		live := ap.inventory.observed[row.Key()]
 		return live == nil || !isHeld(live) || row.RunHash != "" && row.RunResult == "" && !isTerminating(live)
 	})
 	return cmp.Or(composing.InParallel(ctx, ended, func(ctx context.Context, row v1alpha1.ComposedResource) error {
-		at, err := w.scope.plane(ctx, row.Target)
+		at, err := ap.scope.plane(ctx, row.Target)
 		if err == nil {
-			_, err = EndRun(ctx, at, w.scope.request.version(row), w.inventory.observed[row.Key()])
+			_, err = EndRun(ctx, at, ap.scope.request.version(row), ap.inventory.observed[row.Key()])
 		}
 		if err == nil || isSuperseded(err) { // an event follows
 			return nil
 		}
-		return w.scope.composer.report(ctx, w.scope.request, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err})
+		return ap.scope.composer.report(ctx, ap.scope.request, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err})
 	})...)
 }

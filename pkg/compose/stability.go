@@ -15,19 +15,19 @@ import (
 
 // recordRevisionChange stores what must be known after a crash, before children are written for another revision: that revision, the next
 // counter, and that a workload changes. The next pass would find that up to date, and the rollout would not wait for it.
-func (w *work) recordRevisionChange(ctx context.Context, next []attempt, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
-	counter, isFirstChange := w.inventory.counterOfRevision(), !w.inventory.workloadChanged && w.revisionChangesWorkload(next)
-	if counter == w.inventory.counter && !isFirstChange {
+func (ap *applier) recordRevisionChange(ctx context.Context, next []attempt, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
+	counter, isFirstChange := ap.inventory.counterOfRevision(), !ap.inventory.workloadChanged && ap.revisionChangesWorkload(next)
+	if counter == ap.inventory.counter && !isFirstChange {
 		return stored, nil
 	}
-	w.inventory.workloadChanged = w.inventory.workloadChanged || isFirstChange
-	return w.recordCounter(ctx, counter, stored, statuses)
+	ap.inventory.workloadChanged = ap.inventory.workloadChanged || isFirstChange
+	return ap.recordCounter(ctx, counter, stored, statuses)
 }
 
-func (w *work) revisionChangesWorkload(next []attempt) bool {
+func (ap *applier) revisionChangesWorkload(next []attempt) bool {
 	// Children that wait for others get the revision in a later pass.
-	isMoving := w.scope.movesRevision() || !engine.IsReady(w.scope.request.Instance)
-	return isMoving && stability.CanBegin(w.scope.request.Previous) && slices.ContainsFunc(next, attempt.changesWorkload)
+	isMoving := ap.scope.movesRevision() || !engine.IsReady(ap.scope.request.Instance)
+	return isMoving && stability.CanBegin(ap.scope.request.Previous) && slices.ContainsFunc(next, attempt.changesWorkload)
 }
 
 // changesWorkload counts each custom resource as a workload, since its operator may run anything.

@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -29,9 +28,6 @@ type work struct {
 	report    *report
 	planner   *planner
 	restore   *restore
-
-	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
-	instances optional.InstanceReader
 }
 
 // newWork connects the stages of a call.
