@@ -32,7 +32,7 @@
 
 - name: deletion-allow-data-loss
   breaks: 'docs/deletion.md: a revision deletes data only if allow-data-loss names it'
-  file: pkg/compose/causes.go
+  file: pkg/compose/planner_causes.go
   replace: 'program.AllowDataLoss[row.ID] > max(p.scope.revision, 1)'
   with: 'len(program.AllowDataLoss) > 0'
   package: pkg/compose
@@ -40,7 +40,7 @@
 
 - name: deletion-nested-cause
   breaks: 'docs/deletion.md: a nested instance inherits the cause of a change'
-  file: pkg/compose/causes.go
+  file: pkg/compose/request_nested.go
   replace: 'passed == v1alpha1.CauseRevisionChanged || passed'
   with: 'passed'
   package: pkg/compose
@@ -48,7 +48,7 @@
 
 - name: deletion-retained-data
   breaks: 'docs/consumers/protect-data.md: data with the policy Retain is not taken back until somebody allows it'
-  file: pkg/compose/takeback.go
+  file: pkg/compose/ownership_takeback.go
   replace: '!a.isReplaced() && !o.isRetainedByUnbinding(a.foreign)'
   with: '!a.isReplaced()'
   package: pkg/compose
@@ -104,7 +104,7 @@
 
 - name: deletion-orphaned-child-owned-again
   breaks: 'e661a840: a child is never given back to a binding that has orphaned it'
-  file: pkg/compose/bindings.go
+  file: pkg/compose/composer_bindings.go
   replace: 'return c.owners.ConfirmOwners(ctx, request.Program.Export, request.Consumer, wanted)'
   with: 'return nil'
   package: pkg/compose
@@ -112,7 +112,7 @@
 
 - name: deletion-cached-sign-of-data
   breaks: '8238ca38: a child is read live before a write can drop it, since a finalizer makes it count as data'
-  file: pkg/compose/inputs.go
+  file: pkg/compose/work_firstplan.go
   replace: 'later.Insert(node.ID)'
   with: 'later.Insert()'
   package: pkg/compose
@@ -152,7 +152,7 @@
 
 - name: deletion-lost-data
   breaks: 'docs/consumers/protect-data.md: only the value from its message clears the condition DataRecreated'
-  file: pkg/compose/losses.go
+  file: pkg/compose/request_conditions.go
   replace: 'DataLoss] == token'
   with: 'DataLoss] != "" && token != ""'
   package: pkg/compose
@@ -160,7 +160,7 @@
 
 - name: deletion-unknown-earlier-plan
   breaks: "docs/deletion.md: an update deletes only the data that it drops itself"
-  file: pkg/compose/causes.go
+  file: pkg/compose/preflight_causes.go
   replace: "Before: earlier.DemandFor(row)"
   with: "Before: fate.Wanted"
   package: pkg/compose

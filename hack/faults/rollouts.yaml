@@ -8,7 +8,7 @@
 
 - name: rollouts-crash-forgets-workload
   breaks: "docs/reference/rollouts.md: the wait for a changed workload survives a restart"
-  file: pkg/compose/counter.go
+  file: pkg/compose/applier_counter.go
   replace: "composition.WorkloadChanged = ap.inventory.workloadChanged"
   with: "composition.WorkloadChanged = false"
   package: pkg/compose

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -129,15 +130,6 @@ func (c *Composer) noteOutcome(request Request, result *Result, err error) {
 	}
 }
 
-// forgetReplacedUIDs clears the rows whose attempts adopt an object.
-func (o *ownership) forgetReplacedUIDs(next []attempt) {
-	for _, a := range next {
-		if a.foreign != nil && o.adoptable(a) {
-			o.inventory.forgetUID(a.child.Key)
-		}
-	}
-}
-
 // recordIdentities adds all children of the plan to the stored inventory before any of them is written. Even after a crash, the
 // controller can find them.
 func (ap *applier) recordIdentities(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {
@@ -151,15 +143,6 @@ func (ap *applier) recordIdentities(ctx context.Context, plan *engine.Plan, stor
 	}
 	ap.inventory.setInventory(rows)
 	return recorded, nil
-}
-
-func (inv *inventory) hasNew(rows []v1alpha1.ComposedResource) bool {
-	for i := range rows {
-		if rows[i].Name != "" && inv.row(rows[i].Key()) == nil {
-			return true
-		}
-	}
-	return false
 }
 
 // conclude stores what has become of the children.
@@ -233,4 +216,21 @@ func (ap *applier) failures(ctx context.Context, plan *engine.Plan) (warnings []
 		}
 	}
 	return warnings, first
+}
+
+// ensureHostNamespaces records an event for each namespace that can't be set up, and returns the last of these errors.
+func (ap *applier) ensureHostNamespaces(ctx context.Context, plan *engine.Plan) (last error) {
+	// A pipeline's pass only keeps cached children if it changes nothing. A missing Secret may have gone with its namespace.
+	lacksSecret := slices.ContainsFunc(plan.Connections, func(node engine.NodePlan) bool {
+		return node.Reference != nil && len(ap.reader.references[node.Reference.Key()].Objects) == 0
+	})
+	isResting := ap.scope.request.Program.Pipeline != nil && len(ap.inventory.cached()) > 0 && !lacksSecret
+	if isResting && ap.writer.setup.IsEmpty(ap.scope.request.subject()) {
+		return nil
+	}
+	for _, failure := range ap.writer.setup.Ensure(ctx, ap.scope.request.subject(), plan, ap.scope.move != nil) {
+		ap.scope.composer.record(ap.scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonChildFailed, Message: failure.Error()})
+		last = failure
+	}
+	return last
 }

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -259,4 +260,11 @@ func (c *changing) unmarked(object *unstructured.Unstructured) *unstructured.Uns
 		unstructured.RemoveNestedField(out.Object, "metadata", "labels", v1alpha1.LabelComposite)
 	}
 	return out
+}
+
+// getsDetails says whether a program's functions may see connection details.
+func getsDetails(program *engine.Program) bool {
+	return program.Pipeline != nil && program.Pipeline.Composite != nil && slices.ContainsFunc(program.Nodes, func(node engine.Node) bool {
+		return node.Produced && composite.MayHaveDetails(program.Pipeline.Schemas[node.GVK])
+	})
 }

@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -65,52 +64,4 @@ func (s *scope) unaccepted(ctx context.Context) sets.Set[schema.GroupResource] {
 
 func denied(resource schema.GroupResource) error {
 	return plane.Denial{Verb: "create", Resource: resource}
-}
-
-// awaitedDenials finds children that can't be created yet, since a value is missing, and that krop couldn't create later either,
-// since the consumer has not accepted the claim. So the consumer learns of it at once, and not when the value arrives.
-func (p *preflight) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings []rejection.Finding) {
-	var pending []*engine.NodePlan
-	for i := range plan.Nodes {
-		if node := &plan.Nodes[i]; node.Outcome == engine.Pending && !node.External && node.Target == v1alpha1.TargetConsumer {
-			pending = append(pending, node)
-		}
-	}
-	if len(pending) == 0 {
-		return nil
-	}
-	unaccepted := p.scope.unaccepted(ctx)
-	for _, node := range pending {
-		if resource := node.GVR.GroupResource(); unaccepted.Has(resource) {
-			findings = append(findings, rejection.Finding{Node: node, Key: v1alpha1.ObjectKey{Target: node.Target, GroupResource: resource}, Err: denied(resource)})
-		}
-	}
-	return findings
-}
-
-// denyNew finds the new children of a stored instance that can't be created, since the consumer has not accepted the claim for them.
-func (p *planner) denyNew(ctx context.Context, plan *engine.Plan) {
-	if !p.scope.mode.awaitsClaims {
-		return // preflight has done it
-	}
-	unaccepted := p.scope.unaccepted(ctx)
-	for i := range plan.Nodes {
-		for _, child := range plan.Nodes[i].Children {
-			state := p.inventory.child(child.Key)
-			if child.Key.Target == v1alpha1.TargetConsumer && state.row < 0 && state.err == nil && unaccepted.Has(child.Key.GroupResource) {
-				state.err = denied(child.Key.GroupResource)
-			}
-		}
-	}
-}
-
-// withoutDenied removes the names of new children that krop may not create from the inventory. A row with a name means that the
-// child may exist. Then the deletion of the instance would wait for the claim.
-func (inv *inventory) withoutDenied(rows []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
-	for i := range rows {
-		if key := rows[i].Key(); inv.row(key) == nil && inv.scope.awaitsClaim(key.Target, inv.child(key).err) {
-			rows[i].Namespace, rows[i].Name = "", ""
-		}
-	}
-	return slices.CompactFunc(rows, func(a, b v1alpha1.ComposedResource) bool { return a.ID == b.ID && a.Name == "" && b.Name == "" })
 }

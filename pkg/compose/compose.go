@@ -2,12 +2,13 @@
 // stored. Apply creates and updates them afterwards, one level of dependencies after the other. Prune deletes children that the
 // instance no longer needs. Teardown deletes all children of an instance that is being deleted.
 //
-// To follow a pass, read Apply, Preflight and work.plan. They call the packages below internal/composing for subjects with their own state.
+// To follow a pass, read Apply, Preflight and planner.plan. A work has one type for each stage, and docs/architecture.md shows their
+// order. They call the packages below internal/composing for subjects with their own state.
 //
 // The stored inventory lists a child before the child is created, and until the child is known to be gone. So no child is lost. An
 // object belongs to the instance if it has the UID that the inventory records, or if the inventory records no UID yet and the
-// object has the instance's labels. takeback.go says which objects it also takes after a restore. krop neither writes nor deletes
-// others.
+// object has the instance's labels. ownership_takeback.go says which objects it also takes after a restore. krop neither writes nor
+// deletes others.
 //
 // One call may not finish the work: a child may wait for a value that a controller provides, for an object that is still being
 // deleted, or for a plane that can't be reached. The next call continues.
@@ -249,4 +250,49 @@ func (c *Composer) stored() deletion.Stored {
 		return nil
 	}
 	return c.Nested.StoredChild
+}
+
+// origin is the stored version of the instance that a request starts from.
+func (r Request) origin() *unstructured.Unstructured {
+	if r.Before != nil {
+		return r.Before
+	}
+	return r.Instance
+}
+
+func (r Request) hostKey() v1alpha1.HostKey { return r.subject().HostKey() }
+
+// stored is the request for the instance as it was before the update.
+func (r Request) stored() Request {
+	r.Instance, r.Before = r.Before, nil
+	return r
+}
+
+// WouldChangeChildren says of a result of Preflight whether Apply and Prune would create, update or delete a child.
+func (r *Result) WouldChangeChildren() bool {
+	if r.Plan == nil {
+		return false
+	}
+	planned := 0
+	for i := range r.Plan.Nodes {
+		for _, child := range r.Plan.Nodes[i].Children {
+			switch live := r.Seen[child.Key]; {
+			case live == nil && child.Run.CleanedUp:
+			case live != nil && hashOf(live) == hashOf(child.Object):
+				planned++
+			default:
+				return true
+			}
+		}
+	}
+	return planned != len(r.Seen)
+}
+
+// ContestMemory is how long krop remembers a reverted change.
+const ContestMemory = contest.Memory
+
+// RevertPause returns how long to wait after a change of an instance's child before the instance is reconciled. Usually, that is not
+// at all.
+func (c *Composer) RevertPause(instance, child types.UID) time.Duration {
+	return c.contests.Pause(instance, child)
 }

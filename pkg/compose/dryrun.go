@@ -3,7 +3,6 @@ package compose
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -154,18 +153,28 @@ func deniesValue(err error) bool {
 	})
 }
 
-// skippedWarnings is one warning about all children that were not dry-run, if there are any.
-func (p *preflight) skippedWarnings(plan *engine.Plan) []string {
-	var children []string
-	for i := range plan.Nodes {
-		for _, child := range plan.Nodes[i].Children {
-			if why := p.inventory.child(child.Key).skipped; why != nil {
-				children = append(children, fmt.Sprintf("%s: %v", composing.Describe(&plan.Nodes[i], child.Key), why))
-			}
+func (w *writer) check(ctx context.Context, plan *engine.Plan, a attempt) attempt {
+	if a.child.Observed == nil {
+		if a.err = w.scope.request.reserve(a.child.Key); a.err != nil {
+			return a
 		}
 	}
-	if len(children) == 0 {
-		return nil
+	a = w.writeChild(ctx, a)
+	if a.err = skipped(plan, a.node, a.err); errors.Is(a.err, errNamespaceToCome) {
+		a.answer, a.err = w.checkElsewhere(ctx, a)
 	}
-	return []string{"dry run skipped: " + engine.Truncated(strings.Join(children, "; "))}
+	if a.err == nil && a.child.Observed == nil {
+		a.answer = a.withFormerStatus(withoutServerFields(a.answer))
+	}
+	return a
+}
+
+// withoutServerFields removes the fields from a dry run's result that only a real write determines.
+func withoutServerFields(answer *unstructured.Unstructured) *unstructured.Unstructured {
+	out := answer.DeepCopy()
+	for _, field := range []string{"uid", "resourceVersion", "creationTimestamp", "selfLink", "managedFields"} {
+		unstructured.RemoveNestedField(out.Object, "metadata", field)
+	}
+	unstructured.RemoveNestedField(out.Object, "status")
+	return out
 }

@@ -1,78 +1,22 @@
 package compose
 
 import (
-	"cmp"
-	"context"
+	"fmt"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // ownership decides whether the instance may take an object that is in the place of a child. It asks no plane.
 type ownership struct {
 	scope     *scope
 	inventory *inventory
-}
-
-// apply updates an existing child, and leaves its external fields as they are.
-func (w *writer) apply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	options := w.scope.writeOptions()
-	// An apply leaves owners that others have written, as a restore does.
-	if owners := live.GetOwnerReferences(); !w.scope.mode.checksOnly && slices.ContainsFunc(owners, a.isLostOwner) {
-		disowned := live.DeepCopy()
-		disowned.SetOwnerReferences(slices.DeleteFunc(owners, a.isLostOwner))
-		var err error
-		if live, err = at.Update(ctx, a.node.GVR, disowned, options); err != nil {
-			return nil, err
-		}
-	}
-	a.child.Object = w.scope.request.withBorrowedMark(a, live)
-	live, err := w.removeBorrowedMark(ctx, at, a, live)
-	if err != nil {
-		return nil, err
-	}
-	if !w.scope.mode.checksOnly && a.node.Target == v1alpha1.TargetConsumer {
-		if err := w.scope.composer.confirmNewOwners(ctx, w.scope.request, live, a.child.Object); err != nil {
-			return nil, err
-		}
-	}
-	live = cmp.Or(a.node.WithLeftoverKeys(a.child.Object, live, options.FieldManager), live)
-	if engine.IsNested(live) && (!w.scope.mode.checksOnly || !w.scope.mode.isUpdate) { // the cause of an update is known after its dry runs
-		a.child.Object = w.scope.withCause(a)
-	}
-	live, err = w.withInherited(a, live)
-	if err != nil {
-		return nil, err
-	}
-	if w.scope.mode.checksOnly {
-		return w.dryRunApply(ctx, at, a, live)
-	}
-	options.Disown, options.TakeOver = w.scope.takeover.Disowned(a.ownedExternal(live), a.child.Object, live), a.foreign != nil && !engine.Marked(a.foreign)
-	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, nil), live, options)
-}
-
-// isLostOwner says whether an owner is a binding that must not own the child: the child has to outlive it, or it is none of the
-// consumer's present bindings.
-func (a attempt) isLostOwner(owner metav1.OwnerReference) bool {
-	return a.node.Target == v1alpha1.TargetConsumer && engine.IsBinding(owner) &&
-		!slices.ContainsFunc(bindingsOf(a.child.Object), func(wanted metav1.OwnerReference) bool { return wanted.UID == owner.UID })
-}
-
-// dryRunApply can't give up external fields. So that the API server doesn't remove them, it applies their present values.
-func (w *writer) dryRunApply(ctx context.Context, at plane.Plane, a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	live = w.scope.request.withOtherWritersFields(live, a.row)
-	return at.Apply(ctx, a.node.GVR, a.node.WithExternal(a.child.Object, live), live, w.scope.dryRunOptions())
-}
-
-// ownedExternal returns the external fields that krop still owns in the child; nil if there are none.
-func (a attempt) ownedExternal(live *unstructured.Unstructured) *fieldpath.Set {
-	return a.node.OwnedExternal(a.child.Object, live)
 }
 
 // adoptable says whether the instance may adopt an existing object.
@@ -128,4 +72,34 @@ func (o *ownership) isWrittenForOther(object *unstructured.Unstructured) bool {
 	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return v1alpha1.InstanceOfManager(entry.Manager) != "" && entry.Manager != engine.FieldManager(o.scope.request.Instance.GetUID())
 	})
+}
+
+// lacksRequiredConsent says whether the administrator forbids the adoption. To take back a child after a restore is none.
+func (o *ownership) lacksRequiredConsent(a attempt) bool {
+	return o.scope.composer.RequireAdoptionConsent && !engine.Marked(a.foreign) && o.scope.request.borrows(a, a.foreign)
+}
+
+// borrowingWarnings is one warning about the objects that the dry runs have begun to borrow, if there are any.
+func (o *ownership) borrowingWarnings(rows []v1alpha1.ComposedResource) []string {
+	var children []string
+	for _, row := range named(rows) {
+		live := o.inventory.child(row.Key()).live
+		if live != nil && !engine.Marked(live) && fate.IsBorrowed(o.inventory.observed[row.Key()]) {
+			children = append(children, engine.Describe(row))
+		}
+	}
+	if len(children) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("adopted on the shared host without consent: %s. krop neither deletes such an object nor shows its logs "+
+		"until the host's administrator annotates it with %s", engine.Truncated(strings.Join(children, ", ")), o.scope.request.consent())}
+}
+
+// forgetReplacedUIDs clears the rows whose attempts adopt an object.
+func (o *ownership) forgetReplacedUIDs(next []attempt) {
+	for _, a := range next {
+		if a.foreign != nil && o.adoptable(a) {
+			o.inventory.forgetUID(a.child.Key)
+		}
+	}
 }

@@ -3,14 +3,15 @@ package compose
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
+	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/placement"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -100,62 +101,6 @@ func newPreflight(w *work) *preflight {
 	}
 }
 
-// checkAll dry-runs the children, and returns the plan that follows from the results.
-func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
-	for next := w.next(plan); (len(next) > 0 || w.planner.retriesWithStatus(plan)) && !w.planner.stopsAt(plan, w.inventory.isBlocked); next = w.next(plan) {
-		for _, done := range composing.InParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.writer.check(ctx, plan, a) }) {
-			w.recordAttempt(plan, done)
-		}
-		plan = w.planner.plan(ctx)
-	}
-	return plan
-}
-
-// stopsAt says whether this is the last plan, since it exceeds a limit whatever further calls show. They can only affect the nodes
-// that mayChange selects.
-func (p *planner) stopsAt(plan *engine.Plan, mayChange func(*engine.NodePlan) bool) (isOver bool) {
-	if !p.scope.mode.stopsAtLimits {
-		return false
-	}
-	for i := range plan.Nodes {
-		node := &plan.Nodes[i]
-		if mayChange(node) && node.Outcome != engine.Pending {
-			return false // it may take less in the next plan
-		}
-		if node.Outcome == engine.Failed {
-			over, is := errors.AsType[*budget.Over](node.Err)
-			isOver = isOver || is && over.Answer == budget.Invalid
-		}
-	}
-	return isOver
-}
-
-func (w *writer) check(ctx context.Context, plan *engine.Plan, a attempt) attempt {
-	if a.child.Observed == nil {
-		if a.err = w.scope.request.reserve(a.child.Key); a.err != nil {
-			return a
-		}
-	}
-	a = w.writeChild(ctx, a)
-	if a.err = skipped(plan, a.node, a.err); errors.Is(a.err, errNamespaceToCome) {
-		a.answer, a.err = w.checkElsewhere(ctx, a)
-	}
-	if a.err == nil && a.child.Observed == nil {
-		a.answer = a.withFormerStatus(withoutServerFields(a.answer))
-	}
-	return a
-}
-
-// withoutServerFields removes the fields from a dry run's result that only a real write determines.
-func withoutServerFields(answer *unstructured.Unstructured) *unstructured.Unstructured {
-	out := answer.DeepCopy()
-	for _, field := range []string{"uid", "resourceVersion", "creationTimestamp", "selfLink", "managedFields"} {
-		unstructured.RemoveNestedField(out.Object, "metadata", field)
-	}
-	unstructured.RemoveNestedField(out.Object, "status")
-	return out
-}
-
 // findings are all reasons not to store the instance.
 func (p *preflight) findings(plan *engine.Plan) []rejection.Finding {
 	var findings []rejection.Finding
@@ -238,8 +183,86 @@ func (p *preflight) admitted(ctx context.Context, plan *engine.Plan, warnings []
 	return result, nil
 }
 
-// isToBeWritten says whether the row describes the result of a dry run. The request may end before the child is written, and
-// until then the stored instance must not count as ready.
-func (inv *inventory) isToBeWritten(row v1alpha1.ComposedResource) bool {
-	return inv.child(row.Key()).attempts > 0
+// awaitedDenials finds children that can't be created yet, since a value is missing, and that krop couldn't create later either,
+// since the consumer has not accepted the claim. So the consumer learns of it at once, and not when the value arrives.
+func (p *preflight) awaitedDenials(ctx context.Context, plan *engine.Plan) (findings []rejection.Finding) {
+	var pending []*engine.NodePlan
+	for i := range plan.Nodes {
+		if node := &plan.Nodes[i]; node.Outcome == engine.Pending && !node.External && node.Target == v1alpha1.TargetConsumer {
+			pending = append(pending, node)
+		}
+	}
+	if len(pending) == 0 {
+		return nil
+	}
+	unaccepted := p.scope.unaccepted(ctx)
+	for _, node := range pending {
+		if resource := node.GVR.GroupResource(); unaccepted.Has(resource) {
+			findings = append(findings, rejection.Finding{Node: node, Key: v1alpha1.ObjectKey{Target: node.Target, GroupResource: resource}, Err: denied(resource)})
+		}
+	}
+	return findings
+}
+
+// skippedWarnings is one warning about all children that were not dry-run, if there are any.
+func (p *preflight) skippedWarnings(plan *engine.Plan) []string {
+	var children []string
+	for i := range plan.Nodes {
+		for _, child := range plan.Nodes[i].Children {
+			if why := p.inventory.child(child.Key).skipped; why != nil {
+				children = append(children, fmt.Sprintf("%s: %v", composing.Describe(&plan.Nodes[i], child.Key), why))
+			}
+		}
+	}
+	if len(children) == 0 {
+		return nil
+	}
+	return []string{"dry run skipped: " + engine.Truncated(strings.Join(children, "; "))}
+}
+
+// reserveNames reserves the names of a write that has no findings. It returns the findings as they are then.
+func (p *preflight) reserveNames(ctx context.Context, plan *engine.Plan, findings []rejection.Finding) []rejection.Finding {
+	isGuarded := !p.planner.checkedNames.IsEmpty() || slices.ContainsFunc(p.scope.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
+	if !isGuarded || !p.scope.mode.isWrite || p.scope.mode.isPreview || len(findings) > 0 {
+		return findings
+	}
+	p.planner.guardNames(ctx, plan, false)
+	return p.findings(plan)
+}
+
+// onlyReadsTaken says that a finding is no reason to reject an update. The name may come from the status of a child, and then only
+// changes after the update.
+func (p *preflight) onlyReadsTaken(f rejection.Finding) bool {
+	return p.scope.mode.awaitsClaims && f.Node.External && errors.Is(f.Err, reservation.ErrTaken)
+}
+
+// admitHost returns the plan's Host, unless a new instance takes back children on another one.
+func (p *preflight) admitHost(ctx context.Context, plan *engine.Plan) (host string, warnings []string, err error) {
+	if !p.scope.mode.placesInstance || plan.HostError != nil || p.scope.takeover.Record() != nil {
+		return plan.Host, nil, nil
+	}
+	placer := placement.Placer{
+		Hosts: p.scope.composer.Fleet, Planes: p.scope.composer.planes, Neighbours: p.scope.composer.Neighbours,
+		Instance: p.scope.request.subject(), IsFormerChild: p.ownership.isFormerChild,
+	}
+	host, warnings, err = placer.Admit(ctx, plan)
+	switch {
+	case errors.Is(err, placement.ErrUnschedulable):
+		return "", nil, placer.RejectUnschedulable(plan)
+	case err != nil:
+		return "", nil, reject(p.scope.request, []rejection.Finding{hostFinding(err)})
+	default:
+		return host, warnings, nil
+	}
+}
+
+// preflightOn checks a new instance again, on the Host that has its former children.
+func (c *Composer) preflightOn(ctx context.Context, request Request, host string) (*Result, error) {
+	request.host = host
+	result, err := c.Preflight(ctx, request)
+	if err == nil {
+		result.Warnings = append(result.Warnings,
+			fmt.Sprintf("the instance goes to %s, where it takes back the children of an earlier instance of this name", engine.DescribeHost(host)))
+	}
+	return result, err
 }

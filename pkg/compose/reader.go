@@ -1,7 +1,14 @@
 package compose
 
 import (
+	"context"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"go.opendefense.cloud/krop/internal/api/redact"
+	"go.opendefense.cloud/krop/internal/clients/childcache"
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -16,4 +23,38 @@ type reader struct {
 	// secrets knows the Secrets of the last plan. It must not be used in parallel.
 	secrets *redact.Redactor
 	caching caching
+}
+
+// observe reads all children that are known to have been written. For the others, the first write fails with AlreadyExists
+// if they exist. So does that of a child that was to be deleted, if it is wanted again. If since is 0, it does not ask the cache.
+func (rd *reader) observe(ctx context.Context, since childcache.Moment) {
+	var seen []reading
+	var unread []v1alpha1.ComposedResource
+	for _, row := range rd.inventory.rows {
+		isFound := row.ProducedKey != "" && rd.scope.request.Seen[row.Key()] != nil // by a dry run: functions must see it before anything is written
+		if row.Name == "" || row.UID == "" && row.RunResult == "" && !isFound || row.State == v1alpha1.StateOrphaned || row.State == v1alpha1.StateDeleting && !rd.scope.mode.checksOnly {
+			continue
+		}
+		if object := rd.scope.request.Seen[row.Key()]; object != nil {
+			seen = append(seen, reading{key: row.Key(), row: row, object: object, isCached: rd.scope.request.Cached.Has(row.Key())})
+		} else {
+			unread = append(unread, row)
+		}
+	}
+	read := composing.InParallel(ctx, unread, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
+		return rd.readChild(ctx, row, since)
+	})
+	rd.inventory.recordReads(rd.withRenamed(ctx, append(seen, read...)))
+}
+
+func (rd *reader) readChild(ctx context.Context, row v1alpha1.ComposedResource, since childcache.Moment) reading {
+	r, cached := reading{key: row.Key(), gvr: rd.scope.request.version(row), row: row}, &childcache.Read{Since: since, UID: row.UID}
+	if since != 0 && r.gvr == row.GVR() { // the watch of another version may be behind
+		ctx = childcache.WithRead(ctx, cached)
+	}
+	if r = rd.scope.read(ctx, r); r.err != nil && rd.scope.composer.stored().IsGone(ctx, rd.scope.request.instanceKey(), row) { // its API may be withdrawn
+		r.err = apierrors.NewNotFound(r.key.GroupResource, r.key.Name)
+	}
+	r.isCached = cached.Hit && r.err == nil
+	return r
 }

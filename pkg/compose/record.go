@@ -14,6 +14,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/diagnosis"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -141,4 +142,13 @@ func revertedManager(a attempt, live *unstructured.Unstructured, own string) str
 		}
 	}
 	return last
+}
+
+// recordCauses records an event for each new cause.
+func (c *Composer) recordCauses(request Request, diagnoser diagnosis.Diagnoser, rows []v1alpha1.ComposedResource) {
+	for _, row := range rows {
+		if diagnoser.HasNewCause(row) {
+			c.record(request, events.Event{Warning: row.Reason != v1alpha1.ReasonPodWaiting, Reason: row.Reason, Message: row.Message})
+		}
+	}
 }

@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
-	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -32,61 +31,6 @@ func (l lookup) finding() rejection.Finding {
 	return rejection.Finding{Node: l.node, Key: key, Err: l.err}
 }
 
-// plan makes a plan whose children can be written as they are.
-func (p *planner) plan(ctx context.Context) *engine.Plan {
-	plan := p.readAndPlan(ctx)
-	// This comes before the steps that leave causes in the inventory.
-	if !p.reader.confirmDeferred(ctx, plan) {
-		plan = p.readAndPlan(ctx)
-	}
-	// Data and policies come first: owners and marks follow from them.
-	p.scope.request.Program.ReviewData(p.scope.request.Instance, p.inventory.rows, p.inventory.observed)
-	// Any plan may show that a child only leaves with a dependency, which its user has not asked for.
-	p.attributeToDependencies(plan)
-	// A binding may only own the children that their policy lets go with it.
-	p.setOwners(plan)
-	// The marks repeat data and policy on each child, for a sweep that no longer has the instance.
-	p.setMarks(plan)
-	// These two fail new children before they are tried. They keep any error of the steps above.
-	p.protectSetup(plan)
-	p.denyNew(ctx, plan)
-	// This comes last, since the cause of a new revision replaces those that the rows have so far.
-	p.attributeToRevision(plan)
-	return plan
-}
-
-// readAndPlan makes a plan from the observed children. It also reads the objects that the instance only refers to, and plans again, since
-// they may determine further objects to read. It reads each object once. Then it does the same with calls of the pipeline.
-func (p *planner) readAndPlan(ctx context.Context) *engine.Plan {
-	for {
-		input := p.planInput()
-		if p.scope.mode.checksOnly { // a flood of requests would keep the CPU busy for minutes after their clients have left
-			input.Abandoned = func() bool { return ctx.Err() != nil }
-		}
-		plan := p.scope.request.Program.PlanWith(p.scope.request.Instance, p.scope.request.Consumer, input)
-		p.scope.request.host, p.reader.secrets = plan.Host, p.reader.redactorOf(plan)
-		if p.guardNames(ctx, plan, p.scope.mode.checksOnly) {
-			continue
-		}
-		unread, references := p.reader.unread(plan)
-		if len(unread) == 0 {
-			if p.followPipeline(ctx, plan) {
-				continue
-			}
-			return plan
-		}
-		if p.stopsAt(plan, hasDependencies) {
-			return plan
-		}
-		if p.scope.request.Reads != nil {
-			p.scope.request.Reads(references)
-		}
-		for _, done := range composing.InParallel(ctx, unread, p.reader.readReference) {
-			p.reader.recordReference(ctx, done)
-		}
-	}
-}
-
 func (rd *reader) recordReference(ctx context.Context, done lookup) {
 	key, read := done.node.Reference.Key(), engine.ReadResult{Objects: done.objects}
 	if done.err != nil {
@@ -100,8 +44,6 @@ func (rd *reader) recordReference(ctx context.Context, done lookup) {
 		delete(rd.caching.references, key)
 	}
 }
-
-func hasDependencies(node *engine.NodePlan) bool { return len(node.DependsOn) > 0 }
 
 // readingNodes are all nodes of a plan that have a reference.
 func readingNodes(plan *engine.Plan) (reading []*engine.NodePlan) {

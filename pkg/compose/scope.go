@@ -1,10 +1,23 @@
 package compose
 
 import (
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"context"
+	"errors"
+	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/composing/handover"
+	"go.opendefense.cloud/krop/internal/composing/rejection"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // scope is what one call is about: the request, and the facts that all stages share. It knows no child.
@@ -21,4 +34,119 @@ type scope struct {
 	owners   []metav1.OwnerReference
 	unbound  error
 	takeover handover.Takeover
+}
+
+func (s *scope) plane(ctx context.Context, target v1alpha1.Target) (plane.Plane, error) {
+	return s.composer.plane(ctx, s.request, target)
+}
+
+func (s *scope) writeOptions() plane.WriteOptions {
+	return plane.WriteOptions{FieldManager: engine.FieldManager(s.request.Instance.GetUID()), DryRun: s.mode.checksOnly}
+}
+
+// createOptions has the API server check the fields of a produced object. Those of a template were checked when it was compiled.
+func (s *scope) createOptions(node *engine.Node) plane.WriteOptions {
+	options := s.writeOptions()
+	options.Strict = node.Produced
+	return options
+}
+
+func (s *scope) dryRunOptions() plane.WriteOptions {
+	options := s.writeOptions()
+	options.DryRun = true
+	return options
+}
+
+func (s *scope) read(ctx context.Context, r reading) reading {
+	at, err := s.plane(ctx, r.key.Target)
+	if err != nil {
+		r.err = err
+		return r
+	}
+	r.object, r.err = at.Get(ctx, plane.Object{GVR: r.gvr, Namespace: r.key.Namespace, Name: r.key.Name})
+	return r
+}
+
+// movesRevision says whether the instance gets another revision. One that names none has the first.
+func (s *scope) movesRevision() bool {
+	to := s.request.Program.Revision
+	return to != s.revision && to != max(s.revision, 1)
+}
+
+// withCause is the update of a nested instance with the annotation that says why it is made.
+func (s *scope) withCause(a attempt) *unstructured.Unstructured {
+	cause := v1alpha1.CauseReferenceChanged
+	hasOtherRevision := s.mode.isUpdate && engine.RevisionOf(s.request.Before) != s.request.Program.Revision
+	if s.movesRevision() || hasOtherRevision || s.request.causeOfUpdate() == v1alpha1.CauseRevisionChanged {
+		cause = v1alpha1.CauseRevisionChanged
+	}
+	update := a.child.Object.DeepCopy()
+	v1alpha1.Annotate(update, v1alpha1.AnnotationCause, string(fate.CauseOfWrite(a.row, a.hash(), cause)))
+	return update
+}
+
+func (s *scope) bindingUIDs() (uids []string) {
+	for _, owner := range s.owners {
+		uids = append(uids, string(owner.UID))
+	}
+	return uids
+}
+
+// ownersFor returns the bindings that are to own a child in place of the present ones.
+func (s *scope) ownersFor(row v1alpha1.ComposedResource, present []metav1.OwnerReference) []metav1.OwnerReference {
+	switch {
+	case row.Occupied, s.request.outlivesBinding(row.DeletionPolicy):
+		return nil
+	case s.composer.consumers == nil, s.unbound != nil:
+		return present
+	default:
+		return s.owners
+	}
+}
+
+// readerOf is the request with whose claims a node reads. The Secret of a nested instance is read through that one's export, which has
+// the same provider. So the parent needs no claim on all of the consumer's Secrets.
+func (s *scope) readerOf(node *engine.NodePlan) Request {
+	request := s.request
+	if node.Origin.Name != "" && node.GVR.GroupResource() == corev1.Resource("secrets") {
+		request.Program = &engine.Program{Export: node.Origin}
+	}
+	return request
+}
+
+func (s *scope) awaitsOthers(plan *engine.Plan, f rejection.Finding) bool {
+	return v1alpha1.WaitsForOthers(s.request.Instance) && dependsOnOthers(plan, f)
+}
+
+// dependsOnOthers says whether a finding may end by a change of another object, with instance and blueprint as they are.
+func dependsOnOthers(plan *engine.Plan, f rejection.Finding) bool {
+	var expression *engine.ExpressionError
+	var exists *rejection.ExistsError
+	var over *budget.Over
+	var answer apierrors.APIStatus
+	switch _, denied := plane.DeniedBy(f.Err); {
+	case errors.As(f.Err, &over):
+		return false
+	case errors.As(f.Err, &expression):
+		return plan.FailsByReference(expression)
+	case f.Node == nil:
+		return false
+	case denied:
+		return f.Key.Target == v1alpha1.TargetConsumer // the binding has to accept a claim
+	case errors.As(f.Err, &exists), errors.Is(f.Err, reservation.ErrTaken), lacksNamespace(f.Err), apierrors.HasStatusCause(f.Err, corev1.NamespaceTerminatingCause):
+		return true
+	case errors.As(f.Err, &answer):
+		return isRejectedForOthers(plan, f.Node.ID, answer.Status())
+	default:
+		return false
+	}
+}
+
+// isRejectedForOthers is true for a quota, a nested instance that could wait itself, and invalid values that all come from references.
+func isRejectedForOthers(plan *engine.Plan, node v1alpha1.NodeID, said metav1.Status) bool {
+	if reason := rejection.ReasonOfAnswer(said); reason == v1alpha1.ReasonQuotaExceeded || reason == v1alpha1.ReasonNestedBlocked {
+		return true
+	}
+	fields := rejection.FieldCauses(said)
+	return len(fields) > 0 && !slices.ContainsFunc(fields, func(cause metav1.StatusCause) bool { return !plan.IsFromReference(node, cause.Field) })
 }

@@ -3,13 +3,16 @@ package compose
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
+	"go.opendefense.cloud/krop/internal/composing/placement"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -52,30 +55,6 @@ func newWork(s *scope, stored v1alpha1.Composition) *work {
 	return w
 }
 
-// childState is what is known about one child.
-type childState struct {
-	// row is its index in the inventory; -1 if it isn't listed.
-	row int
-	// live is the object that was last read under the child's name; nil if there was none. In a dry run, observed has the dry run's
-	// result instead.
-	live *unstructured.Unstructured
-	// foreign is the same as live if the object doesn't belong to the instance; otherwise nil.
-	foreign *unstructured.Unstructured
-	// settled is the hash of the desired object for which the child needs no further write or dry run.
-	settled  string
-	attempts int
-	// created says that this call has created the child, or got no answer when it tried.
-	created bool
-	// replaces says that a dry run has found that the child would be deleted and created again.
-	replaces bool
-	// err is why the child could not be read or written. skipped is why its dry run was skipped.
-	err, skipped error
-	// rejected is the hash of the produced object whose write has failed. The next answer may have a better one.
-	rejected string
-	// upToDate is the last comparison that has found nothing to write.
-	upToDate comparedObjects
-}
-
 // begin finds what all plans of a call rest on: the inventory, the owners of children, a handover and the Host.
 func (c *Composer) begin(ctx context.Context, request Request, mode mode) (*work, error) {
 	composition, err := engine.CompositionOf(request.Instance)
@@ -101,101 +80,6 @@ func (c *Composer) begin(ctx context.Context, request Request, mode mode) (*work
 	}
 	return w, nil
 }
-
-func (inv *inventory) setInventory(rows []v1alpha1.ComposedResource) {
-	inv.rows, inv.unstored = rows, false
-	for _, state := range inv.children {
-		state.row = -1
-	}
-	for i := range rows {
-		if rows[i].Name != "" {
-			inv.child(rows[i].Key()).row = i
-		}
-	}
-}
-
-// child is the state of a child. It must not be called in parallel.
-func (inv *inventory) child(key v1alpha1.ObjectKey) *childState {
-	state := inv.children[key]
-	if state == nil {
-		state = &childState{row: -1}
-		inv.children[key] = state
-	}
-	return state
-}
-
-// row is the child's row of the inventory; nil if it isn't listed.
-func (inv *inventory) row(key v1alpha1.ObjectKey) *v1alpha1.ComposedResource {
-	if i := inv.child(key).row; i >= 0 {
-		return &inv.rows[i]
-	}
-	return nil
-}
-
-func (s *scope) plane(ctx context.Context, target v1alpha1.Target) (plane.Plane, error) {
-	return s.composer.plane(ctx, s.request, target)
-}
-
-func (s *scope) writeOptions() plane.WriteOptions {
-	return plane.WriteOptions{FieldManager: engine.FieldManager(s.request.Instance.GetUID()), DryRun: s.mode.checksOnly}
-}
-
-// createOptions has the API server check the fields of a produced object. Those of a template were checked when it was compiled.
-func (s *scope) createOptions(node *engine.Node) plane.WriteOptions {
-	options := s.writeOptions()
-	options.Strict = node.Produced
-	return options
-}
-
-func (s *scope) dryRunOptions() plane.WriteOptions {
-	options := s.writeOptions()
-	options.DryRun = true
-	return options
-}
-
-// seen are the instance's children as they were last read or written.
-func (inv *inventory) seen() map[v1alpha1.ObjectKey]*unstructured.Unstructured {
-	seen := make(map[v1alpha1.ObjectKey]*unstructured.Unstructured, len(inv.children))
-	for key, state := range inv.children {
-		if state.live != nil && state.foreign == nil {
-			seen[key] = state.live
-		}
-	}
-	return seen
-}
-
-// forgetUID removes the UID from a child's row, so that another object can take its place.
-func (inv *inventory) forgetUID(key v1alpha1.ObjectKey) {
-	if row := inv.row(key); row != nil && row.UID != "" {
-		row.UID, inv.unstored = "", true
-	}
-}
-
-// attempt is one attempt to write a child, or to dry-run that.
-type attempt struct {
-	node  *engine.NodePlan
-	child engine.Child
-	// foreign is an object of the child's name that isn't the instance's.
-	foreign *unstructured.Unstructured
-	// row is what the inventory has for the child, if anything.
-	row    v1alpha1.ComposedResource
-	answer *unstructured.Unstructured
-	// found is the existing object, if the attempt failed because it was not the expected one. Then the child is tried again.
-	found *reading
-	// replaces says that the child is deleted to be created again, or would be.
-	replaces bool
-	err      error
-}
-
-func (inv *inventory) attemptOf(node *engine.NodePlan, child engine.Child) attempt {
-	a := attempt{node: node, child: child, foreign: inv.child(child.Key).foreign}
-	if row := inv.row(child.Key); row != nil {
-		a.row = *row
-	}
-	return a
-}
-
-func (a attempt) hash() string { return hashOf(a.child.Object) }
 
 // next returns the children that are not up to date and can be written now, since all dependencies of their nodes are settled. It
 // also updates unsettled.
@@ -228,89 +112,12 @@ func (w *work) next(plan *engine.Plan) []attempt {
 	return w.nestedFirst(next)
 }
 
-// isBlocked says whether the node depends on an unsettled one.
-func (inv *inventory) isBlocked(node *engine.NodePlan) bool {
-	_, blocked := inv.unsettledDependency(node)
-	return blocked
-}
-
-func (inv *inventory) unsettledDependency(node *engine.NodePlan) (v1alpha1.NodeID, bool) {
-	for _, dependency := range node.DependsOn {
-		if inv.unsettled[dependency] {
-			return dependency, true
-		}
-	}
-	return "", false
-}
-
-// isSettled says whether there is nothing to be done about a child now.
-func (w *writer) isSettled(s *childState, next attempt) bool {
-	if s.attempts >= maxAttempts || s.settled != "" && s.settled == next.hash() {
-		return true
-	}
-	live := next.child.Observed
-	return live != nil && (isTerminating(live) || next.child.Run.CleanedUp || w.isStillUpToDate(s, next))
-}
-
-// losesOwner says whether to remove the owner references of a child: a binding owns the child, but the child must outlive the
-// binding.
-func (a attempt) losesOwner() bool {
-	return a.node.Target == v1alpha1.TargetConsumer && len(bindingsOf(a.child.Object)) == 0 && len(bindingsOf(a.child.Observed)) > 0
-}
-
 func bindingsOf(object *unstructured.Unstructured) []metav1.OwnerReference {
 	return slices.DeleteFunc(object.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return !engine.IsBinding(owner) })
 }
 
 // isTerminating says whether an object is being deleted. Once it is gone, another one is created.
 func isTerminating(live *unstructured.Unstructured) bool { return live.GetDeletionTimestamp() != nil }
-
-// writeChild creates or updates one child. In a dry run, the API server only checks the write.
-func (w *writer) writeChild(ctx context.Context, a attempt) attempt {
-	ctx, end := childSpan(ctx, a.node.ID, a.child.Key)
-	defer end()
-	at, err := w.scope.plane(ctx, a.child.Key.Target)
-	if err != nil {
-		a.err = err
-		return a
-	}
-	live := a.child.Observed
-	if live == nil && a.foreign != nil {
-		if !w.ownership.adoptable(a) {
-			a.err = w.ownership.inTheWay(a)
-			return a
-		}
-		live = a.foreign
-	}
-	planned := a
-	a.child.Object = w.scope.request.withCounter(engine.WithData(a.withCreation(live)), live, w.inventory.counter)
-	switch a.child.Object = a.withRunFinalizer(live); {
-	case live == nil:
-		if a = w.withMovedValues(ctx, a); a.err != nil {
-			return a
-		}
-		a.answer, a.err = w.create(ctx, at, a)
-	case a.needsReplacement(live):
-	case w.isOnlyNormalized(ctx, at, a):
-		a.answer = live
-	default:
-		a = w.withGenerated(a, live)
-		a.answer, a.err = w.apply(ctx, at, a, live)
-	}
-	if a.replaces = a.needsReplacement(live); a.replaces {
-		a.answer, a.err = w.replace(ctx, at, a, live)
-	}
-	a.err = rejection.ExplainQuantities(a.child.Object, rejection.Concise(a.err, a.node.UpdatePolicy))
-	if errors.Is(a.err, errReplaced) || apierrors.IsAlreadyExists(a.err) || apierrors.IsConflict(a.err) || live != nil && plane.IsGone(a.err) {
-		now := w.scope.read(ctx, reading{key: a.child.Key, gvr: a.node.GVR})
-		a.found = &now
-	}
-	if a.err == nil && !w.scope.mode.checksOnly {
-		w.noteNormalized(planned, a.answer)
-		w.scope.composer.wrote(ctx, w.scope.request, a, live)
-	}
-	return a
-}
 
 // recordAttempt stores the result of an attempt, and decides whether the child is tried again.
 func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
@@ -352,28 +159,66 @@ func (w *work) recordAttempt(plan *engine.Plan, a attempt) {
 	}
 }
 
-// setOwners makes the consumer's bindings the owners of the children in the consumer's workspace, except for children that must
-// outlive these. If the bindings can't be determined, existing children keep their owners, and none is created or loses its
-// safeguard: without an owner, kcp would not delete them together with the binding.
-func (p *planner) setOwners(plan *engine.Plan) {
-	if p.scope.composer.consumers == nil {
-		return
-	}
-	for i := range plan.Nodes {
-		node := &plan.Nodes[i]
-		if node.Target != v1alpha1.TargetConsumer || p.scope.request.outlivesBinding(node.DeletionPolicy) {
-			continue
+func hashOf(object *unstructured.Unstructured) string {
+	return composing.DesiredHash(object)
+}
+
+// checkAll dry-runs the children, and returns the plan that follows from the results.
+func (w *work) checkAll(ctx context.Context, plan *engine.Plan) *engine.Plan {
+	for next := w.next(plan); (len(next) > 0 || w.planner.retriesWithStatus(plan)) && !w.planner.stopsAt(plan, w.inventory.isBlocked); next = w.next(plan) {
+		for _, done := range composing.InParallel(ctx, next, func(ctx context.Context, a attempt) attempt { return w.writer.check(ctx, plan, a) }) {
+			w.recordAttempt(plan, done)
 		}
-		for _, child := range node.Children {
-			switch row := p.inventory.row(child.Key); {
-			case row != nil && row.Occupied:
-			case p.scope.unbound == nil:
-				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), p.scope.owners...))
-			case child.Observed == nil, isKeptWithoutOwner(child.Observed):
-				p.inventory.child(child.Key).err = p.scope.unbound
-			default:
-				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), bindingsOf(child.Observed)...))
-			}
-		}
+		plan = w.planner.plan(ctx)
 	}
+	return plan
+}
+
+// trial dry-runs a request in a work of its own, from the objects that this one has read. It reserves no names. If fresh is set, it uses no
+// cached answer of a function. Both results are nil if the inventory can't be read.
+func (w *work) trial(ctx context.Context, request Request, fresh bool) (*work, *engine.Plan) {
+	request.Seen, request.Cached, request.Names = w.inventory.seen(), nil, nil
+	for key := range w.inventory.cached() { // trials decide about holds and data
+		delete(request.Seen, key)
+	}
+	trial, err := w.scope.composer.begin(ctx, request, modeOf(request, forTrial))
+	if err != nil {
+		return nil, nil
+	}
+	trial.planner.calls.compares = fresh
+	maps.Copy(trial.reader.references, w.reader.references)
+	for key := range w.reader.caching.references {
+		delete(trial.reader.references, key)
+	}
+	trial.reader.observe(ctx, 0)
+	return trial, trial.checkAll(ctx, trial.planner.plan(ctx))
+}
+
+// planBefore plans the stored instance with the objects that the work has read. It dry-runs what krop would write anyway, since other
+// children may depend on that. It returns nil if the stored inventory can't be read.
+func (w *work) planBefore(ctx context.Context) *engine.Plan {
+	_, plan := w.trial(ctx, w.scope.request.stored(), true)
+	return plan
+}
+
+// schedule chooses the Host of an instance whose blueprint has no expression for it. If all are unschedulable, the plan has the first.
+func (w *work) schedule(ctx context.Context) error {
+	program := w.scope.request.Program
+	if program.SelectsHost || len(program.Hosts) < 2 || !placement.NeedsHost(w.scope.request.subject()) {
+		return nil
+	}
+	if record := w.scope.takeover.Record(); record != nil && slices.Contains(program.Hosts, record.Host) {
+		w.scope.request.host = record.Host
+		return nil
+	}
+	host, err := placement.FirstSchedulable(ctx, w.scope.composer.Fleet, program)
+	if err != nil {
+		return reject(w.scope.request, []rejection.Finding{hostFinding(err)})
+	}
+	w.scope.request.host = host
+	return nil
+}
+
+func hostFinding(err error) rejection.Finding {
+	return rejection.Finding{Key: v1alpha1.ObjectKey{Target: v1alpha1.TargetHost}, Err: err}
 }

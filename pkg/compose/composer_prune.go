@@ -1,0 +1,124 @@
+package compose
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/api/optional"
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// Prune deletes the children that are in the inventory of a stored instance and no longer in its plan. Those whose data nobody has
+// asked to delete stay as orphans. The plan must be made from this version of the instance, such as the plan of Apply.
+//
+// Prune stores the inventory before it deletes anything. If somebody has changed the instance meanwhile, that fails with a
+// Conflict, and nothing is deleted.
+func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan, statuses StatusWriter) (*Result, error) {
+	composition, err := engine.CompositionOf(request.Instance)
+	if err != nil {
+		return nil, err
+	}
+	if len(engine.Stale(plan, composition.Resources)) == 0 || composition.Hold != "" {
+		return &Result{Instance: request.Instance.DeepCopy(), Plan: plan}, nil
+	}
+	ctx = Enter(ctx, PhaseDelete)
+	request.Program.ReviewData(request.Instance, composition.Resources, nil)
+	fate.NoteReleases(composition.Resources, engine.Stale(plan, composition.Resources))
+	stale := engine.Stale(plan, composition.Resources)
+	for i := range stale {
+		stale[i] = dropped(plan, stale[i])
+		fate.YieldToParent(&stale[i], request.Instance)
+	}
+	r, err := c.removerOf(ctx, request, stale, composition.Resources, deletion.Facts{})
+	if err != nil {
+		return nil, err
+	}
+	going, staying := r.split(stale)
+	composition.Resources = replaced(composition.Resources, slices.Concat(going, staying))
+	stored, err := recordComposition(ctx, statuses, request.Instance, composition)
+	if err != nil {
+		return nil, err
+	}
+	inventory := r.keep(ctx, composition.Resources, staying, optional.Or[optional.InstanceReader](statuses, nil))
+	left, failure := r.inOrder(ctx, inventory, going, request.Program.Removable)
+	// In the plan's order; a node without children gets a row that says why. A row that is left may say more than the plan knows.
+	composition.Resources = keepMessages(replaced(engine.Rows(plan, left), left), composition.Resources)
+	recorded, err := recordStatus(ctx, statuses, stored, c.evaluated(request, plan, composition))
+	if err != nil {
+		return nil, err
+	}
+	result := &Result{Instance: recorded, Plan: plan, Left: r.spared, Err: failure}
+	if failure != nil {
+		result.Warnings = []string{failure.Error()}
+	}
+	return result, nil
+}
+
+// Expire deletes those of the given children of an orphaned instance that the rule doesn't keep. facts are those of the instance.
+func (c *Composer) Expire(ctx context.Context, request Request, children []v1alpha1.ComposedResource, facts deletion.Facts, statuses StatusWriter) (*Result, error) {
+	composition, err := engine.CompositionOf(request.Instance)
+	if err != nil {
+		return nil, err
+	}
+	r, err := c.removerOf(ctx, request, children, composition.Resources, facts)
+	if err != nil {
+		return nil, err
+	}
+	going, _ := r.split(children)
+	for i := range going {
+		fate.EndCause(&going[i]) // it ends with the absence
+	}
+	composition.Resources = replaced(composition.Resources, going)
+	stored, err := recordComposition(ctx, statuses, request.Instance, composition)
+	if err != nil {
+		return nil, err
+	}
+	left, failure := r.inOrder(Enter(ctx, PhaseDelete), composition.Resources, going, engine.TeardownWave)
+	composition.Resources = keepMessages(left, composition.Resources)
+	recorded, err := recordComposition(ctx, statuses, stored, composition)
+	return &Result{Instance: recorded, Err: failure}, err
+}
+
+// removerOf gathers the facts about some children of an inventory. shared are those that hold for all of them.
+func (c *Composer) removerOf(ctx context.Context, request Request, children, inventory []v1alpha1.ComposedResource, shared deletion.Facts) (remover, error) {
+	known := make(map[v1alpha1.ObjectKey]deletion.Facts, len(children))
+	for _, row := range children {
+		facts, err := c.stored().OfRow(ctx, request.instanceKey(), row, shared)
+		if err != nil {
+			return remover{}, fmt.Errorf("reading nested instance %s: %w", row.Name, err)
+		}
+		known[row.Key()] = facts
+	}
+	err := c.noteContents(ctx, request, inventory, known)
+	return remover{composer: c, request: request, inventory: inventory, known: known}, err
+}
+
+// replaced is the inventory with newer versions of some rows.
+func replaced(inventory, newer []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
+	known, out := byChild(newer), slices.Clone(inventory)
+	for i := range out {
+		if row, is := known[childOf(out[i])]; is {
+			out[i] = row
+		}
+	}
+	return out
+}
+
+// recordComposition stores an inventory. It fails with a Conflict if the instance has changed, even if the inventory is the same.
+func recordComposition(ctx context.Context, statuses StatusWriter, stored *unstructured.Unstructured, composition v1alpha1.Composition) (*unstructured.Unstructured, error) {
+	next := stored.DeepCopy()
+	if err := engine.SetComposition(next, composition); err != nil {
+		return nil, err
+	}
+	recorded, err := statuses.Record(ctx, stored, next)
+	if err != nil {
+		return nil, fmt.Errorf("recording the inventory: %w", err)
+	}
+	return recorded, nil
+}

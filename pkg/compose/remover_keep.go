@@ -1,0 +1,127 @@
+package compose
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"go.opendefense.cloud/krop/internal/api/optional"
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
+	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// split gives rows the states that the rule has for them.
+func (r remover) split(rows []v1alpha1.ComposedResource) (going, staying []v1alpha1.ComposedResource) {
+	for _, row := range rows {
+		if row = decided(row, r.facts(row, nil)); row.State == v1alpha1.StateOrphaned {
+			staying = append(staying, row)
+		} else {
+			going = append(going, row)
+		}
+	}
+	return going, staying
+}
+
+// keep returns the inventory without the orphans that are gone, and updates the marks and owners of the others. An orphan that can't be
+// reached is no failure of the instance.
+func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.ComposedResource, instances optional.InstanceReader) []v1alpha1.ComposedResource {
+	var existing []v1alpha1.ComposedResource
+	var gone []removal
+	present, _ := r.composer.bindingsFor(ctx, r.request, orphans)
+	for _, checked := range composing.InParallel(ctx, orphans, func(ctx context.Context, row v1alpha1.ComposedResource) removal {
+		found, err := r.find(ctx, row)
+		if found.live != nil {
+			if row.UID = found.live.GetUID(); r.request.remarkedAndReowned(row, inventory, found.live, present) != nil {
+				_ = r.composer.markAll(ctx, r.request, []v1alpha1.ComposedResource{row}, inventory, instances) // the next pass tries again
+			}
+		}
+		return removal{row: row, gone: found.live == nil && err == nil}
+	}) {
+		if checked.gone {
+			gone = append(gone, checked)
+		} else {
+			existing = append(existing, checked.row)
+		}
+	}
+	return replaced(without(inventory, gone), existing)
+}
+
+// dropped is the row of a child that the plan no longer has, with its cause.
+func dropped(plan *engine.Plan, row v1alpha1.ComposedResource) v1alpha1.ComposedResource {
+	fate.Drop(&row, plan.Node(v1alpha1.NodeID(row.ID)) != nil)
+	return row
+}
+
+// decided is the row of a child that the plan has dropped, in the state that the rule gives it.
+func decided(row v1alpha1.ComposedResource, facts deletion.Facts) v1alpha1.ComposedResource {
+	switch {
+	case !deletion.Decide(facts).Removes():
+		row.State, row.WaitingFor = v1alpha1.StateOrphaned, ""
+		composing.Explanation{Message: "is no longer part of the instance, and is kept since nobody has asked to delete its data"}.PutInto(&row)
+	case row.State != v1alpha1.StateDeleting:
+		row.State, row.WaitingFor = v1alpha1.StateDeleting, ""
+		composing.Explanation{Reason: v1alpha1.ReasonDeleting}.PutInto(&row)
+	}
+	return row
+}
+
+// holdAtTeardown finds the hold of an instance that is deleted before a pass has seen its children. It is empty if there is none.
+func (r remover) holdAtTeardown(ctx context.Context, rows []v1alpha1.ComposedResource) string {
+	if !slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.HoldsData != v1alpha1.DataNone }) {
+		return ""
+	}
+	newest := slices.Max(composing.InParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) int64 {
+		if r.request.Version != nil && r.request.Version(row.UID) != "" {
+			return 0
+		}
+		if found, _ := r.find(ctx, row); found.live != nil && !isReleased(found.live) { // remove reads it again, and reports an error
+			return deletion.CounterOn(found.live, r.request.Instance.GetUID())
+		}
+		return 0
+	}))
+	if newest <= deletion.CounterOf(r.request.Instance) {
+		return ""
+	}
+	return r.request.holdToken(newest)
+}
+
+// considerNeighbours is the last step before a child is deleted. It releases a container that others need, and says so. A nested instance may
+// have released a child in it a moment ago.
+func (r remover) considerNeighbours(ctx context.Context, row v1alpha1.ComposedResource, found located) (stays bool, err error) {
+	neighbours, child := r.composer.Neighbours, r.request.childAt(row.Key())
+	if !engine.IsContainer(row.Key()) {
+		return false, neighbours.RecordClaims(ctx, child, found.live)
+	}
+	if stays, err = neighbours.IsOccupied(ctx, child); !stays || err != nil {
+		return false, err
+	}
+	return true, r.release(ctx, row, found)
+}
+
+// mayBeManaged says whether deleting the row's child may delete an external object of another consumer. The program may lack its node.
+func (r remover) mayBeManaged(row v1alpha1.ComposedResource) bool {
+	resource := row.Key().GroupResource
+	if row.Target == v1alpha1.TargetConsumer || row.Nested || !engine.IsCustom(resource.Group) {
+		return false
+	}
+	node := r.request.Program.NodeOf(row.ID, resource)
+	return node == nil || node.Managed
+}
+
+// spareExternal keeps an external object for the other consumers that have it. It updates the preconditions if it changes the child.
+func (r remover) spareExternal(ctx context.Context, row v1alpha1.ComposedResource, found located, only *metav1.Preconditions) error {
+	if !r.mayBeManaged(row) {
+		return nil
+	}
+	spared, err := cmp.Or(r.holders, &nameguard.Holders{}).On(row.Target).Spare(ctx, found.at, found.child, found.live)
+	if err == nil && only.ResourceVersion != nil {
+		only.ResourceVersion = new(spared.GetResourceVersion())
+	}
+	return err
+}

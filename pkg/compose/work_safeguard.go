@@ -1,0 +1,49 @@
+package compose
+
+import (
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/deletion/fate"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// safeguarded is nil if nothing changes.
+func (w *work) safeguarded(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+	if isTerminating(live) || !engine.Marked(live) {
+		return nil
+	}
+	out := live.DeepCopy()
+	out.SetAnnotations(saferMarks(live.GetAnnotations(), w.scope.request.marksOf(row, w.inventory.rows)))
+	if present := bindingsOf(live); row.Target == v1alpha1.TargetConsumer && len(present) > 0 {
+		if wanted := w.scope.ownersFor(row, present); !equality.Semantic.DeepEqual(present, wanted) {
+			out.SetOwnerReferences(append(slices.DeleteFunc(live.GetOwnerReferences(), engine.IsBinding), wanted...))
+		}
+	}
+	if equality.Semantic.DeepEqual(out.Object["metadata"], live.Object["metadata"]) {
+		return nil
+	}
+	if !fate.InRow(row).MayHaveOwner() {
+		disownBySiblings(out, w.inventory.rows)
+	}
+	return out
+}
+
+// saferMarks adds those of the wanted marks to a child's annotations that are missing, or that keep more.
+func saferMarks(has, wanted map[string]string) map[string]string {
+	const data, protected, policy = v1alpha1.AnnotationHoldsData, v1alpha1.AnnotationInstanceProtected, v1alpha1.AnnotationDeletionPolicy
+	marks := maps.Clone(wanted)
+	maps.Copy(marks, has)
+	marks[data] = string(fate.Most(v1alpha1.DataMark(marks[data]), v1alpha1.DataMark(wanted[data])))
+	if wanted[protected] == "true" {
+		marks[protected] = "true"
+	}
+	if !v1alpha1.DeletionPolicy(marks[policy]).Keeps() {
+		marks[policy] = wanted[policy]
+	}
+	return marks
+}
