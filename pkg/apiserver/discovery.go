@@ -16,7 +16,7 @@ import (
 	"k8s.io/kube-openapi/pkg/handler3"
 	"k8s.io/kube-openapi/pkg/spec3"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
@@ -102,7 +102,7 @@ func apiResources(served *registry.Served, of *kind.Kind) []metav1.APIResource {
 		Verbs:      verbsOf(served.Storage[gvr.Resource], of.Scope()),
 	}
 	resources := []metav1.APIResource{main}
-	for _, subresource := range []string{statusSubresource, logtail.Subresource} {
+	for _, subresource := range []string{statusSubresource, wire.LogSubresource} {
 		if served.Storage[gvr.Resource+"/"+subresource] == nil {
 			continue
 		}

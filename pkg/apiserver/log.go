@@ -7,17 +7,17 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apiserver/pkg/endpoints/request"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 )
 
 // logHandler answers with plain text. That is no object, so no audit event has it.
-func logHandler(storage logtail.Storage, info *request.RequestInfo) http.HandlerFunc {
+func logHandler(storage wire.LogStorage, info *request.RequestInfo) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if info.Verb != "get" {
 			writeStatus(w, r, methodNotAllowed("logs can only be read, with get"))
 			return
 		}
-		options, err := logtail.Parse(r.URL.Query())
+		options, err := wire.ParseLogOptions(r.URL.Query())
 		if err != nil {
 			writeStatus(w, r, apierrors.NewBadRequest(err.Error()))
 			return

@@ -7,7 +7,7 @@ import (
 	compbasemetrics "k8s.io/component-base/metrics"
 	"k8s.io/component-base/metrics/legacyregistry"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -130,7 +130,7 @@ func boundMetrics() {
 			"group":       "," + v1alpha1.GroupVersion.Group,
 			"version":     "," + v1alpha1.GroupVersion.Version,
 			"resource":    strings.Join([]string{"", instancesLabel, blueprintsLabel}, ","),
-			"subresource": "," + statusSubresource + "," + logtail.Subresource,
+			"subresource": "," + statusSubresource + "," + wire.LogSubresource,
 		}
 		lists := map[string]string{}
 		for _, metric := range sumsByKind {

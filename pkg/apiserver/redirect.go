@@ -10,13 +10,13 @@ import (
 
 	netutils "k8s.io/utils/net"
 
-	"go.opendefense.cloud/krop/internal/api/watchredirect"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 )
 
 // isSameOrigin says whether a value of --watch-redirect leaves clients at the address at which they reach kcp.
 func isSameOrigin(value string) bool {
-	return value == watchredirect.SameOrigin || value == watchredirect.SameOriginUnchecked
+	return value == wire.RedirectSameOrigin || value == wire.RedirectSameOriginUnchecked
 }
 
 // redirector sends watches around the shard that has authorized them. A shard counts each watch that it forwards as a running request.
@@ -27,7 +27,7 @@ type redirector struct {
 
 func validateWatchRedirect(value string) error {
 	if value != "" && !isSameOrigin(value) && (address("watch-redirect", value) != nil || !canBeDialed(value) || strings.ContainsAny(value, "?#")) {
-		return fmt.Errorf("--watch-redirect: %q is neither %s, %s nor an address like https://host:port", value, watchredirect.SameOrigin, watchredirect.SameOriginUnchecked)
+		return fmt.Errorf("--watch-redirect: %q is neither %s, %s nor an address like https://host:port", value, wire.RedirectSameOrigin, wire.RedirectSameOriginUnchecked)
 	}
 	return nil
 }
@@ -47,8 +47,8 @@ func (d redirector) redirect(w http.ResponseWriter, r *http.Request) bool {
 		return false
 	}
 	switch reaches, known := d.isWithinReach(r); {
-	case !known && d.to == watchredirect.SameOrigin: // with the other values, the administrator vouches for all clients
-		w.Header().Set(watchredirect.HeaderUnknownOrigin, "true")
+	case !known && d.to == wire.RedirectSameOrigin: // with the other values, the administrator vouches for all clients
+		w.Header().Set(wire.HeaderUnknownOrigin, "true")
 		return false
 	case known && !reaches:
 		return false

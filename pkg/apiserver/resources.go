@@ -12,7 +12,7 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -70,7 +70,7 @@ func (s *exports) resourceHandler(ctx context.Context, served *registry.Served, 
 	if deprecated := of.Deprecated(); deprecated != "" {
 		warning.AddWarning(ctx, "", deprecated)
 	}
-	if logs, ok := storage.(logtail.Storage); ok {
+	if logs, ok := storage.(wire.LogStorage); ok {
 		return logHandler(logs, info), nil
 	}
 	scope := *shared

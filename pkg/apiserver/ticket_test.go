@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
-	"go.opendefense.cloud/krop/internal/api/watchredirect"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apiserver"
@@ -300,13 +300,13 @@ func TestTheAdministratorDecidesIfTheShardNamesNoCallers(t *testing.T) {
 			b.client(t, pki.RequestHeader, router): {asKubectl, "X-Remote-User: " + shard, "X-Forwarded-For: 192.0.2.1"},
 		} {
 			got := b.openStream(t, pair, widgetWatch, headers...)
-			saysWhy, staysAtOrigin := got.header.Get(watchredirect.HeaderUnknownOrigin) != "", strings.HasPrefix(got.header.Get("Location"), widgetWatch)
+			saysWhy, staysAtOrigin := got.header.Get(wire.HeaderUnknownOrigin) != "", strings.HasPrefix(got.header.Get("Location"), widgetWatch)
 			if got.code != want || saysWhy != (want == http.StatusOK) || staysAtOrigin == saysWhy {
 				t.Errorf("%s, with %q: %d %v", redirect, headers, got.code, got.header)
 			}
 		}
 		direct := b.openStream(t, fromShard, widgetWatch, asKubectl, "X-Forwarded-For: 192.0.2.1")
-		if direct.code != http.StatusOK || direct.header.Get(watchredirect.HeaderUnknownOrigin) != "" {
+		if direct.code != http.StatusOK || direct.header.Get(wire.HeaderUnknownOrigin) != "" {
 			t.Errorf("%s, for a client that is known to bypass the front-proxy: %d %v", redirect, direct.code, direct.header)
 		}
 	}

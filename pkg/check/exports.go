@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -59,9 +59,9 @@ func (l *look) readExports(ctx context.Context, provider logicalcluster.Name) {
 	if slices.ContainsFunc(exports, func(export kcp.PublishedExport) bool { return export.Legacy }) {
 		user, err := l.config.Planes.User(ctx, v1alpha1.TargetProvider, v1alpha1.ExportKey{Cluster: provider})
 		if err != nil {
-			user = kropuser.Unknown
+			user = advice.UnknownUser
 		}
-		l.notChecked("other shards, for provider "+provider.String(), kropuser.WithFlags(kcp.ErrLegacySlice, kropuser.Flag(user)))
+		l.notChecked("other shards, for provider "+provider.String(), advice.WithFlags(kcp.ErrLegacySlice, advice.UserFlag(user)))
 	}
 	l.mutex.Lock()
 	defer l.mutex.Unlock()

@@ -17,7 +17,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/resource"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/graph"
 )
 
@@ -51,7 +51,7 @@ You need the right to get the instance and its subresource log. Logs cannot be f
 		ValidArgsFunction: completeInstances(kubectl),
 	}
 	own := pflag.NewFlagSet(command.Name(), pflag.ContinueOnError)
-	own.Int64Var(&flags.TailLines, "tail", logtail.DefaultLines, fmt.Sprintf("Number of lines of each container; -1 for the maximum, %d.", logtail.MaxLines))
+	own.Int64Var(&flags.TailLines, "tail", wire.DefaultLogLines, fmt.Sprintf("Number of lines of each container; -1 for the maximum, %d.", wire.MaxLogLines))
 	own.StringVarP(&flags.Container, "container", "c", "", "Only containers of this name; all if empty, including init containers.")
 	own.StringVar(&flags.Resource, "resource", "", "Only the Pods of the resource with this id, as krop tree shows it.")
 	own.BoolVarP(&flags.Previous, "previous", "p", false, "Print what containers logged before their last restart.")
@@ -63,52 +63,52 @@ You need the right to get the instance and its subresource log. Logs cannot be f
 
 // logFlags are what the user of krop logs has typed.
 type logFlags struct {
-	logtail.Options
+	wire.LogOptions
 	since time.Duration
 }
 
-func (f logFlags) options() (logtail.Options, error) {
-	options := f.Options
+func (f logFlags) options() (wire.LogOptions, error) {
+	options := f.LogOptions
 	options.SinceSeconds = int64(math.Ceil(f.since.Seconds()))
 	switch {
 	case f.since < 0:
 		return options, errors.New("--since must not be negative")
-	case f.TailLines < -1 || f.TailLines > logtail.MaxLines:
-		return options, fmt.Errorf("--tail must be from 0 to %d, or -1 for the maximum", logtail.MaxLines)
+	case f.TailLines < -1 || f.TailLines > wire.MaxLogLines:
+		return options, fmt.Errorf("--tail must be from 0 to %d, or -1 for the maximum", wire.MaxLogLines)
 	case f.TailLines == -1:
-		options.TailLines = logtail.MaxLines
+		options.TailLines = wire.MaxLogLines
 	}
 	return options, nil
 }
 
-func printLog(ctx context.Context, out io.Writer, of *resource.Info, options logtail.Options) error {
+func printLog(ctx context.Context, out io.Writer, of *resource.Info, options wire.LogOptions) error {
 	object, api := of.Object.(*unstructured.Unstructured), of.Mapping.Resource
 	if !graph.IsInstance(object) {
 		return fmt.Errorf("%s is not an instance of a blueprint", kindAndName(object))
 	}
-	request := of.Client.Get().NamespaceIfScoped(of.Namespace, of.Namespaced()).Resource(api.Resource).Name(of.Name).SubResource(logtail.Subresource)
+	request := of.Client.Get().NamespaceIfScoped(of.Namespace, of.Namespaced()).Resource(api.Resource).Name(of.Name).SubResource(wire.LogSubresource)
 	for name, values := range options.Query() {
 		request.Param(name, values[0])
 	}
 	body, err := request.Stream(ctx)
 	switch {
 	case apierrors.IsForbidden(err):
-		return fmt.Errorf("you may not read the logs of %s: you need the right to get %s/%s in its workspace", kindAndName(object), api.Resource, logtail.Subresource)
+		return fmt.Errorf("you may not read the logs of %s: you need the right to get %s/%s in its workspace", kindAndName(object), api.Resource, wire.LogSubresource)
 	case apierrors.IsNotFound(err):
 		return fmt.Errorf("this server has no logs of %s: only its workspace serves them, and only with a recent krop", kindAndName(object))
 	case err != nil:
 		return err
 	}
 	defer body.Close()
-	text, err := io.ReadAll(io.LimitReader(body, logtail.MaxBytes))
+	text, err := io.ReadAll(io.LimitReader(body, wire.MaxLogBytes))
 	if err != nil {
 		return fmt.Errorf("reading the log: %w", err)
 	}
-	_, err = io.WriteString(out, logtail.Printable(string(text))) // also into a pipe, which mostly ends at a terminal
+	_, err = io.WriteString(out, wire.Printable(string(text))) // also into a pipe, which mostly ends at a terminal
 	return err
 }
 
 // logRule is in the roles view, edit and admin of an API, as pods/log is in those of Kubernetes.
 func logRule(api schema.GroupResource) rbacv1.PolicyRule {
-	return rbacv1.PolicyRule{APIGroups: []string{api.Group}, Resources: []string{api.Resource + "/" + logtail.Subresource}, Verbs: []string{"get"}}
+	return rbacv1.PolicyRule{APIGroups: []string{api.Group}, Resources: []string{api.Resource + "/" + wire.LogSubresource}, Verbs: []string{"get"}}
 }

@@ -21,7 +21,7 @@ import (
 	"k8s.io/client-go/dynamic"
 	watchtools "k8s.io/client-go/tools/watch"
 
-	"go.opendefense.cloud/krop/internal/api/move"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/progress"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -111,7 +111,7 @@ func (o *moveOptions) perform(ctx context.Context, kubectl *genericclioptions.Co
 	return o.await(ctx, all, instance, result.To)
 }
 
-func (o *moveOptions) send(ctx context.Context, all *placements, instance placement) (result move.Result, _ error) {
+func (o *moveOptions) send(ctx context.Context, all *placements, instance placement) (result wire.MoveResult, _ error) {
 	host, options := o.to, metav1.PatchOptions{}
 	if o.back {
 		if instance.move == nil {
@@ -123,7 +123,7 @@ func (o *moveOptions) send(ctx context.Context, all *placements, instance placem
 		options.DryRun = []string{metav1.DryRunAll}
 	}
 	object := instance.object
-	request, err := json.Marshal(move.Request{
+	request, err := json.Marshal(wire.MoveRequest{
 		Export: all.export, Cluster: logicalcluster.From(object), Namespace: object.GetNamespace(), Name: object.GetName(), UID: object.GetUID(),
 		DataRestored: o.dataRestored, Back: o.back,
 	})
@@ -143,12 +143,12 @@ func (o *moveOptions) send(ctx context.Context, all *placements, instance placem
 	return result, err
 }
 
-var arrivals = map[move.Arrival]string{
-	move.Create: "create", move.Copy: "create, with its values", move.Skip: "not needed again", move.Same: "the same object",
-	move.Found: "restore: found", move.Missing: "restore: missing", move.Unchecked: "restore: not checked",
+var arrivals = map[wire.Arrival]string{
+	wire.ArrivalCreate: "create", wire.ArrivalCopy: "create, with its values", wire.ArrivalSkip: "not needed again", wire.ArrivalSame: "the same object",
+	wire.ArrivalFound: "restore: found", wire.ArrivalMissing: "restore: missing", wire.ArrivalUnchecked: "restore: not checked",
 }
 
-func (o *moveOptions) print(instance placement, result move.Result) error {
+func (o *moveOptions) print(instance placement, result wire.MoveResult) error {
 	if result.From == result.To {
 		_, err := fmt.Fprintf(o.out, "%s is already assigned to %s.\n", instance.name, engine.DescribeHost(result.To))
 		return err
@@ -165,7 +165,7 @@ func (o *moveOptions) print(instance placement, result move.Result) error {
 		}
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\n", step.Object, cmp.Or(arrivals[step.Arrival], string(step.Arrival)), old)
 	}
-	if o.dryRun && !o.back && slices.ContainsFunc(result.Steps, move.Step.NeedsConfirmation) {
+	if o.dryRun && !o.back && slices.ContainsFunc(result.Steps, wire.MoveStep.NeedsConfirmation) {
 		_, _ = fmt.Fprintln(table, "\nRestore the data under these names, and confirm that with --data-restored.")
 	}
 	return table.Flush()

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"go.opendefense.cloud/krop/internal/api/slicechoice"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/progress"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -35,7 +35,7 @@ type BootstrapConfig struct {
 	// Kinds are krop's own kinds, the blueprint kind first. Empty means ResourceGraphDefinition, GraphRevision, Orphan and Usage.
 	Kinds []OwnKind
 	// EndpointSlices is the value of --endpoint-slices. Empty means auto.
-	EndpointSlices slicechoice.Choice
+	EndpointSlices wire.SliceChoice
 }
 
 // Outcomes that Report is told.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"go.opendefense.cloud/krop/internal/api/slicechoice"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/test/testbed"
@@ -14,7 +14,7 @@ func TestKropsCachedResourceGoesWithTheLastExportAndHoldsNoWorkspace(t *testing.
 	w := start(t)
 	const provider = testbed.User("leaving")
 	config := w.config()
-	config.EndpointSlices = slicechoice.Krop
+	config.EndpointSlices = wire.SliceKrop
 	client, err := kcp.New(config)
 	if err := errors.Join(err, w.bed.AddUser(t.Context(), provider)); err != nil {
 		t.Fatal(err)

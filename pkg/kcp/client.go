@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/slicechoice"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -31,7 +31,7 @@ type Config struct {
 	// Home is the path of krop's own workspace. Empty means DefaultHome.
 	Home logicalcluster.Path
 	// EndpointSlices is the value of --endpoint-slices. Empty means auto.
-	EndpointSlices slicechoice.Choice
+	EndpointSlices wire.SliceChoice
 }
 
 // DefaultHome is the workspace that krop's own export lives in, unless configured otherwise.
@@ -43,7 +43,7 @@ type Client struct {
 	// virtual is the address of the virtual workspaces, and external that of krop for shards. Neither ends in a slash.
 	virtual, external string
 	home              logicalcluster.Path
-	sliceChoice       slicechoice.Choice
+	sliceChoice       wire.SliceChoice
 	shards            *shardDirectory
 	locations         *locations
 	operations        operationKinds // may be nil
@@ -66,7 +66,7 @@ func New(config Config) (*Client, error) {
 	}
 	client := &Client{config: user, virtual: strings.TrimRight(virtual, "/"), external: strings.TrimRight(config.ExternalURL, "/"), home: config.Home}
 	client.shards, client.locations = &shardDirectory{down: sets.New[string]()}, newLocations()
-	client.sliceChoice = cmp.Or(config.EndpointSlices, slicechoice.Auto)
+	client.sliceChoice = cmp.Or(config.EndpointSlices, wire.SliceAuto)
 	if client.home.Empty() {
 		client.home = DefaultHome
 	}

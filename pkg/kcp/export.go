@@ -15,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
-	"go.opendefense.cloud/krop/internal/api/exportmeta"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -58,7 +57,7 @@ func (p *publication) ensureExport(ctx context.Context, existing *apisv1alpha2.A
 		p.entry.Annotate(&wanted.ObjectMeta)
 	}
 	if p.metadata != nil {
-		exportmeta.Copy(&wanted.ObjectMeta, *p.metadata)
+		copyMetadata(&wanted.ObjectMeta, *p.metadata)
 	}
 	if !p.isHome() && !slices.Contains(wanted.Finalizers, v1alpha1.Finalizer) {
 		wanted.Finalizers = append(wanted.Finalizers, v1alpha1.Finalizer)

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 )
 
 // setImpersonatedUser names krop's user in the rule by which it may impersonate itself, if the role has one.
@@ -16,7 +16,7 @@ func setImpersonatedUser(object *unstructured.Unstructured, user string) error {
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &role); err != nil {
 		return err
 	}
-	at := slices.IndexFunc(role.Rules, func(rule rbacv1.PolicyRule) bool { return slices.Contains(rule.Verbs, kropuser.Impersonate) })
+	at := slices.IndexFunc(role.Rules, func(rule rbacv1.PolicyRule) bool { return slices.Contains(rule.Verbs, advice.VerbImpersonate) })
 	if at < 0 {
 		return nil
 	}

@@ -7,13 +7,13 @@ import (
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/listing"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // entryOf describes the export for the catalogue. It reads nothing if all claims are on built-in kinds.
-func (p *publication) entryOf(ctx context.Context, program *engine.Program) (*listing.Entry, error) {
-	entry := &listing.Entry{Kind: program.CRD.Spec.Names.Kind, Needs: map[string]string{}}
+func (p *publication) entryOf(ctx context.Context, program *engine.Program) (*wire.Listing, error) {
+	entry := &wire.Listing{Kind: program.CRD.Spec.Names.Kind, Needs: map[string]string{}}
 	if program.Schema != nil {
 		entry.Description = program.Schema.Description
 	}
@@ -32,7 +32,7 @@ func (p *publication) entryOf(ctx context.Context, program *engine.Program) (*li
 	return entry, err
 }
 
-// sourceOf names the export of a binding in the cluster as listing.Entry does.
+// sourceOf names the export of a binding in the cluster as wire.Listing does.
 func sourceOf(binding *apisv1alpha2.APIBinding, cluster logicalcluster.Name) string {
 	export := exportOf(binding)
 	if export.Name == "" || export.Cluster == cluster {

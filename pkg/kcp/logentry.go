@@ -12,13 +12,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 )
 
 // A newer kcp forwards the subresource log only if the export has an entry PLURAL/log, with a schema of its own. An older one forwards
 // it anyway, and rejects the entry. Discovery doesn't tell them apart, so a dry run does.
 
-const logSuffix = "/" + logtail.Subresource
+const logSuffix = "/" + wire.LogSubresource
 
 func isLogEntry(resource apisv1alpha2.ResourceSchema) bool {
 	return strings.HasSuffix(resource.Name, logSuffix)
@@ -55,11 +55,11 @@ func (p *publication) schemaOfLog() (*apisv1alpha1.APIResourceSchema, error) {
 	crd := &apiextensionsv1.CustomResourceDefinition{Spec: apiextensionsv1.CustomResourceDefinitionSpec{
 		Group: parent.Group, Scope: parent.Scope,
 		Names: apiextensionsv1.CustomResourceDefinitionNames{
-			Plural: logtail.Subresource, Singular: "instancelog", Kind: "InstanceLog", ListKind: "InstanceLogList",
+			Plural: wire.LogSubresource, Singular: "instancelog", Kind: "InstanceLog", ListKind: "InstanceLogList",
 		},
 		Conversion: &apiextensionsv1.CustomResourceConversion{Strategy: apiextensionsv1.NoneConverter},
 	}}
-	crd.Name = logtail.Subresource + "." + parent.Group
+	crd.Name = wire.LogSubresource + "." + parent.Group
 	content := []byte(parent.Scope)
 	for _, version := range parent.Versions {
 		crd.Spec.Versions = append(crd.Spec.Versions, apiextensionsv1.CustomResourceDefinitionVersion{

@@ -21,7 +21,7 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/slicechoice"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -124,8 +124,8 @@ func TestPublishingAfterV032(t *testing.T) {
 
 var sliceCases = []struct {
 	name     string
-	before   slicechoice.Choice // with which it was published, or v0.32; empty for a new export
-	choice   slicechoice.Choice
+	before   wire.SliceChoice // with which it was published, or v0.32; empty for a new export
+	choice   wire.SliceChoice
 	shards   int
 	refusals []refusal
 	want     string // empty if it fails
@@ -154,7 +154,7 @@ func (s newerScene) testKinds(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			program := programOf(fmt.Sprint("cases", i))
 			s.set(1)
-			if c.before == slicechoice.Krop || c.before == slicechoice.Kcp {
+			if c.before == wire.SliceKrop || c.before == wire.SliceKcp {
 				s.publish(t, c.before, program)
 			}
 			if c.before == "v0.32, lost" {
@@ -211,7 +211,7 @@ func (s newerScene) testCaching(t *testing.T) {
 		creates  bool
 	}{{"several shards", 2, nil, false}, {"kcp has one already", 1, []refusal{cachedByKcp}, false}, {"one shard", 1, nil, true}} {
 		s.set(c.shards, c.refusals...)
-		s.publish(t, slicechoice.Auto, programOf("caches"))
+		s.publish(t, wire.SliceAuto, programOf("caches"))
 		if got := s.has(t, cachedResources, "krop-endpoints"); got != c.creates {
 			t.Errorf("%s: krop has created its cached resource: %t", c.name, got)
 		}
@@ -227,12 +227,12 @@ func (s newerScene) testCaching(t *testing.T) {
 func (s newerScene) testLog(t *testing.T) {
 	first, second := programOf("firsts"), programOf("seconds")
 	s.set(1, noSubresources)
-	if entries := s.publish(t, slicechoice.Auto, first); len(entries) != 1 {
+	if entries := s.publish(t, wire.SliceAuto, first); len(entries) != 1 {
 		t.Fatalf("a kcp without entries for subresources has got %v", entries)
 	}
 	s.set(1)
 	schemaOfLog := func(program *engine.Program) string {
-		entries := s.publish(t, slicechoice.Auto, program)
+		entries := s.publish(t, wire.SliceAuto, program)
 		log := entries[len(entries)-1]
 		if log.Name != program.Blueprint+"/log" || !strings.HasSuffix(log.Schema, ".log.demo.example.org") ||
 			log.Storage.Virtual.Reference.Name != program.Export.Name || !s.has(t, resourceSchemas, log.Schema) {
@@ -241,7 +241,7 @@ func (s newerScene) testLog(t *testing.T) {
 		return log.Schema
 	}
 	ofFirst, ofSecond := schemaOfLog(first), schemaOfLog(second)
-	client, before := s.client(t, slicechoice.Auto), get(t, s.objects, exportResource, second.Export.Name).GetResourceVersion()
+	client, before := s.client(t, wire.SliceAuto), get(t, s.objects, exportResource, second.Export.Name).GetResourceVersion()
 	err := errors.Join(client.EnsureRoute(t.Context(), second), client.Unpublish(t.Context(), first.Export, first.Blueprint))
 	if err != nil {
 		t.Fatal(err)
@@ -256,7 +256,7 @@ func (s newerScene) testLog(t *testing.T) {
 
 func (s newerScene) testScope(t *testing.T) {
 	s.set(1, otherScope)
-	_, _, err := s.client(t, slicechoice.Auto).Publish(t.Context(), programOf("scopes"), nil)
+	_, _, err := s.client(t, wire.SliceAuto).Publish(t.Context(), programOf("scopes"), nil)
 	if !apierrors.IsConflict(err) || !strings.Contains(err.Error(), "spec.schema.scope") || strings.Contains(err.Error(), "krop prepare") {
 		t.Errorf("got %v, want a conflict with the way out", err)
 	}
@@ -269,7 +269,7 @@ func programOf(plural string) *engine.Program {
 	}
 }
 
-func (s newerScene) client(t *testing.T, choice slicechoice.Choice) *kcp.Client {
+func (s newerScene) client(t *testing.T, choice wire.SliceChoice) *kcp.Client {
 	t.Helper()
 	client, err := kcp.New(kcp.Config{REST: s.user, ExternalURL: "https://krop.example.org", EndpointSlices: choice})
 	if err != nil {
@@ -279,7 +279,7 @@ func (s newerScene) client(t *testing.T, choice slicechoice.Choice) *kcp.Client 
 }
 
 // publish returns the entries of the export.
-func (s newerScene) publish(t *testing.T, choice slicechoice.Choice, program *engine.Program) []apisv1alpha2.ResourceSchema {
+func (s newerScene) publish(t *testing.T, choice wire.SliceChoice, program *engine.Program) []apisv1alpha2.ResourceSchema {
 	t.Helper()
 	client := s.client(t, choice)
 	err := client.Check(t.Context(), program)

@@ -18,9 +18,8 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
-	"go.opendefense.cloud/krop/internal/api/exportmeta"
-	"go.opendefense.cloud/krop/internal/api/listing"
 	"go.opendefense.cloud/krop/internal/api/presentation"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -69,7 +68,7 @@ func (c *Client) Check(ctx context.Context, program *engine.Program) error {
 		}
 	}
 	p.currentClaims = program.Claims
-	for _, text := range exportmeta.Warnings(*p.metadata) {
+	for _, text := range metadataWarnings(*p.metadata) {
 		warning.AddWarning(ctx, "", text)
 	}
 	p.dryRun = []string{metav1.DryRunAll}
@@ -139,7 +138,7 @@ type publication struct {
 	kinds  []publishedKind
 	claims []v1alpha1.PermissionClaim
 	offer  claimscope.Offer // if it is zero, the export keeps the one that it has
-	entry  *listing.Entry   // likewise
+	entry  *wire.Listing    // likewise
 	stored bool             // by kcp, as any other kind: krop serves none of it
 	dryRun []string         // option of all writes
 

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"go.opendefense.cloud/krop/internal/api/listing"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -39,7 +39,7 @@ func (c *Client) EnsureRoles(ctx context.Context, program *engine.Program) error
 		return err
 	}
 	binder := v1alpha1.BinderRole(export.Name)
-	metav1.SetMetaDataLabel(&binder.ObjectMeta, listing.LabelOffered, "true")
+	metav1.SetMetaDataLabel(&binder.ObjectMeta, wire.LabelOffered, "true")
 	wanted := append([]*rbacv1.ClusterRole{binder}, v1alpha1.UserRoles(program.Resource())...)
 	for i, role := range wanted {
 		if slices.Contains(existing, role.Name) {

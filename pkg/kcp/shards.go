@@ -19,7 +19,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/manifests"
@@ -229,7 +229,7 @@ func (b *bootstrap) grantShards(ctx context.Context) (err error) {
 	}
 	if err = root.apply(ctx, manifests.ShardRights); apierrors.IsForbidden(err) {
 		root.warn(fmt.Errorf("you may not let krop list kcp's shards: have an admin of the workspace root apply %s/%s there, for the user %q (`krop manifests root --workspace=%s%s` prints it)",
-			manifests.Folder, manifests.ShardRights, root.KropUser, root.Home, kropuser.Flag(root.KropUser)))
+			manifests.Folder, manifests.ShardRights, root.KropUser, root.Home, advice.UserFlag(root.KropUser)))
 		err = nil
 	}
 	if problem := b.CheckShards(ctx); errors.Is(problem, ErrSeveralShards) {

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
-	"go.opendefense.cloud/krop/internal/api/slicechoice"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -157,7 +157,7 @@ func (p *publication) wantedEndpoints(ctx context.Context, address string, slice
 		return statusOf(slice).Endpoints
 	}
 	// On v0.32, krop's kind has one address where it stores krop's own, and where an earlier release may still read it.
-	hasOneAddress := p.isHome() || p.client.sliceChoice != slicechoice.Krop
+	hasOneAddress := p.isHome() || p.client.sliceChoice != wire.SliceKrop
 	if p.slices == ownSlices && !p.on.selectsShards && hasOneAddress {
 		return []endpoint{forAllShards(address)}
 	}

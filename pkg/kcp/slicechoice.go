@@ -7,12 +7,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/slicechoice"
+	"go.opendefense.cloud/krop/internal/api/wire"
 )
 
 // sliceFacts decide which kind of endpoint slice an export refers to.
 type sliceFacts struct {
-	choice slicechoice.Choice
+	choice wire.SliceChoice
 	on     version
 	// before is the kind that the export refers to now, which may be that of an earlier kcp. It is empty for a new export.
 	before        sliceKind
@@ -22,9 +22,9 @@ type sliceFacts struct {
 // kinds lists the kinds to try. The second is for a workspace that can't have the first. After v0.32, no export changes to kcp's kind
 // unless the administrator asks for it, since that may leak its instances.
 func (f sliceFacts) kinds() []sliceKind {
-	isAuto := f.choice == slicechoice.Auto
+	isAuto := f.choice == wire.SliceAuto
 	switch {
-	case f.choice == slicechoice.Kcp, isAuto && !f.on.sharesCachedKinds:
+	case f.choice == wire.SliceKcp, isAuto && !f.on.sharesCachedKinds:
 		return []sliceKind{f.on.slices, ownSlices}
 	case !f.before.isBorrowed():
 		return []sliceKind{ownSlices}

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/slicechoice"
+	"go.opendefense.cloud/krop/internal/api/wire"
 )
 
 func TestEachShardFindsOneAddress(t *testing.T) {
@@ -78,7 +78,7 @@ func TestMissingRightsAreTriedLessAndLessOften(t *testing.T) {
 }
 
 func TestAChosenSliceOfKropsKindHasAnAddressForTheProvidersShard(t *testing.T) {
-	client, err := New(Config{REST: &rest.Config{Host: "https://kcp"}, EndpointSlices: slicechoice.Krop})
+	client, err := New(Config{REST: &rest.Config{Host: "https://kcp"}, EndpointSlices: wire.SliceKrop})
 	if err != nil {
 		t.Fatal(err)
 	}

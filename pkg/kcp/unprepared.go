@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/manifests"
 )
 
@@ -19,8 +19,8 @@ import (
 // names what is missing, where, and what to apply. cause is kcp's answer.
 func unprepared(cluster logicalcluster.Path, missing string, resource schema.GroupResource, cause error) error {
 	flag := " (with --krop-user, unless that user is named krop)"
-	if user := kropuser.RefusedIn(cause); user != "" {
-		flag = kropuser.Flag(user)
+	if user := advice.RefusedUser(cause); user != "" {
+		flag = advice.UserFlag(user)
 	}
 	return &apierrors.StatusError{ErrStatus: metav1.Status{
 		Status: metav1.StatusFailure,

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -175,7 +175,7 @@ func (h *hostIdentity) admit(ctx context.Context, found string) error {
 }
 
 func (h *hostIdentity) rightsAdvice() string {
-	return "apply the output of `krop manifests host" + kropuser.Flag(cmp.Or(h.user, kropuser.Unknown)) + "` there"
+	return "apply the output of `krop manifests host" + advice.UserFlag(cmp.Or(h.user, advice.UnknownUser)) + "` there"
 }
 
 // read returns the UID of an object; empty if there is none, or krop may not read it.
@@ -187,7 +187,7 @@ func (h *hostIdentity) read(ctx context.Context, path string) (string, error) {
 	}
 	var refusal apierrors.StatusError // the error of DoRaw lacks the server's message
 	if apierrors.IsForbidden(err) && json.Unmarshal(raw, &refusal.ErrStatus) == nil {
-		h.user = kropuser.RefusedIn(&refusal)
+		h.user = advice.RefusedUser(&refusal)
 	}
 	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
 		return "", nil

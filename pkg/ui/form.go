@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/yaml"
 
-	"go.opendefense.cloud/krop/internal/api/connected"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -94,7 +94,7 @@ func ownerNote(instance *unstructured.Unstructured) string {
 	switch {
 	case engine.Marked(instance):
 		return "This instance is a child of another one. krop reverts changes to the fields that its parent sets."
-	case connected.ClusterOf(instance) != "":
+	case wire.ConnectedClusterOf(instance) != "":
 		return "This instance comes from a connected cluster. Change it there."
 	default:
 		return ""

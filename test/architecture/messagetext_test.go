@@ -18,7 +18,7 @@ var textReaders = map[string]string{
 	"internal/agent/instance:isOutdated":  "Kubernetes' store gives a failed precondition the reason of every other conflict",
 	"internal/api/composite:isSecondary":  "a rule in CEL says only in its text that it misses a value",
 	"internal/api/composite:lackingField": "a cause has the rejected value, and the field that a rule misses, only in its text",
-	"internal/api/kropuser:RefusedIn":     "authorizers name the user only in their text",
+	"internal/api/advice:RefusedUser":     "authorizers name the user only in their text",
 	"internal/clients/artifact:explain":   "the registry's client has no type for a rejected realm",
 	"internal/clients/function:describe":  "gRPC turns errors of size and of TLS into text, under codes that others have too",
 	"internal/clients/workload:hintIn":    "the scheduler and a ReplicaSet say only in their text what a Pod lacks",

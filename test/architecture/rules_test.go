@@ -98,6 +98,11 @@ var rules = []rule{
 		reason:    "planning knows what a program can answer, not which library compiled it",
 	},
 	{
+		packages:  []string{module + "/internal/api/wire", module + "/internal/api/advice"},
+		forbidden: []string{module},
+		reason:    "every part of the server, the agent and the commands may use them",
+	},
+	{
 		packages:  []string{module + "/internal/deletion/fate"},
 		forbidden: []string{module},
 		allowed:   []string{module + "/pkg/apis", module + "/internal/api/knownkinds"},

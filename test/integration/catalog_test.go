@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"go.opendefense.cloud/krop/internal/api/listing"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/offerings"
 	"go.opendefense.cloud/krop/internal/commands/offer"
 )
@@ -59,7 +59,7 @@ func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 	provider, consumer := newMarket(t, "market")
 	const ldapGroup = "cn=ops/eu,dc=example"
 	jams := provider.sells("Jam", "description: A pot of jam.", marketChild("v1", "Secret"))
-	provider.kubectl("label", "clusterrole", "jams"+marketGroup+":bind", listing.LabelOffered+"-") // as an earlier release has left it
+	provider.kubectl("label", "clusterrole", "jams"+marketGroup+":bind", wire.LabelOffered+"-") // as an earlier release has left it
 	provider.applies("apiVersion: apis.kcp.io/v1alpha2\nkind: APIExport\nmetadata: {name: private.example.org}")
 	consumer.runsKrop(false, "--offer-to", "catalog", "root:market")
 
@@ -67,7 +67,7 @@ func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 	provider.runsKrop(true, "All APIExports here are visible", "prepare", "--offer-to", allUsers)
 	buns := provider.sells("Bun", "description: A warm bun.", marketChild("v1", "ConfigMap"))
 	consumer.soonRunsKrop(true, "created", "bind", buns, "--dry-run=server")
-	provider.kubectl("label", "--overwrite", "clusterrole", "buns"+marketGroup+":bind", listing.LabelOffered+"=false")
+	provider.kubectl("label", "--overwrite", "clusterrole", "buns"+marketGroup+":bind", wire.LabelOffered+"=false")
 	provider.runsKrop(true, offer.BindingName(ldapGroup)+" created", "prepare", "--offer-to", ldapGroup)
 	provider.kubectl("krop", "prepare")
 	consumer.soonRunsKrop(true, "created", "bind", jams, "--dry-run=server")

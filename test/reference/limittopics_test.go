@@ -60,8 +60,8 @@ var topics = []topic{
 		{"pkg/plane", "callTimeout", "time for one call to the API server of a child", "seconds", callFails},
 	}},
 	{"Logs of an instance", "", []constant{
-		{"internal/api/logtail", "MaxLines", "number of lines of one container", "", "400"},
-		{"internal/api/logtail", "MaxBytes", "size of an answer", "bytes", "older lines are left out"},
+		{"internal/api/wire", "MaxLogLines", "number of lines of one container", "", "400"},
+		{"internal/api/wire", "MaxLogBytes", "size of an answer", "bytes", "older lines are left out"},
 		{"internal/clients/podlog", "maxReadBytes", "size of the requested lines of one container", "bytes", "the container is left out"},
 		{"internal/clients/podlog", "maxChildren", "number of children", "", leftOut},
 		{"internal/clients/podlog", "maxPods", "number of Pods", "", leftOut},

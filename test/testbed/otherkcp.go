@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/slicechoice"
+	"go.opendefense.cloud/krop/internal/api/wire"
 )
 
 // kcpBinariesVariable names a folder with another version of kcp's servers.
@@ -47,25 +47,25 @@ func (b *Bed) IsAfterV032(ctx context.Context) (bool, error) {
 // ownSlices is krop's kind of endpoint slices.
 var ownSlices = schema.GroupVersionResource{Group: "endpoints.krop.opendefense.cloud", Version: "v1alpha1", Resource: "blueprintendpointslices"}
 
-func sliceChoice() slicechoice.Choice {
-	return cmp.Or(slicechoice.Choice(os.Getenv("KROP_ENDPOINT_SLICES")), slicechoice.Auto)
+func sliceChoice() wire.SliceChoice {
+	return cmp.Or(wire.SliceChoice(os.Getenv("KROP_ENDPOINT_SLICES")), wire.SliceAuto)
 }
 
 // sliceFlags is empty for the default, since an older krop lacks the flag.
 func sliceFlags() []string {
-	if sliceChoice() == slicechoice.Auto {
+	if sliceChoice() == wire.SliceAuto {
 		return nil
 	}
 	return []string{"--endpoint-slices=" + string(sliceChoice())}
 }
 
-func mayUseOwnSlices() bool { return OtherKcp() || sliceChoice() == slicechoice.Krop }
+func mayUseOwnSlices() bool { return OtherKcp() || sliceChoice() == wire.SliceKrop }
 
 // EndpointSlices is the resource in which new exports have krop's addresses.
 func (b *Bed) EndpointSlices(ctx context.Context) (schema.GroupVersionResource, error) {
 	isNewer, err := b.IsAfterV032(ctx)
 	switch choice := sliceChoice(); {
-	case choice == slicechoice.Krop, choice == slicechoice.Auto && isNewer:
+	case choice == wire.SliceKrop, choice == wire.SliceAuto && isNewer:
 		return ownSlices, err
 	case isNewer:
 		return cachedResources.GroupVersion().WithResource(newerSlices), err

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 )
 
 // Error says why krop does not write a reference. Its Status is Forbidden if the provider may not use it, and ServiceUnavailable if that
@@ -45,8 +45,8 @@ func refusal(r Reference, provider logicalcluster.Name) error {
 
 func undecided(cause error) error {
 	message := "krop can't tell now which exports and workspace types the provider may use"
-	if user := kropuser.RefusedIn(cause); user != "" {
-		message += ": the provider has to run krop prepare" + kropuser.Flag(user)
+	if user := advice.RefusedUser(cause); user != "" {
+		message += ": the provider has to run krop prepare" + advice.UserFlag(user)
 	}
 	return &Error{status: apierrors.NewServiceUnavailable(message).Status(), cause: cause}
 }

@@ -7,7 +7,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -43,7 +43,7 @@ func conditionOf(of *api, all *rules, failure error) metav1.Condition {
 }
 
 func unreadable(failure error, hadRules bool) metav1.Condition {
-	why := "krop may not read the admission policies and webhooks of this workspace: run krop prepare" + kropuser.Flag(kropuser.RefusedIn(failure))
+	why := "krop may not read the admission policies and webhooks of this workspace: run krop prepare" + advice.UserFlag(advice.RefusedUser(failure))
 	if errors.Is(failure, errTooLarge) {
 		why = errTooLarge.Error()
 	}

@@ -10,7 +10,7 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
-	"go.opendefense.cloud/krop/internal/api/connected"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/deletion"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -137,7 +137,7 @@ func (p *pass) refused(ctx context.Context, answer error) error {
 	if !api.IsProblem(answer) && !isRejection(answer) {
 		return answer
 	}
-	if !apierrors.HasStatusCause(answer, krop.CauseTypeCanWait) || apierrors.HasStatusCause(answer, connected.CauseTypeUserStays) {
+	if !apierrors.HasStatusCause(answer, krop.CauseTypeCanWait) || apierrors.HasStatusCause(answer, wire.CauseTypeUserStays) {
 		if ending, err := p.isEnding(ctx, api.Namespaces, p.local.GetNamespace()); err != nil {
 			return err
 		} else if ending {

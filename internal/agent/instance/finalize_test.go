@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
-	"go.opendefense.cloud/krop/internal/api/connected"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -106,7 +106,7 @@ func TestAnEndingNamespaceWaitsOnlyForUsersThatGoWithIt(t *testing.T) {
 	s.sync(api.ReasonDeletionRejected)
 	s.local.has(stores, "a", deleting)
 
-	details.Causes = append(details.Causes, metav1.StatusCause{Type: connected.CauseTypeUserStays})
+	details.Causes = append(details.Causes, metav1.StatusCause{Type: wire.CauseTypeUserStays})
 	s.sync("")
 	s.local.has(stores, "a", absent)
 	if s.kind.Owns(s.remote.get(stores, "a")) {

@@ -1,5 +1,5 @@
 // Package crdschema derives from a CustomResourceDefinition the OpenAPI schema that an API server would publish for it. Blueprints
-// are compiled against that where no server has the kind.
+// are compiled against that where no server has the kind. It also makes up values that fit a schema.
 package crdschema
 
 import (

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/version"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -48,7 +48,7 @@ func (l *Link) Probe(ctx context.Context, expected string) (contact Contact, err
 	case !word.MatchString(contact.Identity):
 		return Contact{Version: contact.Version}, &Problem{
 			Reason:  v1alpha1.ReasonIdentityUnknown,
-			Message: "the kubeconfig's user may not get the namespace kube-system, which identifies the cluster: apply the output of `krop manifests host" + kropuser.Flag(l.refusedUser(ctx)) + "` there",
+			Message: "the kubeconfig's user may not get the namespace kube-system, which identifies the cluster: apply the output of `krop manifests host" + advice.UserFlag(l.refusedUser(ctx)) + "` there",
 		}
 	case expected != "" && contact.Identity != expected:
 		return contact, &Problem{Reason: v1alpha1.ReasonIdentityChanged, Message: fmt.Sprintf(
@@ -62,10 +62,10 @@ func (l *Link) Probe(ctx context.Context, expected string) (contact Contact, err
 // refusedUser is the user who may not read the cluster's identity, as the cluster names it.
 func (l *Link) refusedUser(ctx context.Context) string {
 	refusal := l.client.Get().AbsPath("/api/v1/namespaces/kube-system").MaxRetries(0).Do(ctx).Error()
-	if user := kropuser.RefusedIn(refusal); userName.MatchString(user) {
+	if user := advice.RefusedUser(refusal); userName.MatchString(user) {
 		return user
 	}
-	return kropuser.Unknown
+	return advice.UnknownUser
 }
 
 // version is empty if the cluster doesn't say it.

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
-	"go.opendefense.cloud/krop/internal/api/listing"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -112,7 +112,7 @@ func offeringOf(name Name, object *unstructured.Unstructured, bindings []unstruc
 	if err := accept(wanted, read.asked, Options{}, nil); err != nil {
 		return Offering{}, err
 	}
-	entry, needs := listing.In(object.GetAnnotations()), sets.New[string]()
+	entry, needs := wire.ListingIn(object.GetAnnotations()), sets.New[string]()
 	for _, claim := range read.asked.claims {
 		if need, isNamed := read.asked.sourceOf(claim.GroupResource(), name); isNamed {
 			needs.Insert(need.String())

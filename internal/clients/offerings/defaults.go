@@ -6,7 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
-	"go.opendefense.cloud/krop/internal/api/listing"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -18,7 +18,7 @@ type publishedClaim struct {
 
 // newExportClaims ignores a default selector for other objects than this provider's own, and one that is no longer enough.
 func newExportClaims(published []publishedClaim, annotations map[string]string, provider string) exportClaims {
-	asked := exportClaims{offer: claimscope.OfferIn(annotations), provider: provider, needs: listing.In(annotations).Needs, defaults: map[string]claimSelector{}}
+	asked := exportClaims{offer: claimscope.OfferIn(annotations), provider: provider, needs: wire.ListingIn(annotations).Needs, defaults: map[string]claimSelector{}}
 	for _, claim := range published {
 		asked.claims = append(asked.claims, claim.PermissionClaim)
 		if asked.hasOffer() && !slices.Contains(asked.offer.Resources, claim.GroupResource().String()) {

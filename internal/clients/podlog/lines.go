@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -36,7 +36,7 @@ func (t *tail) readAll(ctx context.Context, containers []container) (string, err
 		if len(containers) > 1 {
 			prefix = "[" + from.String() + "] "
 		}
-		text, isCut := lastLines(text, prefix, int(t.TailLines), (logtail.MaxBytes-all.Len())/(len(containers)-i))
+		text, isCut := lastLines(text, prefix, int(t.TailLines), (wire.MaxLogBytes-all.Len())/(len(containers)-i))
 		if isCut {
 			warnings = append(warnings, fmt.Sprintf("%s: only the last %d bytes are shown", from, len(text)))
 		}
@@ -54,7 +54,7 @@ func (t *tail) readAll(ctx context.Context, containers []container) (string, err
 func (t *tail) read(ctx context.Context, from container) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, containerTimeout)
 	defer cancel()
-	options := t.Options
+	options := t.LogOptions
 	options.Resource, options.Container = "", from.name
 	pod := plane.Object{GVR: corev1.SchemeGroupVersion.WithResource("pods"), Namespace: from.pod.Namespace, Name: from.pod.Name}
 	text, err := t.host.Log(ctx, pod, options.Query(), maxReadBytes+1)
@@ -79,7 +79,7 @@ func lastLines(text, prefix string, count, room int) (_ string, isCut bool) {
 	var lines []string
 	for text != "" && len(lines) < count && !isCut {
 		start := strings.LastIndexByte(strings.TrimSuffix(text, "\n"), '\n') + 1
-		line := strings.TrimSuffix(logtail.Printable(text[start:]), "\n") + "\n"
+		line := strings.TrimSuffix(wire.Printable(text[start:]), "\n") + "\n"
 		text, room = text[:start], room-len(prefix)
 		if isCut = len(line) > room; isCut {
 			line = strings.ToValidUTF8(line[len(line)-max(room, 0):], "")

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -45,7 +45,7 @@ func NewReader(planes plane.Planes) *Reader {
 
 // Request asks for the logs of one instance.
 type Request struct {
-	logtail.Options
+	wire.LogOptions
 	Key v1alpha1.InstanceKey
 	// Instance is as it is stored. Only its UID and its inventory are read, which no user can write.
 	Instance *unstructured.Unstructured
@@ -66,7 +66,7 @@ type tail struct {
 	host      host
 }
 
-// Tail returns printable text of at most logtail.MaxBytes. Warnings in ctx say what is left out. Errors are for the consumer.
+// Tail returns printable text of at most wire.MaxLogBytes. Warnings in ctx say what is left out. Errors are for the consumer.
 func (r *Reader) Tail(ctx context.Context, request Request) (string, error) {
 	inventory, err := engine.CompositionOf(request.Instance)
 	if err != nil {

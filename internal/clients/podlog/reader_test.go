@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -58,7 +58,7 @@ func newScene(t *testing.T, pods, containers int) *scene {
 	}
 	program := &engine.Program{Nodes: []engine.Node{{ID: "work", GVR: corev1.SchemeGroupVersion.WithResource("pods"), ExposesLogs: true}}}
 	s.request = Request{
-		Options: logtail.Options{TailLines: logtail.MaxLines}, Key: v1alpha1.InstanceKey{Cluster: "consumer"}, Instance: instance, Program: program, Newest: program,
+		LogOptions: wire.LogOptions{TailLines: wire.MaxLogLines}, Key: v1alpha1.InstanceKey{Cluster: "consumer"}, Instance: instance, Program: program, Newest: program,
 	}
 	return s
 }
@@ -124,10 +124,10 @@ func TestLimitsKeepFailedPodsAndTheNewestLines(t *testing.T) {
 	s := newScene(t, maxChildren+1, 5)
 	s.pods["p9"].Status.Phase = corev1.PodFailed
 	s.log = func(context.Context, string) (string, error) {
-		return strings.Repeat("\x00 old\n", logtail.MaxLines) + "newest\n", nil
+		return strings.Repeat("\x00 old\n", wire.MaxLogLines) + "newest\n", nil
 	}
 	text, err := s.tail(t)
-	if err != nil || len(text) > logtail.MaxBytes || strings.Count(text, "newest") != maxContainers || !strings.HasPrefix(text, "[pod/p9/c0] ") {
+	if err != nil || len(text) > wire.MaxLogBytes || strings.Count(text, "newest") != maxContainers || !strings.HasPrefix(text, "[pod/p9/c0] ") {
 		t.Errorf("got %d bytes that begin with %.40q, %v", len(text), text, err)
 	}
 	for _, want := range []string{"10 of 11 children", "5 of 10 Pods", "20 of 25 containers", "pod/p9/c0: only the last"} {

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/pruning"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/samples"
+	"go.opendefense.cloud/krop/internal/api/crdschema"
 )
 
 // IsExample says whether an object has the operator's kind, or the published one.
@@ -29,7 +29,7 @@ func (o *Offer) Instance(objects []*unstructured.Unstructured) (*unstructured.Un
 	if err != nil {
 		return nil, err
 	}
-	name, spec := "example", samples.Least(structural)
+	name, spec := "example", crdschema.LeastSample(structural)
 	if i := slices.IndexFunc(objects, o.IsExample); i >= 0 {
 		name, spec = cmp.Or(objects[i].GetName(), name), specOf(objects[i])
 		dropped := pruning.PruneWithOptions(spec, structural, false, structuralschema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true})

@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/manifests"
 )
 
@@ -112,7 +112,7 @@ func (s Settings) customize(file string, object *yaml.Node) {
 		setText(field(object, "spec", "reference", "export", "path"), s.Home)
 	case "ClusterRole":
 		for _, rule := range field(object, "rules").Content {
-			if field(rule, "verbs").Content[0].Value == kropuser.Impersonate {
+			if field(rule, "verbs").Content[0].Value == advice.VerbImpersonate {
 				setText(field(rule, "resourceNames").Content[0], s.User)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/shell"
+	"go.opendefense.cloud/krop/internal/api/advice"
 )
 
 func TestTheFileIsPrivateAndForOneWorkspace(t *testing.T) {
@@ -65,7 +65,7 @@ func TestAConsumersChangesAreToldFromAnInterruptedRemoval(t *testing.T) {
 
 func TestTextsOfConsumersStayOneWordOnOneLine(t *testing.T) {
 	var out strings.Builder
-	(&runner{Config: Config{Out: &out}}).say("%s", shell.Word("a'b\nc"))
+	(&runner{Config: Config{Out: &out}}).say("%s", advice.ShellWord("a'b\nc"))
 	if want := `'a'\''b c'` + "\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/api/shell"
+	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -184,7 +184,7 @@ func (m *migration) askConsumers(a *api, missing map[logicalcluster.Name]kcp.Acc
 			list = &m.blockers
 		}
 		list.add("The consumer in workspace %s has to accept the claim on %s:", workspaceName(a.paths, cluster), strings.Join(needed.Resources, ", "))
-		list.addCommand("kubectl patch apibinding " + shell.Word(needed.Binding) + " --type=merge -p " + shell.Word(needed.Patch))
+		list.addCommand("kubectl patch apibinding " + advice.ShellWord(needed.Binding) + " --type=merge -p " + advice.ShellWord(needed.Patch))
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 	rbacclient "k8s.io/client-go/kubernetes/typed/rbac/v1"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/listing"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/progress"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -72,7 +72,7 @@ func To(ctx context.Context, config *rest.Config, groups []string, report func(o
 }
 
 func roles() []*rbacv1.ClusterRole {
-	offered := map[string]string{listing.LabelOffered: "true"}
+	offered := map[string]string{wire.LabelOffered: "true"}
 	return []*rbacv1.ClusterRole{
 		{
 			ObjectMeta: metav1.ObjectMeta{Name: catalogRole, Labels: offered},
@@ -104,7 +104,7 @@ func (w workspace) createRole(ctx context.Context, wanted *rbacv1.ClusterRole) e
 	if err != nil {
 		return err
 	}
-	if !equality.Semantic.DeepEqual(role.AggregationRule, wanted.AggregationRule) || role.Labels[listing.LabelOffered] != wanted.Labels[listing.LabelOffered] {
+	if !equality.Semantic.DeepEqual(role.AggregationRule, wanted.AggregationRule) || role.Labels[wire.LabelOffered] != wanted.Labels[wire.LabelOffered] {
 		return inTheWay("ClusterRole", wanted.Name)
 	}
 	w.report("clusterrole."+rbacv1.GroupName+"/"+wanted.Name, outcome)
@@ -139,11 +139,11 @@ func inTheWay(kind, name string) error {
 
 // labelOlderRoles includes the blueprints that an earlier release has published. A label that the provider has set to false stays.
 func (w workspace) labelOlderRoles(ctx context.Context) error {
-	list, err := w.rbac.ClusterRoles().List(ctx, metav1.ListOptions{LabelSelector: v1alpha1.LabelBlueprint + ",!" + listing.LabelOffered})
+	list, err := w.rbac.ClusterRoles().List(ctx, metav1.ListOptions{LabelSelector: v1alpha1.LabelBlueprint + ",!" + wire.LabelOffered})
 	if err != nil {
 		return err
 	}
-	patch := fmt.Appendf(nil, `{"metadata": {"labels": {%q: "true"}}}`, listing.LabelOffered)
+	patch := fmt.Appendf(nil, `{"metadata": {"labels": {%q: "true"}}}`, wire.LabelOffered)
 	for _, role := range list.Items {
 		isBinder := slices.ContainsFunc(role.OwnerReferences, func(owner metav1.OwnerReference) bool {
 			return owner.Kind == "APIExport" && role.Name == v1alpha1.BinderRole(owner.Name).Name

@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/watchredirect"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
@@ -53,7 +53,7 @@ func TestExpiringCertificatesPassWithOneWarningForAllShards(t *testing.T) {
 func TestRedirectsThatCanNeverHappenFail(t *testing.T) {
 	for header, want := range map[string]Result{"": OK, "true": Failed} {
 		a := attemptAt(t, func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set(watchredirect.HeaderUnknownOrigin, header)
+			w.Header().Set(wire.HeaderUnknownOrigin, header)
 		})
 		if got := a.checkWatches(t.Context()); got.Result != want || strings.Contains(got.Action, "same-origin-unchecked") != (want == Failed) {
 			t.Errorf("with the header %q: %+v", header, got)

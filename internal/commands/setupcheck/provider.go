@@ -9,7 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
@@ -25,7 +25,7 @@ const trialBlueprint = `{
 
 // setupFlags are those that krop bootstrap and krop prepare need, each with a space before it.
 func (a *attempt) setupFlags() string {
-	flags := kropuser.Flag(a.KropUser)
+	flags := advice.UserFlag(a.KropUser)
 	if a.Home != kcp.DefaultHome.String() {
 		flags += " --workspace=" + a.Home
 	}

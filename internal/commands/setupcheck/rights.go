@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apiserver/pkg/authentication/user"
 
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -51,7 +51,7 @@ func (a *attempt) missingRights(ctx context.Context, workspace, manifest string)
 	reviews.SetLimit(parallelReviews)
 	denied := make([]right, len(rights))
 	for i, each := range rights {
-		if each.Verb == kropuser.Impersonate {
+		if each.Verb == advice.VerbImpersonate {
 			each.Name = a.KropUser
 		}
 		reviews.Go(func() error {

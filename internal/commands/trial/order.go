@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/offerings"
 )
 
@@ -167,7 +167,7 @@ func (o *order) edit(ctx context.Context) (success, error) {
 // readLog wants krop's 400, which says that the blueprint exposes no logs. Real ones would need a host.
 func (o *order) readLog(ctx context.Context) (success, error) {
 	err := o.until(ctx, func() error {
-		err := discard(o.first.instance().named(logtail.Subresource).open(ctx))
+		err := discard(o.first.instance().named(wire.LogSubresource).open(ctx))
 		return wantError(err, apierrors.IsBadRequest, errors.New("a request for logs that do not exist succeeds"))
 	})
 	if unserved, ok := errors.AsType[unservedError](err); ok && unserved.status.Code == http.StatusNotFound {

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"go.opendefense.cloud/krop/internal/api/move"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -20,7 +20,7 @@ import (
 // admitMove takes a request of krop move out of an update, and has it answered once all other checks have passed. The update may
 // change nothing else. So a Host that is composed from a consumer's values can't ask for a move: its hash would change too.
 func (a admission) admitMove(w *kinds.Write[v1alpha1.Host], text string) error {
-	var request move.Request
+	var request wire.MoveRequest
 	unstructured.RemoveNestedField(w.Raw.Object, "metadata", "annotations", v1alpha1.AnnotationMove)
 	if json.Unmarshal([]byte(text), &request) != nil || !request.Cluster.IsValid() ||
 		w.ChangesSpec() || !maps.Equal(w.Raw.GetAnnotations(), w.Old.GetAnnotations()) {

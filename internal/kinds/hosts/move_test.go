@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/move"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -20,7 +20,7 @@ func TestAMoveIsOnlyForTheProvidersOwnInstanceWithThatUID(t *testing.T) {
 	s.rejects(err, apierrors.IsBadRequest, "another instance has its name")
 
 	foreign := &v1alpha1.Host{ObjectMeta: metav1.ObjectMeta{Name: "eu", Annotations: map[string]string{v1alpha1.AnnotationCluster: "another"}}}
-	_, err = s.Mover.Begin(s.ctx, foreign, move.Request{Export: stores.Name, Cluster: "consumer", Name: "a"}, false)
+	_, err = s.Mover.Begin(s.ctx, foreign, wire.MoveRequest{Export: stores.Name, Cluster: "consumer", Name: "a"}, false)
 	s.rejects(err, apierrors.IsBadRequest, "not served")
 }
 

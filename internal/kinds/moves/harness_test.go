@@ -20,7 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
 
-	"go.opendefense.cloud/krop/internal/api/move"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -59,7 +59,7 @@ func newScene(t *testing.T) *scene {
 	s.attempt = &attempt{
 		Mover:   &Mover{Catalog: &registry.Catalog{}, Planes: planes.WithHosts(s)},
 		Choice:  registry.Choice{Program: &engine.Program{Hosts: []string{oldHost, newHost}}},
-		request: move.Request{UID: "instance", DataRestored: true},
+		request: wire.MoveRequest{UID: "instance", DataRestored: true},
 		key:     v1alpha1.InstanceKey{Export: v1alpha1.ExportKey{Cluster: "provider", Name: "stores"}, Cluster: "consumer", Name: "a"},
 		stored:  v1alpha1.Composition{Host: oldHost}, to: newHost, instance: &unstructured.Unstructured{},
 	}

@@ -15,7 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
-	"go.opendefense.cloud/krop/internal/api/move"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -28,12 +28,12 @@ var secrets = corev1.SchemeGroupVersion.WithResource("secrets")
 
 // withClaims adds the volume claims that a StatefulSet has on the old host. They are no children, but they have its data. If there
 // are none, the step stays as it is.
-func (a *attempt) withClaims(ctx context.Context, step move.Step, old *unstructured.Unstructured) ([]move.Step, error) {
+func (a *attempt) withClaims(ctx context.Context, step wire.MoveStep, old *unstructured.Unstructured) ([]wire.MoveStep, error) {
 	var set appsv1.StatefulSet
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(old.Object, &set); err != nil {
 		return nil, err
 	}
-	steps, first := []move.Step{step}, ptr.Deref(set.Spec.Ordinals, appsv1.StatefulSetOrdinals{}).Start
+	steps, first := []wire.MoveStep{step}, ptr.Deref(set.Spec.Ordinals, appsv1.StatefulSetOrdinals{}).Start
 	for _, template := range set.Spec.VolumeClaimTemplates {
 		for i := range int32(maxClaims) {
 			claim := plane.Object{
@@ -50,43 +50,43 @@ func (a *attempt) withClaims(ctx context.Context, step move.Step, old *unstructu
 			if err != nil {
 				return nil, err
 			}
-			steps = append(steps, move.Step{Object: claim.Kind + " " + path.Join(claim.Namespace, claim.Name), Arrival: arrival, Stays: true})
-			steps[0].Arrival = move.Create
+			steps = append(steps, wire.MoveStep{Object: claim.Kind + " " + path.Join(claim.Namespace, claim.Name), Arrival: arrival, Stays: true})
+			steps[0].Arrival = wire.ArrivalCreate
 		}
 	}
 	return steps, nil
 }
 
-func (a *attempt) arrivalOfClaim(ctx context.Context, claim plane.Object) (move.Arrival, error) {
+func (a *attempt) arrivalOfClaim(ctx context.Context, claim plane.Object) (wire.Arrival, error) {
 	switch found, err := a.find(ctx, a.to, claim); {
 	case apierrors.IsForbidden(err):
-		return move.Unchecked, nil
+		return wire.ArrivalUnchecked, nil
 	case found == nil:
-		return move.Missing, err
+		return wire.ArrivalMissing, err
 	default:
-		return move.Found, nil
+		return wire.ArrivalFound, nil
 	}
 }
 
 // withConnectionSecret adds the Secret that a managed resource writes. Many providers publish a password only when they create the
 // external object, so the Secret counts as missing while it lacks a key of the old one.
-func (a *attempt) withConnectionSecret(ctx context.Context, step move.Step, c child) ([]move.Step, error) {
+func (a *attempt) withConnectionSecret(ctx context.Context, step wire.MoveStep, c child) ([]wire.MoveStep, error) {
 	named, has := reservation.Site{}.ConnectionSecret(cmp.Or(c.old, c.found))
 	if !has || a.request.Back {
-		return []move.Step{step}, nil
+		return []wire.MoveStep{step}, nil
 	}
 	secret := plane.Object{GVR: secrets, Kind: "Secret", Namespace: named.Namespace, Name: named.Name}
-	details := move.Step{Object: "Secret " + path.Join(named.Namespace, named.Name), Arrival: move.Found, Stays: true}
+	details := wire.MoveStep{Object: "Secret " + path.Join(named.Namespace, named.Name), Arrival: wire.ArrivalFound, Stays: true}
 	old, unread := a.find(ctx, a.stored.Host, secret)
 	switch found, err := a.find(ctx, a.to, secret); {
 	case unread != nil, apierrors.IsForbidden(err):
-		details.Arrival = move.Unchecked
+		details.Arrival = wire.ArrivalUnchecked
 	case err != nil, len(keysOf(old)) == 0:
-		return []move.Step{step}, err
+		return []wire.MoveStep{step}, err
 	case !keysOf(found).IsSuperset(keysOf(old)):
-		details.Arrival = move.Missing
+		details.Arrival = wire.ArrivalMissing
 	}
-	return []move.Step{step, details}, nil
+	return []wire.MoveStep{step, details}, nil
 }
 
 // keysOf accepts nil.

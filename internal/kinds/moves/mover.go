@@ -12,7 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/move"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -33,7 +33,7 @@ type Mover struct {
 type attempt struct {
 	*Mover
 	registry.Choice
-	request  move.Request
+	request  wire.MoveRequest
 	dryRun   bool
 	key      v1alpha1.InstanceKey
 	served   *registry.Served
@@ -45,7 +45,7 @@ type attempt struct {
 func rejected(why string) error { return apierrors.NewBadRequest("the instance can't move: " + why) }
 
 // Begin checks a move and stores it. It changes no child. A request for a move that has begun changes nothing.
-func (m *Mover) Begin(ctx context.Context, host *v1alpha1.Host, request move.Request, dryRun bool) (*move.Result, error) {
+func (m *Mover) Begin(ctx context.Context, host *v1alpha1.Host, request wire.MoveRequest, dryRun bool) (*wire.MoveResult, error) {
 	export := v1alpha1.ExportKey{Cluster: kinds.KeyOf(host).Cluster, Name: request.Export}
 	a := &attempt{
 		Mover: m, request: request, dryRun: dryRun, served: m.Catalog.Storage(export), to: host.Name,
@@ -63,7 +63,7 @@ func (m *Mover) Begin(ctx context.Context, host *v1alpha1.Host, request move.Req
 	case err != nil:
 		return nil, err
 	case a.to == a.stored.Host:
-		return &move.Result{From: a.to, To: a.to}, nil
+		return &wire.MoveResult{From: a.to, To: a.to}, nil
 	case host.Spec.Unschedulable && !request.Back:
 		return nil, rejected(engine.DescribeHost(a.to) + " is unschedulable")
 	default:
@@ -94,7 +94,7 @@ func (a *attempt) read(ctx context.Context) (err error) {
 	return err
 }
 
-func (a *attempt) begin(ctx context.Context) (*move.Result, error) {
+func (a *attempt) begin(ctx context.Context) (*wire.MoveResult, error) {
 	if why := a.obstacle(ctx); why != "" {
 		return nil, rejected(why)
 	}
@@ -109,7 +109,7 @@ func (a *attempt) begin(ctx context.Context) (*move.Result, error) {
 	if err == nil && !a.dryRun {
 		_, err = a.served.Records.Record(ctx, a.instance, moved)
 	}
-	return &move.Result{From: a.stored.Host, To: a.to, Steps: steps}, err
+	return &wire.MoveResult{From: a.stored.Host, To: a.to, Steps: steps}, err
 }
 
 // obstacle is empty if the state of the instance allows the move.
@@ -141,17 +141,17 @@ func (a *attempt) plane(ctx context.Context, host string) (plane.Plane, error) {
 }
 
 // checkData also rejects a confirmation that is evidently wrong: krop would create the missing children empty.
-func (a *attempt) checkData(steps []move.Step) error {
+func (a *attempt) checkData(steps []wire.MoveStep) error {
 	var missing []string
 	for _, step := range steps {
-		if step.Arrival == move.Missing {
+		if step.Arrival == wire.ArrivalMissing {
 			missing = append(missing, step.Object)
 		}
 	}
 	switch {
 	case len(missing) > 0:
 		return rejected(fmt.Sprintf("krop copies no data, so restore these on %s first: %s", engine.DescribeHost(a.to), engine.Truncated(strings.Join(missing, ", "))))
-	case !a.request.DataRestored && !a.request.Back && slices.ContainsFunc(steps, move.Step.NeedsConfirmation):
+	case !a.request.DataRestored && !a.request.Back && slices.ContainsFunc(steps, wire.MoveStep.NeedsConfirmation):
 		return rejected("it has data, which --dry-run lists. Confirm with --data-restored that " + engine.DescribeHost(a.to) + " has it")
 	default:
 		return nil

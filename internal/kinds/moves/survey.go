@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
-	"go.opendefense.cloud/krop/internal/api/move"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -63,7 +63,7 @@ func formerRows(children []child) []v1alpha1.ComposedResource {
 }
 
 // survey returns the inventory for the new host.
-func (a *attempt) survey(ctx context.Context) (next v1alpha1.Composition, steps []move.Step, _ error) {
+func (a *attempt) survey(ctx context.Context) (next v1alpha1.Composition, steps []wire.MoveStep, _ error) {
 	children, err := a.readChildren(ctx)
 	if err != nil {
 		return next, nil, err
@@ -78,7 +78,7 @@ func (a *attempt) survey(ctx context.Context) (next v1alpha1.Composition, steps 
 	next.Host, next.Hold = a.to, ""
 	if len(children) == 0 && a.stored.Move == nil || slices.ContainsFunc(children, child.isOnBoth) {
 		for _, c := range children {
-			steps = append(steps, move.Step{Object: c.String(), Arrival: move.Same, Stays: true})
+			steps = append(steps, wire.MoveStep{Object: c.String(), Arrival: wire.ArrivalSame, Stays: true})
 		}
 		return next, steps, nil
 	}
@@ -155,31 +155,31 @@ func (a *attempt) withFormer(rows []v1alpha1.ComposedResource) []v1alpha1.Compos
 }
 
 // stepsOf begins with the step of the child itself.
-func (a *attempt) stepsOf(ctx context.Context, c child) ([]move.Step, error) {
-	step, node := move.Step{Object: c.String(), Arrival: move.Create}, c.node
+func (a *attempt) stepsOf(ctx context.Context, c child) ([]wire.MoveStep, error) {
+	step, node := wire.MoveStep{Object: c.String(), Arrival: wire.ArrivalCreate}, c.node
 	switch {
 	case c.isUnwanted(), c.row.RunResult != "" && !c.holdsData():
-		step.Arrival = move.Skip
+		step.Arrival = wire.ArrivalSkip
 	case c.row.UID == "":
 	case c.row.RunHash != "" && c.row.RunResult == "" && c.old != nil && !a.request.Back:
 		return nil, rejected(c.String() + " has not finished, and would run twice")
 	case c.found != nil && c.holdsData() && a.isOfOther(c.found):
 		return nil, rejected(fmt.Sprintf("%s on %s belongs to another instance, or was retained", c, engine.DescribeHost(a.to)))
 	case node != nil && len(node.Generated) > 0 && c.old != nil && (c.found == nil || !a.request.Back):
-		if step.Arrival = move.Copy; c.found != nil && slices.ContainsFunc(node.Generated, c.differsIn) {
+		if step.Arrival = wire.ArrivalCopy; c.found != nil && slices.ContainsFunc(node.Generated, c.differsIn) {
 			return nil, rejected(fmt.Sprintf("%s exists on %s with other generated values: delete it there", c, engine.DescribeHost(a.to)))
 		}
 	case !c.holdsData():
 	case c.row.Key().GroupResource == deletion.StatefulSets && c.old != nil:
-		step.Arrival = move.Unchecked
+		step.Arrival = wire.ArrivalUnchecked
 		return a.withClaims(ctx, step, c.old)
 	default:
-		if step.Arrival = move.Missing; c.found != nil {
-			step.Arrival = move.Found
+		if step.Arrival = wire.ArrivalMissing; c.found != nil {
+			step.Arrival = wire.ArrivalFound
 		}
 		return a.withConnectionSecret(ctx, step, c)
 	}
-	return []move.Step{step}, nil
+	return []wire.MoveStep{step}, nil
 }
 
 func (a *attempt) isOfOther(found *unstructured.Unstructured) bool {

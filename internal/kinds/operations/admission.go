@@ -10,8 +10,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"go.opendefense.cloud/krop/internal/api/grant"
 	"go.opendefense.cloud/krop/internal/api/operationspec"
+	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -199,7 +199,7 @@ func (a *admission) checkRight(ctx context.Context, each use, host string, right
 	if target == v1alpha1.TargetHost {
 		where = "on " + engine.DescribeHost(host)
 	}
-	return a.lacks(each.at, missing, err, fmt.Sprintf("to grant it, run %s: `%s`", where, grant.Command(name, denied)))
+	return a.lacks(each.at, missing, err, fmt.Sprintf("to grant it, run %s: `%s`", where, ownkind.GrantCommand(name, denied)))
 }
 
 // checkMayWriteBlueprint keeps an Operation from reaching consumers and hosts for somebody whose blueprints could not.

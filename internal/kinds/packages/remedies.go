@@ -11,7 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"go.opendefense.cloud/krop/internal/api/grant"
+	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -69,7 +69,7 @@ func (in *installation) grant(ctx context.Context, missing registry.MissingRight
 	for _, right := range missing.Rights {
 		texts = append(texts, strings.Join(right.Verbs, ",")+" "+right.GroupResource.String())
 	}
-	return &problem{reason: v1alpha1.ReasonNeedsRight, message: fmt.Sprintf("%s may not %s %s", who, strings.Join(texts, ", nor "), where), command: grant.Command(missing.User, missing.Rights)}
+	return &problem{reason: v1alpha1.ReasonNeedsRight, message: fmt.Sprintf("%s may not %s %s", who, strings.Join(texts, ", nor "), where), command: ownkind.GrantCommand(missing.User, missing.Rights)}
 }
 
 func statusOf(err error) metav1.Status {

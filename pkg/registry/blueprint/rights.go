@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/authentication/user"
 
-	"go.opendefense.cloud/krop/internal/api/grant"
-	"go.opendefense.cloud/krop/internal/api/kropuser"
+	"go.opendefense.cloud/krop/internal/api/advice"
+	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -147,7 +147,7 @@ func (d *denials) addAuthors(ctx context.Context, rights Rights) error {
 	if _, refused := plane.DeniedBy(err); refused {
 		return apierrors.NewForbidden(v1alpha1.GroupVersion.WithResource("resourcegraphdefinitions").GroupResource(), d.program.Blueprint,
 			fmt.Errorf("krop can't find out what you may do in the workspace %s; run krop prepare%s to apply %s there: %w",
-				d.program.Export.Cluster, kropuser.Flag(kropuser.RefusedIn(err)), path.Join(manifests.Folder, manifests.KropRights), err))
+				d.program.Export.Cluster, advice.UserFlag(advice.RefusedUser(err)), path.Join(manifests.Folder, manifests.KropRights), err))
 	}
 	if err != nil {
 		return registry.Unavailable("the rights of the blueprint's author can't be read now", err)
@@ -181,7 +181,7 @@ func kropLacks(name string, host v1alpha1.HostKey) sentence {
 		case target == v1alpha1.TargetHost:
 			lack = fmt.Sprintf("krop's user may not %s on the host", list(rights))
 		}
-		return fmt.Sprintf("%s, as the blueprint's resources with target %s need; to grant it, run there: `%s`", lack, target, grant.Command(name, rights))
+		return fmt.Sprintf("%s, as the blueprint's resources with target %s need; to grant it, run there: `%s`", lack, target, ownkind.GrantCommand(name, rights))
 	}
 }
 

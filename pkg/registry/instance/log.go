@@ -8,14 +8,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/podlog"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 var (
 	_ rest.Storage    = logREST{}
-	_ logtail.Storage = logREST{}
+	_ wire.LogStorage = logREST{}
 )
 
 // logREST serves the subresource log. A kind that exposes no logs has it too, to say so.
@@ -27,8 +27,8 @@ func (l logREST) New() runtime.Object { return l.main.New() }
 // Destroy implements rest.Storage. The store belongs to the main resource.
 func (logREST) Destroy() {}
 
-// Tail implements logtail.Storage.
-func (l logREST) Tail(ctx context.Context, name string, options logtail.Options) (string, error) {
+// Tail implements wire.LogStorage.
+func (l logREST) Tail(ctx context.Context, name string, options wire.LogOptions) (string, error) {
 	newest := l.main.programs.Current()
 	key, err := registry.KeyIn(ctx, newest.Export, name)
 	if err != nil {
@@ -43,5 +43,5 @@ func (l logREST) Tail(ctx context.Context, name string, options logtail.Options)
 	if err != nil { // it may quote the blueprint or the host
 		return "", apierrors.NewServiceUnavailable("the instance's revision cannot be loaded: try again, or ask the provider")
 	}
-	return l.main.config.Logs.Tail(ctx, podlog.Request{Options: options, Key: key, Instance: instance, Program: own.Program, Newest: newest})
+	return l.main.config.Logs.Tail(ctx, podlog.Request{LogOptions: options, Key: key, Instance: instance, Program: own.Program, Newest: newest})
 }

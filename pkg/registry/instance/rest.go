@@ -14,8 +14,8 @@ import (
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/internal/api/logtail"
 	"go.opendefense.cloud/krop/internal/api/optional"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/podlog"
 	"go.opendefense.cloud/krop/internal/storage/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -117,7 +117,7 @@ func (r *REST) served() *registry.Served {
 	program, resource := r.programs.Current(), r.kind.GVR().Resource
 	storage := map[string]rest.Storage{resource: r, resource + "/status": registry.NewStatusREST(r)}
 	if r.config.Logs != nil {
-		storage[resource+"/"+logtail.Subresource] = logREST{r}
+		storage[resource+"/"+wire.LogSubresource] = logREST{r}
 	}
 	return &registry.Served{
 		Export: program.Export, Kind: r.kind, Program: program, Programs: r.programs, Records: r.records, Gate: r.gate,

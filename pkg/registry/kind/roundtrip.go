@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"go.opendefense.cloud/krop/internal/api/samples"
+	"go.opendefense.cloud/krop/internal/api/crdschema"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -51,7 +51,7 @@ func (k *Kind) lossOfExamples(ctx context.Context) string {
 		if !hasSpec {
 			continue
 		}
-		for _, example := range samples.Of(&spec) {
+		for _, example := range crdschema.Samples(&spec) {
 			if ctx.Err() != nil {
 				return ""
 			}

@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/connected"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -68,7 +68,7 @@ const (
 	// KubeBindPrefix begins them.
 	KubeBindPrefix = "core.kbind.io/"
 	// AnnotationClusterUID, on an object in the workspace, is the UID of the namespace kube-system of the cluster that owns it.
-	AnnotationClusterUID = connected.AnnotationClusterUID
+	AnnotationClusterUID = wire.AnnotationClusterUID
 	// AnnotationObjectUID, on an instance in the workspace, is the UID of the instance in that cluster.
 	AnnotationObjectUID = KubeBindPrefix + "consumer-object-uid"
 	// AnnotationKubeBindDeletionPolicy is AnnotationDeletionPolicy.

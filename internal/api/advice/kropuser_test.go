@@ -1,4 +1,4 @@
-package kropuser
+package advice
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 func TestOnlyAnotherUserThanTheDefaultNeedsAFlag(t *testing.T) {
 	for user, want := range map[string]string{"krop": "", "composer": " --krop-user=composer", `a "b"`: ` --krop-user='a "b"'`} {
 		refusal := fmt.Errorf("secrets is forbidden: User %q cannot get resource", user)
-		if got := Flag(RefusedIn(refusal)); got != want {
+		if got := UserFlag(RefusedUser(refusal)); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

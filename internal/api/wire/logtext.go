@@ -1,4 +1,4 @@
-package logtail
+package wire
 
 import (
 	"regexp"
@@ -7,8 +7,8 @@ import (
 	"unicode"
 )
 
-// MaxBytes bounds an answer, which krop holds in memory. It is about the size of a large object.
-const MaxBytes = 1 << 20
+// MaxLogBytes bounds an answer, which krop holds in memory. It is about the size of a large object.
+const MaxLogBytes = 1 << 20
 
 var colours = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 

@@ -1,4 +1,4 @@
-package logtail
+package wire
 
 import (
 	"net/url"
@@ -7,12 +7,12 @@ import (
 )
 
 func TestOptionsSurviveTheQuery(t *testing.T) {
-	for _, want := range []Options{{}, {Resource: "a", Container: "b", TailLines: MaxLines, SinceSeconds: 3, Previous: true, Timestamps: true}} {
-		if got, err := Parse(want.Query()); err != nil || got != want {
+	for _, want := range []LogOptions{{}, {Resource: "a", Container: "b", TailLines: MaxLogLines, SinceSeconds: 3, Previous: true, Timestamps: true}} {
+		if got, err := ParseLogOptions(want.Query()); err != nil || got != want {
 			t.Errorf("got %+v, %v; want %+v", got, err, want)
 		}
 	}
-	if got, err := Parse(url.Values{"timeout": {"5s"}}); err != nil || got != (Options{TailLines: DefaultLines}) {
+	if got, err := ParseLogOptions(url.Values{"timeout": {"5s"}}); err != nil || got != (LogOptions{TailLines: DefaultLogLines}) {
 		t.Errorf("the defaults are %+v, %v", got, err)
 	}
 }
@@ -20,7 +20,7 @@ func TestOptionsSurviveTheQuery(t *testing.T) {
 func TestBadParametersAreNamed(t *testing.T) {
 	for _, query := range []string{"tailLines=5001", "tailLines=-1", "tailLines=", "sinceSeconds=0", "previous=maybe", "follow=true", "pod=a"} {
 		name, value, _ := strings.Cut(query, "=")
-		if _, err := Parse(url.Values{name: {value}}); err == nil || !strings.Contains(err.Error(), `"`+name+`"`) {
+		if _, err := ParseLogOptions(url.Values{name: {value}}); err == nil || !strings.Contains(err.Error(), `"`+name+`"`) {
 			t.Errorf("%s: got %v", query, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package exportmeta
+package kcp
 
 import (
 	"testing"
@@ -16,9 +16,9 @@ func TestOnlyKeysOfKcpAndKropAreLeftOut(t *testing.T) {
 	} {
 		values, export := map[string]string{key: "x"}, metav1.ObjectMeta{}
 		from := v1alpha1.SchemaMetadata{Labels: values, Annotations: values}
-		Copy(&export, from)
-		if (export.Labels[key] == "x") != isCopied || (export.Annotations[key] == "x") != isCopied || (Warnings(from) == nil) != isCopied {
-			t.Errorf("%s: got %v and %v, with the warnings %q", key, export.Labels, export.Annotations, Warnings(from))
+		copyMetadata(&export, from)
+		if (export.Labels[key] == "x") != isCopied || (export.Annotations[key] == "x") != isCopied || (metadataWarnings(from) == nil) != isCopied {
+			t.Errorf("%s: got %v and %v, with the warnings %q", key, export.Labels, export.Annotations, metadataWarnings(from))
 		}
 	}
 }
@@ -26,9 +26,10 @@ func TestOnlyKeysOfKcpAndKropAreLeftOut(t *testing.T) {
 func TestOnlyWhatWasCopiedIsRemoved(t *testing.T) {
 	before := &metav1.ObjectMeta{Labels: map[string]string{"a": "other", v1alpha1.LabelBlueprint: "web"}, Annotations: map[string]string{"b": "other"}}
 	export := before.DeepCopy()
-	Copy(export, v1alpha1.SchemaMetadata{Labels: map[string]string{"b": "own", "c": ""}, Annotations: map[string]string{"a": "own"}})
+	copyMetadata(export, v1alpha1.SchemaMetadata{Labels: map[string]string{"b": "own", "c": ""}, Annotations: map[string]string{"a": "own"}})
 	export.Annotations[copiedLabels] += "," + v1alpha1.LabelBlueprint
-	if Copy(export, v1alpha1.SchemaMetadata{}); !equality.Semantic.DeepEqual(export, before) {
+	copyMetadata(export, v1alpha1.SchemaMetadata{})
+	if !equality.Semantic.DeepEqual(export, before) {
 		t.Errorf("got %v and %v", export.Labels, export.Annotations)
 	}
 }

@@ -1,6 +1,4 @@
-// Package listing is what an APIExport tells consumers about its blueprint, which they may not read. The server writes it, and
-// krop catalog and krop bind read it.
-package listing
+package wire
 
 import (
 	"maps"
@@ -20,15 +18,16 @@ const (
 	annotationNeeds = "extra.apis.kcp.io/krop-needs"
 )
 
-// Entry describes an export. A provider can write anything into it.
-type Entry struct {
+// Listing is what an APIExport tells consumers about its blueprint, which they may not read. The server writes it, and krop catalog
+// and krop bind read it. A provider can write anything into it.
+type Listing struct {
 	Kind, Description string
 	// Needs says where claimed resources, such as servers.example.org, come from: WORKSPACE:EXPORT, or EXPORT in the same workspace.
 	Needs map[string]string
 }
 
 // Annotate writes the entry, and removes what it no longer has.
-func (e Entry) Annotate(export *metav1.ObjectMeta) {
+func (e Listing) Annotate(export *metav1.ObjectMeta) {
 	var needs []string
 	for _, resource := range slices.Sorted(maps.Keys(e.Needs)) {
 		needs = append(needs, resource+"="+e.Needs[resource])
@@ -41,9 +40,9 @@ func (e Entry) Annotate(export *metav1.ObjectMeta) {
 	}
 }
 
-// In reads the annotations of an export. Those of a binding have only the needs.
-func In(annotations map[string]string) Entry {
-	entry := Entry{Kind: annotations[annotationKind], Description: annotations[annotationDescription], Needs: map[string]string{}}
+// ListingIn reads the annotations of an export. Those of a binding have only the needs.
+func ListingIn(annotations map[string]string) Listing {
+	entry := Listing{Kind: annotations[annotationKind], Description: annotations[annotationDescription], Needs: map[string]string{}}
 	for need := range strings.SplitSeq(annotations[annotationNeeds], ",") {
 		if resource, export, found := strings.Cut(need, "="); found {
 			entry.Needs[resource] = export

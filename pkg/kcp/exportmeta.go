@@ -1,5 +1,4 @@
-// Package exportmeta puts a blueprint's schema.metadata on its APIExport, where marketplaces look for it.
-package exportmeta
+package kcp
 
 import (
 	"maps"
@@ -17,18 +16,19 @@ const (
 	copiedAnnotations = "krop.opendefense.cloud/copied-annotations"
 )
 
-// Copy sets the labels and annotations that are not reserved, and removes those of an earlier call that the blueprint no longer has.
-func Copy(export *metav1.ObjectMeta, from v1alpha1.SchemaMetadata) {
-	replace(export, &export.Labels, from.Labels, copiedLabels)
-	replace(export, &export.Annotations, from.Annotations, copiedAnnotations)
+// copyMetadata puts a blueprint's schema.metadata on its APIExport, where marketplaces look for it.
+// It sets the labels and annotations that are not reserved, and removes those of an earlier call that the blueprint no longer has.
+func copyMetadata(export *metav1.ObjectMeta, from v1alpha1.SchemaMetadata) {
+	replaceCopied(export, &export.Labels, from.Labels, copiedLabels)
+	replaceCopied(export, &export.Annotations, from.Annotations, copiedAnnotations)
 }
 
-func replace(export *metav1.ObjectMeta, values *map[string]string, wanted map[string]string, record string) {
-	for _, key := range slices.DeleteFunc(strings.Split(export.Annotations[record], ","), isReserved) {
+func replaceCopied(export *metav1.ObjectMeta, values *map[string]string, wanted map[string]string, record string) {
+	for _, key := range slices.DeleteFunc(strings.Split(export.Annotations[record], ","), isReservedKey) {
 		delete(*values, key)
 	}
 	delete(export.Annotations, record)
-	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), isReserved)
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), isReservedKey)
 	if len(keys) == 0 {
 		return
 	}
@@ -41,18 +41,18 @@ func replace(export *metav1.ObjectMeta, values *map[string]string, wanted map[st
 	metav1.SetMetaDataAnnotation(export, record, strings.Join(keys, ","))
 }
 
-// Warnings name the keys that Copy leaves out.
-func Warnings(from v1alpha1.SchemaMetadata) (warnings []string) {
+// metadataWarnings name the keys that copyMetadata leaves out.
+func metadataWarnings(from v1alpha1.SchemaMetadata) (warnings []string) {
 	for _, key := range slices.Concat(slices.Sorted(maps.Keys(from.Labels)), slices.Sorted(maps.Keys(from.Annotations))) {
-		if isReserved(key) {
+		if isReservedKey(key) {
 			warnings = append(warnings, "spec.schema.metadata: the APIExport does not get "+key+", since that prefix belongs to kcp or krop")
 		}
 	}
 	return warnings
 }
 
-// isReserved says whether kcp or krop may act on a key. kcp leaves extra.apis.kcp.io to providers, and copies it to bindings.
-func isReserved(key string) bool {
+// isReservedKey says whether kcp or krop may act on a key. kcp leaves extra.apis.kcp.io to providers, and copies it to bindings.
+func isReservedKey(key string) bool {
 	if name, isExtra := strings.CutPrefix(key, "extra.apis.kcp.io/"); isExtra {
 		return strings.HasPrefix(name, "krop-")
 	}

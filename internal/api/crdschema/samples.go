@@ -1,5 +1,4 @@
-// Package samples makes up values that fit a schema. Pure.
-package samples
+package crdschema
 
 import (
 	"maps"
@@ -12,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// Of returns values of a schema, made to find out what a conversion loses: objects with all fields, with the required ones only, and
+// Samples returns values of a schema, made to find out what a conversion loses: objects with all fields, with the required ones only, and
 // with each of the others left out. Rules may forbid some of them.
-func Of(schema *structuralschema.Structural) []any {
+func Samples(schema *structuralschema.Structural) []any {
 	if len(schema.Properties) == 0 {
 		return leafExamples(schema)
 	}
@@ -25,7 +24,7 @@ func Of(schema *structuralschema.Structural) []any {
 	}
 	for _, name := range slices.Sorted(maps.Keys(schema.Properties)) {
 		property := schema.Properties[name]
-		values := Of(&property)
+		values := Samples(&property)
 		if len(values) == 0 {
 			continue
 		}
@@ -45,15 +44,15 @@ func Of(schema *structuralschema.Structural) []any {
 	return all
 }
 
-// Least returns a value with only the required fields, at any depth. Rules may forbid it.
-func Least(schema *structuralschema.Structural) any {
+// LeastSample returns a value with only the required fields, at any depth. Rules may forbid it.
+func LeastSample(schema *structuralschema.Structural) any {
 	switch {
 	case schema.Default.Object != nil && schema.Type != "object":
 		return runtime.DeepCopyJSONValue(schema.Default.Object)
 	case schema.XIntOrString:
 		return int64(1)
 	case schema.Items != nil:
-		return []any{Least(schema.Items)}
+		return []any{LeastSample(schema.Items)}
 	case schema.Type != "object":
 		if values := leafExamples(schema); len(values) > 0 {
 			return values[0]
@@ -62,7 +61,7 @@ func Least(schema *structuralschema.Structural) any {
 	object := map[string]any{}
 	if schema.ValueValidation != nil {
 		for _, name := range schema.ValueValidation.Required {
-			object[name] = Least(new(schema.Properties[name]))
+			object[name] = LeastSample(new(schema.Properties[name]))
 		}
 	}
 	return object
@@ -109,7 +108,7 @@ func elementExamples(schema *structuralschema.Structural) []any {
 	if schema == nil {
 		return []any{}
 	}
-	values := Of(schema)
+	values := Samples(schema)
 	return values[:min(2, len(values))]
 }
 

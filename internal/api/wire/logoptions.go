@@ -1,5 +1,4 @@
-// Package logtail is what the server and krop logs agree on about the subresource log of instances: its parameters and its text.
-package logtail
+package wire
 
 import (
 	"context"
@@ -11,22 +10,22 @@ import (
 )
 
 const (
-	// Subresource is named like that of Pods.
-	Subresource = "log"
-	// DefaultLines show a stack trace with what has led to it.
-	DefaultLines = 100
-	// MaxLines of a usual length fit into one answer.
-	MaxLines = 5000
+	// LogSubresource of instances is named like that of Pods.
+	LogSubresource = "log"
+	// DefaultLogLines show a stack trace with what has led to it.
+	DefaultLogLines = 100
+	// MaxLogLines of a usual length fit into one answer.
+	MaxLogLines = 5000
 )
 
-// Storage serves the subresource of one kind.
-type Storage interface {
-	// Tail returns Printable text of at most MaxBytes. ctx has the workspace and the namespace, and takes warnings.
-	Tail(ctx context.Context, name string, options Options) (string, error)
+// LogStorage serves the subresource of one kind.
+type LogStorage interface {
+	// Tail returns Printable text of at most MaxLogBytes. ctx has the workspace and the namespace, and takes warnings.
+	Tail(ctx context.Context, name string, options LogOptions) (string, error)
 }
 
-// Options say which lines are wanted. Apart from Resource, they are those of a Pod's log.
-type Options struct {
+// LogOptions say which lines are wanted. Apart from Resource, they are those of a Pod's log.
+type LogOptions struct {
 	// Resource is an id in the blueprint. Empty means all that expose logs.
 	Resource string
 	// Container is empty for all containers.
@@ -39,8 +38,8 @@ type Options struct {
 	Timestamps   bool
 }
 
-// Query is the inverse of Parse.
-func (o Options) Query() url.Values {
+// Query is the inverse of ParseLogOptions.
+func (o LogOptions) Query() url.Values {
 	query := url.Values{}
 	set := func(name, value string, isSet bool) {
 		if isSet {
@@ -56,25 +55,25 @@ func (o Options) Query() url.Values {
 	return query
 }
 
-// Parse reads a query. It rejects parameters that it would have to ignore, such as follow.
-func Parse(query url.Values) (Options, error) {
-	options := Options{TailLines: DefaultLines}
+// ParseLogOptions reads a query. It rejects parameters that it would have to ignore, such as follow.
+func ParseLogOptions(query url.Values) (LogOptions, error) {
+	options := LogOptions{TailLines: DefaultLogLines}
 	for name := range query {
 		if err := options.set(name, query.Get(name)); err != nil {
-			return Options{}, fmt.Errorf("the parameter %q %w", name, err)
+			return LogOptions{}, fmt.Errorf("the parameter %q %w", name, err)
 		}
 	}
 	return options, nil
 }
 
-func (o *Options) set(name, value string) (err error) {
+func (o *LogOptions) set(name, value string) (err error) {
 	switch name {
 	case "resource":
 		o.Resource = value
 	case "container":
 		o.Container = value
 	case "tailLines":
-		o.TailLines, err = parseNumber(value, 0, MaxLines)
+		o.TailLines, err = parseNumber(value, 0, MaxLogLines)
 	case "sinceSeconds":
 		o.SinceSeconds, err = parseNumber(value, 1, math.MaxInt32)
 	case "previous":
