@@ -158,7 +158,9 @@ func (ap *applier) conclude(ctx context.Context, plan *engine.Plan, stored *unst
 	result.Warnings, result.Err = ap.failures(ctx, plan)
 	rows := ap.report.describeRows(plan)
 	diagnoser := ap.report.diagnoser(plan)
-	result.Unready = workload.Instance{Key: ap.scope.request.instanceKey(), Host: ap.scope.request.hostKey(), Planes: ap.scope.composer.planes, Children: diagnoser.Unready(rows)}
+	result.Unready = workload.Instance{
+		Key: ap.scope.request.instanceKey(), Host: ap.scope.request.hostKey(), Planes: ap.scope.composer.planes, Children: diagnoser.Unready(rows),
+	}
 	result.Contested = len(ap.scope.composer.contests.Describe(ap.scope.request.Instance.GetUID(), rows)) > 0
 	result.Instance, err = recordStatus(ctx, statuses, stored, ap.report.status(plan, rows))
 	if err == nil {

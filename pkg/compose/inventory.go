@@ -89,10 +89,10 @@ func (inv *inventory) child(key v1alpha1.ObjectKey) *childState {
 	return state
 }
 
-// row is the child's row of the inventory; nil if it isn't listed.
+// row is the child's row of the inventory; nil if it isn't listed. It may be called in parallel.
 func (inv *inventory) row(key v1alpha1.ObjectKey) *v1alpha1.ComposedResource {
-	if i := inv.child(key).row; i >= 0 {
-		return &inv.rows[i]
+	if state := inv.children[key]; state != nil && state.row >= 0 {
+		return &inv.rows[state.row]
 	}
 	return nil
 }

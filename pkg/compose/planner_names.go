@@ -24,7 +24,10 @@ func (p *planner) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool
 			state.err = nil // this plan may have another name
 		}
 	}
-	guard := nameguard.Guard{Store: p.scope.composer.Reservations, PlaneOf: p.scope.plane, Instance: p.scope.request.subject(), Plan: plan, DryRun: dryRun, Memory: &p.checkedNames}
+	guard := nameguard.Guard{
+		Store: p.scope.composer.Reservations, PlaneOf: p.scope.plane, Instance: p.scope.request.subject(),
+		Plan: plan, DryRun: dryRun, Memory: &p.checkedNames,
+	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		for _, key := range node.GuardedSecrets {

@@ -152,7 +152,10 @@ func (p *preflight) admitted(ctx context.Context, plan *engine.Plan, warnings []
 		instance.SetFinalizers(append(instance.GetFinalizers(), v1alpha1.Finalizer))
 	}
 	rows := p.report.describeRows(plan)
-	result := &Result{Instance: instance, Plan: plan, Seen: p.inventory.seen(), Cached: p.inventory.cached(), Warnings: slices.Concat(warnings, p.skippedWarnings(plan), notValidWarnings(rows))}
+	result := &Result{
+		Instance: instance, Plan: plan, Seen: p.inventory.seen(), Cached: p.inventory.cached(),
+		Warnings: slices.Concat(warnings, p.skippedWarnings(plan), notValidWarnings(rows)),
+	}
 	if held := p.restore.findHold(ctx, plan); held != nil {
 		if p.scope.mode.listsChanges {
 			result.Changes = onlyIfConfirmed(p.changes(ctx, plan, rows), rows)
