@@ -48,10 +48,9 @@ func mayStayAsOrphan(row v1alpha1.ComposedResource) bool {
 
 // markUnwritten updates the marks and owners of the children that Apply could not write, for example since they wait for a value.
 func (ap *applier) markUnwritten(ctx context.Context, inventory []v1alpha1.ComposedResource) error {
-	present := presentBindings{owners: ap.scope.owners, areKnown: ap.scope.composer.consumers != nil && ap.scope.unbound == nil}
 	outdated := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool {
 		live := ap.inventory.observed[row.Key()]
-		return live == nil || fate.IsLeaving(row) || ap.scope.request.remarkedAndReowned(row, inventory, live, present) == nil
+		return live == nil || fate.IsLeaving(row) || ap.scope.request.remarkedAndReowned(row, inventory, live, ap.scope.bindings) == nil
 	})
 	return ap.scope.composer.markAll(ctx, ap.scope.request, outdated, inventory, ap.instances)
 }

@@ -10,23 +10,30 @@ import (
 )
 
 // bindingsFor reads the consumer's bindings, unless none of the rows needs an owner.
-func (c *Composer) bindingsFor(ctx context.Context, request Request, rows []v1alpha1.ComposedResource) (presentBindings, error) {
-	if c.consumers == nil || !slices.ContainsFunc(rows, request.goesWithBinding) {
-		return presentBindings{}, nil
+func (c *Composer) bindingsFor(ctx context.Context, request Request, rows []v1alpha1.ComposedResource) presentBindings {
+	if !slices.ContainsFunc(rows, request.goesWithBinding) {
+		return presentBindings{}
+	}
+	return c.readBindings(ctx, request)
+}
+
+func (c *Composer) readBindings(ctx context.Context, request Request) presentBindings {
+	if c.consumers == nil {
+		return presentBindings{}
 	}
 	owners, err := c.consumers.Owners(ctx, request.Program.Export, request.Consumer)
-	return presentBindings{owners: owners, areKnown: err == nil}, err
+	return presentBindings{owners: owners, areKnown: err == nil, err: err}
 }
 
 // followBindings updates the owners of an instance's children, and nothing else.
 func (c *Composer) followBindings(ctx context.Context, request Request, inventory []v1alpha1.ComposedResource) error {
 	rows := slices.DeleteFunc(named(inventory), func(row v1alpha1.ComposedResource) bool { return !request.goesWithBinding(row) })
-	present, err := c.bindingsFor(ctx, request, rows)
+	present := c.bindingsFor(ctx, request, rows)
 	if !present.areKnown {
-		return err
+		return present.err
 	}
 	return c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
-		return request.reowned(row, live, present)
+		return request.withOwners(row, live, present)
 	})
 }
 

@@ -30,16 +30,16 @@ func (c *Composer) Mark(ctx context.Context, request Request) error {
 
 // markAll updates the marks and owners of the rows' children. instances may be nil if the caller has just stored the instance.
 func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource, instances optional.InstanceReader) error {
-	present, unbound := c.bindingsFor(ctx, request, rows)
+	present := c.bindingsFor(ctx, request, rows)
 	err := c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
 		// A child keeps its safeguard until it can get an owner. And a user may have set that safeguard during this pass.
 		losesSafeguard := request.goesWithBinding(row) && isKeptWithoutOwner(live)
-		if losesSafeguard && (unbound != nil || !request.hasStoredSafeguards(ctx, instances)) {
+		if losesSafeguard && (present.err != nil || !request.hasStoredSafeguards(ctx, instances)) {
 			return nil
 		}
 		return cmp.Or(request.withLatePolicy(row, live), request.withPauseNoted(request.remarkedAndReowned(row, inventory, live, present), live))
 	})
-	return cmp.Or(err, unbound)
+	return cmp.Or(err, present.err)
 }
 
 func (c *Composer) editAll(ctx context.Context, request Request, rows []v1alpha1.ComposedResource, edit childEdit) error {
@@ -87,7 +87,7 @@ func (c *Composer) Safeguard(ctx context.Context, request Request) error {
 	if err := c.editAll(ctx, request, named(w.inventory.rows), request.notingPauseOnData(w.safeguarded)); err != nil {
 		return err
 	}
-	return w.scope.unbound
+	return w.scope.bindings.err
 }
 
 // IsCurrent says whether all children of a stored instance could be read, and none is newer than it. The caller needs no lock.

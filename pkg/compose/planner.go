@@ -110,27 +110,22 @@ func (p *planner) stopsAt(plan *engine.Plan, mayChange func(*engine.NodePlan) bo
 	return isOver
 }
 
-// setOwners makes the consumer's bindings the owners of the children in the consumer's workspace, except for children that must
-// outlive these. If the bindings can't be determined, existing children keep their owners, and none is created or loses its
-// safeguard: without an owner, kcp would not delete them together with the binding.
+// setOwners adds the owners that ownersOf chooses to the children of a plan.
 func (p *planner) setOwners(plan *engine.Plan) {
 	if p.scope.composer.consumers == nil {
 		return
 	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		if node.Target != v1alpha1.TargetConsumer || p.scope.request.outlivesBinding(node.DeletionPolicy) {
-			continue
-		}
 		for _, child := range node.Children {
-			switch row := p.inventory.row(child.Key); {
-			case row != nil && row.Occupied:
-			case p.scope.unbound == nil:
-				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), p.scope.owners...))
-			case child.Observed == nil, isKeptWithoutOwner(child.Observed):
-				p.inventory.child(child.Key).err = p.scope.unbound
-			default:
-				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), bindingsOf(child.Observed)...))
+			listed := p.inventory.row(child.Key)
+			row := v1alpha1.ComposedResource{Target: node.Target, DeletionPolicy: node.DeletionPolicy, Occupied: listed != nil && listed.Occupied}
+			owners, err := p.scope.request.ownersOf(row, child.Observed, p.scope.bindings)
+			if err != nil {
+				p.inventory.child(child.Key).err = err
+			}
+			if len(owners) > 0 {
+				child.Object.SetOwnerReferences(append(child.Object.GetOwnerReferences(), owners...))
 			}
 		}
 	}
@@ -152,7 +147,7 @@ func (p *planner) setMarks(plan *engine.Plan) {
 			row := v1alpha1.ComposedResource{Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name}
 			class.ForObject(child.Observed, false).PutInto(&row)
 			maps.Copy(annotations, p.scope.request.marksOf(row, p.inventory.rows))
-			if node.Target == v1alpha1.TargetConsumer && node.DeletionPolicy == v1alpha1.DeletionRetain && len(p.scope.owners) > 0 {
+			if node.Target == v1alpha1.TargetConsumer && node.DeletionPolicy == v1alpha1.DeletionRetain && len(p.scope.bindings.owners) > 0 {
 				annotations[v1alpha1.AnnotationBindings] = strings.Join(p.scope.bindingUIDs(), ",")
 			}
 			child.Object.SetAnnotations(annotations)

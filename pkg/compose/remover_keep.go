@@ -33,7 +33,7 @@ func (r remover) split(rows []v1alpha1.ComposedResource) (going, staying []v1alp
 func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.ComposedResource, instances optional.InstanceReader) []v1alpha1.ComposedResource {
 	var existing []v1alpha1.ComposedResource
 	var gone []removal
-	present, _ := r.composer.bindingsFor(ctx, r.request, orphans)
+	present := r.composer.bindingsFor(ctx, r.request, orphans)
 	for _, checked := range composing.InParallel(ctx, orphans, func(ctx context.Context, row v1alpha1.ComposedResource) removal {
 		found, err := r.find(ctx, row)
 		if found.live != nil {

@@ -18,26 +18,45 @@ type presentBindings struct {
 	owners []metav1.OwnerReference
 	// areKnown is false if the bindings were not read. Known owners are empty while a binding waits for its successor.
 	areKnown bool
+	// err says why they could not be read.
+	err error
 }
 
-func (b presentBindings) areExactly(owners []metav1.OwnerReference) bool {
-	isMissing := func(binding metav1.OwnerReference) bool {
-		return !slices.ContainsFunc(owners, func(owner metav1.OwnerReference) bool { return owner.UID == binding.UID })
+// ownersOf chooses the bindings that are to own a row's child. live is nil if it doesn't exist. If the bindings can't be read, a child
+// keeps its owners. The error then says that it must not be created or lose its safeguard: without an owner, it would be left behind.
+func (r Request) ownersOf(row v1alpha1.ComposedResource, live *unstructured.Unstructured, present presentBindings) ([]metav1.OwnerReference, error) {
+	switch {
+	case !r.goesWithBinding(row):
+		return nil, nil
+	case present.areKnown:
+		return present.owners, nil
+	case live == nil, isKeptWithoutOwner(live):
+		return nil, present.err
+	default:
+		return bindingsOf(live), nil
 	}
-	return len(owners) == len(b.owners) && !slices.ContainsFunc(b.owners, isMissing)
 }
 
+func areSameOwners(a, b []metav1.OwnerReference) bool {
+	isMissing := func(wanted metav1.OwnerReference) bool {
+		return !slices.ContainsFunc(a, func(owner metav1.OwnerReference) bool { return owner.UID == wanted.UID })
+	}
+	return len(a) == len(b) && !slices.ContainsFunc(b, isMissing)
+}
+
+// goesWithBinding says whether kcp may delete a row's child with the consumer's bindings.
 func (r Request) goesWithBinding(row v1alpha1.ComposedResource) bool {
-	return row.Target == v1alpha1.TargetConsumer && !row.Occupied && !r.outlivesBinding(row.DeletionPolicy)
+	return row.Target == v1alpha1.TargetConsumer && !row.Occupied && !row.DeletionPolicy.Keeps() && !deletion.IsProtected(r.Instance)
 }
 
-// reowned is a child with the present bindings as its owners; nil if nothing changes.
-func (r Request) reowned(row v1alpha1.ComposedResource, child *unstructured.Unstructured, present presentBindings) *unstructured.Unstructured {
-	if !present.areKnown || !r.goesWithBinding(row) {
+// withOwners is a child that no plan writes, with the owners that ownersOf chooses; nil if nothing changes.
+func (r Request) withOwners(row v1alpha1.ComposedResource, child *unstructured.Unstructured, present presentBindings) *unstructured.Unstructured {
+	if row.Target != v1alpha1.TargetConsumer || isTerminating(child) || isReleased(child) || isKeptWithoutOwner(child) {
 		return nil
 	}
 	has := bindingsOf(child)
-	if present.areExactly(has) || isTerminating(child) || isReleased(child) || isKeptWithoutOwner(child) {
+	wanted, err := r.ownersOf(row, child, present)
+	if err != nil || areSameOwners(has, wanted) {
 		return nil
 	}
 	// An instance from a backup cannot know why its child has no owner.
@@ -45,7 +64,7 @@ func (r Request) reowned(row v1alpha1.ComposedResource, child *unstructured.Unst
 		return nil
 	}
 	out := child.DeepCopy()
-	out.SetOwnerReferences(append(slices.DeleteFunc(out.GetOwnerReferences(), engine.IsBinding), present.owners...))
+	out.SetOwnerReferences(append(slices.DeleteFunc(out.GetOwnerReferences(), engine.IsBinding), wanted...))
 	return out
 }
 
@@ -60,10 +79,5 @@ func isKeptWithoutOwner(child *unstructured.Unstructured) bool {
 // remarkedAndReowned puts both changes into one write, since the binding may be deleted between two. It is nil if nothing changes.
 func (r Request) remarkedAndReowned(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource, live *unstructured.Unstructured, present presentBindings) *unstructured.Unstructured {
 	marked := r.remarked(row, inventory, live)
-	return cmp.Or(r.reowned(row, cmp.Or(marked, live), present), marked)
-}
-
-// outlivesBinding says whether a child in the consumer's workspace must have no owner, so that kcp doesn't delete it.
-func (r Request) outlivesBinding(policy v1alpha1.DeletionPolicy) bool {
-	return policy.Keeps() || deletion.IsProtected(r.Instance)
+	return cmp.Or(r.withOwners(row, cmp.Or(marked, live), present), marked)
 }

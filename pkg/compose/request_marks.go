@@ -67,7 +67,7 @@ func (r Request) remarked(row v1alpha1.ComposedResource, inventory []v1alpha1.Co
 		delete(wanted, v1alpha1.AnnotationInstanceKept)
 	}
 	maps.Copy(wanted, marks)
-	losesOwner := row.Target == v1alpha1.TargetConsumer && (row.Occupied || r.outlivesBinding(row.DeletionPolicy)) && len(bindingsOf(live)) > 0
+	losesOwner := row.Target == v1alpha1.TargetConsumer && !r.goesWithBinding(row) && len(bindingsOf(live)) > 0
 	if isTerminating(live) || maps.Equal(has, wanted) && !losesOwner {
 		return nil
 	}

@@ -86,3 +86,20 @@ func TestSafeguardTakesNoProtectionAway(t *testing.T) {
 		}
 	}
 }
+
+func TestSafeguardFollowsTheBindingsWithAChildThatTheRevisionLacks(t *testing.T) {
+	f, bound := newSafeguarded(t)
+	f.program = f.compile(`
+spec:
+  schema: {apiVersion: v1alpha1, kind: Database, group: example.org}
+  resources:
+  - id: store
+    target: provider
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: store, namespace: PROVIDER}}
+`)
+	bound.names = []string{"successor"}
+	_, got := f.safeguard(func(*corev1.ConfigMap) {})
+	if len(got.OwnerReferences) != 1 || got.OwnerReferences[0].Name != "successor" {
+		t.Errorf("the owners are %v, want the successor", got.OwnerReferences)
+	}
+}

@@ -30,9 +30,8 @@ type scope struct {
 	revision int64
 	// move is set while the instance has children on its previous host.
 	move *v1alpha1.Move
-	// owners are references to the consumer's bindings. unbound is the error if they can't be determined.
-	owners   []metav1.OwnerReference
-	unbound  error
+	// bindings are only read for an instance that has or wants children in the consumer's workspace.
+	bindings presentBindings
 	takeover handover.Takeover
 }
 
@@ -86,22 +85,10 @@ func (s *scope) withCause(a attempt) *unstructured.Unstructured {
 }
 
 func (s *scope) bindingUIDs() (uids []string) {
-	for _, owner := range s.owners {
+	for _, owner := range s.bindings.owners {
 		uids = append(uids, string(owner.UID))
 	}
 	return uids
-}
-
-// ownersFor returns the bindings that are to own a child in place of the present ones.
-func (s *scope) ownersFor(row v1alpha1.ComposedResource, present []metav1.OwnerReference) []metav1.OwnerReference {
-	switch {
-	case row.Occupied, s.request.outlivesBinding(row.DeletionPolicy):
-		return nil
-	case s.composer.consumers == nil, s.unbound != nil:
-		return present
-	default:
-		return s.owners
-	}
 }
 
 // readerOf is the request with whose claims a node reads. The Secret of a nested instance is read through that one's export, which has

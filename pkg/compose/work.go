@@ -68,8 +68,11 @@ func (c *Composer) begin(ctx context.Context, request Request, mode mode) (*work
 	c.noteOccupied(ctx, request, composition.Resources)
 	w.inventory.setInventory(composition.Resources)
 	isChild := func(node engine.Node) bool { return node.Target == v1alpha1.TargetConsumer && !node.External }
-	if c.consumers != nil && slices.ContainsFunc(request.Program.Nodes, isChild) {
-		w.scope.owners, w.scope.unbound = c.consumers.Owners(ctx, request.Program.Export, request.Consumer)
+	isListed := func(row v1alpha1.ComposedResource) bool {
+		return row.Target == v1alpha1.TargetConsumer && row.Name != ""
+	}
+	if slices.ContainsFunc(request.Program.Nodes, isChild) || slices.ContainsFunc(composition.Resources, isListed) {
+		w.scope.bindings = c.readBindings(ctx, request)
 	}
 	if err := w.beginTakeover(ctx, composition); err != nil {
 		return nil, err

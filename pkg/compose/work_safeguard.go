@@ -1,8 +1,8 @@
 package compose
 
 import (
+	"cmp"
 	"maps"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -19,10 +19,8 @@ func (w *work) safeguarded(row v1alpha1.ComposedResource, live *unstructured.Uns
 	}
 	out := live.DeepCopy()
 	out.SetAnnotations(saferMarks(live.GetAnnotations(), w.scope.request.marksOf(row, w.inventory.rows)))
-	if present := bindingsOf(live); row.Target == v1alpha1.TargetConsumer && len(present) > 0 {
-		if wanted := w.scope.ownersFor(row, present); !equality.Semantic.DeepEqual(present, wanted) {
-			out.SetOwnerReferences(append(slices.DeleteFunc(live.GetOwnerReferences(), engine.IsBinding), wanted...))
-		}
+	if len(bindingsOf(live)) > 0 { // a first owner would take a protection away
+		out = cmp.Or(w.scope.request.withOwners(row, out, w.scope.bindings), out)
 	}
 	if equality.Semantic.DeepEqual(out.Object["metadata"], live.Object["metadata"]) {
 		return nil
