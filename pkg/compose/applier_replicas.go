@@ -2,8 +2,6 @@ package compose
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -23,25 +21,14 @@ import (
 // cleanupTimeout bounds what a call does about the children that it has created in vain. Its own time may be up.
 const cleanupTimeout = 30 * time.Second
 
-// checkCurrent fails with Conflict or NotFound if the attempts would overwrite objects for an outdated instance. It is called after
+// checkOverwrites fails with Conflict or NotFound if the attempts would overwrite objects for an outdated instance. It is called after
 // the objects were read. If one changes after that, its resourceVersion stops the write.
-func (ap *applier) checkCurrent(ctx context.Context, next []attempt, stored *unstructured.Unstructured) error {
-	if ap.instances == nil || ctx.Err() != nil || !slices.ContainsFunc(next, attempt.mayUndoNewer) {
+func (ap *applier) checkOverwrites(ctx context.Context, next []attempt, stored *unstructured.Unstructured) error {
+	if ctx.Err() != nil || !slices.ContainsFunc(next, attempt.mayUndoNewer) {
 		return nil
 	}
-	current, err := ap.instances.Get(ctx, ap.scope.request.instanceKey())
-	if err != nil {
-		return fmt.Errorf("reading the instance: %w", err)
-	}
-	revision := engine.RevisionOf(current)
-	if current.GetUID() != stored.GetUID() || isTerminating(current) || ap.scope.request.Program.ChangesPlan(stored, current) || ChangesMarks(stored, current) ||
-		revision != engine.RevisionOf(stored) && revision != ap.scope.request.Program.Revision {
-		return apierrors.NewConflict(ap.scope.request.Program.Resource(), stored.GetName(), errOutdated)
-	}
-	return nil
+	return ap.scope.request.checkCurrent(ctx, ap.instances, stored)
 }
-
-var errOutdated = errors.New("outdated")
 
 // handOverCreated is called if Apply could not store its result. It puts the children that it has created into the inventory as that is
 // now. If the instance is gone, it deletes them. What it can't do is left to the sweep.

@@ -82,7 +82,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		// Orphans must show a restore before other data takes their place.
 		sideErr = cmp.Or(sideErr, ap.markLeft(ctx, plan, next))
 		// This follows all reads, so that a replica that stood still overwrites nothing with outdated values.
-		if err := ap.checkCurrent(ctx, next, stored); err != nil {
+		if err := ap.checkOverwrites(ctx, next, stored); err != nil {
 			return nil, err
 		}
 		for _, done := range composing.InParallel(ctx, next, w.writer.writeChild) {

@@ -34,7 +34,7 @@ func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory
 	err := c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
 		// A child keeps its safeguard until it can get an owner. And a user may have set that safeguard during this pass.
 		losesSafeguard := request.goesWithBinding(row) && isKeptWithoutOwner(live)
-		if losesSafeguard && (present.err != nil || !request.hasStoredSafeguards(ctx, instances)) {
+		if losesSafeguard && (present.err != nil || request.checkCurrent(ctx, instances, request.Instance) != nil) {
 			return nil
 		}
 		return cmp.Or(request.withLatePolicy(row, live), request.withPauseNoted(request.remarkedAndReowned(row, inventory, live, present), live))

@@ -3,10 +3,13 @@ package compose
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -95,14 +98,26 @@ func disownBySiblings(child *unstructured.Unstructured, inventory []v1alpha1.Com
 	}
 }
 
-// hasStoredSafeguards says whether the stored instance is known to have the protection and the policy of the request's.
-func (r Request) hasStoredSafeguards(ctx context.Context, instances optional.InstanceReader) bool {
+// checkCurrent fails with Conflict or NotFound if the stored instance asks for other children or marks than the known version does.
+// instances may be nil.
+func (r Request) checkCurrent(ctx context.Context, instances optional.InstanceReader, known *unstructured.Unstructured) error {
 	if instances == nil {
-		return true
+		return nil
 	}
 	current, err := instances.Get(ctx, r.instanceKey())
-	return err == nil && !ChangesMarks(r.Instance, current)
+	if err != nil {
+		return fmt.Errorf("reading the instance: %w", err)
+	}
+	revision := engine.RevisionOf(current)
+	hasEnded := current.GetUID() != known.GetUID() || isTerminating(current)
+	hasMoved := revision != engine.RevisionOf(known) && revision != r.Program.Revision
+	if hasEnded || hasMoved || r.Program.ChangesPlan(known, current) || ChangesMarks(known, current) {
+		return apierrors.NewConflict(r.Program.Resource(), known.GetName(), errOutdated)
+	}
+	return nil
 }
+
+var errOutdated = errors.New("outdated")
 
 // ChangesMarks says whether an update of an instance changes its protection or its data policy, which its children have as marks.
 func ChangesMarks(old, updated metav1.Object) bool {

@@ -19,7 +19,12 @@ func DeclaresState(crd *apiextensionsv1.CustomResourceDefinition) bool {
 	if crd == nil || len(crd.Spec.Versions) == 0 || crd.Spec.Versions[0].Schema == nil {
 		return false
 	}
-	return crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["status"].Properties["state"].Description == AuthorsStateDescription
+	return StatusDeclaresState(new(crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["status"]))
+}
+
+// StatusDeclaresState is DeclaresState for the schema of a status.
+func StatusDeclaresState(status *apiextensionsv1.JSONSchemaProps) bool {
+	return status.Properties["state"].Description == AuthorsStateDescription
 }
 
 // StateOf returns krop's summary of an instance; empty if it has no status yet.

@@ -87,7 +87,7 @@ func breaksOf(blueprint *v1alpha1.ResourceGraphDefinition, before, after version
 			breaks = append(breaks, compat.Breaking(was["spec"], is["spec"], engine.VersionPath(blueprint.Spec.Schema, version).Child("spec"))...)
 		}
 		if was["status"] != nil && is["status"] != nil {
-			if isAuthorsState(was["status"]) != isAuthorsState(is["status"]) {
+			if readiness.StatusDeclaresState(was["status"]) != readiness.StatusDeclaresState(is["status"]) {
 				breaks = append(breaks, field.Forbidden(field.NewPath("spec", "schema", "status", "state"),
 					"the field changes between krop's words, such as ACTIVE, and the blueprint's"))
 			}
@@ -97,10 +97,6 @@ func breaksOf(blueprint *v1alpha1.ResourceGraphDefinition, before, after version
 	}
 	slices.SortStableFunc(breaks, func(a, b *field.Error) int { return cmp.Compare(a.Error(), b.Error()) })
 	return slices.CompactFunc(breaks, func(a, b *field.Error) bool { return a.Error() == b.Error() }) // all versions have one status
-}
-
-func isAuthorsState(status *apiextensionsv1.JSONSchemaProps) bool {
-	return status.Properties["state"].Description == readiness.AuthorsStateDescription
 }
 
 // forgetKept removes the fields from an earlier status that a rollback keeps, or has kept. They have no type to compare.
