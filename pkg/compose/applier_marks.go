@@ -1,38 +1,67 @@
 package compose
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // markLeft notes on orphans that other data of their kind is about to be created. An instance from a backup that still uses such an orphan
 // then finds it newer and left, as after a release. Otherwise nothing in its inventory would show the restore.
-func (ap *applier) markLeft(ctx context.Context, plan *engine.Plan, next []attempt) error {
+//
+// It returns the attempts that may go on. Data waits for a mark that can succeed later, so that the next pass repeats both. A lasting
+// error is only returned: it must not keep the instance from its child.
+func (ap *applier) markLeft(ctx context.Context, plan *engine.Plan, next []attempt) (going []attempt, lasting error) {
 	if !slices.ContainsFunc(ap.inventory.rows, mayStayAsOrphan) {
-		return nil
+		return next, nil
 	}
-	created := sets.New[v1alpha1.ObjectKey]()
-	for i := range next {
-		if a := &next[i]; a.child.Observed == nil && mayHoldData(a.row) {
-			created.Insert(place(a.child.Key))
+	results := map[v1alpha1.ObjectKey]error{}
+	for _, a := range next {
+		if a.child.Observed != nil || !mayHoldData(a.row) {
+			going = append(going, a)
+			continue
 		}
+		at := place(a.child.Key)
+		err, isTried := results[at]
+		if !isTried {
+			err = ap.markOrphansAt(ctx, plan, at)
+			results[at] = err
+		}
+		if mayPass(err) {
+			ap.inventory.child(a.child.Key).refuse(err)
+			continue
+		}
+		going = append(going, a)
+		lasting = cmp.Or(lasting, err)
 	}
-	replaced := slices.DeleteFunc(named(engine.Rows(plan, ap.inventory.rows)), func(row v1alpha1.ComposedResource) bool {
-		return !mayStayAsOrphan(row) || !created.Has(place(row.Key()))
+	return going, lasting
+}
+
+// mayPass says whether a write has failed for an outage, also of a webhook, or for a race.
+func mayPass(err error) bool {
+	return plane.IsTransient(err) || budget.IsBusy(err) || apierrors.IsInternalError(err) || apierrors.IsConflict(err)
+}
+
+func (ap *applier) markOrphansAt(ctx context.Context, plan *engine.Plan, at v1alpha1.ObjectKey) error {
+	request, counter := ap.scope.request, ap.inventory.counter
+	orphans := slices.DeleteFunc(named(engine.Rows(plan, ap.inventory.rows)), func(row v1alpha1.ComposedResource) bool {
+		return !mayStayAsOrphan(row) || place(row.Key()) != at
 	})
-	return ap.scope.composer.editAll(ctx, ap.scope.request, replaced, func(_ v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
-		if isTerminating(live) || hashOf(live) == "" || deletion.CounterOn(live, ap.scope.request.Instance.GetUID()) > ap.inventory.counter {
+	return ap.scope.composer.editAll(ctx, request, orphans, func(_ v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
+		if isTerminating(live) || hashOf(live) == "" || deletion.CounterOn(live, request.Instance.GetUID()) > counter {
 			return nil
 		}
-		left := ap.scope.request.withCounter(live, nil, ap.inventory.counter)
+		left := request.withCounter(live, nil, counter)
 		unstructured.RemoveNestedField(left.Object, "metadata", "annotations", v1alpha1.AnnotationDesiredHash)
 		return left
 	})

@@ -80,7 +80,8 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 			return nil, err
 		}
 		// Orphans must show a restore before other data takes their place.
-		sideErr = cmp.Or(sideErr, ap.markLeft(ctx, plan, next))
+		next, unmarked := ap.markLeft(ctx, plan, next)
+		sideErr = cmp.Or(sideErr, unmarked)
 		// This follows all reads, so that a replica that stood still overwrites nothing with outdated values.
 		if err := ap.checkOverwrites(ctx, next, stored); err != nil {
 			return nil, err

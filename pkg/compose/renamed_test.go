@@ -66,3 +66,36 @@ func TestAnInstanceThatIsAppliedAgainFindsItsRenamedData(t *testing.T) {
 	f.settle()
 	f.expectNoHold()
 }
+
+func TestNewDataWaitsForTheMarkOnItsOrphanUnlessThatIsRefused(t *testing.T) {
+	for code, waits := range map[int]bool{
+		http.StatusServiceUnavailable: true, http.StatusInternalServerError: true, http.StatusConflict: true, http.StatusForbidden: false,
+	} {
+		t.Run(http.StatusText(code), func(t *testing.T) {
+			f := restoredAfter(t, func(f *fixture) {
+				f.program = f.compile(strings.Replace(sized, "name: store", "name: vault", 1))
+				f.program.Revision = 2
+				f.providerProxy.Fail(func(w http.ResponseWriter, r *http.Request) bool {
+					if r.Method == http.MethodPut {
+						w.WriteHeader(code)
+					}
+					return r.Method == http.MethodPut
+				})
+				result, err := f.composer.Apply(t.Context(), f.request(), f.store)
+				f.succeeds(err)
+				if names := f.configMaps(f.providerNamespace); result.Err == nil || (len(names) == 2) != waits {
+					t.Fatalf("the provider has %v, and the error is %v", names, result.Err)
+				}
+				f.providerProxy.Fail(nil)
+				f.settle()
+				if names := f.configMaps(f.providerNamespace); len(names) != 3 {
+					t.Fatalf("after the next pass, the provider has %v", names)
+				}
+			})
+			f.settle()
+			if waits && f.holdToken() == "" {
+				t.Error("a restore returns to the orphan without a hold")
+			}
+		})
+	}
+}
