@@ -122,15 +122,6 @@ func newApplier(w *work, instances optional.InstanceReader) *applier {
 	}
 }
 
-// noteOutcome lets the next pass use cached children only if this one has succeeded. result is nil after a panic.
-func (c *Composer) noteOutcome(request Request, result *Result, err error) {
-	if err == nil && result != nil && result.Err == nil {
-		c.Cache.Composed(request.origin(), result.Instance)
-	} else {
-		c.Cache.Forget(request.Instance.GetUID())
-	}
-}
-
 // recordIdentities adds all children of the plan to the stored inventory before any of them is written. Even after a crash, the
 // controller can find them.
 func (ap *applier) recordIdentities(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (*unstructured.Unstructured, error) {

@@ -119,7 +119,8 @@ func (p *planner) setOwners(plan *engine.Plan) {
 		node := &plan.Nodes[i]
 		for _, child := range node.Children {
 			listed := p.inventory.row(child.Key)
-			row := v1alpha1.ComposedResource{Target: node.Target, DeletionPolicy: node.DeletionPolicy, Occupied: listed != nil && listed.Occupied}
+			row := v1alpha1.ComposedResource{Target: node.Target, Occupied: listed != nil && listed.Occupied}
+			fate.Class{Policy: node.DeletionPolicy}.PutInto(&row)
 			owners, err := p.scope.request.ownersOf(row, child.Observed, p.scope.bindings)
 			if err != nil {
 				p.inventory.child(child.Key).err = err

@@ -65,6 +65,15 @@ func (c *Composer) wrote(ctx context.Context, request Request, a attempt, live *
 	}
 }
 
+// noteOutcome lets the next pass use cached children only if this one has succeeded. result is nil after a panic.
+func (c *Composer) noteOutcome(request Request, result *Result, err error) {
+	if err == nil && result != nil && result.Err == nil {
+		c.Cache.Composed(request.origin(), result.Instance)
+	} else {
+		c.Cache.Forget(request.Instance.GetUID())
+	}
+}
+
 // existedBefore says whether the inventory has a UID for a child. It runs for each new child, so it decodes nothing.
 func existedBefore(instance *unstructured.Unstructured, a attempt) bool {
 	inventory, _, _ := unstructured.NestedFieldNoCopy(instance.Object, "status", "composition", "resources")
