@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # Lints the files that were added after the baseline, committed or not. A file that was moved counts as old.
-# usage: lint.sh go|shell|typescript
+# usage: lint.sh go|lines|shell|typescript
+#   lines  checks only the lines of Go that were added after lines_baseline, in old files too. It takes seconds, and is part of go.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 baseline=06783dd47419
+lines_baseline=3bfcb27c0e49
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -52,9 +54,13 @@ lint_go() {
   done
 }
 
+lint_lines() { go run ./hack/newlines "$lines_baseline"; }
+
 added >"$work/added"
 case ${1-} in
+  lines) lint_lines ;;
   go)
+    lint_lines
     choose '\.go$'
     lint_go
     ;;
@@ -68,5 +74,5 @@ case ${1-} in
     cd ui
     node_modules/.bin/eslint --max-warnings=0 "${files[@]#ui/}"
     ;;
-  *) echo 'usage: lint.sh go|shell|typescript' >&2 && exit 1 ;;
+  *) echo 'usage: lint.sh go|lines|shell|typescript' >&2 && exit 1 ;;
 esac
