@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"go.opendefense.cloud/krop/internal/commands/manifest"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -80,7 +81,7 @@ func (o *Offer) Blueprint() (string, error) {
 	for _, c := range o.copies {
 		spec.Resources = append(spec.Resources, c.resources()...)
 	}
-	text, err := toYAML(object{v1alpha1.GroupVersion.String(), "ResourceGraphDefinition", metadata{Name: o.name()}, map[string]any{"spec": spec}})
+	text, err := manifest.Encode(object{v1alpha1.GroupVersion.String(), "ResourceGraphDefinition", metadata{Name: o.name()}, map[string]any{"spec": spec}})
 	return pathList.ReplaceAllStringFunc(text, wrapped), err
 }
 

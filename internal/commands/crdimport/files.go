@@ -34,10 +34,10 @@ func (o *Offer) Files(instance *unstructured.Unstructured) (files []manifest.Fil
 		}
 	}
 	add(BlueprintFile)(o.Blueprint())
-	add(InstanceFile)(toYAML(instance.Object))
-	add("host-role.yaml")(toYAML(o.role()))
-	add(manifest.CaseFolder + "/example.case.yaml")(toYAML(o.testCase(instance)))
-	add(manifest.CaseFolder + "/crd.yaml")(toYAML(object{
+	add(InstanceFile)(manifest.Encode(instance.Object))
+	add("host-role.yaml")(manifest.Encode(o.role()))
+	add(manifest.CaseFolder + "/example.case.yaml")(manifest.Encode(o.testCase(instance)))
+	add(manifest.CaseFolder + "/crd.yaml")(manifest.Encode(object{
 		o.source.GetAPIVersion(), o.source.GetKind(), metadata{Name: o.crd.Name}, map[string]any{"spec": o.source.Object["spec"]},
 	}))
 	return files, err

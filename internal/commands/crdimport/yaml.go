@@ -2,25 +2,11 @@ package crdimport
 
 import (
 	"encoding/json"
-	"errors"
 	"regexp"
 	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
 )
-
-func toYAML[T any](documents ...T) (string, error) {
-	var text strings.Builder
-	encoder := yamlv3.NewEncoder(&text)
-	encoder.SetIndent(2)
-	encoder.CompactSeqIndent()
-	var err error
-	for _, document := range documents {
-		err = errors.Join(err, encoder.Encode(document))
-	}
-	err = errors.Join(err, encoder.Close())
-	return text.String(), err
-}
 
 // oneLine writes a struct of Kubernetes in braces, with the names that it has in JSON.
 type oneLine struct{ value any }

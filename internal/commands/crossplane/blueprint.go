@@ -44,13 +44,8 @@ var reservedIDs = []string{"dependencies", "externalRefs", "externalReferences",
 
 // Blueprint returns the blueprint as YAML, from all that is known so far.
 func (a *API) Blueprint(options Options) (string, []Note, error) {
-	b := &builder{
-		API: a, Options: options, found: slices.Clone(a.notes), ids: sets.New(reservedIDs...), idOfKind: map[schema.GroupVersionKind]string{},
-		spec: v1alpha1.ResourceGraphDefinitionSpec{Pipeline: &v1alpha1.Pipeline{}},
-	}
-	if b.Target == v1alpha1.TargetHost || b.Target == "" && (slices.ContainsFunc(a.kinds(), b.needsCluster) || b.isAskedForDetails()) {
-		b.spec.DefaultTarget, b.spec.Hosts = v1alpha1.TargetHost, &v1alpha1.Hosts{Namespaces: v1alpha1.NamespacesIsolated}
-	}
+	b := a.newBuilder(options)
+	b.chooseTarget(slices.ContainsFunc(a.kinds(), b.needsCluster) || b.isAskedForDetails())
 	var err error
 	if b.spec.Schema, err = b.schema(); err != nil {
 		return "", nil, err
@@ -62,12 +57,30 @@ func (a *API) Blueprint(options Options) (string, []Note, error) {
 	b.addProduced()
 	b.checkKinds()
 	b.warnOfNested()
-	for _, c := range a.compositions {
-		if err := b.addSteps(c); err != nil {
+	return b.finish(b.addSteps)
+}
+
+func (a *API) newBuilder(options Options) *builder {
+	return &builder{
+		API: a, Options: options, found: slices.Clone(a.notes), ids: sets.New(reservedIDs...), idOfKind: map[schema.GroupVersionKind]string{},
+		spec: v1alpha1.ResourceGraphDefinitionSpec{Pipeline: &v1alpha1.Pipeline{}},
+	}
+}
+
+func (b *builder) chooseTarget(needsHost bool) {
+	if b.Target == v1alpha1.TargetHost || (b.Target == "" && needsHost) {
+		b.spec.DefaultTarget, b.spec.Hosts = v1alpha1.TargetHost, &v1alpha1.Hosts{Namespaces: v1alpha1.NamespacesIsolated}
+	}
+}
+
+// finish adds the steps of all Compositions, and writes the blueprint.
+func (b *builder) finish(addSteps func(*composition) error) (string, []Note, error) {
+	for _, c := range b.compositions {
+		if err := addSteps(c); err != nil {
 			return "", nil, err
 		}
 	}
-	text, err := write("ResourceGraphDefinition", a.name(), b.spec)
+	text, err := write("ResourceGraphDefinition", b.name(), b.spec)
 	return text, b.found, err
 }
 

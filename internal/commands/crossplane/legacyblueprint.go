@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -22,13 +21,8 @@ type legacyBuilder struct {
 
 // Blueprint returns the blueprint as YAML, from all that is known so far.
 func (a *LegacyAPI) Blueprint(options Options) (string, []Note, error) {
-	b := legacyBuilder{api: a, builder: &builder{
-		API: a.API, Options: options, found: slices.Clone(a.notes), ids: sets.New(reservedIDs...), idOfKind: map[schema.GroupVersionKind]string{},
-		spec: v1alpha1.ResourceGraphDefinitionSpec{Pipeline: &v1alpha1.Pipeline{}},
-	}}
-	if b.Target == v1alpha1.TargetHost || b.Target == "" && slices.ContainsFunc(a.kinds(), b.needsCluster) {
-		b.spec.DefaultTarget, b.spec.Hosts = v1alpha1.TargetHost, &v1alpha1.Hosts{Namespaces: v1alpha1.NamespacesIsolated}
-	}
+	b := legacyBuilder{api: a, builder: a.newBuilder(options)}
+	b.chooseTarget(slices.ContainsFunc(a.kinds(), b.needsCluster))
 	var err error
 	if b.spec.Schema, err = b.schema(); err != nil {
 		return "", nil, err
@@ -39,13 +33,7 @@ func (a *LegacyAPI) Blueprint(options Options) (string, []Note, error) {
 	for _, kind := range a.produced {
 		b.addProduced(kind)
 	}
-	for _, c := range a.compositions {
-		if err := b.addSteps(c); err != nil {
-			return "", nil, err
-		}
-	}
-	text, err := write("ResourceGraphDefinition", a.name(), b.spec)
-	return text, b.found, err
+	return b.finish(b.addSteps)
 }
 
 // kinds are all that the functions produce or read.

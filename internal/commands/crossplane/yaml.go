@@ -12,11 +12,12 @@ import (
 	yamlv3 "go.yaml.in/yaml/v3"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/commands/manifest"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// manifest is an object of krop without status.
-type manifest[Spec v1alpha1.ResourceGraphDefinitionSpec | v1alpha1.FunctionSpec | v1alpha1.OperationSpec] struct {
+// ownObject is an object of krop without status.
+type ownObject[Spec v1alpha1.ResourceGraphDefinitionSpec | v1alpha1.FunctionSpec | v1alpha1.OperationSpec] struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
 	Metadata   struct {
@@ -34,7 +35,7 @@ const lineEnd = "\ue000"
 // write has the fields in the order of their Go types, and templates as blocks. If kubectl would read anything else from that text, the
 // fields are sorted instead.
 func write[Spec v1alpha1.ResourceGraphDefinitionSpec | v1alpha1.FunctionSpec | v1alpha1.OperationSpec](kind, name string, spec Spec) (string, error) {
-	object := manifest[Spec]{APIVersion: v1alpha1.GroupVersion.String(), Kind: kind, Spec: spec}
+	object := ownObject[Spec]{APIVersion: v1alpha1.GroupVersion.String(), Kind: kind, Spec: spec}
 	object.Metadata.Name = name
 	raw, err := json.Marshal(object)
 	if err != nil {
@@ -66,14 +67,11 @@ func ordered(raw []byte) (string, error) {
 		return "", err
 	}
 	restyle(&root)
-	var out strings.Builder
-	encoder := yamlv3.NewEncoder(&out)
-	encoder.SetIndent(2)
-	encoder.CompactSeqIndent()
-	if err := encoder.Encode(&root); err != nil {
+	text, err := manifest.Encode(&root)
+	if err != nil {
 		return "", err
 	}
-	text := strings.ReplaceAll(out.String(), lineEnd, " ")
+	text = strings.ReplaceAll(text, lineEnd, " ")
 	var want, got any
 	if yaml.Unmarshal(exact, &want) != nil || yaml.Unmarshal([]byte(text), &got) != nil || !reflect.DeepEqual(want, got) {
 		return "", errChanged

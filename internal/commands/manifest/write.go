@@ -11,6 +11,20 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
+// Encode writes a generated blueprint, or a file beside it, indented as kubectl does. The document is a node, a map, or a struct with
+// tags for YAML.
+func Encode[T any](document T) (string, error) {
+	var text strings.Builder
+	encoder := yamlv3.NewEncoder(&text)
+	encoder.SetIndent(2)
+	encoder.CompactSeqIndent()
+	if err := encoder.Encode(document); err != nil {
+		return "", err
+	}
+	err := encoder.Close()
+	return text.String(), err
+}
+
 // YAML is the document's object as it is now, written as closely as possible to how it was read. If only apiVersion has changed, all
 // other text stays. If fields were added or removed too, order and comments stay. After other changes the comments are lost.
 func (d *Document) YAML() (text string, lostComments bool, err error) {
