@@ -33,8 +33,6 @@ var (
 	bares      = schema.GroupVersionResource{Group: "bench.example.org", Version: "v1", Resource: "bares"}
 	fives      = schema.GroupVersionResource{Group: "bench.example.org", Version: "v1", Resource: "fives"}
 	hosteds    = schema.GroupVersionResource{Group: "bench.example.org", Version: "v1", Resource: "hosteds"}
-	ranges     = schema.GroupVersionResource{Group: "bench.example.org", Version: "v1", Resource: "ranges"}
-	mirrors    = schema.GroupVersionResource{Group: "bench.example.org", Version: "v1", Resource: "mirrors"}
 
 	pieces = schema.GroupVersionResource{Group: "bench.example.org", Version: "v1", Resource: "pieces"}
 )
@@ -51,9 +49,8 @@ type bench struct {
 	bed          *testbed.Bed
 	provider     dynamic.Interface // the provider in its workspace
 	consumer     dynamic.Interface // the consumer in its own, through kcp
-	virtual      handWritten       // the consumer's workspace, through the virtual workspace that krop writes through
 	other        dynamic.Interface // another consumer
-	otherVirtual handWritten       // the other consumer's workspace, likewise
+	otherVirtual handWritten       // the other consumer's workspace, through the virtual workspace that krop writes through
 	host         dynamic.Interface // the host's administrator
 
 	krop, kro *contender             // on the test bed that has kro
@@ -61,9 +58,7 @@ type bench struct {
 
 	pieces     stock // instances of the other consumer, with five children each
 	handPieces stock // five ConfigMaps each, written by hand beside the pieces
-	idle       stock // instances without children
 	published  stock // blueprints that differ, each bound and with an instance
-	tenants    stock // consumers with one instance of five children each
 }
 
 // prepare publishes and binds everything.
@@ -110,9 +105,6 @@ func blueprintOf(resource schema.GroupVersionResource) string {
 
 func (b *bench) connect(ctx context.Context) (err error) {
 	if b.host, err = b.client(testbed.Host); err != nil {
-		return err
-	}
-	if b.virtual, err = b.byHandFor(ctx, testbed.Consumer, b.consumer); err != nil {
 		return err
 	}
 	b.otherVirtual, err = b.byHandFor(ctx, testbed.Consumer2, b.other)

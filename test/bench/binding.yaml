@@ -25,27 +25,9 @@ spec:
 ---
 apiVersion: apis.kcp.io/v1alpha2
 kind: APIBinding
-metadata: {name: mirrors}
-spec:
-  reference: {export: {path: "root:provider", name: mirrors.bench.example.org}}
-  permissionClaims:
-  - {group: "", resource: namespaces, verbs: [get], state: Accepted, selector: {matchAll: true}}
-  - {group: "", resource: configmaps, verbs: ["*"], state: Accepted, selector: {matchAll: true}}
----
-apiVersion: apis.kcp.io/v1alpha2
-kind: APIBinding
 metadata: {name: pieces}
 spec:
   reference: {export: {path: "root:provider", name: pieces.bench.example.org}}
-  permissionClaims:
-  - {group: "", resource: namespaces, verbs: [get], state: Accepted, selector: {matchAll: true}}
-  - {group: "", resource: configmaps, verbs: ["*"], state: Accepted, selector: {matchAll: true}}
----
-apiVersion: apis.kcp.io/v1alpha2
-kind: APIBinding
-metadata: {name: ranges}
-spec:
-  reference: {export: {path: "root:provider", name: ranges.bench.example.org}}
   permissionClaims:
   - {group: "", resource: namespaces, verbs: [get], state: Accepted, selector: {matchAll: true}}
   - {group: "", resource: configmaps, verbs: ["*"], state: Accepted, selector: {matchAll: true}}

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,51 +14,7 @@ import (
 const (
 	// children of an instance of Five, and writes of the hand-written client.
 	children = 5
-	// burstTurns are the bursts of each: with fewer than four, no difference to an earlier run could be told from chance.
-	burstTurns = 4
-	// burstCPU is what krop may take of a core for one instance of a burst.
-	burstCPU = 10 * time.Millisecond
 )
-
-// bareCreates compares an instance without children to a ConfigMap: what krop's own path costs.
-func (b *bench) bareCreates(ctx context.Context, much size) ([]result, error) {
-	samples, err := b.repeat(much.operations,
-		operation{what: "instance without children", do: func(i int) error {
-			return create(ctx, b.consumer, bares, instance("Bare", fmt.Sprintf("bare-%d", i)))
-		}},
-		operation{what: "ConfigMap through the same kcp", do: func(i int) error {
-			return create(ctx, b.consumer, configMaps, configMap(fmt.Sprintf("plain-%d", i)))
-		}})
-	if err != nil {
-		return nil, err
-	}
-	report("Create with no children", samples...)
-	return []result{samples[0].against(samples[1], "bare", noAim, p50)}, nil
-}
-
-// composedCreates compares an instance with five children to a client that makes the same calls.
-func (b *bench) composedCreates(ctx context.Context, much size) ([]result, error) {
-	samples, err := b.repeat(much.operations, b.createFives(ctx, "five"), b.createByHand(ctx, "hand"))
-	if err != nil {
-		return nil, err
-	}
-	report("Create with five consumer children", samples...)
-	return []result{samples[0].against(samples[1], "composed", noAim, p50)}, nil
-}
-
-// bursts compares many clients at once.
-func (b *bench) bursts(ctx context.Context, much size) ([]result, error) {
-	all := plan{to: burstTurns * much.burst, turns: burstTurns, clients: much.clients}
-	samples, err := b.byTurns(all, b.createFives(ctx, "burst"), b.createByHand(ctx, "burst-hand"))
-	if err != nil {
-		return nil, err
-	}
-	report(fmt.Sprintf("Bursts of %d from %d clients", much.burst, much.clients), samples...)
-	return []result{
-		samples[0].against(samples[1], "bursts", noAim, elapsed),
-		samples[0].within(burstCPU, "bursts-cpu", kropCPU),
-	}, nil
-}
 
 // hostCreates compares an instance with five children on the host to a client that makes the same calls there. Krop
 // stores the instance in between, for the consumer who waits behind kcp; a client that has to keep what it was asked
@@ -81,18 +36,6 @@ func (b *bench) hostCreates(ctx context.Context, much size) ([]result, error) {
 	}
 	report("Create with five children on the host", samples...)
 	return []result{samples[0].against(samples[1], "host", noAim, p50), samples[0].against(samples[2], "host-alone", noAim, p50)}, nil
-}
-
-func (b *bench) createFives(ctx context.Context, name string) operation {
-	return operation{what: "instance with five children", do: func(i int) error {
-		return create(ctx, b.consumer, fives, instance("Five", fmt.Sprintf("%s-%d", name, i)))
-	}}
-}
-
-func (b *bench) createByHand(ctx context.Context, name string) operation {
-	return operation{what: "hand-written client", do: func(i int) error {
-		return byHand(ctx, b.virtual, fmt.Sprintf("%s-%d", name, i))
-	}}
 }
 
 // byHand dry-runs five ConfigMaps side by side, does what is to be done in between, and then creates them side by side.

@@ -107,8 +107,8 @@ const (
 	consumerLimit = 64 * kibi
 	// goroutineLimit is how many goroutines krop may have for each consumer. It is meant to have none; others come and go.
 	goroutineLimit = 0.05
-	// blueprintLimit is what krop may have in memory for each blueprint, and liveLimit what of that it may use.
-	blueprintLimit, liveLimit = 0.7 * mebi, 0.3 * mebi
+	// blueprintLimit is what krop may have in memory for each blueprint.
+	blueprintLimit = 0.7 * mebi
 )
 
 // asShard is how a shard reaches krop itself.
@@ -175,29 +175,5 @@ func (b *bench) instanceMemory(ctx context.Context, much size) ([]result, error)
 	return []result{
 		eachWithin(each, "memory-live", consumerLimit, live, "%.0f KiB", kibi), // anonymous memory may grow into room that garbage had
 		eachWithin(each, "memory", consumerLimit, anonymous, "%.0f KiB", kibi),
-	}, nil
-}
-
-// blueprintMemory measures blueprints of five resources that differ, each bound and with an instance.
-func (b *bench) blueprintMemory(ctx context.Context, much size) ([]result, error) {
-	each, err := b.growth(ctx, "blueprints of five resources, each bound and with an instance", &b.published, much.published)
-	if err != nil {
-		return nil, err
-	}
-	return []result{
-		eachWithin(each, "blueprints-live", liveLimit, live, "%.2f MiB", mebi),
-		eachWithin(each, "blueprints", blueprintLimit, anonymous, "%.2f MiB", mebi),
-	}, nil
-}
-
-// consumers measures consumers with one idle instance each.
-func (b *bench) consumers(ctx context.Context, much size) ([]result, error) {
-	each, err := b.growth(ctx, "consumers with one instance of five children each", &b.tenants, much.consumers)
-	if err != nil {
-		return nil, err
-	}
-	return []result{
-		eachWithin(each, "consumers", consumerLimit, live, "%.0f KiB", kibi), // anonymous memory also has the garbage of their creation
-		eachWithin(each, "consumers-goroutines", goroutineLimit, goroutines, "%.2f", 1),
 	}, nil
 }

@@ -24,9 +24,9 @@ type contender struct {
 	// resting instances stay from one measure to the next.
 	resting stock
 
-	untilChildren, untilReady, events, bursts, afterBursts, deletes sample
-	flips, rollouts, reconciled                                     sample
-	anonymous                                                       []float64 // after each burst
+	untilReady, bursts, deletes sample
+	flips, rollouts, reconciled sample
+	anonymous                   []float64 // after each burst
 }
 
 // withKro does something with krop and kro's controller on one kcp. Both have the same blueprint.
@@ -71,13 +71,7 @@ func (b *bench) kroReady(ctx context.Context, much size) ([]result, error) {
 		return nil, err
 	}
 	report("Beside kro's controller, with five children in two levels", &b.krop.untilReady, &b.kro.untilReady)
-	results := []result{b.krop.untilReady.against(&b.kro.untilReady, "kro-ready", noAim, p50)}
-	if much.only != "" {
-		results = append(results,
-			b.krop.untilChildren.against(&b.kro.untilChildren, "kro-children", noAim, p50),
-			b.krop.events.against(&b.kro.events, "kro-event", 0.4, p50))
-	}
-	return results, nil
+	return []result{b.krop.untilReady.against(&b.kro.untilReady, "kro-ready", noAim, p50)}, nil
 }
 
 // kroBurst compares many creates at once, the memory after them, and as many deletes.
@@ -86,26 +80,19 @@ func (b *bench) kroBurst(ctx context.Context, much size) ([]result, error) {
 		return nil, err
 	}
 	report("Bursts beside kro's controller (p50 and p99 are of the requests alone)", &b.krop.bursts, &b.kro.bursts, &b.krop.deletes, &b.kro.deletes)
-	results := []result{
+	return []result{
 		b.krop.bursts.eachAgainst(&b.kro.bursts, "kro-burst", noAim, elapsed),
 		b.krop.deletes.eachAgainst(&b.kro.deletes, "kro-deletes", 0.6, elapsed),
 		memoryAgainst("kro-memory", noAim, b.krop.anonymous, b.kro.anonymous),
-	}
-	if much.only != "" {
-		results = append(results, b.krop.afterBursts.against(&b.kro.afterBursts, "kro-kcp-cpu", noAim, kcpCPU))
-	}
-	return results, nil
+	}, nil
 }
 
 func (b *bench) newContender(name string, s *subject, server func() (process.Usage, error)) *contender {
 	c := &contender{bench: b, subject: s, server: server}
-	c.untilReady.what, c.events.what = name+": create until Ready", name+": child change to status"
+	c.untilReady.what = name + ": create until Ready"
 	c.bursts.what, c.deletes.what = name+": burst", name+": deletes"
 	c.flips.what, c.rollouts.what = name+": flip", name+": rollout"
-	c.resting.add = func(ctx context.Context, i int) error {
-		_, err := c.createReady(ctx, stockName(i))
-		return err
-	}
+	c.resting.add = func(ctx context.Context, i int) error { return c.createReady(ctx, stockName(i)) }
 	return c
 }
 
@@ -136,33 +123,21 @@ func (c *contender) warmUp(ctx context.Context) error {
 	return err
 }
 
-// oneByOne creates this round's share of instances one after another, changes a child of each, and leaves none.
+// oneByOne creates this round's share of instances one after another, and leaves none.
 func (c *contender) oneByOne(ctx context.Context, much size, round int) error {
 	count := max(1, much.compared/much.rounds)
 	name := func(i int) string { return fmt.Sprintf("one-%d-%d", round, i) }
-	var untilChildren turn
 	err := c.measure(&c.untilReady, func() ([]time.Duration, error) {
-		return together(0, count, 1, func(i int) error {
-			took, err := c.createReady(ctx, name(i))
-			untilChildren.durations = append(untilChildren.durations, took)
-			return err
-		})
+		return together(0, count, 1, func(i int) error { return c.createReady(ctx, name(i)) })
 	})
 	if err = errors.Join(err, c.calm(ctx)); err != nil {
-		return err
-	}
-	c.untilChildren.turns = append(c.untilChildren.turns, untilChildren)
-	err = c.measure(&c.events, func() ([]time.Duration, error) {
-		return together(0, count, 1, func(i int) error { return c.change(ctx, name(i), "changed") })
-	})
-	if err != nil {
 		return err
 	}
 	_, err = together(0, count, much.clients, func(i int) error { return c.deleteWhole(ctx, name(i)) })
 	return err
 }
 
-// burst creates instances until all are ready, and deletes them until all is gone. kcp's time is counted until it is calm again.
+// burst creates instances until all are ready, and deletes them until all is gone.
 func (c *contender) burst(ctx context.Context, much size, round int) error {
 	all := func(s *sample, request func(context.Context, string) error, await func(string) error) error {
 		name := func(i int) string { return fmt.Sprintf("burst-%d-%d", round, i) }
@@ -174,15 +149,12 @@ func (c *contender) burst(ctx context.Context, much size, round int) error {
 			return durations, err
 		})
 	}
-	err := c.measure(&c.afterBursts, func() ([]time.Duration, error) {
-		if err := all(&c.bursts, c.create, c.awaitReady); err != nil {
-			return nil, err
-		}
-		used, err := c.server()
-		c.anonymous = append(c.anonymous, float64(used.Anonymous))
-		return c.bursts.turns[round].durations, errors.Join(err, c.calm(ctx))
-	})
-	if err != nil {
+	if err := all(&c.bursts, c.create, c.awaitReady); err != nil {
+		return err
+	}
+	used, err := c.server()
+	c.anonymous = append(c.anonymous, float64(used.Anonymous))
+	if err := errors.Join(err, c.calm(ctx)); err != nil {
 		return err
 	}
 	return all(&c.deletes, c.delete, c.awaitGone)

@@ -18,28 +18,22 @@ import (
 // size is how much is measured.
 type size struct {
 	operations         int           // of each kind that is measured one after another
-	burst              int           // instances that are created at once
-	clients            int           // that create or delete them
-	changed            int           // instances that are deleted, or whose blueprint is edited
+	clients            int           // that create or delete instances at once
+	changed            int           // instances that are deleted
 	watchers           int           // of one kind
 	writes             int           // that they see, in a second
 	idle               int           // instances with five children that only exist
-	published          int           // blueprints that are bound and have an instance
-	restarts           int           // of krop
-	consumers          int           // with one instance each
 	pairs              int           // of export and shard
 	far                int           // consumers on a second shard
 	resting            int           // instances that exist while nothing happens
 	rest               time.Duration // how long nothing happens
 	period             time.Duration // how long nothing happens to resting instances
 	age                time.Duration // of instances whose readiness flips
-	operated           int           // instances that an Operation runs for
 	compared           int           // instances of krop and of kro in a burst, and one after another
 	rounds             int           // turns of what takes long
 	rate               int           // creates, and gets, that a neighbour sends in a second
 	stock, bound, wide sizes         // instances, blueprints and children of one instance at which krop is compared with itself
 	claims             sizes         // of others, whose managed resources are on the host
-	baseline           string        // the commit whose krop this one is compared with
 	confine            string        // the command that gives krop a limit of memory
 	onHost             bool          // whether the children of scale-start are there
 	profile            string        // the folder for krop's profiles; none are taken if empty
@@ -52,22 +46,17 @@ type size struct {
 func main() {
 	much := size{stock: sizes{1000, 10_000}, bound: sizes{50, 500}, wide: sizes{100, 1000}, claims: sizes{100, 1000}}
 	flag.IntVar(&much.operations, "operations", 200, "operations of each kind that is measured one by one")
-	flag.IntVar(&much.burst, "burst", 200, "instances in a burst")
 	flag.IntVar(&much.clients, "clients", 16, "clients in a burst")
-	flag.IntVar(&much.changed, "changed", 500, "instances that are deleted, or whose blueprint is edited")
+	flag.IntVar(&much.changed, "changed", 500, "instances that are deleted")
 	flag.IntVar(&much.watchers, "watchers", 5000, "watchers of one kind")
 	flag.IntVar(&much.writes, "writes", 8, "writes a second among the watchers, at most")
-	flag.IntVar(&much.idle, "instances", 5000, "idle instances up to which memory is measured, and with which krop is restarted")
-	flag.IntVar(&much.published, "blueprints", 500, "blueprints up to which memory is measured, and with which krop is restarted")
-	flag.IntVar(&much.restarts, "restarts", 4, "how often krop is restarted")
-	flag.IntVar(&much.consumers, "consumers", 500, "consumers up to which memory is measured")
+	flag.IntVar(&much.idle, "instances", 5000, "idle instances up to which memory is measured")
 	flag.IntVar(&much.pairs, "pairs", 12, "pairs of export and shard up to which watches are counted")
 	flag.IntVar(&much.far, "far-consumers", 32, "consumers on a second shard up to which watches are counted")
 	flag.IntVar(&much.resting, "resting", 1000, "instances with five children that exist while nothing happens")
 	flag.DurationVar(&much.rest, "rest", 2*time.Minute, "how long nothing happens")
 	flag.DurationVar(&much.period, "period", gc.DefaultResync, "how long nothing happens to the resting instances; one period of the resync by default")
 	flag.DurationVar(&much.age, "age", time.Minute, "how long instances rest before their readiness flips")
-	flag.IntVar(&much.operated, "operated", 1000, "instances that an Operation runs for")
 	flag.IntVar(&much.compared, "compared", 100, "instances that krop and kro each get in each measure, and that a rollout beside a neighbour changes")
 	flag.IntVar(&much.rounds, "rounds", 3, "turns of measures that take long")
 	flag.IntVar(&much.rate, "neighbour-rate", 4, "creates, and gets, that a neighbour sends in a second")
@@ -75,7 +64,6 @@ func main() {
 	flag.Var(&much.bound, "scale-blueprints", "two numbers of bound blueprints, for the measure of this name")
 	flag.Var(&much.wide, "scale-children", "two numbers of children of one instance, for the measure of this name")
 	flag.Var(&much.claims, "claims", "two numbers of other claims whose managed resources are on the host, for the measure of this name")
-	flag.StringVar(&much.baseline, "baseline", "06783dd47419", "the commit whose krop this one is compared with, for the measure of this name")
 	flag.StringVar(&much.confine, "confine", "", "a command that executes its last arguments in a cgroup with 1 GiB of memory, such as \"cgexec -g memory:NAME\", for the measures limits and scale-start")
 	flag.String("release", "", "has no effect")
 	flag.BoolVar(&much.onHost, "scale-on-host", false, "puts the children of scale-start on the host, whose writes cost less than kcp's")
@@ -85,7 +73,7 @@ func main() {
 	flag.IntVar(&much.port, "port", 0, "the first of the ports that servers take; free ones by default")
 	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas; by default "+usual+". kro is all of kro-*. There are: "+strings.Join(names(), ", "))
 	flag.Usage = func() {
-		fmt.Fprintln(flag.CommandLine.Output(), "Usage: bin/krop-bench [flags], in the checkout. docs/numbers.md describes the measures.")
+		fmt.Fprintln(flag.CommandLine.Output(), "Usage: bin/krop-bench [flags], in the checkout. test/bench/README.md describes the measures.")
 		flag.PrintDefaults()
 	}
 	flag.Parse()

@@ -32,7 +32,7 @@ func TestMeasuresAreChosenByName(t *testing.T) {
 	const kro = "kro-ready kro-burst kro-flip kro-rollout kro-start"
 	for only, want := range map[string]string{
 		"":                     kro + " load-rollout load-flood watches claims",
-		"bare,kro":             "bare " + kro,
+		"host,kro":             "host " + kro,
 		"kro-flip,scale-start": "kro-flip scale-start",
 	} {
 		chosen, err := choose(only)

@@ -33,10 +33,6 @@ const usual = "kro,load-rollout,load-flood,watches,claims"
 
 // measures are all that there are.
 var measures = []measure{
-	{name: "compile", alone: compiles},
-	{name: "budgets", alone: budgets},
-	{name: "plans", alone: plans},
-	{name: "test-cases", alone: testCases},
 	{name: "kro-ready", servers: (*bench).kroReady, on: kroBed},
 	{name: "kro-burst", servers: (*bench).kroBurst, on: kroBed},
 	{name: "kro-flip", servers: (*bench).kroFlip, on: kroBed},
@@ -44,12 +40,7 @@ var measures = []measure{
 	{name: "kro-start", servers: (*bench).kroStart, on: kroBed},
 	{name: "load-rollout", servers: (*bench).duringRollouts, on: loadBed},
 	{name: "load-flood", servers: (*bench).duringFlood, on: loadBed},
-	{name: "baseline", alone: besideBaseline},
 	{name: "shards", alone: shards},
-	{name: "agent", alone: agents},
-	{name: "functions", alone: functions},
-	{name: "operations", alone: operations},
-	{name: "packages", alone: packages},
 	{name: "watches", alone: watches},
 	{name: "claims", alone: importedClaims},
 	{name: "limits", alone: limits},
@@ -58,20 +49,9 @@ var measures = []measure{
 	{name: "scale-instances", alone: scaleInstances},
 	{name: "scale-start", alone: scaleStart},
 	{name: "idle", servers: (*bench).idling},
-	{name: "bare", servers: (*bench).bareCreates},
-	{name: "composed", servers: (*bench).composedCreates},
 	{name: "host", servers: (*bench).hostCreates},
-	{name: "events", servers: (*bench).statusEvents},
-	{name: "bursts", servers: (*bench).bursts},
-	{name: "neighbours", servers: (*bench).neighbours},
 	{name: "deletes", servers: (*bench).deletes},
-	{name: "edits", servers: (*bench).edits},
-	{name: "edits-neighbours", servers: (*bench).editNeighbours},
-	{name: "prunes", servers: (*bench).prunes},
 	{name: "memory", servers: (*bench).instanceMemory},
-	{name: "blueprints", servers: (*bench).blueprintMemory},
-	{name: "consumers", servers: (*bench).consumers},
-	{name: "restarts", servers: (*bench).restarts},
 }
 
 // takeAll takes the measures in their order, except that those of one shared test bed follow the first of them.

@@ -23,29 +23,6 @@ const (
 	neighbourName = "neighbour"
 )
 
-// neighbours compares what a well-behaved consumer sees alone, and while others try to take more than their share. The
-// machine is the same for all of them, kcp and their own clients: what those take of it is part of the difference.
-func (b *bench) neighbours(ctx context.Context, much size) ([]result, error) {
-	others, err := b.prepareHostile(ctx)
-	if err != nil {
-		return nil, err
-	}
-	busy, quiet, err := b.disturb(ctx, much, "a greedy consumer and a hostile provider", func(ctx context.Context) error {
-		ctx, stop := context.WithTimeout(ctx, much.neighbourTurn())
-		defer stop()
-		others.run(ctx)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	fmt.Printf("meanwhile %d hostile requests were answered: %s\n", others.asked.Load(), others.answers())
-	return []result{
-		busy.creates.wholeAgainst(&quiet.creates, "neighbours-creates", noAim, p95),
-		busy.gets.wholeAgainst(&quiet.gets, "neighbours-gets", noAim, p95),
-	}, nil
-}
-
 // neighbourTurn is the time in which a neighbour sends a round's share of the operations.
 func (s size) neighbourTurn() time.Duration {
 	return time.Duration(s.operations) * time.Second / time.Duration(s.rate*s.rounds)

@@ -96,3 +96,6 @@ func (o *observer) await(wanted state, names ...string) error {
 	}
 	return nil
 }
+
+// eventPatience is when an event is taken for lost.
+const eventPatience = 30 * time.Second

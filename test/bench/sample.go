@@ -31,8 +31,6 @@ func p50(t turn) time.Duration     { return t.percentile(50) }
 func p95(t turn) time.Duration     { return t.percentile(95) }
 func p99(t turn) time.Duration     { return t.percentile(99) }
 func elapsed(t turn) time.Duration { return t.elapsed }
-func kropCPU(t turn) time.Duration { return t.each(t.krop) }
-func kcpCPU(t turn) time.Duration  { return t.each(t.kcp) }
 
 func (t turn) percentile(p int) time.Duration {
 	sorted := slices.Sorted(slices.Values(t.durations))

@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/client-go/dynamic"
 
 	"go.opendefense.cloud/krop/test/testbed"
 )
@@ -120,4 +123,25 @@ func scaleChildren(ctx context.Context, much size) ([]result, error) {
 		}
 		return s, nil
 	})
+}
+
+// applyAndWait needs no watch if the answer is ready, as in a workspace.
+func applyAndWait(ctx context.Context, in dynamic.ResourceInterface, object *unstructured.Unstructured) error {
+	applied, err := in.Apply(ctx, object.GetName(), object, metav1.ApplyOptions{FieldManager: "bench"})
+	if err != nil || testbed.ConditionIs(applied, "Ready", "True") == nil {
+		return err
+	}
+	changes, err := in.Watch(ctx, metav1.ListOptions{
+		FieldSelector: fields.OneTermEqualSelector(metav1.ObjectNameField, applied.GetName()).String(), ResourceVersion: applied.GetResourceVersion(), TimeoutSeconds: new(int64(60)),
+	})
+	if err != nil {
+		return err
+	}
+	defer changes.Stop()
+	for event := range changes.ResultChan() {
+		if changed, is := event.Object.(*unstructured.Unstructured); is && testbed.ConditionIs(changed, "Ready", "True") == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s has not become ready", applied.GetName())
 }

@@ -71,8 +71,7 @@ func (b *bench) measureAlone(other *testbed.Bed, s *sample, run func() ([]time.D
 
 func (s *scale) createOne(ctx context.Context, name string) error {
 	s.deletable = append(s.deletable, name)
-	_, err := s.createReady(ctx, name)
-	return err
+	return s.createReady(ctx, name)
 }
 
 func (s *scale) changeOne(ctx context.Context, name string) error {

@@ -51,11 +51,7 @@ func (b *bench) describeStock() {
 		return create(ctx, b.other, pieces, instance("Piece", pieceName(i)))
 	}
 	b.handPieces.add = func(ctx context.Context, i int) error { return byHand(ctx, b.otherVirtual, handPieceName(i)) }
-	b.idle.add = func(ctx context.Context, i int) error {
-		return create(ctx, b.consumer, bares, instance("Bare", fmt.Sprintf("idle-%d", i)))
-	}
 	b.published.add = (&shelves{bench: b}).publish
-	b.tenants.add = b.addConsumer
 }
 
 // gonePatience is when objects that are being deleted are taken for never going.

@@ -5,7 +5,6 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -58,23 +57,12 @@ func (s *subject) create(ctx context.Context, name string) error {
 	return err
 }
 
-// createReady returns when the instance is ready, and says when its children were there, which may be before the answer.
-func (s *subject) createReady(ctx context.Context, name string) (untilChildren time.Duration, err error) {
-	began := time.Now()
-	seen := make(chan error, 1)
-	var took time.Duration
-	go func() {
-		err := s.seenConfigMaps.await(isThere, s.childrenOf(name)...)
-		took = time.Since(began)
-		seen <- err
-	}()
+// createReady returns when the instance is ready, and its children are there.
+func (s *subject) createReady(ctx context.Context, name string) error {
 	if err := s.create(ctx, name); err != nil {
-		return 0, err
+		return err
 	}
-	if err := <-seen; err != nil {
-		return 0, err
-	}
-	return took, s.seenInstances.await(isReady, name)
+	return s.awaitReady(name)
 }
 
 func (s *subject) awaitReady(name string) error {
