@@ -79,7 +79,7 @@ func (p *publication) awaitSlice(ctx context.Context, slice *unstructured.Unstru
 	if fits(status) {
 		return slice, nil
 	}
-	err := wait.PollUntilContextTimeout(ctx, slicePoll, slicePatience, true, func(ctx context.Context) (done bool, err error) {
+	err := awaitController(ctx, slicePoll, slicePatience, func(ctx context.Context) (done bool, err error) {
 		if slice, err = p.dynamic.Resource(p.slices.resource).Get(ctx, p.export.Name, metav1.GetOptions{}); err != nil {
 			return false, explained(err, p.cluster, "get", p.slices.resource.GroupResource())
 		}

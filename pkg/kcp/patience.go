@@ -47,6 +47,20 @@ func withPatience(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithDeadline(ctx, arrived.Add(requestPatience))
 }
 
+// statusReserve is the time that a request keeps for storing why it has waited in vain.
+const statusReserve = 3 * time.Second
+
+// awaitController polls until one of kcp's controllers has done its part of publishing. A worker gives up after its patience, and tries
+// again later. A request has only one answer, so it uses the time that it has.
+func awaitController(ctx context.Context, interval, patience time.Duration, isDone wait.ConditionWithContextFunc) error {
+	_, isRequest := request.RequestInfoFrom(ctx)
+	end, hasEnd := ctx.Deadline()
+	if isRequest && hasEnd {
+		patience = max(patience, time.Until(end)-statusReserve)
+	}
+	return wait.PollUntilContextTimeout(ctx, interval, patience, true, isDone)
+}
+
 // await waits until something holds for a workspace, and cuts the backoff of the watches short. It calls holds under the store's lock.
 func (t *trackedExport) await(ctx context.Context, cluster logicalcluster.Name, holds func(logicalcluster.Name) bool) bool {
 	for delay := readBackoff.DelayFunc(); ; {

@@ -241,7 +241,7 @@ const (
 
 // waitForIdentity waits until kcp has given the export an identity.
 func (p *publication) waitForIdentity(ctx context.Context) (identity string, err error) {
-	err = wait.PollUntilContextTimeout(ctx, identityPoll, identityPatience, true, func(ctx context.Context) (bool, error) {
+	err = awaitController(ctx, identityPoll, identityPatience, func(ctx context.Context) (bool, error) {
 		found, err := p.kcp.ApisV1alpha2().APIExports().Get(ctx, p.export.Name, metav1.GetOptions{})
 		if err != nil {
 			return false, explained(err, p.cluster, "get", apiExports)

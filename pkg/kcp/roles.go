@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 
 	"go.opendefense.cloud/krop/internal/api/listing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -74,7 +73,7 @@ func (p *publication) createRole(ctx context.Context, role *rbacv1.ClusterRole) 
 // roles are the names of those that krop has created for the blueprint. If an export of the same name was just deleted, roles waits until kcp
 // has deleted its roles.
 func (p *publication) roles(ctx context.Context, export types.UID) (names []string, err error) {
-	err = wait.PollUntilContextTimeout(ctx, identityPoll, identityPatience, true, func(ctx context.Context) (bool, error) {
+	err = awaitController(ctx, identityPoll, identityPatience, func(ctx context.Context) (bool, error) {
 		list, err := p.dynamic.Resource(clusterRoles).List(ctx, metav1.ListOptions{LabelSelector: v1alpha1.LabelBlueprint + "=" + p.owner})
 		if err != nil {
 			return false, explained(err, p.cluster, "list", clusterRoles.GroupResource())

@@ -98,7 +98,7 @@ func warnOfSwitches(ctx context.Context, instance *unstructured.Unstructured) {
 	}
 }
 
-// markTimeout bounds how long an update of annotations waits for planes.
+// markTimeout bounds how long an update of annotations waits for planes before it is stored.
 const markTimeout = 5 * time.Second
 
 type marker = optional.Marker[compose.Request]
@@ -129,7 +129,7 @@ func (w *write) markChildren(ctx context.Context, stored *unstructured.Unstructu
 	if w.marker == nil || !w.newMarks {
 		return
 	}
-	marking, cancel := context.WithTimeout(ctx, markTimeout)
+	marking, cancel := w.within(ctx, w.config.Timeout)
 	defer cancel()
 	w.request.Instance = stored
 	if err := w.marker.Mark(marking, w.request); err != nil {

@@ -33,6 +33,8 @@ type marking struct {
 	*scripted
 	isRestored bool
 	marked     []*unstructured.Unstructured
+	// deadline is that of the last marking.
+	deadline time.Time
 	// exactName is that of each instance's only child; empty for no child.
 	exactName string
 }
@@ -59,7 +61,8 @@ func (m *marking) Preflight(ctx context.Context, request compose.Request) (*comp
 
 func (m *marking) IsCurrent(context.Context, compose.Request) bool { return !m.isRestored }
 
-func (m *marking) Mark(_ context.Context, request compose.Request) error {
+func (m *marking) Mark(ctx context.Context, request compose.Request) error {
+	m.deadline, _ = ctx.Deadline()
 	m.marked = append(m.marked, request.Instance)
 	return nil
 }
@@ -138,6 +141,19 @@ func TestANewProtectionReachesTheChildrenBeforeTheAnswerAndHidesNoRestore(t *tes
 		if got := deletion.CounterOf(stored); got != wantCounter {
 			t.Errorf("%s: the counter is %d, want %d", name, got, wantCounter)
 		}
+	}
+}
+
+func TestMarkingChildrenHasAllTheTimeOfAWrite(t *testing.T) {
+	g := startGuarded(t)
+	protected := g.create(t, "one")
+	v1alpha1.Annotate(protected, v1alpha1.AnnotationProtected, "true")
+	earliest := time.Now().Add(time.Minute)
+	if _, err := g.put(protected); err != nil {
+		t.Fatal(err)
+	}
+	if g.marks.deadline.Before(earliest) {
+		t.Errorf("marking ends at %s, want %s or later", g.marks.deadline, earliest)
 	}
 }
 
