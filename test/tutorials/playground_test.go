@@ -54,6 +54,8 @@ func startPlayground(t *testing.T, dir string, flags ...string) {
 	playground, err := process.Start(process.Spec{
 		Name: "the playground", Path: filepath.Join(dir, "bin", "krop-playground"), Dir: dir, LogFile: filepath.Join(dir, "playground.log"),
 		Args: append([]string{"run", "--port", strconv.Itoa(freePorts(t))}, flags...),
+		// As in other test beds, kcp neither waits for the disk nor saves memory.
+		Env: []string{"UNSAFE_E2E_HACK_DISABLE_ETCD_FSYNC=true", "GOGC=400", "GOMEMLIMIT=6GiB"},
 	})
 	must(t, err)
 	t.Cleanup(func() { must(t, playground.Stop(patience)) })

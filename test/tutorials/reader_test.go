@@ -41,6 +41,8 @@ type reader struct {
 	dir, home string
 	// failed are the commands of the present lesson whose exit code was 1.
 	failed []string
+	// mismatches are the differences between the pages and what has happened.
+	mismatches []string
 }
 
 func newReader(t *testing.T, dir string) *reader {
@@ -48,7 +50,23 @@ func newReader(t *testing.T, dir string) *reader {
 	home := t.TempDir()
 	must(t, os.Mkdir(filepath.Join(home, ".kube"), 0o700))
 	must(t, os.WriteFile(filepath.Join(home, ".kube", "kuberc"), []byte(kuberc), 0o600))
-	return &reader{t: t, dir: dir, home: home}
+	r := &reader{t: t, dir: dir, home: home}
+	t.Cleanup(r.repeatMismatches)
+	return r
+}
+
+// mismatch fails the test, and lets the reader go on.
+func (r *reader) mismatch(text string) {
+	r.t.Helper()
+	r.t.Error(text)
+	r.mismatches = append(r.mismatches, text)
+}
+
+// repeatMismatches is for the end of the log, which may be all that CI shows.
+func (r *reader) repeatMismatches() {
+	for i, text := range r.mismatches {
+		r.t.Logf("mismatch %d of %d: %s", i+1, len(r.mismatches), text)
+	}
 }
 
 // follow begins each lesson in a new terminal.
@@ -58,7 +76,7 @@ func (r *reader) follow(lessons ...lesson) {
 		r.failed = nil
 		r.followBlocks(l, l.blocks(r.t))
 		if len(r.failed) < len(l.failing) {
-			r.t.Errorf("%s: only %q failed, want %q", l.page, r.failed, l.failing)
+			r.mismatch(fmt.Sprintf("%s: only %q failed, want %q", l.page, r.failed, l.failing))
 		}
 	}
 }
@@ -90,9 +108,9 @@ func (r *reader) followBlocks(l lesson, blocks []manual.Block) {
 		case !slices.EqualFunc(r.failed, l.failing[:min(len(r.failed), len(l.failing))], strings.Contains):
 			r.t.Fatalf("%s: %q failed, want %q", at, r.failed, l.failing)
 		case shown == "" && strings.Contains(printed, "Warning:"):
-			r.t.Errorf("%s does not show the warning in\n%s", at, printed)
+			r.mismatch(fmt.Sprintf("%s does not show the warning in\n%s", at, printed))
 		case shown != "" && !manual.Matches(shown, printed):
-			r.t.Errorf("%s shows\n%s\nbut the reader sees\n%s", at, shown, printed)
+			r.mismatch(fmt.Sprintf("%s shows\n%s\nbut the reader sees\n%s", at, shown, printed))
 		}
 	}
 }
