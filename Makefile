@@ -20,6 +20,11 @@ export GOFLAGS := $(common-flags) $(filter-out $(common-flags),$(shell go env GO
 import-paths = $(patsubst ./%,$(MODULE)/%,$(patsubst %/,%,$(1)))
 list = $(shell go list -e -find $(call import-paths,$(1)))
 
+# named keeps those import paths that the caller's PACKAGES covers, or all without it.
+packages-are-named := $(filter-out undefined,$(origin PACKAGES))
+named-packages := $(if $(packages-are-named),$(call list,$(PACKAGES)))
+named = $(if $(packages-are-named),$(filter $(named-packages),$(1)),$(1))
+
 # with-tests lists the folders that have a test whose name begins so.
 with-tests = $(sort $(addprefix ./,$(dir $(shell git grep --untracked -l '^func $(1)' -- '*_test.go'))))
 
@@ -31,34 +36,44 @@ LONG_TESTS := ^TestLong
 LONG_TESTS_IN ?= $(call with-tests,TestLong)
 
 # The tests of test/node that make test-long runs at its end, unless its packages or tests are named.
-long-is-narrowed := $(filter-out file,$(origin LONG_PACKAGES) $(origin LONG_TESTS_IN) $(origin LONG_TESTS))
+long-is-narrowed := $(packages-are-named)$(filter-out file,$(origin LONG_PACKAGES) $(origin LONG_TESTS_IN) $(origin LONG_TESTS))
 export LONG_NODE_TESTS ?= $(if $(long-is-narrowed),,ArgoCD|OpenTofu)
 
 # make test-long runs so many packages at once. Those with many tests begin first, so that no core is idle at the end.
 LONG_JOBS ?= 2
-long-packages = $(call import-paths,$(LONG_PACKAGES))
-long-others = $(filter-out $(long-packages),$(call import-paths,$(LONG_TESTS_IN)))
+long-packages = $(call named,$(call import-paths,$(LONG_PACKAGES)))
+long-others = $(filter-out $(long-packages),$(call named,$(call import-paths,$(LONG_TESTS_IN))))
 long-first = $(filter %/integration %/absence %/agent %/upgrade,$(long-others))
 long-parts = $(long-first:%=%=$(LONG_TESTS)) $(long-packages:%=%=.) $(patsubst %,%=$(LONG_TESTS),$(filter-out $(long-first),$(long-others)))
 
-# The packages of make test-e2e. Those that take longest begin first, so that the others run beside them.
-E2E_PACKAGES ?= $(addprefix ./test/,integration/... composites hosts upgrade agent absence production offerings tutorials functions/... \
-	shipping setup packages testbed registries crossplane browser monitoring) ./hack/image
+# The packages of make test-e2e. Those that take longest begin first, so that the others run beside them. After those, suites whose
+# tests run one by one alternate with suites that can use the idle core.
+E2E_PACKAGES ?= $(addprefix ./test/,integration/... composites hosts upgrade production agent absence functions/... setup \
+	shipping tutorials offerings packages testbed registries crossplane browser monitoring) ./hack/image
 
 # Tests of other packages that only make test-e2e runs.
 E2E_TESTS := ^TestEndToEnd
 E2E_TESTS_IN ?= $(call with-tests,TestEndToEnd)
 
+# E2E_PART selects one of the parts of .ci/run. The last has all that the others leave, so a new suite is never left out.
+part-integration = $(filter $(MODULE)/test/integration,$(1))
+part-features = $(filter $(addprefix $(MODULE)/test/,composites hosts agent functions functions/% shipping offerings),$(1))
+part-rest = $(filter-out $(part-integration) $(part-features),$(1))
+in-part = $(if $(E2E_PART),$(part-$(E2E_PART)),$(1))
+e2e-suites = $(call in-part,$(call named,$(call list,$(E2E_PACKAGES))))
+e2e-others = $(call in-part,$(call named,$(call import-paths,$(E2E_TESTS_IN))))
+
 # make test runs all other packages but that of make test-node, so a new one is never left out. It runs the end-to-end tests too of those that PACKAGES names.
 PACKAGES ?= $(filter-out $(call list,$(E2E_PACKAGES) $(LONG_PACKAGES) ./test/node),$(call list,./test/internal/... ./pkg/... ./...))
-packages-are-named := $(filter-out file,$(origin PACKAGES))
-needs-servers = $(if $(packages-are-named),$(filter-out $(UNIT_PACKAGES),$(call list,$(PACKAGES))),yes)
-needs-all-servers = $(and $(packages-are-named),$(filter $(call list,$(E2E_PACKAGES) $(E2E_TESTS_IN) $(LONG_PACKAGES)),$(call list,$(PACKAGES))))
+needs-servers = $(if $(packages-are-named),$(filter-out $(UNIT_PACKAGES),$(named-packages)),yes)
+needs-all-servers = $(and $(packages-are-named),$(call named,$(call list,$(E2E_PACKAGES) $(E2E_TESTS_IN) $(LONG_PACKAGES))))
 
 # The one limit on parallel tests: so many packages at once, with so many tests each. Tests mostly wait for servers, so it does not
 # follow the number of cores. A third test bed overloads two cores, but few packages of make test have one. Vetting is for make verify.
 packages-at-once := 2
 TEST_FLAGS ?= -p $(packages-at-once) -parallel 4 -timeout 70m -vet=off
+# A large suite that runs alone has room for a second test bed.
+groups-at-once = $(if $(word 2,$(e2e-suites)),1,$(packages-at-once))
 
 # Packages of the product's module whose tests start no kcp and no kube-apiserver.
 UNIT_PACKAGES = $(shell go list -f '{{.ImportPath}} {{.Imports}}{{.TestImports}}{{.XTestImports}}' ./... | \
@@ -183,9 +198,12 @@ test: packages-at-once = $(if $(race)$(packages-are-named),2,3)
 test: $(if $(needs-servers),build demo-binaries apiserver-binary) $(if $(needs-all-servers),build testbed-binaries) ## Run the tests of all packages, and krop's main job on a real kcp; PACKAGES=./pkg/engine/... runs some, RACE=1 looks for data races
 	@$(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)$(if $(packages-are-named),,|$(E2E_TESTS))'
 
-test-e2e: build testbed-binaries ## Run each feature, crashes, restores, upgrades, access and the page, on all servers
-	@REPORT=$(REPORT:%=%.others) $(call run-tests,$(E2E_TESTS_IN)) -run '$(E2E_TESTS)'
-	@$(call run-tests,$(call list,$(E2E_PACKAGES))) -skip '$(PROMISES)|$(LONG_TESTS)'
+# These tests measure no heap, so they and their commands may use memory instead of processor time. The test bed exempts krop's server.
+test-e2e: export TEST_GOGC = $(if $(race),,400)
+test-e2e: build testbed-binaries ## Run each feature, crashes, restores, upgrades, access and the page, on all servers; PACKAGES=./test/hosts runs some
+	@$(if $(e2e-others)$(e2e-suites),,$(error no selected package has end-to-end tests))
+	@$(if $(e2e-others),REPORT=$(REPORT:%=%.others) $(call run-tests,$(e2e-others)) -run '$(E2E_TESTS)')
+	@$(if $(e2e-suites),KROP_GROUPS_AT_ONCE=$(groups-at-once) $(call run-tests,$(e2e-suites)) -skip '$(PROMISES)|$(LONG_TESTS)')
 
 test-faults: build demo-binaries apiserver-binary ## Plant each fault of hack/faults, and check that its test fails; ONLY= selects some, by a pattern for the name
 	@go run ./hack/faults --only="$(ONLY)"
@@ -193,7 +211,7 @@ test-faults: build demo-binaries apiserver-binary ## Plant each fault of hack/fa
 test-coverage: ## Run make test and make test-e2e, and write what they cover of the product to bin/coverage.txt; BEFORE=FILE lists what only that profile covers
 	@hack/coverage.sh $(BEFORE)
 
-test-long: build testbed-binaries chromium ## Run the long topologies and soak runs, LONG_JOBS=2 packages at once, then Argo CD and OpenTofu on the node, and list the result and duration of each
+test-long: build testbed-binaries chromium ## Run the long topologies and soak runs, LONG_JOBS=2 packages at once, then Argo CD and OpenTofu on the node, and list the result and duration of each; PACKAGES= runs some
 	@$(if $(race),hack/races.sh) hack/long.sh "$(LONG_JOBS)" "$(strip $(long-parts))" $(if $(race),-race) $(TEST_FLAGS)
 
 # These tests mostly wait for probes and rollouts, but all at once starve kcp on a busy machine.
@@ -222,6 +240,9 @@ bench: build testbed-binaries kro-binary ## Measure krop beside kro, under load,
 verify: verify-format verify-modules verify-scripts verify-ui verify-docs verify-vet verify-staticcheck verify-lint verify-rules verify-messages verify-generated verify-reference verify-promises ## Check everything that tests don't; make update repairs what can be
 
 update: update-format update-modules update-generated update-reference ## Repair what verify complains of, as far as a machine can
+
+vulnerabilities: ## Run govulncheck on krop; it asks Go's vulnerability database, and so is no part of verify
+	@hack/tool.sh govulncheck ./cmd/krop
 
 verify-format: ## Check that sources are formatted
 	@unformatted=$$(gofmt -l $(SOURCES)); \
@@ -290,6 +311,6 @@ help: ## List these commands
 		/^[a-z0-9-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: demo-binaries apiserver-binary test-e2e test-faults test-coverage etcd-binary node-check node-images test-node \
-	kro-binary demo playground playground-binary playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update \
+	kro-binary demo playground playground-binary playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update vulnerabilities \
 	docs docs-preview verify-links verify-docs verify-lint verify-scripts verify-ui verify-modules update-modules \
 	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated verify-reference update-reference help

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Runs tests, and retries none. If CI is set, no result comes from Go's test cache, and a skipped test fails the run, unless
 # hack/skips lists it.
-# usage: [REPORT=FILE] [COVERAGE=FOLDER] test.sh PACKAGES [FLAG...]
-#   REPORT    keeps the events of go test -json, and prints the servers that each package has started
-#   COVERAGE  takes the counters of the tests, and of the programs that they start
+# usage: [REPORT=FILE] [COVERAGE=FOLDER] [TEST_GOGC=PERCENT] test.sh PACKAGES [FLAG...]
+#   REPORT     keeps the events of go test -json, and prints the processor time of servers, commands, suites, compiler and linker
+#   COVERAGE   takes the counters of the tests, and of the programs that they start
+#   TEST_GOGC  is the GOGC of both
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -16,8 +17,15 @@ export KROP_TEST_SERVERS=$work/servers
 : >"$report"
 : >"$KROP_TEST_SERVERS"
 
-# tool.sh tunes the garbage collector, but tests run with Go's defaults. The flag -exec would turn off the test cache.
-go_test=(env -u GOGC -u GOMEMLIMIT go test -json -toolexec 'env GOGC=400 GOMEMLIMIT=6GiB')
+export KUBERC=$PWD/test/kuberc.yaml
+# The runtime of each busy Go program wakes a thread every 20 microseconds. With a dozen programs on two cores, that takes their time.
+# So Linux may delay the timers of this script and its children by a millisecond.
+{ echo 1000000 >/proc/self/timerslack_ns; } 2>/dev/null || true
+
+# tool.sh tunes the garbage collector, which tests must not inherit. The flag -exec would turn off the test cache.
+toolexec='env GOGC=400 GOMEMLIMIT=6GiB'
+[ -z "${REPORT-}${CI-}" ] || toolexec+=" '$PWD/hack/timed.sh'"
+go_test=(env -u GOGC -u GOMEMLIMIT ${TEST_GOGC:+"GOGC=$TEST_GOGC"} go test -json -toolexec "$toolexec")
 [ -z "${COVERAGE-}" ] || flags+=(-exec "env 'GOCOVERDIR=$COVERAGE'" -args "-test.gocoverdir=$COVERAGE")
 
 go list -deps -test -f '{{if and .Module .Module.Main}}{{.ImportPath}},{{join .Imports ","}}{{end}}' "${packages[@]}" >"$work/imports"
@@ -47,7 +55,11 @@ run() {
 
 [ -z "${REPORT-}${CI-}" ] || awk -F '\t' -v root="$PWD/" '
   index($1, root) == 1 {$1 = substr($1, length(root) + 1)}
-  {key = sprintf("%-30s %-30s", $1, $2); starts[key]++; seconds[key] += $3}
-  END {for (key in starts) printf "%s starts: %3d  CPU seconds: %4.0f\n", key, starts[key], seconds[key]}' "$KROP_TEST_SERVERS" | sort
+  {key = sprintf("%-30s %-30s", $1, $2); starts[key]++; seconds[key] += $3 + $4}
+  END {for (key in starts) printf "%s starts: %4d  CPU seconds: %4.0f\n", key, starts[key], seconds[key]}' "$KROP_TEST_SERVERS" | sort
+if [ -n "${REPORT-}${CI-}" ]; then
+  times >"$work/times"
+  awk -F '[ms]' -v wall="$SECONDS" 'NR == 2 {printf "all processes: %.0f CPU seconds in %d seconds\n", 60 * ($1 + $3) + $2 + $4, wall}' "$work/times"
+fi
 [ "$status" -eq 0 ] || exit "$status"
 [ -z "${CI-}" ] || go run ./hack/skips <"$report"

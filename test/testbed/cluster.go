@@ -129,6 +129,7 @@ func (c *Cluster) describeAgent(number, port int) *Agent {
 		ready:   func(ctx context.Context) error { _, err := agent.get(ctx, "/readyz"); return err },
 		spec: process.Spec{
 			Name: name, Path: c.bed.options.binary(kropBinary), Dir: c.bed.Dir(), LogFile: c.bed.layout.log(name),
+			Env: collectorOf(kropBinary),
 			Args: []string{
 				"agent", "--kubeconfig=" + c.AgentKubeconfig, "--replica=" + name,
 				"--probe-address=" + loopback(port), "--webhook-address=" + agent.WebhookAddress,

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"go.opendefense.cloud/krop/test/testbed/process"
 )
 
 // kubectlGrace is what a kubectl that is told to end has for it.
@@ -57,9 +59,15 @@ func (k Kubectl) Apply(ctx context.Context, manifests string, args ...string) (O
 // RunWithInput runs kubectl with something to read from stdin.
 func (k Kubectl) RunWithInput(ctx context.Context, stdin string, args ...string) (Output, error) {
 	command := k.Command(ctx, args...)
+	// kubectl would only start its plugin, and take as long for that as most of krop's commands.
+	plugin := k.bed.options.binary("kubectl-krop")
+	if len(args) > 0 && args[0] == "krop" && exists(plugin) {
+		command.Path, command.Args = plugin, append([]string{plugin}, args[1:]...)
+	}
 	var stdout, stderr bytes.Buffer
 	command.Stdin, command.Stdout, command.Stderr = strings.NewReader(stdin), &stdout, &stderr
 	err := command.Run()
+	process.Record(command.Path, command.ProcessState)
 	output := Output{Stdout: stdout.String(), Stderr: stderr.String()}
 	if err == nil {
 		return output, nil

@@ -182,8 +182,11 @@ const checkCaches = "KUBE_WATCHCACHE_CONSISTENCY_CHECKER="
 
 // collectorOf lets the programs around krop use memory instead of processor time in tests. Benchmarks and playgrounds keep the defaults.
 func collectorOf(binary string) []string {
-	if binary == kropBinary || !testing.Testing() {
+	if !testing.Testing() {
 		return nil
+	}
+	if binary == kropBinary {
+		return []string{"GOGC="} // krop is tested with its own tuning, whatever the test has
 	}
 	return []string{"GOGC=400", "GOMEMLIMIT=6GiB"}
 }

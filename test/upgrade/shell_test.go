@@ -54,7 +54,8 @@ func (s shell) trySeparated(user testbed.User, script, separator string) (string
 	defer cancel()
 	var stdout, stderr strings.Builder
 	command := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
-	command.Env = slices.Concat(s.bed.Kubectl(user).Command(ctx).Env, s.env)
+	// Documented commands run with kubectl's defaults.
+	command.Env = slices.Concat(s.bed.Kubectl(user).Command(ctx).Env, s.env, []string{"KUBERC=off"})
 	command.Dir, command.Stdout, command.Stderr, command.WaitDelay = s.dir, &stdout, &stderr, time.Second
 	if err := command.Run(); command.ProcessState == nil {
 		s.t.Fatal(err)

@@ -82,6 +82,7 @@ func (s *Server) start(ctx context.Context) (err error) {
 	s.process, err = process.Start(process.Spec{
 		Name: serverName, Path: filepath.Join(checkout, "bin", serverName), Args: args,
 		Dir: s.dir, LogFile: filepath.Join(s.dir, serverName+".log"),
+		Env: []string{"GOGC=400"}, // memory instead of processor time
 	})
 	if err != nil {
 		return fmt.Errorf("%w (make testbed-binaries builds it)", err)

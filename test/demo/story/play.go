@@ -67,6 +67,7 @@ func (s *Scene) run(ctx context.Context, step Step) (testbed.Output, int, error)
 	}
 	command := s.bed.Kubectl(step.As).Command(ctx, args...)
 	command.Dir = s.checkout
+	command.Env = append(command.Env, "KUBERC=off") // the story shows kubectl's defaults
 	command.Env = append(command.Env, s.env...)
 	var stdout, stderr bytes.Buffer
 	command.Stdout, command.Stderr = &stdout, &stderr

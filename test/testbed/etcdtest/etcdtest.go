@@ -23,6 +23,8 @@ func Start(ctx context.Context, dir string, configure ...func(*embed.Config)) (*
 	config.UnsafeNoFsync = true
 	config.ListenPeerUrls = nil // it is the only member
 	config.ListenClientUrls = []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
+	// Without a threshold, etcd describes every request as a slow one.
+	config.WarningUnaryRequestDuration = embed.DefaultWarningUnaryRequestDuration
 	for _, change := range configure {
 		change(config)
 	}

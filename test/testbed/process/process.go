@@ -69,7 +69,7 @@ func (p *Process) run(log *os.File, started chan<- error) {
 		return
 	}
 	p.err = p.cmd.Wait()
-	p.record()
+	Record(p.spec.Path, p.cmd.ProcessState)
 	close(p.exited)
 }
 
