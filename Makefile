@@ -198,8 +198,8 @@ test: packages-at-once = $(if $(race)$(packages-are-named),2,3)
 test: $(if $(needs-servers),build demo-binaries apiserver-binary) $(if $(needs-all-servers),build testbed-binaries) ## Run the tests of all packages, and krop's main job on a real kcp; PACKAGES=./pkg/engine/... runs some, RACE=1 looks for data races
 	@$(call run-tests,$(PACKAGES)) -skip '$(PROMISES)|$(LONG_TESTS)$(if $(packages-are-named),,|$(E2E_TESTS))'
 
-# These tests measure no heap, so they and their commands may use memory instead of processor time. The test bed exempts krop's server.
-test-e2e: export TEST_GOGC = $(if $(race),,400)
+# These tests measure no heap, so they and their commands may use memory instead of processor time. The test bed exempts krop's servers.
+test-e2e: export SAVE_CPU = $(if $(race),,1)
 test-e2e: build testbed-binaries ## Run each feature, crashes, restores, upgrades, access and the page, on all servers; PACKAGES=./test/hosts runs some
 	@$(if $(e2e-others)$(e2e-suites),,$(error no selected package has end-to-end tests))
 	@$(if $(e2e-others),REPORT=$(REPORT:%=%.others) $(call run-tests,$(e2e-others)) -run '$(E2E_TESTS)')

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Runs tests, and retries none. If CI is set, no result comes from Go's test cache, and a skipped test fails the run, unless
 # hack/skips lists it.
-# usage: [REPORT=FILE] [COVERAGE=FOLDER] [TEST_GOGC=PERCENT] test.sh PACKAGES [FLAG...]
-#   REPORT     keeps the events of go test -json, and prints the processor time of servers, commands, suites, compiler and linker
-#   COVERAGE   takes the counters of the tests, and of the programs that they start
-#   TEST_GOGC  is the GOGC of both
+# usage: [REPORT=FILE] [COVERAGE=FOLDER] [SAVE_CPU=1] test.sh PACKAGES [FLAG...]
+#   REPORT    keeps the events of go test -json, and prints the processor time of servers, commands, suites, compiler and linker
+#   COVERAGE  takes the counters of the tests, and of the programs that they start
+#   SAVE_CPU  gives both more memory and coarser timers
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -18,14 +18,16 @@ export KROP_TEST_SERVERS=$work/servers
 : >"$KROP_TEST_SERVERS"
 
 export KUBERC=$PWD/test/kuberc.yaml
-# The runtime of each busy Go program wakes a thread every 20 microseconds. With a dozen programs on two cores, that takes their time.
+# The runtime of each busy Go program wakes a thread as often as every 20 microseconds, and a dozen programs share the cores.
 # So Linux may delay the timers of this script and its children by a millisecond.
-{ echo 1000000 >/proc/self/timerslack_ns; } 2>/dev/null || true
+if [ -n "${SAVE_CPU-}" ]; then
+  { echo 1000000 >/proc/self/timerslack_ns; } 2>/dev/null || true
+fi
 
 # tool.sh tunes the garbage collector, which tests must not inherit. The flag -exec would turn off the test cache.
 toolexec='env GOGC=400 GOMEMLIMIT=6GiB'
 [ -z "${REPORT-}${CI-}" ] || toolexec+=" '$PWD/hack/timed.sh'"
-go_test=(env -u GOGC -u GOMEMLIMIT ${TEST_GOGC:+"GOGC=$TEST_GOGC"} go test -json -toolexec "$toolexec")
+go_test=(env -u GOGC -u GOMEMLIMIT ${SAVE_CPU:+GOGC=400} go test -json -toolexec "$toolexec")
 [ -z "${COVERAGE-}" ] || flags+=(-exec "env 'GOCOVERDIR=$COVERAGE'" -args "-test.gocoverdir=$COVERAGE")
 
 go list -deps -test -f '{{if and .Module .Module.Main}}{{.ImportPath}},{{join .Imports ","}}{{end}}' "${packages[@]}" >"$work/imports"
