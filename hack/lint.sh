@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 baseline=06783dd47419
-lines_baseline=3bfcb27c0e49
+lines_baseline=1c53a4030036
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
