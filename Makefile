@@ -23,6 +23,8 @@ list = $(shell go list -e -find $(call import-paths,$(1)))
 # named keeps those import paths that the caller's PACKAGES covers, or all without it.
 packages-are-named := $(filter-out undefined,$(origin PACKAGES))
 named-packages := $(if $(packages-are-named),$(call list,$(PACKAGES)))
+misspelt := $(strip $(foreach pattern,$(PACKAGES),$(if $(shell go list -e -find -f '{{.Dir}}' $(call import-paths,$(pattern))),,$(pattern))))
+$(if $(misspelt),$(error no package matches $(misspelt): write folders as ./test/hosts))
 named = $(if $(packages-are-named),$(filter $(named-packages),$(1)),$(1))
 
 # with-tests lists the folders that have a test whose name begins so.
@@ -44,7 +46,8 @@ LONG_JOBS ?= 2
 long-packages = $(call named,$(call import-paths,$(LONG_PACKAGES)))
 long-others = $(filter-out $(long-packages),$(call named,$(call import-paths,$(LONG_TESTS_IN))))
 long-first = $(filter %/integration %/absence %/agent %/upgrade,$(long-others))
-long-parts = $(long-first:%=%=$(LONG_TESTS)) $(long-packages:%=%=.) $(patsubst %,%=$(LONG_TESTS),$(filter-out $(long-first),$(long-others)))
+long-pattern = $(if $(filter file,$(origin LONG_TESTS)),.,$(LONG_TESTS))
+long-parts = $(long-first:%=%=$(LONG_TESTS)) $(long-packages:%=%=$(long-pattern)) $(patsubst %,%=$(LONG_TESTS),$(filter-out $(long-first),$(long-others)))
 
 # The packages of make test-e2e. Those that take longest begin first, so that the others run beside them. After those, suites whose
 # tests run one by one alternate with suites that can use the idle core.

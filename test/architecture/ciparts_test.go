@@ -35,6 +35,13 @@ func TestPackagesNarrowsTheEndToEndTests(t *testing.T) {
 	}
 }
 
+func TestAMisspeltPackageIsAnErrorBesideAGoodOne(t *testing.T) {
+	said, err := exec.CommandContext(t.Context(), "make", "-n", "-C", "../..", "test-e2e", "PACKAGES=./test/agent ./test/hots").CombinedOutput()
+	if err == nil || !strings.Contains(string(said), "no package matches ./test/hots:") {
+		t.Errorf("make ends with %v, and says: %s", err, said)
+	}
+}
+
 // byPackage has a sorted line for each run of a package.
 func (all selections) byPackage() (lines []string) {
 	for _, s := range all {
