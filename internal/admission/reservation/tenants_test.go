@@ -84,6 +84,7 @@ func TestAConsumerGetsNoNameOfAnother(t *testing.T) {
 	h.checkReservedSecret()
 	h.checkSecretsWithoutRecords()
 	h.checkExternalNames()
+	h.checkWiderWildcard()
 }
 
 func (h sharedHost) checkReservedSecret() {
@@ -140,4 +141,13 @@ func (h sharedHost) checkExternalNames() {
 	composed.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "example.org/v1", Kind: "Composite", Name: "a", UID: "a", Controller: new(true)}})
 	h.create("databases", composed)
 	h.isTaken("the external object of a composite", h.reserveExternal("beta", "composed", nil))
+}
+
+func (h sharedHost) checkWiderWildcard() {
+	wide := External{Kind: "host name", Name: "*.example.org", isWildcard: true}
+	below := ExternalRequest{Site: adminsHost, External: External{Kind: wide.Kind, Name: "shop.example.org"}, Consumer: "beta"}
+	h.must(below.checkHolder(h.t.Context(), h.store, holder{External: wide, consumer: "alpha"})) // an author's constant
+	_, err := CheckExternal(h.t.Context(), h.store, h, ExternalRequest{Site: adminsHost, External: wide, Consumer: "alpha", Child: childOf("alpha", "wide", nil)})
+	h.must(err)
+	h.isTaken("a name below a reserved wildcard", below.checkHolder(h.t.Context(), h.store, holder{External: wide, consumer: "alpha"}))
 }
