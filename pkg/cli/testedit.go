@@ -118,7 +118,7 @@ func (e *editCheck) losses(plan *engine.Plan) error {
 		if row.DeletionPolicy.Keeps() {
 			verb = "release"
 		}
-		if plan.Demands()(row) == engine.Undecided {
+		if plan.DemandFor(dataloss.InEdit(e.edited, row)) == fate.Undecided {
 			verb = "may " + verb
 		} else {
 			verb += "s"

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -69,7 +68,9 @@ func Risks(before, after Edition) map[v1alpha1.NodeID]Risk {
 	if !equality.Semantic.DeepEqual(before.kept(), after.kept()) {
 		change.reshaped = true // the API may be the same, but expressions don't see kept fields
 	}
-	sameDefaults := keepsAll(from, to, sameDefault)
+	if !keepsAll(from, to, sameDefault) {
+		change.reshaped = true
+	}
 	for i := range before.Nodes {
 		node := &before.Nodes[i]
 		next := after.node(node.ID)
@@ -77,7 +78,7 @@ func Risks(before, after Edition) map[v1alpha1.NodeID]Risk {
 			continue
 		}
 		risk := RiskReplaced
-		if sameDefaults && next != nil && !next.External && before.Isolates == after.Isolates && next.Isolated == node.Isolated {
+		if next != nil && !next.External {
 			risk = change.risk(node.ID, sets.KeySet(was[node.ID].on), sets.KeySet(is[next.ID].on))
 		}
 		if risk != RiskNone {
@@ -120,7 +121,7 @@ func identityOf(resource *v1alpha1.Resource) objectIdentity {
 // edit leads from one edition of a blueprint to the next.
 type edit struct {
 	before, after Edition
-	// reshaped says that expressions may see another spec of the same instance: it is converted, or loses fields.
+	// reshaped says that expressions may see another spec of the same instance: it is converted, loses fields, or gets other defaults.
 	reshaped bool
 }
 
@@ -133,7 +134,7 @@ func (e edit) changesPipeline() bool {
 // risk says what the edit may do to a resource that both editions have. had and has are all its dependencies in each.
 func (e edit) risk(id v1alpha1.NodeID, had, has sets.Set[v1alpha1.NodeID]) Risk {
 	was, is := e.before.resource(id), e.after.resource(e.after.CurrentID(id))
-	if was == nil || is == nil || e.before.FirstIDs.Of(was.ID) != e.after.FirstIDs.Of(is.ID) || !equality.Semantic.DeepEqual(identityOf(was), identityOf(is)) {
+	if !e.keepsIdentity(id) {
 		return RiskReplaced
 	}
 	dependencies := had.Union(has).UnsortedList()
@@ -144,18 +145,13 @@ func (e edit) risk(id v1alpha1.NodeID, had, has sets.Set[v1alpha1.NodeID]) Risk 
 	if changed = changed || e.changesPipeline() && (isProduced(id) || slices.ContainsFunc(dependencies, isProduced)); changed && isProduced(id) {
 		return RiskReplaced // only a call can tell
 	}
-	// If an expression reads one dependency, each change of any of them counts.
-	mayDiffer := func(expression string) bool {
-		readsSpec := strings.Count(expression, "schema") > strings.Count(expression, "schema.metadata")
-		return e.reshaped && readsSpec ||
-			changed && slices.ContainsFunc(dependencies, func(id v1alpha1.NodeID) bool { return strings.Contains(expression, string(id)) })
-	}
-	if identity, _ := json.Marshal(identityOf(is)); mayDiffer(string(identity)) {
+	read := reads{edit: e, dependencies: dependencies, changed: changed, sameNames: map[v1alpha1.NodeID]bool{}}
+	if read.mayRename(identityOf(is)) {
 		return RiskReplaced
 	}
 	fulfilled := e.before.conditions(was) // or there would be no object
 	for condition := range e.after.conditions(is) {
-		if !fulfilled.Has(condition) || mayDiffer(condition) {
+		if !fulfilled.Has(condition) || read.mayDiffer(condition) {
 			return RiskExcluded
 		}
 	}
@@ -243,6 +239,8 @@ func Uncompiled(resources []v1alpha1.Resource, rows []v1alpha1.ComposedResource)
 }
 
 // Wants says whether a child is part of the plan.
+//
+// Deprecated: Use DemandFor, which also knows the children of a node that waits.
 func (p *Plan) Wants(child v1alpha1.ObjectKey) bool { return wantedKeys(p)[child] }
 
 // Includes says whether it is certain that no includeWhen leaves a node out, even if it can't be rendered yet.

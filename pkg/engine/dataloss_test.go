@@ -61,7 +61,7 @@ func TestDataIsAtRiskIfAnEditMayChangeWhichObjectsThereAre(t *testing.T) {
 		"what its name reads": {want: []v1alpha1.NodeID{"named"}, edit: func(settings, _, _ *v1alpha1.Resource) {
 			replace(settings, `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"t"}}`)
 		}},
-		"a default": {want: []v1alpha1.NodeID{"named", "plain"}, fallback: "2"},
+		"a default that no name reads": {fallback: "2"},
 	} {
 		if test.fallback == "" {
 			test.fallback = "1"

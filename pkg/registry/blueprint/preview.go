@@ -49,8 +49,10 @@ type preview struct {
 	redact    func(v1alpha1.ChildChange) v1alpha1.ChildChange
 	// resources are those of the stored blueprint.
 	resources []v1alpha1.Resource
-	// atRisk are the resources whose data the edit may delete, in instances that have the present revision.
-	atRisk map[v1alpha1.NodeID]engine.Risk
+	// editedResources have their defaults.
+	editedResources []v1alpha1.Resource
+	revisions       history
+	origins         map[int64]origin // by revision
 }
 
 func (w *write) newPreview(served *registry.Served, before, after *v1alpha1.ResourceGraphDefinition, edited *engine.Program, revisions history) (*preview, error) {
@@ -60,17 +62,14 @@ func (w *write) newPreview(served *registry.Served, before, after *v1alpha1.Reso
 	}
 	return &preview{
 		composer: w.Previews, consumers: w.Consumers, served: served, edited: edited, kind: of, redact: redactFor(before, after),
-		resources: before.Spec.Resources,
-		// The stored blueprint may be ahead of what is served, for example while it is paused.
-		atRisk: engine.Risks(
-			engine.Edition{Program: served.Program, Resources: revisions.resourcesOf(served.Program.Revision)},
-			engine.Edition{Program: edited, Resources: engine.Defaulted(after.Spec).Resources}),
+		resources: before.Spec.Resources, editedResources: engine.Defaulted(after.Spec).Resources, revisions: revisions, origins: map[int64]origin{},
 	}, nil
 }
 
 // candidate is an instance that the edit may change.
 type candidate struct {
 	instance *unstructured.Unstructured
+	origin   origin
 	// data are the children whose data the instance may lose.
 	data []v1alpha1.ComposedResource
 	// undeclared are the custom resources that it may lose, and of which nobody knows whether they hold data.
@@ -87,7 +86,7 @@ func (p *preview) candidates(ctx context.Context) ([]candidate, error) {
 	var found []candidate
 	for i := range instances {
 		if instances[i].GetDeletionTimestamp() == nil {
-			found = append(found, candidate{instance: &instances[i], data: p.dataAtRisk(ctx, &instances[i]), undeclared: p.undeclaredAtRisk(&instances[i])})
+			found = append(found, p.candidate(ctx, &instances[i]))
 		}
 	}
 	slices.SortFunc(found, func(a, b candidate) int {
@@ -96,37 +95,19 @@ func (p *preview) candidates(ctx context.Context) ([]candidate, error) {
 	return found, nil
 }
 
-// dataAtRisk returns the children of an instance whose data the edit may delete.
-func (p *preview) dataAtRisk(ctx context.Context, instance *unstructured.Unstructured) []v1alpha1.ComposedResource {
-	composition, err := engine.CompositionOf(instance)
-	if err != nil {
-		return nil // krop has written it
-	}
-	present := p.served.Program
-	switch {
-	case p.served.TeardownOnly:
-		present = engine.Uncompiled(p.resources, composition.Resources)
-	case composition.GraphRevision != present.Revision:
-		if choice, err := p.served.Programs.For(ctx, instance, false); err == nil {
-			present = choice.Program
-		}
-	}
-	return slices.DeleteFunc(engine.DataOf(composition.Resources, present, p.edited), func(row v1alpha1.ComposedResource) bool {
-		return p.risk(instance, row) == engine.RiskNone
-	})
+// candidate finds the children of an instance that the edit may delete.
+func (p *preview) candidate(ctx context.Context, instance *unstructured.Unstructured) candidate {
+	composition, _ := engine.CompositionOf(instance) // krop has written it
+	from := p.originOf(ctx, instance, composition)
+	atRisk := slices.DeleteFunc(composition.Resources, func(row v1alpha1.ComposedResource) bool { return from.risk(row) == engine.RiskNone })
+	return candidate{instance: instance, origin: from, data: engine.DataOf(atRisk, from.program, p.edited), undeclared: undeclaredIn(atRisk)}
 }
 
-// risk is what the edit may do to a child. Nothing is known about instances that have another revision than the present one.
-func (p *preview) risk(instance *unstructured.Unstructured, row v1alpha1.ComposedResource) engine.Risk {
-	if p.served.TeardownOnly || engine.RevisionOf(instance) != p.served.Program.Revision {
-		return engine.RiskReplaced
-	}
-	return p.atRisk[p.served.Program.CurrentID(v1alpha1.NodeID(row.ID))]
-}
-
-// keeps says whether a child stays with the edit.
-func (p *preview) keeps(plan *engine.Plan, instance *unstructured.Unstructured, row v1alpha1.ComposedResource) bool {
-	return dataloss.Keeps(p.edited, plan, row, p.risk(instance, row))
+// losing names the resources of those rows that don't stay with the edit.
+func (p *preview) losing(plan *engine.Plan, from origin, rows []v1alpha1.ComposedResource) []string {
+	return resourcesOf(slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool {
+		return dataloss.Keeps(p.edited, plan, row, from.risk(row))
+	}))
 }
 
 // effect is what the edit does to one instance.
@@ -220,7 +201,7 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	if result != nil {
 		of = of.withSigns(result.Seen)
 		out.candidate = of
-		out.lost = resourcesOf(slices.DeleteFunc(slices.Clone(of.data), func(row v1alpha1.ComposedResource) bool { return p.keeps(result.Plan, of.instance, row) }))
+		out.lost = p.losing(result.Plan, of.origin, of.data)
 		out.exact, out.host = exactChildren(result.Plan), result.Plan.Host
 		if failure := result.Plan.PipelineError; failure != nil {
 			out.pipelineError = failure
@@ -229,7 +210,7 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	if err == nil {
 		out.changes, out.lostStatus = result.Changes, lostStatus(of.instance, result.Instance)
 		p.countClaimed(of.instance, out.changes)
-		out.dropped = resourcesOf(slices.DeleteFunc(slices.Clone(of.undeclared), func(row v1alpha1.ComposedResource) bool { return p.keeps(result.Plan, of.instance, row) }))
+		out.dropped = p.losing(result.Plan, of.origin, of.undeclared)
 	}
 	return out
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apiserver/pkg/warning"
 
@@ -17,11 +16,10 @@ import (
 // maxUndeclared is how many instances an edit plans only for a warning. They are a random sample, and must not slow down each edit.
 const maxUndeclared = 20
 
-// undeclaredAtRisk returns the custom resources without holdsData and without a sign of data that the edit may drop.
-func (p *preview) undeclaredAtRisk(instance *unstructured.Unstructured) []v1alpha1.ComposedResource {
-	composition, _ := engine.CompositionOf(instance) // krop has written it
-	return slices.DeleteFunc(composition.Resources, func(row v1alpha1.ComposedResource) bool {
-		return !fate.IsUndeclared(row) || row.UID == "" || row.Cause != "" || p.risk(instance, row) == engine.RiskNone
+// undeclaredIn returns the custom resources without holdsData and without a sign of data.
+func undeclaredIn(rows []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
+	return slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool {
+		return !fate.IsUndeclared(row) || row.UID == "" || row.Cause != ""
 	})
 }
 

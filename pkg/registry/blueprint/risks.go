@@ -1,0 +1,57 @@
+package blueprint
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// origin is the revision that an instance has, compared with the edit.
+type origin struct {
+	program *engine.Program
+	// risks is nil if the comparison is not possible.
+	risks map[v1alpha1.NodeID]engine.Risk
+}
+
+// risk is what the edit may do to a child.
+func (o origin) risk(row v1alpha1.ComposedResource) engine.Risk {
+	if o.risks == nil {
+		return engine.RiskReplaced
+	}
+	return o.risks[o.program.CurrentID(v1alpha1.NodeID(row.ID))]
+}
+
+// originOf compares each revision only once. It is not safe for concurrent use.
+func (p *preview) originOf(ctx context.Context, instance *unstructured.Unstructured, composition v1alpha1.Composition) origin {
+	if p.served.TeardownOnly {
+		return origin{program: engine.Uncompiled(p.resources, composition.Resources)}
+	}
+	if composition.PendingRevision != 0 { // its children may be of either revision
+		return origin{program: p.programOf(ctx, instance)}
+	}
+	found, isKnown := p.origins[composition.GraphRevision]
+	if isKnown {
+		return found
+	}
+	found.program = p.programOf(ctx, instance)
+	// The resources are the revision's: the stored blueprint may be ahead of all revisions, for example while it is paused.
+	if found.program.Revision == composition.GraphRevision {
+		found.risks = engine.Risks(
+			engine.Edition{Program: found.program, Resources: p.revisions.resourcesOf(composition.GraphRevision)},
+			engine.Edition{Program: p.edited, Resources: p.editedResources})
+	}
+	p.origins[composition.GraphRevision] = found
+	return found
+}
+
+// programOf is the served program if the instance's own can't be loaded.
+func (p *preview) programOf(ctx context.Context, instance *unstructured.Unstructured) *engine.Program {
+	choice, err := p.served.Programs.For(ctx, instance, false)
+	if err != nil {
+		return p.served.Program
+	}
+	return choice.Program
+}
