@@ -36,6 +36,8 @@ type Facts struct {
 	BlueprintPaused, InstancePaused bool
 	// NotEmpty says that the object contains one that stays, as a namespace may.
 	NotEmpty bool
+	// SharesData says that deleting the child would take outside data that another object names too.
+	SharesData bool
 	// Unproven says that not all shards were asked for what is absent.
 	Unproven bool
 	// OlderThanStorage says that the child's instance may be in a storage that was lost.
@@ -113,7 +115,7 @@ func Decide(f Facts) Decision {
 // absent decides about the dependents of something that is absent.
 func (f Facts) absent() Decision {
 	switch expired := f.remove(); {
-	case f.UserWritable:
+	case f.UserWritable, expired.Kept == v1alpha1.KeptShared:
 		return expired
 	case f.Protected:
 		return keep(v1alpha1.KeptProtected)
@@ -135,7 +137,7 @@ func (f Facts) absent() Decision {
 }
 
 func (f Facts) removeUnless(stays bool, why v1alpha1.Kept) Decision {
-	if stays {
+	if stays && f.remove().Kept != v1alpha1.KeptShared {
 		return keep(why)
 	}
 	return f.remove()
@@ -154,6 +156,8 @@ func (f Facts) remove() Decision {
 		return keep(v1alpha1.KeptData)
 	case f.Policy.Keeps():
 		return Decision{Verdict: Release}
+	case f.SharesData:
+		return keep(v1alpha1.KeptShared)
 	case f.NotEmpty:
 		return keep(v1alpha1.KeptNotEmpty)
 	default:

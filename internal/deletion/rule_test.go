@@ -53,7 +53,8 @@ func TestEachCauseHasItsRowOfTheTable(t *testing.T) {
 func TestAnyDoubtKeepsAnOrphanBeyondTheGracePeriod(t *testing.T) {
 	for facts, want := range map[Facts]v1alpha1.Kept{
 		{BlueprintPaused: true}: v1alpha1.KeptPaused, {InstancePaused: true}: v1alpha1.KeptPaused, {NotEmpty: true}: v1alpha1.KeptNotEmpty,
-		{Copied: true}: v1alpha1.KeptCopy, {Unproven: true}: v1alpha1.KeptUnproven, {OlderThanStorage: true}: v1alpha1.KeptOtherStorage, {UserWritable: true}: v1alpha1.KeptConsumer,
+		{SharesData: true}: v1alpha1.KeptShared,
+		{Copied: true}:     v1alpha1.KeptCopy, {Unproven: true}: v1alpha1.KeptUnproven, {OlderThanStorage: true}: v1alpha1.KeptOtherStorage, {UserWritable: true}: v1alpha1.KeptConsumer,
 	} {
 		for _, cause := range absences {
 			facts.Cause, facts.Data, facts.Expired = cause, v1alpha1.DataNone, true

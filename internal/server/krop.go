@@ -13,6 +13,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/admission/footprint"
 	"go.opendefense.cloud/krop/internal/admission/policy"
+	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/api/functionspec"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/clients/function"
@@ -55,6 +56,7 @@ type krop struct {
 	leases     *gc.Leases // nil if there can be no other replica
 	events     *events.Recorder
 	orphans    *orphan.Ledger
+	names      *reservation.Keeper
 	policies   *policy.Enforcer
 	runtime    *kinds.Runtime
 	hosts      *hosts.Controller
@@ -106,7 +108,8 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	namespaces := instance.NewPlaneNamespaces(planes)
 	composer := compose.New(planes, checkedConsumers(bindings))
 	composer.Events, composer.Nested, composer.Functions = recorder, catalog, pipelines
-	composer.Reservations = storage.Values(reservationsFolder)
+	names := reservation.NewKeeper(storage.Values(reservationsFolder), planes, orphans)
+	composer.Reservations = names
 	composer.RequireAdoptionConsent = options.HostRequireAdoptionConsent
 	composer.Cache = to.children
 	composer.Fleet = fleet{providerHosts, catalog}
@@ -147,7 +150,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	})
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
-		orphans: orphans, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
+		orphans: orphans, names: names, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
 		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector, memory: memory,
 	}, nil
 }

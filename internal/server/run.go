@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -61,7 +60,7 @@ func (k *krop) run(ctx context.Context, server *apiserver.Server, kinds []Kind) 
 	(*leases.Leases)(k.leases).CountReplicas(k.kcp.seats.SetReplicas)
 	running, ctx := errgroup.WithContext(ctx)
 	running.Go(func() error { return server.Run(ctx) })
-	running.Go(func() error { k.reconcileInstances(ctx); return nil })
+	running.Go(func() error { k.onceLoaded(ctx, k.instances.Run); return nil })
 	running.Go(func() error { k.leases.Run(ctx); return nil })
 	running.Go(func() error { k.index.Run(ctx); return nil })
 	running.Go(func() error { k.memory.Run(ctx); return nil })
@@ -72,18 +71,18 @@ func (k *krop) run(ctx context.Context, server *apiserver.Server, kinds []Kind) 
 	running.Go(func() error { return ignoreEnd(ctx, k.logRouting(ctx)) })
 	running.Go(func() error { return ignoreEnd(ctx, k.kcp.routes.RunAmong(ctx, (*leases.Leases)(k.leases))) })
 	running.Go(func() error { k.kcp.logProblems(ctx); return nil })
-	running.Go(func() error { reservation.Run(ctx, k.storage.Values(reservationsFolder), k.kcp.planes); return nil })
+	running.Go(func() error { k.onceLoaded(ctx, k.names.Run); return nil })
 	err := running.Wait()
 	stopCaches(k.catalog)
 	return err
 }
 
-// reconcileInstances runs the controller of instances once krop serves all blueprints. Its first passes over all instances would delay
+// onceLoaded runs a controller once krop serves its own kinds and all blueprints. The first passes over all instances would delay
 // that, and find kinds missing.
-func (k *krop) reconcileInstances(ctx context.Context) {
+func (k *krop) onceLoaded(ctx context.Context, run func(context.Context)) {
 	select {
 	case <-k.blueprints.Loaded():
-		k.instances.Run(ctx)
+		run(ctx)
 	case <-ctx.Done():
 	}
 }

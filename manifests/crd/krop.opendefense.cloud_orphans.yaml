@@ -39,6 +39,10 @@ spec:
     - jsonPath: .spec.since
       name: Age
       type: date
+    - jsonPath: .spec.name.value
+      name: Outside Name
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -158,7 +162,8 @@ spec:
                       is a StatefulSet's claim.
                     type: string
                   uid:
-                    description: uid of the instance.
+                    description: uid of the instance. For a name, it only identifies
+                      the Orphan.
                     type: string
                 required:
                 - cluster
@@ -167,6 +172,40 @@ spec:
               kept:
                 description: kept says why the object stays beyond the grace period.
                 type: string
+              name:
+                description: name is set if only data outside of the cluster is left.
+                  Deleting such an Orphan frees the name, and deletes nothing.
+                properties:
+                  host:
+                    description: host is the provider's Host that had the child, if
+                      it was on one.
+                    type: string
+                  kind:
+                    description: kind says what is named.
+                    type: string
+                  reservation:
+                    description: reservation identifies the name in krop's storage.
+                    type: string
+                  target:
+                    description: target is the plane of the child that had the name.
+                    enum:
+                    - consumer
+                    - provider
+                    - host
+                    type: string
+                  value:
+                    description: value is the name.
+                    type: string
+                  within:
+                    description: within says where, for example in which cluster or
+                      region.
+                    type: string
+                required:
+                - kind
+                - reservation
+                - target
+                - value
+                type: object
               since:
                 description: since is when krop has first seen the cause.
                 format: date-time

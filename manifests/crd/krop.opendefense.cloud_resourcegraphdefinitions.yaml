@@ -470,6 +470,26 @@ spec:
                         type: string
                       type: array
                       x-kubernetes-list-type: atomic
+                    outsideData:
+                      description: |-
+                        outsideData is for an object that only names its data, as one for a database, a topic or a bucket does. The default comes from
+                        the table of known kinds.
+                      properties:
+                        deletedWithChild:
+                          description: |-
+                            deletedWithChild says that the operator deletes the data together with the object, so that its name is free afterwards.
+                            Otherwise, the name stays with its consumer, unless the table of known kinds shows that the data has gone.
+                          type: boolean
+                        names:
+                          description: |-
+                            names has the fields that name the data, such as spec.bucketName. Each value is reserved for one instance, and only changes if
+                            somebody asks for it. An empty list says that no field names data.
+                          items:
+                            type: string
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      type: object
                     previousId:
                       description: previousId is an id that the resource had before
                         it was renamed. With it, the resource keeps its children.

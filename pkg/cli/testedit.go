@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/commands/testcase"
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/deletion/dataloss"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -92,7 +94,7 @@ func (e *editCheck) update(ctx context.Context) (*engine.Plan, error) {
 		return nil, err
 	}
 	after := e.simulation(e.edited, instance)
-	after.observed = e.before.observed
+	after.observed = maps.Clone(e.before.observed)
 	after.patch = func(node *engine.NodePlan, index int) testcase.Fields {
 		if node.External {
 			return e.patch(node.ID, node, index)
@@ -110,20 +112,10 @@ func (e *editCheck) losses(plan *engine.Plan) error {
 	var errs []error
 	lost := sets.New[string]()
 	for _, row := range e.inventory.Resources {
-		risk, holds := e.risks[v1alpha1.NodeID(row.ID)], e.dataIn(row)
-		if holds == "" || risk == engine.RiskNone || dataloss.Keeps(e.edited, plan, row, risk) {
+		loss := e.lossOf(plan, row)
+		if loss == "" {
 			continue
 		}
-		verb := "delete"
-		if row.DeletionPolicy.Keeps() {
-			verb = "release"
-		}
-		if plan.DemandFor(dataloss.InEdit(e.edited, row)) == fate.Undecided {
-			verb = "may " + verb
-		} else {
-			verb += "s"
-		}
-		loss := fmt.Sprintf("resource %q: the edit %s %s %q, which %s", row.ID, verb, row.Kind, row.Name, holds)
 		if e.current.typed.MayLoseData(row.ID) {
 			e.result.Notes = append(e.result.Notes, loss+": the blueprint's annotation allows it")
 		} else {
@@ -136,6 +128,30 @@ func (e *editCheck) losses(plan *engine.Plan) error {
 	}
 	return fmt.Errorf("%w\nkeep the resource's id, name, target and includeWhen, or accept the loss with the annotation %s: %s",
 		errors.Join(errs...), v1alpha1.AnnotationAllowDataLoss, strings.Join(sets.List(lost), ","))
+}
+
+// lossOf is empty if the instance keeps the data of a child.
+func (e *editCheck) lossOf(plan *engine.Plan, row v1alpha1.ComposedResource) string {
+	risk, holds := e.risks[v1alpha1.NodeID(row.ID)], e.dataIn(row)
+	if holds == "" || risk == engine.RiskNone {
+		return ""
+	}
+	if rename := nameguard.RenameIn(e.edited, plan, row.Key(), e.before.observed[row.Key()]); rename != nil {
+		return fmt.Sprintf("resource %q: the edit changes %s", row.ID, rename)
+	}
+	if dataloss.Keeps(e.edited, plan, row, risk) {
+		return ""
+	}
+	verb := "delete"
+	if row.DeletionPolicy.Keeps() {
+		verb = "release"
+	}
+	if plan.DemandFor(dataloss.InEdit(e.edited, row)) == fate.Undecided {
+		verb = "may " + verb
+	} else {
+		verb += "s"
+	}
+	return fmt.Sprintf("resource %q: the edit %s %s %q, which %s", row.ID, verb, row.Kind, row.Name, holds)
 }
 
 // dataIn is empty if no data goes with the child. Of a custom resource, only the live object could show that.

@@ -251,7 +251,7 @@ func TestExternalObjectIsSharedWithAConditionByThoseWhoHadItBefore(t *testing.T)
 	second.manages("True")
 	first.manages("True")
 
-	second.change(map[string]any{"name": "other"})
+	second.renames("other")
 	second.manages("")
 	first.manages("")
 	second.change(map[string]any{"name": "tls"})

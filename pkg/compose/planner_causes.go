@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -21,7 +22,7 @@ func (p *planner) attributeToRevision(plan *engine.Plan) {
 		}
 		revision := fate.Revision{
 			After:          plan.DemandFor(row),
-			Allowed:        program.AllowDataLoss[row.ID] > max(p.scope.revision, 1),
+			Allowed:        p.scope.allowsDataLoss(row),
 			Preview:        p.scope.mode.previewsEdit,
 			MayReplaceData: mayReplaceData(plan, row),
 		}
@@ -29,6 +30,9 @@ func (p *planner) attributeToRevision(plan *engine.Plan) {
 			revision.HashAfter = plannedHash(plan, row)
 		}
 		fate.AfterRevision(&p.inventory.rows[i], revision)
+		if node := program.NodeOf(row.ID, row.Key().GroupResource); revision.Allowed && node != nil && len(nameguard.DataNames(program, node)) > 0 {
+			fate.RequestNames(&p.inventory.rows[i], fate.AnyNames)
+		}
 	}
 }
 

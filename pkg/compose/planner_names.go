@@ -3,12 +3,15 @@ package compose
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -26,7 +29,7 @@ func (p *planner) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool
 	}
 	guard := nameguard.Guard{
 		Store: p.scope.composer.Reservations, PlaneOf: p.scope.plane, Instance: p.scope.request.subject(),
-		Plan: plan, DryRun: dryRun, Memory: &p.checkedNames,
+		Plan: plan, DryRun: dryRun, Memory: &p.checkedNames, Root: rootOf(p.scope.request.Instance), Writes: !p.scope.mode.checksOnly,
 	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
@@ -84,6 +87,11 @@ func (p *planner) guardChild(ctx context.Context, guard nameguard.Guard, node *e
 	if hasFailed || isInTheWay {
 		return false // it is not written anyway
 	}
+	// Preflight decides after its dry runs, when it knows who has asked.
+	if rename := p.unrequestedRename(node, child); rename != nil && !p.scope.mode.checksOnly {
+		state.refuse(nobodyAsked(rename))
+		return false
+	}
 	err := guard.CheckChild(ctx, node, child, state.live)
 	if err == nil {
 		return false
@@ -104,4 +112,22 @@ func (p *planner) guardChild(ctx context.Context, guard nameguard.Guard, node *e
 		}
 	}
 	return false
+}
+
+// unrequestedRename is nil unless a child of the instance would name other data, and no request for that is known.
+func (p *planner) unrequestedRename(node *engine.NodePlan, child engine.Child) *nameguard.Rename {
+	state, row := p.inventory.child(child.Key), p.inventory.row(child.Key)
+	if row == nil || state.foreign != nil || p.scope.allowsDataLoss(*row) {
+		return nil
+	}
+	rename := nameguard.RenameOf(p.scope.request.Program, node, child, state.live)
+	if rename == nil || fate.AllowsNames(*row, rename.Hash) {
+		return nil
+	}
+	return rename
+}
+
+func nobodyAsked(rename *nameguard.Rename) error {
+	return rejection.OtherData(fmt.Sprintf("is not updated, since that would change %s, and nobody has asked for it: undo what has changed the value, "+
+		"or ask the provider for a revision that names the resource in %s", rename, v1alpha1.AnnotationAllowDataLoss))
 }

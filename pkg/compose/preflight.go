@@ -20,7 +20,7 @@ import (
 // children of a level in parallel. It plans each level with the results of the dry runs before. Children that are up to date are
 // not dry-run.
 //
-// If something is wrong, the error is one Status with all findings, and a result only has the plan. Otherwise the result's instance has
+// If something is wrong, the error is one Status with all findings, and a result has no instance. Otherwise the result's instance has
 // krop's finalizer, the inventory and the status.
 func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, error) {
 	planning := Enter(ctx, PhasePlan)
@@ -67,7 +67,8 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 		// Whether data may be replaced depends on who has asked.
 		var more []rejection.Finding
 		more, warnings = p.checkReplacements(ctx, plan)
-		findings = append(findings, more...)
+		refused, renamed := p.checkRenames(ctx, plan)
+		findings, warnings = slices.Concat(findings, more, refused), append(warnings, renamed...)
 	}
 	// This is the last check, so that a rejected write reserves nothing.
 	findings = p.reserveNames(ctx, plan, findings)
@@ -77,7 +78,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	}
 	awaited, err := p.verdict(plan, findings)
 	if err != nil {
-		return &Result{Plan: plan}, err
+		return &Result{Plan: plan, Seen: w.inventory.seen()}, err
 	}
 	return p.admitted(ctx, plan, slices.Concat(ofHost, warnings, awaited))
 }

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/internal/api/redact"
 	"go.opendefense.cloud/krop/internal/composing"
@@ -36,6 +37,8 @@ type remover struct {
 	cause v1alpha1.Cause
 	// spared are the children that inOrder has taken out of the inventory, and has left as they are.
 	spared []v1alpha1.ComposedResource
+	// sharing counts those of them that stay for another object's data.
+	sharing int
 	// holders serves the children that are deleted together; may be nil.
 	holders *nameguard.Holders
 	// began is when inOrder has chosen these children; may be zero.
@@ -47,6 +50,9 @@ func (r remover) facts(row v1alpha1.ComposedResource, live *unstructured.Unstruc
 	facts, isKnown := r.known[row.Key()]
 	if !isKnown {
 		facts = deletion.Facts{Cause: r.cause}.With(fate.InRow(row))
+	}
+	if row.HoldsReleased && !facts.Policy.Keeps() { // since the facts were gathered
+		facts.Policy = row.DeletionPolicy
 	}
 	if live == nil {
 		return facts
@@ -62,6 +68,8 @@ type removal struct {
 	gone bool
 	// spared says that it is only gone from the inventory.
 	spared bool
+	// sharesData says that it is spared for another object's data.
+	sharesData bool
 	// Explanation says what it waits for, if it isn't gone.
 	composing.Explanation
 	err error
@@ -85,6 +93,11 @@ func (r *remover) inOrder(ctx context.Context, rows, going []v1alpha1.ComposedRe
 			failures = append(failures, removal.err)
 			if removal.spared {
 				r.spared = append(r.spared, removal.row)
+			}
+			if removal.sharesData {
+				r.sharing++
+				fate.KeepAround(rows, removal.row.Key())
+				fate.KeepAround(going, removal.row.Key())
 			}
 		}
 	}
@@ -172,6 +185,9 @@ func (r remover) remove(ctx context.Context, row v1alpha1.ComposedResource) remo
 			break
 		}
 		gone, failure := r.delete(ctx, row, facts, found, metav1.Preconditions{UID: new(live.GetUID())})
+		if errors.Is(failure, reservation.ErrShared) {
+			return r.giveUp(ctx, row, found)
+		}
 		if failure != nil && !apierrors.IsNotFound(failure) {
 			return r.failed(ctx, row, failure)
 		}
@@ -210,7 +226,7 @@ func (r remover) deleteUnread(ctx context.Context, row v1alpha1.ComposedResource
 	}
 	version := r.request.Version(row.UID)
 	found, err := r.locate(ctx, row)
-	if version == "" || err != nil || r.mayBeManaged(row) {
+	if version == "" || err != nil || r.mayNameData(row) {
 		return false
 	}
 	gone, _ := r.delete(ctx, row, r.facts(row, nil), found, metav1.Preconditions{UID: &row.UID, ResourceVersion: &version})

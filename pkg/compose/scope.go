@@ -72,6 +72,11 @@ func (s *scope) movesRevision() bool {
 	return to != s.revision && to != max(s.revision, 1)
 }
 
+// allowsDataLoss says whether the instance is getting a revision with the provider's consent for a child.
+func (s *scope) allowsDataLoss(row v1alpha1.ComposedResource) bool {
+	return s.movesRevision() && s.request.Program.AllowDataLoss[row.ID] > max(s.revision, 1)
+}
+
 // withCause is the update of a nested instance with the annotation that says why it is made.
 func (s *scope) withCause(a attempt) *unstructured.Unstructured {
 	cause := v1alpha1.CauseReferenceChanged

@@ -128,6 +128,9 @@ func (r *report) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) 
 	if row.RequestedHash != "" && state.live != nil && row.RequestedHash == hashOf(state.live) {
 		fate.EndRequest(row)
 	}
+	if row.RequestedNames != "" && state.live != nil && !r.inventory.unsettled[v1alpha1.NodeID(row.ID)] && plannedHash(plan, *row) == hashOf(state.live) {
+		fate.RequestNames(row, "")
+	}
 	planned := row.Reason
 	switch {
 	case row.State == v1alpha1.StateOrphaned:

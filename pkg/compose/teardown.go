@@ -45,7 +45,7 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 	if len(left)+len(v1alpha1.OthersFinalizers(request.Instance)) == 0 {
 		return true, &Result{Instance: request.Instance.DeepCopy(), Left: r.spared}, nil
 	}
-	if len(r.spared) > 0 { // or else the next pass would delete them as unlisted children
+	if len(r.spared) > r.sharing { // or else the next pass would delete them as unlisted children
 		composition.Hold = cmp.Or(composition.Hold, request.holdToken(composition.Counter))
 	}
 	composition.Resources = keepMessages(left, composition.Resources)

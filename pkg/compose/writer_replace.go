@@ -3,6 +3,7 @@ package compose
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -10,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/admission/lending"
+	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
@@ -40,6 +42,9 @@ func (w *writer) replace(ctx context.Context, at plane.Plane, a attempt, live *u
 	}
 	child := located{at: at, live: live, child: plane.Object{GVR: a.node.GVR, Namespace: live.GetNamespace(), Name: live.GetName()}}
 	_, err = r.delete(ctx, a.row, r.facts(a.row, nil), child, metav1.Preconditions{UID: new(live.GetUID()), ResourceVersion: new(live.GetResourceVersion())})
+	if errors.Is(err, reservation.ErrShared) {
+		return nil, rejection.Irreplaceable("the change would replace it, but " + err.Error())
+	}
 	return nil, cmp.Or(err, errReplaced)
 }
 

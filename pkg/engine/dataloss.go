@@ -42,7 +42,7 @@ type Risk int
 const (
 	// RiskNone says that the resource has the same objects as before.
 	RiskNone Risk = iota
-	// RiskExcluded says that it has the same objects, unless an includeWhen leaves it out.
+	// RiskExcluded says that it has the same objects, unless an includeWhen leaves it out. They may name other outside data.
 	RiskExcluded
 	// RiskReplaced says that it may have other objects.
 	RiskReplaced
@@ -148,6 +148,9 @@ func (e edit) risk(id v1alpha1.NodeID, had, has sets.Set[v1alpha1.NodeID]) Risk 
 	read := reads{edit: e, dependencies: dependencies, changed: changed, sameNames: map[v1alpha1.NodeID]bool{}}
 	if read.mayRename(identityOf(is)) {
 		return RiskReplaced
+	}
+	if read.mayRenameData(was, is) {
+		return RiskExcluded
 	}
 	fulfilled := e.before.conditions(was) // or there would be no object
 	for condition := range e.after.conditions(is) {

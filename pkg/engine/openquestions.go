@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
@@ -12,7 +13,7 @@ import (
 
 // openQuestions returns at most one warning, with all that neither the author nor the table of known kinds says about custom kinds.
 func (p *Program) openQuestions() []Warning {
-	questions := slices.DeleteFunc([]string{p.dataQuestion(), p.namesQuestion(), p.readinessQuestion()}, func(question string) bool { return question == "" })
+	questions := slices.DeleteFunc([]string{p.dataQuestion(), p.namesQuestion(), p.dataNamesQuestion(), p.readinessQuestion()}, func(question string) bool { return question == "" })
 	if len(questions) == 0 {
 		return nil
 	}
@@ -47,6 +48,29 @@ func (p *Program) namesQuestion() string {
 	}
 	return fmt.Sprintf("set unique where two consumers can have the same value: %s. If it names something outside the namespace, they share that: "+
 		"use ${uniqueName} in it, or reserve it. Otherwise, set unique: []", strings.Join(open, ", "))
+}
+
+func (p *Program) dataNamesQuestion() string {
+	graph, reserves := p.Graph.(knownkinds.Reserving)
+	if !reserves {
+		return ""
+	}
+	var open []string
+	for _, node := range p.Nodes {
+		var fields []string
+		for _, reserved := range graph.Reserved(string(node.ID)) {
+			if reserved.MayBeOfData {
+				fields = append(fields, strconv.Quote(reserved.Fields[0].String()))
+			}
+		}
+		if len(fields) > 0 && DataMarkOf(&node) == v1alpha1.DataHeld {
+			open = append(open, fmt.Sprintf("%s (outsideData: {names: [%s]})", node.idAndKind(), strings.Join(fields, ", ")))
+		}
+	}
+	if len(open) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("say which fields name the data of %s, or an edit may swap that data. If none does, set outsideData: {names: []}", strings.Join(open, ", "))
 }
 
 func (p *Program) readinessQuestion() string {

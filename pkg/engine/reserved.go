@@ -1,6 +1,13 @@
 package engine
 
-import "go.opendefense.cloud/krop/internal/api/knownkinds"
+import (
+	"encoding/json"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
 
 var _ knownkinds.Reserving = convertedGraph{}
 
@@ -10,4 +17,29 @@ func (g convertedGraph) Reserved(id string) []knownkinds.Reserved {
 		return graph.Reserved(id)
 	}
 	return nil
+}
+
+// DataNames implements knownkinds.Reserving.
+func (g convertedGraph) DataNames(id string) []knownkinds.Rule {
+	if graph, ok := g.Graph.(knownkinds.Reserving); ok {
+		return graph.DataNames(id)
+	}
+	return nil
+}
+
+// mayRenameData says whether the edit itself may give a resource's children other outside names. A change that arrives through a
+// dependency is found when an instance moves, so that a correction of that dependency needs no plan of each instance.
+func (r reads) mayRenameData(was, is *v1alpha1.Resource) bool {
+	var before, after unstructured.Unstructured
+	_ = json.Unmarshal(was.Template.Raw, &before.Object) // both have compiled
+	_ = json.Unmarshal(is.Template.Raw, &after.Object)
+	r.changed, r.sameNames = false, map[v1alpha1.NodeID]bool{}
+	for _, rule := range (convertedGraph{Graph: r.after.Graph}).DataNames(is.ID) {
+		for _, field := range rule.IdentityFields() {
+			if text := field.Written(&after); text != field.Written(&before) || r.mayDiffer(text) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -36,7 +36,7 @@ func (p *Plan) setFailure(row *v1alpha1.ComposedResource, node *NodePlan) {
 func isObstacle(reason string) bool {
 	switch reason {
 	case v1alpha1.ReasonClaimNotAccepted, v1alpha1.ReasonNameTaken, v1alpha1.ReasonQuotaExceeded, v1alpha1.ReasonExpressionFailed,
-		v1alpha1.ReasonChildRejected, v1alpha1.ReasonNestedBlocked:
+		v1alpha1.ReasonChildRejected, v1alpha1.ReasonNestedBlocked, v1alpha1.ReasonDataNameChanged:
 		return true
 	default:
 		return false

@@ -88,6 +88,9 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 			return 0, err
 		}
 	}
+	if facts.SharesData, err = s.stillShares(ctx, o); err != nil {
+		return 0, err
+	}
 	if facts, again, err = s.Orphans.Review(ctx, s.recordOf(o), facts, s.OrphanGracePeriod); err != nil {
 		return 0, err
 	}
@@ -96,14 +99,12 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 		if err := s.neighbours.RecordClaims(ctx, o.child(), o.live); err != nil {
 			return 0, err
 		}
-		spare := new(reservation.Holders).Spare
-		if o.elsewhere {
-			spare = reservation.KeepExternal
+		o.live, err = s.spare(ctx, o)
+		if errors.Is(err, reservation.ErrShared) {
+			return sweepRetry, reservation.GiveUp(ctx, o.at, o.found, o.live)
 		}
-		if o.target != v1alpha1.TargetConsumer && !engine.IsNested(o.live) {
-			if o.live, err = spare(ctx, o.at, o.found, o.live); err != nil {
-				return 0, err
-			}
+		if err != nil {
+			return 0, err
 		}
 		err = deletion.Run(facts, func() error {
 			_, err := o.at.Delete(ctx, o.found, metav1.Preconditions{UID: &o.uid, ResourceVersion: new(o.live.GetResourceVersion())})
@@ -121,6 +122,9 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 	default:
 		if decided.Kept == v1alpha1.KeptNotEmpty {
 			again = sweepRetry
+		}
+		if facts.SharesData {
+			again = time.Until(time.Now().Truncate(sharingRetry).Add(sharingRetry)) // all at once, so that one list serves them
 		}
 		return again, nil
 	}

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -48,7 +49,7 @@ func (l *InstanceController) sweepOrphans(ctx context.Context) (done bool) {
 func (l *InstanceController) sweepExport(ctx context.Context, export v1alpha1.ExportKey, found []candidate) (first error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
-	s := sweep{InstanceConfig: &l.config, kind: l.kind(export), neighbours: l.neighbours}
+	s := sweep{InstanceConfig: &l.config, kind: l.kind(export), neighbours: l.neighbours, holders: map[string]*nameguard.Holders{}}
 	if s.kind != nil {
 		_, s.instances = s.kind.current()
 		s.stored = sync.OnceValues(func() (sets.Set[types.UID], error) { return s.instances.UIDs(ctx) })
@@ -74,6 +75,8 @@ func (l *InstanceController) sweepExport(ctx context.Context, export v1alpha1.Ex
 type sweep struct {
 	*InstanceConfig
 	neighbours *neighbours
+	// holders are by Host.
+	holders map[string]*nameguard.Holders
 	// kind is nil if the export isn't served. Then orphans are only deleted by name.
 	kind      *servedKind
 	instances Instances

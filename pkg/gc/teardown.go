@@ -80,6 +80,9 @@ func (r *reconciler) deleteUnlisted(ctx context.Context, instance *unstructured.
 	// These children are newer than the stored instance, so they may be of a later revision than its own.
 	keepsData := r.Program.DataPolicyOf(instance).Keeps() || r.programs.Current().DataPolicyOf(instance).Keeps()
 	for _, child := range ledger.ChildrenOf(instance.GetUID()) {
+		if child.Kept == v1alpha1.KeptShared {
+			continue
+		}
 		if !orphan.IsUnlisted(child) || child.Kept == v1alpha1.KeptProtected && r.unwanted != "" || child.Kept != "" && keepsData {
 			continue
 		}

@@ -156,3 +156,40 @@ func TestAProducedChildNamesNothingOfAnotherConsumer(t *testing.T) {
 	second.apply(sharingLedger("choosers", "user: choosers-b, writes: choosers-b, reads: choosers-b"))
 	second.fails(sharingLedger("choosers", "user: choosers-a, writes: choosers-b"), "apply -f -", "(AlreadyExists)", sharingRefusal)
 }
+
+// The ConfigMap stands for a kind that has no policy to keep its data.
+const markedTemplate = `
+apiVersion: krop.opendefense.cloud/v1alpha1
+kind: ResourceGraphDefinition
+metadata: {name: marked}
+spec:
+  schema: {group: marked.example.org, apiVersion: v1, kind: Ledger, spec: {note: string}}
+  resources:
+  - id: db
+    target: host
+    shared: true
+    unique: []
+    outsideData: {names: [data.database]}
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.metadata.name}"}, data: {database: "${schema.spec.note}-db"}}
+`
+
+func TestOutsideDataOutlastsASharerAnEditAndItsInstance(t *testing.T) {
+	provider, first, _ := scene(t)
+	second, ledger := newConsumer(t), sharingLedger("marked", "note: marked")
+	provider.offer(markedTemplate, first, second)
+	first.apply(ledger)
+	first.apply(strings.Replace(ledger, "name: marked", "name: staging", 1))
+	provider.fails(strings.Replace(markedTemplate, "-db", "-new", 1), "apply -f -", `from "marked-db" to "marked-new"`, "allow-data-loss")
+
+	first.run("delete --timeout=2m ledger staging")
+	provider.await("get orphans -o jsonpath={.items[*].spec.kept}", "SharesData")
+	provider.fails("", "delete orphans --all", "names the same data")
+
+	first.apply(sharingLedger("marked", "note: renamed"))
+	first.run("delete --timeout=2m ledger marked")
+	wanted := sharingLedger("marked", "note: renamed")
+	second.fails(wanted, "apply -f -", "ask the provider")
+	provider.await("get orphans -o jsonpath={.items[*].spec.name.value}", "renamed-db")
+	provider.run("delete --timeout=2m orphan " + provider.run(`get orphans -o jsonpath={.items[?(@.spec.name.value=="renamed-db")].metadata.name}`))
+	second.apply(wanted)
+}

@@ -67,6 +67,7 @@ func namesTable(names []knownkinds.Name) string {
 				notes = append(notes, text)
 			}
 		}
+		note(name.OfData, "names data")
 		note(len(name.AlsoIn) > 0, "the same "+name.Of+" in other kinds counts")
 		note(name.OnlyBeside != "", "only with "+Code(name.OnlyBeside))
 		note(name.PrefixBeside != "", "a wildcard with "+Code(name.PrefixBeside))
@@ -112,6 +113,12 @@ func scopeTable(scope knownkinds.Scope) (text string) {
 	}
 	if when := scope.KeptWhen.Source; when != "" {
 		text += "\nThe name stays reserved after the object is deleted if " + Code(when) + ".\n"
+	}
+	if when := scope.DeletedWhen.Source; when != "" && when != "true" {
+		text += "A name of data is only free then if " + Code(when) + ".\n"
+	}
+	if by := scope.KeptBy; by != nil {
+		text += "To keep data that another object names too, krop sets " + Code(by.Field.String()) + " to " + Code(by.Value) + ".\n"
 	}
 	return text
 }

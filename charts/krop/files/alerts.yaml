@@ -179,7 +179,7 @@ groups:
           description: They are deleted when the grace period ends, unless what is absent comes back. krop orphans lists them.
           action: Bring back what is absent in time.
       - alert: KropOrphansKept
-        expr: max by (cause) (krop_gc_orphans{expires="false"}) > 0
+        expr: max by (cause) (krop_gc_orphans{expires="false",cause!="DataLeft"}) > 0
         for: 1h
         labels: {severity: info}
         annotations:

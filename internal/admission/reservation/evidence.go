@@ -78,11 +78,19 @@ func (u *user) names(ctx context.Context, at plane.Plane, what reserved) (bool, 
 		case plane.IsGone(err), plane.IsNotServed(err):
 		case err != nil:
 			return false, err
-		case what.IsNamedIn(child) && cmp.Or(ownerOf(child), u.Consumer) == u.Consumer:
+		case what.IsNamedIn(child) && u.has(child):
 			return true, nil
 		}
 	}
 	return false, nil
+}
+
+// has is false for an object that has gone to another consumer or instance.
+func (u *user) has(child *unstructured.Unstructured) bool {
+	if u.Instance != "" && (IsGivenUp(child) || cmp.Or(instanceOf(child), u.Instance) != u.Instance) {
+		return false
+	}
+	return cmp.Or(ownerOf(child), u.Consumer) == u.Consumer
 }
 
 // isWrittenInto says whether it was krop that has written the name into an existing child, and not its controller.

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/internal/clients/feed"
@@ -44,7 +45,10 @@ type censusKey struct {
 
 type holder struct {
 	External
-	consumer  logicalcluster.Name
+	consumer logicalcluster.Name
+	uid      types.UID
+	// instance is empty if the object doesn't say it.
+	instance  string
 	isLeaving bool
 	// isComposed says that it is a managed resource of no instance, and has a controller.
 	isComposed bool
@@ -54,7 +58,10 @@ type holder struct {
 
 func holderOf(object *unstructured.Unstructured, external External) holder {
 	consumer := logicalcluster.Name(strings.Clone(ownerOf(object).String())) // or an index would keep the whole annotation
-	h := holder{External: external, consumer: consumer, isLeaving: object.GetDeletionTimestamp() != nil}
+	h := holder{
+		External: external, consumer: consumer, uid: object.GetUID(), instance: instanceOf(object),
+		isLeaving: object.GetDeletionTimestamp() != nil || IsGivenUp(object),
+	}
 	if !external.reading().isManaged {
 		return h // an operator may repeat a consumer's name in an object of its own, as for an ACME challenge
 	}
@@ -173,7 +180,20 @@ func ownerOf(object *unstructured.Unstructured) logicalcluster.Name {
 	if consumer := consumerOf(object); consumer != "" {
 		return consumer
 	}
-	_, rest, _ := strings.Cut(object.GetAnnotations()[v1alpha1.AnnotationReleasedBy], "|")
-	consumer, _, _ := strings.Cut(rest, "|")
-	return logicalcluster.Name(consumer)
+	return ParseInstance(instanceOf(object)).Cluster
+}
+
+// instanceOf returns the key of the instance that an object belongs to, or was released by.
+func instanceOf(object *unstructured.Unstructured) string {
+	marks := object.GetAnnotations()
+	if consumerOf(object) != "" {
+		return marks[v1alpha1.AnnotationInstance]
+	}
+	return marks[v1alpha1.AnnotationReleasedBy]
+}
+
+// findData is find without the kinds that only refer to the data, as an ACL does.
+func (h *Holders) findData(ctx context.Context, at plane.Plane, child plane.Object, rule knownkinds.Rule, external External) ([]holder, error) {
+	rule.AlsoIn = nil
+	return h.find(ctx, at, child, rule, external)
 }

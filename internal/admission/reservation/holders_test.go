@@ -95,13 +95,13 @@ func (h *databaseHost) admit(name string) error {
 		External: externalOf(object), Rule: reading{isManaged: true}.rulesOf(object)[0], Consumer: "new", Holders: &Holders{},
 		Child: Child{Object: plane.Object{GVR: databases, Name: object.GetName()}},
 	}
-	return request.admit(h.t.Context(), nil, h, nil)
+	return request.admit(h.t.Context(), nil, h, standings{})
 }
 
 // remove says whether the external object goes too.
 func (h *databaseHost) remove(live *unstructured.Unstructured) bool {
 	child := plane.Object{GVR: databases, Name: live.GetName()}
-	spared, err := new(Holders).Spare(h.t.Context(), h, child, live)
+	spared, err := new(Holders).Spare(h.t.Context(), h, Leaving{Object: child, Live: live})
 	h.must(err)
 	_, err = h.Delete(h.t.Context(), child, metav1.Preconditions{})
 	h.must(err)

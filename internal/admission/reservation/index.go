@@ -91,7 +91,7 @@ func (h holder) indexKey() string {
 }
 
 func (h holder) bytesAt(key types.NamespacedName) int64 {
-	size := holderBytes + len(key.Namespace) + len(key.Name) + len(h.Kind) + len(h.Field) + len(h.Config) + len(h.Name) + len(h.consumer) + len(h.handedTo)
+	size := holderBytes + len(key.Namespace) + len(key.Name) + len(h.Kind) + len(h.Field) + len(h.Config) + len(h.Name) + len(h.consumer) + len(h.handedTo) + len(h.instance)
 	for field, at := range h.Location {
 		size += len(field) + len(at.Value) + len(at.Reference) + len(at.Selector)
 	}

@@ -38,10 +38,7 @@ type parent struct {
 
 // ExternalsOf returns what an object names by a rule, and the field that does. An object that is nil, or only observes, names nothing.
 func ExternalsOf(object *unstructured.Unstructured, rule knownkinds.Rule) (found []External, field knownkinds.Path) {
-	if object == nil || rule.ObservedWhen.Holds(object) {
-		return nil, nil
-	}
-	if rule.Managed && onlyObserves(object) {
+	if object == nil || OnlyObserves(object, rule) {
 		return nil, nil
 	}
 	names, field := rule.In(object)
@@ -60,6 +57,11 @@ func ExternalsOf(object *unstructured.Unstructured, rule knownkinds.Rule) (found
 		found = append(found, external)
 	}
 	return found, field
+}
+
+// OnlyObserves says whether an object only reads what it names.
+func OnlyObserves(object *unstructured.Unstructured, rule knownkinds.Rule) bool {
+	return rule.ObservedWhen.Holds(object) || (rule.Managed && onlyObserves(object))
 }
 
 func locationOf(object *unstructured.Unstructured, rule knownkinds.Rule) map[string]parent {
@@ -83,12 +85,18 @@ func placeOf(object *unstructured.Unstructured, place knownkinds.Place) (found p
 	return found
 }
 
-// outlives says whether what an object names stays when the object is deleted.
-func outlives(live *unstructured.Unstructured, rule knownkinds.Rule) bool {
-	if rule.Managed {
-		return externalName(live) != "" && !deletesExternal(live)
+// Outlives says whether what an object names may stay when the object is deleted. Data does, unless it is known to go.
+func Outlives(object *unstructured.Unstructured, rule knownkinds.Rule) bool {
+	switch {
+	case rule.Managed:
+		return externalName(object) != "" && !deletesExternal(object)
+	case rule.KeptWhen.Holds(object):
+		return true
+	case rule.OfData, rule.MayBeOfData:
+		return !rule.DeletedWithChild && !rule.DeletedWhen.Holds(object)
+	default:
+		return false
 	}
-	return rule.KeptWhen.Holds(live)
 }
 
 // reading is all that decides how names are found in an object. A record has it, so that the sweep needs no blueprint.
@@ -153,24 +161,21 @@ func (e External) covers(name string) bool {
 	return strings.HasPrefix(name, strings.TrimSuffix(e.Name, "*"))
 }
 
-// IsAmong says whether one of an object's names is this one. Its operator may have added to the location.
-func (e External) IsAmong(names []External) bool {
-	return slices.ContainsFunc(names, func(other External) bool {
-		return e.Name == other.Name && e.overlaps(other) && sets.KeySet(other.Location).IsSuperset(sets.KeySet(e.Location))
-	})
+// IsCompletedBy says whether an object's name is this one. Its operator may have added to the location.
+func (e External) IsCompletedBy(other External) bool {
+	return e.Name == other.Name && e.overlaps(other) && sets.KeySet(other.Location).IsSuperset(sets.KeySet(e.Location))
 }
 
 // IsNamedIn says whether an object, which may be nil, has the name.
 func (e External) IsNamedIn(object *unstructured.Unstructured) bool {
-	return object != nil && e.IsAmong(e.reading().externalsOf(object))
+	return object != nil && slices.ContainsFunc(e.reading().externalsOf(object), e.IsCompletedBy)
 }
 
 // Digest is the same for equal objects. External names can be long, and have any character. Stored keys have it, so it must not change.
 func (e External) Digest() string {
 	parts := []string{e.Kind, e.Config, e.Name}
 	for _, field := range slices.Sorted(maps.Keys(e.Location)) {
-		at := e.Location[field]
-		parts = append(parts, field, cmp.Or(at.Value, at.Reference, at.Selector))
+		parts = append(parts, field, e.Location[field].String())
 	}
 	if e.Field != "" {
 		parts = append(parts, e.Field)

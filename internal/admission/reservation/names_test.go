@@ -41,21 +41,22 @@ func TestWhichNamesCollideInEachRow(t *testing.T) {
 		inGCP  = "cnrm.cloud.google.com/project-id: "
 	)
 	var (
-		ingress = objectsOf(t, "Ingress.v1.networking.k8s.io", "spec: {rules: [{}, {host: %q}]}")
-		route   = objectsOf(t, "HTTPRoute.v1.gateway.networking.k8s.io", "spec: {hostnames: [%q]}")
-		topic   = objectsOf(t, "KafkaTopic.v1.kafka.strimzi.io", "metadata: {name: %s, labels: {strimzi.io/cluster: %s}}, spec: {%s}")
-		user    = objectsOf(t, "KafkaUser.v1.kafka.strimzi.io", "metadata: {name: app, labels: {strimzi.io/cluster: main}}, spec: {authorization: {acls: [{resource: {%s}}]}}")
-		queue   = objectsOf(t, "Queue.v1beta1.rabbitmq.com", plain)
-		grant   = objectsOf(t, "Permission.v1beta1.rabbitmq.com", "spec: {user: app, vhost: %s}")
-		s3      = objectsOf(t, "Bucket.v1alpha1.s3.services.k8s.aws", marked)
-		sqs     = objectsOf(t, "Queue.v1alpha1.sqs.services.k8s.aws", marked)
-		bucket  = objectsOf(t, "StorageBucket.v1beta1.storage.cnrm.cloud.google.com", marked)
-		pubsub  = objectsOf(t, "PubSubTopic.v1beta1.pubsub.cnrm.cloud.google.com", marked)
-		member  = objectsOf(t, "IAMPolicyMember.v1beta1.iam.cnrm.cloud.google.com", marked)
-		account = objectsOf(t, "StorageAccount.v1api20230101.storage.azure.com", plain)
-		network = objectsOf(t, "VirtualNetwork.v1api20201101.network.azure.com", plain)
-		wrapper = objectsOf(t, "Object.v1alpha2.kubernetes.crossplane.io", wraps)
-		twin    = objectsOf(t, "Object.v1alpha1.kubernetes.m.crossplane.io", wraps)
+		ingress  = objectsOf(t, "Ingress.v1.networking.k8s.io", "spec: {rules: [{}, {host: %q}]}")
+		route    = objectsOf(t, "HTTPRoute.v1.gateway.networking.k8s.io", "spec: {hostnames: [%q]}")
+		topic    = objectsOf(t, "KafkaTopic.v1.kafka.strimzi.io", "metadata: {name: %s, labels: {strimzi.io/cluster: %s}}, spec: {%s}")
+		user     = objectsOf(t, "KafkaUser.v1.kafka.strimzi.io", "metadata: {name: app, labels: {strimzi.io/cluster: main}}, spec: {authorization: {acls: [{resource: {%s}}]}}")
+		queue    = objectsOf(t, "Queue.v1beta1.rabbitmq.com", plain)
+		postgres = objectsOf(t, "Database.v1.postgresql.cnpg.io", "metadata: {namespace: %s}, spec: {name: app, cluster: {name: main}}")
+		grant    = objectsOf(t, "Permission.v1beta1.rabbitmq.com", "spec: {user: app, vhost: %s}")
+		s3       = objectsOf(t, "Bucket.v1alpha1.s3.services.k8s.aws", marked)
+		sqs      = objectsOf(t, "Queue.v1alpha1.sqs.services.k8s.aws", marked)
+		bucket   = objectsOf(t, "StorageBucket.v1beta1.storage.cnrm.cloud.google.com", marked)
+		pubsub   = objectsOf(t, "PubSubTopic.v1beta1.pubsub.cnrm.cloud.google.com", marked)
+		member   = objectsOf(t, "IAMPolicyMember.v1beta1.iam.cnrm.cloud.google.com", marked)
+		account  = objectsOf(t, "StorageAccount.v1api20230101.storage.azure.com", plain)
+		network  = objectsOf(t, "VirtualNetwork.v1api20201101.network.azure.com", plain)
+		wrapper  = objectsOf(t, "Object.v1alpha2.kubernetes.crossplane.io", wraps)
+		twin     = objectsOf(t, "Object.v1alpha1.kubernetes.m.crossplane.io", wraps)
 	)
 	var groups []string
 	for name, c := range map[string]struct {
@@ -79,6 +80,8 @@ func TestWhichNamesCollideInEachRow(t *testing.T) {
 		"a queue":                 {queue("a", "a", broker), queue("b", "b", broker+", vhost: /"), true},
 		"two vhosts":              {queue("a", "a", broker), queue("b", "b", broker+", vhost: b"), false},
 		"brokers of their own":    {queue("a", "a", local), queue("a", "b", local), false},
+		"a database":              {postgres("a"), postgres("a"), true},
+		"servers of their own":    {postgres("a"), postgres("b"), false},
 		"a RabbitMQ user":         {grant("a"), grant("b"), true},
 		"S3 is global":            {s3(region+"a", "name: a"), s3(region+"b", "name: a"), true},
 		"SQS is regional":         {sqs(region+"a", "queueName: a"), sqs(region+"b", "queueName: a"), false},
@@ -130,17 +133,25 @@ func TestRelatedKindsOfEachRowAreSearched(t *testing.T) {
 	}
 }
 
-func TestANameOutlivesAnObjectWhoseOperatorRetains(t *testing.T) {
-	for kind, retains := range map[string]string{
-		"Queue.v1beta1.rabbitmq.com":                          "spec: {deletionPolicy: retain}",
-		"Bucket.v1alpha1.s3.services.k8s.aws":                 "metadata: {annotations: {services.k8s.aws/deletion-policy: retain}}",
-		"StorageBucket.v1beta1.storage.cnrm.cloud.google.com": "metadata: {annotations: {cnrm.cloud.google.com/deletion-policy: abandon}}",
-		"StorageAccount.v1api20230101.storage.azure.com":      "metadata: {annotations: {serviceoperator.azure.com/reconcile-policy: detach-on-delete}}",
+func TestANameOfDataIsOnlyFreeIfItsRowShowsTheDeletion(t *testing.T) {
+	const byDefault = "metadata: {name: a}, spec: {}"
+	for kind, deletes := range map[string]string{
+		"Queue.v1beta1.rabbitmq.com":                          byDefault,
+		"KafkaTopic.v1.kafka.strimzi.io":                      byDefault,
+		"StorageBucket.v1beta1.storage.cnrm.cloud.google.com": byDefault,
+		"Database.v1.postgresql.cnpg.io":                      "spec: {databaseReclaimPolicy: delete}",
+		"Bucket.v1alpha1.s3.services.k8s.aws":                 "metadata: {annotations: {services.k8s.aws/deletion-policy: delete}}",
+		"StorageAccount.v1api20230101.storage.azure.com":      "metadata: {annotations: {serviceoperator.azure.com/reconcile-policy: manage}}",
 	} {
 		object := objectsOf(t, kind, "%s")
-		rule := reading{}.rulesOf(object(retains))[0]
-		if !outlives(object(retains), rule) || outlives(object("spec: {}"), rule) {
-			t.Errorf("%s: want it to outlive only with %s", kind, retains)
+		rule := knownkinds.DataNames(object(deletes).GroupVersionKind())[0]
+		if Outlives(object(deletes), rule) || Outlives(object(byDefault), rule) != (deletes != byDefault) {
+			t.Errorf("%s: want it to be free only with %s", kind, deletes)
+		}
+		rule.DeletedWithChild = true
+		spared, err := withoutDeletion(object(deletes), rule.Scope)
+		if err != nil || !Outlives(spared, rule) || Outlives(object(byDefault), rule) {
+			t.Errorf("%s: want the author to decide, except for %v: %v", kind, spared, err)
 		}
 	}
 }

@@ -76,8 +76,15 @@ type user struct {
 	Seen types.UID `json:"seen,omitempty"`
 	// Until is set while none of the children is written.
 	Until time.Time `json:"until,omitzero"`
-	// Outlives says that the external object stays when the child is deleted. krop never learns when it goes.
+	// Outlives says that the external object may stay when the child is deleted, or gets another name. krop never learns when it goes.
 	Outlives bool `json:"outlives,omitempty"`
+	// SameAs is the key of the record that has Outlives for this one. That has the name with the location as the operator has completed it.
+	SameAs string `json:"sameAs,omitempty"`
+	// Instance is set for what may be a name of data, which has a user for each instance.
+	Instance string `json:"instance,omitempty"`
+	// Root is the consumer for whom a nested instance in another workspace was made.
+	Root      logicalcluster.Name `json:"root,omitempty"`
+	Blueprint string              `json:"blueprint,omitempty"`
 }
 
 type childName struct {

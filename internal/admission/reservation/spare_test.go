@@ -2,9 +2,9 @@ package reservation
 
 import (
 	"context"
+	"errors"
 	"testing"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -24,8 +24,8 @@ func (p pruning) Update(context.Context, schema.GroupVersionResource, *unstructu
 
 func TestAResourceIsNotDeletedIfNoPolicyCanKeepItsSharedExternalObject(t *testing.T) {
 	live := database(t, "", "forProvider: {region: a}")
-	if _, err := KeepExternal(t.Context(), pruning{stored: live}, plane.Object{}, live); !apierrors.IsInvalid(err) {
-		t.Errorf("got %v, want 422", err)
+	if _, err := KeepExternal(t.Context(), pruning{stored: live}, Leaving{Live: live}); !errors.Is(err, ErrShared) {
+		t.Errorf("got %v, want ErrShared", err)
 	}
 }
 

@@ -3,27 +3,11 @@ package reservation
 import (
 	"cmp"
 	"context"
-	"time"
-
-	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/klog/v2"
+	"slices"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
-
-// sweepPeriod can be long, since Check doesn't wait for the sweep to give a free name to another consumer.
-const sweepPeriod = time.Hour
-
-// Run sweeps until the context ends. All replicas may do so at once.
-func Run(ctx context.Context, store Store, planes plane.Planes) {
-	_ = wait.PollUntilContextCancel(ctx, sweepPeriod, false, func(ctx context.Context) (bool, error) {
-		if err := Sweep(ctx, store, planes); err != nil {
-			klog.FromContext(ctx).Info("some reserved names could not be checked, and stay reserved", "err", err)
-		}
-		return false, nil
-	})
-}
 
 // Sweep deletes the records of objects that are gone, and that no child names. It continues after an error, and returns the first.
 func Sweep(ctx context.Context, store Store, planes plane.Planes) error {
@@ -39,12 +23,14 @@ func sweepOne(ctx context.Context, store Store, planes plane.Planes, key string)
 	if err != nil || stored.version == 0 {
 		return err
 	}
+	if slices.ContainsFunc(stored.Users, func(u user) bool { return u.Outlives }) {
+		return reviewNow(ctx, store, key)
+	}
 	site, what := stored.Secret.Site, reserved(stored.Secret)
 	if stored.External != nil {
 		site, what = stored.External.Site, stored.External
 	}
-	export := v1alpha1.ExportKey{Cluster: site.Provider}
-	at, err := plane.On(planes, export.Host(site.Host)).For(ctx, site.Target, export, "")
+	at, err := site.plane(ctx, planes)
 	if err != nil {
 		return err
 	}
@@ -54,12 +40,14 @@ func sweepOne(ctx context.Context, store Store, planes plane.Planes, key string)
 		}
 	}
 	for _, u := range stored.Users {
-		if u.Outlives {
-			return nil
-		}
-		if isNamed, err := u.names(ctx, at, what); isNamed || err != nil {
+		if now, err := u.standing(ctx, store, at, what); now != former || err != nil {
 			return err
 		}
 	}
 	return store.Delete(ctx, key, stored.version)
+}
+
+func (s Site) plane(ctx context.Context, planes plane.Planes) (plane.Plane, error) {
+	export := v1alpha1.ExportKey{Cluster: s.Provider}
+	return plane.On(planes, export.Host(s.Host)).For(ctx, s.Target, export, "")
 }

@@ -59,8 +59,9 @@ func (h sharedHost) refer(consumer logicalcluster.Name, name string) error {
 
 func (h sharedHost) reserveExternal(consumer logicalcluster.Name, name string, live *unstructured.Unstructured) error {
 	object := h.database(consumer.String(), name)
+	rule := reading{isManaged: true}.rulesOf(object)[0]
 	_, err := CheckExternal(h.t.Context(), h.store, h, ExternalRequest{
-		Site: adminsHost, External: externalOf(object), Rule: reading{isManaged: true}.rulesOf(object)[0],
+		Site: adminsHost, External: externalOf(object), Rule: rule, Outlives: live != nil && Outlives(live, rule),
 		Consumer: consumer, Child: childOf(consumer, name, live), Holders: &Holders{},
 	})
 	return err

@@ -173,7 +173,8 @@ func (p *pass) lostChildren(ctx context.Context, desired *unstructured.Unstructu
 	for _, row := range before.Resources {
 		switch next, isListed := planned[row.Key()]; {
 		case row.UID == "", row.HoldsData == krop.DataNone:
-		case !isListed, next.Cause != "" && next.Cause != row.Cause, next.RequestedHash != "" && next.RequestedHash != row.RequestedHash:
+		case !isListed, next.Cause != "" && next.Cause != row.Cause, next.RequestedHash != "" && next.RequestedHash != row.RequestedHash,
+			next.RequestedNames != "" && next.RequestedNames != row.RequestedNames:
 			losses = append(losses, fmt.Sprintf("endanger the data of %s %s", row.Kind, row.Name))
 		}
 	}

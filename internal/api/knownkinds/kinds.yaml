@@ -28,6 +28,15 @@
     checks:
     - rule: status.?applied.orValue(has(status.message))
       otherwise: the operator has not applied it
+  unique:
+    names:
+    # The operator takes over a database that exists, and changes its owner.
+    - {kinds: [Database], fields: [spec.name], ofData: true}
+    within:
+      cluster: {reference: spec.cluster.name}
+    keptWhen: spec.databaseReclaimPolicy == "retain"
+    deletedWhen: spec.databaseReclaimPolicy == "delete"
+    keptBy: {field: spec.databaseReclaimPolicy, value: retain}
 
 - name: cert-manager
   source: https://github.com/cert-manager/cert-manager/tree/v1.20.0/pkg/apis/certmanager/v1
@@ -63,7 +72,7 @@
   readiness:
     conditions: [Ready]
     troubles: [NotReady=True]
-    skippedWhen: status.conditions.exists(c, c.type == "ReconciliationPaused" && c.status == "True")
+    skippedWhen: status.conditions.exists(c, c.type in ["ReconciliationPaused", "Unmanaged"] && c.status == "True")
   unique:
     names:
     - kinds: [KafkaTopic]
@@ -71,6 +80,7 @@
       of: Kafka topic
       alsoIn: [kafkausers.v1.kafka.strimzi.io]
       evenHashed: true
+      ofData: true
     - kinds: [KafkaUser]
       fields: [metadata.name]
     # An ACL reserves its topic, or it would open one that another consumer creates later.
@@ -86,6 +96,9 @@
     within:
       # The operators of a cluster watch one namespace.
       cluster: {reference: 'metadata.labels["strimzi.io/cluster"]'}
+    keptWhen: metadata.annotations["strimzi.io/managed"] == "false"
+    deletedWhen: metadata.?annotations[?"strimzi.io/pause-reconciliation"].orValue("") != "true"
+    keptBy: {field: 'metadata.annotations["strimzi.io/managed"]', value: "false"}
 
 - name: RabbitMQ clusters
   source: https://github.com/rabbitmq/cluster-operator/tree/main/internal/status
@@ -107,11 +120,9 @@
     conditions: [Ready]
   unique:
     names:
-    - kinds: [Exchange, Federation, OperatorPolicy, Policy, Queue, Shovel, SuperStream]
-      fields: [spec.name]
-    - kinds: [Vhost]
-      fields: [spec.name]
-      across: [vhost]
+    - {kinds: [Exchange, Federation, OperatorPolicy, Policy, Shovel], fields: [spec.name]}
+    - {kinds: [Queue, SuperStream], fields: [spec.name], ofData: true}
+    - {kinds: [Vhost], fields: [spec.name], ofData: true, across: [vhost]}
     # A User's own name is random, or in a Secret.
     - kinds: [Permission, TopicPermission]
       fields: [spec.user]
@@ -123,6 +134,8 @@
       cluster: {value: [spec.rabbitmqClusterReference.connectionSecret.name], reference: spec.rabbitmqClusterReference.name}
       vhost: {value: [spec.vhost], default: /}
     keptWhen: spec.deletionPolicy == "retain"
+    deletedWhen: "true"
+    keptBy: {field: spec.deletionPolicy, value: retain}
 
 - name: Gateway API classes
   source: https://github.com/kubernetes-sigs/gateway-api/blob/main/apis/v1/gatewayclass_types.go
@@ -183,15 +196,16 @@
     failedWhen: status.conditions.exists(c, c.type == "ACK.Terminal" && c.status == "True")
   unique:
     names:
-    - {kinds: [Bucket.s3.*, "*.iam.*"], fields: [spec.name], across: [region]}
-    - {kinds: [Table.dynamodb.*], fields: [spec.tableName]}
-    - {kinds: [Queue.sqs.*], fields: [spec.queueName]}
-    - {kinds: [DBInstance], fields: [spec.dbInstanceIdentifier], ignoresCase: true}
-    - {kinds: [DBCluster], fields: [spec.dbClusterIdentifier], ignoresCase: true}
-    - {kinds: [CacheCluster], fields: [spec.cacheClusterID], ignoresCase: true}
-    - {kinds: [ReplicationGroup], fields: [spec.replicationGroupID], ignoresCase: true}
+    - {kinds: [Bucket.s3.*, "*.iam.*"], fields: [spec.name], across: [region], ofData: true}
+    - {kinds: [Table.dynamodb.*], fields: [spec.tableName], ofData: true}
+    - {kinds: [Queue.sqs.*], fields: [spec.queueName], ofData: true}
+    - {kinds: [DBInstance], fields: [spec.dbInstanceIdentifier], ignoresCase: true, ofData: true}
+    - {kinds: [DBCluster], fields: [spec.dbClusterIdentifier], ignoresCase: true, ofData: true}
+    - {kinds: [CacheCluster], fields: [spec.cacheClusterID], ignoresCase: true, ofData: true}
+    - {kinds: [ReplicationGroup], fields: [spec.replicationGroupID], ignoresCase: true, ofData: true}
     - exceptKinds: [Bucket.s3.*, "*.iam.*", Table.dynamodb.*, Queue.sqs.*, DBInstance, DBCluster, CacheCluster, ReplicationGroup]
       fields: [spec.name]
+      ofData: true
     within:
       region: {value: ['metadata.annotations["services.k8s.aws/region"]']}
       api: {value: [spec.apiID], reference: spec.apiRef.from.name}
@@ -201,6 +215,9 @@
       vpc: {value: [spec.vpcID], reference: spec.vpcRef.from.name}
     observedWhen: metadata.annotations["services.k8s.aws/read-only"] == "true"
     keptWhen: metadata.annotations["services.k8s.aws/deletion-policy"] == "retain"
+    # Without the annotation, the namespace or a flag of the controller decides.
+    deletedWhen: metadata.annotations["services.k8s.aws/deletion-policy"] == "delete"
+    keptBy: {field: 'metadata.annotations["services.k8s.aws/deletion-policy"]', value: retain}
 
 - name: Google Config Connector
   source: https://github.com/GoogleCloudPlatform/k8s-config-connector/blob/master/pkg/k8s/condition.go
@@ -212,12 +229,13 @@
     conditions: [Ready]
   unique:
     names:
-    - {kinds: [StorageBucket], fields: [spec.resourceID, metadata.name], across: [project, location]}
-    - {kinds: [BigQueryDataset, SQLInstance], fields: [spec.resourceID, metadata.name], across: [location]}
-    - {kinds: [DNSRecordSet], fields: [spec.name], ignoresCase: true}
+    - {kinds: [StorageBucket], fields: [spec.resourceID, metadata.name], across: [project, location], ofData: true}
+    - {kinds: [BigQueryDataset, SQLInstance], fields: [spec.resourceID, metadata.name], across: [location], ofData: true}
+    - {kinds: [DNSRecordSet], fields: [spec.name], ignoresCase: true, ofData: true}
     # Policies and access controls have no name in the cloud.
     - exceptKinds: [StorageBucket, BigQueryDataset, SQLInstance, DNSRecordSet, IAMAuditConfig, IAMPartialPolicy, IAMPolicy, IAMPolicyMember, IAMServiceAccountKey, "*AccessControl"]
       fields: [spec.resourceID, metadata.name]
+      ofData: true
     within:
       project:
         value: [spec.projectRef.external, 'metadata.annotations["cnrm.cloud.google.com/project-id"]']
@@ -230,6 +248,8 @@
       keyRing: {value: [spec.keyRingRef.external], reference: spec.keyRingRef.name}
       secret: {value: [spec.secretRef.external], reference: spec.secretRef.name}
     keptWhen: metadata.annotations["cnrm.cloud.google.com/deletion-policy"] == "abandon" || spec.deletionPolicy == "ABANDON"
+    deletedWhen: "true"
+    keptBy: {field: 'metadata.annotations["cnrm.cloud.google.com/deletion-policy"]', value: abandon}
 
 - name: Azure Service Operator
   source: https://github.com/Azure/azure-service-operator/blob/main/docs/hugo/content/guide/conditions.md
@@ -245,15 +265,20 @@
     # These names are part of a public address.
     - kinds: &globalInAzure [StorageAccount, Vault.keyvault.*, Registry.containerregistry.*, FlexibleServer, Server.sql.*, Redis, DatabaseAccount, Namespace]
       fields: [spec.azureName, metadata.name]
+      ofData: true
       across: [owner]
       ignoresCase: true
     - exceptKinds: *globalInAzure
       fields: [spec.azureName, metadata.name]
+      ofData: true
       ignoresCase: true
     within:
       owner: {value: [spec.owner.armId], reference: spec.owner.name}
     observedWhen: metadata.annotations["serviceoperator.azure.com/reconcile-policy"] == "skip"
     keptWhen: metadata.annotations["serviceoperator.azure.com/reconcile-policy"] == "detach-on-delete"
+    # Without the annotation, the namespace or a setting of the operator decides.
+    deletedWhen: metadata.annotations["serviceoperator.azure.com/reconcile-policy"] == "manage"
+    keptBy: {field: 'metadata.annotations["serviceoperator.azure.com/reconcile-policy"]', value: detach-on-delete}
 
 - name: kcp workspaces
   source: https://github.com/kcp-dev/sdk/blob/v0.32.3/apis/core/v1alpha1/logicalcluster_types.go
@@ -275,6 +300,7 @@
   unique:
     names:
     - fields: ['metadata.annotations["crossplane.io/external-name"]', metadata.name]
+      ofData: true
       evenConstant: true
     managed: true
     twinInfix: .m.
@@ -294,6 +320,7 @@
   unique:
     names:
     - fields: [spec.forProvider.manifest.metadata.name, metadata.name]
+      ofData: true
       of: Kubernetes object
     managed: true
     twinInfix: .m.

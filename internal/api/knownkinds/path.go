@@ -66,6 +66,16 @@ func (p Path) First(object *unstructured.Unstructured) string {
 	return ""
 }
 
+// Written returns what a template has at a path without lists, or the expression that stands for an object on the way.
+func (p Path) Written(template *unstructured.Unstructured) string {
+	for i := range p {
+		if text := p[:i+1].First(template); text != "" {
+			return text
+		}
+	}
+	return ""
+}
+
 // leaf is an integer or a string that is not empty, with the map or list that has it.
 type leaf struct {
 	text   string

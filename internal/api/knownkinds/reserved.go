@@ -4,6 +4,8 @@ package knownkinds
 type Reserving interface {
 	// Reserved returns what the children of a resource reserve. Callers must not change it.
 	Reserved(id string) []Reserved
+	// DataNames returns the rules that identify their data, whether these are reserved or not. Callers must not change it.
+	DataNames(id string) []Rule
 }
 
 // Reserved is a rule as it applies to one resource of a blueprint.

@@ -26,6 +26,8 @@ type Name struct {
 	// Of says what is named, if several kinds can name it. AlsoIn has these, as resource.version.group.
 	Of     string   `json:"of"`
 	AlsoIn []string `json:"alsoIn"`
+	// OfData says that the name identifies the object's data. It must be no list.
+	OfData bool `json:"ofData"`
 	// Across are the keys of Scope.Within that make no difference to this name.
 	Across []string `json:"across"`
 	// OnlyBeside and PrefixBeside are FIELD=VALUE of a field next to the name. With the latter, the name stands for all that start with it.
@@ -55,6 +57,16 @@ type Scope struct {
 	ObservedWhen Expression `json:"observedWhen"`
 	// KeptWhen says that what the object names stays when the object is deleted.
 	KeptWhen Expression `json:"keptWhen"`
+	// DeletedWhen says that it goes otherwise. If neither holds, a namespace or a flag of the operator may decide.
+	DeletedWhen Expression `json:"deletedWhen"`
+	// KeptBy makes KeptWhen hold; nil if nothing does.
+	KeptBy *Assignment `json:"keptBy"`
+}
+
+// Assignment is a value for a field.
+type Assignment struct {
+	Field Path   `json:"field"`
+	Value string `json:"value"`
 }
 
 // Place is one part of a scope, such as a cluster or a region. An object that lacks it may be in any.
@@ -82,6 +94,20 @@ type Rule struct {
 	Scope
 	// IsAuthors says that no row has the field.
 	IsAuthors bool
+	// MayBeOfData says that neither a row nor the author has said whether the name identifies data.
+	MayBeOfData bool
+	// DeletedWithChild is the author's DeletedWhen.
+	DeletedWithChild bool
+}
+
+// DataNames returns those of Rules that identify data.
+func DataNames(kind schema.GroupVersionKind, categories ...string) []Rule {
+	return slices.DeleteFunc(Rules(kind, categories...), func(rule Rule) bool { return !rule.OfData })
+}
+
+// IsList says whether an object can have several such names.
+func (n Name) IsList() bool {
+	return slices.ContainsFunc(n.Fields, func(field Path) bool { return slices.Contains(field, EachItem) })
 }
 
 // Rules returns what all rows reserve for a kind.
@@ -127,6 +153,20 @@ func (r Rule) ScopeFields() []Path {
 		}
 	}
 	return slices.DeleteFunc(fields, func(field Path) bool { return len(field) == 0 })
+}
+
+// IdentityFields returns all fields with a single value that can decide what is named.
+func (r Rule) IdentityFields() []Path {
+	fields := slices.Concat(r.Fields, r.ScopeFields())
+	if r.Managed {
+		fields = append(fields, Path{"spec", "providerConfigRef", "name"}, Path{"spec", "providerConfigRef", "kind"})
+	}
+	for _, parent := range r.Parents {
+		for _, name := range []string{parent, parent + "Name", parent + "Id"} {
+			fields = append(fields, Path{"spec", "forProvider", name}, Path{"spec", "forProvider", name + "Ref", "name"})
+		}
+	}
+	return fields
 }
 
 func uniqueOf(kind schema.GroupVersionKind, categories []string) (found []*Unique) {

@@ -47,7 +47,7 @@ var knownCases = map[string]map[Level][]string{
 	"source.toolkit.fluxcd.io/v1 HelmRepository":   {NotReady: {"spec: {}"}, Unchecked: {"spec: {type: oci}"}},
 	"notification.toolkit.fluxcd.io/v1beta3 Alert": {Ready: {""}},
 	"kafka.strimzi.io/v1 KafkaUser": {
-		Ready: {statusWith("Warning=True", "Ready=True")}, NotReady: {"", statusWith("NotReady=True")}, Unchecked: {statusWith("ReconciliationPaused=True")},
+		Ready: {statusWith("Warning=True", "Ready=True")}, NotReady: {"", statusWith("NotReady=True")}, Unchecked: {statusWith("ReconciliationPaused=True"), statusWith("Unmanaged=True")},
 	},
 	"rabbitmq.com/v1beta1 RabbitmqCluster": {
 		Ready: {

@@ -21,6 +21,8 @@ type childGuard struct {
 	site  reservation.Site
 	// live is the existing child, or the object that it adopts; may be nil.
 	live *unstructured.Unstructured
+	// outlives is that of the name that is being checked.
+	outlives bool
 }
 
 func (g Guard) guardsReferences(node *engine.NodePlan) bool {
@@ -29,7 +31,7 @@ func (g Guard) guardsReferences(node *engine.NodePlan) bool {
 
 // Covers says whether the children of a node need CheckChild.
 func (g Guard) Covers(node *engine.NodePlan) bool {
-	return node.Managed || g.guardsReferences(node) || len(g.reservedBy(node)) > 0
+	return node.Managed || g.guardsReferences(node) || len(g.reservedBy(node)) > 0 || len(DataNames(g.Instance.Program, node.Node)) > 0
 }
 
 // CheckChild fails if a child leads to something of another consumer. live is the object under the child's name; may be nil.
@@ -54,12 +56,16 @@ func (g childGuard) naming(live *unstructured.Unstructured) reservation.Child {
 }
 
 func (g childGuard) use(of string, live *unstructured.Unstructured) nameUse {
-	return nameUse{key: g.child.Key, of: of, live: live, dryRun: g.DryRun}
+	return nameUse{key: g.child.Key, of: of, live: live, dryRun: g.DryRun, outlives: g.outlives}
 }
 
 // isPrivate says whether a Secret is in one of the consumer's isolated namespaces.
 func (g childGuard) isPrivate(secret reservation.Secret) bool {
-	return secret.Target == v1alpha1.TargetHost && engine.Isolation{Provider: secret.Provider, Consumer: g.Instance.Consumer}.Has(secret.Namespace)
+	return g.isOwnNamespace(secret.Namespace)
+}
+
+func (g childGuard) isOwnNamespace(namespace string) bool {
+	return g.site.Target == v1alpha1.TargetHost && engine.Isolation{Provider: g.site.Provider, Consumer: g.Instance.Consumer}.Has(namespace)
 }
 
 func (g childGuard) checkConnectionSecret(ctx context.Context) error {

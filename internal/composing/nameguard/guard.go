@@ -30,6 +30,10 @@ type Guard struct {
 	PlaneOf  func(context.Context, v1alpha1.Target) (plane.Plane, error)
 	Instance composing.Instance
 	Plan     *engine.Plan
+	// Root is the key of the outermost instance, if this one is nested.
+	Root string
+	// Writes says that the children are about to be written.
+	Writes bool
 	// DryRun says that free names are not reserved.
 	DryRun bool
 	Memory *Memory
@@ -83,13 +87,20 @@ func (e *nameError) Error() string {
 	if len(e.inputs) > 0 {
 		advice += " in the instance's " + strings.Join(e.inputs, " or ")
 	}
-	if errors.Is(e.cause, reservation.ErrComposed) {
+	switch {
+	case errors.Is(e.cause, reservation.ErrComposed):
 		return fmt.Sprintf("%s is in use by a running resource: %s, or ask the provider to move that to this instance", subject, advice)
-	}
-	if errors.Is(e.cause, reservation.ErrTaken) {
+	case errors.Is(e.cause, reservation.ErrOtherInstance):
+		return fmt.Sprintf("%s is in use by another instance, or by a child that one has left, and both would have the same data: %s", subject, advice)
+	case errors.Is(e.cause, reservation.ErrKept):
+		return fmt.Sprintf("%s is in use by another consumer, whose data may still exist: %s, or ask the provider to free it", subject, advice)
+	case errors.Is(e.cause, reservation.ErrTooManyKept):
+		return fmt.Sprintf("%s can't be reserved, since this workspace has left data under %d names: use one of those, or ask the provider to free them", subject, reservation.MaxKept)
+	case errors.Is(e.cause, reservation.ErrTaken):
 		return fmt.Sprintf("%s is in use by another consumer: %s", subject, advice)
+	default:
+		return fmt.Sprintf("reserving %s: %v", subject, e.cause)
 	}
-	return fmt.Sprintf("reserving %s: %v", subject, e.cause)
 }
 
 // Unwrap makes a taken name a conflict like that of a child.
@@ -101,7 +112,9 @@ func (e *nameError) Unwrap() []error {
 }
 
 // IsRefusal says whether an error is the result of checking a name.
-func IsRefusal(err error) bool { return errors.As(err, new(*nameError)) }
+func IsRefusal(err error) bool {
+	return errors.As(err, new(*nameError)) || errors.As(err, new(rejection.OtherData))
+}
 
 // nameUse is all that the result of a check depends on, so that each is made once per call. A Secret is checked again after it was
 // read, since another consumer may have reserved the name in between.
@@ -109,6 +122,7 @@ type nameUse struct {
 	key               v1alpha1.ObjectKey
 	children, written int
 	isRead, dryRun    bool
+	outlives          bool
 	// of is what a child leads to, if key is that of the child.
 	of   string
 	live *unstructured.Unstructured
@@ -159,10 +173,10 @@ func Conditions(plan *engine.Plan, author []engine.Condition) (conditions []engi
 		}
 		conditions = append(conditions, engine.Condition{
 			Type: condition, Status: string(metav1.ConditionTrue), Reason: reason,
-			Message: fmt.Sprintf("another consumer has the %s of resource %q too: use another name, or ask the provider to give each instance its own", what, plan.Nodes[at].ID),
+			Message: fmt.Sprintf("%s of resource %q too: use another name, or ask the provider to give each instance its own", what, plan.Nodes[at].ID),
 		})
 	}
-	add(v1alpha1.ConditionSecretShared, v1alpha1.ReasonSameSecretName, "Secret", func(node engine.NodePlan) bool { return node.SharesSecret })
-	add(v1alpha1.ConditionExternalShared, v1alpha1.ReasonSameExternalName, "external name", func(node engine.NodePlan) bool { return node.SharesExternal })
+	add(v1alpha1.ConditionSecretShared, v1alpha1.ReasonSameSecretName, "another consumer has the Secret", func(node engine.NodePlan) bool { return node.SharesSecret })
+	add(v1alpha1.ConditionExternalShared, v1alpha1.ReasonSameExternalName, "another instance has the external name", func(node engine.NodePlan) bool { return node.SharesExternal })
 	return conditions
 }

@@ -32,6 +32,7 @@ type passedState struct {
 	since      childcache.Moment
 	generation int64
 	isReady    bool
+	outlives   bool
 }
 
 // checkPresent checks a name that the child has, unless the child is cached and has passed that check before.
@@ -40,7 +41,7 @@ func (g childGuard) checkPresent(name string, check func() nameCheck) nameCheck 
 		return check()
 	}
 	key := passedName{g.live.GetUID(), name}
-	state := passedState{g.Since, g.live.GetGeneration(), g.node.Ready || g.child.Ready}
+	state := passedState{g.Since, g.live.GetGeneration(), g.node.Ready || g.child.Ready, g.outlives}
 	if g.Resting.Has(g.child.Key) {
 		if known, _ := g.Passed.checks.Get(key); known == state {
 			return nameCheck{}

@@ -59,6 +59,8 @@ func (g childGuard) fieldOf(object *unstructured.Unstructured, reserved knownkin
 
 // checkUnique checks the names that the child has now, and those that it is going to have.
 func (g childGuard) checkUnique(ctx context.Context, reserved knownkinds.Reserved) error {
+	found := g.node.DataFound()
+	reserved.MayBeOfData = reserved.MayBeOfData && found.Mark == v1alpha1.DataHeld && found.Basis != v1alpha1.DataPresumed
 	present, planned := g.fieldOf(g.live, reserved), g.fieldOf(g.written(reserved.Rule), reserved)
 	if most := max(maxNames, len(present.names)); len(planned.names) > most {
 		tooMany := field.ErrorList{field.TooMany(field.NewPath(planned.path), len(planned.names), most)}
@@ -66,7 +68,7 @@ func (g childGuard) checkUnique(ctx context.Context, reserved knownkinds.Reserve
 	}
 	checked, shared := map[string]bool{}, map[string]bool{}
 	for _, name := range present.names {
-		check := g.reserveExternal(ctx, present, name, g.live)
+		check := g.reserveExternal(ctx, present, name, &name)
 		if check.err != nil {
 			return check.err
 		}
@@ -77,13 +79,13 @@ func (g childGuard) checkUnique(ctx context.Context, reserved knownkinds.Reserve
 		if checked[name.Digest()] {
 			continue
 		}
-		var live *unstructured.Unstructured
+		var as *reservation.External
 		// A part of the location that only the live object has is the operator's, unless this write removes it.
 		keepsLocation := shared[name.Name] || !g.changes()
-		if keepsLocation && name.IsAmong(present.names) {
-			live = g.live
+		if i := slices.IndexFunc(present.names, name.IsCompletedBy); keepsLocation && i >= 0 {
+			as = &present.names[i]
 		}
-		if err := g.reserveExternal(ctx, planned, name, live).err; err != nil {
+		if err := g.reserveExternal(ctx, planned, name, as).err; err != nil {
 			return err
 		}
 	}
@@ -125,25 +127,50 @@ func (g childGuard) removes(name string) bool {
 	})
 }
 
-// reserveExternal takes live only if the child has the name already.
-func (g childGuard) reserveExternal(ctx context.Context, in uniqueField, external reservation.External, live *unstructured.Unstructured) nameCheck {
-	// The provider of a managed resource may choose its name later, and that one has to be reserved too.
-	if live != nil && !g.node.Managed && g.Resting.Has(g.child.Key) {
+// reserveExternal takes the form in which the child has the name already; nil if it doesn't.
+func (g childGuard) reserveExternal(ctx context.Context, in uniqueField, external reservation.External, as *reservation.External) nameCheck {
+	// An operator may choose the name of data later, and its policy may change.
+	mayChange := g.node.Managed || in.rule.OfData || in.rule.MayBeOfData
+	if as != nil && !mayChange && g.Resting.Has(g.child.Key) {
 		return nameCheck{}
 	}
-	request := reservation.ExternalRequest{
-		Site: g.site, External: external, Rule: in.rule, Consumer: g.Instance.Consumer, Child: g.naming(live), DryRun: g.DryRun,
-	}
+	request := g.requestFor(in.rule, external, as)
 	isHashed := in.source.IsHashed || g.hasHash(external.Name)
 	if !isHashed || in.rule.EvenHashed {
-		request.Holders, request.Instance = g.Memory.holders.On(g.site.Target), g.Instance.Key().String()
+		request.Holders = g.Memory.holders.On(g.site.Target)
 	}
+	live := request.Child.Live
+	g.outlives = request.Outlives
 	failure := nameError{field: in.path, name: external.Name, inputs: in.source.Inputs}
 	return g.checkReserving(external.Digest(), live != nil, func() nameCheck {
 		return g.checkName(ctx, g.use(external.Digest(), live), failure, func(at plane.Plane) (bool, error) {
 			return reservation.CheckExternal(ctx, g.Store, at, request)
 		})
 	})
+}
+
+func (g childGuard) requestFor(rule knownkinds.Rule, external reservation.External, as *reservation.External) reservation.ExternalRequest {
+	request := reservation.ExternalRequest{
+		Site: g.site, External: external, Rule: rule, Child: g.naming(nil), DryRun: g.DryRun, Exclusive: rule.OfData && !g.node.Shared,
+		Consumer: g.Instance.Consumer, Instance: g.Instance.Key().String(), Blueprint: g.Instance.Program.Blueprint,
+	}
+	if root := reservation.ParseInstance(g.Root).Cluster; root != request.Consumer {
+		request.Root = root
+	}
+	if as != nil {
+		request.Child.Live = g.live
+	}
+	switch {
+	case external.LiesIn(g.isOwnNamespace): // no other consumer can get there
+	case as == nil: // krop may crash after the write, and the instance be deleted before the next pass
+		request.Outlives = g.Writes && reservation.Outlives(g.child.Object, rule)
+	case as.Digest() != external.Digest():
+		request.SameAs = as
+	default:
+		request.Leaves = (rule.OfData || rule.MayBeOfData) && g.leaves(rule)
+		request.Outlives = request.Leaves || reservation.Outlives(g.live, rule)
+	}
+	return request
 }
 
 func (g childGuard) hasHash(name string) bool {

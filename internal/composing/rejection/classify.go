@@ -81,6 +81,8 @@ func problemOf(of composing.Instance, f Finding) *Problem {
 		return newProblem(http.StatusUnprocessableEntity, v1alpha1.ReasonExpressionFailed, engine.Truncated(expression.Error()))
 	case isOver, errors.As(f.Err, new(Irreplaceable)):
 		return newProblem(http.StatusUnprocessableEntity, v1alpha1.ReasonChildRejected, f.Err.Error())
+	case errors.As(f.Err, new(OtherData)):
+		return newProblem(http.StatusUnprocessableEntity, v1alpha1.ReasonDataNameChanged, f.Err.Error())
 	case errors.As(f.Err, &exists):
 		return ofExisting(of, f.Key.Target, exists)
 	case isInheritance(f.Err), errors.Is(f.Err, ErrNameReserved), errors.Is(f.Err, ErrNameOfSetup):

@@ -36,6 +36,12 @@ type Irreplaceable string
 // Error is for the instance's user.
 func (e Irreplaceable) Error() string { return string(e) }
 
+// OtherData says why a child is not written that would then name other data.
+type OtherData string
+
+// Error is for the instance's user.
+func (e OtherData) Error() string { return string(e) }
+
 // ExistsError says that an object of a child's name exists and isn't the instance's.
 type ExistsError struct {
 	Object *unstructured.Unstructured

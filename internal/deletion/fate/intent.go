@@ -133,6 +133,17 @@ func EndCause(row *v1alpha1.ComposedResource) { row.Cause = "" }
 // EndRequest is for a child whose requested update is written, or no longer applies.
 func EndRequest(row *v1alpha1.ComposedResource) { row.RequestedHash = "" }
 
+// AnyNames is the request of a provider, who consents before a waiting child's names are known.
+const AnyNames = "*"
+
+// RequestNames permits giving a child the outside names with this hash. An empty one ends the request.
+func RequestNames(row *v1alpha1.ComposedResource, hash string) { row.RequestedNames = hash }
+
+// AllowsNames says whether somebody has asked for the outside names with this hash.
+func AllowsNames(row v1alpha1.ComposedResource, hash string) bool {
+	return row.RequestedNames == AnyNames || row.RequestedNames == hash
+}
+
 // CauseSuperseded says that a replica has just created the child for an instance that was changed or deleted meanwhile.
 const CauseSuperseded v1alpha1.Cause = "Superseded"
 
@@ -142,7 +153,7 @@ func Supersede(row *v1alpha1.ComposedResource) { row.Cause = CauseSuperseded }
 // Postpone stores a user's intent in the row of a paused or held instance. checked is the row that the update would have given it. Other
 // causes are found when the instance continues.
 func Postpone(row *v1alpha1.ComposedResource, checked v1alpha1.ComposedResource) {
-	row.RequestedHash = checked.RequestedHash
+	row.RequestedHash, row.RequestedNames = checked.RequestedHash, checked.RequestedNames
 	isOfUpdate := checked.Cause == "" || FollowsUpdate(checked) || checked.Cause == v1alpha1.CauseDependencyExcluded
 	if isOfUpdate || row.Cause == v1alpha1.CauseInstanceChanged {
 		row.Cause = checked.Cause

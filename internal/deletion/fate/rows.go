@@ -37,7 +37,7 @@ func IsLeaving(row v1alpha1.ComposedResource) bool {
 
 // Carry gives the new row of a planned child what its previous row has to remember. The cause ends, since the child is wanted.
 func Carry(row *v1alpha1.ComposedResource, previous v1alpha1.ComposedResource) {
-	row.HoldsReleased, row.RequestedHash = previous.HoldsReleased, previous.RequestedHash
+	row.HoldsReleased, row.RequestedHash, row.RequestedNames = previous.HoldsReleased, previous.RequestedHash, previous.RequestedNames
 }
 
 // AddData gives a row the data that another revision finds in it, if that is more. Its policy stays.
@@ -74,3 +74,12 @@ func NoteReleases(inventory, leaving []v1alpha1.ComposedResource) {
 
 // NoteRelease makes a container remember that a child in it was released.
 func NoteRelease(container *v1alpha1.ComposedResource) { container.HoldsReleased = true }
+
+// KeepAround keeps the containers of a child that leaves the inventory, and has to stay.
+func KeepAround(inventory []v1alpha1.ComposedResource, child v1alpha1.ObjectKey) {
+	for i := range inventory {
+		if row := &inventory[i]; row.Name != "" && IsContainer(row.Key().GroupResource) && Contains(row.Key(), child) {
+			row.HoldsReleased, row.DeletionPolicy = true, firstKeeping(row.DeletionPolicy, v1alpha1.DeletionOrphan)
+		}
+	}
+}

@@ -36,12 +36,19 @@ type indexes struct {
 	byExport          index[v1alpha1.ExportKey]
 	byInstance        index[types.UID]
 	unlisted, reports index[consumerKey]
+	byReservation     index[string]
+	names             index[consumerKey]
 	byContainer       index[deletion.Place]
 	byStatefulSet     index[v1alpha1.ObjectKey]
 }
 
 // set adds a record to the indexes that it belongs in, or removes it from them.
 func (x *indexes) set(id ID, spec v1alpha1.OrphanSpec, present bool) {
+	if spec.Name != nil {
+		x.byReservation.set(spec.Name.Reservation, id, present)
+		x.names.set(consumerKey{id.Export, logicalcluster.Name(spec.Instance.Cluster)}, id, present)
+		return
+	}
 	x.byExport.set(id.Export, id, present)
 	if spec.Child == nil {
 		return
@@ -86,7 +93,7 @@ func lookUp[K comparable](l *Ledger, x *index[K], key K) (found []v1alpha1.Orpha
 	return found
 }
 
-// OfExports returns the records of the exports that match. That function must not use the ledger.
+// OfExports returns the records of the exports that match, without names. That function must not use the ledger.
 func (l *Ledger) OfExports(matches func(v1alpha1.ExportKey) bool) (found []v1alpha1.OrphanSpec) {
 	l.mutex.RLock()
 	defer l.mutex.RUnlock()

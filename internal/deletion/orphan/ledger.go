@@ -41,7 +41,7 @@ func IDOf(spec v1alpha1.OrphanSpec) ID {
 // name is unique among all providers, so that an administrator needs nothing else to find the record.
 func (id ID) name() string {
 	resource, _, _ := strings.Cut(id.Export.Name, ".")
-	return resource + "-" + engine.HashOf(id.Export.String()+"/"+string(id.UID))
+	return cmp.Or(resource, "name") + "-" + engine.HashOf(id.Export.String()+"/"+string(id.UID))
 }
 
 // Of begins the record of a blueprint, or of something that belongs to it.
@@ -54,6 +54,8 @@ func Of(export v1alpha1.ExportKey, blueprint string) v1alpha1.OrphanSpec {
 type Ledger struct {
 	store   store
 	changed func(v1alpha1.OrphanSpec)
+	// nameChanged takes the place of changed for names.
+	nameChanged func(reservation string)
 
 	mutex   sync.RWMutex
 	records map[ID]*v1alpha1.Orphan
@@ -63,7 +65,7 @@ type Ledger struct {
 // NewLedger makes a ledger that only has its records in memory, until Open is called.
 func NewLedger() *Ledger {
 	registerMetrics()
-	l := &Ledger{changed: func(v1alpha1.OrphanSpec) {}, records: map[ID]*v1alpha1.Orphan{}}
+	l := &Ledger{changed: func(v1alpha1.OrphanSpec) {}, nameChanged: func(string) {}, records: map[ID]*v1alpha1.Orphan{}}
 	l.store = memory{l}
 	return l
 }
@@ -176,7 +178,11 @@ func (l *Ledger) set(id ID, record *v1alpha1.Orphan) {
 		l.index(id, record)
 	}
 	l.mutex.Unlock()
-	if about := cmp.Or(record, before); about != nil {
+	switch about := cmp.Or(record, before); {
+	case about == nil:
+	case about.Spec.Name != nil:
+		l.nameChanged(about.Spec.Name.Reservation)
+	default:
 		l.changed(about.Spec)
 	}
 }

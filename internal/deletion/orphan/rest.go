@@ -54,6 +54,11 @@ func (r *REST) Watch(ctx context.Context, options *metainternalversion.ListOptio
 	return r.store.Main.Watch(r.all(ctx), options)
 }
 
+var undeletable = map[v1alpha1.Kept]string{
+	v1alpha1.KeptConsumer: "the object is in a consumer's workspace, and only the consumer can delete it",
+	v1alpha1.KeptShared:   "another object names the same data, and would lose it: try again a minute after that one is gone",
+}
+
 // Delete asks for the deletion of the object that a record names. krop's finalizer holds the record until the object is gone.
 func (r *REST) Delete(ctx context.Context, name string, validate rest.ValidateObjectFunc, options *metav1.DeleteOptions) (runtime.Object, bool, error) {
 	if policy := options.PropagationPolicy; policy != nil && *policy == metav1.DeletePropagationOrphan {
@@ -64,8 +69,8 @@ func (r *REST) Delete(ctx context.Context, name string, validate rest.ValidateOb
 		if err != nil {
 			return err
 		}
-		if record.Spec.Kept == v1alpha1.KeptConsumer {
-			return apierrors.NewConflict(r.store.Kind.GVR().GroupResource(), name, errors.New("the object is in a consumer's workspace, and only the consumer can delete it"))
+		if why, isRefused := undeletable[record.Spec.Kept]; isRefused {
+			return apierrors.NewConflict(r.store.Kind.GVR().GroupResource(), name, errors.New(why))
 		}
 		return validate(ctx, object)
 	}, options)

@@ -32,6 +32,7 @@ var (
 		v1alpha1.CauseDependencyExcluded: "a resource that it reads was switched off",
 		v1alpha1.CauseNamespaceReplaced:  "its namespace was deleted and created again",
 		v1alpha1.CauseStatefulSetDeleted: "its StatefulSet was deleted",
+		v1alpha1.CauseDataLeft:           "no child has this name any more, and its data may still exist",
 		v1alpha1.CauseInstanceMoved:      "its instance is on another host",
 	}
 	keptBecause = map[v1alpha1.Kept]string{
@@ -40,6 +41,7 @@ var (
 		v1alpha1.KeptUnproven:       "until you delete it: krop can't ask all shards",
 		v1alpha1.KeptOtherStorage:   "until you delete it: it is older than krop's storage",
 		v1alpha1.KeptCopy:           "until you delete it: somebody has restored or copied it",
+		v1alpha1.KeptShared:         "while another object names the same data",
 		v1alpha1.KeptPaused:         "while it is paused",
 		v1alpha1.KeptNotEmpty:       "while it is not empty",
 		v1alpha1.KeptConsumer:       "until the consumer deletes it",
@@ -70,6 +72,8 @@ func Sort(orphans []v1alpha1.Orphan) {
 // Extent says what is deleted with an Orphan.
 func Extent(spec v1alpha1.OrphanSpec) string {
 	switch {
+	case spec.Name != nil:
+		return printable(fmt.Sprintf("the reservation of %s. The data is not deleted: whoever orders the name next gets what is left", outsideName(spec.Name)))
 	case spec.Child != nil:
 		return printable(strings.TrimSpace(childName(spec.Child) + " " + places[spec.Child.Target] + " " + spec.Child.Host))
 	case spec.Instance != nil:
@@ -145,6 +149,8 @@ func instanceCells(spec v1alpha1.OrphanSpec) []string {
 
 func objectCells(spec v1alpha1.OrphanSpec) []string {
 	switch {
+	case spec.Name != nil:
+		return []string{strings.TrimSpace(string(spec.Name.Target) + " " + spec.Name.Host), outsideName(spec.Name)}
 	case spec.Child != nil:
 		return []string{strings.TrimSpace(string(spec.Child.Target) + " " + spec.Child.Host), childName(spec.Child)}
 	case spec.Instance != nil:
@@ -152,6 +158,10 @@ func objectCells(spec v1alpha1.OrphanSpec) []string {
 	default:
 		return []string{"", "the blueprint"}
 	}
+}
+
+func outsideName(name *v1alpha1.OrphanName) string {
+	return fmt.Sprintf("the name %s (%s)", name.Value, strings.TrimSuffix(name.Kind+", "+name.Within, ", "))
 }
 
 func childName(child *v1alpha1.OrphanChild) string {

@@ -181,6 +181,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	for _, r := range c.resources {
 		graph.nodes[v1alpha1.NodeID(r.ID)] = checker.compileResource(r)
 		checker.checkUnique(r)
+		checker.checkOutsideData(r)
 	}
 	graph.host, graph.isolates = checker.compileHostSelection(), c.hosts().Namespaces == v1alpha1.NamespacesIsolated
 	var status *apiextensionsv1.JSONSchemaProps
@@ -293,7 +294,7 @@ func (r *resource) node() engine.Node {
 		UpdatePolicy:   r.UpdatePolicy,
 		Data:           r.HoldsData,
 	}
-	if out.Data == nil && len(r.Generate) > 0 {
+	if names, _ := r.authorsDataNames(); out.Data == nil && len(r.Generate)+len(names) > 0 {
 		out.Data = new(true)
 	}
 	if r.Naming != nil {

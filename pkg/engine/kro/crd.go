@@ -165,6 +165,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"occupied":       {Type: "boolean", Description: "Whether the child contains something that another instance keeps."},
 			"nested":         {Type: "boolean", Description: "Whether the child is itself an instance of a blueprint."},
 			"cause":          describedString("Why the instance no longer wants the child."),
+			"requestedNames": describedString("A hash of the outside names that somebody has asked to give the child, until it is written."),
 			"requestedHash":  describedString("The hash of an update that may delete data and that somebody has asked for, until it is written."),
 			"runHash":        describedString("The hash of the template that a child with updatePolicy RunOnce was last created from."),
 			"runResult":      describedString("How that child has ended, as JSON."),

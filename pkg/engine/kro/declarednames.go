@@ -27,11 +27,15 @@ func (c *sharedChild) isUnknown() bool {
 }
 
 // declaredNames are those of the author, or else those of the kind's row.
-func (r *resource) declaredNames() (rules []knownkinds.Rule) {
+func (r *resource) declaredNames() []knownkinds.Rule {
 	if r.Unique == nil {
-		return knownkinds.Rules(r.gvk(), r.rowCategories()...)
+		return r.withDataNames(knownkinds.Rules(r.gvk(), r.rowCategories()...))
 	}
-	for _, path := range *r.Unique {
+	return r.withDataNames(r.rulesFor(*r.Unique))
+}
+
+func (r *resource) rulesFor(paths []string) (rules []knownkinds.Rule) {
+	for _, path := range paths {
 		rules = append(rules, knownkinds.RulesFor(knownkinds.ParsePath(path), r.gvk(), r.rowCategories()...)...)
 	}
 	return rules

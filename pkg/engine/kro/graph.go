@@ -54,6 +54,8 @@ type node struct {
 	openNames string
 	// reserved are the names of its children that no other consumer may have.
 	reserved []knownkinds.Reserved
+	// dataNames identify their data.
+	dataNames []knownkinds.Rule
 }
 
 // isList says whether other nodes see a list in this one.

@@ -43,7 +43,7 @@ spec:
 
 func operated(group, kind, more, spec string) string {
 	id := strings.ToLower(kind)
-	return fmt.Sprintf(`{id: %s, holdsData: true, readyWhen: ["${%[1]s.status.ok == true}"], %s template: {apiVersion: %s/v1, kind: %s, META, spec: {%s}}}`, id, more, group, kind, spec)
+	return fmt.Sprintf(`{id: %s, holdsData: true, outsideData: {names: []}, readyWhen: ["${%[1]s.status.ok == true}"], %s template: {apiVersion: %s/v1, kind: %s, META, spec: {%s}}}`, id, more, group, kind, spec)
 }
 
 // expectInBothModes wants one warning with the text, or none for an empty text.

@@ -31,15 +31,19 @@ func (x *checker) checkUnique(r *resource) {
 	if r.Unique == nil || len(*r.Unique) == 0 || x.stage == Revision {
 		return
 	}
-	switch at := r.path.Child("unique"); {
+	x.checkReservable(r, r.path.Child("unique"), *r.Unique)
+}
+
+func (x *checker) checkReservable(r *resource, at *field.Path, paths []string) {
+	switch {
 	case r.ExternalRef != nil:
 		x.reject(field.Forbidden(at, x.about(r, "", "an externalRef is only read")))
 	case r.Target == v1alpha1.TargetConsumer:
 		x.reject(field.Forbidden(at, x.about(r, "", "names are only reserved with the target provider or host")))
-	case len(*r.Unique) > maxUnique:
-		x.reject(field.TooMany(at, len(*r.Unique), maxUnique))
+	case len(paths) > maxUnique:
+		x.reject(field.TooMany(at, len(paths), maxUnique))
 	default:
-		for i, text := range *r.Unique {
+		for i, text := range paths {
 			if problem := x.notReservable(r, knownkinds.ParsePath(text)); problem != "" {
 				x.reject(field.Invalid(at.Index(i), text, x.about(r, "", problem)))
 			}
@@ -109,6 +113,7 @@ func (r *resource) reservingRules() []knownkinds.Rule {
 func (c choosers) noteReserved() {
 	for _, r := range c.resources {
 		n := c.graph.nodeOf(r)
+		n.dataNames = r.dataNames()
 		for _, rule := range r.reservingRules() {
 			reserved := knownkinds.Reserved{Rule: rule, IsAnswered: r.Produced != nil && r.Unique == nil}
 			if r.Produced == nil {

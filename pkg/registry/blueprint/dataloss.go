@@ -13,6 +13,7 @@ import (
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -93,7 +94,11 @@ func (w *write) unserved(ctx context.Context, before *v1alpha1.ResourceGraphDefi
 func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefinition, sum *summary) error {
 	var losses field.ErrorList
 	var allowed, missing []string
+	does := "leaves data behind under its present name"
 	for _, id := range slices.Sorted(maps.Keys(sum.lost)) {
+		if sum.lost[id].rename == nil {
+			does = "deletes objects that hold data"
+		}
 		if after.MayLoseData(id) {
 			allowed = append(allowed, id)
 			continue
@@ -105,8 +110,8 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 		losses = append(losses, field.Forbidden(field.NewPath("spec", "resources").Key(id), sum.lost[id].String()))
 	}
 	if len(allowed) > 0 && !w.dryRun {
-		warning.AddWarning(ctx, "", fmt.Sprintf("the change deletes objects that hold data, and the annotation %s allows it: %s",
-			v1alpha1.AnnotationAllowDataLoss, strings.Join(allowed, ", ")))
+		warning.AddWarning(ctx, "", fmt.Sprintf("the change %s, and the annotation %s allows it: %s",
+			does, v1alpha1.AnnotationAllowDataLoss, strings.Join(allowed, ", ")))
 	}
 	if len(losses) == 0 || registry.AsksForChanges(ctx) { // the answer says it
 		return nil
@@ -115,8 +120,8 @@ func (w *write) checkData(ctx context.Context, after *v1alpha1.ResourceGraphDefi
 		w.warnOfChanges(ctx)
 	}
 	return invalid(after.Name, append(losses, field.Forbidden(field.NewPath("metadata", "annotations").Key(v1alpha1.AnnotationAllowDataLoss),
-		fmt.Sprintf("the change deletes objects that hold data: keep these resources with their names and targets, or accept the loss by setting this annotation to %q",
-			strings.Join(append(allowed, missing...), ",")))))
+		fmt.Sprintf("the change %s: keep these resources with their names and targets, or accept the loss by setting this annotation to %q",
+			does, strings.Join(append(allowed, missing...), ",")))))
 }
 
 // loss is how many instances lose the data of one resource.
@@ -125,6 +130,8 @@ type loss struct {
 	// unexamined are those of the possible ones for which there was no time.
 	unexamined int
 	example    string
+	// rename is set if the example keeps its child, which would name other data.
+	rename *nameguard.Rename
 	// isReleased says that a policy keeps some of the objects.
 	isReleased bool
 	// pipelineError is why the pipeline has given no answer for the example, if that is what keeps its fate unknown.
@@ -135,6 +142,9 @@ type loss struct {
 
 // String is the detail of a field error.
 func (l *loss) String() string {
+	if l.rename != nil {
+		return fmt.Sprintf("the change takes the data from %s: for %s, it changes %s", v1alpha1.Count(l.certain+l.possible, "instance"), l.example, l.rename)
+	}
 	if l.isReleased {
 		return l.count() + ". Objects with the policy Retain or Orphan are released instead, but their instances go on without them"
 	}

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/deletion/dataloss"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -117,6 +118,8 @@ type effect struct {
 	changes  *v1alpha1.Changes
 	// lost names the resources that lose data, or may do so if that can't be found out.
 	lost []string
+	// renamed has those of them whose child stays, and would name other data.
+	renamed map[string]*nameguard.Rename
 	// dropped names the resources that lose undeclared children.
 	dropped []string
 	// lostStatus names the fields of the status that would have no value any more.
@@ -201,7 +204,8 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	if result != nil {
 		of = of.withSigns(result.Seen)
 		out.candidate = of
-		out.lost = p.losing(result.Plan, of.origin, of.data)
+		out.renamed = p.renaming(result, of.data)
+		out.lost = sets.List(sets.KeySet(out.renamed).Insert(p.losing(result.Plan, of.origin, of.data)...))
 		out.exact, out.host = exactChildren(result.Plan), result.Plan.Host
 		if failure := result.Plan.PipelineError; failure != nil {
 			out.pipelineError = failure

@@ -5,7 +5,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/composing/nameguard"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -54,4 +57,17 @@ func (p *preview) programOf(ctx context.Context, instance *unstructured.Unstruct
 		return p.served.Program
 	}
 	return choice.Program
+}
+
+// renaming returns, by resource, a change of the outside names of those rows.
+func (p *preview) renaming(result *compose.Result, rows []v1alpha1.ComposedResource) map[string]*nameguard.Rename {
+	renamed := map[string]*nameguard.Rename{}
+	for _, row := range rows {
+		rename := nameguard.RenameIn(p.edited, result.Plan, row.Key(), result.Seen[row.Key()])
+		// The other two were on their way before the edit.
+		if rename != nil && row.Reason != v1alpha1.ReasonDataNameChanged && !fate.AllowsNames(row, rename.Hash) {
+			renamed[row.ID] = rename
+		}
+	}
+	return renamed
 }

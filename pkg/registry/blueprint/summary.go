@@ -58,7 +58,7 @@ func (s *summary) add(e effect) {
 	for _, id := range e.lost {
 		of := s.lost[id]
 		if of == nil {
-			of = &loss{example: describeInstance(e.instance), pipelineError: e.pipelineError}
+			of = &loss{example: describeInstance(e.instance), pipelineError: e.pipelineError, rename: e.renamed[id]}
 			s.lost[id] = of
 		}
 		if slices.ContainsFunc(e.data, func(row v1alpha1.ComposedResource) bool { return row.ID == id && row.DeletionPolicy.Keeps() }) {

@@ -159,6 +159,8 @@ type ComposedResource struct {
 	// requestedHash is the desired hash of an update that is yet to be written, and that somebody has asked for. Only that update
 	// may delete data, of a nested instance or by replacing the child.
 	RequestedHash string `json:"requestedHash,omitempty"`
+	// requestedNames is a hash of the outside names that somebody has asked to give the child, until it is written. "*" allows any.
+	RequestedNames string `json:"requestedNames,omitempty"`
 	// runHash identifies the rendered template that a child with updatePolicy RunOnce was last created from.
 	RunHash string `json:"runHash,omitempty"`
 	// runResult is what expressions can read of that child once it is cleaned up, as JSON; empty until it has finished.

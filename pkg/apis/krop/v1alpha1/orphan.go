@@ -20,6 +20,7 @@ import (
 // +kubebuilder:printcolumn:name="Delete After",type=string,JSONPath=`.spec.deleteAfter`
 // +kubebuilder:printcolumn:name="Kept",type=string,JSONPath=`.spec.kept`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.spec.since`
+// +kubebuilder:printcolumn:name="Outside Name",type=string,JSONPath=`.spec.name.value`,priority=1
 type Orphan struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -39,7 +40,7 @@ type OrphanList struct {
 	Items           []Orphan `json:"items"`
 }
 
-// OrphanSpec names the orphan: the child if there is one, or else the instance, or else the blueprint.
+// OrphanSpec names the orphan: the name or the child if there is one, or else the instance, or else the blueprint.
 type OrphanSpec struct {
 	// blueprint is the name of the ResourceGraphDefinition.
 	Blueprint string `json:"blueprint"`
@@ -56,6 +57,10 @@ type OrphanSpec struct {
 	//
 	// +optional
 	Child *OrphanChild `json:"child,omitempty"`
+	// name is set if only data outside of the cluster is left. Deleting such an Orphan frees the name, and deletes nothing.
+	//
+	// +optional
+	Name *OrphanName `json:"name,omitempty"`
 
 	// cause says why the object became an orphan.
 	Cause Cause `json:"cause"`
@@ -93,7 +98,7 @@ type OrphanInstance struct {
 	//
 	// +optional
 	NamespaceUID types.UID `json:"namespaceUID,omitempty"`
-	// uid of the instance.
+	// uid of the instance. For a name, it only identifies the Orphan.
 	UID types.UID `json:"uid"`
 }
 

@@ -432,6 +432,12 @@ type Resource struct {
 	// +kubebuilder:validation:MaxItems=16
 	Unique *[]string `json:"unique,omitempty"`
 
+	// outsideData is for an object that only names its data, as one for a database, a topic or a bucket does. The default comes from
+	// the table of known kinds.
+	//
+	// +optional
+	OutsideData *OutsideData `json:"outsideData,omitempty"`
+
 	// externalRef is an object to read. krop never writes, labels or deletes it.
 	//
 	// +optional

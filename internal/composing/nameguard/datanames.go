@@ -1,0 +1,105 @@
+package nameguard
+
+import (
+	"cmp"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/internal/admission/reservation"
+	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/composing"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// DataNames returns the rules that identify the data of a node's children. Callers must not change it.
+func DataNames(program *engine.Program, node *engine.Node) []knownkinds.Rule {
+	if graph, ok := program.Graph.(knownkinds.Reserving); ok {
+		return graph.DataNames(string(node.ID))
+	}
+	return knownkinds.DataNames(node.GVK)
+}
+
+// DataNamesOf is DataNames for a child whose node or program may be nil.
+func DataNamesOf(program *engine.Program, node *engine.Node, kind schema.GroupVersionKind) []knownkinds.Rule {
+	if node == nil {
+		return knownkinds.DataNames(kind)
+	}
+	return DataNames(program, node)
+}
+
+// Lasting returns the rules whose names may stay reserved when a child is gone. Its node may be nil.
+func Lasting(program *engine.Program, node *engine.Node, kind schema.GroupVersionKind) (rules []knownkinds.Rule) {
+	graph, ok := program.Graph.(knownkinds.Reserving)
+	if !ok || node == nil {
+		return knownkinds.Rules(kind, v1alpha1.CategoryManaged)
+	}
+	for _, reserved := range graph.Reserved(string(node.ID)) {
+		if !reserved.IsList() {
+			rules = append(rules, reserved.Rule)
+		}
+	}
+	return rules
+}
+
+// Rename is a write after which a child names other data.
+type Rename struct {
+	reservation.Change
+	// Hash identifies the new names.
+	Hash string
+}
+
+// String is for the instance's user.
+func (r Rename) String() string {
+	return fmt.Sprintf("the %s of its data from %q to %q", r.Part, engine.Truncated(r.From), engine.Truncated(r.To))
+}
+
+// RenameOf compares a planned child with the existing object, which may be nil. It returns nil if the child keeps its data.
+func RenameOf(program *engine.Program, node *engine.NodePlan, child engine.Child, live *unstructured.Unstructured) (rename *Rename) {
+	g := childGuard{node: node, child: child, live: live}
+	for _, rule := range DataNames(program, node.Node) {
+		change, differs := g.changeOf(rule)
+		if !differs || reservation.OnlyObserves(g.written(rule), rule) {
+			continue
+		}
+		rename = cmp.Or(rename, &Rename{Change: change})
+		rename.Hash = engine.HashOf(fmt.Sprintf("%s%q", rename.Hash, change))
+	}
+	return rename
+}
+
+// leaves says whether the next write leaves the child's data behind. To only observe it does so too.
+func (g childGuard) leaves(rule knownkinds.Rule) bool {
+	_, differs := g.changeOf(rule)
+	return differs
+}
+
+// changeOf finds none in a write that only reverts what somebody else has done to the child.
+func (g childGuard) changeOf(rule knownkinds.Rule) (_ reservation.Change, differs bool) {
+	if g.live == nil || g.live.GetDeletionTimestamp() != nil || composing.DesiredHash(g.live) == composing.DesiredHash(g.child.Object) {
+		return reservation.Change{}, false
+	}
+	present, _ := reservation.ExternalsOf(g.live, rule)
+	if len(present) == 0 || !reservation.Exists(g.live, rule) {
+		return reservation.Change{}, false
+	}
+	planned, _ := reservation.ExternalsOf(g.written(rule), rule)
+	if len(planned) == 0 {
+		return present[0].ChangeTo(reservation.External{})
+	}
+	return present[0].ChangeTo(planned[0])
+}
+
+// RenameIn is RenameOf for the child of a plan that has a key. It is also nil if the plan lacks that child.
+func RenameIn(program *engine.Program, plan *engine.Plan, key v1alpha1.ObjectKey, live *unstructured.Unstructured) *Rename {
+	for i := range plan.Nodes {
+		for _, child := range plan.Nodes[i].Children {
+			if child.Key == key {
+				return RenameOf(program, &plan.Nodes[i], child, live)
+			}
+		}
+	}
+	return nil
+}
