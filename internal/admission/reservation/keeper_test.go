@@ -1,6 +1,7 @@
 package reservation
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,12 +11,21 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
-	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
+// ProvidersLedger adds what a provider can do.
+type ProvidersLedger interface {
+	Ledger
+	All() []v1alpha1.OrphanSpec
+	Delete(context.Context, v1alpha1.OrphanSpec) error
+}
+
+// NewLedger is set from outside, since the real ledger imports this package.
+var NewLedger func() ProvidersLedger
+
 func TestANameThatAnEarlierReleaseHasKeptIsShownAndFreed(t *testing.T) {
-	h, ledger := startSharedHost(t), orphan.NewLedger()
+	h, ledger := startSharedHost(t), NewLedger()
 	h.store = NewKeeper(h.store, h, ledger)
 	subject := externalOn{adminsHost, externalOf(h.database("alpha", "shop"))}
 	about, err := json.Marshal(subject)
@@ -36,18 +46,18 @@ func TestANameThatAnEarlierReleaseHasKeptIsShownAndFreed(t *testing.T) {
 		t.Errorf("got %+v", shown)
 	}
 
-	h.must(ledger.Forget(t.Context(), orphan.IDOf(shown))) // a lost Orphan is no request
+	h.must(ledger.SetNames(t.Context(), subject.key(), nil)) // a lost Orphan is no request
 	sweepShows(1)
 	if err := h.reserveExternal("beta", "shop", nil); !errors.Is(err, ErrKept) {
 		t.Fatalf("got %v, want a kept name", err)
 	}
-	h.must(ledger.Request(t.Context(), orphan.IDOf(shown)))
+	h.must(ledger.Delete(t.Context(), shown))
 	sweepShows(0)
 	h.must(h.reserveExternal("beta", "shop", nil))
 }
 
 func TestAConsumerAtTheBoundOnlyGetsItsOwnNames(t *testing.T) {
-	ledger := orphan.NewLedger()
+	ledger := NewLedger()
 	keeper, full := NewKeeper(nil, nil, ledger), user{Consumer: "alpha", Instance: "provider/stores|alpha|default/a"}
 	for i := range MaxKept {
 		key := strconv.Itoa(i)
