@@ -321,7 +321,7 @@ func mergeConditions(instance *unstructured.Unstructured, s status) ([]metav1.Co
 	for _, old := range known {
 		switch {
 		case isGiven(old.Type), old.Type == had.Type:
-		case isThrottling(old), s.evaluated && isDataRecreated(old):
+		case isThrottling(old), s.evaluated && isDataRecreated(old), s.evaluated && isFieldsIgnored(old):
 		case !s.evaluated:
 			others = append(others, old)
 		case s.unknown != nil:

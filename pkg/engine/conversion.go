@@ -3,6 +3,7 @@ package engine
 import (
 	"fmt"
 
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -44,11 +45,11 @@ func (p *Program) APIVersion() string {
 // converted copies of them. Its status needs no conversion: all versions have the same. It exposes no more messages than the current one.
 func (p *Program) ForInstancesOf(current *Program) *Program {
 	if p = p.exposingAtMost(current); p.APIVersion() == current.APIVersion() {
-		return p
+		return p.servedAs(current)
 	}
 	converted := *p
-	converted.Graph = convertedGraph{p.Graph, current.Conversion, p.APIVersion()}
-	return &converted
+	converted.Graph = convertedGraph{Graph: p.Graph, conversion: current.Conversion, version: p.APIVersion()}
+	return converted.servedAs(current)
 }
 
 // convertedGraph evaluates the expressions of a graph for instances in another version.
@@ -56,16 +57,25 @@ type convertedGraph struct {
 	Graph
 	conversion Conversion
 	version    string
+	served     *apiextensionsv1.CustomResourceDefinition // nil for the newest revision
 }
 
 // Start implements Graph.
 func (g convertedGraph) Start(instance *unstructured.Unstructured) Evaluation {
+	converted, err := g.convert(instance)
+	if err != nil {
+		return unconverted{err}
+	}
+	return g.Graph.Start(converted)
+}
+
+func (g convertedGraph) convert(instance *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	if g.conversion == nil {
-		return unconverted{fmt.Errorf("the instance's revision is of version %s, which the blueprint no longer has", g.version)}
+		return nil, fmt.Errorf("the instance's revision is of version %s, which the blueprint no longer has", g.version)
 	}
 	spec, err := g.conversion.Convert(instance, g.version)
 	if err != nil {
-		return unconverted{fmt.Errorf("the instance can't be converted to version %s, which its revision is of: %w", g.version, err)}
+		return nil, fmt.Errorf("the instance can't be converted to version %s, which its revision is of: %w", g.version, err)
 	}
 	g.conversion.Default(spec, g.version)
 	copied := &unstructured.Unstructured{Object: make(map[string]any, len(instance.Object))}
@@ -76,7 +86,7 @@ func (g convertedGraph) Start(instance *unstructured.Unstructured) Evaluation {
 	gvk.Version = g.version
 	copied.SetGroupVersionKind(gvk)
 	copied.Object["spec"] = spec
-	return g.Graph.Start(copied)
+	return copied, nil
 }
 
 // unconverted is the evaluation of an instance that can't be converted. All nodes fail, so that no child is changed or deleted.

@@ -107,6 +107,9 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 		if condition.Type == v1alpha1.ConditionSynced && engine.IsPipelineReason(condition.Reason) {
 			out.PipelineReason = condition.Reason
 		}
+		if condition.Type == v1alpha1.ConditionFieldsIgnored && condition.Reason == v1alpha1.ReasonNotInRevision {
+			out.fieldsIgnored = condition.Message
+		}
 		if condition.Type == v1alpha1.ConditionDataRecreated && condition.Reason == v1alpha1.ReasonRecreated {
 			out.DataRecreated = condition.Message
 		}

@@ -291,6 +291,9 @@ func (e *Explanation) Write(w io.Writer) error {
 	if e.Instance.ForeignFields != "" {
 		fmt.Fprintf(&b, "\nIt has the condition ForeignFields:\n\n  %s\n", e.Instance.ForeignFields)
 	}
+	if e.Instance.fieldsIgnored != "" {
+		fmt.Fprintf(&b, "\nIt has the condition FieldsIgnored:\n\n  %s\n", e.Instance.fieldsIgnored)
+	}
 	if e.Instance.DataRecreated != "" {
 		fmt.Fprintf(&b, "\nIt has the condition DataRecreated:\n\n  %s\n", e.Instance.DataRecreated)
 	}

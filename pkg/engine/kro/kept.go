@@ -150,12 +150,16 @@ func (c *compilation) inReadVersion(graph engine.Graph, crd *apiextensionsv1.Cus
 
 // withoutKept does not change the instance.
 func (g *compiledGraph) withoutKept(instance *unstructured.Unstructured) *unstructured.Unstructured {
-	if g.visible == nil || instance.Object["spec"] == nil {
+	return narrowedTo(g.visible, instance)
+}
+
+func narrowedTo(visible *structuralschema.Structural, instance *unstructured.Unstructured) *unstructured.Unstructured {
+	if visible == nil || instance.Object["spec"] == nil {
 		return instance
 	}
 	spec := runtime.DeepCopyJSONValue(instance.Object["spec"])
-	pruning.Prune(spec, g.visible, false)
-	defaulting.Default(spec, g.visible)
+	pruning.Prune(spec, visible, false)
+	defaulting.Default(spec, visible)
 	narrowed := &unstructured.Unstructured{Object: maps.Clone(instance.Object)}
 	narrowed.Object["spec"] = spec
 	return narrowed

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -21,6 +20,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/admission/bindwait"
 	"go.opendefense.cloud/krop/internal/api/composite"
+	"go.opendefense.cloud/krop/internal/api/ignored"
 	"go.opendefense.cloud/krop/internal/storage/fence"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -29,7 +29,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
 // A create and an update take these steps:
@@ -382,22 +381,22 @@ func (w *write) checkChoice(ctx context.Context, instance *unstructured.Unstruct
 	return apierrors.NewInvalid(w.kind.GVK().GroupKind(), instance.GetName(), field.ErrorList{field.Invalid(at, choiceIn(instance), problem)})
 }
 
-// warnOfUnknownFields warns of fields that the instance's revision doesn't know: the schema is that of the newest revision. They have
-// no effect yet.
+// warnOfUnknownFields warns of fields that the instance's revision doesn't know: the schema is that of the newest revision, and
+// keeps its fields in a rollback.
 func (w *write) warnOfUnknownFields(ctx context.Context, instance *unstructured.Unstructured) {
 	program := w.request.Program
-	if program.Revision == w.programs.Current().Revision {
-		return
-	}
-	unknown, err := kind.UnknownFields(program.CRD, instance)
-	if err != nil || len(unknown) == 0 {
+	unknown := ignored.Describe(program, instance)
+	if unknown == "" {
 		return
 	}
 	why := "it has not got the newest revision yet"
+	if program.Revision == w.programs.Current().Revision {
+		why = "the provider has rolled back, so such values have no effect for now"
+	}
 	if len(w.request.Unaccepted) > 0 {
 		why = compose.DescribeUnaccepted(program, w.request.Unaccepted)
 	}
-	addWarnings(ctx, fmt.Sprintf("the instance has revision %d, which does not know %s: %s", program.Revision, strings.Join(unknown, ", "), why))
+	addWarnings(ctx, unknown+": "+why)
 }
 
 // checkNew makes the checks that only a create needs.

@@ -216,6 +216,8 @@ func (k *Kind) Adopt(stored *unstructured.Unstructured) (*unstructured.Unstructu
 
 // UnknownFields are the fields of an object's spec that a definition of its kind doesn't have. There are none if the definition is of
 // another version: then the object is converted.
+//
+// Deprecated: The condition FieldsIgnored names these fields, and those that a rollback or a conversion hides.
 func UnknownFields(crd *apiextensionsv1.CustomResourceDefinition, object *unstructured.Unstructured) ([]string, error) {
 	k, err := New(crd)
 	if err != nil {

@@ -1,0 +1,63 @@
+// Package ignored names the fields of an instance that its revision does not see, for a condition and a warning. The API has such
+// fields after a rollback, and for an instance that lacks the newest revision. Pure.
+package ignored
+
+import (
+	"fmt"
+	"strings"
+
+	"k8s.io/apiextensions-apiserver/pkg/apis/apiextensions"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	structuralschema "k8s.io/apiextensions-apiserver/pkg/apiserver/schema"
+	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/defaulting"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/api/optional"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// Describe is a message that names the fields; empty if there are none.
+func Describe(program *engine.Program, instance *unstructured.Unstructured) string {
+	fields := Fields(program, instance)
+	if len(fields) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the instance has revision %d, which does not know %s", program.Revision, engine.Truncated(strings.Join(fields, ", ")))
+}
+
+// Fields returns sorted paths. It leaves out defaults, which every instance has, and which no consumer can remove.
+func Fields(program *engine.Program, instance *unstructured.Unstructured) []string {
+	graph, ok := program.Graph.(optional.PartialGraph[engine.Graph])
+	if !ok {
+		return nil
+	}
+	served := graph.NewerAPI()
+	if served == nil {
+		if program.Schema == nil || program.Schema.Kept == nil {
+			return nil
+		}
+		served = program.CRD
+	}
+	seen := graph.Seen(instance, program.CRD)
+	if len(missing(seen, instance)) == 0 {
+		return nil // the usual case needs no second schema
+	}
+	defaulting.Default(seen.Object["spec"], specOf(served))
+	return missing(seen, instance)
+}
+
+func missing(seen, instance *unstructured.Unstructured) (paths []string) {
+	for _, change := range engine.Diff(seen, instance) {
+		if len(change.New) > 0 {
+			paths = append(paths, change.Path)
+		}
+	}
+	return paths
+}
+
+func specOf(crd *apiextensionsv1.CustomResourceDefinition) *structuralschema.Structural {
+	spec, internal := crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"], &apiextensions.JSONSchemaProps{}
+	_ = apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(&spec, internal, nil) // it has compiled
+	structural, _ := structuralschema.NewStructural(internal)
+	return structural
+}
