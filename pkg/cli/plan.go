@@ -22,6 +22,7 @@ import (
 	"k8s.io/cli-runtime/pkg/resource"
 	"k8s.io/client-go/rest"
 
+	"go.opendefense.cloud/krop/internal/api/withdrawal"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -168,7 +169,7 @@ func (o planOptions) plan(ctx context.Context, info *resource.Info) (*planned, e
 	if err != nil {
 		return nil, err
 	}
-	if live != nil && live.GetDeletionTimestamp() != nil {
+	if withdrawal.IgnoresEdits(live) {
 		return nil, fmt.Errorf("%s is being deleted, so that applying it would not change its children", info.ObjectName())
 	}
 	request, err := o.request(info, live)

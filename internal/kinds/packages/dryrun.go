@@ -17,6 +17,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/operationspec"
 	"go.opendefense.cloud/krop/internal/api/ownkind"
+	"go.opendefense.cloud/krop/internal/api/withdrawal"
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -143,7 +144,7 @@ func (r *dryRun) callableSpec() *v1alpha1.FunctionSpec {
 func (in *installation) dryRunItem(ctx context.Context, run *dryRun) error {
 	live := run.live
 	run.change = v1alpha1.ObjectChange{Kind: run.kind, Name: run.name, Action: v1alpha1.ActionCreate}
-	if live != nil && live.GetDeletionTimestamp() != nil {
+	if withdrawal.IgnoresEdits(live) {
 		run.postpone("it is checked once the one that is being deleted is gone")
 		return nil
 	}

@@ -54,7 +54,7 @@ func (r *REST) Delete(ctx context.Context, name string, validate rest.ValidateOb
 	if err == nil {
 		err = r.reconciler.withdraw(ctx, blueprint)
 	}
-	return deleted, err == nil, nil
+	return deleted, err == nil || apierrors.IsNotFound(err), nil // another replica may have been faster
 }
 
 // DeleteCollection deletes one by one, as Delete does.
@@ -86,7 +86,7 @@ func (r *REST) checkUnused(ctx context.Context, stored *unstructured.Unstructure
 		return served.Gate, registry.Unavailable("the instances of the blueprint can't be counted", err)
 	}
 	if len(instances) > 0 && v1alpha1.WaitsForOthers(blueprint) {
-		warning.AddWarning(ctx, "", "the deletion waits: "+(&InstancesLeftError{Count: len(instances), Example: describeInstance(&instances[0])}).Error())
+		warning.AddWarning(ctx, "", "the deletion waits: "+(&InstancesLeftError{Count: len(instances), Example: describeInstance(&instances[0])}).Error()+howToCancel(blueprint))
 	} else if len(instances) > 0 {
 		return served.Gate, apierrors.NewConflict(r.DefaultQualifiedResource, blueprint.Name, fmt.Errorf(
 			"it has %s: delete all instances first, or set the annotation %s=true to have them deleted with it%s",

@@ -26,7 +26,7 @@ import (
 //	             blueprint does not compile against the new one. The condition Compiled is False and says why.
 //	Paused       An annotation pauses it. Its last revision is served and routed, and nothing is published, moved or deleted.
 //	Withdrawing  It is being deleted, by a request or with its workspace. No instance can be created; the others can be
-//	             read, changed and deleted.
+//	             read, changed and deleted. Until the deletion is final, edits are rolled out, and a write can cancel it.
 //
 //	 stored --> Loading --> Serving <--> Outdated
 //	               |           |            |
@@ -100,6 +100,8 @@ func (r *Reconciler) advance(ctx context.Context, blueprint *v1alpha1.ResourceGr
 		return err
 	}
 
+	r.openGate(blueprint) // another replica may have cancelled a deletion
+
 	// A pause also holds a deletion back.
 	if why := engine.WhyPaused(blueprint); why != "" {
 		return r.pause(ctx, blueprint, why)
@@ -107,9 +109,13 @@ func (r *Reconciler) advance(ctx context.Context, blueprint *v1alpha1.ResourceGr
 
 	// Withdraw the API once no instance is left.
 	if blueprint.DeletionTimestamp != nil {
-		return r.withdraw(ctx, blueprint)
+		return r.advanceDeleted(ctx, blueprint, compiled, program, revisions)
 	}
+	return r.publishNewest(ctx, blueprint, compiled, program, revisions)
+}
 
+// publishNewest serves, publishes and rolls out the blueprint's spec. program and revisions are those of load.
+func (r *Reconciler) publishNewest(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, compiled *Compiled, program *engine.Program, revisions history) error {
 	// Store a new revision if the spec or a kind has changed. If that doesn't compile, the last revision continues.
 	program, revisions, outdated := r.renew(ctx, blueprint, compiled, program, revisions)
 	switch {

@@ -5,6 +5,7 @@
 package blueprint
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/internal/api/ownkind"
+	"go.opendefense.cloud/krop/internal/api/withdrawal"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
@@ -53,6 +55,7 @@ type write struct {
 	dryRun   bool
 	unlock   func()
 	examined bool      // examine was called
+	cancels  bool      // it ends a deletion
 	compiled *Compiled // set once all checks have passed; nil if the spec hasn't changed, or the blueprint waits
 	// changes are for the answer of a dry run.
 	changes *v1alpha1.BlueprintChanges
@@ -111,7 +114,8 @@ func (r *REST) Update(ctx context.Context, name string, info rest.UpdatedObjectI
 // mutate compiles the blueprint that is about to be stored, and sets its finalizer and status. old is the stored blueprint; nil for
 // a create. If mutate fails, nothing is written.
 func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructured) error {
-	if old != nil && old.GetDeletionTimestamp() != nil {
+	w.cancels, w.compiled = false, nil // an earlier attempt of this write may have set them
+	if withdrawal.IgnoresEdits(old) {
 		return nil
 	}
 	blueprint, err := decode(object)
@@ -128,11 +132,22 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 	if errs := rollout.Validate(blueprint.Spec.Rollout, field.NewPath("spec", "rollout")); len(errs) > 0 {
 		return invalid(blueprint.Name, errs)
 	}
+	if err := w.cancelDeletion(ctx, object, old, blueprint); err != nil {
+		return err
+	}
+	checked, err := w.lastChecked(ctx, old)
+	if err != nil {
+		return err
+	}
+	if checked != nil && w.cancels {
+		stage = kro.Submitted // without the deletion, nothing would show that the edit is unchecked
+	}
 	// A change of metadata or settings needs no plane, and is how a failing blueprint is paused or deleted. A write that changes
 	// nothing in a failing blueprint tries it again, and answers with what is wrong.
 	if stage == kro.Admitted && (isCompiled(blueprint) || changesSettings(object, old) && !releasesEdit(blueprint)) {
 		return nil
 	}
+	old = cmp.Or(checked, old)
 	if isWaiting(blueprint) {
 		old = nil // nothing relies on it, and it has not passed all checks
 	}
@@ -151,7 +166,6 @@ func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructur
 	}
 	if compiled.awaits != nil {
 		warning.AddWarning(ctx, "", engine.Truncated(compiled.awaits.Error()))
-		w.compiled = nil // an earlier attempt of this write may have set it
 		setFailed(blueprint, v1alpha1.ConditionCompiled, v1alpha1.ReasonWaitingForKind, compiled.awaits)
 		return encodeStatus(object, blueprint)
 	}
@@ -187,10 +201,11 @@ func (w *write) finish(ctx context.Context, stored *unstructured.Unstructured) (
 	if why := engine.WhyPaused(stored); why != "" {
 		warning.AddWarning(ctx, "", why+engine.LeftAsItIs)
 	}
+	w.reportDeletion(ctx, stored)
 	if w.dryRun {
 		return w.withChanges(ctx, stored)
 	}
-	if stored.GetDeletionTimestamp() != nil {
+	if withdrawal.IgnoresEdits(stored) {
 		return stored, nil
 	}
 	if w.compiled == nil {

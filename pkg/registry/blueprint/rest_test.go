@@ -323,6 +323,9 @@ type publisher struct {
 	checkErr, ownerErr, err, rolesErr error
 	published, unpublished            int
 	claims                            []v1alpha1.PermissionClaim // that were published last
+	isEnding                          bool
+	onCheckEnding                     func()
+	unpublishErr                      error
 	onPublish                         func()
 }
 
@@ -343,11 +346,18 @@ func (p *publisher) EnsureRoles(context.Context, *engine.Program) error { return
 
 func (p *publisher) Unpublish(context.Context, v1alpha1.ExportKey, string) error {
 	p.unpublished++
-	return nil
+	return p.unpublishErr
 }
 
-func (p *publisher) IsEnding(context.Context, logicalcluster.Name) bool { return false }
-func (p *publisher) HasLeft(context.Context, logicalcluster.Name) bool  { return false }
+func (p *publisher) IsEnding(context.Context, logicalcluster.Name) bool {
+	if hook := p.onCheckEnding; hook != nil {
+		p.onCheckEnding = nil
+		hook()
+	}
+	return p.isEnding
+}
+
+func (p *publisher) HasLeft(context.Context, logicalcluster.Name) bool { return false }
 
 type loop struct {
 	serving map[v1alpha1.ExportKey]bool

@@ -21,6 +21,11 @@ func (r *Reconciler) serve(ctx context.Context, blueprint *v1alpha1.ResourceGrap
 	if err != nil {
 		return nil, fmt.Errorf("serving %s: %w", program.Export.Name, err)
 	}
+	if blueprint.DeletionTimestamp != nil { // new storage has an open gate
+		if err := closeGate(ctx, served); err != nil {
+			return nil, err
+		}
+	}
 	served.Programs.SetRollout(rolloutOf(blueprint))
 	r.Catalog.Set(served)
 	return served, r.Controller.Serve(program.Export, served.Programs, served.Records)

@@ -61,6 +61,9 @@ func (r *Reconciler) updateStatusWith(ctx context.Context, blueprint *v1alpha1.R
 		if isWaiting(blueprint) && !isWaiting(before) || !wasPublished(blueprint) && wasPublished(before) {
 			return errChanged // another replica is ahead, and siblings may rely on that already
 		}
+		if isFinal(before) && !isFinal(blueprint) {
+			return errChanged // another replica is removing the blueprint
+		}
 		setRollout(blueprint, next(before.Status.Rollout))
 		setKstatus(blueprint)
 		if equality.Semantic.DeepEqual(before.Status, blueprint.Status) {
@@ -91,6 +94,8 @@ func (r *Reconciler) recordEvents(stored *unstructured.Unstructured, before, aft
 func isNews(had *metav1.Condition, now metav1.Condition) bool {
 	switch {
 	case now.Status == metav1.ConditionUnknown, now.Type == v1alpha1.ConditionReconciling, now.Type == v1alpha1.ConditionStalled:
+		return false
+	case now.Type == v1alpha1.ConditionDeletionFinal:
 		return false
 	case now.Type == v1alpha1.ConditionReady && now.Reason != v1alpha1.ReasonDeleting:
 		return false
@@ -167,7 +172,7 @@ func setServing(blueprint *v1alpha1.ResourceGraphDefinition, failure error) {
 	} else {
 		set(blueprint, v1alpha1.ConditionServing, metav1.ConditionFalse, v1alpha1.ReasonNotRouted, failure.Error())
 	}
-	if engine.WhyPaused(blueprint) == "" && blueprint.DeletionTimestamp == nil { // or else Ready says that
+	if engine.WhyPaused(blueprint) == "" { // or else Ready says that
 		summarize(blueprint)
 	}
 }
@@ -175,6 +180,9 @@ func setServing(blueprint *v1alpha1.ResourceGraphDefinition, failure error) {
 // summarize sets Ready: false for the first step that is not true, except that Serving may be unknown
 // as long as nobody has bound the export.
 func summarize(blueprint *v1alpha1.ResourceGraphDefinition) {
+	if blueprint.DeletionTimestamp != nil {
+		return // Ready says what the deletion waits for
+	}
 	for _, step := range []string{v1alpha1.ConditionCompiled, v1alpha1.ConditionPublished, v1alpha1.ConditionIdentityValid, v1alpha1.ConditionServing} {
 		found := meta.FindStatusCondition(blueprint.Status.Conditions, step)
 		if found == nil || found.Status == metav1.ConditionTrue || step == v1alpha1.ConditionServing && found.Status == metav1.ConditionUnknown {

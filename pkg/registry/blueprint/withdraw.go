@@ -38,7 +38,7 @@ func (r *Reconciler) withdraw(ctx context.Context, blueprint *v1alpha1.ResourceG
 	err := r.unpublish(ctx, blueprint)
 	var left *InstancesLeftError
 	if errors.As(err, &left) {
-		set(blueprint, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonDeleting, left.Error())
+		set(blueprint, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonDeleting, left.Error()+howToCancel(blueprint))
 		return errors.Join(err, r.updateStatus(ctx, blueprint))
 	}
 	if err != nil {
@@ -50,11 +50,11 @@ func (r *Reconciler) withdraw(ctx context.Context, blueprint *v1alpha1.ResourceG
 // unpublish unpublishes the blueprint and stops serving it. It fails with InstancesLeftError if instances are left.
 func (r *Reconciler) unpublish(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
 	served, err := r.storageOf(ctx, blueprint)
-	if err != nil || served == nil {
+	if err != nil {
 		return err
 	}
-	if err := served.Gate.Close(ctx); err != nil {
-		return fmt.Errorf("waiting for instances that are being created: %w", err)
+	if err := r.makeFinal(ctx, blueprint, served); err != nil || served == nil {
+		return err
 	}
 	if err := r.deleteInstances(ctx, served, isForced(blueprint)); err != nil {
 		return err
