@@ -7,6 +7,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"go.opendefense.cloud/krop/internal/api/knownkinds"
 )
 
 // database is of the namespaced twin if it has a namespace.
@@ -58,7 +60,7 @@ func TestExternalNamesCollideOnlyInOnePlace(t *testing.T) {
 func TestASparedResourceDeletesNothing(t *testing.T) {
 	for _, spec := range []string{"deletionPolicy: Delete", `managementPolicies: ["*"]`, "deletionPolicy: Orphan, managementPolicies: [Observe, Delete]"} {
 		live := database(t, "", spec)
-		if spared, err := withoutDeletion(live); err != nil || !deletesExternal(live) || deletesExternal(spared) {
+		if spared, err := withoutDeletion(live, knownkinds.Scope{Managed: true}); err != nil || !deletesExternal(live) || deletesExternal(spared) {
 			t.Errorf("%s: got %v, %v", spec, spared, err)
 		}
 	}
