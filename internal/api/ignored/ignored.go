@@ -12,9 +12,14 @@ import (
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/defaulting"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
+
+// partialGraph is the part of the engine's optional.PartialGraph that this package needs.
+type partialGraph interface {
+	Seen(instance *unstructured.Unstructured, own *apiextensionsv1.CustomResourceDefinition) *unstructured.Unstructured
+	NewerAPI() *apiextensionsv1.CustomResourceDefinition
+}
 
 // Describe is a message that names the fields; empty if there are none.
 func Describe(program *engine.Program, instance *unstructured.Unstructured) string {
@@ -27,7 +32,7 @@ func Describe(program *engine.Program, instance *unstructured.Unstructured) stri
 
 // Fields returns sorted paths. It leaves out defaults, which every instance has, and which no consumer can remove.
 func Fields(program *engine.Program, instance *unstructured.Unstructured) []string {
-	graph, ok := program.Graph.(optional.PartialGraph[engine.Graph])
+	graph, ok := program.Graph.(partialGraph)
 	if !ok {
 		return nil
 	}

@@ -4,8 +4,8 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 var _ optional.PartialGraph[engine.Graph] = (*compiledGraph)(nil)
