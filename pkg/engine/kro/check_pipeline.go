@@ -246,6 +246,7 @@ func (p *pipelineCompiler) connect(r *resource, n *node) {
 			n.after = append(n.after, v1alpha1.NodeID(id))
 		}
 	}
+	n.follows = slices.Clone(n.after)
 	n.Composed, n.SetsNamespace = p.isComposed(r), r.Produced.Namespace != ""
 	for _, id := range slices.Concat(n.after, p.inputs) {
 		n.addDispensable(id)

@@ -29,6 +29,7 @@ func (x *checker) compileDispensable(r *resource, n *node, expressions []*checke
 		x.allowNone(e, n.Dispensable)
 	}
 	for _, id := range x.otherResources(r, "after", r.After) {
+		n.follows = append(n.follows, id)
 		if slices.Contains(n.DependsOn, id) {
 			continue
 		}

@@ -50,6 +50,8 @@ type node struct {
 	renewals []renewal
 	// after are the nodes that it waits for unless they are left out.
 	after []v1alpha1.NodeID
+	// follows are the nodes that the author has named in after. Their status must not be outdated either.
+	follows []v1alpha1.NodeID
 	// openNames is optional.Traits.OpenNames.
 	openNames string
 	// reserved are the names of its children that no other consumer may have.

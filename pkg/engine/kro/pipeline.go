@@ -67,5 +67,10 @@ func (ev *evaluation) awaitAfter(n *node) error {
 			return err
 		}
 	}
+	for _, id := range n.follows {
+		if err := ev.awaitCurrentStatus(id); err != nil {
+			return err
+		}
+	}
 	return nil
 }

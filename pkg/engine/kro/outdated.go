@@ -1,0 +1,30 @@
+package kro
+
+import (
+	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/api/readiness"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+// awaitCurrentStatus returns nil unless the readyWhen of an available node holds only for the status of an earlier spec.
+func (ev *evaluation) awaitCurrentStatus(id v1alpha1.NodeID) error {
+	n := ev.graph.nodes[id]
+	if len(n.ready) == 0 {
+		return nil
+	}
+	traits := ev.graph.Traits(id)
+	input := readiness.Input{Known: knownkinds.Find(n.GVK, traits.Categories...), ReadyWhen: readiness.SaysReady, ReadsGeneration: traits.ReadsGeneration}
+	for i, object := range ev.state(id).observed {
+		input.Object = object
+		if readiness.Of(input).CountsAsReady() {
+			continue
+		}
+		waiting := &engine.Waiting{Node: id, ReadyWhen: true, Expression: "a status for its latest generation"}
+		if n.isList() {
+			return atIndex(i, waiting)
+		}
+		return waiting
+	}
+	return nil
+}
