@@ -13,3 +13,27 @@
   with: "composition.WorkloadChanged = false"
   package: pkg/compose
   test: TestAChangedWorkloadIsRememberedIfItsStatusIsLost
+
+- name: rollouts-skipped-instances-vouch
+  breaks: "docs/reference/rollouts.md: skipped instances get an untried revision in steps"
+  file: pkg/engine/rollout/rollout.go
+  replace: "return !status.Untried"
+  with: "return true"
+  package: pkg/engine/rollout
+  test: TestInAllHistoriesABadRevisionStaysInItsFirstStepAndAGoodOneFinishes
+
+- name: rollouts-refusal-is-ready
+  breaks: "docs/reference/rollouts.md: a refused spec stops a rollout"
+  file: internal/api/stability/stability.go
+  replace: "next.Refused = seen.Refused"
+  with: "_ = seen.Refused"
+  package: pkg/engine/rollout
+  test: TestARefusedSpecStopsARolloutUntilARevisionEndsTheRefusal
+
+- name: rollouts-all-restart-at-once
+  breaks: "docs/reference/rollouts.md: the default steps restart a quarter at a time"
+  file: pkg/engine/rollout/pace.go
+  replace: "room--"
+  with: "room++"
+  package: pkg/engine/rollout
+  test: TestDefaultStepsRestartAQuarterAtATime

@@ -204,6 +204,9 @@ func describeSkipped(name string, state *v1alpha1.RolloutStatus) (text string) {
 		text += fmt.Sprintf("The rollout has skipped %s. It skips those that are pinned, paused, held or orphaned, or that can't get the revision.\n",
 			v1alpha1.Count(others, "instance"))
 	}
+	if state.Untried {
+		text += "No instance has shown that the revision works, so the skipped ones will get it in steps.\n"
+	}
 	if text != "" {
 		text += "See in which workspaces: krop consumers rgd/" + name + "\n"
 	}

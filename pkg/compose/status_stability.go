@@ -3,6 +3,8 @@ package compose
 import (
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/internal/api/stability"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -15,15 +17,21 @@ func (s *status) observeStability(plan *engine.Plan) {
 		return
 	}
 	s.composition.Previous = stability.Observe(s.composition, stability.Observation{
-		Ready: s.health.Summary == v1alpha1.SummaryActive, RollingOut: string(rollingOut(plan)), Time: time.Now(),
+		Ready: s.health.Summary == v1alpha1.SummaryActive, Time: time.Now(),
+		RollingOut: string(firstWith(plan, readiness.IsRollingOut)), Refused: string(firstWith(plan, isRefused)),
 	})
 }
 
-// rollingOut is the first node with a workload that has not finished its own rollout; empty if there is none.
-func rollingOut(plan *engine.Plan) v1alpha1.NodeID {
+func isRefused(child *unstructured.Unstructured) bool {
+	refusal := readiness.RefusalOf(child)
+	return refusal != nil && !refusal.IsPaused && !engine.IsInstance(child)
+}
+
+// firstWith is the first node with such a child; empty if there is none.
+func firstWith(plan *engine.Plan, is func(*unstructured.Unstructured) bool) v1alpha1.NodeID {
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
-			if child.Observed != nil && readiness.IsRollingOut(child.Observed) {
+			if child.Observed != nil && is(child.Observed) {
 				return plan.Nodes[i].ID
 			}
 		}

@@ -9,8 +9,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// reportNotSynced adds a child's condition Synced=False to its row, and leaves the state as it is. Managed resources report their errors there,
-// also while they are ready.
+// reportNotSynced adds an operator's refusal to the child's row, and leaves the state as it is: the child may still work.
 func (p *Plan) reportNotSynced(row *v1alpha1.ComposedResource, object *unstructured.Unstructured) {
 	text := composite.NotSynced(object, row.Target, p.secrets)
 	if text == "" || IsInstance(object) {

@@ -24,6 +24,7 @@ const (
 // BindingChanged tells the controller that a consumer's binding to an export has appeared, has changed, or was seen to go. It
 // doesn't block.
 func (l *InstanceController) BindingChanged(export v1alpha1.ExportKey, consumer logicalcluster.Name, bound bool) {
+	l.claimsChanged(export)
 	if !bound { // as at the end of a move
 		l.observed.forget(consumer)
 	}
@@ -73,6 +74,7 @@ func (l *InstanceController) mayClaim(export v1alpha1.ExportKey, kind *servedKin
 // BindingsListed tells the controller that all bindings of an export are known by now. A label of a claim that was revoked while
 // nobody watched can be removed from now on.
 func (l *InstanceController) BindingsListed(export v1alpha1.ExportKey) {
+	l.claimsChanged(export)
 	for _, kind := range l.allKinds() {
 		if !l.mayClaim(export, kind) {
 			continue

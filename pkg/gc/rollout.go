@@ -42,8 +42,11 @@ const (
 // revision that it has. retry is an error because of which that isn't known yet.
 func (r *reconciler) tryRevision(ctx context.Context, instance *unstructured.Unstructured) (retry, err error) {
 	kept, err := r.programs.For(ctx, instance, false)
-	if err != nil || kept.Program.Revision == r.Program.Revision {
+	if err != nil {
 		return nil, err
+	}
+	if kept.Program.Revision == r.Program.Revision {
+		return r.renewRejection(ctx, instance), nil
 	}
 	trying, cancel := context.WithTimeout(ctx, tryTimeout)
 	defer cancel()
@@ -60,15 +63,19 @@ func (r *reconciler) tryRevision(ctx context.Context, instance *unstructured.Uns
 		}
 		return nil, nil
 	}
-	var why *compose.Rejection
-	isEnding := apierrors.HasStatusCause(rejected, corev1.NamespaceTerminatingCause) // and the instance will be deleted with it
-	isLocal := errors.As(rejected, &why) && why.Local || isEnding
-	kept.Rejected = &v1alpha1.RejectedRevision{Revision: r.Program.Revision, Message: engine.Truncated(rejected.Error()), Local: isLocal}
+	kept.Rejected = rejectionOf(r.Program.Revision, rejected)
 	if isOutage(trying, rejected) {
 		kept.Rejected.Temporary, retry = true, rejected
 	}
 	r.Choice = kept
 	return retry, nil
+}
+
+func rejectionOf(revision int64, rejected error) *v1alpha1.RejectedRevision {
+	var why *compose.Rejection
+	isEnding := apierrors.HasStatusCause(rejected, corev1.NamespaceTerminatingCause) // and the instance will be deleted with it
+	isLocal := (errors.As(rejected, &why) && why.Local) || isEnding
+	return &v1alpha1.RejectedRevision{Revision: revision, Message: engine.Truncated(rejected.Error()), Local: isLocal}
 }
 
 // isOutage says whether a dry run has only failed because something doesn't answer now.
@@ -92,7 +99,8 @@ func (r *reconciler) renewPrevious(ctx context.Context, kept registry.Choice, in
 	result, err := r.controller.config.Composer.Preflight(ctx, request)
 	waitsForFunction := result != nil && result.Plan.PipelineError != nil && engine.IsUnavailable(result.Plan.PipelineError)
 	waitsForPlane := engine.HasFailed(instance) && isOutage(ctx, err) // any other status is not from the outage
-	r.Previous = &v1alpha1.PreviousRevision{Revision: r.Previous.Revision, Ready: waitsForFunction || waitsForPlane || err == nil && engine.IsReady(result.Instance)}
+	isReady := err == nil && engine.IsReady(result.Instance)
+	r.Previous = &v1alpha1.PreviousRevision{Revision: r.Previous.Revision, Refusals: r.Previous.Refusals, Ready: waitsForFunction || waitsForPlane || isReady}
 }
 
 // openedBy are the instances that need a pass after a change of the rollout: those that may be moved and could not before, and those
@@ -103,6 +111,9 @@ func (x *index) openedBy(before, after *v1alpha1.RolloutStatus) map[types.UID]v1
 	begins := before.Revision != after.Revision || before.State != after.State
 	if begins && after.State == v1alpha1.RolloutProgressing {
 		maps.Copy(opened, x.where(func(i *indexed) bool { return i.progress.mayBeBroken() }))
+	}
+	if stability.AwaitsReturn(after) && (begins || !before.Untried) { // their status has to say what keeps them
+		maps.Copy(opened, x.where(func(i *indexed) bool { return i.progress.revision < after.Revision }))
 	}
 	if after.MinReadySeconds > 0 && after.MinReadySeconds != before.MinReadySeconds {
 		maps.Copy(opened, x.where(func(i *indexed) bool { return i.progress.revision == after.Revision && i.progress.stability.Ready }))
@@ -119,16 +130,18 @@ func (k *servedKind) enqueueWhenStable(key v1alpha1.InstanceKey, composition v1a
 
 // progress is what a blueprint's status says of an instance.
 type progress struct {
-	revision  int64
-	rejected  v1alpha1.RejectedRevision // without the message
-	state     v1alpha1.Summary
-	cause     string             // a hash of why it is not ready
-	stability v1alpha1.Stability // without the time
+	revision    int64
+	rejected    v1alpha1.RejectedRevision // without the message
+	state       v1alpha1.Summary
+	cause       string             // a hash of why it is not ready
+	stability   v1alpha1.Stability // without the time
+	choice      rollout.Choice
+	isLeftAlone bool
 }
 
 // mayBeBroken selects the instances whose pass finds out whether they get a new revision out of turn.
 func (p progress) mayBeBroken() bool {
-	return p.state != v1alpha1.SummaryActive || p.stability.RollingOut != "" || stability.IsFlapping(&p.stability)
+	return p.state != v1alpha1.SummaryActive || p.stability.RollingOut != "" || p.stability.Refused != "" || stability.IsFlapping(&p.stability)
 }
 
 func (p progress) isReady() bool {
@@ -138,13 +151,16 @@ func (p progress) isReady() bool {
 func progressOf(instance *unstructured.Unstructured) progress {
 	rejected, _, _ := unstructured.NestedInt64(instance.Object, "status", "composition", "rejected", "revision")
 	isTemporary, _, _ := unstructured.NestedBool(instance.Object, "status", "composition", "rejected", "temporary")
+	isLocal, _, _ := unstructured.NestedBool(instance.Object, "status", "composition", "rejected", "local")
+	choice, _ := rollout.ChoiceOf(instance.GetAnnotations())
 	var cause string
 	if found := notready.Of(instance); found != nil {
 		cause = engine.HashOf(found)
 	}
 	return progress{
 		revision: engine.RevisionOf(instance), state: readiness.StateOf(instance), cause: cause, stability: stabilityOf(instance),
-		rejected: v1alpha1.RejectedRevision{Revision: rejected, Temporary: isTemporary},
+		rejected: v1alpha1.RejectedRevision{Revision: rejected, Temporary: isTemporary, Local: isLocal},
+		choice:   choice, isLeftAlone: v1alpha1.PausedBy(instance) != "" || engine.IsOrphaned(instance) || deletion.IsHeld(instance),
 	}
 }
 
@@ -159,7 +175,9 @@ func stabilityOf(instance *unstructured.Unstructured) (record v1alpha1.Stability
 // countedAgain is the time after which the blueprint's status should count the instances again, since one has changed.
 func (k *servedKind) countedAgain(changed progress) time.Duration {
 	instances := time.Duration(k.index.size())
-	if k.rolloutState().State != v1alpha1.RolloutProgressing {
+	state := k.rolloutState()
+	mayHaveReturned := stability.AwaitsReturn(state) && changed.revision < state.Revision
+	if state.State != v1alpha1.RolloutProgressing && !mayHaveReturned {
 		return countPause + instances*countPausePerInstance
 	}
 	if changed.isReady() && k.controller.queue.HasBulk(k.export) { // the step can neither stop nor end for this instance

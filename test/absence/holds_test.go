@@ -44,7 +44,7 @@ func TestLongARestoreHoldsInstancesThatAreOlderThanTheirChildren(t *testing.T) {
 
 	// A rollout goes on without them.
 	s.apply(s.provider, strings.Replace(crateBlueprint, `-disk"}`, `-disk", labels: {edited: "yes"}}`, 1))
-	s.kubectl(s.provider, "wait", "rgd/crates", "--for=jsonpath={.status.rollout.completedRevision}=2", "--timeout="+patience.String())
+	s.kubectl(s.provider, "wait", "rgd/crates", "--for=condition=RolledOut", "--timeout="+patience.String())
 	s.awaitChildren(before)
 
 	s.applyCrate("applied", retained, "")

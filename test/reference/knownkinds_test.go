@@ -32,6 +32,10 @@ func TestReferenceOfKnownKinds(t *testing.T) {
 		if row.Readiness != nil {
 			page.WriteString(readinessTable(*row.Readiness))
 		}
+		if row.Refusal != nil {
+			fmt.Fprintf(&page, "\nThe operator [refuses the spec](rollouts.md#a-refused-spec) of an object with one of the conditions %s, unless the reason is %s.\n",
+				Code(row.Refusal.Conditions...), Code(row.Refusal.PausedReason))
+		}
 		if row.Unique != nil {
 			page.WriteString(namesTable(row.Unique.Names) + scopeTable(row.Unique.Scope))
 		}

@@ -309,6 +309,15 @@
   kinds: ["*ProviderConfig"]
   data: {neededByManaged: ["*"]}
 
+- name: Crossplane's conditions
+  source: https://github.com/crossplane/upjet/blob/main/pkg/controller/api.go
+  # Composites, claims and other operators that are built on crossplane-runtime have them too, in any group and category.
+  group: "*"
+  refusal:
+    # Providers that are made with Upjet update in the background, and keep the result in a condition of its own.
+    conditions: [Synced=False, LastAsyncOperation=False]
+    pausedReason: ReconcilePaused
+
 - name: Prometheus Operator
   source: https://github.com/prometheus-operator/prometheus-operator/tree/main/pkg/apis/monitoring/v1
   group: monitoring.coreos.com

@@ -28,6 +28,8 @@ type Row struct {
 	// Readiness is nil if the row says nothing about it.
 	Readiness *Readiness `json:"readiness"`
 	Data      Data       `json:"data"`
+	// Refusal is nil if the row says nothing about it. It needs a Group.
+	Refusal *Refusal `json:"refusal"`
 	// Unique is nil if the row reserves nothing.
 	Unique *Unique `json:"unique"`
 }

@@ -13,6 +13,10 @@ import (
 // RolloutFor is the state of a rollout as it applies to one instance. If its present revision has broken the instance, it waits for
 // no step: the new revision may be the repair.
 func RolloutFor(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition, conditions []metav1.Condition) *v1alpha1.RolloutStatus {
+	// The children of a held instance may have the revision already. If its hold ended with the earlier one, that would turn them back.
+	if AwaitsReturn(rollout) && composition.Hold != "" {
+		return OnceTried(rollout)
+	}
 	if rollout.State != v1alpha1.RolloutProgressing || !isBroken(rollout, composition, conditions) {
 		return rollout
 	}
@@ -34,8 +38,8 @@ func isBroken(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition,
 	case IsFlapping(previous.Stability):
 		return true
 	case HasUnfinishedRevision(rollout, composition):
-		isRollingOut := previous.Stability != nil && previous.Stability.RollingOut != ""
-		return ready.Status != metav1.ConditionTrue || isRollingOut
+		isUnfinished := previous.Stability != nil && (previous.Stability.RollingOut != "" || previous.Stability.Refused != "")
+		return ready.Status != metav1.ConditionTrue || isUnfinished
 	default:
 		// A completed revision has worked once. A Pod that restarts during this rollout must not expose its instance to an untried one.
 		return hasUnreadyChild(composition) && rollout.StartTime != nil && !rollout.StartTime.Before(&ready.LastTransitionTime)

@@ -56,7 +56,9 @@ type Observation struct {
 	Ready bool
 	// RollingOut is the id of a resource whose workload has not finished its own rollout.
 	RollingOut string
-	Time       time.Time
+	// Refused is the id of a resource whose operator refuses its spec.
+	Refused string
+	Time    time.Time
 }
 
 // Observe adds an observation to the record. The composition has the rows of the same pass.
@@ -66,12 +68,17 @@ func Observe(composition v1alpha1.Composition, seen Observation) *v1alpha1.Previ
 		return composition.Previous
 	}
 	next := *before
-	next.Ready, next.RollingOut = seen.Ready && seen.RollingOut == "", seen.RollingOut
+	next.RollingOut, next.Refused = seen.RollingOut, ""
+	if refusals(composition) > composition.Previous.Refusals {
+		next.Refused = seen.Refused
+	}
+	works := seen.Ready && seen.RollingOut == ""
+	next.Ready = works && next.Refused == ""
 	if next.Ready != before.Ready {
 		next.LastTransitionTime, next.ReadySeconds = &metav1.Time{Time: seen.Time.Truncate(precision)}, 0
 	}
-	// An outage of a plane or a function starts the time again, but says nothing about the revision.
-	if before.Ready && !next.Ready && !HasOutage(composition) {
+	// An outage of a plane or a function starts the time again, but says nothing about the revision. Neither does a refusal that ends.
+	if before.Ready && !works && !HasOutage(composition) {
 		next.Relapses = min(next.Relapses+1, maxRelapses)
 	}
 	return with(composition.Previous, &next)

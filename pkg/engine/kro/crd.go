@@ -218,6 +218,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 				Properties: map[string]apiextensionsv1.JSONSchemaProps{
 					"revision": describedInteger("The revision that it had."),
 					"ready":    {Type: "boolean", Description: "Whether it was ready."},
+					"refusals": describedLevel("How many children had a spec that their operator refused."),
 					"until":    {Type: "string", Format: "date-time", Description: "When the rollout has moved it."},
 					"stability": {
 						Type: "object", Description: "Whether it stays ready. Set if this revision has changed a workload or a custom resource.",
@@ -226,6 +227,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 							"lastTransitionTime": {Type: "string", Format: "date-time", Description: "When ready last changed."},
 							"readySeconds":       describedLevel("How long it is confirmed to have stayed ready since then."),
 							"relapses":           describedLevel("How often a child has stopped being ready, up to 2."),
+							"refused":            describedString("The id of a resource whose operator refuses the new spec."),
 							"rollingOut":         describedString("The id of a resource whose workload has not finished its own rollout."),
 						},
 					},

@@ -18,7 +18,7 @@ const maxCanaries = 5
 // they were not ready before, or if their users have changed them since. Nor do they show that a workload works which they leave out.
 func canaryPosition(next *v1alpha1.RolloutStatus, queue []Instance) int64 {
 	moved := reached(next, queue)
-	canaries := slices.DeleteFunc(slices.Clone(queue[:moved]), func(i Instance) bool { return !mustBeReady(next, i) })
+	canaries := slices.DeleteFunc(slices.Clone(queue[:moved]), func(i Instance) bool { return !isCanary(next, i) })
 	if moved == 0 || len(canaries) >= maxCanaries {
 		return positions
 	}
@@ -26,7 +26,7 @@ func canaryPosition(next *v1alpha1.RolloutStatus, queue []Instance) int64 {
 	isUntried := func(row v1alpha1.ComposedResource) bool { return row.Name != "" && untried.Has(row.ID) }
 	for _, i := range queue[moved:] {
 		showsMore := len(canaries) == 0 || slices.ContainsFunc(i.Composition.Resources, isUntried)
-		if i.Health == Ready && showsMore {
+		if i.Health == Ready && showsMore && wouldBeCanary(next, i) {
 			return position(next, i.UID) + 1
 		}
 	}
@@ -38,13 +38,19 @@ func workloadsLeftOutBy(instances []Instance) sets.Set[string] {
 	leftOut, present := sets.New[string](), sets.New[string]()
 	for _, i := range instances {
 		for _, row := range i.Composition.Resources {
-			switch kind := schema.FromAPIVersionAndKind(row.APIVersion, row.Kind).GroupKind(); {
+			switch {
 			case row.Name != "":
 				present.Insert(row.ID)
-			case readiness.IsWorkload(kind), engine.IsCustom(kind.Group):
+			case isWorkload(row):
 				leftOut.Insert(row.ID)
 			}
 		}
 	}
 	return leftOut.Difference(present)
+}
+
+// isWorkload is also true for a custom resource.
+func isWorkload(row v1alpha1.ComposedResource) bool {
+	kind := schema.FromAPIVersionAndKind(row.APIVersion, row.Kind).GroupKind()
+	return readiness.IsWorkload(kind) || engine.IsCustom(kind.Group)
 }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/api/stability"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -79,7 +80,8 @@ func Next(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus 
 		queue := queueOf(next, in.Instances)
 		reached := reached(next, queue)
 		isLastStep := next.Position == positions || reached == len(queue)
-		next.MinReadySeconds = minReadySeconds(in.Settings, isLastStep)
+		protects := protectsSkipped(next, queue, in)
+		next.MinReadySeconds = minReadySeconds(in.Settings, isLastStep && !protects)
 		if failed, isTemporary := failureIn(next, queue[:reached], in); failed != nil {
 			if !goesOnWithout(next, failed.Workspace, queue, in.Settings) {
 				stop(next, failed.Message, isTemporary)
@@ -88,23 +90,45 @@ func Next(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus 
 			next.FailedConsumers = append(next.FailedConsumers, *failed)
 			continue
 		}
+		if next.Paced && next.State == v1alpha1.RolloutProgressing && !protects {
+			if further := pacedPosition(next, queue, in.Settings); further > next.Position {
+				next.Position = further
+				continue
+			}
+		}
 		if waiting := cmp.Or(waitingFor(next, queue[:reached]), waitingToStayReady(next, queue[:reached])); waiting != "" {
 			next.Message = waiting
 			return next
 		}
+		if slices.ContainsFunc(queue[:reached], func(i Instance) bool { return isCanary(next, i) }) {
+			next.Untried, protects = false, false
+		}
+		var toTry []string
+		if protects {
+			toTry = nextToTry(next, queue, settingsOf(in.Settings).steps[0])
+			isLastStep = len(toTry) == 0
+		}
 		switch {
 		case isLastStep:
-			complete(next)
+			complete(next, protects)
 		case next.State == v1alpha1.RolloutPaused:
 			next.Message = fmt.Sprintf("%d of %d instances have been moved to revision %d", reached, len(queue), next.Revision)
 			return next
+		case protects:
+			next.First, next.Position, next.Paced, next.StepStartTime = toTry, int64(len(toTry)), false, &metav1.Time{Time: in.Now}
 		default:
-			next.Position = min(nextPosition(next, queue, settingsOf(in.Settings).steps), canaryPosition(next, queue))
-			next.StepStartTime = &metav1.Time{Time: in.Now}
+			beginStep(next, queue, in)
 		}
 	}
 	next.Message = describeComplete(next, in.Instances)
 	return next
+}
+
+func beginStep(next *v1alpha1.RolloutStatus, queue []Instance, in Situation) {
+	end := min(nextPosition(next, queue, settingsOf(in.Settings).steps), canaryPosition(next, queue))
+	next.Position = min(end, pacedPosition(next, queue, in.Settings))
+	next.Paced = end == positions && next.Position < end
+	next.StepStartTime = &metav1.Time{Time: in.Now}
 }
 
 func stop(next *v1alpha1.RolloutStatus, message string, isTemporary bool) {
@@ -130,7 +154,11 @@ func begin(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus
 	next, settings := stored.DeepCopy(), settingsOf(in.Settings)
 	next.Strategy = settings.strategy
 	isOwed := stored.State == v1alpha1.RolloutComplete && stored.CompletedRevision < stored.Revision && next.Strategy != v1alpha1.RolloutManual
-	if in.Newest > stored.Revision || isOwed {
+	switch {
+	case in.Newest == stored.Revision && stability.AwaitsReturn(stored): // it is complete again at once unless an instance has returned
+		next.State, next.StartTime = v1alpha1.RolloutProgressing, &metav1.Time{Time: in.Now}
+	case in.Newest > stored.Revision, isOwed:
+		next.Untried, next.Paced = true, false
 		next.Revision, next.State, next.Position, next.FailedConsumers = in.Newest, v1alpha1.RolloutProgressing, 0, nil
 		next.StartTime = &metav1.Time{Time: in.Now}
 	}
@@ -145,10 +173,11 @@ func begin(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus
 }
 
 // complete ends a rollout. With the strategy Manual, it only was about the instances that follow the newest revision.
-func complete(next *v1alpha1.RolloutStatus) {
+func complete(next *v1alpha1.RolloutStatus, isUntried bool) {
+	next.Untried, next.First, next.Paced = isUntried, nil, false
 	next.State, next.Position, next.StepStartTime = v1alpha1.RolloutComplete, 0, nil
 	next.StartTime, next.MinReadySeconds = nil, 0
-	if next.Strategy != v1alpha1.RolloutManual && next.CompletedRevision != next.Revision {
+	if !isUntried && next.Strategy != v1alpha1.RolloutManual && next.CompletedRevision != next.Revision {
 		next.PreviousRevision, next.CompletedRevision = next.CompletedRevision, next.Revision
 	}
 }
@@ -157,8 +186,8 @@ func complete(next *v1alpha1.RolloutStatus) {
 // among them: they say nothing about the others. Neither do those that can't get it because of their own workspace.
 func queueOf(next *v1alpha1.RolloutStatus, instances []Instance) []Instance {
 	queue := slices.DeleteFunc(slices.Clone(instances), func(i Instance) bool {
-		return !i.Choice.follows(next.Strategy) || i.AwaitsClaim || i.Paused || hasFailed(next, i.Consumer) ||
-			isRejected(next, i) && i.Composition.Rejected.Local || i.Composition.GraphRevision >= next.Revision && i.Composition.Previous == nil
+		wasCreatedWithIt := i.Composition.GraphRevision >= next.Revision && i.Composition.Previous == nil
+		return isSkipped(next, i) || wasCreatedWithIt
 	})
 	at := make(map[types.UID]int64, len(queue))
 	for _, i := range queue {

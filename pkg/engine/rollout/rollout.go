@@ -26,8 +26,11 @@ const positions = int64(1) << 32
 // position of an instance. It depends on the last completed revision, so that it isn't always the same tenant who gets new
 // revisions first.
 func position(status *v1alpha1.RolloutStatus, uid types.UID) int64 {
+	if at := slices.Index(status.First, string(uid)); at >= 0 {
+		return int64(at)
+	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d/%s", status.CompletedRevision, uid))
-	return int64(binary.BigEndian.Uint32(sum[:]))
+	return max(int64(binary.BigEndian.Uint32(sum[:])), maxFirst)
 }
 
 // Completed is the state of a blueprint whose instances all have a revision, or get it now.
@@ -41,7 +44,7 @@ func Completed(revision int64) *v1alpha1.RolloutStatus {
 func isOpen(status *v1alpha1.RolloutStatus, uid types.UID) bool {
 	switch status.State {
 	case v1alpha1.RolloutComplete:
-		return true
+		return !status.Untried
 	case v1alpha1.RolloutProgressing:
 		return position(status, uid) < status.Position
 	case v1alpha1.RolloutStopped:
@@ -125,9 +128,15 @@ func Previous(status *v1alpha1.RolloutStatus, composition v1alpha1.Composition, 
 		previous = composition.Previous.DeepCopy()
 		previous.Stability = nil
 	}
+	previous.Refusals = stability.RefusalsBeforeMove(status, composition)
 	// The next revision may leave this instance's workloads as they are, and still bring their change to all other instances.
 	isUntried := composition.GraphRevision > status.CompletedRevision || !ready
 	if stability.Of(composition.Previous) != nil && isUntried {
+		return stability.Begin(previous)
+	}
+	// Nothing says whether an unfinished revision has changed the workloads of an instance that did not have to stay ready with it.
+	wasUnwatched := composition.Previous == nil || !composition.Previous.Ready
+	if wasUnwatched && stability.HasUnfinishedRevision(status, composition) && slices.ContainsFunc(composition.Resources, isWorkload) {
 		return stability.Begin(previous)
 	}
 	return previous

@@ -29,7 +29,8 @@ func restartsLate(age int) bool { return age < 40 || age >= 45 }
 type running struct {
 	*fleet
 	workloads  []workload
-	behaviours map[int64]behaviour // of the revisions that change the workload
+	behaviours map[int64]behaviour  // of the revisions that change the workload
+	refuses    func(*workload) bool // may be nil
 }
 
 type workload struct {
@@ -82,7 +83,12 @@ func (r *running) pass(i *rollout.Instance, w *workload) {
 	}
 	i.Health, has.Resources = health, []v1alpha1.ComposedResource{{State: state}}
 	meta.SetStatusCondition(&w.conditions, metav1.Condition{Type: v1alpha1.ConditionReady, Status: status, LastTransitionTime: metav1.NewTime(r.now)})
-	has.Previous = stability.Observe(*has, stability.Observation{Ready: health == rollout.Ready, Time: r.now})
+	seen := stability.Observation{Ready: health == rollout.Ready, Time: r.now}
+	if r.refuses != nil && r.refuses(w) {
+		seen.Refused = "web"
+		has.Resources[0] = v1alpha1.ComposedResource{ID: "web", State: state, Reason: v1alpha1.ReasonNotSynced, Message: "reports Synced=False"}
+	}
+	has.Previous = stability.Observe(*has, seen)
 }
 
 // after runs for some seconds, and then expects that so many instances have the newest revision.
@@ -130,14 +136,14 @@ func TestOnlyAChangedWorkloadMustStayReady(t *testing.T) {
 	r.publish(works)
 	r.after(t, 63, 1)
 	r.expect(t, v1alpha1.RolloutProgressing, "to stay ready for 60s")
-	r.after(t, 8, 5)
+	r.after(t, 12, 5)
 	r.expect(t, v1alpha1.RolloutComplete, "")
 	r.publish(nil)
 	r.after(t, 2, 5)
 	r.settings.MinReadySeconds = new(int32(0))
 	r.run(1)
 	r.publish(works)
-	r.after(t, 5, 5)
+	r.after(t, 5, 3)
 }
 
 func TestTheLastStepWaitsIfTheFieldIsSet(t *testing.T) {
@@ -155,11 +161,11 @@ func TestOneRelapseStartsTheTimeAgainOutsideTheTimeout(t *testing.T) {
 	r.settings.StepTimeout = &metav1.Duration{Duration: 10 * time.Second}
 	r.publish(restartsLate)
 	r.after(t, 45+60, 1)
-	r.after(t, 4, 5)
+	r.after(t, 4, 3)
 }
 
 func TestTimeCountsAcrossARestartOnceAPassHasSeenTheChildren(t *testing.T) {
-	for want, b := range map[int]behaviour{5: works, 1: failsLate} {
+	for want, b := range map[int]behaviour{3: works, 1: failsLate} {
 		r := newRunning(5)
 		r.publish(b)
 		r.run(5)
@@ -264,7 +270,7 @@ func TestARolloutGoesOnAfterAnOutageOfTheHostDuringItsWait(t *testing.T) {
 	r.count()
 	r.expect(t, v1alpha1.RolloutStopped, "when this outage is over")
 	r.after(t, 60, 1)
-	r.after(t, 4, 5)
+	r.after(t, 4, 3)
 }
 
 func TestAnInstanceWithoutAWorkloadDoesNotVouchForIt(t *testing.T) {

@@ -85,6 +85,8 @@ func problemOf(next *v1alpha1.RolloutStatus, i Instance, timeout time.Duration, 
 		return ""
 	case i.Health == Unhealthy:
 		return fmt.Sprintf("%s was ready, and has failed with revision %d: %s", i.Name, next.Revision, i.Reason)
+	case isLate && i.Health == Ready && stabilityOf(next, i).Refused != "": // a ready instance is only broken by its record
+		return fmt.Sprintf("%s is ready, but revision %d has not taken effect after %s: %s", i.Name, next.Revision, timeout, reasonOf(i))
 	case isLate:
 		return fmt.Sprintf("%s was ready, and is not ready %s after it got revision %d: %s", i.Name, timeout, next.Revision, reasonOf(i))
 	default:
@@ -139,6 +141,8 @@ func reasonOf(i Instance) string {
 	switch record := stability.Of(i.Composition.Previous); {
 	case i.Health != Ready, record == nil:
 		return i.Reason
+	case record.Refused != "":
+		return describeRefusal(i, record.Refused)
 	case record.RollingOut != "":
 		return fmt.Sprintf("resource %q has not finished its own rollout", record.RollingOut)
 	case record.Ready:
@@ -146,6 +150,16 @@ func reasonOf(i Instance) string {
 	default:
 		return "its children are being updated"
 	}
+}
+
+func describeRefusal(i Instance, id string) string {
+	text := fmt.Sprintf("the operator of resource %q refuses the new spec", id)
+	for _, row := range i.Composition.Resources {
+		if row.ID == id && row.Reason == v1alpha1.ReasonNotSynced && row.Message != "" {
+			return text + ": " + row.Message
+		}
+	}
+	return text
 }
 
 // mustBeReady says whether an instance has the rollout's revision, and was ready before.

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/internal/api/stability"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
@@ -104,7 +105,9 @@ func (r *Reconciler) candidates(newest *engine.Program, revisions []*v1alpha1.Gr
 	for _, revision := range revisions {
 		claims[revision.Spec.Revision] = registry.AddedClaims(revision.Spec.PermissionClaims, newest.Claims)
 	}
+	var awaitsReturn bool // then a claim counts as missing until it is known, or each start of krop would begin the rollout again
 	if served, ok := r.Catalog.Lookup(newest.Export); ok {
+		awaitsReturn = stability.AwaitsReturn(served.Programs.Rollout())
 		for _, program := range served.Programs.Loaded() { // only a program says for which objects it needs a claim
 			claims[program.Revision] = registry.AddedClaims(claimscope.Needs(program), claimscope.Needs(newest))
 		}
@@ -117,7 +120,7 @@ func (r *Reconciler) candidates(newest *engine.Program, revisions []*v1alpha1.Gr
 		seen := instance.Instance
 		if needed := claims[max(seen.Composition.GraphRevision, 1)]; len(needed) > 0 {
 			missing, known := r.Consumers.Unaccepted(newest.Export, seen.Consumer, needed)
-			seen.AwaitsClaim = known && len(missing) > 0
+			seen.AwaitsClaim = (known && len(missing) > 0) || (!known && awaitsReturn)
 		}
 		out = append(out, seen)
 	}

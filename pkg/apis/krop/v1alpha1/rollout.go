@@ -33,7 +33,8 @@ type Rollout struct {
 	Strategy RolloutStrategy `json:"strategy,omitempty"`
 
 	// steps are how many instances get a new revision before the next step begins: numbers, or percentages of all instances.
-	// The default is [1, "10%", "100%"]. After the last step, all others follow.
+	// The default is [1, "10%", "100%"], with at most a quarter of the instances restarting at a time. After the last step, all
+	// others follow.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=20
@@ -125,6 +126,23 @@ type RolloutStatus struct {
 	// +optional
 	Position int64 `json:"position,omitempty"`
 
+	// untried says that no instance has stayed ready with the revision yet. If the rollout is complete all the same, it has skipped
+	// instances, and begins again when one returns.
+	//
+	// +optional
+	Untried bool `json:"untried,omitempty"`
+
+	// first are the UIDs of the instances that try the revision while others are skipped. They take the first positions.
+	//
+	// +optional
+	// +listType=atomic
+	First []string `json:"first,omitempty"`
+
+	// paced says that the last step has begun, and moves further instances as others finish their restart.
+	//
+	// +optional
+	Paced bool `json:"paced,omitempty"`
+
 	// startTime is when the rollout began. A complete one has none.
 	//
 	// +optional
@@ -205,6 +223,11 @@ type PreviousRevision struct {
 	// revision has passed, and this is false.
 	Ready bool `json:"ready,omitempty"`
 
+	// refusals counts the children whose operators refused their spec already.
+	//
+	// +optional
+	Refusals int32 `json:"refusals,omitempty"`
+
 	// until is when a rollout has moved it, if one has.
 	//
 	// +optional
@@ -232,6 +255,9 @@ type Stability struct {
 
 	// rollingOut is the id of a resource whose workload has not finished its own rollout.
 	RollingOut string `json:"rollingOut,omitempty"`
+
+	// refused is the id of a resource whose operator refuses the new spec. ready is false meanwhile.
+	Refused string `json:"refused,omitempty"`
 }
 
 // RejectedRevision is a revision that an instance could not get.
