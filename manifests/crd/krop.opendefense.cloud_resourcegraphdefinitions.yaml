@@ -604,7 +604,8 @@ spec:
                   steps:
                     description: |-
                       steps are how many instances get a new revision before the next step begins: numbers, or percentages of all instances.
-                      The default is [1, "10%", "100%"]. After the last step, all others follow.
+                      The default is [1, "10%", "100%"], with at most a quarter of the instances restarting at a time. After the last step, all
+                      others follow.
                     items:
                       anyOf:
                       - type: integer
@@ -1461,6 +1462,13 @@ spec:
                     x-kubernetes-list-map-keys:
                     - workspace
                     x-kubernetes-list-type: map
+                  first:
+                    description: first are the UIDs of the instances that try the
+                      revision while others are skipped. They take the first positions.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   instances:
                     description: instances counts the instances of each revision.
                     items:
@@ -1507,6 +1515,10 @@ spec:
                       stay ready in the present step.
                     format: int32
                     type: integer
+                  paced:
+                    description: paced says that the last step has begun, and moves
+                      further instances as others finish their restart.
+                    type: boolean
                   position:
                     description: position up to which instances may be moved. Each
                       instance has a fixed position from 0 to 4294967295.
@@ -1549,6 +1561,11 @@ spec:
                     description: |-
                       temporary says that the rollout has stopped since a function or a plane did not answer for a whole step. The instances of that
                       step keep trying, and the rollout continues when the outage is over.
+                    type: boolean
+                  untried:
+                    description: |-
+                      untried says that no instance has stayed ready with the revision yet. If the rollout is complete all the same, it has skipped
+                      instances, and begins again when one returns.
                     type: boolean
                 required:
                 - revision
