@@ -60,10 +60,10 @@ func (r *Reconciler) withRollout(ctx context.Context, key v1alpha1.InstanceKey, 
 	return do(blueprint, served)
 }
 
-// mayRollOut says whether a blueprint is served as it is stored, and is neither paused nor being deleted.
+// mayRollOut says whether a blueprint is served as it is stored, and is neither paused nor deleted for good.
 func mayRollOut(served *registry.Served, blueprint *v1alpha1.ResourceGraphDefinition) bool {
 	return served.Blueprint() == blueprint.Name && served.Program.Revision == blueprint.Status.Revision &&
-		blueprint.Status.ObservedGeneration == blueprint.Generation && blueprint.DeletionTimestamp == nil && v1alpha1.PausedBy(blueprint) == ""
+		blueprint.Status.ObservedGeneration == blueprint.Generation && !isFinal(blueprint) && v1alpha1.PausedBy(blueprint) == ""
 }
 
 // rollOut stores the next state of the blueprint's rollout with the rest of its status. Then the controller moves the instances that
