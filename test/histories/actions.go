@@ -16,7 +16,9 @@ type action struct {
 	// id has all that do depends on besides the state.
 	id             string
 	request        judge.Request
+	who            judge.Who
 	file           judge.File
+	edition        judge.Edition
 	do             func(*world) error
 	backsUp        bool
 	changesProfile bool
@@ -28,8 +30,10 @@ type action struct {
 // restart only lets krop finish its work.
 var restart = action{id: "restart", do: func(*world) error { return nil }}
 
-func applying(file judge.File) *action {
-	return &action{id: fmt.Sprint("apply", file), request: judge.Write, file: file, do: func(w *world) error { return w.apply(file) }}
+func applying(file judge.File) *action { return applyingAs(judge.Production, file) }
+
+func applyingAs(who judge.Who, file judge.File) *action {
+	return &action{id: fmt.Sprint("apply", who, file), request: judge.Write, who: who, file: file, do: func(w *world) error { return w.apply(who, file) }}
 }
 
 // editFile patches the stored instance.
@@ -82,7 +86,7 @@ func confirmRestore(p *position) *action {
 }
 
 func publishing(request judge.Request, edition judge.Edition) *action {
-	return &action{id: fmt.Sprint("publish", request, edition), request: request, do: func(w *world) error {
+	return &action{id: fmt.Sprint("publish", request, edition), request: request, edition: edition, do: func(w *world) error {
 		return w.edit(edition, request == judge.EditWithConsent)
 	}}
 }
@@ -210,6 +214,6 @@ func loseStorage(p *position) *action {
 	return &action{id: "lose", request: judge.ApplyToEmptyStorage, do: func(w *world) error {
 		w.memory.load(w.memory.objects.withStorageOf(nil))
 		w.start(w.memory.objects, w.firstOffer(p.view.Edition, epoch.Add(time.Hour)))
-		return w.apply(p.view.File)
+		return w.apply(judge.Production, p.view.File)
 	}}
 }

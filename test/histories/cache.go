@@ -38,7 +38,7 @@ var watches = []watched{
 	{onHost, "v1", claims},
 	{onHost, operatorAPI, applications},
 	{onHost, operatorAPI, clusters},
-	{onHost, operatorAPI, "databases"},
+	{onHost, operatorAPI, databases},
 	{atConsumer, "example.org/v1", vaults},
 }
 

@@ -2,11 +2,13 @@ package histories
 
 import (
 	"context"
+	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
+	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -20,10 +22,24 @@ type client struct {
 	storage rest.StandardStorage
 }
 
-func (w *world) client(resource string) client {
-	ctx := request.WithNamespace(etcd.WithCluster(w.ctx, consumer), metav1.NamespaceDefault)
+func (w *world) client(resource string) client { return w.clientIn(homes[judge.Production], resource) }
+
+func (w *world) clientIn(in home, resource string) client {
+	ctx := request.WithNamespace(etcd.WithCluster(w.ctx, in.cluster), in.namespace)
 	ctx = request.WithRequestInfo(ctx, &request.RequestInfo{APIGroup: "example.org", APIVersion: "v1", Resource: resource})
 	return client{ctx, w.catalog.Storage(exportOf(resource)).Storage[resource].(rest.StandardStorage)}
+}
+
+// warnings has those of a user's request, one in each line.
+type warnings struct {
+	mutex sync.Mutex
+	lines string
+}
+
+func (w *warnings) AddWarning(_, text string) {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	w.lines += text + "\n"
 }
 
 func dryRunOption(dryRun bool) []string {
@@ -49,15 +65,27 @@ func (c client) delete(name string) error {
 	return err
 }
 
-// apply creates or updates the instance.
-func (w *world) apply(file judge.File) error {
-	object, send := w.memory.get(instanceKey), w.client(stores).update
+// apply creates or updates an instance.
+func (w *world) apply(who judge.Who, file judge.File) error {
+	user := w.clientIn(homes[who], stores)
+	user.ctx = warning.WithWarningRecorder(user.ctx, w.warnings)
+	object, send := w.memory.get(keyOf(who)), user.update
 	if object == nil {
-		object, send = &unstructured.Unstructured{Object: map[string]any{"apiVersion": "example.org/v1", "kind": "Store"}}, w.client(stores).create
-		object.SetNamespace(metav1.NamespaceDefault)
+		object, send = &unstructured.Unstructured{Object: map[string]any{"apiVersion": "example.org/v1", "kind": "Store"}}, user.create
+		object.SetNamespace(homes[who].namespace)
 		object.SetName(instanceKey.name)
 	}
 	object.Object["spec"] = map[string]any{"dropped": file.Dropped, "version": file.Version, "size": file.Size}
+	if w.shape.isOutside {
+		set(object.Object, who.String(), "spec", "writer")
+		set(object.Object, "first", "spec", "name")
+	}
+	if file.Switched {
+		set(object.Object, "second", "spec", "name")
+	}
+	if file.Tuned {
+		set(object.Object, tuning, "spec", "tuning")
+	}
 	annotateIf(file.Paused, object, v1alpha1.AnnotationPaused, "true")
 	annotateIf(file.Protected, object, v1alpha1.AnnotationProtected, "true")
 	annotateIf(file.Policy != "", object, v1alpha1.AnnotationDataPolicy, file.Policy)
@@ -78,7 +106,7 @@ func fileOf(instance *unstructured.Unstructured) judge.File {
 	return judge.File{
 		Dropped: spec["dropped"].(bool), Version: spec["version"].(int64), Size: spec["size"].(int64),
 		Paused: annotations[v1alpha1.AnnotationPaused] != "", Protected: annotations[v1alpha1.AnnotationProtected] != "",
-		Policy: annotations[v1alpha1.AnnotationDataPolicy],
+		Policy: annotations[v1alpha1.AnnotationDataPolicy], Switched: spec["name"] == "second", Tuned: spec["tuning"] == tuning,
 	}
 }
 

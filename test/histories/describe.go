@@ -37,6 +37,9 @@ func (p *position) story() string {
 		if err := at.transition.answer; err != nil {
 			fmt.Fprintf(&out, "rejected: %v\n", err)
 		}
+		for line := range strings.Lines(at.transition.warnings) {
+			fmt.Fprint(&out, "warning: ", line)
+		}
 		for i, w := range at.writes {
 			fmt.Fprintf(&out, "%2d %s\n", i+1, w)
 		}
@@ -59,6 +62,10 @@ func (w write) String() string {
 		return line + " gone"
 	case w.key.place == inLedger:
 		return fmt.Sprint(line, " ", text(object, "spec", "child", "name"), " ", text(object, "spec", "cause"), " ", text(object, "spec", "kept"))
+	case w.key.place == inReservations:
+		return fmt.Sprint(w.verb, " reservation ", object.Object["value"])
+	case w.key.place == outside:
+		return line + " of " + writerOf(object)
 	case w.key.place == inStore:
 		return line + describeStatus(object)
 	case object.GetDeletionTimestamp() != nil:
@@ -88,7 +95,7 @@ func describeStatus(instance *unstructured.Unstructured) string {
 	lines := fmt.Sprintf(" counter=%d Ready=%s %s", counter, text(ready, "status"), text(ready, "message"))
 	for _, row := range rowsOf(instance) {
 		lines += "\n       " + text(row, "id")
-		for _, field := range []string{"name", "state", "holdsData", "dataBasis", "deletionPolicy", "cause", "requestedHash"} {
+		for _, field := range []string{"name", "state", "holdsData", "dataBasis", "deletionPolicy", "cause", "requestedHash", "requestedNames"} {
 			if value := text(row, field); value != "" {
 				lines += " " + field + "=" + value
 			}

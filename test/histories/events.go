@@ -24,13 +24,16 @@ const (
 	expanding
 	// delivery only happens during a lag.
 	delivery
+	// naming events only happen to shapes whose data is outside. Of the other events, these shapes only have the common ones.
+	naming
+	common
 )
 
 var events = []event{
 	// The user.
 	{"drop", 0, editSpec(func(f *judge.File) { f.Dropped = true })},
 	{"add", 0, editSpec(func(f *judge.File) { f.Dropped = false })},
-	{"upgrade", delay, editSpec(func(f *judge.File) { f.Version = 1 })},
+	{"upgrade", delay | common, editSpec(func(f *judge.File) { f.Version = 1 })},
 	{"grow", variant, editSpec(func(f *judge.File) { f.Size = 1 })},
 	{"pause", delay, editFile(func(f *judge.File) { f.Paused = true })},
 	{"resume", delay, editFile(func(f *judge.File) { f.Paused = false })},
@@ -38,26 +41,26 @@ var events = []event{
 	{"retain", safeguard, editFile(func(f *judge.File) { f.Policy = "Retain" })},
 	{"orphan", safeguard | variant, editFile(func(f *judge.File) { f.Policy = "Orphan" })},
 	{"unretain", incomparable, editFile(func(f *judge.File) { f.Policy = "" })},
-	{"protect", safeguard, editFile(func(f *judge.File) { f.Protected = true })},
+	{"protect", safeguard | common, editFile(func(f *judge.File) { f.Protected = true })},
 	{"unprotect", safeguard, editFile(func(f *judge.File) { f.Protected = false })},
-	{"delete", 0, deleteInstance},
-	{"apply", 0, applyLatestFile},
+	{"delete", common, deleteInstance},
+	{"apply", common, applyLatestFile},
 	{"confirm", incomparable, confirmRestore},
 
 	// The provider.
-	{"rename", 0, editBlueprint(judge.Edit, func(e *judge.Edition) { e.Renamed = true })},
-	{"rename-allowed", 0, editBlueprint(judge.EditWithConsent, func(e *judge.Edition) { e.Renamed = true })},
+	{"rename", common, editBlueprint(judge.Edit, func(e *judge.Edition) { e.Renamed = true })},
+	{"rename-allowed", common, editBlueprint(judge.EditWithConsent, func(e *judge.Edition) { e.Renamed = true })},
 	{"remove", variant, editBlueprint(judge.Edit, func(e *judge.Edition) { e.Removed = true })},
 	{"remove-allowed", variant, editBlueprint(judge.EditWithConsent, func(e *judge.Edition) { e.Removed = true })},
-	{"enlarge", 0, editBlueprint(judge.Edit, func(e *judge.Edition) { e.Enlarged = true })},
+	{"enlarge", common, editBlueprint(judge.Edit, func(e *judge.Edition) { e.Enlarged = true })},
 	{"republish", 0, applyLatestEdition},
-	{"unlist", 0, setListed(false)},
-	{"list", 0, setListed(true)},
-	{"purge", incomparable, purgeOrphans},
+	{"unlist", common, setListed(false)},
+	{"list", common, setListed(true)},
+	{"purge", incomparable | common, purgeOrphans},
 
 	// The application.
 	{"unready", delay | variant, becomeUnready},
-	{"ready", delay, becomeReady},
+	{"ready", delay | common, becomeReady},
 	{"expand", expanding, expand},
 
 	// The administrator. A history begins with two backups: one from before the instance was created, and one from after.
@@ -69,6 +72,28 @@ var events = []event{
 	// The watches.
 	{"catch-up", delay | delivery, catchUp},
 	{"catch-up-data", delay | delivery, catchUpOnData},
+
+	// The users of three instances that can choose the same outside name.
+	{"switch", naming, switchName(judge.Production)},
+	{"tune", naming, tune},
+	{"staging", naming, order(judge.Staging, judge.File{})},
+	{"shared-staging", naming, orderUnguarded(judge.Staging)},
+	{"switch-staging", naming, switchName(judge.Staging)},
+	{"delete-staging", naming, cancel(judge.Staging)},
+	{"stranger", naming, order(judge.Stranger, judge.File{})},
+	{"stranger-beside", naming, order(judge.Stranger, judge.File{Switched: true})},
+	{"shared-stranger", naming, orderUnguarded(judge.Stranger)},
+	{"switch-stranger", naming, switchName(judge.Stranger)},
+	{"delete-stranger", naming, cancel(judge.Stranger)},
+
+	// Their provider, and krop.
+	{"extend", naming, editBlueprint(judge.Edit, func(e *judge.Edition) { e.Extended = true })},
+	{"enlarge-slowly", naming, slowly(editBlueprint(judge.Edit, func(e *judge.Edition) { e.Enlarged = true }))},
+	{"rename-slowly", naming, slowly(editBlueprint(judge.EditWithConsent, func(e *judge.Edition) { e.Renamed = true }))},
+	{"finish", naming, finishRollout},
+	{"rollback", naming, rollBack},
+	{"free", naming, freeNames},
+	{"sweep", naming, sweepNames},
 }
 
 // eventsAt leaves out the events of other shapes, and those of a lag if there is none.
@@ -81,11 +106,18 @@ func (s shape) eventsAt(p *position) (possible []*event) {
 		excluded |= delivery
 	}
 	for i := range events {
-		if events[i].traits&excluded == 0 {
+		if s.has(&events[i]) && events[i].traits&excluded == 0 {
 			possible = append(possible, &events[i])
 		}
 	}
 	return possible
+}
+
+func (s shape) has(e *event) bool {
+	if s.isOutside {
+		return e.traits&(naming|common) != 0
+	}
+	return e.traits&naming == 0
 }
 
 // eventNamed returns nil if there is none.

@@ -107,6 +107,23 @@ func afterUpdate(live, changed *unstructured.Unstructured, manager string) *unst
 	return next
 }
 
+// dropNulls does what the server's decoder does to the empty fields of a typed client.
+func dropNulls(value any) {
+	switch value := value.(type) {
+	case map[string]any:
+		for name, field := range value {
+			if field == nil {
+				delete(value, name)
+			}
+			dropNulls(field)
+		}
+	case []any:
+		for _, item := range value {
+			dropNulls(item)
+		}
+	}
+}
+
 func set(object map[string]any, value any, path ...string) {
 	must(unstructured.SetNestedField(object, value, path...))
 }

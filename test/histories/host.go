@@ -17,6 +17,10 @@ func (w *world) setFirstStatus(at key, object *unstructured.Unstructured) {
 	case applications:
 		runVersion(object)
 		set(object.Object, cmp.Or(expansionIn(w.memory.entry(hostNamespaceKey)), "0"), "status", "expansion")
+	case databases:
+		if w.shape.isOutside {
+			acceptDatabase(object)
+		}
 	case claims:
 		set(object.Object, "Bound", "status", "phase")
 	case namespaces:
@@ -35,8 +39,9 @@ func runVersion(application *unstructured.Unstructured) {
 	set(application.Object, text(application, "spec", "version"), "status", "version")
 }
 
-// runHost is one round of the host's controllers: the garbage collector, that of namespaces, and the operator of Clusters.
+// runHost is one round of the host's controllers: the garbage collector, that of namespaces, and the operators.
 func (w *world) runHost() {
+	w.runOperator()
 	all := w.memory.objects
 	for _, at := range all.doomed() {
 		w.memory.put(byOthers, at, nil)

@@ -14,9 +14,10 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/blueprint"
+	"go.opendefense.cloud/krop/test/histories/judge"
 )
 
-// willingKcp publishes every blueprint and grants every right. Its one consumer has accepted all claims.
+// willingKcp publishes every blueprint and grants every right. Its consumers have accepted all claims.
 type willingKcp struct {
 	blueprint.Publisher // nil: no blueprint is withdrawn
 }
@@ -40,7 +41,7 @@ func (willingKcp) DeniedTo(context.Context, user.Info, v1alpha1.ExportKey, []pla
 }
 
 func (willingKcp) Holders(context.Context, v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], bool) {
-	return sets.New(consumer), true
+	return sets.New(consumer, homes[judge.Stranger].cluster), true
 }
 
 func (willingKcp) Awaited(v1alpha1.ExportKey, permissionClaims) (waiting, of int, missing permissionClaims) {

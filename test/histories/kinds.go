@@ -19,6 +19,7 @@ const (
 	configMaps   = "configmaps"
 	claims       = "persistentvolumeclaims"
 	clusters     = "clusters"
+	databases    = "databases"
 )
 
 type planeKind struct{ kind, resource string }
@@ -26,14 +27,14 @@ type planeKind struct{ kind, resource string }
 // planeKinds are those that the planes serve. In every shape, a child only reads children of earlier kinds.
 var planeKinds = []planeKind{
 	{"Application", applications}, {"Namespace", namespaces}, {"Secret", secrets}, {"ConfigMap", configMaps},
-	{"PersistentVolumeClaim", claims}, {"Cluster", clusters}, {"Database", "databases"},
+	{"PersistentVolumeClaim", claims}, {"Cluster", clusters}, {"Database", databases},
 }
 
 func levelOf(resource string) int {
 	return slices.IndexFunc(planeKinds, func(k planeKind) bool { return k.resource == resource })
 }
 
-// schemas implements blueprint.Schemas. All kinds have the same small schema, which compiles quickly.
+// schemas implements blueprint.Schemas. The kinds have small schemas, which compile quickly.
 type schemas struct{}
 
 func (schemas) Document(v1alpha1.Target, schema.GroupVersion) string { return "unchanged" }
@@ -46,9 +47,15 @@ func (schemas) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (kro
 	one, many := *spec.StringProperty(), *spec.MapProperty(spec.StringProperty())
 	metadata := objectSchema(map[string]spec.Schema{"name": one, "namespace": one, "labels": many, "annotations": many})
 	resource := planeKinds[i].resource
+	apiVersion, fields := gvk.GroupVersion().String(), many
+	if slices.Contains([]string{managedAPI, postgresAPI, unknownAPI}, apiVersion) {
+		fields = *objectSchema(map[string]spec.Schema{
+			"writer": one, "tuning": one, "name": one, "cluster": many, "databaseReclaimPolicy": one, "forProvider": many, "deletionPolicy": one,
+		})
+	}
 	return kro.Kind{
-		GVR: gvk.GroupVersion().WithResource(resource), Namespaced: resource != namespaces, Hash: "histories/" + resource,
-		Schema: objectSchema(map[string]spec.Schema{"apiVersion": one, "kind": one, "metadata": *metadata, "spec": many, "data": many, "status": many}),
+		GVR: gvk.GroupVersion().WithResource(resource), Namespaced: resource != namespaces, Hash: "histories/" + gvk.String(), Managed: apiVersion == managedAPI,
+		Schema: objectSchema(map[string]spec.Schema{"apiVersion": one, "kind": one, "metadata": *metadata, "spec": fields, "data": many, "status": many}),
 	}, nil
 }
 

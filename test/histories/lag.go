@@ -22,7 +22,10 @@ func (s *state) withStale(stale objects) *state {
 }
 
 // canLag says whether the last move could have begun a lag: it has changes that krop only learns of by a watch.
-func (p *position) canLag() bool {
+func (g *graph) canLag(p *position) bool {
+	if g.world.shape.isOutside { // cache.go has no watches for their kinds
+		return false
+	}
 	isNews := func(w write) bool { return w.verb == byOthers || w.key.resource == vaults }
 	return !p.previous.view.Lagging && slices.ContainsFunc(p.writes, isNews)
 }

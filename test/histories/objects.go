@@ -14,18 +14,20 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// place is a plane, or a part of krop's storage.
+// place is a plane, a part of krop's storage, or where the operator keeps its databases.
 type place string
 
 const (
-	inStore    place = "store"
-	inLedger   place = "ledger"
-	onHost     place = "host"
-	atProvider place = "provider"
-	atConsumer place = "consumer"
+	inStore        place = "store"
+	inLedger       place = "ledger"
+	inReservations place = "reservations"
+	outside        place = "outside"
+	onHost         place = "host"
+	atProvider     place = "provider"
+	atConsumer     place = "consumer"
 )
 
-func (p place) isStorage() bool { return p == inStore || p == inLedger }
+func (p place) isStorage() bool { return p == inStore || p == inLedger || p == inReservations }
 
 type key struct {
 	place                     place
@@ -43,7 +45,7 @@ type entry struct {
 }
 
 func newEntry(at key, object *unstructured.Unstructured, births int) entry {
-	if at.place == inLedger {
+	if at.place == inLedger || at.place == inReservations {
 		births = 0 // records have no identity
 	}
 	if object == nil && births == 0 {

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apiserver/pkg/endpoints/request"
 
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/blueprint"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -25,7 +25,13 @@ type offer struct {
 	storageSince time.Time
 	stored       objects
 	served       []*registry.Served
+	// previous is the offer before the last edit; nil if there was none.
+	previous *offer
+	// finished is only set during a rollout. It is the same offer after that.
+	finished *offer
 }
+
+var blueprintKey = key{place: inStore, resource: "resourcegraphdefinitions", name: stores}
 
 func (o *offer) hasNested() bool { return len(o.served) > 1 }
 
@@ -53,7 +59,7 @@ func (w *world) openBlueprints(backend *etcd.Backend) {
 	w.blueprints = client{request.WithNamespace(etcd.WithCluster(w.ctx, provider), ""), storage}
 }
 
-// serve lets the instance have the offer's newest revision at once.
+// serve lets the instances have the offer's newest revision at once, unless its rollout is slow.
 func (w *world) serve(offered *offer) {
 	w.offer = offered
 	w.compiler.Installation = offered.installation()
@@ -61,7 +67,7 @@ func (w *world) serve(offered *offer) {
 	w.catalog.Remove(exportOf(stores))
 	w.catalog.Remove(exportOf(vaults))
 	for _, served := range offered.served {
-		served.Programs.SetRollout(rollout.Completed(served.Program.Revision))
+		served.Programs.SetRollout(offered.rolloutOf(served.Program.Revision))
 		w.catalog.Set(served)
 	}
 }
@@ -83,13 +89,18 @@ func (w *world) firstOffer(edition judge.Edition, storageSince time.Time) *offer
 }
 
 // edit applies an edition. Compiling takes most of the time, so an edit that needs no consent, or has it, is only sent the first time.
+// The shapes whose data is outside send every edit, since their judge asks whether harmless ones are accepted.
 func (w *world) edit(edition judge.Edition, consents bool) error {
 	id, present := fmt.Sprint(w.offer.id, edition, consents), w.offer.edition
 	takesData := edition.Renamed != present.Renamed || edition.Removed != present.Removed
 	lacksConsent := takesData && !consents
-	if w.offers[id] == nil || lacksConsent {
-		edited := w.published.get(key{place: inStore, resource: "resourcegraphdefinitions", name: stores})
+	if w.offers[id] == nil || lacksConsent || w.shape.isOutside {
+		edited := w.published.get(blueprintKey)
+		kept, hasKept, _ := unstructured.NestedMap(edited.Object, "spec", "schema", "kept")
 		edited.Object["spec"] = w.shape.blueprint(edition).Object["spec"]
+		if hasKept && !edition.Extended { // dropping the field that a rollback has kept would break the API
+			set(edited.Object, kept, "spec", "schema", "kept")
+		}
 		annotateIf(consents, edited, v1alpha1.AnnotationAllowDataLoss, "data")
 		if _, err := w.blueprints.update(edited, false); err != nil {
 			return err
@@ -105,6 +116,9 @@ func (w *world) keepOffer(id string, edition judge.Edition) *offer {
 		return known
 	}
 	kept := &offer{id: id, edition: edition, storageSince: w.offer.storageSince, stored: maps.Clone(w.published.objects)}
+	if len(w.offer.served) > 0 {
+		kept.previous = w.offer
+	}
 	for _, resource := range []string{stores, vaults} {
 		if served, ok := w.catalog.Lookup(exportOf(resource)); ok {
 			kept.served = append(kept.served, served)

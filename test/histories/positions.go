@@ -11,6 +11,7 @@ type position struct {
 	*state
 	backup, oldest *state
 	judge          judge.Judge
+	names          judge.Names
 
 	previous *position // nil at the beginning
 	history  history
@@ -31,7 +32,7 @@ func (g *graph) begin() *position {
 // next returns nil if the move can't be made. A crash leaves the first writes of the event, and nothing in krop's memory.
 func (g *graph) next(p *position, m move) *position {
 	a := m.event.action(p)
-	if a == nil {
+	if a == nil || !g.world.shape.has(m.event) {
 		return nil
 	}
 	t := g.run(p.state, a, m.lags)
@@ -54,14 +55,27 @@ func (g *graph) next(p *position, m move) *position {
 		recovery := g.run(n.state, &restart, false)
 		n.state, n.writes, restless = recovery.after, slices.Concat(n.writes, recovery.writes), recovery.restless
 	}
-	n.judge, n.violations = p.judge.Next(judge.Step{
+	g.judge(n, judge.Step{
 		Request: a.request, File: a.file, Rejected: t.answer != nil, Before: p.view, After: n.view,
-		Sizes: sizesIn(n.writes), Unfinished: m.unfinished,
+		Sizes: sizesIn(n.writes), Unfinished: m.unfinished, Who: a.who, Edition: a.edition, Warnings: t.warnings,
 	})
 	if restless {
 		n.violations = append(n.violations, judge.Restless)
 	}
 	return n
+}
+
+// judge notes the violations of the step that has led to a position.
+func (g *graph) judge(n *position, step judge.Step) {
+	var ofNames []judge.Violation
+	if g.world.shape.isOutside {
+		n.names, ofNames = n.previous.names.Next(step)
+	}
+	if step.Who != judge.Production { // the other rules are about this instance alone
+		step.Request = judge.Nothing
+	}
+	n.judge, n.violations = n.previous.judge.Next(step)
+	n.violations = slices.Compact(slices.Sorted(slices.Values(append(n.violations, ofNames...))))
 }
 
 // follow makes the moves up to the first violation. It returns nil if one of them can't be made.

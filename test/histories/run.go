@@ -43,6 +43,8 @@ type Options struct {
 	Length int
 	// Samples is the number of random histories, and SampleLength the number of their events.
 	Samples, SampleLength int
+	// Outside chooses the shapes whose data has an outside name.
+	Outside bool
 	// NewLoop takes over a controller that does not run.
 	NewLoop func(*gc.InstanceController) Loop
 }
@@ -57,13 +59,17 @@ func Run(t *testing.T, options Options) {
 	}
 	collectLessOften(t)
 	backend := startBackend(t)
-	for i, of := range shapes {
+	chosen := shapes
+	if options.Outside {
+		chosen = outsideShapes
+	}
+	for i, of := range chosen {
 		t.Run(of.name, func(t *testing.T) {
 			t.Parallel()
 			quiet := klog.NewContext(t.Context(), klog.Logger{})
 			g := newGraph(newWorld(quiet, of, backend, options.NewLoop))
 			s := &search{graph: g, root: g.begin(), failures: map[judge.Violation][]history{}}
-			if !s.root.view.Ready || len(s.root.view.Data) == 0 {
+			if !s.root.view.Ready || len(s.root.view.Data)+len(s.root.view.Databases) == 0 {
 				t.Fatalf("the instance does not begin ready and with data: %s", s.root.story())
 			}
 			if *replayFlag != "" {
@@ -123,7 +129,11 @@ var longerHistories = []string{
 }
 
 func (s *search) checkLonger(t *testing.T) {
-	for _, written := range longerHistories {
+	longer := longerHistories
+	if s.world.shape.isOutside {
+		longer = longerOutsideHistories
+	}
+	for _, written := range longer {
 		moves, err := parseHistory(written)
 		if err != nil {
 			t.Fatal(err)

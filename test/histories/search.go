@@ -44,7 +44,7 @@ func (s *search) enumerate(p *position, length int) {
 		if whole == nil {
 			continue
 		}
-		if whole.canLag() {
+		if s.canLag(whole) {
 			s.descend(p, move{event: e, lags: true}, length)
 		}
 		for _, point := range whole.transition.crashPoints() {
@@ -87,7 +87,7 @@ func (s *search) sample(random *rand.Rand, length int, lags bool) {
 		if n == nil {
 			continue
 		}
-		if lags && n.canLag() {
+		if lags && s.canLag(n) {
 			p = s.next(p, move{event: m.event, lags: true})
 			continue
 		}

@@ -21,6 +21,8 @@ type shape struct {
 	expands bool
 	// risksStaleReads says that a stale child could cost the data. With other shapes, histories that have a lag are one event shorter.
 	risksStaleReads bool
+	// isOutside says that an operator keeps the data under an outside name.
+	isOutside bool
 }
 
 var roles = map[string]judge.Role{
@@ -63,7 +65,7 @@ spec:
     group: example.org
     apiVersion: v1
     kind: KIND
-    spec: {dropped: boolean, version: integer, size: integer, name: string}
+    spec: {dropped: boolean, version: integer, size: integer, name: string, writer: string, ADDED}
   dataPolicy: {allowed: [Retain, Orphan]}
   resources:`
 
@@ -147,8 +149,12 @@ func blueprintOf(resource, kind, resources string, edition judge.Edition) *unstr
 	if edition.Enlarged {
 		extra = "3"
 	}
+	added, tuned := "", "none"
+	if edition.Extended {
+		added, tuned = "tuning: string", `${schema.spec.?tuning.orValue("none")}`
+	}
 	source := strings.NewReplacer(
-		"KIND", kind, "NAME", name, "EXTRA", extra, "SIZE", "schema.spec.size + "+extra,
+		"KIND", kind, "NAME", name, "EXTRA", extra, "SIZE", "schema.spec.size + "+extra, "ADDED", added, "TUNING", tuned,
 		"WANTED", `!schema.spec.dropped && profile.data.listed == "true"`,
 	).Replace(header + resources)
 	object := &unstructured.Unstructured{}

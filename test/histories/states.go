@@ -28,6 +28,7 @@ type state struct {
 type transition struct {
 	// answer is that of the request, and retried the error of the last round.
 	answer, retried error
+	warnings        string
 	began           objects
 	writes          []write
 	after           *state
@@ -69,7 +70,11 @@ func (g *graph) stateAfter(began objects, writes []write, offered *offer) *state
 	}
 	fingerprint := fingerprintOfState(all, offered)
 	if g.states[fingerprint] == nil {
-		g.states[fingerprint] = &state{objects: all, offer: offered, fingerprint: fingerprint, view: viewOf(all, offered.edition)}
+		view := viewOf(all, offered.edition)
+		if g.world.shape.isOutside {
+			view.Outside = outsideOf(all, offered)
+		}
+		g.states[fingerprint] = &state{objects: all, offer: offered, fingerprint: fingerprint, view: view}
 	}
 	return g.states[fingerprint]
 }
@@ -98,6 +103,7 @@ func (g *graph) run(from *state, a *action, beginsLag bool) *transition {
 	}
 	w.start(from.objects, from.offer)
 	t := &transition{answer: a.do(w)}
+	t.warnings = w.warnings.lines
 	var stale objects
 	if id.lags {
 		t.restless, t.retried = w.settleLagging()

@@ -2,24 +2,28 @@ package histories
 
 import (
 	"context"
-	"path"
 	"reflect"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apiserver/pkg/endpoints/request"
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/storage"
 
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
 // epoch is when every history begins.
 var epoch = time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-// store stands in for etcd, for one kind in one workspace and namespace. No two calls may write the same object at once.
+// store stands in for etcd, for one kind. No two calls may write the same object at once.
 type store struct {
 	storage.Interface // nil: nothing watches
 	memory            *memory
@@ -41,16 +45,18 @@ func openStore(of *kind.Kind, options kind.StoreOptions, in *memory) (*kind.Stor
 }
 
 // identify replaces the random UID and the time of a new object. A later object of the same name is younger.
-func (s store) identify(_ context.Context, object runtime.Object, _ *metav1.CreateOptions) (genericregistry.FinishFunc, error) {
+func (s store) identify(ctx context.Context, object runtime.Object, _ *metav1.CreateOptions) (genericregistry.FinishFunc, error) {
 	born := registry.AsObject(object)
-	at := s.key(born.GetName())
+	cluster, _ := etcd.ClusterFrom(ctx)
+	at := home{cluster, born.GetNamespace()}.key(s.resource, born.GetName())
 	born.SetUID(s.memory.nextUID(at))
 	born.SetCreationTimestamp(metav1.NewTime(epoch.Add(time.Duration(s.memory.entry(at).births) * time.Minute)))
 	return func(context.Context, bool) {}, nil
 }
 
 func (s store) key(name string) key {
-	return key{place: inStore, resource: s.resource, name: path.Base(name)}
+	parsed, _ := etcd.ParseKey(strings.TrimPrefix(name, "/"))
+	return home{parsed.Cluster, parsed.Namespace}.key(s.resource, parsed.Name)
 }
 
 func (store) Versioner() storage.Versioner { return storage.APIObjectVersioner{} }
@@ -64,10 +70,15 @@ func (s store) Get(_ context.Context, name string, _ storage.GetOptions, out run
 	return nil
 }
 
-func (s store) GetList(_ context.Context, _ string, _ storage.ListOptions, out runtime.Object) error {
+func (s store) GetList(ctx context.Context, _ string, _ storage.ListOptions, out runtime.Object) error {
 	list := out.(*unstructured.UnstructuredList)
+	cluster, _ := etcd.ClusterFrom(ctx)
 	for _, at := range s.memory.keys(inStore, s.resource) {
-		list.Items = append(list.Items, *s.memory.get(at))
+		object := s.memory.get(at)
+		isInCluster := cluster == etcd.Wildcard || cluster == logicalcluster.From(object)
+		if isInCluster && slices.Contains([]string{"", object.GetNamespace()}, request.NamespaceValue(ctx)) {
+			list.Items = append(list.Items, *object)
+		}
 	}
 	return nil
 }

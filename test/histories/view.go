@@ -13,7 +13,7 @@ import (
 )
 
 // wayOut matches the messages that tell a user what to do.
-var wayOut = regexp.MustCompile(`the annotation |ask the provider to `)
+var wayOut = regexp.MustCompile(`the annotation |ask the provider (to|for) |choose another name`)
 
 // viewOf reads what the judge may know: the files, the planted data, the status and the Orphans.
 func viewOf(all objects, edition judge.Edition) judge.View {

@@ -62,6 +62,7 @@ type world struct {
 	composer, previews struct{ *compose.Composer }
 	ledger             *orphan.Ledger
 	loop               Loop
+	warnings           *warnings
 }
 
 // newWorld has the shape's blueprint, and no instance. The backend only keeps the schemas of revisions.
@@ -89,13 +90,15 @@ func (w *world) furnishPlanes() {
 		at := key{place: in, resource: namespaces, name: metav1.NamespaceDefault}
 		w.memory.put(byOthers, at, w.newObject(at, "Namespace"))
 	}
+	staging := key{place: atConsumer, resource: namespaces, name: homes[judge.Staging].namespace}
+	w.memory.put(byOthers, staging, w.newObject(staging, "Namespace"))
 	w.memory.put(byOthers, profileKey, w.newObject(profileKey, "ConfigMap"))
 	w.change(atProvider, configMaps, listing("true"))
 }
 
 // start assembles a krop as internal/server does, which remembers nothing but what is stored or cached. Orphans have no grace period.
 func (w *world) start(all objects, offered *offer) {
-	w.began = all
+	w.began, w.warnings = all, &warnings{}
 	w.memory.load(all)
 	w.serve(offered)
 	w.loadLedger()
@@ -108,6 +111,10 @@ func (w *world) start(all objects, offered *offer) {
 	composer.Cache = w.cache.Cache
 	composer.Nested, composer.Neighbours = &w.catalog, controller.Neighbours()
 	composer.Functions, previews.Functions = function{&w.memory}, function{&w.memory}
+	if w.shape.isOutside {
+		names := reservations{&w.memory, w.memory.version}
+		composer.Reservations, previews.Reservations = names, names
+	}
 	w.composer.Composer, w.previews.Composer = composer, previews
 	w.builder.Orphans, w.builder.Reads, w.builder.Composed = w.ledger.Unlisted, controller.WillCompose, controller.Composed
 	w.loop = w.newLoop(controller)

@@ -13,10 +13,12 @@ type File struct {
 	Paused, Protected bool
 	// Policy is Retain, Orphan or empty.
 	Policy string
+	// Switched chooses the second of two outside names. Tuned sets the field that an extended edition has.
+	Switched, Tuned bool
 }
 
 // Edition is what the provider writes of the blueprint.
-type Edition struct{ Renamed, Removed, Enlarged bool }
+type Edition struct{ Renamed, Removed, Enlarged, Extended bool }
 
 // Role is how a blueprint treats some data.
 type Role struct {
@@ -61,6 +63,8 @@ type View struct {
 	NamesWayOut bool
 	// Data has all that exists, by UID.
 	Data map[string]Data
+
+	Outside
 }
 
 // IsLiving says whether the instance exists and is not being deleted.
@@ -99,14 +103,20 @@ const (
 	DeleteOrphans
 	Restore
 	ApplyToEmptyStorage
+	WriteUnguarded // a release that reserves no names creates an instance
+	FreeNames      // the provider frees the outside names that no instance has
 )
 
 // Step is an event, and what came of it.
 type Step struct {
 	Request  Request
 	Rejected bool
-	// File is that of a Write.
+	// Who is the instance of a user's request, and Warnings are those of its answer.
+	Who      Who
+	Warnings string
+	// File is that of a Write, and Edition that of an edit.
 	File          File
+	Edition       Edition
 	Before, After View
 	// Sizes are all that were written in between, by the UID of the data.
 	Sizes map[string][]int
