@@ -6,6 +6,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -45,6 +46,20 @@ func TestAfterWaitsWhileTheStatusBehindAReadyWhenIsOutdated(t *testing.T) {
 			r.hasPods(1, 1)
 			expect("web:2")
 		})
+	}
+}
+
+func TestAnEditIsCheckedInTheChildThatWillWaitForAnOutdatedStatus(t *testing.T) {
+	const withRelease = lenientWorkload + `
+  - {id: release, after: [web], template: {apiVersion: v1, kind: ConfigMap, metadata: {name: release, namespace: CONSUMER, labels: {of: "web-${schema.spec.name}"}}}}`
+	r := newRevised(t)
+	r.program = r.compile(strings.Replace(withRelease, "{containers:", `{nodeSelector: {any: "${string(size(schema.spec.name))}"}, containers:`, 1))
+	r.program.Revision = 2
+	r.pass()
+	r.hasPods(1, 1)
+	r.pass()
+	if err := r.update(map[string]any{"name": "no label"}); !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), `"release"`) {
+		t.Errorf("got %v, want the release's label rejected", err)
 	}
 }
 

@@ -55,7 +55,7 @@ type calls struct {
 func (p *planner) planInput() engine.PlanInput {
 	input := engine.PlanInput{
 		Observed: p.inventory.observed, Read: p.reader.references, Replies: p.calls.replies, Status: p.calls.status, AcceptEmpty: p.calls.acceptsEmpty,
-		Host: p.scope.request.host, Before: p.scope.request.Before,
+		Host: p.scope.request.host, Before: p.scope.request.Before, DryRun: p.scope.mode.checksOnly,
 	}
 	if p.scope.request.Program.Pipeline == nil {
 		return input

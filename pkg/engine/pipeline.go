@@ -32,6 +32,9 @@ type PlanInput struct {
 	Status map[string]any
 	// Abandoned says whether nobody waits for the plan any more. Costly expressions then fail as if no CPU were free. May be nil.
 	Abandoned func() bool
+	// DryRun says that the children are only checked. A child is then rendered although it would wait for an outdated status, since
+	// every edit makes a status outdated.
+	DryRun bool
 	// AcceptEmpty says that somebody has asked for an answer without objects. Otherwise, such an answer is an error while the
 	// instance has produced children.
 	AcceptEmpty bool

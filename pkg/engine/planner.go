@@ -50,6 +50,9 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 	if evaluation, ok := plan.evaluation.(optional.Abandonable); ok {
 		evaluation.StopIf(input.Abandoned)
 	}
+	if evaluation, ok := plan.evaluation.(optional.Checking); ok && input.DryRun {
+		evaluation.OnlyCheck()
+	}
 	p.chooseHost(plan, instance, consumer, input)
 	planner := &planner{
 		host:       plan.Host,

@@ -22,6 +22,7 @@ const latestRelease = "c4e83e9c"
 
 // newExports are the names that pkg/ has gained since then, by the reason why they can't be internal.
 var newExports = map[string][]string{
+	"pkg/compose tells the planner that it only dry-runs":                    {"engine.PlanInput.DryRun"},
 	"the report is the JSON of krop check":                                   {"check.Report.MissingGrants", "check.Report.SliceWarnings"},
 	"only pkg/kcp knows the kinds of slices, and krop check reports on them": {"kcp.Client.SliceWarnings"},
 	"krop serve and krop bootstrap pass a flag to pkg/kcp":                   {"apiserver.Options.EndpointSlices", "kcp.Config.EndpointSlices", "kcp.BootstrapConfig.EndpointSlices"},

@@ -28,6 +28,8 @@ type evaluation struct {
 	finalName    func(*engine.Node, types.NamespacedName) (types.NamespacedName, error)
 	// knownUniqueName is empty until it is needed.
 	knownUniqueName string
+	// onlyChecks is engine.PlanInput.DryRun.
+	onlyChecks bool
 }
 
 // state holds the results for one node. They are computed once, so that a graph with many paths between two nodes takes no

@@ -7,10 +7,13 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
+// OnlyCheck implements optional.Checking.
+func (ev *evaluation) OnlyCheck() { ev.onlyChecks = true }
+
 // awaitCurrentStatus returns nil unless the readyWhen of an available node holds only for the status of an earlier spec.
 func (ev *evaluation) awaitCurrentStatus(id v1alpha1.NodeID) error {
 	n := ev.graph.nodes[id]
-	if len(n.ready) == 0 {
+	if len(n.ready) == 0 || ev.onlyChecks {
 		return nil
 	}
 	traits := ev.graph.Traits(id)

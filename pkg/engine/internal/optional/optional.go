@@ -21,6 +21,9 @@ type Naming interface {
 // Abandonable can end early.
 type Abandonable interface{ StopIf(abandoned func() bool) }
 
+// Checking can render children that have to wait for an outdated status.
+type Checking interface{ OnlyCheck() }
+
 // SelfNaming has templates that can read the final names of their own objects. Node is engine.Node.
 type SelfNaming[Node any] interface {
 	NameWith(final func(node *Node, written types.NamespacedName) (types.NamespacedName, error))
