@@ -72,6 +72,8 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		}
 		// A row with the UID of an earlier child would disown the adopted one, so it is stored without.
 		w.ownership.forgetReplacedUIDs(next)
+		// A consent covers one change of an outside name, also if krop crashes after it.
+		ap.limitConsents(next)
 		// Store what a crash must not lose: the counter that the children will note, and their names.
 		if stored, err = ap.recordRevisionChange(ctx, next, stored, statuses); err != nil {
 			return nil, err

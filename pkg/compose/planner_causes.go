@@ -30,7 +30,9 @@ func (p *planner) attributeToRevision(plan *engine.Plan) {
 			revision.HashAfter = plannedHash(plan, row)
 		}
 		fate.AfterRevision(&p.inventory.rows[i], revision)
-		if node := program.NodeOf(row.ID, row.Key().GroupResource); revision.Allowed && node != nil && len(nameguard.DataNames(program, node)) > 0 {
+		// The first write uses the consent up: see limitConsents.
+		isUnused := revision.Allowed && p.inventory.child(row.Key()).attempts == 0
+		if node := program.NodeOf(row.ID, row.Key().GroupResource); isUnused && node != nil && len(nameguard.DataNames(program, node)) > 0 {
 			fate.RequestNames(&p.inventory.rows[i], fate.AnyNames)
 		}
 	}

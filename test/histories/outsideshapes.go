@@ -63,5 +63,5 @@ var longerOutsideHistories = []string{
 	"staging", "rename", "rename-allowed,stranger,rollback", "switch,stranger", "delete,stranger", "enlarge-slowly,upgrade,rollback",
 	"protect,switch", "unlist", "shared-staging,delete-staging,purge", "delete,sweep,stranger", "extend,tune,rollback,enlarge",
 	"protect,upgrade,switch", "switch,staging,switch", "switch,free,stranger", "rename-slowly,upgrade,rollback",
-	"unlist,rename", "unlist,enlarge,rollback", "upgrade,enlarge@1+,rollback",
+	"unlist,rename", "rename-slowly,stranger,unlist,rollback", "unlist,enlarge,rollback", "upgrade,enlarge@1+,rollback",
 }

@@ -196,7 +196,7 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	if ctx.Err() != nil {
 		return out
 	}
-	result, err := p.plan(ctx, of.instance)
+	result, err := p.planWith(ctx, p.edited, of.instance)
 	if ctx.Err() != nil {
 		return out
 	}
@@ -204,7 +204,7 @@ func (p *preview) effect(ctx context.Context, of candidate) effect {
 	if result != nil {
 		of = of.withSigns(result.Seen)
 		out.candidate = of
-		out.renamed = p.renaming(result, of.data)
+		out.renamed = p.renaming(ctx, result, of)
 		out.lost = sets.List(sets.KeySet(out.renamed).Insert(p.losing(result.Plan, of.origin, of.data)...))
 		out.exact, out.host = exactChildren(result.Plan), result.Plan.Host
 		if failure := result.Plan.PipelineError; failure != nil {
@@ -247,8 +247,8 @@ func exactChildren(plan *engine.Plan) []v1alpha1.ObjectKey {
 	return keys
 }
 
-// plan plans a stored instance with the edited blueprint. A panic must not end the process, as it would in a goroutine of its own.
-func (p *preview) plan(ctx context.Context, stored *unstructured.Unstructured) (result *compose.Result, err error) {
+// planWith dry-runs a stored instance. A panic must not end the process, as it would in a goroutine of its own.
+func (p *preview) planWith(ctx context.Context, program *engine.Program, stored *unstructured.Unstructured) (result *compose.Result, err error) {
 	defer func() {
 		if value := recover(); value != nil {
 			klog.FromContext(ctx).Error(fmt.Errorf("%v\n%s", value, debug.Stack()), "Preview failed", "instance", klog.KObj(stored), "uid", stored.GetUID())
@@ -260,7 +260,7 @@ func (p *preview) plan(ctx context.Context, stored *unstructured.Unstructured) (
 		return nil, err
 	}
 	return p.composer.Preflight(ctx, compose.Request{
-		Program: p.edited, Consumer: logicalcluster.From(instance), Instance: instance,
+		Program: program, Consumer: logicalcluster.From(instance), Instance: instance,
 		Stored: true, DryRun: true, Changes: true, Redact: p.redact,
 	})
 }

@@ -2,6 +2,7 @@ package blueprint
 
 import (
 	"context"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -59,15 +60,33 @@ func (p *preview) programOf(ctx context.Context, instance *unstructured.Unstruct
 	return choice.Program
 }
 
-// renaming returns, by resource, a change of the outside names of those rows.
-func (p *preview) renaming(result *compose.Result, rows []v1alpha1.ComposedResource) map[string]*nameguard.Rename {
+// renaming returns, by resource, a change of an outside name that the edit causes.
+func (p *preview) renaming(ctx context.Context, result *compose.Result, of candidate) map[string]*nameguard.Rename {
 	renamed := map[string]*nameguard.Rename{}
-	for _, row := range rows {
-		rename := nameguard.RenameIn(p.edited, result.Plan, row.Key(), result.Seen[row.Key()])
-		// The other two were on their way before the edit.
-		if rename != nil && row.Reason != v1alpha1.ReasonDataNameChanged && !fate.AllowsNames(row, rename.Hash) {
-			renamed[row.ID] = rename
+	unedited := sync.OnceValue(func() *compose.Result { return p.planUnedited(ctx, of) })
+	for _, row := range of.data {
+		live := result.Seen[row.Key()]
+		rename := nameguard.RenameIn(p.edited, result.Plan, row.Key(), live)
+		if rename == nil || fate.AllowsNames(row, rename.Hash) {
+			continue
 		}
+		// An instance that refuses the same change already must not block a harmless edit.
+		if row.Reason == v1alpha1.ReasonDataNameChanged && unedited() != nil {
+			before := nameguard.RenameIn(of.origin.program, unedited().Plan, row.Key(), live)
+			if before != nil && before.Hash == rename.Hash {
+				continue
+			}
+		}
+		renamed[row.ID] = rename
 	}
 	return renamed
+}
+
+// planUnedited plans an instance with its own revision. It returns nil if there is no plan.
+func (p *preview) planUnedited(ctx context.Context, of candidate) *compose.Result {
+	if p.served.TeardownOnly {
+		return nil
+	}
+	result, _ := p.planWith(ctx, of.origin.program, of.instance) // a rejection has a plan too
+	return result
 }
