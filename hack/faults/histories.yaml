@@ -29,3 +29,11 @@
   with: "if (plan.Wants(row.Key()) && plan.DemandFor(InEdit(edited, row)) == fate.Wanted) || plan.AwaitsPipeline(id, row) {"
   package: pkg/gc
   test: TestChosenHistoriesOfOutsideNames
+
+- name: histories-consent-is-reused
+  breaks: "test/README.md, rule 1: a provider's consent covers one change of an outside name, also across a crash"
+  file: pkg/compose/applier_renames.go
+  replace: "fate.RequestNames(row, rename.Hash)"
+  with: "_ = rename"
+  package: pkg/gc
+  test: TestChosenHistoriesOfOutsideNames

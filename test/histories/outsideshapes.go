@@ -64,4 +64,5 @@ var longerOutsideHistories = []string{
 	"protect,switch", "unlist", "shared-staging,delete-staging,purge", "delete,sweep,stranger", "extend,tune,rollback,enlarge",
 	"protect,upgrade,switch", "switch,staging,switch", "switch,free,stranger", "rename-slowly,upgrade,rollback",
 	"unlist,rename", "rename-slowly,stranger,unlist,rollback", "unlist,enlarge,rollback", "upgrade,enlarge@1+,rollback",
+	"shared-stranger,delete,apply", "shared-staging,delete-staging,staging", "rename-allowed@5+,unlist",
 }

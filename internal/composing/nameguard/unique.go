@@ -66,6 +66,10 @@ func (g childGuard) checkUnique(ctx context.Context, reserved knownkinds.Reserve
 		tooMany := field.ErrorList{field.TooMany(field.NewPath(planned.path), len(planned.names), most)}
 		return &nameError{field: planned.path, name: planned.names[most].Name, cause: apierrors.NewInvalid(g.node.GVK.GroupKind(), g.child.Key.Name, tooMany)}
 	}
+	// A child that only stays for another instance's data has lost the name. To take it back is to ask for that name again.
+	if g.live != nil && reservation.IsGivenUp(g.live) {
+		present.names = nil
+	}
 	checked, shared := map[string]bool{}, map[string]bool{}
 	for _, name := range present.names {
 		check := g.reserveExternal(ctx, present, name, &name)

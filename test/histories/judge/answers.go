@@ -34,15 +34,21 @@ func (s Step) isForbidden() bool {
 	}
 }
 
-// asksForUsedName is only sure of the name if nothing waits for an application or a rollout.
+// asksForUsedName is only sure of the name if nothing waits for an application, and the instance can't be on an earlier edition.
 func (s Step) asksForUsedName() bool {
-	isChoice := s.switchesName() || !s.Before.Instances[s.Who].Exists
-	if s.Request != Write || !isChoice || s.Before.HasApplication || s.Before.RollingOut {
+	own := s.Before.Instances[s.Who]
+	isChoice := s.switchesName() || !own.Exists
+	mayBeBehind := s.Before.RollingOut || s.renamedSince(own)
+	if s.Request != Write || !isChoice || s.Before.HasApplication || mayBeBehind {
 		return false
 	}
 	return slices.ContainsFunc(s.Before.Instances[:], func(i Instance) bool {
 		return i.hasData() && i.Uses.fitsFile(s.File) && i.Uses.fitsEdition(s.Before.Edition) && i.Uses.fitsProfile(s.Before)
 	})
+}
+
+func (s Step) renamedSince(i Instance) bool {
+	return i.hasData() && !i.Uses.fitsEdition(s.Before.Edition)
 }
 
 func (s Step) renames(i Instance) bool { return i.hasData() && !i.Uses.fitsEdition(s.Edition) }
@@ -80,6 +86,11 @@ func (n Names) isAvailable(step Step) bool {
 		wantsIt := other.Exists && other.File.Switched == step.File.Switched
 		hasIt := other.Uses != "" && other.Uses.fitsFile(step.File)
 		if Who(who) != step.Who && (wantsIt || hasIt) {
+			return false
+		}
+	}
+	for _, begun := range n.unwritten {
+		if begun.switched == step.File.Switched && !step.Who.hasConsumerOf(begun.who) {
 			return false
 		}
 	}

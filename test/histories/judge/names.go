@@ -29,6 +29,14 @@ type Names struct {
 	freed []Name
 	// mixed is the ID of a database that two consumers have shared. No rule says which of them may come back to it.
 	mixed string
+	// unwritten are the names that a crash has kept from their child. krop can't tell afterwards whether they got data.
+	unwritten []choice
+}
+
+// choice is the one of two names that an instance's file has.
+type choice struct {
+	who      Who
+	switched bool
 }
 
 // nameRequest is what allows the next change of an instance's outside name.
@@ -54,6 +62,9 @@ func (n Names) Next(step Step) (Names, []Violation) {
 		found = append(found, checkStatus(step, who))
 		if after.Uses != "" && after.Uses != before.Uses {
 			found = append(found, n.checkNewName(step, who), n.asked[who].checkSwap(before, after))
+		}
+		if step.Unfinished && after.Exists && (after.Uses == "" || !after.Uses.fitsFile(after.File)) {
+			n.unwritten = append(slices.Clip(n.unwritten), choice{who, after.File.Switched})
 		}
 		n.asked[who].interrupted = step.Unfinished && (n.asked[who].interrupted || n.asked[who].byProvider)
 		if !after.Exists || after.Uses != before.Uses {
