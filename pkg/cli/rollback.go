@@ -160,6 +160,9 @@ func rollBack(command *cobra.Command, kubectl *genericclioptions.ConfigFlags, ar
 	if err != nil {
 		return err
 	}
+	if err := checkTakesEdits(blueprint); err != nil {
+		return err
+	}
 	revisions, err := revisionsOf(ctx, kubectl, blueprint.Name)
 	if err != nil {
 		return err
@@ -194,6 +197,9 @@ func rollBack(command *cobra.Command, kubectl *genericclioptions.ConfigFlags, ar
 	}
 	if spec.Schema.Kept != nil {
 		fmt.Fprintln(command.ErrOrStderr(), "The API keeps the fields that were added since. The children lose what these fields have set, until you publish them again.")
+	}
+	if isPaused(blueprint) {
+		fmt.Fprintf(command.ErrOrStderr(), "The rollout is paused, so no instance gets this until you run: krop rollout resume rgd/%s\n", blueprint.Name)
 	}
 	_, err = fmt.Fprintf(out, "rgd/%s rolled back to the content of revision %d\n", blueprint.Name, target.Spec.Revision)
 	return err

@@ -25,6 +25,7 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 
 	"go.opendefense.cloud/krop/internal/api/ownkind"
+	"go.opendefense.cloud/krop/internal/api/withdrawal"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -159,6 +160,9 @@ func (s rolloutStatus[T]) follow(ctx context.Context, out io.Writer, kubectl *ge
 // printRollout prints how a rollout is, unless that was said before. It returns what it has said; nothing if the rollout is complete.
 func printRollout(out io.Writer, blueprint *v1alpha1.ResourceGraphDefinition, before string) (said string, err error) {
 	state := blueprint.Status.Rollout
+	if err := checkTakesEdits(blueprint); err != nil {
+		return "", err
+	}
 	switch {
 	case state == nil || blueprint.Status.ObservedGeneration != blueprint.Generation:
 		said = "Waiting until the blueprint is published"
@@ -185,6 +189,14 @@ func printRollout(out io.Writer, blueprint *v1alpha1.ResourceGraphDefinition, be
 		_, err = fmt.Fprintln(out, said)
 	}
 	return said, err
+}
+
+// checkTakesEdits fails for a blueprint that will never roll anything out again.
+func checkTakesEdits(blueprint *v1alpha1.ResourceGraphDefinition) error {
+	if withdrawal.IsFinal(blueprint, blueprint.Status.Conditions) {
+		return fmt.Errorf("rgd/%s is being deleted for good, and rolls out nothing any more", blueprint.Name)
+	}
+	return nil
 }
 
 // describeSkipped says why instances lack the revision of a complete rollout. It is empty if all have it.
@@ -266,6 +278,9 @@ func changing(kubectl *genericclioptions.ConfigFlags, change rolloutChange, done
 }
 
 func (c rolloutChange) apply(ctx context.Context, kubectl *genericclioptions.ConfigFlags, blueprint *v1alpha1.ResourceGraphDefinition) error {
+	if err := checkTakesEdits(blueprint); err != nil {
+		return err
+	}
 	settings, err := c(blueprint)
 	if err != nil {
 		return err

@@ -28,6 +28,22 @@ func TestARolloutIsNotCompleteBeforeTheBlueprintIsPublished(t *testing.T) {
 	}
 }
 
+func TestNothingWaitsForTheRolloutOfABlueprintWhoseDeletionIsFinal(t *testing.T) {
+	blueprint := &v1alpha1.ResourceGraphDefinition{}
+	blueprint.DeletionTimestamp, blueprint.Finalizers = new(metav1.Now()), []string{v1alpha1.Finalizer}
+	var out strings.Builder
+	if _, err := printRollout(&out, blueprint, ""); err != nil {
+		t.Errorf("while the deletion waits: %v", err)
+	}
+	blueprint.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionDeletionFinal, Status: metav1.ConditionTrue}}
+	if _, err := printRollout(&out, blueprint, ""); err == nil {
+		t.Error("the status waits")
+	}
+	if err := rolloutChange(restartRollout).apply(t.Context(), nil, blueprint); err == nil {
+		t.Error("a restart succeeds")
+	}
+}
+
 func TestABlueprintWhoseUsersChooseTheRevisionIsNotRolledOut(t *testing.T) {
 	blueprint := &v1alpha1.ResourceGraphDefinition{}
 	blueprint.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionPublished, Status: metav1.ConditionTrue}}
