@@ -1,8 +1,13 @@
 package compose
 
 import (
+	"fmt"
+
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/events"
 )
 
 // limitConsents narrows a provider's consent to the outside names that the next writes set, and has the rows stored before those.
@@ -15,6 +20,11 @@ func (ap *applier) limitConsents(next []attempt) {
 		if rename := nameguard.RenameOf(ap.scope.request.Program, a.node, a.child, ap.inventory.child(a.child.Key).live); rename != nil {
 			fate.RequestNames(row, rename.Hash)
 			ap.inventory.unstored = true
+			// The consumer has not asked for it, and so has got no warning.
+			ap.scope.composer.record(ap.scope.request, events.Event{
+				Warning: true, Reason: v1alpha1.ReasonDataNameChanged,
+				Message: fmt.Sprintf("%s: the provider's revision changes %s. The present data is neither moved nor deleted", composing.Describe(a.node, a.child.Key), rename),
+			})
 		}
 	}
 }

@@ -52,7 +52,7 @@ func (r remover) facts(row v1alpha1.ComposedResource, live *unstructured.Unstruc
 		facts = deletion.Facts{Cause: r.cause}.With(fate.InRow(row))
 	}
 	if row.HoldsReleased && !facts.Policy.Keeps() { // since the facts were gathered
-		facts.Policy = row.DeletionPolicy
+		facts = facts.With(fate.InRow(row))
 	}
 	if live == nil {
 		return facts

@@ -49,7 +49,7 @@ func (r remover) spareExternal(ctx context.Context, row v1alpha1.ComposedResourc
 		only.ResourceVersion = new(spared.GetResourceVersion())
 	}
 	site := reservation.Site{Target: row.Target, Provider: program.Export.Cluster, Host: r.request.hostKey().Name}
-	reservation.Deleted(r.composer.Reservations, site, spared, nameguard.Lasting(program, node, kind))
+	reservation.ReviewNames(r.composer.Reservations, site, spared, nameguard.Lasting(program, node, kind))
 	return nil
 }
 

@@ -26,6 +26,7 @@ var writesOtherFields = map[string]string{
 	"pkg/engine/kro/deletionpolicy.go":    "a resource of a blueprint",
 	"internal/commands/crossplane":        "resources of a blueprint",
 	"internal/deletion/orphan/ledger.go":  "an Orphan, and the facts about an instance",
+	"internal/deletion/orphan/names.go":   "the Orphan of a name",
 	"internal/kinds/provider.go":          "the facts about krop's own kinds",
 	"pkg/registry/blueprint/departure.go": "the facts about a blueprint",
 	"internal/kinds/packages":             "the cause of a package's revision",

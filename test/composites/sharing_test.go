@@ -186,6 +186,7 @@ func TestOutsideDataOutlastsASharerAnEditAndItsInstance(t *testing.T) {
 	provider.fails("", "delete orphans --all", "names the same data")
 
 	first.apply(sharingLedger("marked", "note: renamed"))
+	provider.await("get orphans -o jsonpath={.items[*].spec.name.value}", "marked-db")
 	first.run("delete --timeout=2m ledger marked")
 	wanted := sharingLedger("marked", "note: renamed")
 	second.fails(wanted, "apply -f -", "ask the provider")

@@ -6,12 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // Exists is false if a managed resource shows that its provider has created nothing yet. Of other kinds, krop can't tell.
@@ -19,10 +18,20 @@ func Exists(live *unstructured.Unstructured, rule knownkinds.Rule) bool {
 	if !rule.Managed {
 		return true
 	}
-	conditions, _ := engine.StatusConditions(live) // without them, it may exist
 	observed, _, _ := unstructured.NestedMap(live.Object, "status", "atProvider")
-	wasSeen := len(observed) > 0 || meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionReady) || live.GetAnnotations()[annotationCreated] != ""
-	return wasSeen || (externalName(live) != "" && !meta.IsStatusConditionFalse(conditions, v1alpha1.ConditionSynced))
+	wasSeen := len(observed) > 0 || conditionStatus(live, v1alpha1.ConditionReady) == metav1.ConditionTrue || live.GetAnnotations()[annotationCreated] != ""
+	return wasSeen || (externalName(live) != "" && conditionStatus(live, v1alpha1.ConditionSynced) != metav1.ConditionFalse)
+}
+
+// conditionStatus is empty if the object lacks the condition.
+func conditionStatus(live *unstructured.Unstructured, of string) metav1.ConditionStatus {
+	conditions, _, _ := unstructured.NestedSlice(live.Object, "status", "conditions")
+	for _, item := range conditions {
+		if condition, _ := item.(map[string]any); text(condition, "type") == of {
+			return metav1.ConditionStatus(text(condition, "status"))
+		}
+	}
+	return ""
 }
 
 const annotationCreated = "crossplane.io/external-create-succeeded"

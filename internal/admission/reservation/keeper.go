@@ -3,6 +3,8 @@ package reservation
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"slices"
 	"strings"
@@ -19,7 +21,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -136,14 +137,15 @@ func (k *Keeper) isFreed(spec v1alpha1.OrphanSpec) bool {
 // orphan has neither blueprint nor instance for a user who is recorded as a consumer.
 func (u *user) orphan(key string, external *externalOn) v1alpha1.OrphanSpec {
 	of := u.shownAs()
+	digest := sha256.Sum256([]byte(key + "|" + of.String()))
 	return v1alpha1.OrphanSpec{
 		Blueprint: u.Blueprint,
 		Export:    v1alpha1.ExportReference{Cluster: cmp.Or(of.Export.Cluster, external.Provider).String(), Name: of.Export.Name},
 		Instance: &v1alpha1.OrphanInstance{
-			Cluster: of.Cluster.String(), Namespace: of.Namespace, Name: of.Name, UID: types.UID(engine.HashOf(key + "|" + of.String())),
+			Cluster: of.Cluster.String(), Namespace: of.Namespace, Name: of.Name, UID: types.UID(hex.EncodeToString(digest[:16])),
 		},
 		Name: &v1alpha1.OrphanName{
-			Value: engine.Truncated(external.Name), Kind: external.Kind, Within: engine.Truncated(external.within()),
+			Value: external.Name, Kind: external.Kind, Within: external.within(),
 			Target: external.Target, Host: external.Host, Reservation: key,
 		},
 	}
@@ -169,8 +171,8 @@ func ParseInstance(text string) (key v1alpha1.InstanceKey) {
 	return key
 }
 
-// Deleted says that a child is going, so that the names that it leaves behind are shown soon.
-func Deleted(store Store, site Site, live *unstructured.Unstructured, rules []knownkinds.Rule) {
+// ReviewNames is for a child that is going, so that the names that it leaves behind are shown soon.
+func ReviewNames(store Store, site Site, live *unstructured.Unstructured, rules []knownkinds.Rule) {
 	for _, rule := range rules {
 		externals, _ := ExternalsOf(live, rule)
 		for _, external := range externals {

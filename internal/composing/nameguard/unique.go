@@ -146,7 +146,8 @@ func (g childGuard) reserveExternal(ctx context.Context, in uniqueField, externa
 	live := request.Child.Live
 	g.outlives = request.Outlives
 	failure := nameError{field: in.path, name: external.Name, inputs: in.source.Inputs}
-	return g.checkReserving(external.Digest(), live != nil, func() nameCheck {
+	// No earlier check stands for that of a name that the child is about to leave.
+	return g.checkReserving(external.Digest(), live != nil && !request.Leaves, func() nameCheck {
 		return g.checkName(ctx, g.use(external.Digest(), live), failure, func(at plane.Plane) (bool, error) {
 			return reservation.CheckExternal(ctx, g.Store, at, request)
 		})

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // The record of a name only shows a reservation, which internal/admission/reservation keeps. No controller of objects sees it.
@@ -44,6 +45,8 @@ func (l *Ledger) SetNames(ctx context.Context, reservation string, specs []v1alp
 			continue
 		}
 		spec.Cause, spec.Kept, spec.Since = v1alpha1.CauseDataLeft, v1alpha1.KeptData, metav1.Now().Rfc3339Copy()
+		spec.Name = new(*spec.Name)
+		spec.Name.Value, spec.Name.Within = engine.Truncated(spec.Name.Value), engine.Truncated(spec.Name.Within)
 		if err := l.write(ctx, nil, spec); err != nil && !apierrors.IsAlreadyExists(err) {
 			return fmt.Errorf("recording a name: %w", err)
 		}
