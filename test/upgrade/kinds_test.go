@@ -31,7 +31,7 @@ func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
 		awaitTheWaitingRollout(s)
 		awaitOnlyTheHold(s)
 	}
-	opensWhole(s, older, releasedData{release: latest, plurals: []string{"vaults", "signs", "mailboxes"}, settle: settle, expect: expectRecountedDisks})
+	opensWhole(s, older, releasedData{release: latest, plurals: []string{"vaults", "signs", "mailboxes"}, settle: settle, expect: expectDisksAndTeams})
 	format6Holds(s)
 	format7Holds(s)
 	settled(t, s.bed)
@@ -41,11 +41,7 @@ func TestLongDataOfFormat6OpensWhole(t *testing.T) {
 	t.Parallel()
 	s, older := startWithServices(t, format6)
 	fillFormat6(s)
-	expect := func(s shell, stored objects) {
-		expectRecountedDisks(s, stored)
-		expectRecompiledTeams(s, stored)
-	}
-	opensWhole(s, older, releasedData{release: format6, plurals: []string{"vaults", "signs"}, settle: awaitOnlyTheHold, expect: expect})
+	opensWhole(s, older, releasedData{release: format6, plurals: []string{"vaults", "signs"}, settle: awaitOnlyTheHold, expect: expectDisksAndTeams})
 	format6Holds(s)
 	settled(t, s.bed)
 }
@@ -129,6 +125,12 @@ func opensWhole(s shell, older string, data releasedData) {
 			t.Errorf("%s was deleted", name)
 		}
 	}
+}
+
+func expectDisksAndTeams(s shell, stored objects) {
+	s.t.Helper()
+	expectRecountedDisks(s, stored)
+	expectRecompiledTeams(s, stored)
 }
 
 // expectRecountedDisks leaves out how many Disks are ready. The orphan keeps the readiness of its last pass, which races with the unbinding.
