@@ -48,7 +48,8 @@ spec:
       apiVersion: v1
       kind: Secret
       metadata: {name: "${schema.metadata.name}"}
-      data: {uri: "${login.data.uri}", database: "${base64.encode(bytes(db.spec.name))}"}
+      data: {uri: "${login.data.uri}"}
+      stringData: {database: "${db.spec.name}"}
 `
 )
 
