@@ -17,8 +17,8 @@
 - name: histories-retained-name-is-free
   breaks: "test/README.md, rule 6: the next consumer does not get a database that the operator has retained"
   file: internal/admission/reservation/names.go
-  replace: "return !rule.DeletedWithChild && !rule.DeletedWhen.Holds(object)"
-  with: "return false"
+  replace: "case rule.KeptWhen.Holds(object):\n\t\treturn true"
+  with: "case rule.KeptWhen.Holds(object):\n\t\treturn false"
   package: pkg/gc
   test: TestChosenHistoriesOfOutsideNames
 
@@ -27,8 +27,8 @@
   file: internal/deletion/dataloss/dataloss.go
   replace: "if plan.DemandFor(InEdit(edited, row)) == fate.Wanted || plan.AwaitsPipeline(id, row) {"
   with: "if (plan.Wants(row.Key()) && plan.DemandFor(InEdit(edited, row)) == fate.Wanted) || plan.AwaitsPipeline(id, row) {"
-  package: pkg/gc
-  test: TestChosenHistoriesOfOutsideNames
+  package: pkg/registry/blueprint
+  test: TestDataThatWaitsIsKeptIfItsNameStays
 
 - name: histories-consent-is-reused
   breaks: "test/README.md, rule 1: a provider's consent covers one change of an outside name, also across a crash"

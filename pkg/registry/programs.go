@@ -209,7 +209,12 @@ func (p *Programs) For(ctx context.Context, instance *unstructured.Unstructured,
 			kept = Choice{Program: pending, Previous: rollout.Previous(state, composition, engine.IsReady(instance))}
 		}
 	}
-	next, err := p.of(ctx, rollout.Goal(state, logicalcluster.From(instance), instance.GetUID(), wanted, own.Revision))
+	goal := rollout.Goal(state, logicalcluster.From(instance), instance.GetUID(), wanted, own.Revision)
+	// No step opens an untried revision to an instance that lacks a claim. Its consumer must still learn which claim that is.
+	if goal == own.Revision && state.Untried {
+		goal, move = rollout.Goal(stability.OnceTried(state), logicalcluster.From(instance), instance.GetUID(), wanted, own.Revision), false
+	}
+	next, err := p.of(ctx, goal)
 	if err != nil || next == nil || next.Revision == own.Revision {
 		return kept, err
 	}
