@@ -32,9 +32,9 @@
 
 - name: deletion-allow-data-loss
   breaks: 'docs/deletion.md: a revision deletes data only if allow-data-loss names it'
-  file: pkg/compose/planner_causes.go
-  replace: 'program.AllowDataLoss[row.ID] > max(p.scope.revision, 1)'
-  with: 'len(program.AllowDataLoss) > 0'
+  file: pkg/compose/scope.go
+  replace: 's.request.Program.AllowDataLoss[row.ID] > max(s.revision, 1)'
+  with: 'len(s.request.Program.AllowDataLoss) > 0'
   package: pkg/compose
   test: TestARevisionOnlyDeletesDataThatAllowDataLossHasNamedSinceTheLastOne
 
