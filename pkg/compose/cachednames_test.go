@@ -87,7 +87,8 @@ func TestAnEventOfAClaimAndItsIdlePassTakeNoRequest(t *testing.T) {
 
 func TestNoNameIsReservedForACachedChild(t *testing.T) {
 	v, _, other := newVaults(t)
-	v.use("${schema.spec.name}", "${schema.spec.name + a.data.?say.orValue('')}", "  resources:\n", `  resources:
+	// A name of data would not follow another child at all.
+	v.use("id: vault", "id: vault\n    outsideData: {names: []}", "${schema.spec.name}", "${schema.spec.name + a.data.?say.orValue('')}", "  resources:\n", `  resources:
   - id: a
     template: {apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: PROVIDER}, data: {x: x}}
 `)
