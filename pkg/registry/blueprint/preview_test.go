@@ -34,11 +34,12 @@ func (p *previews) Preflight(ctx context.Context, request compose.Request) (*com
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	if failure := p.plan.PipelineError; failure != nil {
-		return &compose.Result{Plan: &p.plan}, failure
+	plan := p.plan // a plan belongs to one caller, and instances are previewed side by side
+	if failure := plan.PipelineError; failure != nil {
+		return &compose.Result{Plan: &plan}, failure
 	}
 	change := v1alpha1.ChildChange{ID: "a", Target: v1alpha1.TargetHost, Kind: "ConfigMap", Action: v1alpha1.ActionUpdate}
-	return &compose.Result{Instance: p.after, Plan: &p.plan, Changes: &v1alpha1.Changes{Children: []v1alpha1.ChildChange{change}}}, nil
+	return &compose.Result{Instance: p.after, Plan: &plan, Changes: &v1alpha1.Changes{Children: []v1alpha1.ChildChange{change}}}, nil
 }
 
 // addField adds a field to the schema of the stored blueprint.
