@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -9,20 +11,23 @@ import (
 	"go.opendefense.cloud/krop/internal/commands/migrate"
 )
 
-const fromController, fromCrossplane = "krop-controller", "crossplane"
+const fromController, fromCrossplane, fromSyncAgent = "krop-controller", "crossplane", "api-syncagent"
 
 func newMigrateCommand() *cobra.Command {
 	options, config, host := setupOptions{}, migrate.Config{}, ""
 	from, crossplane := "", migrate.Crossplane{}
 	onlyCrossplane := crossplaneFlags(&crossplane)
 	command := &cobra.Command{
-		Use:   "migrate [TYPE[/NAME]...]",
-		Short: "Move a provider's running resources from krop-controller or Crossplane",
+		Use:   "migrate [TYPE[/NAME]... | APIEXPORT]",
+		Short: "Move a provider's running resources from krop-controller, Crossplane or api-syncagent",
 		Long: `Move the blueprints of a workspace and all their instances from krop-controller to krop, as an admin of the
 workspace. Children keep their names and UIDs, and consumers keep their bindings. Instances get new UIDs.
 
 With --from crossplane, hand the resources of the named claims or composites to instances in a consumer's
 workspace. They keep their UIDs and external names. Without names, the command works on all that the file has.
+
+With --from api-syncagent, hand the objects behind the named APIExport to instances of your imported blueprints.
+They keep their UIDs, names and namespaces. Consumers then change their bindings, and a second run creates the instances.
 
 Without --apply, the command only shows its plan, and what you, consumers and kcp's administrator have to do.
 If it is interrupted, run it again with the same file.`,
@@ -32,21 +37,23 @@ If it is interrupted, run it again with the same file.`,
   krop migrate --host-kubeconfig host.kubeconfig --apply
 
   # One claim of Crossplane
-  krop migrate --from crossplane --host-kubeconfig host.kubeconfig -n shop stores/orders --to root:shop`,
+  krop migrate --from crossplane --host-kubeconfig host.kubeconfig -n shop stores/orders --to root:shop
+
+  # All that api-syncagent serves by one APIExport
+  krop migrate --from api-syncagent --host-kubeconfig host.kubeconfig db.example.org`,
 		PreRunE: func(command *cobra.Command, args []string) error {
 			switch from {
 			case fromCrossplane:
 				return nil
 			case fromController:
-				err := cobra.NoArgs(command, args)
-				onlyCrossplane.VisitAll(func(flag *pflag.Flag) {
-					if flag.Changed {
-						err = fmt.Errorf("--%s needs --from %s", flag.Name, fromCrossplane)
-					}
-				})
-				return err
+				if crossplane.Undo {
+					return fmt.Errorf("--undo needs --from %s or %s", fromCrossplane, fromSyncAgent)
+				}
+				return cmp.Or(checkUnused(onlyCrossplane), cobra.NoArgs(command, args))
+			case fromSyncAgent:
+				return cmp.Or(checkUnused(onlyCrossplane), cobra.MaximumNArgs(1)(command, args))
 			default:
-				return fmt.Errorf("--from: %q is not a source; use %s or %s", from, fromController, fromCrossplane)
+				return fmt.Errorf("--from: %q is not a source; use %s, %s or %s", from, fromController, fromCrossplane, fromSyncAgent)
 			}
 		},
 		RunE: func(command *cobra.Command, args []string) (err error) {
@@ -60,10 +67,14 @@ If it is interrupted, run it again with the same file.`,
 					return err
 				}
 			}
-			if crossplane.Names = args; from == fromCrossplane {
+			switch crossplane.Names = args; from {
+			case fromCrossplane:
 				return crossplane.Run(command.Context(), config)
+			case fromSyncAgent:
+				return migrate.SyncAgent{Export: strings.Join(args, ""), Undo: crossplane.Undo}.Run(command.Context(), config)
+			default:
+				return migrate.Run(command.Context(), config)
 			}
-			return migrate.Run(command.Context(), config)
 		},
 	}
 	flags := command.Flags()
@@ -72,9 +83,19 @@ If it is interrupted, run it again with the same file.`,
 	flags.StringVar(&config.File, "file", "krop-migration.json", "file that saves the original objects and the progress")
 	flags.BoolVar(&config.Apply, "apply", false, "carry out the plan")
 	flags.BoolVar(&config.AcceptChanges, "accept-changes", false, "migrate even if the plan lists changes")
-	flags.StringVar(&from, "from", fromController, "what manages the resources now: krop-controller or crossplane")
+	flags.StringVar(&from, "from", fromController, "what manages the resources now: krop-controller, crossplane or api-syncagent")
+	flags.BoolVar(&crossplane.Undo, "undo", false, "give the resources back to Crossplane or api-syncagent")
 	flags.AddFlagSet(onlyCrossplane)
 	return command
+}
+
+func checkUnused(onlyCrossplane *pflag.FlagSet) (err error) {
+	onlyCrossplane.VisitAll(func(flag *pflag.Flag) {
+		if flag.Changed {
+			err = fmt.Errorf("--%s needs --from %s", flag.Name, fromCrossplane)
+		}
+	})
+	return err
 }
 
 func crossplaneFlags(into *migrate.Crossplane) *pflag.FlagSet {
@@ -84,6 +105,5 @@ func crossplaneFlags(into *migrate.Crossplane) *pflag.FlagSet {
 	flags.StringVar(&into.To, "to", "", "path or id of the consumer's workspace that gets the claims or composites")
 	flags.StringVar(&into.ToNamespace, "to-namespace", "", "namespace of their instances (default: as --namespace)")
 	flags.StringVar(&into.Folder, "instances-dir", "", "write the instances to this folder, for consumers to apply, instead of creating them")
-	flags.BoolVar(&into.Undo, "undo", false, "give the resources back to Crossplane")
 	return flags
 }

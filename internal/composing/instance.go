@@ -63,3 +63,11 @@ func (i Instance) Logger(ctx context.Context) klog.Logger {
 func IsMissingHost(err error) bool {
 	return errors.Is(err, plane.ErrNoSuchHost) || errors.Is(err, plane.ErrHostGone)
 }
+
+// From is the blueprint's schema.from; nil if it has none.
+func (i Instance) From() *v1alpha1.KindFields {
+	if i.Program.Schema == nil {
+		return nil
+	}
+	return i.Program.Schema.From
+}

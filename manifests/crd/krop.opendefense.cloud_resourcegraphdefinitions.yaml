@@ -382,6 +382,11 @@ spec:
                                 name.'
                               x-kubernetes-preserve-unknown-fields: true
                           type: object
+                        optional:
+                          description: |-
+                            optional lets the instance be ready while the object does not exist. Meanwhile, the resources that read it are neither created,
+                            changed nor deleted, unless they list it in their own optional.
+                          type: boolean
                       required:
                       - apiVersion
                       - kind
@@ -730,6 +735,14 @@ spec:
                         maxItems: 1024
                         type: array
                         x-kubernetes-list-type: atomic
+                      namespaces:
+                        description: |-
+                          namespaces says what a namespace means that a consumer writes into a reference, such as passwordSecretRef.namespace. With
+                          Isolated, it is the consumer's own on the host. The default, AsWritten, passes it on.
+                        enum:
+                        - AsWritten
+                        - Isolated
+                        type: string
                       resource:
                         description: resource is the id of a resource that has the
                           template of a custom resource, and no forEach.
@@ -791,6 +804,14 @@ spec:
                                   maxItems: 1024
                                   type: array
                                   x-kubernetes-list-type: atomic
+                                namespaces:
+                                  description: |-
+                                    namespaces says what a namespace means that a consumer writes into a reference, such as passwordSecretRef.namespace. With
+                                    Isolated, it is the consumer's own on the host. The default, AsWritten, passes it on.
+                                  enum:
+                                  - AsWritten
+                                  - Isolated
+                                  type: string
                                 resource:
                                   description: resource is the id of a resource that
                                     has the template of a custom resource, and no
@@ -855,6 +876,14 @@ spec:
                                 maxItems: 1024
                                 type: array
                                 x-kubernetes-list-type: atomic
+                              namespaces:
+                                description: |-
+                                  namespaces says what a namespace means that a consumer writes into a reference, such as passwordSecretRef.namespace. With
+                                  Isolated, it is the consumer's own on the host. The default, AsWritten, passes it on.
+                                enum:
+                                - AsWritten
+                                - Isolated
+                                type: string
                               resource:
                                 description: resource is the id of a resource that
                                   has the template of a custom resource, and no forEach.

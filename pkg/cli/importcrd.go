@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -29,7 +30,12 @@ func (o *crdOptions) addTo(flags *pflag.FlagSet) {
 	o.flags.StringArrayVar(&o.Fields, "fields", nil, "Paths below the CRD's spec that consumers can set, such as instances,storage.size. The default is all.")
 	o.flags.StringArrayVar(&o.Status, "status", nil, "Paths below the CRD's status that consumers see, such as phase,conditions. The default is all.")
 	o.flags.StringArrayVar(&o.Set, "set", nil, "PATH=VALUE of a field below the CRD's spec that consumers cannot change. The value is YAML, unless the field is a string.")
-	o.flags.StringArrayVar(&o.Secrets, "secret", nil, "A Secret of the CRD's operator that is copied to the consumer, such as {metadata.name}-app or {spec.secretName}.")
+	o.flags.StringArrayVar(&o.Secrets, "secret", nil, "A Secret of the CRD's operator that is copied to the consumer, such as {metadata.name}-app or {spec.secretName}. "+
+		"For a ConfigMap, put configmap/ in front.")
+	o.flags.StringArrayVar(&o.ConsumerSecrets, "consumer-secret", nil, "A Secret of the consumer that is copied to the CRD's operator, such as {spec.ca.secretName}. "+
+		"For a ConfigMap, put configmap/ in front.")
+	o.flags.StringArrayVar(&o.Labels, "label", nil, "KEY of a label that consumers can pass to the host, or KEY=VALUE of one that they cannot change.")
+	o.flags.StringArrayVar(&o.Annotations, "annotation", nil, "KEY of an annotation that consumers can pass to the host, or KEY=VALUE of one that they cannot change.")
 	o.flags.StringVar(&o.folder, "output-dir", "", "For a CRD, create this folder with the blueprint, an instance, a role for the host and a test case.")
 	flags.AddFlagSet(o.flags)
 }
@@ -81,11 +87,25 @@ func (o importOptions) fromCRD(in *inputs, stdin io.Reader, out, stderr io.Write
 	if err != nil {
 		return err
 	}
+	warnOf(stderr, unusedFiles(o.files, in.documents, offer)...)
 	report(stderr, slices.Concat(in.ignored(), notesIn(documents, offer.Notes), problems))
 	if err := o.crd.write(offer, instance, out); err != nil {
 		return err
 	}
 	return errorsIn(problems)
+}
+
+// unusedFiles warns of the files that are named, and have nothing for the offer. A folder may have all of an operator.
+func unusedFiles(names []string, documents []*document, offer *crdimport.Offer) (warnings []string) {
+	for _, name := range names {
+		isUsed := func(d *document) bool {
+			return filepath.Clean(d.File) == filepath.Clean(name) && offer.Mentions(d.Object)
+		}
+		if info, err := os.Stat(name); err == nil && !info.IsDir() && !slices.ContainsFunc(documents, isUsed) {
+			warnings = append(warnings, name+" is not used: it has no CustomResourceDefinition, PublishedResource or example")
+		}
+	}
+	return warnings
 }
 
 func notesIn(documents []*document, notes []crdimport.Note) (warnings []problem) {
@@ -113,6 +133,11 @@ func (o crdOptions) check(in *inputs, offer *crdimport.Offer, instance *unstruct
 	b := &blueprint{document: documents[0]}
 	b.compile(in.kinds)
 	problems := (&inputs{blueprints: []*blueprint{b}}).problemsOf(b)
+	for i := range problems {
+		if problems[i].Field == "spec.schema.from" && !problems[i].Warning { // it exceeds a limit
+			problems[i].Message = strings.TrimSuffix(problems[i].Message, ".") + ". Choose fewer fields by --fields and --status"
+		}
+	}
 	if b.program == nil || o.folder == "" {
 		return problems, nil
 	}

@@ -103,3 +103,17 @@ func (inv *inventory) repeatsWrite() bool {
 	}
 	return false
 }
+
+// inTheirPlaces are the objects that have the names of children, and are none yet.
+func (inv *inventory) inTheirPlaces() (found map[string]engine.Adoption) {
+	for key, state := range inv.children {
+		if state.foreign == nil {
+			continue
+		}
+		if found == nil {
+			found = map[string]engine.Adoption{}
+		}
+		found[string(state.foreign.GetUID())] = engine.Adoption{Child: key, Object: state.foreign}
+	}
+	return found
+}

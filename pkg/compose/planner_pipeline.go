@@ -58,6 +58,7 @@ func (p *planner) planInput() engine.PlanInput {
 		Host: p.scope.request.host, Before: p.scope.request.Before, DryRun: p.scope.mode.checksOnly,
 	}
 	if p.scope.request.Program.Pipeline == nil {
+		input.Adoptions = p.inventory.inTheirPlaces()
 		return input
 	}
 	maps.DeleteFunc(p.calls.adoptions, func(_ string, a engine.Adoption) bool { return p.inventory.child(a.Child).foreign != a.Object })

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"go.opendefense.cloud/krop/internal/composing/handover"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -13,10 +14,8 @@ import (
 func (w *work) beginTakeover(ctx context.Context, stored v1alpha1.Composition) error {
 	w.scope.takeover.Identity = stored.Composite
 	isNew := w.scope.mode.checksOnly && w.scope.mode.isCreate && stored.ObservedGeneration == 0 && stored.Composite == nil
-	if pipeline := w.scope.request.Program.Pipeline; pipeline == nil || pipeline.Composite == nil {
-		return nil
-	}
-	if !isNew && stored.Composite == nil {
+	awaitsObjects := stored.Composite != nil && w.scope.request.Program.Pipeline != nil
+	if !handover.IsPossible(w.scope.request.subject()) || (!isNew && !awaitsObjects) {
 		return nil
 	}
 	err := w.observeHanded(ctx, isNew)
@@ -48,7 +47,7 @@ func (w *work) observeHanded(ctx context.Context, isNew bool) error {
 	if err != nil || record == nil || !isNew {
 		return err
 	}
-	instance, err := w.scope.takeover.BecomeComposite(w.scope.request.Instance)
+	instance, err := w.scope.takeover.BecomeComposite(w.scope.request.Instance, w.scope.request.Program.FirstIDs)
 	if err != nil {
 		return err
 	}

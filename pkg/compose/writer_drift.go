@@ -28,7 +28,7 @@ type normalized struct {
 
 func (w *writer) driftOf(a attempt, object *unstructured.Unstructured) engine.Drift {
 	desired := a.node.WithGenerated(a.child.Object, object, engine.GeneratedKey.Placeholder)
-	if a.node.Composed {
+	if a.node.Composed || a.node.Managed {
 		desired = composite.WithResolved(desired, object)
 	}
 	return engine.DriftOf(a.node.WithExternal(desired, nil), object, w.scope.writeOptions().FieldManager)

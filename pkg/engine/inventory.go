@@ -148,6 +148,7 @@ func (p *Plan) earlierRows(previous []v1alpha1.ComposedResource, wanted map[v1al
 				setReason(&current, v1alpha1.ReasonKeptForPipeline, keptForPipeline(row))
 			}
 			row.State, row.WaitingFor, row.Reason, row.Details, row.Message = current.State, current.WaitingFor, current.Reason, current.Details, current.Message
+			p.describeStaying(&row, node)
 			p.noteResult(&row, node)
 		}
 		if node == nil {
@@ -191,7 +192,9 @@ func (p *Plan) row(n *NodePlan) v1alpha1.ComposedResource {
 			row.State, row.Message = v1alpha1.StateReady, "an empty list: no children"
 		}
 	}
-	if n.Waiting != nil {
+	if p.lacksOptional(n) {
+		row.State, row.Message = v1alpha1.StateIgnored, Truncated(p.Explain(n.Waiting))
+	} else if n.Waiting != nil {
 		p.setWaiting(&row, n.Waiting)
 	}
 	if n.Err != nil {

@@ -80,14 +80,25 @@ func (n naming) place(node *Node, namespace, name *string) error {
 		return errOthersNamespace
 	case !node.Isolated:
 	case *namespace == "", *namespace == n.instance.GetNamespace():
-		*namespace = own.Namespace(n.instance.GetNamespace())
+		*namespace = n.onHost(n.instance.GetNamespace())
 	case !node.mayMap(*namespace):
 		return fmt.Errorf("%s is not the name of a namespace", Truncated(fmt.Sprintf("%q", *namespace)))
-	case own.Has(*namespace): // an expression has read it from another child
 	default:
-		*namespace = own.Namespace(*namespace)
+		*namespace = n.onHost(*namespace)
 	}
 	return nil
+}
+
+// onHost is the namespace that the consumer has for one of its own. An instance that was moved stays where its objects were.
+func (n naming) onHost(namespace string) string {
+	switch own := n.isolation(); {
+	case n.moved != nil && n.moved.Namespace != "" && (namespace == n.instance.GetNamespace() || namespace == n.moved.Namespace):
+		return n.moved.Namespace
+	case own.Has(namespace) && namespace != n.instance.GetNamespace(): // an expression has read it from another child
+		return namespace
+	default:
+		return own.Namespace(namespace)
+	}
 }
 
 // mayMap says whether a name can stand for an isolated namespace. One that contains a composite's name may be too long only because of

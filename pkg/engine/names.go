@@ -88,10 +88,17 @@ type naming struct {
 	program  *Program
 	consumer logicalcluster.Name
 	instance *unstructured.Unstructured
+	// moved is nil unless the instance's templates have taken over objects on the host.
+	moved *v1alpha1.CompositeIdentity
 }
 
 // child returns the name of a node's child. name is the one in the template.
 func (n naming) child(node *Node, name string) string {
+	if n.moved != nil && node.Target == v1alpha1.TargetHost && !node.Collection {
+		if handed := n.moved.Children[n.program.FirstIDs.Of(string(node.ID))]; handed != "" {
+			return handed
+		}
+	}
 	if !node.hashesNames() {
 		return name
 	}

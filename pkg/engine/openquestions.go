@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -78,17 +77,20 @@ func (p *Program) readinessQuestion() string {
 	example := ""
 	for _, node := range p.Nodes {
 		traits := p.traitsOf(node.ID)
-		isAsked := !node.External && IsCustom(node.GVK.Group) && traits.ReadyWhenExample != ""
+		isAsked := !node.External && IsCustom(node.GVK.Group) && traits.HasStatus
 		isAnswered := node.HasReadyWhen || node.Composed || node.knownKind(traits) != nil
-		if isAsked && !isAnswered {
-			open = append(open, node.idAndKind())
-			example = cmp.Or(example, "${"+node.nameInReadyWhen()+"."+traits.ReadyWhenExample+"}")
+		if !isAsked || isAnswered {
+			continue
+		}
+		open = append(open, node.idAndKind())
+		if example == "" && traits.ReadyWhenExample != "" {
+			example = fmt.Sprintf(". For example, readyWhen: [%q]", "${"+node.nameInReadyWhen()+"."+traits.ReadyWhenExample+"}")
 		}
 	}
 	if len(open) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("add readyWhen to %s: krop does not know the kind, so such objects may count as ready before they work. For example, readyWhen: [%q]",
+	return fmt.Sprintf("add readyWhen to %s: krop does not know the kind, so such objects may count as ready before they work%s",
 		Truncated(strings.Join(open, ", ")), example)
 }
 

@@ -24,7 +24,7 @@ type PlanInput struct {
 	// take the child for missing.
 	Unread []v1alpha1.ObjectKey
 	// Adoptions are existing objects that the instance is about to take for produced children, by key. Functions get them like children,
-	// so that they keep values such as passwords.
+	// so that they keep values such as passwords. Without a pipeline, they are those for the children of templates, by any key.
 	Adoptions map[string]Adoption
 	// HandedDetails are the connection details of a composite that was taken over. Functions get those that the instance's Secret lacks.
 	HandedDetails map[string][]byte

@@ -7,6 +7,7 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -58,7 +59,8 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 		host:       plan.Host,
 		hostError:  plan.HostError,
 		evaluation: plan.evaluation,
-		naming:     naming{program: p, consumer: consumer, instance: instance},
+		naming:     naming{program: p, consumer: consumer, instance: instance, moved: composite.Moved(instance)},
+		adoptions:  input.Adoptions,
 		observed:   input.Observed,
 		read:       input.Read,
 		identities: make(map[v1alpha1.ObjectKey]v1alpha1.NodeID),
@@ -81,6 +83,7 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 	if planner.production != nil {
 		planner.production.finish()
 	}
+	plan.HostNamespaces = append(plan.HostNamespaces, planner.written...)
 	planner.listGuarded()
 	planner.classifyChildren()
 	plan.Status, plan.StatusWaiting, plan.StatusError = plan.evaluation.Status()
@@ -132,6 +135,9 @@ type planner struct {
 	safeguards fate.Instance
 	observed   Observed
 	read       ReadResults
+	adoptions  map[string]Adoption
+	// written are the isolated namespaces into which the children's controllers write.
+	written    []string
 	identities map[v1alpha1.ObjectKey]v1alpha1.NodeID
 	// inventory is the approximate size of the inventory so far, in bytes.
 	inventory int
@@ -227,6 +233,9 @@ func (p *planner) addPlaced(node *NodePlan, child Child, isFinal bool) error {
 		return err
 	}
 	if err := p.cleanMetadata(node, key, object); err != nil {
+		return err
+	}
+	if err := p.isolateReferences(node, key, object); err != nil {
 		return err
 	}
 	child.Key, child.Observed, child.Run = key, p.observed[key], runOf(node.Node, object)

@@ -28,7 +28,11 @@ func (s *server) Apply(ctx context.Context, gvr schema.GroupVersionResource, des
 		return nil, err
 	}
 	if options.DryRun {
-		return s.dryRunApply(ctx, at, desired, live, options.FieldManager)
+		answer, err := s.dryRunApply(ctx, at, desired, live, options.FieldManager)
+		if claimed := withLeftDefaults(live, desired, err, options.FieldManager); claimed != nil {
+			return s.dryRunApply(ctx, at, desired, claimed, options.FieldManager)
+		}
+		return answer, err
 	}
 	if options.TakeOver {
 		var err error
@@ -45,6 +49,17 @@ func (s *server) Apply(ctx context.Context, gvr schema.GroupVersionResource, des
 			return nil, err
 		}
 		live = owned
+	}
+	answer, err := s.serverSideApply(ctx, at, under(desired, live), options)
+	claimed := withLeftDefaults(live, desired, err, placeholder)
+	if claimed == nil {
+		return answer, err
+	}
+	if _, err := s.dryRunApply(ctx, at, desired, withLeftDefaults(live, desired, err, options.FieldManager), options.FieldManager); err != nil {
+		return nil, err // without them, it is invalid too: so they stay nobody's
+	}
+	if live, err = s.ownByApply(ctx, at, claimed, options); err != nil {
+		return nil, err
 	}
 	return s.serverSideApply(ctx, at, under(desired, live), options)
 }

@@ -117,8 +117,8 @@ func (s *Sent) mayBeReadBy(remote *unstructured.Unstructured) bool {
 	composition, err := engine.CompositionOf(remote)
 	return err != nil || slices.ContainsFunc(composition.Resources, func(row krop.ComposedResource) bool { return row.Nested }) ||
 		slices.ContainsFunc(composition.References, func(row krop.ComposedReference) bool {
-			return row.Target == krop.TargetConsumer && row.State != krop.StateIgnored && row.Resource == s.Resource.Resource &&
-				(row.Name == "" || row.Name == s.Copy.GetName())
+			mayNameIt := row.Name == "" && row.State != krop.StateIgnored
+			return row.Target == krop.TargetConsumer && row.Resource == s.Resource.Resource && (mayNameIt || row.Name == s.Copy.GetName())
 		})
 }
 

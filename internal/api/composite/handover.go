@@ -25,7 +25,8 @@ const (
 	handoverEntry = "handover.json"
 )
 
-// Handover gives the resources of one composite of Crossplane to the instance with one key. It takes two rights: the Secret with the
+// Handover gives the resources of one composite of Crossplane, or the objects that api-syncagent has made for one order, to the instance
+// with one key. It takes two rights: the Secret with the
 // handover is in the provider's workspace, and each object on the host has v1alpha1.AnnotationReleasedBy with the key. The server only
 // reads the Secret.
 type Handover struct {
@@ -39,9 +40,12 @@ type Handover struct {
 	Status map[string]any `json:"status,omitempty"`
 	// Details is the data of a legacy composite's own connection Secret. Functions may keep a password there.
 	Details map[string][]byte `json:"details,omitempty"`
-	// Objects are the composed resources, by their keys in the pipeline.
+	// Objects are the composed resources, by their keys in the pipeline. For templates, the keys are the ids of resources.
 	Objects map[string]HandedObject `json:"objects"`
 }
+
+// IsForTemplates says whether the objects are for templates, and not for a pipeline. Composite then has their names.
+func (h *Handover) IsForTemplates() bool { return len(h.Composite.Children) > 0 }
 
 // HandedObject is a composed resource as it is on the host.
 type HandedObject struct {
@@ -90,7 +94,11 @@ func (h *Handover) Secret() (*unstructured.Unstructured, error) {
 	}}
 	secret.SetNamespace(HandoverNamespace)
 	secret.SetName(HandoverName(h.Instance))
-	secret.SetLabels(map[string]string{LabelHandover: "crossplane"})
+	source := "crossplane"
+	if h.IsForTemplates() {
+		source = "api-syncagent"
+	}
+	secret.SetLabels(map[string]string{LabelHandover: source})
 	return secret, nil
 }
 
@@ -121,6 +129,9 @@ func (h *Handover) validate() error {
 	for key, o := range h.Objects {
 		if key == "" || o.APIVersion == "" || o.Kind == "" || o.Resource == "" || o.Name == "" || o.UID == "" {
 			return fmt.Errorf("object %q of the handover needs a key, apiVersion, kind, resource, name and uid", key)
+		}
+		if h.IsForTemplates() && o.Namespace != h.Composite.Namespace { // or the annotation would not prove the right to that namespace
+			return fmt.Errorf("object %q of the handover is in another namespace", key)
 		}
 	}
 	return nil

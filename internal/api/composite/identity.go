@@ -67,6 +67,14 @@ func TakenOver(instance *unstructured.Unstructured) *v1alpha1.CompositeIdentity 
 	return &identity
 }
 
+// Moved is TakenOver for an instance whose templates have taken the objects; nil for all others.
+func Moved(instance *unstructured.Unstructured) *v1alpha1.CompositeIdentity {
+	if identity := TakenOver(instance); identity != nil && len(identity.Children) > 0 {
+		return identity
+	}
+	return nil
+}
+
 // Identity returns that of the composite that the instance has taken over, or else a derived one. It has a name, a UID and a root. None of
 // it depends on the instance's UID, so an instance that is applied again finds its external objects.
 func (s Source) Identity() v1alpha1.CompositeIdentity {

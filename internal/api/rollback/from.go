@@ -16,7 +16,9 @@ func fromAfter(current, target *v1alpha1.KindFields) *v1alpha1.KindFields {
 		return target
 	}
 	if sets.New(current.Spec...).HasAll(target.Spec...) && sets.New(current.Status...).Equal(sets.New(target.Status...)) {
-		return current
+		kept := current.DeepCopy()
+		kept.Namespaces = target.Namespaces
+		return kept
 	}
 	return target
 }

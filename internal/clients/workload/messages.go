@@ -27,17 +27,23 @@ var troubles = []kstatus.BasicCondition{
 
 // Complaints returns the messages in which an object says why it is not ready or not synced.
 func Complaints(object *unstructured.Unstructured) (said []string) {
+	said = ComplaintsInConditions(object)
+	if known := knownkinds.Find(object.GroupVersionKind()); known != nil && len(said) == 0 {
+		if report := readiness.Of(readiness.Input{Object: object, Known: known}); report.Message != "" {
+			return []string{report.Message}
+		}
+	}
+	return said
+}
+
+// ComplaintsInConditions is Complaints without the messages that a kind has elsewhere in its status.
+func ComplaintsInConditions(object *unstructured.Unstructured) (said []string) {
 	conditions := conditionsOf(object)
 	for _, trouble := range troubles {
 		for _, c := range conditions {
 			if len(said) < maxComplaints && c.Type == trouble.Type && c.Status == trouble.Status && c.Message != "" && !slices.Contains(said, c.Message) {
 				said = append(said, c.Message)
 			}
-		}
-	}
-	if known := knownkinds.Find(object.GroupVersionKind()); known != nil && len(said) == 0 {
-		if report := readiness.Of(readiness.Input{Object: object, Known: known}); report.Message != "" {
-			return []string{report.Message}
 		}
 	}
 	return said

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	yamlv3 "go.yaml.in/yaml/v3"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"go.opendefense.cloud/krop/internal/commands/manifest"
@@ -16,13 +18,27 @@ import (
 type object struct {
 	APIVersion string         `yaml:"apiVersion"`
 	Kind       string         `yaml:"kind"`
-	Metadata   metadata       `yaml:"metadata,flow"`
+	Metadata   metadata       `yaml:"metadata"`
 	Content    map[string]any `yaml:",inline"`
 }
 
 type metadata struct {
 	Name      string `yaml:"name"`
 	Namespace string `yaml:"namespace,omitempty"`
+	// Labels and Annotations are a map, or an expression for one.
+	Labels      *yamlv3.Node `yaml:"labels,omitempty"`
+	Annotations *yamlv3.Node `yaml:"annotations,omitempty"`
+}
+
+// MarshalYAML puts a name alone on one line.
+func (m metadata) MarshalYAML() (any, error) {
+	type fields metadata
+	node := &yamlv3.Node{}
+	err := node.Encode(fields(m))
+	if m.Labels == nil && m.Annotations == nil {
+		node.Style = yamlv3.FlowStyle
+	}
+	return node, err
 }
 
 type blueprintSpec struct {
@@ -53,15 +69,20 @@ type from struct {
 	Status   []string `yaml:"status,omitempty,flow"`
 	Except   []string `yaml:"except,omitempty,flow"`
 	Checksum string   `yaml:"checksum,omitempty"`
+
+	Namespaces v1alpha1.HostNamespaces `yaml:"namespaces,omitempty"`
 }
 
 type resource struct {
-	ID          string          `yaml:"id"`
-	Target      v1alpha1.Target `yaml:"target,omitempty"`
-	HoldsData   bool            `yaml:"holdsData,omitempty"`
-	IncludeWhen []string        `yaml:"includeWhen,omitempty,flow"`
-	ExternalRef *object         `yaml:"externalRef,omitempty"`
-	Template    *object         `yaml:"template,omitempty"`
+	ID           string                `yaml:"id"`
+	Target       v1alpha1.Target       `yaml:"target,omitempty"`
+	HoldsData    bool                  `yaml:"holdsData,omitempty"`
+	UpdatePolicy v1alpha1.UpdatePolicy `yaml:"updatePolicy,omitempty"`
+	IncludeWhen  []string              `yaml:"includeWhen,omitempty,flow"`
+	ReadyWhen    []string              `yaml:"readyWhen,omitempty"`
+	Optional     []string              `yaml:"optional,omitempty,flow"`
+	ExternalRef  *object               `yaml:"externalRef,omitempty"`
+	Template     *object               `yaml:"template,omitempty"`
 }
 
 // Blueprint returns its YAML.
@@ -81,6 +102,9 @@ func (o *Offer) Blueprint() (string, error) {
 	for _, c := range o.copies {
 		spec.Resources = append(spec.Resources, c.resources()...)
 	}
+	for _, s := range o.sent {
+		spec.Resources = append(spec.Resources, o.resourcesOf(s)...)
+	}
 	text, err := manifest.Encode(object{v1alpha1.GroupVersion.String(), "ResourceGraphDefinition", metadata{Name: o.name()}, map[string]any{"spec": spec}})
 	return pathList.ReplaceAllStringFunc(text, wrapped), err
 }
@@ -92,19 +116,25 @@ func (o *Offer) name() string {
 
 // mainResource always holds data: a definition does not tell what its operator deletes with an object.
 func (o *Offer) mainResource() resource {
-	template := &object{Metadata: metadata{Name: "${schema.metadata.name}"}, Content: runtime.DeepCopyJSON(o.fixed.Object)}
+	template := &object{Metadata: o.marked("${schema.metadata.name}", "schema"), Content: runtime.DeepCopyJSON(o.fixed.Object)}
 	template.APIVersion, template.Kind = o.operatorsKind().ToAPIVersionAndKind()
 	literal(template.Content)
-	return resource{ID: mainID, Target: v1alpha1.TargetHost, HoldsData: true, Template: template}
+	main := resource{ID: mainID, Target: v1alpha1.TargetHost, HoldsData: true, ReadyWhen: o.readyWhen(), Template: template}
+	for _, s := range o.sent {
+		if s.field != nil {
+			main.Optional = append(main.Optional, s.copyID())
+			// checkSent has seen that only objects are on the way.
+			_ = unstructured.SetNestedField(template.Content, "${"+s.copyID()+".?metadata.name}", s.field...)
+		}
+	}
+	return main
 }
 
 // literal keeps the strings in a value from being read as expressions. It changes the value.
 func literal(value any) any {
 	switch v := value.(type) {
 	case string:
-		if strings.Contains(v, "${") {
-			return "${" + strconv.Quote(v) + "}"
-		}
+		return literalText(v)
 	case []any:
 		for i := range v {
 			v[i] = literal(v[i])
@@ -115,4 +145,11 @@ func literal(value any) any {
 		}
 	}
 	return value
+}
+
+func literalText(text string) string {
+	if strings.Contains(text, "${") {
+		return "${" + strconv.Quote(text) + "}"
+	}
+	return text
 }

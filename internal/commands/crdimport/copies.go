@@ -18,6 +18,8 @@ type copied struct {
 	id, kind string
 	// name has placeholders.
 	name string
+	// optional says that the instance is ready without it.
+	optional bool
 }
 
 var (
@@ -28,14 +30,46 @@ var (
 
 func (o *Offer) addSecrets(options Options) error {
 	for _, name := range options.Secrets {
-		if err := o.addCopy("Secret", name); err != nil {
+		if err := o.addCopy(copiedOf(name)); err != nil {
 			return fmt.Errorf("--secret %q: %w", name, err)
+		}
+	}
+	for _, name := range options.ConsumerSecrets {
+		if err := o.addSent(sent{copied: copiedOf(name)}); err != nil {
+			return fmt.Errorf("--consumer-secret %q: %w", name, err)
 		}
 	}
 	return nil
 }
 
-func (o *Offer) addCopy(kind, name string) error {
+// copiedOf reads the value of a flag.
+func copiedOf(text string) copied {
+	if name, is := strings.CutPrefix(text, "configmap/"); is {
+		return copied{kind: "ConfigMap", name: name}
+	}
+	return copied{kind: "Secret", name: strings.TrimPrefix(text, "secret/")}
+}
+
+func (c copied) isSame(other copied) bool { return c.kind == other.kind && c.name == other.name }
+
+// addCopy counts the copies for their ids. An earlier import has the same ids only as long as that does not change.
+func (o *Offer) addCopy(c copied) error {
+	if err := o.checkName(c.name); err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(o.copies, c.isSame); i >= 0 {
+		o.copies[i].optional = o.copies[i].optional && c.optional
+		return nil
+	}
+	c.id = strings.ToLower(c.kind)
+	if len(o.copies) > 0 {
+		c.id += strconv.Itoa(len(o.copies) + 1)
+	}
+	o.copies = append(o.copies, c)
+	return nil
+}
+
+func (o *Offer) checkName(name string) error {
 	if !o.isNamespaced() || o.schema.Scope == v1alpha1.ScopeCluster {
 		return errors.New("a cluster-scoped kind has no namespace for it: add an externalRef and a template to the blueprint")
 	}
@@ -50,14 +84,6 @@ func (o *Offer) addCopy(kind, name string) error {
 			return fmt.Errorf("%s has no string %s", o.crd.Spec.Names.Kind, match[1])
 		}
 	}
-	if slices.ContainsFunc(o.copies, func(c copied) bool { return c.kind == kind && c.name == name }) {
-		return nil
-	}
-	id := strings.ToLower(kind)
-	if len(o.copies) > 0 {
-		id += strconv.Itoa(len(o.copies) + 1)
-	}
-	o.copies = append(o.copies, copied{id, kind, name})
 	return nil
 }
 
@@ -77,12 +103,7 @@ func (o *Offer) warnOfChosenNames() {
 func (c copied) resources() []resource {
 	named := metadata{Name: placeholder.ReplaceAllString(c.name, "$${"+mainID+".${1}}")}
 	copyNamed := metadata{Name: strings.ReplaceAll(named.Name, mainID+".metadata.name", "schema.metadata.name")}
-	content := map[string]any{"data": "${" + c.id + ".?data}"}
-	if c.kind == "Secret" {
-		content["type"] = "${" + c.id + ".?type}"
-	} else {
-		content["binaryData"] = "${" + c.id + ".?binaryData}"
-	}
+	copyNamed.Labels = textNode("${" + c.id + ".metadata.?labels}")
 	// An instance that names no Secret must not wait for one.
 	var isNamed []string
 	for _, match := range placeholder.FindAllStringSubmatch(c.name, -1) {
@@ -91,7 +112,27 @@ func (c copied) resources() []resource {
 		}
 	}
 	return []resource{
-		{ID: c.id, Target: v1alpha1.TargetHost, IncludeWhen: isNamed, ExternalRef: &object{APIVersion: "v1", Kind: c.kind, Metadata: named}},
-		{ID: c.id + "Copy", IncludeWhen: isNamed, Template: &object{APIVersion: "v1", Kind: c.kind, Metadata: copyNamed, Content: content}},
+		{ID: c.id, Target: v1alpha1.TargetHost, IncludeWhen: isNamed, ExternalRef: c.reference(named)},
+		{ID: c.copyID(), IncludeWhen: isNamed, Template: c.template(copyNamed)},
 	}
+}
+
+func (c copied) copyID() string { return c.id + "Copy" }
+
+func (c copied) reference(named metadata) *object {
+	reference := &object{APIVersion: "v1", Kind: c.kind, Metadata: named}
+	if c.optional {
+		reference.Content = map[string]any{"optional": true}
+	}
+	return reference
+}
+
+func (c copied) template(named metadata) *object {
+	content := map[string]any{"data": "${" + c.id + ".?data}"}
+	if c.kind == "Secret" {
+		content["type"] = "${" + c.id + ".?type}"
+	} else {
+		content["binaryData"] = "${" + c.id + ".?binaryData}"
+	}
+	return &object{APIVersion: "v1", Kind: c.kind, Metadata: named, Content: content}
 }

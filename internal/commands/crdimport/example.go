@@ -29,16 +29,19 @@ func (o *Offer) Instance(objects []*unstructured.Unstructured) (*unstructured.Un
 	if err != nil {
 		return nil, err
 	}
+	instance := &unstructured.Unstructured{}
 	name, spec := "example", crdschema.LeastSample(structural)
 	if i := slices.IndexFunc(objects, o.IsExample); i >= 0 {
 		name, spec = cmp.Or(objects[i].GetName(), name), specOf(objects[i])
+		instance.SetLabels(o.labels.chosenIn(objects[i].GetLabels()))
+		instance.SetAnnotations(o.annotations.chosenIn(objects[i].GetAnnotations()))
 		dropped := pruning.PruneWithOptions(spec, structural, false, structuralschema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true})
 		if len(dropped) > 0 {
 			o.Notes = append(o.Notes, Note{objects[i], "spec", "left out of the instance, since consumers cannot set them: " + strings.Join(dropped, ", ")})
 		}
 	}
-	instance := &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
 	instance.SetGroupVersionKind(o.publishedKind())
+	instance.Object["spec"] = spec
 	instance.SetName(name)
 	return instance, nil
 }

@@ -60,7 +60,7 @@ func (o *Offer) set(path knownkinds.Path, text string) error {
 
 // choose writes schema.from.
 func (o *Offer) choose(options Options) error {
-	from := &v1alpha1.KindFields{Resource: mainID}
+	from := &v1alpha1.KindFields{Resource: mainID, Namespaces: v1alpha1.NamespacesIsolated}
 	spec, status := options.Fields, options.Status
 	if spec == nil {
 		spec = o.allOf(o.kind.Spec)
@@ -138,7 +138,7 @@ func (o *Offer) statusName(name string) string {
 	if name == "state" && o.kind.Status.Properties[name].Type == "string" {
 		return name
 	}
-	return "operator" + strings.ToUpper(name[:1]) + name[1:]
+	return "operator" + capitalized(name)
 }
 
 func (o *Offer) checkRequired() error {

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/internal/commands/manifest"
 )
 
@@ -21,7 +22,9 @@ type testCase struct {
 	Blueprint string   `yaml:"blueprint"`
 	Instance  string   `yaml:"instance"`
 	Schemas   []string `yaml:"schemas,flow"`
-	Expect    struct {
+	// Objects are those that the instance cannot do without.
+	Objects map[string]struct{} `yaml:"objects,omitempty,flow"`
+	Expect  struct {
 		Children map[string]map[string]any `yaml:"children"`
 	} `yaml:"expect"`
 }
@@ -49,10 +52,23 @@ func (o *Offer) testCase(instance *unstructured.Unstructured) testCase {
 	if len(o.kind.Root) > 0 {
 		child = map[string]any{"spec": child}
 	}
+	for _, reference := range o.kind.References(child) { // these, and the names of copies, have a hash
+		delete(reference.Fields, reference.At[len(reference.At)-1])
+	}
+	needed := map[string]struct{}{}
+	for _, s := range o.sent {
+		name, _, _ := unstructured.NestedString(child, s.field...)
+		if s.field != nil {
+			unstructured.RemoveNestedField(child, s.field...)
+		}
+		if !s.optional && (s.field == nil || name != "") {
+			needed[s.id] = struct{}{}
+		}
+	}
 	merge(child, o.fixed.Object)
 	dropEmpty(child)
 	child["kind"] = o.crd.Spec.Names.Kind
-	c := testCase{Blueprint: "../" + BlueprintFile, Instance: "../" + InstanceFile, Schemas: []string{"crd.yaml"}}
+	c := testCase{Blueprint: "../" + BlueprintFile, Instance: "../" + InstanceFile, Schemas: []string{"crd.yaml"}, Objects: needed}
 	c.Expect.Children = map[string]map[string]any{mainID: child}
 	return c
 }
@@ -86,15 +102,22 @@ func (o *Offer) role() object {
 		APIGroups: []string{o.crd.Spec.Group}, Resources: []string{o.crd.Spec.Names.Plural},
 		Verbs: []string{"get", "list", "watch", "create", "update", "patch", "delete"},
 	}}
-	if o.isNamespaced() {
+	// The operator of a cluster-scoped kind may write its Secret into an isolated namespace.
+	if _, writesSecret := o.taken.Spec.Properties[composite.ConnectionField]; o.isNamespaced() || writesSecret {
 		rules = append(rules, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"get", "create"}})
 	}
-	read := sets.New[string]()
+	read, written := sets.New[string](), sets.New[string]()
 	for _, c := range o.copies {
 		read.Insert(strings.ToLower(c.kind) + "s")
 	}
-	if len(read) > 0 {
+	for _, s := range o.sent {
+		written.Insert(strings.ToLower(s.kind) + "s")
+	}
+	if read = read.Difference(written); len(read) > 0 {
 		rules = append(rules, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: sets.List(read), Verbs: []string{"get", "list", "watch"}})
+	}
+	if len(written) > 0 {
+		rules = append(rules, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: sets.List(written), Verbs: rules[0].Verbs})
 	}
 	return object{rbacv1.SchemeGroupVersion.String(), "ClusterRole", metadata{Name: "krop-" + o.name()}, map[string]any{"rules": lines(rules...)}}
 }

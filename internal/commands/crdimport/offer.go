@@ -9,7 +9,6 @@ import (
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/api/crdschema"
@@ -25,7 +24,11 @@ type Options struct {
 	CRD, API string
 	// Fields and Status choose all if they are nil.
 	Fields, Status []string
-	Set, Secrets   []string
+	Set            []string
+	// Secrets go to the consumer, and ConsumerSecrets to the host.
+	Secrets, ConsumerSecrets []string
+	// Labels and Annotations are KEY or KEY=VALUE.
+	Labels, Annotations []string
 }
 
 // Note is a warning about a field of an input.
@@ -52,13 +55,14 @@ type Offer struct {
 	// fixed is the part of the operator's object that --set gives.
 	fixed  unstructured.Unstructured
 	copies []copied
+	sent   []sent
+	// labels and annotations are those that reach the host.
+	labels, annotations marks
 }
 
-// Converts says whether an object is a CustomResourceDefinition or a PublishedResource.
-func Converts(object *unstructured.Unstructured) bool { return isCRD(object) || isPublished(object) }
-
-func isCRD(object *unstructured.Unstructured) bool {
-	return object.GroupVersionKind().GroupKind() == apiextensionsv1.Kind("CustomResourceDefinition")
+// Converts says whether an object is a CustomResourceDefinition, an APIResourceSchema or a PublishedResource.
+func Converts(object *unstructured.Unstructured) bool {
+	return crdschema.IsCRD(object) || crdschema.IsResourceSchema(object) || isPublished(object)
 }
 
 // New converts one of the definitions among the objects.
@@ -72,14 +76,18 @@ func New(objects []*unstructured.Unstructured, options Options) (*Offer, error) 
 		return nil, fmt.Errorf("%s: %w", source.GetName(), err)
 	}
 	if publication != nil {
-		publication.applyTo(o)
+		publication.applyTo(o, options)
 	}
 	for _, other := range objects {
 		if isPublished(other) && (publication == nil || other != publication.object) {
 			o.Notes = append(o.Notes, Note{other, "", fmt.Sprintf("PublishedResource %q is not converted: import it separately, with its CRD", other.GetName())})
 		}
+		if isOfKubeBind(other) {
+			o.Notes = append(o.Notes, Note{other, "", fmt.Sprintf("kube-bind's %s is not converted: name its Secrets by --secret and --consumer-secret. "+
+				"Running objects do not move by themselves: read docs/migrate/from-kube-bind.md before you unbind", other.GetKind())})
+		}
 	}
-	for _, step := range []func(Options) error{o.rename, o.fix, o.addSecrets, o.choose} {
+	for _, step := range []func(Options) error{o.rename, o.fix, o.addSecrets, o.addMarks, o.choose, o.checkSent} {
 		if err := step(options); err != nil {
 			return nil, err
 		}
@@ -91,8 +99,12 @@ func New(objects []*unstructured.Unstructured, options Options) (*Offer, error) 
 
 // read takes the storage version if that is served and wanted, and otherwise the first that is.
 func (o *Offer) read(wanted []string) error {
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.source.Object, &o.crd); err != nil {
+	crd, err := crdschema.Decode(o.source)
+	if err != nil {
 		return err
+	}
+	if o.crd = *crd; crdschema.IsResourceSchema(o.source) {
+		o.note("spec.group", "the operator on the host must have this group, kind and version: if a projection has changed them, import its CRD instead")
 	}
 	var versions []string
 	for _, version := range o.crd.Spec.Versions {
@@ -116,10 +128,18 @@ func (o *Offer) read(wanted []string) error {
 	}
 	names := o.crd.Spec.Names
 	o.schema = v1alpha1.Schema{
-		Group: o.crd.Spec.Group, APIVersion: o.version.Name, Kind: names.Kind, Plural: names.Plural, Scope: v1alpha1.Scope(o.crd.Spec.Scope),
+		Group: o.crd.Spec.Group, APIVersion: o.version.Name, Kind: capitalized(names.Kind), Plural: names.Plural, Scope: v1alpha1.Scope(o.crd.Spec.Scope),
 		ShortNames: names.ShortNames, Categories: names.Categories, Description: summary(o.version.Schema.OpenAPIV3Schema.Description),
 	}
+	if o.schema.Kind != names.Kind {
+		o.note("spec.names.kind", "the kind is published as "+o.schema.Kind)
+	}
 	return o.readFields()
+}
+
+func capitalized(word string) string {
+	first := min(1, len(word))
+	return strings.ToUpper(word[:first]) + word[first:]
 }
 
 // readFields reads the schema as the host will publish it, so that the server finds the same checksum.

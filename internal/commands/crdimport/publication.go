@@ -101,11 +101,16 @@ func (p *publication) versions() []string {
 }
 
 var instead = map[string]string{
-	"naming": "objects keep their names, in a namespace for each namespace of each consumer",
+	"naming": "a new object gets its instance's name in an isolated namespace, and one that krop migrate moves stays where it is",
 	"filter": "krop serves all instances, unless an admission policy rejects them",
 }
 
-func (p *publication) applyTo(o *Offer) {
+func (p *publication) applyTo(o *Offer, options Options) {
+	o.Notes = append(o.Notes, Note{p.object, "", "import moves no running object, and api-syncagent deletes a consumer's objects when its APIBinding is deleted: " +
+		"first move them with krop migrate --from api-syncagent"})
+	if len(options.Labels)+len(options.Annotations) == 0 {
+		o.Notes = append(o.Notes, Note{p.object, "", "api-syncagent passes all labels and annotations to the host, and krop only those that --label and --annotation name"})
+	}
 	p.Projection.applyTo(&o.schema)
 	p.hide(o, "spec", p.Mutation.Spec)
 	p.hide(o, "status", p.Mutation.Status)
@@ -113,7 +118,7 @@ func (p *publication) applyTo(o *Offer) {
 		at := fmt.Sprintf("related[%d]", i)
 		if err := p.relate(o, r, at); err != nil {
 			p.skip(o, at, err.Error())
-		} else if !r.Cleanup {
+		} else if !r.Cleanup && r.Origin == originService {
 			p.skip(o, at+".cleanup", "krop deletes the copy with its instance")
 		}
 	}
@@ -180,17 +185,26 @@ func (o *Offer) declaredPart(path string) string {
 // objectField is an action of a Go template that only prints a field of the primary object.
 var objectField = regexp.MustCompile(`\{\{-?\s*\.Object\.([\w.]+)\s*-?\}\}`)
 
+const originService, originConsumer = "service", "kcp"
+
 func (p *publication) relate(o *Offer, r related, at string) error {
-	kind := cmp.Or(r.Kind, map[string]string{"secrets": "Secret", "configmaps": "ConfigMap"}[r.Resource])
+	// api-syncagent skips an object that does not exist.
+	c := copied{kind: cmp.Or(r.Kind, map[string]string{"secrets": "Secret", "configmaps": "ConfigMap"}[r.Resource]), optional: true}
+	c.name = objectField.ReplaceAllString(r.Object.Template.Template, "{$1}")
+	if path := r.Object.Reference.Path; path != "" {
+		c.name = "{" + path + "}"
+	}
 	switch {
-	case r.Origin != "service" || r.Group != "" || !slices.Contains([]string{"Secret", "ConfigMap"}, kind):
-		return errors.New("only Secrets and ConfigMaps with origin service are: add an externalRef and a template to the blueprint")
+	case r.Group != "" || !slices.Contains([]string{"Secret", "ConfigMap"}, c.kind):
+		return errors.New("only Secrets and ConfigMaps are: add an externalRef and a template to the blueprint")
 	case slices.ContainsFunc(p.rest, func(path string) bool { return strings.HasPrefix(path, at+".") }):
 		// Without its mutation, for example, a copy could show more than it did.
 		return errors.New("it is not copied, since some of its fields are not converted")
-	case r.Object.Reference.Path != "":
-		return o.addCopy(kind, "{"+r.Object.Reference.Path+"}")
+	case r.Origin == originService:
+		return o.addCopy(c)
+	case r.Origin == originConsumer:
+		return o.addSent(sent{copied: c, skip: func(why string) { p.skip(o, at, why) }})
 	default:
-		return o.addCopy(kind, objectField.ReplaceAllString(r.Object.Template.Template, "{$1}"))
+		return fmt.Errorf("expected the origin %s or %s", originService, originConsumer)
 	}
 }

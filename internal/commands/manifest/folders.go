@@ -164,9 +164,9 @@ func isLayout(dir string) bool {
 	return err == nil
 }
 
-// isOfAnotherTool finds settings such as .gitlab-ci.yml and kustomization.yaml. In other files, a missing kind is a mistake.
+// isOfAnotherTool finds settings such as .gitlab-ci.yml and those of Kustomize. In other files, a missing kind is a mistake.
 func (f File) isOfAnotherTool() bool {
-	return (isHidden(f.Name) || strings.HasPrefix(filepath.Base(f.Name), "kustomization.")) && f.hasNoKind()
+	return (isHidden(f.Name) || strings.HasPrefix(filepath.Base(f.Name), "kustomiz")) && f.hasNoKind()
 }
 
 func (f File) hasNoKind() bool {

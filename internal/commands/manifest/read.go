@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
@@ -50,14 +51,14 @@ func Read(names []string, stdin io.Reader) (all []*Document, warnings []string, 
 func (f File) Documents() ([]*Document, error) {
 	sections, err := sectionsOf(f.Name, f.Text)
 	if err != nil {
-		return nil, f.blameLineEnds(err)
+		return nil, f.blameTemplate(f.blameLineEnds(err))
 	}
 	var all []*Document
 	var between strings.Builder
 	for _, s := range sections {
 		found, err := s.documents()
 		if err != nil {
-			return nil, f.blameLineEnds(s.blameSpace(err))
+			return nil, f.blameTemplate(f.blameLineEnds(s.blameSpace(err)))
 		}
 		if len(found) == 0 {
 			between.WriteString(s.text)
@@ -72,6 +73,16 @@ func (f File) Documents() ([]*Document, error) {
 		all[len(all)-1].after = between.String()
 	}
 	return all, nil
+}
+
+// helmAction finds what only Helm's templates have. A Composition may contain a Go template too.
+var helmAction = regexp.MustCompile(`\{\{[^}]*(\.Values\b|\.Release\.|\.Chart\.)|(?m:^\{\{)`)
+
+func (f File) blameTemplate(cause error) error {
+	if helmAction.MatchString(f.Text) {
+		return fmt.Errorf("%w; if this is a template of a chart, use the output of helm template", cause)
+	}
+	return cause
 }
 
 func (s *section) documents() ([]*Document, error) {

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -28,7 +29,9 @@ var (
 
 // clients reach the three planes as the user of the command.
 type clients struct {
-	cluster  logicalcluster.Name
+	cluster logicalcluster.Name
+	// path is that of the provider's workspace, or else its id.
+	path     string
 	provider dynamic.Interface
 	kcp      *kcp.Client
 	planes   *plane.Set
@@ -44,6 +47,7 @@ func connect(ctx context.Context, config Config) (*clients, error) {
 		return nil, fmt.Errorf("reading the provider's workspace at %s: %w", config.REST.Host, err)
 	}
 	c := &clients{cluster: logicalcluster.From(cluster)}
+	c.path = cmp.Or(cluster.GetAnnotations()["kcp.io/path"], c.cluster.String())
 	if c.kcp, err = kcp.New(kcp.Config{REST: config.REST, Home: logicalcluster.NewPath(config.Home)}); err != nil {
 		return nil, err
 	}

@@ -10,8 +10,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // Crossplane says which claims or composites go to which consumer.
@@ -29,14 +27,11 @@ type Crossplane struct {
 
 // crossplaneRun is one run of the command.
 type crossplaneRun struct {
-	runner
+	handoverRun
 	Crossplane
-	host  *hostCluster
 	saved *transfers
 	// chosen are the transfers that this run works on.
-	chosen    []*transfer
-	published []v1alpha1.ResourceGraphDefinition
-	offers    map[string]*offer // by export
+	chosen []*transfer
 }
 
 // Run shows the plan, and carries it out if the configuration says so.
@@ -44,11 +39,8 @@ func (c Crossplane) Run(ctx context.Context, config Config) (err error) {
 	if err := c.validate(config); err != nil {
 		return err
 	}
-	m := &crossplaneRun{runner: runner{Config: config}, Crossplane: c, offers: map[string]*offer{}}
-	if m.clients, err = connect(ctx, config); err != nil {
-		return err
-	}
-	if m.host, err = connectHost(ctx, config.Host); err != nil {
+	m := &crossplaneRun{Crossplane: c}
+	if m.handoverRun, err = beginHandover(ctx, config); err != nil {
 		return err
 	}
 	if m.saved, err = loadTransfers(config.File, m.cluster, m.host.identity); err != nil {

@@ -40,10 +40,12 @@ func newCrossplaneScene(t *testing.T) *crossplaneScene {
 		Instance: s.parse("{apiVersion: example.org/v1, kind: Crate, metadata: {name: next}}"), Handover: handoverOf(&hostObject{source, xr}, key),
 	}
 	s.transfer = &transfer{Source: source, Root: s.root}
-	s.run = &crossplaneRun{runner: s.m.runner, host: host, saved: &transfers{
+	s.run = &crossplaneRun{handoverRun: handoverRun{runner: s.m.runner, host: host}, saved: &transfers{
 		Format: transfersFormat, Workspace: "provider", Host: host.identity, Transfers: []*transfer{s.transfer},
 	}}
-	t.Cleanup(func() { s.must(errors.Join(host.removeGuard(s.ctx, s.transfer), s.run.forget(s.ctx, s.transfer))) })
+	t.Cleanup(func() {
+		s.must(errors.Join(host.removePolicy(s.ctx, s.transfer.guardName()), s.run.forget(s.ctx, s.transfer)))
+	})
 	return s
 }
 

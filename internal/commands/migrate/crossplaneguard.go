@@ -55,9 +55,14 @@ func namesObject(reference string, o *original) string {
 }
 
 func (h *hostCluster) createGuard(ctx context.Context, t *transfer, dryRun []string) error {
+	return h.createPolicy(ctx, t.guardName(), "crossplane", t.guardSpec(), dryRun)
+}
+
+// createPolicy creates a policy that denies, with its binding, unless they exist.
+func (h *hostCluster) createPolicy(ctx context.Context, name, source string, spec admissionv1.ValidatingAdmissionPolicySpec, dryRun []string) error {
 	client, options := h.typed.AdmissionregistrationV1(), metav1.CreateOptions{FieldManager: fieldManager, DryRun: dryRun}
-	metadata := metav1.ObjectMeta{Name: t.guardName(), Labels: map[string]string{composite.LabelHandover: "crossplane"}}
-	_, err := client.ValidatingAdmissionPolicies().Create(ctx, &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: metadata, Spec: t.guardSpec()}, options)
+	metadata := metav1.ObjectMeta{Name: name, Labels: map[string]string{composite.LabelHandover: source}}
+	_, err := client.ValidatingAdmissionPolicies().Create(ctx, &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: metadata, Spec: spec}, options)
 	if err == nil || apierrors.IsAlreadyExists(err) {
 		binding := &admissionv1.ValidatingAdmissionPolicyBinding{ObjectMeta: metadata}
 		binding.Spec.PolicyName, binding.Spec.ValidationActions = metadata.Name, []admissionv1.ValidationAction{admissionv1.Deny}
@@ -92,9 +97,9 @@ func (m *crossplaneRun) guard(ctx context.Context, t *transfer) error {
 	return nil
 }
 
-func (h *hostCluster) removeGuard(ctx context.Context, t *transfer) error {
+func (h *hostCluster) removePolicy(ctx context.Context, name string) error {
 	return errors.Join(
-		remove(ctx, h.objects.Resource(policyBindings), t.guardName(), metav1.DeleteOptions{}),
-		remove(ctx, h.objects.Resource(policies), t.guardName(), metav1.DeleteOptions{}),
+		remove(ctx, h.objects.Resource(policyBindings), name, metav1.DeleteOptions{}),
+		remove(ctx, h.objects.Resource(policies), name, metav1.DeleteOptions{}),
 	)
 }

@@ -50,7 +50,7 @@ func isCrossplanesFinalizer(name string) bool {
 	return name == "finalizer.apiextensions.crossplane.io" || name == "composite.apiextensions.crossplane.io"
 }
 
-// hostCluster is the cluster in which Crossplane runs.
+// hostCluster is the cluster in which Crossplane or api-syncagent runs.
 type hostCluster struct {
 	identity types.UID
 	objects  dynamic.Interface

@@ -76,10 +76,6 @@ func (m *crossplaneRun) move(ctx context.Context, t *transfer) error {
 	return m.runInOrder(ctx, steps...)
 }
 
-func (m *crossplaneRun) records() dynamic.ResourceInterface {
-	return m.provider.Resource(secrets).Namespace(composite.HandoverNamespace)
-}
-
 // readRecord returns the Secret with the composite's handover; nil if there is none.
 func (m *crossplaneRun) readRecord(ctx context.Context, c *oldComposite) (*unstructured.Unstructured, error) {
 	secret, err := m.records().Get(ctx, composite.HandoverName(c.Key.String()), metav1.GetOptions{})

@@ -170,7 +170,7 @@ func (o *original) withOldManager(entries []metav1.ManagedFieldsEntry) []metav1.
 }
 
 func (m *crossplaneRun) resume(ctx context.Context, t *transfer) error {
-	if err := m.host.removeGuard(ctx, t); err != nil {
+	if err := m.host.removePolicy(ctx, t.guardName()); err != nil {
 		return err
 	}
 	for _, owner := range slices.Backward(t.Root.owners()) {

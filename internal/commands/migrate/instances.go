@@ -34,7 +34,7 @@ func (m *migration) readInstances(ctx context.Context, a *api) ([]*instance, err
 	if err != nil || len(bindings) == 0 {
 		return nil, err
 	}
-	objects, err := m.listInstances(ctx, a, bindings)
+	objects, err := m.listInstances(ctx, a.exportKey(), a.Resource, bindings)
 	if err != nil {
 		return nil, err
 	}

@@ -1,5 +1,5 @@
 // Package migrate moves the blueprints and instances of one provider's workspace from krop-controller to krop, and hands the
-// resources of Crossplane's composites to instances.
+// resources of Crossplane's composites and the objects of api-syncagent to instances.
 //
 // It acts as the provider, through the APIs that any provider may use. Children are handed over like those that an instance has
 // orphaned: an annotation on the child names the one instance that may take it.

@@ -37,7 +37,7 @@ func (m *migration) survey(ctx context.Context) error {
 			m.checkDeleted(ctx, a)
 			continue
 		}
-		if err := errors.Join(m.checkShardsSeen(ctx, a), m.surveyAPI(ctx, a, records)); err != nil {
+		if err := errors.Join(m.checkShardsSeen(ctx, a.exportKey()), m.surveyAPI(ctx, a, records)); err != nil {
 			return fmt.Errorf("blueprint %s: %w", a.Blueprint.GetName(), err)
 		}
 	}

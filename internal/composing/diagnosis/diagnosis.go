@@ -2,10 +2,12 @@
 package diagnosis
 
 import (
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/kindfields"
 	"go.opendefense.cloud/krop/internal/api/redact"
 	"go.opendefense.cloud/krop/internal/clients/quote"
 	"go.opendefense.cloud/krop/internal/clients/workload"
@@ -29,6 +31,16 @@ type Diagnoser struct {
 	IsChanged func(v1alpha1.ComposedResource) bool
 	// Secrets hides values in the messages that are exposed. If it is nil, none is quoted.
 	Secrets *redact.Redactor
+	// From is the blueprint's schema.from; may be nil.
+	From *v1alpha1.KindFields
+}
+
+// showsConditions says whether the API has the conditions of a resource. Its Ready gives way to krop's, which quotes it instead.
+func (d Diagnoser) showsConditions(id string) bool {
+	if d.From == nil || d.From.Resource != id || slices.Contains(d.From.Except, "status.conditions") {
+		return false
+	}
+	return slices.Contains(d.From.Status, "conditions") || slices.Contains(d.From.Status, kindfields.All)
 }
 
 // troubledChild is written, and is not ready or not synced.
@@ -36,6 +48,8 @@ type troubledChild struct {
 	row  *v1alpha1.ComposedResource
 	node *engine.NodePlan
 	live *unstructured.Unstructured
+	// showsConditions exposes their messages, but none of a Pod.
+	showsConditions bool
 }
 
 func (t troubledChild) mayHavePods() bool {
@@ -50,11 +64,11 @@ func (d Diagnoser) troubledChildren(rows []v1alpha1.ComposedResource) (found []t
 		if row.Message == "" || !isTroubled {
 			continue
 		}
-		t := troubledChild{row, d.Plan.Node(v1alpha1.NodeID(row.ID)), d.Observed[row.Key()]}
+		t := troubledChild{row, d.Plan.Node(v1alpha1.NodeID(row.ID)), d.Observed[row.Key()], d.showsConditions(row.ID)}
 		if t.node == nil || t.live == nil {
 			continue
 		}
-		if t.mayHavePods() || row.Nested || t.node.ExposesMessages {
+		if t.mayHavePods() || row.Nested || t.node.ExposesMessages || t.showsConditions {
 			found = append(found, t)
 		}
 	}
@@ -89,12 +103,15 @@ func (t troubledChild) explain(cause workload.Cause, secrets *redact.Redactor) c
 			e.Message = cause.Summary + ", so " + e.Message
 		}
 	}
-	if !t.node.ExposesMessages || isQuoted || secrets == nil {
-		return e
-	}
-	said := []string{cause.Said}
-	if cause.Said == "" {
+	var said []string
+	switch {
+	case isQuoted || secrets == nil:
+	case t.node.ExposesMessages && cause.Said != "":
+		said = []string{cause.Said}
+	case t.node.ExposesMessages:
 		said = workload.Complaints(t.live)
+	case t.showsConditions:
+		said = workload.ComplaintsInConditions(t.live)
 	}
 	for i := range said {
 		said[i] = quote.Text(secrets.Text(said[i])) // in this order, or a secret may be cut in two

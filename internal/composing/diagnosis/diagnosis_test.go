@@ -26,3 +26,28 @@ func TestABorrowedWorkloadShowsNothingOfItsLog(t *testing.T) {
 		}
 	}
 }
+
+func TestChosenConditionsShowTheOperatorsMessageButNoneOfAPod(t *testing.T) {
+	live := &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{"conditions": []any{
+		map[string]any{"type": "Ready", "status": "False", "message": "no such key"},
+	}}}}
+	for _, c := range []struct {
+		from  *v1alpha1.KindFields
+		shows bool
+	}{
+		{nil, false},
+		{&v1alpha1.KindFields{Resource: "main", Status: []string{"phase"}}, false},
+		{&v1alpha1.KindFields{Resource: "other", Status: []string{"conditions"}}, false},
+		{&v1alpha1.KindFields{Resource: "main", Status: []string{"*"}, Except: []string{"status.conditions"}}, false},
+		{&v1alpha1.KindFields{Resource: "main", Status: []string{"conditions"}}, true},
+	} {
+		child := troubledChild{
+			row: &v1alpha1.ComposedResource{Target: v1alpha1.TargetHost}, node: &engine.NodePlan{Node: &engine.Node{}}, live: live,
+			showsConditions: Diagnoser{From: c.from}.showsConditions("main"),
+		}
+		got := child.explain(workload.Cause{Reason: "Error", Summary: "a container fails", Said: "its log"}, &redact.Redactor{}).Message
+		if strings.Contains(got, "no such key") != c.shows || strings.Contains(got, "its log") {
+			t.Errorf("%+v: got %q", c.from, got)
+		}
+	}
+}

@@ -21,7 +21,7 @@ import (
 
 // errHalfReleased keeps an instance from creating what it is about to get.
 var errHalfReleased = &engine.UnavailableError{
-	Message: "the provider is moving resources from Crossplane to an instance of this name, and has not released all of them yet",
+	Message: "the provider is moving running resources to an instance of this name, and has not released all of them yet",
 }
 
 // handedObject is what has become of an object of a handover.
@@ -122,13 +122,13 @@ func (r handedReader) readOnHost(ctx context.Context, o composite.HandedObject) 
 		return nil, false, err
 	}
 	old, marks := r.record.Composite, live.GetAnnotations()
-	// A restore of the host changes UIDs.
-	isSame := live.GetUID() == o.UID || live.GetLabels()[v1alpha1.LabelComposite] == cmp.Or(old.Root, old.Name)
+	// A restore of the host changes UIDs. Without a composite, only the name is left to go by.
+	isSame := live.GetUID() == o.UID || live.GetLabels()[v1alpha1.LabelComposite] == cmp.Or(old.Root, old.Name) || r.record.IsForTemplates()
+	isForKey := cmp.Or(marks[v1alpha1.AnnotationInstance], marks[v1alpha1.AnnotationReleasedBy]) == r.to.String()
 	switch {
 	case !isSame, live.GetDeletionTimestamp() != nil:
 		return nil, true, nil
-	case cmp.Or(marks[v1alpha1.AnnotationInstance], marks[v1alpha1.AnnotationReleasedBy]) != r.to.String(),
-		slices.ContainsFunc(live.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.UID == old.UID }):
+	case !isForKey, slices.ContainsFunc(live.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.UID == old.UID }):
 		return nil, false, errHalfReleased
 	default:
 		return live, false, nil
@@ -167,10 +167,12 @@ func (r handedReader) lastSeen(o composite.HandedObject) *unstructured.Unstructu
 	return object
 }
 
-// producerOf is the first produced node of a child's plane and kind; nil if there is none.
+// producerOf is the first node of a child's plane and kind that can take it; nil if there is none.
 func producerOf(program *engine.Program, child v1alpha1.ObjectKey) *engine.Node {
 	for i := range program.Nodes {
-		if node := &program.Nodes[i]; node.Produced && node.Target == child.Target && node.GVR.GroupResource() == child.GroupResource {
+		node := &program.Nodes[i]
+		canTake := node.Produced || (program.Pipeline == nil && !node.External)
+		if canTake && node.Target == child.Target && node.GVR.GroupResource() == child.GroupResource {
 			return node
 		}
 	}

@@ -2,6 +2,9 @@
 //
 // The create stores the composite's identity and status with the instance. Each pass then shows the functions the objects that are still
 // waiting. Such an object only enters the inventory when the pipeline returns its key, so that nothing can delete it before.
+//
+// An imported kind continues an object of api-syncagent in the same way. Its templates need only the names, so only the create reads
+// the record.
 package handover
 
 import (
@@ -29,6 +32,14 @@ type Takeover struct {
 	waiting map[string]engine.Adoption
 }
 
+// IsPossible says whether instances of a program can take objects over.
+func IsPossible(of composing.Instance) bool {
+	if pipeline := of.Program.Pipeline; pipeline != nil {
+		return pipeline.Composite != nil
+	}
+	return of.From() != nil && of.Program.UsesHost()
+}
+
 // Candidate is a waiting object on the host. Functions only see it after Show.
 type Candidate struct {
 	engine.Adoption
@@ -47,7 +58,7 @@ func (t *Takeover) Read(ctx context.Context, planes plane.Planes, of composing.I
 		return nil, nil
 	case err != nil, record == nil:
 		return nil, err
-	case !isNew && record.Composite.UID != t.Identity.UID:
+	case record.IsForTemplates() != (of.Program.Pipeline == nil), !isNew && record.Composite.UID != t.Identity.UID:
 		return nil, nil
 	}
 	reader.record = record
@@ -86,8 +97,12 @@ func (t *Takeover) Show(c Candidate) { t.waiting[c.key] = c.Adoption }
 func (t *Takeover) Record() *composite.Handover { return t.record }
 
 // BecomeComposite returns a copy of a new instance with the identity of the composite. There must be a record.
-func (t *Takeover) BecomeComposite(instance *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	identity := &t.record.Composite
+func (t *Takeover) BecomeComposite(instance *unstructured.Unstructured, ids engine.FirstIDs) (*unstructured.Unstructured, error) {
+	identity := t.record.Composite.DeepCopy()
+	clear(identity.Children)
+	for id, name := range t.record.Composite.Children {
+		identity.Children[ids.Of(id)] = name
+	}
 	if engine.IsIsolatedNamespace(identity.Namespace) || engine.IsIsolatedNamespace(identity.ClaimNamespace) {
 		return nil, errors.New("the composite is in an isolated namespace, which may be another tenant's")
 	}

@@ -26,12 +26,13 @@ type childGuard struct {
 }
 
 func (g Guard) guardsReferences(node *engine.NodePlan) bool {
-	return node.Produced && node.Target != v1alpha1.TargetConsumer && g.Instance.Program.Pipeline.Composite != nil
+	isComposed := node.Produced && node.Target != v1alpha1.TargetConsumer && g.Instance.Program.Pipeline.Composite != nil
+	return node.Managed || isComposed
 }
 
 // Covers says whether the children of a node need CheckChild.
 func (g Guard) Covers(node *engine.NodePlan) bool {
-	return node.Managed || g.guardsReferences(node) || len(g.reservedBy(node)) > 0 || len(DataNames(g.Instance.Program, node.Node)) > 0
+	return g.guardsReferences(node) || len(g.reservedBy(node)) > 0 || len(DataNames(g.Instance.Program, node.Node)) > 0
 }
 
 // CheckChild fails if a child leads to something of another consumer. live is the object under the child's name; may be nil.
@@ -45,7 +46,7 @@ func (g Guard) CheckChild(ctx context.Context, node *engine.NodePlan, child engi
 			return err
 		}
 	}
-	if !node.Managed && !g.guardsReferences(node) {
+	if !g.guardsReferences(node) {
 		return nil
 	}
 	return guard.checkConnectionSecret(ctx)

@@ -28,14 +28,16 @@ func (s *Setup) Ensure(ctx context.Context, of composing.Instance, plan *engine.
 			}
 		}
 	}
-	isComposedOnHost := func(node engine.NodePlan) bool { return node.Composed && node.Target == v1alpha1.TargetHost }
+	mayWriteThere := func(node engine.NodePlan) bool {
+		return node.Target == v1alpha1.TargetHost && (node.Composed || of.From() != nil)
+	}
 	switch {
 	case plan.HostError != nil:
 	case of.Program.Isolates && !s.IsEmpty(of):
 		ensureEach(isolatedNamespaces(of, plan), s.refreshSetup, "given its labels and objects")
 	case of.Program.Isolates && isMoving:
 		ensureEach(isolatedNamespaces(of, plan), s.ensureRestored, "given its labels")
-	case slices.ContainsFunc(plan.Nodes, isComposedOnHost):
+	case slices.ContainsFunc(plan.Nodes, mayWriteThere):
 		ensureEach(plan.HostNamespaces, s.ensureIsolated, "created")
 	}
 	return failures

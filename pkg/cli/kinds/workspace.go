@@ -4,6 +4,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
+
+	"go.opendefense.cloud/krop/internal/api/crdschema"
 )
 
 // What kcp has kept of Kubernetes' APIs: some groups, and some kinds of the core group.
@@ -27,6 +29,5 @@ func NeedsCluster(gvk schema.GroupVersionKind) bool {
 
 // IsDefinition says whether Define takes kinds from an object.
 func IsDefinition(object *unstructured.Unstructured) bool {
-	of := object.GroupVersionKind().GroupKind()
-	return of == definition || of == resourceSchema
+	return crdschema.IsCRD(object) || crdschema.IsResourceSchema(object)
 }

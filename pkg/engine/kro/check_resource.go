@@ -17,7 +17,10 @@ import (
 
 // compileResource compiles all expressions of a resource. Expressions with errors are missing in the node.
 func (x *checker) compileResource(r *resource) *node {
-	n := &node{Node: r.node(), types: r.types}
+	n := &node{Node: r.node(), types: r.types, mayBeAbsent: r.ExternalRef != nil && r.ExternalRef.Optional}
+	if x.taken != nil && x.taken.resource == r {
+		n.taken = &x.taken.passedSpec
+	}
 	if r.object == nil {
 		return n
 	}

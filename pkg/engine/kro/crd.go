@@ -196,7 +196,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"statusWaitingFor":   describedString("The resource and field that the status of a ready instance waits for."),
 			"state":              describedString("IN_PROGRESS, ACTIVE, DELETING or ERROR. Only set if the blueprint declares status.state."),
 			"composite": {
-				Type: "object", Description: "The composite of Crossplane whose resources the instance has taken over.", Required: []string{"name"},
+				Type: "object", Description: "What the instance has taken over: a composite of Crossplane, or an object of api-syncagent.", Required: []string{"name"},
 				Properties: map[string]apiextensionsv1.JSONSchemaProps{
 					"name":           describedString("Its name."),
 					"namespace":      describedString("Its namespace, if it is namespaced."),
@@ -204,6 +204,10 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 					"root":           describedString("The name of the outermost composite."),
 					"claimName":      describedString("The name of that composite's claim."),
 					"claimNamespace": describedString("The namespace of that claim."),
+					"children": {
+						Type: "object", Description: "The names that the children of templates keep on the host, by the first id of their resources.",
+						AdditionalProperties: &apiextensionsv1.JSONSchemaPropsOrBool{Allows: true, Schema: &apiextensionsv1.JSONSchemaProps{Type: "string"}},
+					},
 				},
 			},
 			"move": {

@@ -87,13 +87,13 @@ func (n *node) required() []v1alpha1.NodeID {
 // isNone says whether the expression reads a name as none.
 func (ev *evaluation) isNone(e *expression, name string) bool {
 	id := v1alpha1.NodeID(name)
-	return slices.Contains(e.optional, id) && ev.state(id).ignored
+	return slices.Contains(e.optional, id) && ev.state(id).isLeftOut()
 }
 
 // firstNone returns a resource that the expression reads as none; it is empty if there is none.
 func (ev *evaluation) firstNone(e *expression) v1alpha1.NodeID {
 	for _, id := range e.optional {
-		if ev.state(id).ignored {
+		if ev.state(id).isLeftOut() {
 			return id
 		}
 	}
@@ -110,7 +110,9 @@ func (s *scope) withNone(e *expression) *scope {
 	maps.Copy(inner.local, s.local)
 	for _, id := range e.optional {
 		switch {
-		case !ev.state(id).ignored:
+		case !ev.state(id).isLeftOut():
+		case ev.state(id).standIn != nil:
+			inner.local[string(id)] = ev.state(id).standIn
 		case ev.graph.nodes[id].isList():
 			inner.local[string(id)] = []any{}
 		default:

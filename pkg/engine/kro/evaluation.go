@@ -51,6 +51,10 @@ type state struct {
 	elements []error
 	// value is the node's value in other nodes' expressions; nil until something is observed.
 	value any
+	// absent says that the node is an optional reference without an object, or waits for one. standIn is what those who can do
+	// without the node read of it then; nil for none.
+	absent  bool
+	standIn any
 }
 
 func (ev *evaluation) state(id v1alpha1.NodeID) *state {
@@ -99,6 +103,7 @@ func (ev *evaluation) Ignored(id v1alpha1.NodeID) (bool, error) {
 		s.ignored, err = ev.excluded(ev.graph.nodes[id])
 		return err
 	})
+	s.absent = ev.isForAbsent(s.undecided)
 	return s.ignored, s.undecided
 }
 
@@ -184,6 +189,7 @@ func reason(id v1alpha1.NodeID, err error) error {
 func (ev *evaluation) Observe(id v1alpha1.NodeID, objects []*unstructured.Unstructured) {
 	n, s := ev.graph.nodes[id], ev.state(id)
 	s.observed, s.seen = objects, true
+	s.absent = n.mayBeAbsent && len(objects) == 0
 	ev.secrets = nil
 	switch {
 	case n.isList():

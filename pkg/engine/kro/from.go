@@ -18,7 +18,7 @@ func fromPath() *field.Path { return field.NewPath("spec", "schema", "from") }
 // takenFields are the fields that schema.from takes from a resource's kind.
 type takenFields struct {
 	*kindfields.Taken
-	kind     *kindfields.Kind
+	passedSpec
 	resource *resource
 }
 
@@ -108,11 +108,12 @@ func (c *compilation) take(from *v1alpha1.KindFields, path *field.Path) *takenFi
 	eachSchema(&taken.Spec, adaptRules)
 	if c.stage != Revision {
 		c.checkChecksum(path.Child("checksum"), from.Checksum, taken.Checksum)
-		if !c.checkSchemaSize(path, sizeOfSchema(&taken.Spec).with(sizeOfSchema(&taken.Status), 0)) {
+		if uses := (patternUses{}); !c.checkSchemaSize(path, uses.sizeOfSchema(&taken.Spec).with(uses.sizeOfSchema(&taken.Status), 0)) {
 			return nil
 		}
 	}
-	return &takenFields{taken, kind, r}
+	c.checkNamespacesOf(from, r, path.Child("namespaces"))
+	return &takenFields{taken, passedSpec{kind: kind, isolates: from.Namespaces == v1alpha1.NamespacesIsolated}, r}
 }
 
 func (c *compilation) checkChecksum(path *field.Path, written, actual string) {
@@ -138,19 +139,27 @@ func adaptRules(schema *fieldSchema) {
 	}
 }
 
-func sizeOfSchema(schema *fieldSchema) schemaSize {
+// repeatsPerPattern is how many more uses of a pattern count as much as the first. Validation keeps one copy, and a value meets one
+// use. Only the check of the definition compiles them all.
+const repeatsPerPattern = 64
+
+// patternUses counts the fields that have each pattern.
+type patternUses map[string]int
+
+func (uses patternUses) sizeOfSchema(schema *fieldSchema) schemaSize {
 	size := schemaSize{bytes: schema.Size()}
 	kindfields.Walk(schema, nil, func(s *fieldSchema, at knownkinds.Path) {
-		size = size.with(schemaSize{fields: len(s.Properties)}, len(at)).with(sizeOfChecks(s), 0)
+		size = size.with(schemaSize{fields: len(s.Properties)}, len(at)).with(uses.sizeOfChecks(s), 0)
 	})
 	return size
 }
 
 // sizeOfChecks counts the rules and patterns of one field.
-func sizeOfChecks(s *fieldSchema) (size schemaSize) {
-	if s.Pattern != "" {
+func (uses patternUses) sizeOfChecks(s *fieldSchema) (size schemaSize) {
+	if s.Pattern != "" && uses[s.Pattern]%repeatsPerPattern == 0 {
 		size.states = engine.PatternStates(s.Pattern)
 	}
+	uses[s.Pattern]++
 	for _, rule := range s.XValidations {
 		length := len(rule.Rule) + len(rule.MessageExpression)
 		rules, states := (&schemaSizer{longestRule: length}).ofMarkers(markersOfRule(rule), length)
@@ -161,7 +170,7 @@ func sizeOfChecks(s *fieldSchema) (size schemaSize) {
 		alternatives = append(alternatives, *s.Not)
 	}
 	for i := range alternatives {
-		size.states = added(size.states, sizeOfSchema(&alternatives[i]).states)
+		size.states = added(size.states, uses.sizeOfSchema(&alternatives[i]).states)
 	}
 	return size
 }

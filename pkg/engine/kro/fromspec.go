@@ -58,8 +58,12 @@ func (c *compilation) passField(parent map[string]any, f passedField) {
 	case parent[name] == nil:
 		expression := optionalRead(f.steps)
 		parent[name], r.passed = "${"+expression+"}", append(r.passed, expression)
+		c.taken.passed = append(c.taken.passed, f.steps)
 	case isObject && hasFields:
-		c.passFields(object, f)
+		mayVanish := !f.spelledOut && readsOptional(r, object)
+		if c.passFields(object, f); mayVanish {
+			c.taken.vanishing = append(c.taken.vanishing, f.steps)
+		}
 	case !strings.Contains(text, "${"): // with an expression, the author passes the value on
 		c.reject(field.Forbidden(c.taken.placeOf(f.steps), c.about(r, "",
 			"schema.from lets consumers set this field: remove it here or there, or list it in schema.from.except")))

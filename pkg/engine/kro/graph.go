@@ -52,6 +52,10 @@ type node struct {
 	after []v1alpha1.NodeID
 	// follows are the nodes that the author has named in after. Their status must not be outdated either.
 	follows []v1alpha1.NodeID
+	// mayBeAbsent is optional.Traits.MayBeAbsent.
+	mayBeAbsent bool
+	// taken is set if the instance's fields come from this node's kind.
+	taken *passedSpec
 	// openNames is optional.Traits.OpenNames.
 	openNames string
 	// reserved are the names of its children that no other consumer may have.

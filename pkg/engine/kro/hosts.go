@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -147,7 +148,8 @@ func shareNamespace(node *engine.Node) {
 }
 
 // templateScope has the variables of a node's template. On a host with isolated namespaces, the instance's namespace is the isolated
-// one, so that a subject of a RoleBinding or the DNS name of a Service leads there too.
+// one, so that a subject of a RoleBinding or the DNS name of a Service leads there too. An instance that was moved has the name and the
+// namespace of the object that it has taken over.
 func (ev *evaluation) templateScope(n *node) *scope {
 	if !ev.graph.isolates || n.Target != v1alpha1.TargetHost {
 		return &scope{evaluation: ev}
@@ -156,6 +158,10 @@ func (ev *evaluation) templateScope(n *node) *scope {
 		onHost := ev.instance.DeepCopy()
 		consumer := logicalcluster.Name(onHost.GetAnnotations()[v1alpha1.AnnotationConsumerCluster])
 		onHost.SetNamespace(engine.Isolation{Provider: ev.graph.provider, Consumer: consumer}.Namespace(onHost.GetNamespace()))
+		if moved := composite.Moved(onHost); moved != nil && moved.Namespace != "" {
+			onHost.SetNamespace(moved.Namespace)
+			onHost.SetName(moved.Name)
+		}
 		ev.schemaOnHost = map[string]any{graph.SchemaVarName: ev.graph.instance.value(withoutStatus(onHost.Object))}
 	}
 	return &scope{evaluation: ev, local: ev.schemaOnHost}

@@ -8,6 +8,7 @@ import (
 var (
 	_ optional.Expecting               = (*evaluation)(nil)
 	_ optional.Abandonable             = (*evaluation)(nil)
+	_ optional.Referring               = (*evaluation)(nil)
 	_ optional.Checking                = (*evaluation)(nil)
 	_ optional.SelfNaming[engine.Node] = (*evaluation)(nil)
 )

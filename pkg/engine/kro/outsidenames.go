@@ -1,6 +1,7 @@
 package kro
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -37,26 +39,61 @@ func (s *separation) outsideNames() (warnings []engine.Warning) {
 
 // describe lists fields, with the line that reserves them. To reserve a constant would admit only one consumer.
 func (c *sharedChild) describe(open []textField) string {
-	names := engine.Truncated(strings.Join(pathsOfFields(open), ", "))
+	open = slices.Clone(open)
+	slices.SortStableFunc(open, func(a, b textField) int { return cmp.Compare(c.doubtOf(a), c.doubtOf(b)) })
 	chosen := slices.DeleteFunc(slices.Clone(open), func(f textField) bool { return f.by != byConsumer })
-	if len(chosen) == 0 {
-		return names + " (a constant)"
+	all := append(c.fieldsToKeep(), chosen...)
+	switch {
+	case len(chosen) == 0:
+		return listOfFields(open) + " (a constant)"
+	case len(pathsOfFields(open)) > maxListedFields, len(pathsOfFields(all)) > maxUnique: // a part of the list would be taken for all
+		return listOfFields(open)
+	default:
+		return fmt.Sprintf("%s (%s)", listOfFields(open), uniqueLine(all))
 	}
-	return fmt.Sprintf("%s (%s)", names, uniqueLine(append(c.fieldsToKeep(), chosen...)))
 }
 
-func pathsOfFields(fields []textField) []string {
-	paths := sets.New[string]()
+// doubtOf is low for the fields that most likely name something outside of the namespace.
+func (c *sharedChild) doubtOf(f textField) int {
+	switch noun := f.noun(); {
+	case c.isIdentity(f), noun.Mean(knownkinds.Outside) && !f.isReference():
+		return 0
+	case f.isObjectName(), noun.Mean(knownkinds.Address), noun.EndIn("url", "uri", "path", "prefix"):
+		return 1
+	case f.key(0).EndIn("name", "id") && !f.isReference():
+		return 2
+	default:
+		return 3
+	}
+}
+
+// maxListedFields keeps a warning readable.
+const maxListedFields = 8
+
+// listOfFields names the first fields, and counts the others.
+func listOfFields(fields []textField) string {
+	paths := pathsOfFields(fields)
+	text := engine.Truncated(strings.Join(paths[:min(len(paths), maxListedFields)], ", "))
+	if len(paths) > maxListedFields {
+		text += fmt.Sprintf(" and %d more", len(paths)-maxListedFields)
+	}
+	return text
+}
+
+// pathsOfFields keeps their order.
+func pathsOfFields(fields []textField) (paths []string) {
+	seen := sets.New[string]()
 	for _, f := range fields {
-		if len(paths) < maxUnique {
-			paths.Insert(f.path())
+		if path := f.path(); !seen.Has(path) {
+			seen.Insert(path)
+			paths = append(paths, path)
 		}
 	}
-	return sets.List(paths)
+	return paths
 }
 
 func uniqueLine(fields []textField) string {
-	paths := pathsOfFields(fields)
+	paths := slices.Sorted(slices.Values(pathsOfFields(fields)))
 	for i, path := range paths {
 		if strings.Contains(path, "[") {
 			paths[i] = strconv.Quote(path)
@@ -73,6 +110,7 @@ func (s *separation) openNames(c *sharedChild) (open []textField) {
 	for _, f := range c.fields {
 		switch {
 		case f.by.mayDiffer(), f.text == "", reserved.Has(f.source()):
+		case c.Target == v1alpha1.TargetHost && c.isChosenNamespace(f): // to reserve it would not help
 		case isInside && !f.isReference():
 		case c.mayName(f, isUnknown) && !s.staysWithConsumer(c, f):
 			open = append(open, f)

@@ -60,7 +60,7 @@ func (ev *evaluation) Produced(id v1alpha1.NodeID, objects []*unstructured.Unstr
 // awaitAfter returns nil if all nodes that come before a node are available or left out.
 func (ev *evaluation) awaitAfter(n *node) error {
 	for _, id := range n.after {
-		if ev.state(id).ignored {
+		if ev.state(id).isLeftOut() {
 			continue
 		}
 		if err := ev.available(id); err != nil {

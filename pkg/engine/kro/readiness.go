@@ -18,27 +18,38 @@ func (g *compiledGraph) Traits(id v1alpha1.NodeID) (traits optional.Traits) {
 	if n == nil || n.types == nil || n.types.schema == nil {
 		return traits
 	}
-	traits.OpenNames = n.openNames
+	traits.OpenNames, traits.MayBeAbsent = n.openNames, n.mayBeAbsent
 	traits.ReadsGeneration = slices.ContainsFunc(n.ready, func(condition *expression) bool {
 		return strings.Contains(condition.source, v1alpha1.FieldObservedGeneration)
 	})
 	status, hasStatus := possibleField(*n.types.schema, "status")
-	_, hasConditions := possibleField(status, "conditions")
+	conditions, hasConditions := possibleField(status, "conditions")
 	_, isInstance := status.Properties["composition"]
 	// Anybody can use the category's name, also for a kind that can never have the condition Ready.
 	if isManaged := n.Managed || looksManaged(n.types.schema); isManaged && hasConditions {
 		traits.Categories = []string{v1alpha1.CategoryManaged}
 	}
+	traits.HasStatus = hasStatus && !isInstance
 	switch {
 	case isInstance:
-	case hasConditions:
+	case hasConditions && mayHaveReady(conditions):
 		traits.ReadyWhenExample = "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')"
 	case status.Properties["ready"].Type.Contains("boolean"):
 		traits.ReadyWhenExample = "status.ready"
-	case hasStatus: // a guess would end the warning, and might always or never hold
-		traits.ReadyWhenExample = "status.FIELD == VALUE"
 	}
 	return traits
+}
+
+// mayHaveReady says whether a list of conditions has the usual form, and allows the type Ready.
+func mayHaveReady(conditions spec.Schema) bool {
+	if conditions.Items == nil || conditions.Items.Schema == nil {
+		return len(conditions.Type) == 0
+	}
+	name, hasType := possibleField(*conditions.Items.Schema, "type")
+	status, hasStatus := possibleField(*conditions.Items.Schema, "status")
+	isText := len(status.Type) == 0 || status.Type.Contains("string")
+	allowsReady := len(name.Enum) == 0 || slices.Contains(name.Enum, v1alpha1.ConditionReady)
+	return hasType && hasStatus && isText && allowsReady
 }
 
 // possibleField also finds a field that is only allowed as an unknown one.

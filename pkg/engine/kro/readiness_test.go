@@ -1,6 +1,8 @@
 package kro
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"strings"
 	"testing"
@@ -96,16 +98,22 @@ func TestTheChildsReasonStandsOnceBesideReadyWhen(t *testing.T) {
 }
 
 func TestAnUnknownKindGetsOneWarningWhoseLinesEndIt(t *testing.T) {
-	for _, status := range []string{openStatus, statusOfPhase, "{type: object, properties: {ready: {type: boolean}}}"} {
+	const conditions = "{type: object, properties: {phase: {type: string}, conditions: {type: array, items: {type: object, properties: {%s}}}}}"
+	for status, suggests := range map[string]bool{
+		openStatus: true, statusOfPhase: false, "{type: object, properties: {ready: {type: boolean}}}": true,
+		fmt.Sprintf(conditions, "type: {type: string}, status: {type: string}"):               true,
+		fmt.Sprintf(conditions, "type: {type: string}, message: {type: string}"):              false,
+		fmt.Sprintf(conditions, "type: {type: string, enum: [Idle]}, status: {type: string}"): false,
+	} {
 		warnings := compileOperated(t, "a.io", status, "").AllWarnings()
 		if len(warnings) != 1 || !strings.Contains(warnings[0].Message, "holdsData") {
 			t.Fatalf("%s: got %v", status, warnings)
 		}
 		_, line, _ := strings.Cut(warnings[0].Message, "For example, ")
-		if isOpen := strings.Contains(line, "FIELD == VALUE"); isOpen != (status == statusOfPhase) {
-			t.Errorf("%s: the suggestion is %s", status, line)
+		if (line != "") != suggests || !strings.Contains(warnings[0].Message, "add readyWhen") {
+			t.Errorf("%s: the warning is %s", status, warnings[0].Message)
 		}
-		line = strings.Replace(line, "FIELD == VALUE", "phase == 'Running'", 1)
+		line = cmp.Or(line, whenRunning)
 		followed := compileOperated(t, "a.io", status, "holdsData: false\n    "+line)
 		if left := followed.AllWarnings(); len(left) > 0 || !followed.Nodes[0].HasReadyWhen {
 			t.Errorf("%s: after adding %q, got %v", status, line, left)

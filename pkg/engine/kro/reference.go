@@ -29,6 +29,7 @@ func (ev *evaluation) Reference(id v1alpha1.NodeID) (*engine.Reference, error) {
 		s.reference, err = ev.refer(ev.graph.nodes[id])
 		return err
 	})
+	s.absent = ev.isForAbsent(s.unrendered)
 	return s.reference, s.unrendered
 }
 

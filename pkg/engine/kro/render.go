@@ -25,6 +25,9 @@ func (ev *evaluation) Desired(id v1alpha1.NodeID) ([]*unstructured.Unstructured,
 		s.objects, err = ev.render(ev.graph.nodes[id])
 		return err
 	})
+	if s.absent = ev.isForAbsent(s.unrendered); s.absent {
+		s.standIn = ev.standIn(ev.graph.nodes[id])
+	}
 	return s.objects, s.unrendered
 }
 
@@ -73,6 +76,7 @@ func (ev *evaluation) renderOne(n *node, scope *scope, shared map[string]ref.Val
 		}
 	}
 	removeOmitted(object)
+	n.taken.dropUnset(object, ev.instance)
 	if !n.External { // a selector with fewer terms would match more objects
 		n.types.values.withoutNulls(object)
 	}

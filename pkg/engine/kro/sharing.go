@@ -207,7 +207,7 @@ func (ev *evaluation) Expected(id v1alpha1.NodeID) (name types.NamespacedName, e
 		if s := ev.state(dependency); len(s.objects) > 0 {
 			planned.Observe(dependency, s.objects)
 		} else {
-			planned.states[dependency] = &state{value: s.value, ignored: s.ignored}
+			planned.states[dependency] = &state{value: s.value, ignored: s.ignored, absent: s.absent, standIn: s.standIn}
 		}
 	}
 	err = planned.step(id, func() error {

@@ -57,7 +57,7 @@ var errIgnored = errors.New("reads an ignored resource")
 func (ev *evaluation) statusValue(field templateField) (any, error) {
 	for _, name := range field.expression.references {
 		id := v1alpha1.NodeID(name)
-		if s := ev.states[id]; s != nil && s.ignored {
+		if s := ev.states[id]; s != nil && s.isLeftOut() {
 			return nil, errIgnored
 		}
 	}

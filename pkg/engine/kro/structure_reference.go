@@ -48,6 +48,9 @@ func (c *compilation) checkReference(r *resource) {
 	if r.DeletionPolicy.Keeps() {
 		c.reject(field.Forbidden(r.path.Child("deletionPolicy"), c.about(r, "", "an externalRef is only read")))
 	}
+	if r.ExternalRef.Optional && r.selects() {
+		c.reject(field.Forbidden(r.path.Child("externalRef", "optional"), c.about(r, "", "a selector may match nothing anyway")))
+	}
 	metadata := map[string]any{}
 	named := strings.TrimSpace(from.Name) != ""
 	switch {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kubernetes-sigs/kro/pkg/metadata"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -42,8 +43,9 @@ func (c *compilation) checkKind(r *resource) {
 			c.reject(field.Invalid(path.Child("apiVersion"), gv, c.about(r, "", "expected group/version")))
 		}
 	}
-	if kind := c.literal(r, "kind"); kind != "" && !upperCamel.MatchString(kind) {
-		c.reject(field.Invalid(path.Child("kind"), kind, c.about(r, "", "expected PascalCase")))
+	// A CustomResourceDefinition has this rule, and so allows a kind in lower case.
+	if kind := c.literal(r, "kind"); kind != "" && len(validation.IsDNS1035Label(strings.ToLower(kind))) > 0 {
+		c.reject(field.Invalid(path.Child("kind"), kind, c.about(r, "", "expected the name of a kind, such as ConfigMap")))
 	}
 }
 

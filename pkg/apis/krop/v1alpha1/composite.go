@@ -100,4 +100,10 @@ type CompositeIdentity struct {
 	//
 	// +optional
 	ClaimNamespace string `json:"claimNamespace,omitempty"`
+
+	// children has the names that objects on the host keep, by the first id of their resources. It is only set if templates have
+	// taken them over. name, namespace and uid are then those of the operator's object.
+	//
+	// +optional
+	Children map[string]string `json:"children,omitempty"`
 }

@@ -16,7 +16,7 @@ const (
 	StateReady State = "Ready"
 	// StateUnhealthy children exist as wanted, and their own status says that they have failed. krop has nothing to retry.
 	StateUnhealthy State = "Unhealthy"
-	// StateIgnored nodes are excluded by includeWhen, their own or that of a node they depend on.
+	// StateIgnored nodes are excluded by includeWhen, their own or that of a node they depend on, or lack an optional externalRef.
 	StateIgnored State = "Ignored"
 	// StateUnverified children could not be dry-run before the instance was stored.
 	StateUnverified State = "Unverified"
@@ -85,7 +85,8 @@ type Composition struct {
 	// namespaceUID identifies the namespace that the instance belongs to.
 	NamespaceUID types.UID `json:"namespaceUID,omitempty"`
 
-	// composite is the composite of Crossplane whose resources the instance has taken over. Functions go on seeing its names.
+	// composite is what the instance has taken over: a composite of Crossplane, or an object of api-syncagent. Functions and the
+	// templates for the host go on seeing its names.
 	//
 	// +optional
 	Composite *CompositeIdentity `json:"composite,omitempty"`

@@ -37,4 +37,10 @@ type KindFields struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	Checksum string `json:"checksum,omitempty"`
+
+	// namespaces says what a namespace means that a consumer writes into a reference, such as passwordSecretRef.namespace. With
+	// Isolated, it is the consumer's own on the host. The default, AsWritten, passes it on.
+	//
+	// +optional
+	Namespaces HostNamespaces `json:"namespaces,omitempty"`
 }

@@ -503,6 +503,12 @@ type ExternalRef struct {
 	//
 	// +kubebuilder:validation:Required
 	Metadata ExternalRefMetadata `json:"metadata"`
+
+	// optional lets the instance be ready while the object does not exist. Meanwhile, the resources that read it are neither created,
+	// changed nor deleted, unless they list it in their own optional.
+	//
+	// +optional
+	Optional bool `json:"optional,omitempty"`
 }
 
 // ExternalRefMetadata has either a name or a selector.

@@ -3,8 +3,10 @@
 package optional
 
 import (
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -29,6 +31,12 @@ type SelfNaming[Node any] interface {
 	NameWith(final func(node *Node, written types.NamespacedName) (types.NamespacedName, error))
 }
 
+// Referring knows where a child has the namespaces that consumers write, if they mean the consumer's own.
+type Referring interface {
+	// NamespacesIn returns them for a child of the node, as it is planned or as it exists.
+	NamespacesIn(id v1alpha1.NodeID, child *unstructured.Unstructured) []knownkinds.Reference
+}
+
 // Describing is an engine.Graph that knows more of a node than the released engine.Node has fields for.
 type Describing interface {
 	Traits(id v1alpha1.NodeID) Traits
@@ -40,7 +48,11 @@ type Traits struct {
 	Categories []string
 	// ReadsGeneration says that a readyWhen names observedGeneration.
 	ReadsGeneration bool
-	// ReadyWhenExample fits the kind's schema, and follows the object's name and a dot. It is empty if the kind has no status, or has krop's own.
+	// MayBeAbsent says that the node is an externalRef with optional.
+	MayBeAbsent bool
+	// HasStatus says that the kind has a status, and that it is not krop's own.
+	HasStatus bool
+	// ReadyWhenExample fits the kind's schema, and follows the object's name and a dot. It is empty if the schema suggests none.
 	ReadyWhenExample string
 	// OpenNames lists the fields of an unknown kind that two consumers can make equal, with the line that reserves them. It may be empty.
 	OpenNames string

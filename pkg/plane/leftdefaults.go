@@ -1,0 +1,68 @@
+package plane
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+)
+
+// withLeftDefaults is for an apply that was refused for fields which nobody has written: the defaults of an earlier value, such as
+// rollingUpdate in a Deployment that is to get the strategy Recreate. It returns a copy of live in which the owner has them, so that an
+// apply removes them; nil if there are none.
+func withLeftDefaults(live, desired *unstructured.Unstructured, refusal error, owner string) *unstructured.Unstructured {
+	status, isStatus := errors.AsType[*apierrors.StatusError](refusal)
+	if !isStatus || !apierrors.IsInvalid(refusal) || status.ErrStatus.Details == nil {
+		return nil
+	}
+	_, owned, err := splitFields(live.GetManagedFields(), "")
+	if err != nil {
+		return nil
+	}
+	left := fieldpath.NewSet()
+	for _, cause := range status.ErrStatus.Details.Causes {
+		steps := strings.Split(cause.Field, ".")
+		value, isPresent, _ := unstructured.NestedFieldNoCopy(live.Object, steps...)
+		if path := pathOf(steps); isPresent && steps[0] == "spec" && !has(desired.Object, path) && !ownsAny(owned, path) {
+			insertAll(left, steps, value)
+		}
+	}
+	fields, err := left.ToJSON()
+	if err != nil || left.Empty() {
+		return nil
+	}
+	out := live.DeepCopy()
+	out.SetManagedFields(append(out.GetManagedFields(), metav1.ManagedFieldsEntry{
+		Manager: owner, Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: desired.GetAPIVersion(),
+		FieldsType: "FieldsV1", FieldsV1: metav1.NewFieldsV1(string(fields)),
+	}))
+	return out
+}
+
+func pathOf(steps []string) (path fieldpath.Path) {
+	for _, step := range steps {
+		path = append(path, fieldpath.PathElement{FieldName: &step})
+	}
+	return path
+}
+
+// ownsAny says whether a set has a field, or one within it.
+func ownsAny(owned *fieldpath.Set, path fieldpath.Path) bool {
+	below := owned
+	for _, step := range path {
+		below = below.WithPrefix(step)
+	}
+	return owned.Has(path) || !below.Empty()
+}
+
+func insertAll(into *fieldpath.Set, steps []string, value any) {
+	into.Insert(pathOf(steps))
+	fields, _ := value.(map[string]any)
+	for name, below := range fields {
+		insertAll(into, append(slices.Clip(steps), name), below)
+	}
+}
