@@ -8,8 +8,10 @@ import (
 	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/advice"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // A workspace cannot bind two exports of one resource, and only its consumer can change its bindings. So a migration from api-syncagent
@@ -30,6 +32,8 @@ type agentRun struct {
 	SyncAgent
 	saved *orders
 	old   oldExport
+	// freed are the consumers' namespaces whose Secrets have lost the agent's finalizer.
+	freed sets.Set[v1alpha1.InstanceKey]
 }
 
 // Run shows the plan, and carries it out if the configuration says so.

@@ -275,7 +275,7 @@ func TestAnOrderOutlivesItsConsumersObjectButNotItsData(t *testing.T) {
 	s := newAgentScene(t)
 	s.sync("a", "")
 	s.must(s.surveyed().save())
-	s.must(s.run.removeFinalizers(s.ctx))
+	s.must(s.run.free(s.ctx, s.run.saved.Orders[0]))
 	s.must(s.admin.Resource(orderedBoxes).Namespace(s.team).Delete(s.ctx, "a", metav1.DeleteOptions{}))
 	if len(s.surveyed().saved.Orders) != 1 {
 		t.Fatalf("it is forgotten: %+v", s.run.findings)

@@ -50,8 +50,8 @@ type order struct {
 	Copies []location `json:"copies,omitempty"`
 
 	workspace string
-	// isPresent says that the consumer still has the Object.
-	isPresent bool
+	// present is the Object as this run has found it; nil if the consumer no longer has it.
+	present *unstructured.Unstructured
 }
 
 func (o *order) String() string {

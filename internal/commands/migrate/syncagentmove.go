@@ -6,13 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
@@ -44,12 +42,15 @@ func isPlanned(o *order) bool { return o.Phase == phasePlanned }
 func (m *agentRun) move(ctx context.Context) error {
 	var stopping, guarding []step
 	if len(m.old.bindings) > 0 {
-		stopping = []step{{"remove api-syncagent's finalizers, and check that it is stopped", m.removeFinalizers}}
+		stopping = []step{{"check that api-syncagent is stopped", m.checkStayFree}}
 	}
 	if m.saved.has(phasePlanned) {
 		guarding = []step{{"keep api-syncagent from taking objects back", m.guard}}
 	}
-	err := m.runPhases(ctx, m.stepsFor("reserve the instance for", isPlanned, m.reserve), stopping, guarding,
+	err := m.runPhases(ctx,
+		m.stepsFor("reserve the instance for", isPlanned, m.reserve),
+		m.stepsFor("remove api-syncagent's finalizer from", isHeld, m.free),
+		stopping, guarding,
 		m.stepsFor("release the objects of", isPlanned, m.release))
 	if err := errors.Join(err, m.save()); err != nil {
 		return err
@@ -60,7 +61,7 @@ func (m *agentRun) move(ctx context.Context) error {
 
 // reserve makes krop reject the instance until its objects are released, and lets it take the copies in its workspace.
 func (m *agentRun) reserve(ctx context.Context, o *order) error {
-	if err := m.writeRecord(ctx, o); err != nil || !o.isPresent {
+	if err := m.writeRecord(ctx, o); err != nil || o.present == nil {
 		return err
 	}
 	for _, at := range o.Copies {
@@ -95,98 +96,6 @@ func (m *agentRun) writeRecord(ctx context.Context, o *order) error {
 		_, err = m.records().Update(ctx, live, metav1.UpdateOptions{FieldManager: fieldManager})
 	}
 	return err
-}
-
-// removeFinalizers fails if one comes back. Those on Secrets are no sign: another provider's agent may use the same Secret.
-func (m *agentRun) removeFinalizers(ctx context.Context) error {
-	var freed []*order
-	cleaned := map[v1alpha1.InstanceKey]bool{}
-	for _, o := range m.saved.Orders {
-		if !o.isPresent {
-			continue
-		}
-		key := m.saved.throughOld(o)
-		if key.Name = ""; !cleaned[key] {
-			if err := m.freeSent(ctx, key); err != nil {
-				return fmt.Errorf("%s: %w", o, err)
-			}
-			cleaned[key] = true
-		}
-	}
-	for _, o := range m.saved.Orders {
-		live, objects, err := m.getOld(ctx, o)
-		if live != nil && slices.Contains(live.GetFinalizers(), agentFinalizer) {
-			err, freed = removeAgentFinalizer(ctx, objects, live), append(freed, o)
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", o, err)
-		}
-	}
-	return m.checkStayFree(ctx, freed)
-}
-
-// getOld returns nil if the consumer no longer has the object, or the binding.
-func (m *agentRun) getOld(ctx context.Context, o *order) (*unstructured.Unstructured, dynamic.ResourceInterface, error) {
-	if !o.isPresent {
-		return nil, nil, nil
-	}
-	live, objects, err := m.get(ctx, m.saved.throughOld(o), o.at())
-	if err == nil {
-		return live, objects, nil
-	}
-	if failure := m.readOldBindings(ctx); failure == nil && m.old.bindings[o.Key.Cluster].Name == "" {
-		return nil, nil, nil
-	}
-	return nil, nil, err
-}
-
-// freeSent lets the Secrets and ConfigMaps in a namespace be deleted without the agent.
-func (m *agentRun) freeSent(ctx context.Context, in v1alpha1.InstanceKey) error {
-	workspace, err := m.on(ctx, v1alpha1.TargetConsumer, in)
-	if err != nil {
-		return err
-	}
-	for _, resource := range []schema.GroupVersionResource{secrets, configMaps} {
-		found, err := items(workspace.Resource(resource).Namespace(in.Namespace).List(ctx, metav1.ListOptions{}))
-		if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) { // the export has no claim on them
-			continue
-		}
-		for _, object := range found {
-			if slices.Contains(object.GetFinalizers(), agentFinalizer) {
-				err = errors.Join(err, removeAgentFinalizer(ctx, workspace.Resource(resource).Namespace(object.GetNamespace()), object))
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func removeAgentFinalizer(ctx context.Context, objects dynamic.ResourceInterface, live *unstructured.Unstructured) error {
-	live.SetFinalizers(slices.DeleteFunc(live.GetFinalizers(), func(name string) bool { return name == agentFinalizer }))
-	_, err := objects.Update(ctx, live, metav1.UpdateOptions{FieldManager: fieldManager})
-	return err
-}
-
-// maxProbes bounds the calls. A running agent puts all finalizers back, the first ones first.
-const maxProbes = 10
-
-func (m *agentRun) checkStayFree(ctx context.Context, freed []*order) error {
-	freed = slices.DeleteFunc(freed, func(o *order) bool { return o.Object.GetDeletionTimestamp() != nil })
-	for begun := time.Now(); len(freed) > 0 && time.Since(begun) < reactionTime; {
-		time.Sleep(retryPause)
-		for _, o := range freed[:min(len(freed), maxProbes)] {
-			live, _, err := m.getOld(ctx, o)
-			if err != nil {
-				return finalError{err} // another attempt would have no finalizer to remove
-			}
-			if live != nil && slices.Contains(live.GetFinalizers(), agentFinalizer) {
-				return finalError{errors.New("api-syncagent is running, and could delete objects on the host: stop it")}
-			}
-		}
-	}
-	return nil
 }
 
 // release hides the objects from the agent, and names the instance that may take them. The operator's object comes last, since krop

@@ -155,7 +155,7 @@ func (s *agentSurvey) surveyKind(ctx context.Context, kind oldKind) error {
 		return nil
 	}
 	for _, object := range objects {
-		o := &order{Key: keyOf(of.Export, object), Resource: resource, Object: object, isPresent: true}
+		o := &order{Key: keyOf(of.Export, object), Resource: resource, Object: object, present: object}
 		o.workspace = s.saved.nameOf(o.Key.Cluster)
 		if err := s.noteObstacle(o.String(), s.surveyOrder(ctx, of, o)); err != nil {
 			return fmt.Errorf("%s: %w", o, err)
@@ -185,7 +185,7 @@ func (s *agentSurvey) surveyOrder(ctx context.Context, of *offer, o *order) erro
 	i := slices.IndexFunc(s.saved.Orders, func(known *order) bool { return known.Key == o.Key })
 	if i >= 0 {
 		known := s.saved.Orders[i]
-		known.isPresent = true
+		known.present = o.present
 		if known.Phase == phaseReleased && known.Object.GetUID() == o.Object.GetUID() && known.Object.GetGeneration() == o.Object.GetGeneration() {
 			return nil
 		}
@@ -230,7 +230,7 @@ func (s *agentSurvey) reviewSaved(ctx context.Context) error {
 
 func (s *agentSurvey) isStillWanted(ctx context.Context, o *order) (bool, error) {
 	_, isBound := s.old.bindings[o.Key.Cluster]
-	if o.isPresent || o.Phase == phaseArrived {
+	if o.present != nil || o.Phase == phaseArrived {
 		return true, nil
 	}
 	if s.offers[o.Key.Export.Name] == nil {
