@@ -71,6 +71,9 @@ func (o importOptions) fromCRD(in *inputs, stdin io.Reader, out, stderr io.Write
 	}
 	warnOf(stderr, warnings...)
 	o.crd.Fields, o.crd.Status = splitPaths(o.crd.Fields), splitPaths(o.crd.Status)
+	if o.crd.API == "" { // otherwise, an example may have the published version
+		o.crd.Examples = objectsOf(examples)
+	}
 	offer, err := crdimport.New(objectsOf(in.documents), o.crd.Options)
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package cli_test
 
 import (
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -115,7 +116,10 @@ func TestImportOfACRDRejectsBadInput(t *testing.T) {
 		"--secret login":                   "differs for each object",
 		"--secret {spec.size}":             "no string spec.size",
 		"--consumer-secret {spec.image}-a": "one field of the spec alone",
-		"--consumer-secret {spec.secretName} --fields image": "consumers cannot set spec.secretName",
+		"--consumer-secret {spec.secretName} --fields image":                      "consumers cannot set spec.secretName",
+		"--consumer-secret {spec.disks[0].name}":                                  "in a list",
+		"--secret pod/{metadata.name}":                                            "only secret/ and configmap/",
+		"--consumer-secret {spec.image} --consumer-secret configmap/{spec.image}": "both a Secret and a ConfigMap",
 		"--label a=b/c":                       "expected KEY or KEY=VALUE",
 		"--annotation a --annotation a=b":     "given twice",
 		"--label krop.opendefense.cloud/node": "is reserved",
@@ -179,5 +183,22 @@ func TestImportReadsACRDAsItsMakersSaveIt(t *testing.T) {
 		"crd.yaml,empty.yaml": "empty.yaml is not used", "crd.yaml,bind.yaml": "from-kube-bind.md", "huge.yaml": "more than 3 MiB", "config/patch.yaml": "kustomize build",
 	} {
 		wantPrinted(t, "import -f "+files, want)
+	}
+}
+
+func TestTheReferenceToACopyHasItsNamespace(t *testing.T) {
+	besideQueues(t, "secretName: {type: string", "keyRef: {type: object, properties: {name: {type: string}, namespace: {type: string}}}\n              secretName: {type: string")
+	for i, flags := range []string{"", "--fields image,keyRef.name --set keyRef.namespace=shared"} {
+		folder := "out" + strconv.Itoa(i)
+		wantPrinted(t, "import -f crd.yaml --consumer-secret {spec.keyRef.name} "+flags, "namespace: ${ownKeyRefCopy.?metadata.namespace}")
+		wantPrinted(t, "import -f crd.yaml --consumer-secret {spec.keyRef.name} --output-dir "+folder+" "+flags, "host-role.yaml")
+		wantPrinted(t, "test "+folder, "1 case passed")
+	}
+}
+
+func TestAGroupOfKubernetesKeepsItsApproval(t *testing.T) {
+	besideQueues(t, "mq.example.org", "mq.k8s.io", "\nmetadata: {", "\nmetadata: {annotations: {api-approved.kubernetes.io: unapproved}, ")
+	if said := run("import", "-f", "crd.yaml"); !strings.Contains(said, "api-approved.kubernetes.io: unapproved") || strings.Contains(said, "Error:") {
+		t.Error(said)
 	}
 }

@@ -49,7 +49,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	// Dry-run the output of functions before the first write: it may never settle.
 	plan = ap.rehearse(ctx, plan)
 	// Namespaces come before the children in them. One that fails does not stop the other children.
-	sideErr := ap.ensureHostNamespaces(ctx, plan)
+	sideErr, ensured := ap.ensureHostNamespaces(ctx, plan), plan.HostNamespaces
 
 	// Each round writes one level of dependencies.
 	for {
@@ -69,6 +69,10 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		}
 		if len(next) == 0 {
 			break
+		}
+		// A template that is rendered only now may name another namespace.
+		if !slices.Equal(plan.HostNamespaces, ensured) {
+			sideErr, ensured = cmp.Or(sideErr, ap.ensureHostNamespaces(ctx, plan)), plan.HostNamespaces
 		}
 		// A row with the UID of an earlier child would disown the adopted one, so it is stored without.
 		w.ownership.forgetReplacedUIDs(next)

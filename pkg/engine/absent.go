@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"slices"
+
 	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -25,4 +27,31 @@ func (p *Plan) describeStaying(row *v1alpha1.ComposedResource, node *NodePlan) {
 	if row.State == v1alpha1.StateReady {
 		row.Message = Truncated(Describe(*row) + " stays as it is, since " + p.Node(node.Waiting.Node).object("") + " does not exist")
 	}
+}
+
+// isStillNamed says whether a node is left out, but the update of a child that had it as optional is still to come. Until then, that child
+// may need it. Data is not held back: its cause is stored with the edit.
+func (p *Plan) isStillNamed(node *NodePlan) bool {
+	if node.Outcome != Ignored || HoldsData(node.Node) {
+		return false
+	}
+	isOutdated := func(child Child) bool {
+		const hash = v1alpha1.AnnotationDesiredHash
+		return child.Observed != nil && child.Observed.GetAnnotations()[hash] != child.Object.GetAnnotations()[hash]
+	}
+	return slices.ContainsFunc(p.Nodes, func(user NodePlan) bool {
+		isUpdated := !user.Produced && !user.UpdatePolicy.Replaces()
+		return isUpdated && slices.Contains(user.Dispensable, node.ID) && slices.ContainsFunc(user.Children, isOutdated)
+	})
+}
+
+// absentOfConsumer names the optional objects that the consumer has not created. An operator may wait for one.
+func (p *Plan) absentOfConsumer() (reasons []string) {
+	for i := range p.Nodes {
+		node := &p.Nodes[i]
+		if node.External && node.Target == v1alpha1.TargetConsumer && p.lacksOptional(node) {
+			reasons = append(reasons, Truncated(p.Explain(node.Waiting)))
+		}
+	}
+	return reasons
 }

@@ -234,6 +234,9 @@ func stale(plan *Plan, row v1alpha1.ComposedResource, wanted map[v1alpha1.Object
 		return true
 	}
 	if node := writer(plan, row); node != nil {
+		if plan.isStillNamed(node) {
+			return false
+		}
 		return (node.Outcome == Ignored || node.Outcome == Desired && node.isWritten()) && !plan.keepsForPipeline(node, row)
 	}
 	for i := range plan.Nodes {

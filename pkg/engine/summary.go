@@ -159,6 +159,9 @@ func summarizeRows(plan *Plan, rows []v1alpha1.ComposedResource) *rowSummary {
 	}
 	v.reasons = reasonsOf(waiting)
 	if plan != nil {
+		if len(v.reasons) > 0 {
+			v.reasons = append(v.reasons, plan.absentOfConsumer()...)
+		}
 		v.addPipeline(plan)
 		for _, missing := range plan.StatusWaiting {
 			v.incomplete = append(v.incomplete, Truncated(plan.Explain(missing)))

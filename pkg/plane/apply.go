@@ -51,6 +51,9 @@ func (s *server) Apply(ctx context.Context, gvr schema.GroupVersionResource, des
 		live = owned
 	}
 	answer, err := s.serverSideApply(ctx, at, under(desired, live), options)
+	if emptied := withEmptied(live, desired, err, options.FieldManager); emptied != nil {
+		return s.applyAfter(ctx, at, emptied, desired, options)
+	}
 	claimed := withLeftDefaults(live, desired, err, placeholder)
 	if claimed == nil {
 		return answer, err
@@ -59,6 +62,15 @@ func (s *server) Apply(ctx context.Context, gvr schema.GroupVersionResource, des
 		return nil, err // without them, it is invalid too: so they stay nobody's
 	}
 	if live, err = s.ownByApply(ctx, at, claimed, options); err != nil {
+		return nil, err
+	}
+	return s.serverSideApply(ctx, at, under(desired, live), options)
+}
+
+// applyAfter first updates the object to a state from which an apply reaches desired.
+func (s *server) applyAfter(ctx context.Context, at Object, between, desired *unstructured.Unstructured, options WriteOptions) (*unstructured.Unstructured, error) {
+	live, err := s.Update(ctx, at.GVR, between, WriteOptions{FieldManager: options.FieldManager})
+	if err != nil {
 		return nil, err
 	}
 	return s.serverSideApply(ctx, at, under(desired, live), options)

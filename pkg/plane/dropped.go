@@ -25,7 +25,8 @@ func (s *server) dryRunApply(ctx context.Context, at Object, desired, live *unst
 	if refusal == nil && drops(live, desired, manager) {
 		return s.dryRunDrop(ctx, at, desired, live, answer, options)
 	}
-	if !apierrors.IsInvalid(refusal) || !ownsByUpdate(live, manager) {
+	mayBeForDropped := ownsByUpdate(live, manager) || withEmptied(live, desired, refusal, manager) != nil
+	if !apierrors.IsInvalid(refusal) || !mayBeForDropped {
 		return answer, refusal
 	}
 	body := under(desired, live)

@@ -15,8 +15,8 @@ import (
 // rollingUpdate in a Deployment that is to get the strategy Recreate. It returns a copy of live in which the owner has them, so that an
 // apply removes them; nil if there are none.
 func withLeftDefaults(live, desired *unstructured.Unstructured, refusal error, owner string) *unstructured.Unstructured {
-	status, isStatus := errors.AsType[*apierrors.StatusError](refusal)
-	if !isStatus || !apierrors.IsInvalid(refusal) || status.ErrStatus.Details == nil {
+	causes := invalidFields(refusal)
+	if len(causes) == 0 {
 		return nil
 	}
 	_, owned, err := splitFields(live.GetManagedFields(), "")
@@ -24,7 +24,7 @@ func withLeftDefaults(live, desired *unstructured.Unstructured, refusal error, o
 		return nil
 	}
 	left := fieldpath.NewSet()
-	for _, cause := range status.ErrStatus.Details.Causes {
+	for _, cause := range causes {
 		steps := strings.Split(cause.Field, ".")
 		value, isPresent, _ := unstructured.NestedFieldNoCopy(live.Object, steps...)
 		if path := pathOf(steps); isPresent && steps[0] == "spec" && !has(desired.Object, path) && !ownsAny(owned, path) {
@@ -41,6 +41,14 @@ func withLeftDefaults(live, desired *unstructured.Unstructured, refusal error, o
 		FieldsType: "FieldsV1", FieldsV1: metav1.NewFieldsV1(string(fields)),
 	}))
 	return out
+}
+
+func invalidFields(refusal error) []metav1.StatusCause {
+	status, isStatus := errors.AsType[*apierrors.StatusError](refusal)
+	if !isStatus || !apierrors.IsInvalid(refusal) || status.ErrStatus.Details == nil {
+		return nil
+	}
+	return status.ErrStatus.Details.Causes
 }
 
 func pathOf(steps []string) (path fieldpath.Path) {

@@ -96,7 +96,7 @@ func (b tenants) expectMove(r reader, namespace string) {
 	psql := "psql postgresql://app:chosen@" + b.host.get(hostClusters+in, "{.items[0].status.writeService}") + "." + namespace + "/app -Atc"
 	b.consumer.retry(psql, `"create table notes as select 'kept' as note"`)
 	running := func() string {
-		return b.host.get(hostClusters+",pods -l '!cnpg.io/jobRole'"+in, "{.items[*].metadata['uid','generation']} {..restartCount}") +
+		return b.host.get(hostClusters+",pods -l '!cnpg.io/jobRole'"+in, "{.items[*].metadata.uid} {.items[*].metadata.generation} {..restartCount}") +
 			b.host.get("secret/mine"+in, "{.metadata.uid}")
 	}
 	before := running()

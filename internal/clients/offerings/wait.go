@@ -104,6 +104,9 @@ func (c *Client) await(ctx context.Context, name string, done func(context.Conte
 	var last *unstructured.Unstructured
 	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, max(cmp.Or(c.options.Timeout, DefaultTimeout), time.Second), true, func(ctx context.Context) (bool, error) {
 		now, err := c.bindings.Get(ctx, name, metav1.GetOptions{})
+		if deadline, _ := ctx.Deadline(); err != nil && last != nil && time.Until(deadline) < time.Second {
+			return false, nil // the client's rate limiter refuses a request that would come too late
+		}
 		if err != nil {
 			return false, err
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -54,6 +55,7 @@ type blueprintSchema struct {
 	Plural      string            `yaml:"plural,omitempty"`
 	Scope       v1alpha1.Scope    `yaml:"scope"`
 	Description string            `yaml:"description,omitempty"`
+	Metadata    *schemaMetadata   `yaml:"metadata,omitempty"`
 	ShortNames  []string          `yaml:"shortNames,omitempty,flow"`
 	Categories  []string          `yaml:"categories,omitempty,flow"`
 	From        from              `yaml:"from"`
@@ -61,6 +63,10 @@ type blueprintSchema struct {
 	Columns     []oneLine         `yaml:"additionalPrinterColumns,omitempty"`
 	Selectable  []oneLine         `yaml:"selectableFields,omitempty"`
 	Scale       *oneLine          `yaml:"scale,omitempty"`
+}
+
+type schemaMetadata struct {
+	Annotations map[string]string `yaml:"annotations"`
 }
 
 type from struct {
@@ -93,6 +99,10 @@ func (o *Offer) Blueprint() (string, error) {
 		ShortNames: s.ShortNames, Categories: s.Categories, From: from(*s.From), Status: o.computed,
 		Columns: lines(s.AdditionalPrinterColumns...), Selectable: lines(s.SelectableFields...),
 	}}
+	// kcp takes a group below k8s.io only with this annotation.
+	if approval := o.source.GetAnnotations()[apiextensionsv1.KubeAPIApprovedAnnotation]; approval != "" && s.Group == o.crd.Spec.Group {
+		spec.Schema.Metadata = &schemaMetadata{map[string]string{apiextensionsv1.KubeAPIApprovedAnnotation: approval}}
+	}
 	if s.Scale != nil {
 		spec.Schema.Scale = &oneLine{s.Scale}
 	}
@@ -125,6 +135,9 @@ func (o *Offer) mainResource() resource {
 			main.Optional = append(main.Optional, s.copyID())
 			// checkSent has seen that only objects are on the way.
 			_ = unstructured.SetNestedField(template.Content, "${"+s.copyID()+".?metadata.name}", s.field...)
+		}
+		if s.namespace != nil {
+			_ = unstructured.SetNestedField(template.Content, "${"+s.copyID()+".?metadata.namespace}", s.namespace...)
 		}
 	}
 	return main

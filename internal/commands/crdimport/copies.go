@@ -74,6 +74,12 @@ func (o *Offer) checkName(name string) error {
 		return errors.New("a cluster-scoped kind has no namespace for it: add an externalRef and a template to the blueprint")
 	}
 	fields := placeholder.FindAllStringSubmatch(name, -1)
+	if strings.Contains(name, "[") {
+		return errors.New("a field in a list is not converted: add an externalRef and a template to the blueprint")
+	}
+	if strings.Contains(name, "/") {
+		return errors.New("only secret/ and configmap/ can be in front of the name")
+	}
 	if fields == nil || !namePart.MatchString(placeholder.ReplaceAllString(name, "")) {
 		return errors.New("expected a name that differs for each object, such as {metadata.name}-app or {spec.secretName}")
 	}

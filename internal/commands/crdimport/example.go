@@ -19,6 +19,17 @@ func (o *Offer) IsExample(object *unstructured.Unstructured) bool {
 	return object.GroupVersionKind() == o.operatorsKind() || object.GroupVersionKind() == o.publishedKind()
 }
 
+// versionsOf returns those in which the examples have the definition's kind.
+func versionsOf(examples []*unstructured.Unstructured, definition *unstructured.Unstructured) (versions []string) {
+	for _, example := range examples {
+		gvk := example.GroupVersionKind()
+		if gvk.Group == textAt(definition, "spec", "group") && gvk.Kind == textAt(definition, "spec", "names", "kind") {
+			versions = append(versions, gvk.Version)
+		}
+	}
+	return versions
+}
+
 // Instance has the chosen fields of the first example among the objects. Without one, it has made-up values for the required fields.
 func (o *Offer) Instance(objects []*unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	internal := &apiextensions.JSONSchemaProps{}

@@ -6,6 +6,7 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/composite"
@@ -65,7 +66,12 @@ func (o *Offer) testCase(instance *unstructured.Unstructured) testCase {
 			needed[s.id] = struct{}{}
 		}
 	}
-	merge(child, o.fixed.Object)
+	merge(child, runtime.DeepCopyJSON(o.fixed.Object))
+	for _, s := range o.sent {
+		if s.namespace != nil {
+			unstructured.RemoveNestedField(child, s.namespace...)
+		}
+	}
 	dropEmpty(child)
 	child["kind"] = o.crd.Spec.Names.Kind
 	c := testCase{Blueprint: "../" + BlueprintFile, Instance: "../" + InstanceFile, Schemas: []string{"crd.yaml"}, Objects: needed}

@@ -29,6 +29,8 @@ type Options struct {
 	Secrets, ConsumerSecrets []string
 	// Labels and Annotations are KEY or KEY=VALUE.
 	Labels, Annotations []string
+	// Examples choose the version, if the PublishedResource does not.
+	Examples []*unstructured.Unstructured
 }
 
 // Note is a warning about a field of an input.
@@ -72,7 +74,11 @@ func New(objects []*unstructured.Unstructured, options Options) (*Offer, error) 
 		return nil, err
 	}
 	o := &Offer{source: source, computed: map[string]string{}}
-	if err := o.read(publication.versions()); err != nil {
+	versions := publication.versions()
+	if len(versions) == 0 {
+		versions = versionsOf(options.Examples, source)
+	}
+	if err := o.read(versions); err != nil {
 		return nil, fmt.Errorf("%s: %w", source.GetName(), err)
 	}
 	if publication != nil {

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	apiservercel "k8s.io/apiserver/pkg/cel"
 
 	"go.opendefense.cloud/krop/internal/api/kindfields"
@@ -21,6 +23,8 @@ type sent struct {
 	// field of the operator's object has the whole name, and gets that of the copy. Without one, the operator derives the name from its
 	// object's.
 	field knownkinds.Path
+	// namespace is the field beside it that gets the copy's namespace, whatever was chosen or set for it; may be nil.
+	namespace knownkinds.Path
 	// suffix tells the copy from the instance's others.
 	suffix string
 	// skip is set for an entry of a PublishedResource, which is no reason to fail.
@@ -75,7 +79,10 @@ func (o *Offer) checkSent(Options) error {
 	var kept []sent
 	for _, s := range o.sent {
 		switch why := o.whyNotRewritten(s.field); {
+		case why == "" && slices.ContainsFunc(kept, func(other sent) bool { return s.field != nil && slices.Equal(s.field, other.field) }):
+			return fmt.Errorf("%s cannot name both a Secret and a ConfigMap", s.field)
 		case why == "":
+			s.namespace = o.namespaceBeside(s.field)
 			kept = append(kept, s)
 		case s.skip == nil:
 			return fmt.Errorf("--consumer-secret %q: %s", s.name, why)
@@ -84,6 +91,27 @@ func (o *Offer) checkSent(Options) error {
 		}
 	}
 	o.sent = kept
+	return nil
+}
+
+// namespaceBeside is nil unless the field is the name in a reference whose namespace gets a value.
+func (o *Offer) namespaceBeside(field knownkinds.Path) knownkinds.Path {
+	if len(field) < 2 {
+		return nil
+	}
+	inInstance := func(path knownkinds.Path) knownkinds.Path { return knownkinds.ParsePath(o.inInstance(path.String())) }
+	parent := field[:len(field)-1]
+	around, _ := kindfields.At(objectWith(o.kind.Spec, kindfields.Schema{}), inInstance(parent))
+	isDeclared := func(key string) bool { _, is := around.Properties[key]; return is }
+	for _, key := range slices.Sorted(maps.Keys(around.Properties)) {
+		sibling := append(slices.Clip(parent), key)
+		nameKey, isReference := knownkinds.NameBeside(sibling, isDeclared)
+		_, isChosen := kindfields.At(objectWith(o.taken.Spec, kindfields.Schema{}), inInstance(sibling))
+		_, isSet, _ := unstructured.NestedFieldNoCopy(o.fixed.Object, sibling...)
+		if isReference && nameKey == field[len(field)-1] && (isChosen || isSet) {
+			return sibling
+		}
+	}
 	return nil
 }
 

@@ -34,6 +34,8 @@ type agentRun struct {
 	old   oldExport
 	// freed are the consumers' namespaces whose Secrets have lost the agent's finalizer.
 	freed sets.Set[v1alpha1.InstanceKey]
+	// unsaved describes the released objects whose orders were in a file that is lost.
+	unsaved lines
 }
 
 // Run shows the plan, and carries it out if the configuration says so.
@@ -117,7 +119,15 @@ func (m *agentRun) result() string {
 			awaited[o.Key.Cluster] = append(awaited[o.Key.Cluster], name)
 		}
 	}
-	if len(awaited) == 0 {
+	if len(m.unsaved) > 0 {
+		m.say("")
+		m.section("These instances are not in "+m.File+". Their consumers have to apply them", m.unsaved)
+	}
+	switch {
+	case len(awaited) > 0:
+	case len(m.unsaved) > 0:
+		return "Leave api-syncagent stopped. The migration is complete when these instances exist."
+	default:
 		return "The migration is complete. Uninstall api-syncagent when you no longer want to go back."
 	}
 	var commands lines
@@ -127,10 +137,22 @@ func (m *agentRun) result() string {
 			commands.addCommand("kubectl delete apibinding " + advice.ShellWord(binding.Name))
 		}
 		for _, name := range awaited[cluster] {
-			commands.addCommand("krop bind " + advice.ShellWord(m.path+":"+name))
+			commands.addCommand(m.bindCommand(cluster, name))
 		}
 	}
 	m.say("")
 	m.section("Consumers can now change their bindings", commands)
 	return "Leave api-syncagent stopped. When consumers have done that, run the command again to create their instances."
+}
+
+// bindCommand names the binding, since the default name may be taken by another export of the same plural. A narrow claim would hide
+// the copies that api-syncagent has written.
+func (m *agentRun) bindCommand(cluster logicalcluster.Name, export string) string {
+	command := "krop bind " + advice.ShellWord(m.path+":"+export) + " --name " + advice.ShellWord(export)
+	if slices.ContainsFunc(m.saved.Orders, func(o *order) bool {
+		return o.Key.Cluster == cluster && o.Key.Export.Name == export && len(o.Copies) > 0
+	}) {
+		command += " --claims=all"
+	}
+	return command
 }

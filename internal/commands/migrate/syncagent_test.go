@@ -255,6 +255,9 @@ func TestAReleasedObjectIsOutOfTheAgentsReachUntilItIsGivenBack(t *testing.T) {
 	if again := s.surveyed(); len(again.blockers)+len(again.changes) > 0 || fmt.Sprint(again.saved.Orders[0].Handover) != fmt.Sprint(handover) {
 		t.Errorf("%+v: %+v", again.findings, again.saved.Orders)
 	}
+	s.m.File += ".too"
+	s.must(s.admin.Resource(orderedBoxes).Namespace(s.team).Delete(s.ctx, "a", metav1.DeleteOptions{}))
+	s.says(s.surveyed().unsaved, s.team+"/a")
 	s.m.File = file
 
 	t.Log("A deletion of the instance is only asked for if the object would stay.")

@@ -163,7 +163,7 @@ func (f *fitting) checkChosenReads() error {
 
 func (f *fitting) refuseChosen(node *engine.Node) error {
 	return blocked("Several consumers share its namespace %s on the host, and choose the name of the %s of resource %q. One could get another's. "+
-		"Remove that resource from blueprint %s.", f.main.Namespace, node.GVK.Kind, node.ID, f.of.Blueprint)
+		"Import blueprint %s again, without the flag or the related entry for it.", f.main.Namespace, node.GVK.Kind, node.ID, f.of.Blueprint)
 }
 
 // node is nil if the program has none of this id.

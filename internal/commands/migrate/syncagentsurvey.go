@@ -27,6 +27,8 @@ type agentSurvey struct {
 	tenants map[string]sets.Set[logicalcluster.Name]
 	// given has the order that gets each copy.
 	given map[v1alpha1.ObjectKey]*order
+	// unfit are the exports whose blueprints have a blocker of their own.
+	unfit sets.Set[string]
 }
 
 // survey takes in the consumers' objects as they are now, and finds what is in the way. It writes nothing.
@@ -35,11 +37,14 @@ func (m *agentRun) survey(ctx context.Context) error {
 		m.blockers.add("The objects are on their way back to api-syncagent. Finish that with --undo.")
 		return nil
 	}
-	s := &agentSurvey{m, map[string][]*hostObject{}, map[string]sets.Set[logicalcluster.Name]{}, map[v1alpha1.ObjectKey]*order{}}
+	s := &agentSurvey{m, map[string][]*hostObject{}, map[string]sets.Set[logicalcluster.Name]{}, map[v1alpha1.ObjectKey]*order{}, sets.New[string]()}
 	if err := s.readOffers(ctx); err != nil {
 		return err
 	}
 	for _, kind := range m.old.kinds {
+		if s.unfit.Has(kind.String()) {
+			continue
+		}
 		if err := s.surveyKind(ctx, kind); err != nil {
 			return fmt.Errorf("%s: %w", kind.GroupResource, err)
 		}
@@ -74,6 +79,9 @@ func (s *agentSurvey) readOffers(ctx context.Context) error {
 		of, err := s.offerOf(ctx, published)
 		if err == nil {
 			err = s.listRunning(ctx, of)
+		}
+		if err != nil {
+			s.unfit.Insert(published.Status.ExportedAPI)
 		}
 		if err := s.noteObstacle("Blueprint "+published.Name, err); err != nil {
 			return err
@@ -171,8 +179,6 @@ func (s *agentSurvey) whyUnserved(kind oldKind, of *offer) string {
 			kind.GroupResource, s.path)
 	case of == nil:
 		return fmt.Sprintf("No published blueprint serves %s. Make one with krop import, from the CRD and its PublishedResource.", kind.GroupResource)
-	case of.main() == nil:
-		return fmt.Sprintf("Blueprint %s cannot take over %s.", of.Blueprint, kind.GroupResource)
 	case !slices.Contains(kind.versions, of.served.GVR().Version):
 		return fmt.Sprintf("Blueprint %s serves the version %s, but consumers have %s.", of.Blueprint, of.served.GVR().Version, strings.Join(kind.versions, ", "))
 	default:
@@ -220,7 +226,12 @@ func (s *agentSurvey) reviewSaved(ctx context.Context) error {
 	s.saved.Orders = kept
 	for _, key := range slices.Sorted(maps.Keys(s.running)) {
 		for _, left := range s.running[key] {
-			if !engine.Marked(left.live) && len(s.blockers) == 0 {
+			marks := left.live.GetAnnotations()
+			switch {
+			case engine.Marked(left.live), len(s.blockers) > 0:
+			case marks[v1alpha1.AnnotationReleasedBy] != "":
+				s.unsaved.add("%s in workspace %s, for %s", qualified(marks[agentNamespace], marks[agentObjectName]), s.saved.nameOf(logicalcluster.Name(consumerIn(key))), left)
+			default:
 				s.notes.add("%s on the host stays as it is: no consumer's object was found for it.", left)
 			}
 		}
@@ -233,7 +244,7 @@ func (s *agentSurvey) isStillWanted(ctx context.Context, o *order) (bool, error)
 	if o.present != nil || o.Phase == phaseArrived {
 		return true, nil
 	}
-	if s.offers[o.Key.Export.Name] == nil {
+	if s.offers[o.Key.Export.Name] == nil && !s.unfit.Has(o.Key.Export.Name) {
 		s.blockers.addOnce("No published blueprint serves " + o.Key.Export.Name + " any more. Apply it again.")
 	}
 	if o.Main == "" {

@@ -35,7 +35,11 @@ func (m *agentRun) surveyUndo(ctx context.Context) error {
 			m.changes.add("%s is given up, since its %s was deleted on the host.", o, main)
 			continue
 		case engine.Marked(found.live):
-			m.blockers.add("%s: %s", o, whatEndsInstance(found))
+			advice, err := m.whatEndsInstance(ctx, o)
+			if err != nil {
+				return fmt.Errorf("%s: %w", o, err)
+			}
+			m.blockers.add("%s: %s", o, advice)
 		}
 		kept = append(kept, o)
 	}
@@ -43,12 +47,19 @@ func (m *agentRun) surveyUndo(ctx context.Context) error {
 	return nil
 }
 
-// whatEndsInstance asks for a deletion only when the object itself says that it would stay. --cascade=orphan keeps nothing on a host.
-func whatEndsInstance(child *hostObject) string {
-	if deletion.OfChild(child.live).Policy != v1alpha1.DeletionOrphan {
-		return fmt.Sprintf("Do not delete the instance yet: %s would go with it. Set deletionPolicy: Orphan on the blueprint's resources on the host.", child)
+// whatEndsInstance asks for a deletion only when each object itself says that it would stay. --cascade=orphan keeps nothing on a host.
+func (m *agentRun) whatEndsInstance(ctx context.Context, o *order) (string, error) {
+	for _, id := range slices.Backward(o.copiesFirst()) {
+		handed := o.Handed[id]
+		child, err := m.host.find(ctx, handed.gvk(), handed.Namespace, handed.Name)
+		if err != nil {
+			return "", err
+		}
+		if child != nil && engine.Marked(child.live) && deletion.OfChild(child.live).Policy != v1alpha1.DeletionOrphan {
+			return fmt.Sprintf("Do not delete the instance yet: %s would go with it. Set deletionPolicy: Orphan on the blueprint's resources on the host.", child), nil
+		}
 	}
-	return fmt.Sprintf("Its consumer has to delete the instance. %s will stay.", child)
+	return fmt.Sprintf("Its consumer has to delete the instance. %s will stay.", o.Handed[o.Main]), nil
 }
 
 func (m *agentRun) hasOldBinding(o *order) bool { return m.old.bindings[o.Key.Cluster].Bound }

@@ -268,3 +268,16 @@ func TestTheWarningOfSharedNamesBeginsWithTheLikelyOnesAndCountsTheRest(t *testi
 		t.Errorf("the warnings are %s", warnings)
 	}
 }
+
+func TestACopyStaysUntilTheOperatorsObjectNoLongerNamesIt(t *testing.T) {
+	s := newStore(t)
+	s.provide("a")
+	s.apply(namesLogin)
+	unset := instanceFromYAML(t, []byte("{apiVersion: kro.run/v1, kind: Store, metadata: {name: shop, namespace: team, uid: c}, spec: {size: 1}}"))
+	if stale := engine.Stale(s.program.Plan(unset, "consumer1", s.observed, nil), s.rows); len(stale) > 0 {
+		t.Errorf("before the update: %+v", stale)
+	}
+	if stale := engine.Stale(s.apply("size: 1"), s.rows); len(stale) != 1 {
+		t.Errorf("after the update: %+v", stale)
+	}
+}

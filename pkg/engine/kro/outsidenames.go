@@ -40,7 +40,8 @@ func (s *separation) outsideNames() (warnings []engine.Warning) {
 // describe lists fields, with the line that reserves them. To reserve a constant would admit only one consumer.
 func (c *sharedChild) describe(open []textField) string {
 	open = slices.Clone(open)
-	slices.SortStableFunc(open, func(a, b textField) int { return cmp.Compare(c.doubtOf(a), c.doubtOf(b)) })
+	rank := func(f textField) int { return 2*c.doubtOf(f) + len(f.steps) } // what is deep in a Pod's template is seldom meant
+	slices.SortStableFunc(open, func(a, b textField) int { return cmp.Compare(rank(a), rank(b)) })
 	chosen := slices.DeleteFunc(slices.Clone(open), func(f textField) bool { return f.by != byConsumer })
 	all := append(c.fieldsToKeep(), chosen...)
 	switch {
