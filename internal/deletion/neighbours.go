@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -50,6 +51,19 @@ func (c Child) Containers() (places []Place) {
 		places = append(places, c.Place())
 	}
 	return places
+}
+
+// Residence is the logical cluster that has to stay while the child does, as a place without an object. There is none on a host.
+func (c Child) Residence() []Place {
+	if at := c.Place(); at.Workspace != "" && fate.HoldsWorkspace(c.GroupResource) {
+		return []Place{{Workspace: at.Workspace}}
+	}
+	return nil
+}
+
+// IsWorkspace says whether the child is a Workspace of kcp.
+func (c Child) IsWorkspace() bool {
+	return c.GroupResource == fate.Workspaces && c.Target != v1alpha1.TargetHost
 }
 
 // StatefulSets create volume claims that outlive them.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
+	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/util/rand"
@@ -21,6 +23,7 @@ import (
 	"go.opendefense.cloud/krop/internal/clients/podlog"
 	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/internal/controllers/blueprintloop"
+	"go.opendefense.cloud/krop/internal/controllers/defaultinstances"
 	"go.opendefense.cloud/krop/internal/controllers/owners"
 	"go.opendefense.cloud/krop/internal/controllers/usages"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
@@ -66,6 +69,7 @@ type krop struct {
 	instances  *gc.InstanceController
 	builder    *instance.Builder
 	owners     *owners.Collector
+	defaults   *defaultinstances.Controller
 }
 
 // assemble creates the parts of the server, each from earlier ones. What concerns a blueprint goes into their queue, whose controller
@@ -115,6 +119,15 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	composer.Fleet = fleet{providerHosts, catalog}
 	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})
 	marker := usages.New(catalog, planes, bindings)
+	defaults := defaultinstances.New(defaultinstances.Config{
+		Instances: defaultinstances.Served{Catalog: catalog, Workspaces: planes}, Bindings: bindings, Events: recorder,
+		IsOurs: leases.Owns, Changed: blueprints.ExportChanged,
+	})
+	leases.Subscribe(defaults.Gained)
+	instancesChanged := func(export v1alpha1.ExportKey, pause time.Duration) {
+		blueprints.InstancesChanged(export, pause)
+		defaults.Survey(export)
+	}
 
 	since, err := enforcingSince(ctx, storage.Values(admissionFolder))
 	if err != nil {
@@ -128,7 +141,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	instances := gc.NewInstanceController(checkedInstances(gc.InstanceConfig{
 		Composer: composer, Planes: planes, Sources: planes, Cache: to.children, Bindings: bindings, Leases: leases, Owners: collector,
 		StorageSince: storage.Since, Installation: storage.Installation, Resync: options.Resync,
-		UsageChanged: blueprints.ExportChanged, InstancesChanged: blueprints.InstancesChanged, Uses: registry.UsesOf(users.Awaited), Index: index,
+		UsageChanged: blueprints.ExportChanged, InstancesChanged: instancesChanged, Uses: registry.UsesOf(users.Awaited), Index: index,
 		IsPaused: catalog.IsPaused, Height: catalog.Height, IsLoading: catalog.Loading, HasLoaded: catalog.Synced, IsNamespaceEnding: namespaces.IsEnding,
 		Unbindings: storage.Values(unbindingsFolder), Kcp: to.publisher, CheckNamespaces: true, Stored: catalog.StoredChild,
 		Orphans: orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
@@ -136,7 +149,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	}))
 	composer.Neighbours = instances.Neighbours()
 	providerHosts.Mover = &moves.Mover{Catalog: catalog, Planes: planes, Composer: composer}
-	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle, marker.Handle))
+	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle, marker.Handle, defaults.Handle))
 	providerHosts.Subscribe(instances.HostChanged)
 	providerHosts.Subscribe(blueprints.HostChanged)
 
@@ -145,13 +158,13 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		NewStore: instanceStores(storage, memory, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
 		Timeout: options.ComposeTimeout, Limits: options.Limits, Namespaces: namespaces, NamespaceUID: namespaces.UID,
 		Quotas: instance.NewPlaneQuotas(planes, bindings),
-		Logs:   podlog.NewReader(planes),
-		Uses:   registry.UsesOf(users.Users), Orphans: orphans.Unlisted, Owners: collector, Reads: instances.WillCompose, Composed: instances.Composed,
+		Logs:   podlog.NewReader(planes), Bindings: bindings,
+		Uses: registry.UsesOf(users.Users), Orphans: orphans.Unlisted, Owners: collector, Reads: instances.WillCompose, Composed: instances.Composed,
 	})
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
 		orphans: orphans, names: names, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
-		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector, memory: memory,
+		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector, memory: memory, defaults: defaults,
 	}, nil
 }
 
@@ -189,7 +202,7 @@ func instanceStores(storage *Storage, memory *footprint.Budget, bindings *kcp.Bi
 	return func(of *kind.Kind, export v1alpha1.ExportKey) (*kind.Store, error) {
 		return newStore(of, memory, kind.StoreOptions{
 			Backend: storage.Backend, ExportCluster: export.Cluster,
-			Allowed: append(engine.MarkKeys(), v1alpha1.OwnAnnotations()...), ClaimLabels: bindings.WithClaimLabels,
+			Allowed: slices.Concat(engine.MarkKeys(), v1alpha1.OwnAnnotations(), []string{v1alpha1.AnnotationDefaultInstance}), ClaimLabels: bindings.WithClaimLabels,
 		})
 	}
 }

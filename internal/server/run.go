@@ -72,6 +72,7 @@ func (k *krop) run(ctx context.Context, server *apiserver.Server, kinds []Kind) 
 	running.Go(func() error { return ignoreEnd(ctx, k.kcp.routes.RunAmong(ctx, (*leases.Leases)(k.leases))) })
 	running.Go(func() error { k.kcp.logProblems(ctx); return nil })
 	running.Go(func() error { k.onceLoaded(ctx, k.names.Run); return nil })
+	running.Go(func() error { k.onceLoaded(ctx, k.defaults.Run); return nil })
 	err := running.Wait()
 	stopCaches(k.catalog)
 	return err

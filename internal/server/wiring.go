@@ -32,6 +32,7 @@ var (
 	_ optional.LastingBindings    = (*kcp.Bindings)(nil)
 	_ optional.OwnerConfirmer     = (*kcp.Bindings)(nil)
 	_ optional.ShardedBindings    = (*kcp.Bindings)(nil)
+	_ optional.WorkspacePaths     = (*kcp.Bindings)(nil)
 	_ optional.HoldersReader      = (*kcp.Bindings)(nil)
 	_ optional.ShardedKcp         = (*kcp.Client)(nil)
 	_ optional.Absences           = (*kcp.Client)(nil)
@@ -60,6 +61,7 @@ func checkedConsumers(c compose.Consumers) compose.Consumers {
 func checkedInstances(c gc.InstanceConfig) gc.InstanceConfig {
 	mustBe[expirer](c.Composer)
 	mustBe[optional.ShardedBindings](c.Bindings)
+	mustBe[optional.WorkspacePaths](c.Bindings)
 	mustBe[optional.ShardedKcp](c.Kcp)
 	mustBe[*plane.Set](c.Planes) // no other type reaches providers' hosts
 	mustBe[*plane.Set](c.Sources)

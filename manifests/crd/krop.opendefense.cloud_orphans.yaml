@@ -165,12 +165,20 @@ spec:
                     description: uid of the instance. For a name, it only identifies
                       the Orphan.
                     type: string
+                  workspace:
+                    description: workspace is the path of that workspace, if the orphan
+                      is an instance and krop has seen a binding there.
+                    type: string
                 required:
                 - cluster
                 - uid
                 type: object
               kept:
                 description: kept says why the object stays beyond the grace period.
+                type: string
+              message:
+                description: message says how a resource with beforeDeletion has failed,
+                  if the child stays for that.
                 type: string
               name:
                 description: name is set if only data outside of the cluster is left.

@@ -108,6 +108,18 @@ spec:
                 - All
                 - Own
                 type: string
+              defaultInstance:
+                description: |-
+                  defaultInstance makes krop create one instance, with the schema's defaults, in each workspace that binds the API. The kind must
+                  be cluster-scoped.
+                properties:
+                  name:
+                    description: name of the instance, such as default.
+                    type: string
+                required:
+                - name
+                type: object
+                x-kubernetes-map-type: atomic
               defaultTarget:
                 description: defaultTarget is the target of resources that have none.
                   The default is consumer.
@@ -316,6 +328,17 @@ spec:
                         type: string
                       type: array
                       x-kubernetes-list-type: atomic
+                    beforeDeletion:
+                      description: |-
+                        beforeDeletion makes krop create the object when the instance is deleted, as for a last backup. The other children stay until it
+                        is ready. Then it is released, unless it is a Job. If it fails, the instance's data becomes orphans.
+                      properties:
+                        timeout:
+                          description: timeout is how long the other children wait
+                            for it, such as 10m. The default is 1h, and the maximum
+                            24h.
+                          type: string
+                      type: object
                     conflictPolicy:
                       description: |-
                         conflictPolicy says what to do if the object exists already and is not this instance's:

@@ -85,11 +85,25 @@ func listClaims(out, notes io.Writer, step offerings.Step) error {
 	if schema.ParseGroupResource(step.Name().Name).Group != v1alpha1.GroupVersion.Group {
 		fmt.Fprintln(out, "\nThe provider, and any functions that it calls, can see your instances, their children, and what they read.")
 	}
+	announceDefault(out, step)
 	_, err := fmt.Fprintln(out)
 	if scopes := step.Scopes(); scopes != "" {
 		fmt.Fprintln(notes, scopes)
 	}
 	return err
+}
+
+// announceDefault tells of the instance that uses the claims without an order.
+func announceDefault(out io.Writer, step offerings.Step) {
+	if step.DefaultInstance == "" {
+		return
+	}
+	fmt.Fprintf(out, "krop creates %s in your workspace at once. You can edit it, but it only goes with the binding.\n", plainLine(step.DefaultInstance))
+	if slices.ContainsFunc(step.Claims, func(claim offerings.Claim) bool {
+		return !claim.Rejected && strings.HasSuffix(claim.Resource, "rolebindings.rbac.authorization.k8s.io")
+	}) {
+		fmt.Fprintln(out, "With the claim on role bindings, it can grant anybody any right there.")
+	}
 }
 
 // show prints an object, or its name and what was done.

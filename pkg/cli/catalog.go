@@ -108,6 +108,9 @@ func printCatalog(out io.Writer, all []offerings.Offering, format string) error 
 			continue
 		}
 		const none = "<none>"
+		if offering.DefaultInstance != "" {
+			offering.Description = strings.TrimSpace("Binding creates " + offering.DefaultInstance + ". " + offering.Description)
+		}
 		row(offering.Name, cmp.Or(shortLine(offering.Kind), none), fmt.Sprint(offering.Bound), cmp.Or(claimsCell(offering.Claims), none),
 			cmp.Or(strings.Join(offering.Needs, ","), none), cmp.Or(offering.Description, none))
 	}

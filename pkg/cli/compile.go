@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"go.opendefense.cloud/krop/internal/api/defaultinstance"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -86,6 +87,7 @@ func (b *blueprint) compile(set *kinds.Set) {
 	}
 	b.program, b.kind = program, of
 	b.errs, _ = kind.CheckRoundTrips(context.Background(), typed.Spec.Schema, program, nil)
+	b.errs = append(b.errs, defaultinstance.Check(context.Background(), program, of)...)
 }
 
 var kindOfBlueprints = sync.OnceValues(func() (*kind.Kind, error) {

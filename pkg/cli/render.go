@@ -111,6 +111,8 @@ func (o renderOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 type rendered struct {
 	instance *unstructured.Unstructured
 	plan     *engine.Plan
+	// deletion has the resources with beforeDeletion; nil if there are none.
+	deletion *engine.Plan
 	steps    []function.StepTrace
 	// status has the author's fields and the state. conditions are those of the author and of functions, and ownConditions krop's.
 	status                    map[string]any
@@ -176,6 +178,12 @@ func (d *document) render(ctx context.Context, s *simulation) (rendered, []probl
 func (d *document) simulate(ctx context.Context, s *simulation) (rendered, []problem) {
 	plan, err := s.run(ctx)
 	r, problems := d.inspect(s, plan)
+	if err == nil && errorsIn(problems) == nil {
+		r.deletion, err = s.runLastSteps(ctx, plan)
+	}
+	if r.deletion != nil {
+		problems = append(problems, d.failuresOf(r.deletion, s.instance)...)
+	}
 	if err != nil {
 		problems = append(problems, d.problem("", err.Error()))
 	}
@@ -201,8 +209,8 @@ func (d *document) inspect(s *simulation, plan *engine.Plan) (rendered, []proble
 // addTo adds the children to the output in both formats.
 func (r rendered) addTo(text *strings.Builder, list *unstructured.UnstructuredList) error {
 	plan, instance := r.plan, r.instance
-	for i := range plan.Nodes {
-		node := &plan.Nodes[i]
+	for _, each := range r.nodes() {
+		node := &each
 		if remark := remarkOn(node); remark != "" {
 			fmt.Fprintf(text, "---\n# %s: %s\n", node.ID, remark)
 		}
@@ -275,15 +283,21 @@ var places = map[v1alpha1.Target]string{
 }
 
 func placeOf(plan *engine.Plan, node *engine.NodePlan) string {
+	place := places[node.Target]
 	if node.Target == v1alpha1.TargetHost && plan.Host != "" {
-		return "on " + engine.DescribeHost(plan.Host)
+		place = "on " + engine.DescribeHost(plan.Host)
 	}
-	return places[node.Target]
+	if isLastStep(node.Node) {
+		place += ", when the instance is deleted"
+	}
+	return place
 }
 
 // remarkOn says why a node has no children.
 func remarkOn(node *engine.NodePlan) string {
 	switch {
+	case node.Outcome == engine.Ignored && isLastStep(node.Node):
+		return "skipped at a deletion, since an includeWhen is false, or a policy keeps the data"
 	case node.Outcome == engine.Ignored:
 		return "left out, since an includeWhen is false"
 	case node.Outcome == engine.Pending && node.Waiting != nil:

@@ -117,6 +117,9 @@ func (r *runRenderer) addRun(ctx context.Context, run *operationplan.Run, parsed
 	}
 	fmt.Fprintf(&r.text, "---\n# %s: %s\n", runTitle(run), v1alpha1.Count(len(planned), "object"))
 	for _, each := range planned {
+		if each.Warning != "" {
+			warnOf(r.stderr, each.Warning)
+		}
 		object, place := each.Unmarked(), places[each.Write.Target]
 		if each.Write.Host != "" {
 			place = "on " + engine.DescribeHost(each.Write.Host)

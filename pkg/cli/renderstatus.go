@@ -53,8 +53,9 @@ func (r rendered) outcomeHeading() string {
 // waiting says what each resource waits for that is not rendered.
 func (r rendered) waiting() map[v1alpha1.NodeID]string {
 	waiting := map[v1alpha1.NodeID]string{}
-	for _, node := range r.plan.Nodes {
-		if node.Outcome == engine.Pending && node.Waiting != nil {
+	for _, node := range r.nodes() {
+		// Nothing reads a resource with beforeDeletion, so only this shows its readyWhen.
+		if (node.Outcome == engine.Pending || isLastStep(node.Node)) && node.Waiting != nil {
 			waiting[node.ID] = node.Waiting.String()
 		}
 	}

@@ -209,7 +209,8 @@ func rollBack(command *cobra.Command, kubectl *genericclioptions.ConfigFlags, ar
 func rolledBack(blueprint *v1alpha1.ResourceGraphDefinition, to *v1alpha1.GraphRevision) v1alpha1.ResourceGraphDefinitionSpec {
 	spec := engine.WithGraph(blueprint.Spec, to.Spec.Graph)
 	spec.Schema = rollback.Schema(blueprint.Spec.Schema, spec.Schema, budget.Limits{})
-	if spec.DefaultClaims == v1alpha1.DefaultClaimsAll { // a rollback must not widen bindings
+	spec.DefaultInstance = blueprint.Spec.DefaultInstance // a rollback neither fills workspaces, nor stops that
+	if spec.DefaultClaims == v1alpha1.DefaultClaimsAll {  // a rollback must not widen bindings
 		spec.DefaultClaims = blueprint.Spec.DefaultClaims
 	}
 	return spec

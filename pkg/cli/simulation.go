@@ -38,6 +38,8 @@ type simulation struct {
 	onlyGiven bool
 	// patch returns more fields for a node's child, or for the object that it reads; nil for none. It may be nil itself.
 	patch func(node *engine.NodePlan, index int) map[string]any
+	// inventory is set if the simulation is that of the instance's deletion.
+	inventory []v1alpha1.ComposedResource
 	// observed are the children that exist. It may start with those of an earlier simulation.
 	observed engine.Observed
 
@@ -60,7 +62,7 @@ func (s *simulation) run(ctx context.Context) (plan *engine.Plan, _ error) {
 	if s.observed == nil {
 		s.observed = maps.Clone(s.keyed)
 	}
-	input := engine.PlanInput{Replies: map[string]engine.Reply{}, AcceptEmpty: true, FromFiles: true}
+	input := engine.PlanInput{Replies: map[string]engine.Reply{}, AcceptEmpty: true, FromFiles: true, Deleting: s.inventory}
 	for range maxRounds + len(s.program.Nodes) {
 		input.Observed, input.Read = maps.Clone(s.observed), maps.Clone(s.read)
 		plan = s.program.PlanWith(s.instance, offlineConsumer, input)

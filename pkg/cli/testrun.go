@@ -108,7 +108,7 @@ func (r rendered) testOutcome() testcase.Outcome {
 	for _, c := range slices.Concat(r.ownConditions, r.conditions) {
 		out.Conditions[c.Type] = testcase.Fields{"status": c.Status, "reason": c.Reason, "message": c.Message}
 	}
-	for _, node := range r.plan.Nodes {
+	for _, node := range r.nodes() {
 		list, byKey := []any{}, testcase.Fields{}
 		for _, child := range node.Children {
 			fields := withoutMarks(child.Object, r.instance).Object

@@ -18,6 +18,8 @@ const (
 type mode struct {
 	// checksOnly says that children are dry-run, and not written.
 	checksOnly bool
+	// deletes says that the plan is that of the instance's deletion, which only has the resources with beforeDeletion.
+	deletes bool
 	// isWrite says that a client writes the instance. Otherwise krop itself reconciles it, or checks another revision.
 	isWrite bool
 	// isUpdate says that Request.Before has an earlier version to compare with. isCreate is a write without one. That includes the

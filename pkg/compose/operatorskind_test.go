@@ -19,7 +19,7 @@ func TestWhatAProviderResolvesInATemplatesListStays(t *testing.T) {
 		patch := fmt.Appendf(nil, `[{"op": "add", "path": "/spec/forProvider/gates/0/%s", "value": %s}]`, field, value)
 		_, err := v.objects.Patch(t.Context(), first.vault(), types.JSONPatchType, patch, metav1.PatchOptions{FieldManager: "provider"})
 		v.succeeds(err)
-		v.succeeds(first.reconcile().Err)
+		v.succeeds(first.loop())
 		live, err := v.objects.Get(t.Context(), first.vault(), metav1.GetOptions{})
 		v.succeeds(err)
 		gates, _, _ := unstructured.NestedSlice(live.Object, "spec", "forProvider", "gates")

@@ -72,7 +72,7 @@ func (p *planner) readAndPlan(ctx context.Context) *engine.Plan {
 		}
 		unread, references := p.reader.unread(plan)
 		if len(unread) == 0 {
-			if p.followPipeline(ctx, plan) {
+			if !p.scope.mode.deletes && p.followPipeline(ctx, plan) {
 				continue
 			}
 			return plan

@@ -57,6 +57,10 @@ func (p *planner) planInput() engine.PlanInput {
 		Observed: p.inventory.observed, Read: p.reader.references, Replies: p.calls.replies, Status: p.calls.status, AcceptEmpty: p.calls.acceptsEmpty,
 		Host: p.scope.request.host, Before: p.scope.request.Before, DryRun: p.scope.mode.checksOnly,
 	}
+	if p.scope.mode.deletes {
+		input.Deleting = p.inventory.rows
+		return input
+	}
 	if p.scope.request.Program.Pipeline == nil {
 		input.Adoptions = p.inventory.inTheirPlaces()
 		return input

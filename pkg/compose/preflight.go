@@ -60,6 +60,9 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	if !w.scope.mode.awaitsClaims {
 		findings = append(findings, p.awaitedDenials(ctx, plan)...)
 	}
+	if len(findings) == 0 {
+		findings = p.checkLastSteps(ctx, plan)
+	}
 	var warnings []string
 	// Finding what the user has asked for may take a second round of dry runs, so a rejected write skips it.
 	if p.accepts(plan, findings) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -35,6 +36,8 @@ type remover struct {
 	known map[v1alpha1.ObjectKey]deletion.Facts
 	// cause is that of all other children. It must make no difference between those with and without data.
 	cause v1alpha1.Cause
+	// failure is that of a resource with beforeDeletion; empty if there is none.
+	failure string
 	// spared are the children that inOrder has taken out of the inventory, and has left as they are.
 	spared []v1alpha1.ComposedResource
 	// sharing counts those of them that stay for another object's data.
@@ -236,12 +239,17 @@ func (r remover) deleteUnread(ctx context.Context, row v1alpha1.ComposedResource
 // spare leaves a child to the sweep, which only has its marks. These lack data that was presumed while the instance was held.
 func (r remover) spare(ctx context.Context, row v1alpha1.ComposedResource, found located) removal {
 	isMarkedEmpty := found.live.GetAnnotations()[v1alpha1.AnnotationHoldsData] == string(v1alpha1.DataNone)
+	marked := found.live.DeepCopy()
 	if isMarkedEmpty && row.HoldsData == v1alpha1.DataHeld {
-		marked := found.live.DeepCopy()
 		v1alpha1.Annotate(marked, v1alpha1.AnnotationHoldsData, string(row.HoldsData))
 		if row.DataBasis != "" {
 			v1alpha1.Annotate(marked, v1alpha1.AnnotationDataBasis, string(row.DataBasis))
 		}
+	}
+	if r.failure != "" {
+		v1alpha1.Annotate(marked, v1alpha1.AnnotationKeptBecause, r.failure)
+	}
+	if !maps.Equal(marked.GetAnnotations(), found.live.GetAnnotations()) {
 		options := plane.WriteOptions{FieldManager: engine.FieldManager(r.request.Instance.GetUID())}
 		if _, err := found.at.Update(ctx, found.child.GVR, marked, options); err != nil {
 			return r.failed(ctx, row, err)

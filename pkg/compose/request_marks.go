@@ -45,7 +45,7 @@ func (r Request) marksOf(row v1alpha1.ComposedResource, inventory []v1alpha1.Com
 // unplannedMarks are only set when a child is written anyway.
 var unplannedMarks = []string{
 	v1alpha1.AnnotationCause, v1alpha1.AnnotationCreation, v1alpha1.AnnotationCounter, v1alpha1.AnnotationNamespaceUID, v1alpha1.AnnotationBorrowed,
-	v1alpha1.AnnotationRootInstance,
+	v1alpha1.AnnotationRootInstance, v1alpha1.AnnotationKeptBecause,
 }
 
 // hasSameMarks says whether two versions of a child have the same hash, and describe themselves alike. Marks that no plan

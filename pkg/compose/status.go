@@ -72,6 +72,7 @@ func (r *report) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource
 		GraphRevision: r.scope.request.Program.Revision, Previous: r.inventory.previous(), Rejected: r.scope.request.Rejected, Host: plan.Host, Move: r.scope.move,
 		Counter: r.inventory.counter, NamespaceUID: deletion.NamespaceOf(r.scope.request.Instance), Composite: r.scope.takeover.Identity,
 		ObservedGeneration: r.scope.request.Instance.GetGeneration(), Resources: rows, References: r.describeReferences(plan),
+		BeforeDeletion: pendingSteps(r.scope.request.Program),
 	}
 }
 

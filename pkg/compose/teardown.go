@@ -17,6 +17,8 @@ import (
 // other, beginning with the highest, and only continues when a level is gone. done says that no child is left. Then the caller can
 // remove krop's finalizer. Other finalizers may still hold the instance, as its status says.
 //
+// Resources with beforeDeletion come first. While the instance's status has them open, a call does nothing else, also if they end in it.
+//
 // If a plane can't be reached, or a claim was revoked, the child stays in the inventory, and so do the children that it depends on.
 // If a consumer's binding is gone for good, the caller must first remove the children in the consumer's workspace from the
 // inventory.
@@ -32,7 +34,7 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 	request.Program.ReviewData(asDeleted(request.Instance), rows, nil)
 	fate.NoteReleases(rows, rows)
 	ctx = Enter(ctx, PhaseDelete)
-	r := remover{composer: c, request: request, inventory: rows, cause: v1alpha1.CauseInstanceDeleted}
+	r := remover{composer: c, request: request, inventory: rows, cause: v1alpha1.CauseInstanceDeleted, failure: composition.BeforeDeletion.Failure()}
 	if composition.Hold == "" {
 		if composition.Hold = r.holdAtTeardown(ctx, rows); composition.Hold != "" {
 			if request.Instance, err = recordComposition(ctx, statuses, request.Instance, composition); err != nil {
@@ -41,6 +43,16 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 		}
 	}
 	r.request.Outdated = request.Outdated || composition.Hold != ""
+	if composition.BeforeDeletion.IsOpen() && slices.Contains(request.Instance.GetFinalizers(), v1alpha1.Finalizer) && !r.request.Outdated {
+		request.Program.ReviewData(asDeleted(request.Instance), composition.Resources, nil)
+		result, err := newLastSteps(c, request, mode{}, composition).run(ctx, statuses)
+		return false, result, err
+	}
+	if composition.BeforeDeletion.IsOpen() { // its data stays, and may be newer than what the steps would read
+		composition.BeforeDeletion = &v1alpha1.BeforeDeletionStatus{Phase: v1alpha1.BeforeDeletionSkipped}
+		recorded, err := recordComposition(ctx, statuses, request.Instance, composition)
+		return false, &Result{Instance: recorded}, err
+	}
 	left, failure := r.inOrder(ctx, rows, rows, engine.TeardownWave)
 	if len(left)+len(v1alpha1.OthersFinalizers(request.Instance)) == 0 {
 		return true, &Result{Instance: request.Instance.DeepCopy(), Left: r.spared}, nil
@@ -72,16 +84,21 @@ func MarkDeleting(instance *unstructured.Unstructured) error {
 	if err != nil {
 		return err
 	}
-	composition.Resources = named(composition.Resources)
+	if !composition.BeforeDeletion.IsOpen() { // otherwise the other rows tell an input that was left out from one that is missing
+		composition.Resources = named(composition.Resources)
+	}
 	return setStatus(instance, deletingStatus(instance, composition, false))
 }
 
 // deletingStatus names what holds the instance. The author's conditions become unknown, since they are about children that are
 // being deleted.
 func deletingStatus(instance *unstructured.Unstructured, left v1alpha1.Composition, failed bool) status {
+	health := engine.SummarizeDeleting(left.Resources, v1alpha1.OthersFinalizers(instance), failed)
+	if steps := left.BeforeDeletion; steps.IsOpen() {
+		health = engine.SummarizeUsed([]string{cmp.Or(steps.Message, "the resources with beforeDeletion come first")})
+	}
 	return status{
-		composition: left, evaluated: true,
-		health:  engine.SummarizeDeleting(left.Resources, v1alpha1.OthersFinalizers(instance), failed),
+		composition: left, evaluated: true, health: health,
 		unknown: engine.UnknownCondition(v1alpha1.ReasonDeleting, "this object is being deleted"),
 	}
 }

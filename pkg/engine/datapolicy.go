@@ -34,7 +34,9 @@ func (p *Program) DataPolicyOf(instance *unstructured.Unstructured) v1alpha1.Del
 }
 
 func (p *Program) safeguardsOf(instance *unstructured.Unstructured) fate.Instance {
-	return fate.InstanceOf(instance, p.DataPolicies()[0])
+	safeguards := fate.InstanceOf(instance, p.DataPolicies()[0])
+	safeguards.StepFailed = hasFailedStep(instance)
+	return safeguards
 }
 
 // ReviewData derives the data and the policy of each row again. No row keeps less afterwards. observed may be nil.

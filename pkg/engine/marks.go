@@ -158,6 +158,6 @@ func MarkKeys() []string {
 		v1alpha1.AnnotationInstance, v1alpha1.AnnotationHoldsData, v1alpha1.AnnotationInstanceProtected, v1alpha1.AnnotationDeletionPolicy,
 		v1alpha1.AnnotationBindings, v1alpha1.AnnotationCause, v1alpha1.AnnotationCreation,
 		v1alpha1.AnnotationDataBasis, v1alpha1.AnnotationCounter, v1alpha1.AnnotationNamespaceUID, v1alpha1.AnnotationInstanceKept,
-		v1alpha1.AnnotationRootInstance,
+		v1alpha1.AnnotationRootInstance, v1alpha1.AnnotationKeptBecause,
 	}
 }

@@ -94,6 +94,10 @@ type naming struct {
 
 // child returns the name of a node's child. name is the one in the template.
 func (n naming) child(node *Node, name string) string {
+	if node.BeforeDeletion > 0 { // what an earlier instance of this name has left must not pass for this one's backup
+		suffix := digest(n.consumer.String(), string(n.instance.GetUID()), string(node.ID), name)
+		return shorten(node.Naming.Prefix+name, suffix, cmp.Or(int(node.Naming.MaxLength), maxNameLength))
+	}
 	if n.moved != nil && node.Target == v1alpha1.TargetHost && !node.Collection {
 		if handed := n.moved.Children[n.program.FirstIDs.Of(string(node.ID))]; handed != "" {
 			return handed

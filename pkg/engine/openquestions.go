@@ -84,7 +84,7 @@ func (p *Program) readinessQuestion() string {
 		}
 		open = append(open, node.idAndKind())
 		if example == "" && traits.ReadyWhenExample != "" {
-			example = fmt.Sprintf(". For example, readyWhen: [%q], if the status of a working object has that", "${"+node.nameInReadyWhen()+"."+traits.ReadyWhenExample+"}")
+			example = fmt.Sprintf(". Look at the status of one that works. For example, readyWhen: [%q]", "${"+node.nameInReadyWhen()+"."+traits.ReadyWhenExample+"}")
 		}
 	}
 	if len(open) == 0 {

@@ -42,6 +42,8 @@ type PlanInput struct {
 	Host string
 	// Before is the stored instance, if the plan is for a user's edit. That must not select another host.
 	Before *unstructured.Unstructured
+	// Deleting is the inventory, if the plan is that of the instance's deletion. Only nodes with BeforeDeletion have children then.
+	Deleting []v1alpha1.ComposedResource
 	// FromFiles says that an author has supplied the objects. A connection Secret then needs no controller.
 	FromFiles bool
 

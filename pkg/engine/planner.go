@@ -71,14 +71,23 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 	if evaluation, ok := plan.evaluation.(optional.SelfNaming[Node]); ok {
 		evaluation.NameWith(planner.naming.final)
 	}
-	if evaluation, ok := plan.evaluation.(PipelineEvaluation); ok && p.Pipeline != nil {
+	if evaluation, ok := plan.evaluation.(PipelineEvaluation); ok && p.Pipeline != nil && input.Deleting == nil {
 		planner.production = &production{Pipeline: p.Pipeline, planner: planner, evaluation: evaluation, plan: plan, input: input, override: override}
 	}
 	for i := range plan.Nodes {
 		planner.classifyNode(&plan.Nodes[i])
 	}
+	if input.Deleting != nil {
+		planner.planSteps(input)
+		planner.listGuarded()
+		return plan, nil
+	}
 	for i := range plan.Nodes {
-		planner.visit(&plan.Nodes[i])
+		if node := &plan.Nodes[i]; node.BeforeDeletion > 0 {
+			node.Outcome = Ignored
+		} else {
+			planner.visit(node)
+		}
 	}
 	if planner.production != nil {
 		planner.production.finish()

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"slices"
+	"time"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -36,6 +37,8 @@ type Program struct {
 	Claims []v1alpha1.PermissionClaim
 	// DefaultClaims says which objects these claims cover in a binding that a WorkspaceType creates.
 	DefaultClaims v1alpha1.DefaultClaims
+	// DefaultInstance names the instance that each workspace with a binding gets; empty for none.
+	DefaultInstance string
 	// Kinds are the kinds that the blueprint was compiled against. If one of them changes, the blueprint has to be compiled again.
 	Kinds UsedKinds
 	// Nodes are in topological order: a node comes after all that it depends on.
@@ -94,6 +97,8 @@ type Node struct {
 	ConflictPolicy v1alpha1.ConflictPolicy
 	DeletionPolicy v1alpha1.DeletionPolicy
 	UpdatePolicy   v1alpha1.UpdatePolicy
+	// BeforeDeletion is zero unless only the plan of a deletion has the node's children. Then it is how long the others wait for them.
+	BeforeDeletion time.Duration
 	// Dispensable are those of DependsOn with which the node is not left out.
 	Dispensable []v1alpha1.NodeID
 	// Generated are the keys with random values, if the children are Secrets.

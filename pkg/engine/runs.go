@@ -32,12 +32,15 @@ func runOf(node *Node, object *unstructured.Unstructured) Run {
 	if node.UpdatePolicy != v1alpha1.UpdateRunOnce {
 		return Run{}
 	}
+	if node.BeforeDeletion > 0 {
+		return Run{Hash: stepRun}
+	}
 	return Run{Hash: hashJSON(node.WithExternal(object, nil).Object)}
 }
 
 // planRun completes the child's Run.
 func (p *planner) planRun(node *NodePlan, child *Child) {
-	if child.Run.Hash == "" {
+	if child.Run.Hash == "" || child.Run.Hash == stepRun {
 		return
 	}
 	live, row := child.Observed, p.storedRow(child.Key)
@@ -60,6 +63,19 @@ func (p *planner) planRun(node *NodePlan, child *Child) {
 	child.Observed.SetUID(kept.UID)
 	child.Observed.SetCreationTimestamp(kept.Created)
 	child.Observed.Object["status"] = kept.Status
+}
+
+// ranAs has what a row still knows of a run that was cleaned up; nil if that is nothing.
+func ranAs(row v1alpha1.ComposedResource) *unstructured.Unstructured {
+	var kept runResult
+	if json.Unmarshal([]byte(row.RunResult), &kept) != nil {
+		return nil
+	}
+	object := &unstructured.Unstructured{Object: map[string]any{"apiVersion": row.APIVersion, "kind": row.Kind, "status": kept.Status}}
+	object.SetNamespace(row.Namespace)
+	object.SetName(row.Name)
+	object.SetUID(kept.UID)
+	return object
 }
 
 func (p *planner) storedRow(key v1alpha1.ObjectKey) v1alpha1.ComposedResource {

@@ -78,6 +78,10 @@ func (r *reconciler) review(ctx context.Context, instance *unstructured.Unstruct
 	}
 	spec := orphan.Of(r.key.Export, r.programs.Current().Blueprint)
 	spec.Instance = orphanInstance(r.key, instance.GetUID())
+	if record := config.Orphans.Get(r.orphanID(instance)); record != nil {
+		r.controller.neighbours.recallPaths([]v1alpha1.OrphanSpec{record.Spec})
+	}
+	spec.Instance.Workspace = r.controller.neighbours.pathOf(r.key.Cluster).String()
 	facts, left, err := config.Orphans.Review(ctx, spec, facts, grace)
 	if left > 0 {
 		r.controller.enqueueAfter(r.key, resync, left)

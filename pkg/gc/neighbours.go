@@ -1,6 +1,7 @@
 package gc
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/retry"
+	"k8s.io/utils/lru"
 
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
@@ -27,19 +29,26 @@ type neighbours struct {
 	// instances has only those that own or occupy a container.
 	instances         map[types.UID]containerUse
 	owners, occupants map[deletion.Place]sets.Set[types.UID]
+	// workspaces are the owners of Workspaces, and residents the occupants of logical clusters.
+	workspaces, residents map[deletion.Place]sets.Set[types.UID]
+
+	paths *lru.Cache
 }
 
-// containerUse is what an instance has to do with namespaces and definitions of kinds.
+// containerUse is what an instance has to do with namespaces, definitions of kinds and Workspaces.
 type containerUse struct {
 	key v1alpha1.InstanceKey
 	// owns are its children. occupies would take along what it keeps or protects.
 	owns, occupies sets.Set[deletion.Place]
+	// workspaces are the Workspaces among its children, and resides the logical clusters with what it keeps or protects.
+	workspaces, resides sets.Set[deletion.Place]
 }
 
 func newNeighbours(controller *InstanceController) *neighbours {
 	return &neighbours{
 		controller: controller, instances: map[types.UID]containerUse{},
 		owners: map[deletion.Place]sets.Set[types.UID]{}, occupants: map[deletion.Place]sets.Set[types.UID]{},
+		workspaces: map[deletion.Place]sets.Set[types.UID]{}, residents: map[deletion.Place]sets.Set[types.UID]{}, paths: lru.New(maxPaths),
 	}
 }
 
@@ -56,11 +65,12 @@ func (c candidate) located() deletion.Child {
 }
 
 func containerUseOf(key v1alpha1.InstanceKey, instance *unstructured.Unstructured) containerUse {
-	use := containerUse{key: key, owns: sets.New[deletion.Place](), occupies: sets.New[deletion.Place]()}
+	none := sets.New[deletion.Place]
+	use := containerUse{key: key, owns: none(), occupies: none(), workspaces: none(), resides: none()}
 	isLiving := instance.GetDeletionTimestamp() == nil
 	isProtected, keepsData := isLiving && deletion.IsProtected(instance), deletion.IsHeld(instance) || isLiving && engine.IsOrphaned(instance)
 	if isProtected {
-		use.occupies.Insert(childOf(key, instance, v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, Namespace: key.Namespace}).Containers()...)
+		use.keep(childOf(key, instance, v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, Namespace: key.Namespace}))
 	}
 	for _, row := range inventory(instance) {
 		if row.Name == "" {
@@ -70,39 +80,63 @@ func containerUseOf(key v1alpha1.InstanceKey, instance *unstructured.Unstructure
 		if engine.IsContainer(child.ObjectKey) {
 			use.owns.Insert(child.Place())
 		}
+		if child.IsWorkspace() {
+			use.workspaces.Insert(child.Place())
+		}
 		if isProtected || row.DeletionPolicy.Keeps() || isLiving && row.State == v1alpha1.StateOrphaned || keepsData && row.HoldsData != v1alpha1.DataNone {
-			use.occupies.Insert(child.Containers()...)
+			use.keep(child)
 		}
 	}
 	return use
 }
 
+func (u containerUse) keep(child deletion.Child) {
+	u.occupies.Insert(child.Containers()...)
+	u.resides.Insert(child.Residence()...)
+}
+
 func (n *neighbours) put(key v1alpha1.InstanceKey, instance *unstructured.Unstructured) {
-	n.controller.enqueueAll(n.set(instance.GetUID(), containerUseOf(key, instance)), resync)
+	n.update(instance.GetUID(), containerUseOf(key, instance))
 }
 
 func (n *neighbours) forget(uid types.UID) {
-	n.controller.enqueueAll(n.set(uid, containerUse{}), resync)
+	n.update(uid, containerUse{})
 }
 
-// set returns the other instances whose containers this one has entered or left.
-func (n *neighbours) set(uid types.UID, use containerUse) map[types.UID]v1alpha1.InstanceKey {
+// update enqueues the other instances whose containers this one has entered or left.
+func (n *neighbours) update(uid types.UID, use containerUse) {
+	for place := range use.workspaces.Union(use.resides) {
+		n.pathOf(place.Workspace) // while there is a binding
+	}
+	containers, clusters := n.set(uid, use)
+	for _, cluster := range clusters {
+		containers = append(containers, n.around(cluster.Workspace)...)
+	}
+	for _, container := range containers {
+		for _, key := range n.keysIn(n.owners, container, uid) {
+			n.controller.enqueue(key, resync)
+		}
+	}
+}
+
+// set returns the containers that the instance has entered or left, and the clusters whose first or last resident it is.
+func (n *neighbours) set(uid types.UID, use containerUse) (containers, clusters []deletion.Place) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	before := n.instances[uid]
 	reindex(n.owners, uid, before.owns, use.owns)
 	reindex(n.occupants, uid, before.occupies, use.occupies)
+	reindex(n.workspaces, uid, before.workspaces, use.workspaces)
+	reindex(n.residents, uid, before.resides, use.resides)
 	if delete(n.instances, uid); len(use.owns)+len(use.occupies) > 0 {
 		n.instances[uid] = use
 	}
-	concerned := map[types.UID]v1alpha1.InstanceKey{}
-	for container := range before.occupies.SymmetricDifference(use.occupies) {
-		for owner := range n.owners[container] {
-			concerned[owner] = n.instances[owner].key
+	for cluster := range before.resides.SymmetricDifference(use.resides) {
+		if len(n.residents[cluster]) <= 1 {
+			clusters = append(clusters, cluster)
 		}
 	}
-	delete(concerned, uid)
-	return concerned
+	return before.occupies.SymmetricDifference(use.occupies).UnsortedList(), clusters
 }
 
 func reindex(index map[deletion.Place]sets.Set[types.UID], uid types.UID, before, after sets.Set[deletion.Place]) {
@@ -150,6 +184,13 @@ func (n *neighbours) read(ctx context.Context, key v1alpha1.InstanceKey) (*unstr
 // IsOccupied implements deletion.Neighbours. An occupant records a release before it leaves, so the owners are read last.
 func (n *neighbours) IsOccupied(ctx context.Context, container deletion.Child) (bool, error) {
 	place, loading := container.Place(), n.checkLoaded()
+	if container.IsWorkspace() {
+		stays, err := n.hasResidents(ctx, container)
+		if stays {
+			return true, err
+		}
+		loading = cmp.Or(loading, err)
+	}
 	for _, key := range n.keysIn(n.occupants, place, container.InstanceUID) {
 		if occupant, _, err := n.read(ctx, key); err != nil || occupant != nil && containerUseOf(key, occupant).occupies.Has(place) {
 			return true, err
@@ -174,7 +215,11 @@ func (n *neighbours) RecordRelease(ctx context.Context, child deletion.Child) er
 	if err := n.checkLoaded(); err != nil {
 		return err
 	}
-	for _, container := range child.Containers() {
+	containers := child.Containers()
+	for _, cluster := range child.Residence() {
+		containers = append(containers, n.around(cluster.Workspace)...)
+	}
+	for _, container := range containers {
 		for _, key := range n.keysIn(n.owners, container, child.InstanceUID) {
 			if err := retry.RetryOnConflict(retry.DefaultRetry, func() error { return n.keepContainer(ctx, key, container) }); err != nil {
 				return registry.Unavailable("its namespace can't be marked as kept now", err)

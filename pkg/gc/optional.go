@@ -21,6 +21,7 @@ var _ optional.InstanceReader = Instances(nil)
 type adapted struct {
 	bindings optional.ShardedBindings
 	kcp      optional.ShardedKcp
+	paths    optional.WorkspacePaths
 	// expirer is nil if the composer is none: then orphans keep their children.
 	expirer expirer
 }
@@ -29,6 +30,7 @@ func adapt(c InstanceConfig) adapted {
 	return adapted{
 		bindings: sharded(c.Bindings),
 		kcp:      optional.Or[optional.ShardedKcp](c.Kcp, unshardedKcp{c.Kcp}),
+		paths:    optional.Or[optional.WorkspacePaths](c.Bindings, unknownPaths{}),
 		expirer:  optional.Or[expirer](c.Composer, nil),
 	}
 }
@@ -40,6 +42,13 @@ func (a adapted) provesAbsence(ctx context.Context, cluster logicalcluster.Name)
 func sharded(bindings Bindings) optional.ShardedBindings {
 	lasting := optional.Or[optional.LastingBindings](bindings, allLasting{bindings})
 	return optional.Or[optional.ShardedBindings](bindings, unshardedBindings{lasting})
+}
+
+// unknownPaths keeps each Workspace while anything is protected or kept.
+type unknownPaths struct{}
+
+func (unknownPaths) PathOf(logicalcluster.Name) (_ logicalcluster.Path, known bool) {
+	return logicalcluster.Path{}, false
 }
 
 // allLasting takes no binding for one that is being deleted.

@@ -32,6 +32,9 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 	if instance == nil {
 		return resultWaiting, err
 	}
+	if instance, err = r.runLastSteps(ctx, instance); instance == nil {
+		return resultWaiting, err
+	}
 	if held && !r.reaches(v1alpha1.TargetConsumer) {
 		left, err := r.deleteNested(ctx, instance)
 		if err != nil {
@@ -68,6 +71,34 @@ func (r *reconciler) teardown(ctx context.Context, instance *unstructured.Unstru
 		return "", fmt.Errorf("removing krop's finalizer: %w", err)
 	}
 	return resultFinished, nil
+}
+
+// runLastSteps returns the instance once its resources with beforeDeletion have ended, and nil until then. They come before all that
+// deletes a child. If only an absence has led to the deletion, they are skipped: the instance may live on elsewhere.
+func (r *reconciler) runLastSteps(ctx context.Context, instance *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	made := composition(instance)
+	if !made.BeforeDeletion.IsOpen() {
+		return instance, nil
+	}
+	isRequested := r.unwanted == "" || deletion.Decide(deletion.Facts{Cause: r.unwanted}).Removes() || instance.GetAnnotations()[v1alpha1.AnnotationForceDelete] == ""
+	if !isRequested && made.BeforeDeletion.Phase == v1alpha1.BeforeDeletionPending {
+		skipped := instance.DeepCopy()
+		made.BeforeDeletion.Phase = v1alpha1.BeforeDeletionSkipped
+		if err := engine.SetComposition(skipped, made); err != nil {
+			return nil, err
+		}
+		return r.instances.Record(ctx, instance, skipped)
+	}
+	r.Choice = registry.Choice{Program: r.ownProgram(ctx, instance)}
+	_, ran, err := r.controller.config.Composer.Teardown(ctx, r.request(instance), r.instances)
+	if err != nil {
+		return nil, err
+	}
+	r.controller.observed.add(r.key, versionOf(ran.Instance))
+	if r.kind.put(ran.Instance); composition(ran.Instance).BeforeDeletion.IsOpen() {
+		return nil, ran.Err
+	}
+	return ran.Instance, nil
 }
 
 // deleteUnlisted asks the sweep to delete the instance's children that its inventory lacks since a restore. Protected ones only

@@ -133,6 +133,8 @@ func (c Commands) adviseInstance(g *Graph) *Advice {
 	switch instance := g.Instance; {
 	case instance.PipelineReason != "":
 		return g.advisePipeline(instance.PipelineReason)
+	case instance.runsLastSteps:
+		return &Advice{Text: "The provider's blueprint runs this first, such as a last backup. If it fails or times out, the deletion finishes, and the data stays with the provider."}
 	case instance.State == v1alpha1.SummaryDeleting && instance.hasFinalizers && !slices.ContainsFunc(g.Nodes, func(node Node) bool { return !node.External }):
 		return &Advice{Text: removeFinalizers, Command: instance.edit()}
 	case instance.reason == v1alpha1.ReasonFailed: // and no child has: so it is the status or a condition

@@ -65,6 +65,8 @@ type Instance struct {
 	reason string
 	// isRevisionUnproven says that it was ready before its revision changed a workload, and has not stayed ready since.
 	isRevisionUnproven bool
+	// runsLastSteps says that its deletion waits for the resources with beforeDeletion.
+	runsLastSteps bool
 	// fieldsIgnored is the message of that condition.
 	fieldsIgnored string
 	// pausedBy is the annotation that pauses it, if it has one.

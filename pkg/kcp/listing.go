@@ -17,6 +17,9 @@ func (p *publication) entryOf(ctx context.Context, program *engine.Program) (*wi
 	if program.Schema != nil {
 		entry.Description = program.Schema.Description
 	}
+	if program.DefaultInstance != "" {
+		entry.DefaultInstance = entry.Kind + "/" + program.DefaultInstance
+	}
 	var claimed []schema.GroupResource
 	for _, claim := range p.claims {
 		if claim.IdentityHash != "" {

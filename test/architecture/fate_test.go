@@ -24,6 +24,7 @@ var writesOtherFields = map[string]string{
 	"pkg/engine/classes.go":               "it copies a class into the released NodePlan",
 	"pkg/engine/kro/hosts.go":             "a node of a blueprint",
 	"pkg/engine/kro/deletionpolicy.go":    "a resource of a blueprint",
+	"pkg/engine/kro/beforedeletion.go":    "a resource of a blueprint",
 	"internal/commands/crossplane":        "resources of a blueprint",
 	"internal/deletion/orphan/ledger.go":  "an Orphan, and the facts about an instance",
 	"internal/deletion/orphan/names.go":   "the Orphan of a name",

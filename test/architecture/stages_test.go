@@ -13,7 +13,7 @@ import (
 
 // stages are the types of a call in pkg/compose, by level. Each may use only those of earlier levels. docs/architecture.md draws them.
 var stages = [][]string{
-	{"scope"}, {"inventory"}, {"reader", "ownership"}, {"report", "writer"}, {"planner", "restore"}, {"work"}, {"preflight", "applier"},
+	{"scope"}, {"inventory"}, {"reader", "ownership"}, {"report", "writer"}, {"planner", "restore"}, {"work"}, {"lastSteps"}, {"preflight", "applier"},
 }
 
 const maxMethodsOfStage = 30
@@ -26,7 +26,7 @@ var olderFiles = map[string]string{
 }
 
 // entrances connect the stages, and stand beside the one that they begin with.
-var entrances = []string{"Apply", "Preflight", "preflightOn", "begin"}
+var entrances = []string{"Apply", "Preflight", "preflightOn", "begin", "Teardown"}
 
 func TestTheStagesOfComposeKeepTheirOrder(t *testing.T) {
 	sources := map[string]any{}

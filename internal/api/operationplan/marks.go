@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -101,4 +102,24 @@ var reservedPrefixes = []string{v1alpha1.Prefix, v1alpha1.LabelPrefixClaims, "ap
 func isReserved(key string) bool {
 	return key == v1alpha1.AnnotationCluster || key == corev1.LastAppliedConfigAnnotation ||
 		slices.ContainsFunc(reservedPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+}
+
+// usersAnnotations are those of krop's with which users steer an instance. A function that returns one means it, unless it has read it.
+var usersAnnotations = append(v1alpha1.OwnAnnotations(), v1alpha1.AnnotationGraphRevision)
+
+// droppedAnnotations is a warning that names those of users which an answer has, and which are not written; empty if there are none.
+func (r *Run) droppedAnnotations(key string, returned *unstructured.Unstructured) string {
+	var has map[string]string
+	if of := r.Instance; of != nil && of.GroupVersionKind().GroupKind() == returned.GroupVersionKind().GroupKind() {
+		has = of.GetAnnotations()
+	}
+	annotations := returned.GetAnnotations()
+	dropped := slices.DeleteFunc(slices.Clone(usersAnnotations), func(name string) bool {
+		value, isSet := annotations[name]
+		return !isSet || value == has[name]
+	})
+	if len(dropped) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("object %q is written without %s: a run cannot set krop's annotations", key, strings.Join(dropped, ", "))
 }

@@ -27,6 +27,8 @@ type Planned struct {
 	Key    string
 	Write  v1alpha1.RunWrite
 	Object *unstructured.Unstructured
+	// Warning names the annotations that a user would miss on it; may be empty.
+	Warning string
 	// returnedName is empty if the function has left the name to krop.
 	returnedName string
 }
@@ -52,6 +54,7 @@ func (r *Run) Plan(ctx context.Context, answer map[string]engine.DesiredObject) 
 	for _, key := range slices.Sorted(maps.Keys(answer)) {
 		next, err := r.planOne(ctx, key, answer[key].Object)
 		next.Key, next.returnedName = key, answer[key].Object.GetName()
+		next.Warning = r.droppedAnnotations(key, answer[key].Object)
 		switch at := ObjectKeyOf(next.Write); {
 		case err != nil:
 			return nil, fmt.Errorf("object %q: %w", key, err)

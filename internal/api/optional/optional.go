@@ -64,6 +64,12 @@ type ShardedBindings interface {
 	Expect(export v1alpha1.ExportKey, consumers []logicalcluster.Name)
 }
 
+// WorkspacePaths are bindings that know where their workspaces are.
+type WorkspacePaths interface {
+	// PathOf asks no server. If the path is empty, known says that the workspace has no binding.
+	PathOf(cluster logicalcluster.Name) (path logicalcluster.Path, known bool)
+}
+
 // HoldersReader says why it doesn't know who has bound an export.
 type HoldersReader interface {
 	ReadHolders(ctx context.Context, export v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], error)

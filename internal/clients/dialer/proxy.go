@@ -30,7 +30,7 @@ const (
 	maxProxyAnswer = 64 << 10
 )
 
-// Proxy is the administrator's HTTP proxy. net/http's own support can't ask a proxy for an IP address that was checked.
+// Proxy is an HTTP proxy, usually the administrator's. net/http's own support can't ask a proxy for an IP address that was checked.
 type Proxy struct {
 	url       *url.URL
 	loginFile string
@@ -65,6 +65,10 @@ func ParseProxy(address, loginFile string, direct []string) (*Proxy, error) {
 
 // login is read for each connection, so that it can be rotated.
 func (p *Proxy) login() (string, error) {
+	if user := p.url.User; user != nil {
+		password, _ := user.Password()
+		return user.Username() + ":" + password, nil
+	}
 	if p.loginFile == "" {
 		return "", nil
 	}
@@ -128,14 +132,19 @@ func (c candidates) proxyTarget(host string, ips []netip.Addr, unresolved error)
 }
 
 func (p *Proxy) connect(ctx context.Context, target string) (net.Conn, error) {
-	dial, port := new(net.Dialer).DialContext, "80"
+	dial := new(net.Dialer).DialContext
 	if p.url.Scheme == "https" {
-		dial, port = new(tls.Dialer).DialContext, "443"
+		dial = new(tls.Dialer).DialContext
 	}
-	connection, err := dial(ctx, "tcp", net.JoinHostPort(p.url.Hostname(), cmp.Or(p.url.Port(), port)))
+	connection, err := dial(ctx, "tcp", AddressOf(p.url))
 	if err != nil {
 		return nil, err
 	}
+	return p.open(ctx, connection, target)
+}
+
+// open makes a tunnel of a connection to the proxy, or closes it.
+func (p *Proxy) open(ctx context.Context, connection net.Conn, target string) (net.Conn, error) {
 	keep := context.AfterFunc(ctx, func() { _ = connection.Close() })
 	if err := p.ask(connection, target); !keep() || err != nil {
 		_ = connection.Close()

@@ -1,7 +1,6 @@
 package hostaccess
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -39,17 +38,21 @@ type Link struct {
 
 // Dial checks a provider's kubeconfig, and returns a link that connects when it is used. The error is a *Problem.
 func (c *Connector) Dial(ctx context.Context, provider logicalcluster.Name, kubeconfig []byte) (*Link, error) {
-	user, err := remote.Parse(kubeconfig)
+	user, proxy, err := remote.ParseWithProxy(kubeconfig)
 	if err != nil {
 		return nil, rejected(err.Error())
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	guard, address := c.Allowed.For(provider), addressOf(user.Host)
-	if err := guard.Check(ctx, address); errors.Is(err, dialer.ErrNotAllowed) && !errors.Is(err, dialer.ErrUnreachable) {
-		return nil, rejected("cluster.server: " + address + ": " + dialer.ErrNotAllowed.Error())
+	guard, field, address := c.Allowed.For(provider), "cluster.server", addressOf(user.Host)
+	guarded := guard.RESTConfig(maxListBytes)
+	if proxy != nil {
+		field, address, guarded.Dial = "cluster.proxy-url", dialer.AddressOf(proxy), guard.Tunnel(proxy)
 	}
-	link, err := newLink(user, guard.RESTConfig(maxListBytes))
+	if err := guard.Check(ctx, address); errors.Is(err, dialer.ErrNotAllowed) && !errors.Is(err, dialer.ErrUnreachable) {
+		return nil, rejected(field + ": " + address + ": " + dialer.ErrNotAllowed.Error())
+	}
+	link, err := newLink(user, guarded)
 	if err != nil {
 		return nil, rejected("no client can be made of the kubeconfig")
 	}
@@ -66,7 +69,7 @@ func addressOf(server string) string {
 	if err != nil {
 		return ""
 	}
-	return net.JoinHostPort(parsed.Hostname(), cmp.Or(parsed.Port(), "443"))
+	return dialer.AddressOf(parsed)
 }
 
 func newLink(user, guarded *rest.Config) (*Link, error) {

@@ -84,7 +84,10 @@ func (l *Link) version(ctx context.Context) (string, error) {
 // explain leaves out what an error says of krop's network.
 func explain(err error) *Problem {
 	_, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	ofProxy, isOfProxy := errors.AsType[*dialer.ProxyError](err)
 	switch {
+	case isOfProxy:
+		return &Problem{Reason: v1alpha1.ReasonHostUnreachable, Message: "cluster.proxy-url: " + ofProxy.Error()}
 	case errors.Is(err, dialer.ErrNotAllowed):
 		return rejected("cluster.server: " + dialer.ErrNotAllowed.Error())
 	case isUntrusted:

@@ -29,6 +29,8 @@ type Offering struct {
 	Claims []Claim `json:"claims"`
 	// Needs are the exports that the provider names for the claimed kinds. Only Plan verifies them.
 	Needs []string `json:"needs"`
+	// DefaultInstance is KIND/NAME of the instance that a binding gets; empty for none.
+	DefaultInstance string `json:"defaultInstance,omitempty"`
 	// Bound is also false if the user may not list bindings.
 	Bound bool `json:"bound"`
 }
@@ -119,6 +121,7 @@ func offeringOf(name Name, object *unstructured.Unstructured, bindings []unstruc
 		}
 	}
 	offering := Offering{Name: name.String(), Workspace: name.Path, Kind: entry.Kind, Description: entry.Description, Claims: claimsIn(wanted), Needs: sets.List(needs)}
+	offering.DefaultInstance = entry.DefaultInstance
 	if len(read.serves) > 0 {
 		api := read.serves[0]
 		bound := bindingFor(bindings, api.groupResource())

@@ -19,6 +19,7 @@ type publishedClaim struct {
 // newExportClaims ignores a default selector for other objects than this provider's own, and one that is no longer enough.
 func newExportClaims(published []publishedClaim, annotations map[string]string, provider string) exportClaims {
 	asked := exportClaims{offer: claimscope.OfferIn(annotations), provider: provider, needs: wire.ListingIn(annotations).Needs, defaults: map[string]claimSelector{}}
+	asked.instance = wire.ListingIn(annotations).DefaultInstance
 	for _, claim := range published {
 		asked.claims = append(asked.claims, claim.PermissionClaim)
 		if asked.hasOffer() && !slices.Contains(asked.offer.Resources, claim.GroupResource().String()) {

@@ -31,6 +31,8 @@ type Step struct {
 	// NeedsConfirmation says that the step accepts claims of another provider than the offering's.
 	NeedsConfirmation bool    `json:"needsConfirmation"`
 	Claims            []Claim `json:"claims"`
+	// DefaultInstance is KIND/NAME of the instance that the binding gets; empty for none.
+	DefaultInstance string `json:"defaultInstance,omitempty"`
 
 	before, wanted *unstructured.Unstructured // before has no UID if the binding is new
 	asked          exportClaims
@@ -163,5 +165,8 @@ func (c *Client) answer(before *unstructured.Unstructured, asked exportClaims, i
 	if err := accept(wanted, asked, c.options, inherited); err != nil {
 		return Step{}, err
 	}
-	return Step{Export: bindingOf(wanted).export.String(), Binding: wanted.GetName(), Claims: claimsIn(wanted), before: before, wanted: wanted, asked: asked}, nil
+	return Step{
+		Export: bindingOf(wanted).export.String(), Binding: wanted.GetName(), Claims: claimsIn(wanted), DefaultInstance: asked.instance,
+		before: before, wanted: wanted, asked: asked,
+	}, nil
 }

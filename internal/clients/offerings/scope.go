@@ -38,6 +38,8 @@ type exportClaims struct {
 	provider string
 	// needs are those of listing.Entry.
 	needs map[string]string
+	// instance is wire.Listing.DefaultInstance.
+	instance string
 	// defaults are the narrow default selectors, by resource. Unlike the offer, they reach bindings on all shards.
 	defaults map[string]claimSelector
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
@@ -26,17 +27,42 @@ const maxKubeconfigBytes = 256 << 10
 //
 // Clients of the result follow no redirect, and get no text of an error but a Status. To keep that, add to WrapTransport by Wrap.
 func Parse(kubeconfig []byte) (*rest.Config, error) {
-	if len(kubeconfig) > maxKubeconfigBytes {
-		return nil, fmt.Errorf("the kubeconfig is larger than %d KiB", maxKubeconfigBytes>>10)
-	}
-	file, err := clientcmd.Load(kubeconfig)
-	if err != nil { // its text may quote the file
-		return nil, errors.New("this is not a kubeconfig: `kubectl config view --minify --flatten` prints one")
-	}
-	cluster, user, err := current(file)
+	cluster, user, err := load(kubeconfig)
 	if err != nil {
 		return nil, err
 	}
+	return configOf(cluster, user)
+}
+
+// ParseWithProxy is Parse for a caller that checks the address of a proxy, and connects to it by itself. proxy is nil if there is none.
+func ParseWithProxy(kubeconfig []byte) (_ *rest.Config, proxy *url.URL, _ error) {
+	cluster, user, err := load(kubeconfig)
+	if err != nil {
+		return nil, nil, err
+	}
+	if cluster.ProxyURL != "" {
+		proxy, err = url.Parse(cluster.ProxyURL)
+		if err != nil || !slices.Contains([]string{"http", "https"}, proxy.Scheme) || proxy.Hostname() == "" || proxy.RequestURI() != "/" {
+			return nil, nil, errors.New("cluster.proxy-url: expected http://HOST:PORT or https://HOST:PORT, with or without USER:PASSWORD@")
+		}
+		cluster.ProxyURL = ""
+	}
+	config, err := configOf(cluster, user)
+	return config, proxy, err
+}
+
+func load(kubeconfig []byte) (*clientcmdapi.Cluster, *clientcmdapi.AuthInfo, error) {
+	if len(kubeconfig) > maxKubeconfigBytes {
+		return nil, nil, fmt.Errorf("the kubeconfig is larger than %d KiB", maxKubeconfigBytes>>10)
+	}
+	file, err := clientcmd.Load(kubeconfig)
+	if err != nil { // its text may quote the file
+		return nil, nil, errors.New("this is not a kubeconfig: `kubectl config view --minify --flatten` prints one")
+	}
+	return current(file)
+}
+
+func configOf(cluster *clientcmdapi.Cluster, user *clientcmdapi.AuthInfo) (*rest.Config, error) {
 	if problems := append(checkCluster(cluster), checkUser(user)...); len(problems) > 0 {
 		return nil, utilerrors.NewAggregate(problems)
 	}

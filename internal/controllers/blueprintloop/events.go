@@ -111,6 +111,7 @@ func hashWithoutRollout(blueprint *unstructured.Unstructured) string {
 		// Replicas with different allow lists would overwrite each other's AdmissionEnforced and HostsReady without end.
 		return condition.Type == v1alpha1.ConditionAdmissionEnforced || condition.Type == v1alpha1.ConditionHostsReady ||
 			condition.Type == v1alpha1.ConditionRolledOut || condition.Type == v1alpha1.ConditionInstancesHealthy ||
+			condition.Type == v1alpha1.ConditionDefaultInstancesCreated ||
 			condition.Type == v1alpha1.ConditionReconciling || condition.Type == v1alpha1.ConditionStalled
 	})
 	status, _, _ := unstructured.NestedMap(blueprint.Object, "status")

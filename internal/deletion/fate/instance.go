@@ -14,6 +14,8 @@ type Instance struct {
 	GuardedByParent bool
 	// OrphansChildren says that it was deleted with --cascade=orphan.
 	OrphansChildren bool
+	// StepFailed says that a resource with beforeDeletion has failed, which may have been the last backup.
+	StepFailed bool
 }
 
 // InstanceOf reads an instance whose revision has this default data policy. A chosen policy counts even if the blueprint no longer allows
@@ -32,7 +34,9 @@ func InstanceOf(instance metav1.Object, policy v1alpha1.DeletionPolicy) Instance
 }
 
 // guardsData says whether the user has shown that the instance has something to lose.
-func (i Instance) guardsData() bool { return i.Protected || i.DataPolicy.Keeps() || i.GuardedByParent }
+func (i Instance) guardsData() bool {
+	return i.Protected || i.DataPolicy.Keeps() || i.GuardedByParent || i.StepFailed
+}
 
 // IsGuardedByParent says whether a policy keeps or has kept a nested instance, or one that it is part of.
 func IsGuardedByParent(instance metav1.Object) bool {

@@ -10,12 +10,15 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// This file is about Kubernetes' own kinds. Those of other projects are in internal/api/knownkinds.
+// This file is about Kubernetes' and kcp's own kinds. Those of other projects are in internal/api/knownkinds.
 
 var (
 	namespaces  = schema.GroupResource{Resource: "namespaces"}
 	definitions = schema.GroupResource{Group: "apiextensions.k8s.io", Resource: "customresourcedefinitions"}
 )
+
+// Workspaces are kcp's. Their contents are in other logical clusters, and so are not among those of Contains.
+var Workspaces = schema.GroupResource{Group: "tenancy.kcp.io", Resource: "workspaces"}
 
 var volumes = []schema.GroupResource{{Resource: "persistentvolumeclaims"}, {Resource: "persistentvolumes"}, {Group: "apps", Resource: "statefulsets"}}
 
@@ -36,8 +39,11 @@ func IsCustom(group string) bool {
 
 // IsContainer says whether other objects are deleted together with an object of this resource.
 func IsContainer(resource schema.GroupResource) bool {
-	return resource == namespaces || resource == definitions
+	return resource == namespaces || resource == definitions || resource == Workspaces
 }
+
+// HoldsWorkspace says whether an object that stays keeps its workspace too. A Namespace only does by what stays in it.
+func HoldsWorkspace(resource schema.GroupResource) bool { return resource != namespaces }
 
 // Containers are the objects that an object is deleted with: its namespace, and the definition of its kind.
 func Containers(key v1alpha1.ObjectKey) []v1alpha1.ObjectKey {

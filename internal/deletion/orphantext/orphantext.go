@@ -103,10 +103,17 @@ func (t Table) Write(out io.Writer, orphans []v1alpha1.Orphan) error {
 		spec := orphan.Spec
 		t.writeRow(table, slices.Concat(
 			[]string{spec.Export.Cluster, orphan.Name, spec.Blueprint}, instanceCells(spec), objectCells(spec),
-			[]string{duration.HumanDuration(max(0, t.Now.Sub(spec.Since.Time))), cmp.Or(causes[spec.Cause], string(spec.Cause)), t.kept(orphan)},
+			[]string{duration.HumanDuration(max(0, t.Now.Sub(spec.Since.Time))), why(spec), t.kept(orphan)},
 		))
 	}
 	return table.Flush()
+}
+
+func why(spec v1alpha1.OrphanSpec) string {
+	if spec.Message != "" {
+		return "beforeDeletion has failed: " + spec.Message
+	}
+	return cmp.Or(causes[spec.Cause], string(spec.Cause))
 }
 
 func (t Table) writeRow(table io.Writer, cells []string) {

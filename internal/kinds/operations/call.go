@@ -31,6 +31,9 @@ func (a *attempt) answer(ctx context.Context) (objects []*unstructured.Unstructu
 		return nil, err
 	}
 	for _, each := range planned {
+		if each.Warning != "" {
+			status.Results = append(status.Results, v1alpha1.RunResult{Step: a.op.Spec.Steps[len(a.op.Spec.Steps)-1].Name, Message: a.secrets.Text(each.Warning), Warning: true})
+		}
 		if each.Write.Action == v1alpha1.WriteCreate {
 			v1alpha1.Annotate(each.Object, v1alpha1.AnnotationRunWrite, a.keys.hash(string(a.plan.UID)+engine.HashOf(each.Object.Object)))
 		}

@@ -103,6 +103,7 @@ func (x *checker) compileExpression(at site, source *krocel.Expression) *checked
 	}
 	e.compiled = &expression{program: program, source: source.UserExpression(), references: e.names, paths: e.chains, uses: uses}
 	x.syntax[e.compiled] = e.parsed
+	x.warnOfDeletionTime(e)
 	return e
 }
 
@@ -238,6 +239,8 @@ func (x *checker) unreadable(e *checked, name string) string {
 		return "each is only for readyWhen of resources with forEach or a selector"
 	case e.resource != nil && name == e.resource.ID:
 		return "a resource can't read itself"
+	case x.byID[name] != nil && x.byID[name].BeforeDeletion != nil:
+		return fmt.Sprintf(notBeforeDeletion, name)
 	case slices.ContainsFunc(x.resources, func(r *resource) bool { return r.ID == name }):
 		return "" // also if the id itself is rejected
 	default:

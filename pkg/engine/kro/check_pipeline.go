@@ -183,6 +183,8 @@ func (p *pipelineCompiler) named(path *field.Path, id string) *resource {
 	r := p.byID[id]
 	if r == nil {
 		p.reject(field.Invalid(path, id, "expected the id of a resource"))
+	} else if r.BeforeDeletion != nil {
+		p.reject(field.Invalid(path, id, fmt.Sprintf(notBeforeDeletion, id)))
 	}
 	return r
 }

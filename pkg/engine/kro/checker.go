@@ -19,6 +19,7 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // checker checks and compiles the blueprint's expressions. Resources and fields with errors have any type, so that they cause no
@@ -34,6 +35,8 @@ type checker struct {
 	provider *krocel.DeclTypeProvider
 	// syntax has the trees of compiled expressions, for warnings. A program doesn't keep them.
 	syntax map[*expression]celast.Expr
+	// warnings are about single expressions.
+	warnings []engine.Warning
 }
 
 func newChecker(c *compilation, spec *apiextensionsv1.JSONSchemaProps) (*checker, error) {

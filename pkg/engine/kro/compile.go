@@ -198,6 +198,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	c.declarePaths(crd)
 	pipeline := checker.compilePipeline(graph, crd)
 	nodes := c.nodes(graph)
+	ofSteps := append(c.checkSteps(graph, nodes), checker.warnings...)
 	if len(c.errs) > 0 {
 		return nil
 	}
@@ -216,7 +217,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Isolates:  graph.isolates,
 		Graph:     c.inReadVersion(graph, crd, conversion),
 		Limits:    c.limits,
-		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.ownNamespaceTemplates(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes), ofSharing),
+		Warnings:  slices.Concat(c.autoscaled(), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.ownNamespaceTemplates(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes), ofSharing, ofSteps),
 
 		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,
@@ -226,6 +227,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Expanded:      c.expandedResources(),
 		MetadataReads: graph.metadataReads(),
 
+		DefaultInstance:  cmp.Or(c.spec.DefaultInstance, &v1alpha1.DefaultInstance{}).Name,
 		SelectsHost:      graph.host != nil,
 		NamespaceLabels:  c.hosts().NamespaceLabels,
 		NamespaceObjects: c.namespaceObjects,
@@ -292,6 +294,7 @@ func (r *resource) node() engine.Node {
 		ConflictPolicy: r.ConflictPolicy,
 		DeletionPolicy: r.DeletionPolicy,
 		UpdatePolicy:   r.UpdatePolicy,
+		BeforeDeletion: r.timeout(),
 		Data:           r.HoldsData,
 	}
 	if names, _ := r.authorsDataNames(); out.Data == nil && len(r.Generate)+len(names) > 0 {

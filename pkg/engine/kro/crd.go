@@ -193,8 +193,16 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"counter":            describedInteger("Grows with each change of spec, revision, protection or data policy, and with each pause. A child with a higher one shows a restore."),
 			"hold":               describedString("Set while krop changes no child, since some are newer than the instance. The value for the annotation confirm-restore."),
 			"namespaceUID":       describedString("The uid of the namespace that the instance belongs to."),
-			"statusWaitingFor":   describedString("The resource and field that the status of a ready instance waits for."),
-			"state":              describedString("IN_PROGRESS, ACTIVE, DELETING or ERROR. Only set if the blueprint declares status.state."),
+			"beforeDeletion": {
+				Type: "object", Description: "How far the resources with beforeDeletion are; absent if the revision has none.", Required: []string{"phase"},
+				Properties: map[string]apiextensionsv1.JSONSchemaProps{
+					"phase":     describedString("Pending, Running, Succeeded, Skipped or Failed."),
+					"startedAt": {Type: "string", Format: "date-time", Description: "When their timeouts began."},
+					"message":   describedString("What has failed."),
+				},
+			},
+			"statusWaitingFor": describedString("The resource and field that the status of a ready instance waits for."),
+			"state":            describedString("IN_PROGRESS, ACTIVE, DELETING or ERROR. Only set if the blueprint declares status.state."),
 			"composite": {
 				Type: "object", Description: "What the instance has taken over: a composite of Crossplane, or an object of api-syncagent.", Required: []string{"name"},
 				Properties: map[string]apiextensionsv1.JSONSchemaProps{

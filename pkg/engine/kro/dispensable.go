@@ -54,6 +54,8 @@ func (x *checker) otherResources(r *resource, name string, ids []string) (valid 
 		switch path := r.path.Child(name).Index(i); {
 		case x.byID[id] == nil || id == r.ID:
 			x.reject(field.Invalid(path, id, x.about(r, name, "expected the id of another resource")))
+		case x.byID[id].BeforeDeletion != nil:
+			x.reject(field.Invalid(path, id, x.about(r, name, fmt.Sprintf(notBeforeDeletion, id))))
 		case slices.Contains(valid, v1alpha1.NodeID(id)):
 			x.reject(field.Duplicate(path, id))
 		default:

@@ -49,6 +49,8 @@ type state struct {
 	checked  bool
 	ready    error
 	elements []error
+	// assumed says that the node counts as ready, whatever its status.
+	assumed bool
 	// value is the node's value in other nodes' expressions; nil until something is observed.
 	value any
 	// absent says that the node is an optional reference without an object, or waits for one. standIn is what those who can do

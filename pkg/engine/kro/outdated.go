@@ -13,7 +13,7 @@ func (ev *evaluation) OnlyCheck() { ev.onlyChecks = true }
 // awaitCurrentStatus returns nil unless the readyWhen of an available node holds only for the status of an earlier spec.
 func (ev *evaluation) awaitCurrentStatus(id v1alpha1.NodeID) error {
 	n := ev.graph.nodes[id]
-	if len(n.ready) == 0 || ev.onlyChecks {
+	if len(n.ready) == 0 || ev.onlyChecks || ev.state(id).assumed {
 		return nil
 	}
 	traits := ev.graph.Traits(id)

@@ -43,6 +43,7 @@ func (c *compilation) checkStructure() {
 	if claims := c.spec.DefaultClaims; claims != "" {
 		c.enum(field.NewPath("spec", "defaultClaims"), string(claims), string(v1alpha1.DefaultClaimsAll), string(v1alpha1.DefaultClaimsOwn))
 	}
+	c.checkDefaultInstance()
 	c.checkDataPolicy()
 	c.checkHosts()
 	c.checkPipeline()
@@ -54,6 +55,7 @@ func (c *compilation) checkStructure() {
 		c.checkPolicies(r)
 		c.checkForEach(r, ids)
 		c.checkTemplate(r)
+		c.takeBeforeDeletion(r)
 	}
 }
 
@@ -84,6 +86,19 @@ func (c *compilation) checkSchema() {
 		if _, taken := c.status[name]; taken {
 			c.reject(field.Forbidden(path.Child("status", name), "this field is krop's own"))
 		}
+	}
+}
+
+func (c *compilation) checkDefaultInstance() {
+	if c.spec.DefaultInstance == nil {
+		return
+	}
+	path, name := field.NewPath("spec", "defaultInstance"), c.spec.DefaultInstance.Name
+	if c.spec.Schema.Scope != v1alpha1.ScopeCluster {
+		c.reject(field.Forbidden(path, "a workspace gets one instance, so spec.schema.scope must be Cluster"))
+	}
+	for _, message := range validation.IsDNS1123Subdomain(name) {
+		c.reject(field.Invalid(path.Child("name"), name, message))
 	}
 }
 

@@ -105,6 +105,8 @@ type Config struct {
 	Policies *policy.Enforcer
 	// Functions may be nil. The names in pipelines are not checked then.
 	Functions Functions
+	// DefaultInstances may be nil. spec.defaultInstance creates nothing then.
+	DefaultInstances defaultInstances
 	// Routes may be nil. The export of a paused blueprint then keeps the route that it has.
 	Routes routeKeeper
 }

@@ -1,6 +1,7 @@
 package blueprint
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -57,7 +58,7 @@ func awaited(errs field.ErrorList) error {
 func (r *Reconciler) endWaiting(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
 	compiled, err := r.Compiler.compileAt(ctx, kro.Submitted, logicalcluster.From(blueprint), blueprint)
 	if err == nil {
-		err = r.checkExportIsFree(compiled.Program)
+		err = cmp.Or(r.checkExportIsFree(compiled.Program), checkDefaultInstance(ctx, compiled.Program))
 		if errs, _ := kind.CheckRoundTrips(ctx, blueprint.Spec.Schema, compiled.Program, nil); len(errs) > 0 {
 			err = invalid(blueprint.Name, errs)
 		}

@@ -27,6 +27,9 @@ import (
 func (r *REST) checkDeletable(ctx context.Context, instance *unstructured.Unstructured) error {
 	budget.ReleaseCPUSlot(ctx) // from here on, the request waits for storage and planes
 	key := registry.KeyOf(r.programs.Current().Export, instance)
+	if err := r.checkNotDefault(ctx, key, instance); err != nil {
+		return err
+	}
 	reasons, err := protection.Obstacles(ctx, relations{r.config}, key, instance)
 	if err != nil {
 		return registry.Unavailable("who uses the instance can't be read now", err)

@@ -71,6 +71,8 @@ type Builder struct {
 	Uses registry.Uses
 	// Orphans returns a consumer's children that no inventory lists. They count against its limits. May be nil.
 	Orphans func(export v1alpha1.ExportKey, consumer logicalcluster.Name) []v1alpha1.OrphanSpec
+	// Bindings tell whether a default instance is still wanted. May be nil: then each binding lasts.
+	Bindings optional.ShardedBindings
 	// Owners follows owner references. May be nil.
 	Owners Owners
 	// Logs reads those of Pods. May be nil: then instances have no subresource log.

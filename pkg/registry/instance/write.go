@@ -246,6 +246,7 @@ func (w *write) prepare(ctx context.Context, instance, old *unstructured.Unstruc
 	if old != nil && old.GetDeletionTimestamp() != nil {
 		return w.prepareDeleting(ctx, instance, old)
 	}
+	keepDefaultMark(instance, old)
 	if err := w.chooseRevision(ctx, instance, old); err != nil {
 		return err
 	}

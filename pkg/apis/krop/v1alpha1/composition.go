@@ -82,6 +82,8 @@ type Composition struct {
 	Counter int64 `json:"counter,omitempty"`
 	// hold is set while krop changes no child, since some are newer than the instance. It is the value for the annotation confirm-restore.
 	Hold string `json:"hold,omitempty"`
+	// beforeDeletion is set if the revision has resources with that field, and says how far they are.
+	BeforeDeletion *BeforeDeletionStatus `json:"beforeDeletion,omitempty"`
 	// namespaceUID identifies the namespace that the instance belongs to.
 	NamespaceUID types.UID `json:"namespaceUID,omitempty"`
 
@@ -147,9 +149,9 @@ type ComposedResource struct {
 	DataBasis DataBasis `json:"dataBasis,omitempty"`
 	// lostUID is that of an earlier child with data that has gone without krop's doing, until a user acknowledges that.
 	LostUID types.UID `json:"lostUID,omitempty"`
-	// occupied says that the child, a namespace in the consumer's workspace, contains something that another instance keeps.
+	// occupied says that the child, a namespace or a Workspace in the consumer's workspace, contains something that another instance keeps.
 	Occupied bool `json:"occupied,omitempty"`
-	// holdsReleased says that the child, a namespace, has an earlier child in it that a policy has kept. So it is kept too.
+	// holdsReleased says that the child, a namespace or a Workspace, has an earlier child in it that a policy has kept. So it is kept too.
 	HoldsReleased bool `json:"holdsReleased,omitempty"`
 	// borrowed says that the child was adopted on the shared host without its consent. It is released instead of deleted.
 	Borrowed bool `json:"borrowed,omitempty"`

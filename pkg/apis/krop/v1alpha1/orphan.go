@@ -65,6 +65,11 @@ type OrphanSpec struct {
 	// cause says why the object became an orphan.
 	Cause Cause `json:"cause"`
 
+	// message says how a resource with beforeDeletion has failed, if the child stays for that.
+	//
+	// +optional
+	Message string `json:"message,omitempty"`
+
 	// since is when krop has first seen the cause.
 	Since metav1.Time `json:"since"`
 
@@ -83,6 +88,11 @@ type OrphanSpec struct {
 type OrphanInstance struct {
 	// cluster is the logical cluster of the consumer's workspace.
 	Cluster string `json:"cluster"`
+
+	// workspace is the path of that workspace, if the orphan is an instance and krop has seen a binding there.
+	//
+	// +optional
+	Workspace string `json:"workspace,omitempty"`
 
 	// namespace of the instance, if it has one.
 	//

@@ -159,6 +159,13 @@ type ResourceGraphDefinitionSpec struct {
 	// +optional
 	DefaultClaims DefaultClaims `json:"defaultClaims,omitempty"`
 
+	// defaultInstance makes krop create one instance, with the schema's defaults, in each workspace that binds the API. The kind must
+	// be cluster-scoped.
+	//
+	// +optional
+	// +structType=atomic
+	DefaultInstance *DefaultInstance `json:"defaultInstance,omitempty"`
+
 	// rollout says how instances get a new revision of the blueprint.
 	//
 	// +optional
@@ -374,6 +381,12 @@ type Resource struct {
 	//
 	// +optional
 	UpdatePolicy UpdatePolicy `json:"updatePolicy,omitempty"`
+
+	// beforeDeletion makes krop create the object when the instance is deleted, as for a last backup. The other children stay until it
+	// is ready. Then it is released, unless it is a Job. If it fails, the instance's data becomes orphans.
+	//
+	// +optional
+	BeforeDeletion *BeforeDeletion `json:"beforeDeletion,omitempty"`
 
 	// holdsData says whether the object, or what belongs to it, holds data that can't be made again. By default, that is so
 	// for volumes, StatefulSets, Namespaces, CustomResourceDefinitions, kinds that come from an APIExport, and custom resources

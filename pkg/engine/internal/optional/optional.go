@@ -26,6 +26,12 @@ type Abandonable interface{ StopIf(abandoned func() bool) }
 // Checking can render children that have to wait for an outdated status.
 type Checking interface{ OnlyCheck() }
 
+// Assuming can take a node's objects as they are, in place of all methods for that node.
+type Assuming interface {
+	LeaveOut(id v1alpha1.NodeID)
+	AssumeReady(id v1alpha1.NodeID, objects []*unstructured.Unstructured)
+}
+
 // SelfNaming has templates that can read the final names of their own objects. Node is engine.Node.
 type SelfNaming[Node any] interface {
 	NameWith(final func(node *Node, written types.NamespacedName) (types.NamespacedName, error))

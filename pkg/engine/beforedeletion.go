@@ -1,0 +1,159 @@
+package engine
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"go.opendefense.cloud/krop/internal/deletion/fate"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
+)
+
+// A step is a node with BeforeDeletion. Its inputs are the children that it reads, also by way of externalRefs. They are not rendered
+// again, but taken as the inventory has them: what they were made from may have gone with the consumer's workspace.
+
+// stepRun is the Run.Hash of each step. Unlike other runs, a step is never replaced.
+const stepRun = "beforeDeletion"
+
+// stepPlanner makes the plan of a deletion. Only the steps have children in it.
+type stepPlanner struct {
+	*planner
+	assuming optional.Assuming
+	rows     []v1alpha1.ComposedResource
+	input    PlanInput
+}
+
+func (p *planner) planSteps(input PlanInput) {
+	assuming, can := p.evaluation.(optional.Assuming)
+	s := stepPlanner{planner: p, assuming: assuming, rows: slices.DeleteFunc(slices.Clone(input.Deleting), fate.IsLeaving), input: input}
+	needed := sets.New[v1alpha1.NodeID]()
+	for i := range p.nodes {
+		if node := &p.nodes[i]; node.BeforeDeletion > 0 {
+			needed.Insert(s.readBy(node)...)
+		}
+	}
+	for i := range p.nodes {
+		switch node := &p.nodes[i]; {
+		case !can:
+			node.decide(fmt.Errorf("a %T cannot plan a deletion", p.evaluation))
+		case node.BeforeDeletion > 0:
+			s.visitStep(node)
+		case !needed.Has(node.ID):
+			s.leaveOut(node)
+		case node.External:
+			p.visit(node)
+		default:
+			s.assume(node)
+		}
+	}
+}
+
+// readBy returns the inputs of a step, and the externalRefs on the way.
+func (s stepPlanner) readBy(node *NodePlan) (ids []v1alpha1.NodeID) {
+	read := sets.New(node.DependsOn...)
+	for _, other := range slices.Backward(s.nodes) { // dependents come first
+		if read.Has(other.ID) && other.External {
+			read.Insert(other.DependsOn...)
+		}
+	}
+	return sets.List(read)
+}
+
+func (s stepPlanner) rowsOf(ids ...v1alpha1.NodeID) []v1alpha1.ComposedResource {
+	return slices.DeleteFunc(slices.Clone(s.rows), func(row v1alpha1.ComposedResource) bool { return !slices.Contains(ids, v1alpha1.NodeID(row.ID)) })
+}
+
+func (s stepPlanner) leaveOut(node *NodePlan) {
+	node.Outcome = Ignored
+	s.assuming.LeaveOut(node.ID)
+}
+
+// assume lets the steps read an input whether it is ready or not: a database with a replica too few still needs its backup.
+func (s stepPlanner) assume(node *NodePlan) {
+	rows := s.rowsOf(node.ID)
+	if len(rows) > 0 && !slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.State != v1alpha1.StateIgnored }) {
+		s.leaveOut(node)
+		return
+	}
+	var objects []*unstructured.Unstructured
+	for _, row := range rows {
+		if object := s.objectOf(row); object != nil {
+			objects = append(objects, object)
+		}
+	}
+	isEmptyList := len(rows) == 1 && rows[0].Name == "" && rows[0].State == v1alpha1.StateReady
+	if !isEmptyList && len(objects) < max(len(rows), 1) {
+		node.Outcome = Pending
+		return
+	}
+	node.Outcome, node.Ready = Desired, true
+	s.assuming.AssumeReady(node.ID, objects)
+}
+
+// objectOf is nil if the row has no child. A run that was cleaned up still has its name.
+func (s stepPlanner) objectOf(row v1alpha1.ComposedResource) *unstructured.Unstructured {
+	if live := s.observed[row.Key()]; live != nil || row.RunResult == "" {
+		return live
+	}
+	return ranAs(row)
+}
+
+func (s stepPlanner) visitStep(node *NodePlan) {
+	own := slices.DeleteFunc(s.rowsOf(node.ID), func(row v1alpha1.ComposedResource) bool { return row.Name == "" })
+	isUnwritten := func(row v1alpha1.ComposedResource) bool { return row.UID == "" && s.observed[row.Key()] == nil }
+	if len(own) > 0 && !slices.ContainsFunc(own, isUnwritten) {
+		s.follow(node, own)
+		return
+	}
+	inputs := s.readBy(node)
+	if len(own) == 0 && !s.input.DryRun && fate.SkipsStep(s.rowsOf(inputs...), s.rows) {
+		node.Outcome = Ignored
+		return
+	}
+	s.visit(node)
+	if node.Outcome == Pending && !s.input.DryRun && !s.input.FromFiles {
+		s.judgeMissing(node, inputs)
+	}
+}
+
+// follow only asks whether a step's children are ready. Rendering them again could fail, or name others.
+func (s stepPlanner) follow(node *NodePlan, rows []v1alpha1.ComposedResource) {
+	for _, row := range rows {
+		live := s.objectOf(row)
+		if live == nil {
+			node.Children = nil
+			node.decide(fmt.Errorf("its %s was deleted before it had finished", row.Kind))
+			return
+		}
+		node.Children = append(node.Children, Child{Key: row.Key(), Object: live, Observed: live, Run: Run{Hash: stepRun, CleanedUp: s.observed[row.Key()] == nil}})
+	}
+	node.Outcome = Desired
+	s.observe(node)
+}
+
+// judgeMissing ends the wait for an input, since nothing creates one any more. The step is only skipped if none of its inputs has, or
+// had, something to save.
+func (s stepPlanner) judgeMissing(step *NodePlan, inputs []v1alpha1.NodeID) {
+	missing := slices.IndexFunc(s.nodes, func(node NodePlan) bool {
+		return !node.External && node.Outcome == Pending && slices.Contains(inputs, node.ID)
+	})
+	if missing < 0 {
+		return
+	}
+	step.Outcome, step.Waiting = Ignored, nil
+	if slices.ContainsFunc(s.rowsOf(inputs...), func(row v1alpha1.ComposedResource) bool {
+		exists := s.objectOf(row) != nil
+		return (exists && row.HoldsData != v1alpha1.DataNone) || (!exists && row.UID+row.LostUID != "")
+	}) {
+		step.decide(fmt.Errorf("it needs resource %q, which does not exist", s.nodes[missing].ID))
+	}
+}
+
+// hasFailedStep says whether the data of an instance has to stay, since its last backup may be missing.
+func hasFailedStep(instance *unstructured.Unstructured) bool {
+	phase, _, _ := unstructured.NestedString(instance.Object, "status", "composition", "beforeDeletion", "phase")
+	return phase == string(v1alpha1.BeforeDeletionFailed)
+}
