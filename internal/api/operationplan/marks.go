@@ -108,18 +108,31 @@ func isReserved(key string) bool {
 var usersAnnotations = append(v1alpha1.OwnAnnotations(), v1alpha1.AnnotationGraphRevision)
 
 // droppedAnnotations is a warning that names those of users which an answer has, and which are not written; empty if there are none.
-func (r *Run) droppedAnnotations(key string, returned *unstructured.Unstructured) string {
-	var has map[string]string
-	if of := r.Instance; of != nil && of.GroupVersionKind().GroupKind() == returned.GroupVersionKind().GroupKind() {
-		has = of.GetAnnotations()
-	}
-	annotations := returned.GetAnnotations()
+func (r *Run) droppedAnnotations(key string, write v1alpha1.RunWrite, returned *unstructured.Unstructured) string {
+	has, annotations := r.liveAnnotations(write), returned.GetAnnotations()
 	dropped := slices.DeleteFunc(slices.Clone(usersAnnotations), func(name string) bool {
 		value, isSet := annotations[name]
-		return !isSet || value == has[name]
+		live, wasSet := has[name]
+		return !isSet || (wasSet && value == live)
 	})
 	if len(dropped) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("object %q is written without %s: a run cannot set krop's annotations", key, strings.Join(dropped, ", "))
+}
+
+// liveAnnotations are those of the object that a write patches, if the functions have got it.
+func (r *Run) liveAnnotations(write v1alpha1.RunWrite) map[string]string {
+	if write.Action != v1alpha1.WritePatch {
+		return nil
+	}
+	if r.Instance != nil && r.Instance.GetUID() == write.UID {
+		return r.Instance.GetAnnotations()
+	}
+	for _, each := range r.given {
+		if each.object.GetUID() == write.UID {
+			return each.object.GetAnnotations()
+		}
+	}
+	return nil
 }

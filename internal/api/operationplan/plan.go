@@ -54,7 +54,7 @@ func (r *Run) Plan(ctx context.Context, answer map[string]engine.DesiredObject) 
 	for _, key := range slices.Sorted(maps.Keys(answer)) {
 		next, err := r.planOne(ctx, key, answer[key].Object)
 		next.Key, next.returnedName = key, answer[key].Object.GetName()
-		next.Warning = r.droppedAnnotations(key, answer[key].Object)
+		next.Warning = r.droppedAnnotations(key, next.Write, answer[key].Object)
 		switch at := ObjectKeyOf(next.Write); {
 		case err != nil:
 			return nil, fmt.Errorf("object %q: %w", key, err)

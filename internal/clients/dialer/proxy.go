@@ -178,10 +178,15 @@ type ProxyError struct {
 	Code int
 	// Reason is the proxy's own, as bounded text.
 	Reason string
+	// untrusted says that krop has rejected the proxy's certificate.
+	untrusted bool
 }
 
 // Error doesn't name the proxy.
 func (e *ProxyError) Error() string {
+	if e.untrusted {
+		return "the proxy's certificate is not from an authority that krop's system trusts, has expired, or is for another name"
+	}
 	if e.Code == 0 {
 		return "the proxy can't be reached, or does not answer"
 	}

@@ -34,6 +34,8 @@ type Link struct {
 	client      rest.Interface
 	connections *connrotation.Dialer
 	closed      atomic.Bool
+	// addressField is the field of the kubeconfig that the allow list applies to.
+	addressField string
 }
 
 // Dial checks a provider's kubeconfig, and returns a link that connects when it is used. The error is a *Problem.
@@ -56,6 +58,7 @@ func (c *Connector) Dial(ctx context.Context, provider logicalcluster.Name, kube
 	if err != nil {
 		return nil, rejected("no client can be made of the kubeconfig")
 	}
+	link.addressField = field
 	return link, nil
 }
 

@@ -44,7 +44,7 @@ func (l *Link) Probe(ctx context.Context, expected string) (contact Contact, err
 	switch {
 	case err != nil:
 		logger.Info("a host has failed its probe", "err", err)
-		return Contact{}, explain(err)
+		return Contact{}, l.explain(err)
 	case !word.MatchString(contact.Identity):
 		return Contact{Version: contact.Version}, &Problem{
 			Reason:  v1alpha1.ReasonIdentityUnknown,
@@ -82,14 +82,14 @@ func (l *Link) version(ctx context.Context) (string, error) {
 }
 
 // explain leaves out what an error says of krop's network.
-func explain(err error) *Problem {
+func (l *Link) explain(err error) *Problem {
 	_, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	ofProxy, isOfProxy := errors.AsType[*dialer.ProxyError](err)
 	switch {
 	case isOfProxy:
 		return &Problem{Reason: v1alpha1.ReasonHostUnreachable, Message: "cluster.proxy-url: " + ofProxy.Error()}
 	case errors.Is(err, dialer.ErrNotAllowed):
-		return rejected("cluster.server: " + dialer.ErrNotAllowed.Error())
+		return rejected(l.addressField + ": " + dialer.ErrNotAllowed.Error())
 	case isUntrusted:
 		return rejected("cluster.certificate-authority-data: the server's certificate is not from this authority, has expired, or is for another name than server or tls-server-name")
 	case apierrors.IsUnauthorized(err):

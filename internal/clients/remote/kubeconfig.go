@@ -42,13 +42,18 @@ func ParseWithProxy(kubeconfig []byte) (_ *rest.Config, proxy *url.URL, _ error)
 	}
 	if cluster.ProxyURL != "" {
 		proxy, err = url.Parse(cluster.ProxyURL)
-		if err != nil || !slices.Contains([]string{"http", "https"}, proxy.Scheme) || proxy.Hostname() == "" || proxy.RequestURI() != "/" {
-			return nil, nil, errors.New("cluster.proxy-url: expected http://HOST:PORT or https://HOST:PORT, with or without USER:PASSWORD@")
+		// A # in a password ends the address, so that the start of the login would pass for the host, which messages name.
+		if err != nil || !isProxy(proxy) || strings.Contains(cluster.ProxyURL, "#") {
+			return nil, nil, errors.New("cluster.proxy-url: expected http://HOST:PORT or https://HOST:PORT, with or without a percent-encoded USER:PASSWORD@")
 		}
 		cluster.ProxyURL = ""
 	}
 	config, err := configOf(cluster, user)
 	return config, proxy, err
+}
+
+func isProxy(at *url.URL) bool {
+	return slices.Contains([]string{"http", "https"}, at.Scheme) && at.Hostname() != "" && at.RequestURI() == "/"
 }
 
 func load(kubeconfig []byte) (*clientcmdapi.Cluster, *clientcmdapi.AuthInfo, error) {
