@@ -38,7 +38,7 @@ add_from_conda() {
 add_shell() {
   local applet
   add_programs "$packages/deb/bin/busybox"
-  for applet in sh cat httpd rm sleep tail wget; do ln -s busybox "$root/bin/$applet"; done
+  for applet in sh cat date httpd mv rm sleep tail wget; do ln -s busybox "$root/bin/$applet"; done
 }
 
 # usage: finish [CONFIG-FIELDS [IMAGE]]
@@ -89,7 +89,7 @@ pack_cnpg() {
 pack_postgres() {
   add_shell
   add_libraries bin/cnpg
-  add_from_conda bin/{postgres,initdb,psql,pg_{ctl,controldata,isready,basebackup,rewind}} lib/{plpgsql,dict_snowball,libpqwalreceiver}.so share
+  add_from_conda bin/{postgres,initdb,psql,pg_{ctl,controldata,isready,basebackup,rewind,dump,restore}} lib/{plpgsql,dict_snowball,libpqwalreceiver}.so share
   echo 'postgres:x:26:26::/var/lib/postgresql:/bin/sh' >"$root/etc/passwd"
   finish '"User":"26"' node.test/postgres:17
 }

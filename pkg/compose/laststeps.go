@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -211,7 +210,7 @@ func (s *lastSteps) judge(plan *engine.Plan) (retry error) {
 		if node.Err != nil {
 			err = node.Err
 		}
-		switch why := describeStep(row); {
+		switch why := row.ID + ": " + cmp.Or(row.Message, "is not ready"); {
 		case row.State == v1alpha1.StateIgnored:
 		case row.State == v1alpha1.StateReady:
 			s.advance(v1alpha1.BeforeDeletionSucceeded)
@@ -228,20 +227,14 @@ func (s *lastSteps) judge(plan *engine.Plan) (retry error) {
 	return retry
 }
 
-func describeStep(row v1alpha1.ComposedResource) string {
-	if name := engine.Describe(row); !strings.HasPrefix(row.Message, name) {
-		return name + ": " + cmp.Or(row.Message, "is not ready")
-	}
-	return row.Message
-}
-
 // put replaces the row of the same child, or that of its node without one.
 func (s *lastSteps) put(row v1alpha1.ComposedResource) {
 	rows := s.composition.Resources
 	i := slices.IndexFunc(rows, func(old v1alpha1.ComposedResource) bool {
 		return old.ID == row.ID && (old.Name == "" || old.Key() == row.Key())
 	})
-	if s.composition.Resources = slices.Clone(rows); i < 0 {
+	s.composition.Resources = slices.Clone(rows)
+	if i < 0 {
 		s.composition.Resources = append(s.composition.Resources, row)
 	} else {
 		s.composition.Resources[i] = row
@@ -288,7 +281,8 @@ func (s *lastSteps) store(ctx context.Context, statuses StatusWriter, retry erro
 	if err != nil {
 		return nil, err
 	}
-	if scope.request.Instance = stored; failure != "" {
+	scope.request.Instance = stored
+	if failure != "" {
 		logger(ctx, scope.request).Info("beforeDeletion has failed, so the instance's data stays", "err", failure)
 		scope.composer.record(scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonBeforeDeletionFailed, Message: "its data stays: " + failure})
 	}

@@ -98,7 +98,8 @@ func TestTheOtherChildrenWaitForALastJobWhichGoesWithThem(t *testing.T) {
 	}
 	f.patchChild("dump", succeeded, "status")
 	f.expectPhase(v1alpha1.BeforeDeletionSucceeded, "")
-	if f.expectLeft(""); f.jobs() != 0 {
+	f.expectLeft("")
+	if f.jobs() != 0 {
 		t.Error("the Job stays")
 	}
 }
@@ -188,7 +189,8 @@ func TestALastStepIsNotCreatedAgainIfItsUIDWasNotStored(t *testing.T) {
 			}
 		}
 	})
-	if f.expectPhase(v1alpha1.BeforeDeletionRunning, ""); f.jobs() != 1 || f.uidOf("dump") != first {
+	f.expectPhase(v1alpha1.BeforeDeletionRunning, "")
+	if f.jobs() != 1 || f.uidOf("dump") != first {
 		t.Error("the Job ran again")
 	}
 }

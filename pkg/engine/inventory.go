@@ -184,7 +184,8 @@ func (p *Plan) row(n *NodePlan) v1alpha1.ComposedResource {
 	n.class().PutInto(&row)
 	switch n.Outcome {
 	case Ignored:
-		if row.State = v1alpha1.StateIgnored; n.BeforeDeletion > 0 {
+		row.State = v1alpha1.StateIgnored
+		if n.BeforeDeletion > 0 {
 			row.Message = "is created when the instance is deleted"
 		}
 	case Failed:

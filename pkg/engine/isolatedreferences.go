@@ -29,7 +29,8 @@ func (p *planner) isolateReferences(node *NodePlan, key v1alpha1.ObjectKey, obje
 			return &ExpressionError{Node: node.ID, Fields: []string{reference.At.String()}, Message: Truncated(fmt.Sprintf("%q is not the name of a namespace", written))}
 		}
 		own := p.naming.onHost(written)
-		if reference.SetNamespace(own); len(reference.At) > 1 && reference.At[1] == composite.ConnectionField && IsIsolatedNamespace(own) {
+		reference.SetNamespace(own)
+		if len(reference.At) > 1 && reference.At[1] == composite.ConnectionField && IsIsolatedNamespace(own) {
 			p.written = append(p.written, own)
 		}
 	}

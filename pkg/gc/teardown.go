@@ -95,7 +95,8 @@ func (r *reconciler) runLastSteps(ctx context.Context, instance *unstructured.Un
 		return nil, err
 	}
 	r.controller.observed.add(r.key, versionOf(ran.Instance))
-	if r.kind.put(ran.Instance); composition(ran.Instance).BeforeDeletion.IsOpen() {
+	r.kind.put(ran.Instance)
+	if composition(ran.Instance).BeforeDeletion.IsOpen() {
 		return nil, ran.Err
 	}
 	return ran.Instance, nil

@@ -42,6 +42,7 @@ var deletesOtherThings = map[string]string{
 	"internal/admission/reservation/sweep.go sweepOne":        "a record of krop's own",
 	"internal/deletion/orphan/store.go remove":                "a record of krop's own",
 	"internal/commands/migrate/clients.go remove":             "what a provider has asked to move, and is saved in a file; never a child",
+	"internal/commands/migrate/syncagentundo.go restore":      "a record of krop's own",
 	"internal/commands/trial/order.go delete":                 "a user's request, for instances that the trial has made",
 	"internal/commands/trial/cleanup.go withdraw":             "a user's request, for blueprints that the trial has made",
 	"internal/commands/trial/cleanup.go deleteWorkspace":      "a workspace that the trial has made",

@@ -24,7 +24,7 @@ const latestRelease = "c4e83e9c"
 var newExports = map[string][]string{
 	"pkg/compose tells the planner that it only dry-runs":                    {"engine.PlanInput.DryRun"},
 	"pkg/compose and pkg/cli plan the resources with beforeDeletion":         {"engine.Node.BeforeDeletion", "engine.PlanInput.Deleting"},
-	"internal/server connects the parts that serve spec.defaultInstance":     {"engine.Program.DefaultInstance", "blueprint.Config.DefaultInstances", "instance.Builder.Bindings"},
+	"internal/server connects the parts that serve spec.defaultInstance":     {"engine.Program.DefaultInstance", "registry/blueprint.Config.DefaultInstances", "registry/instance.Builder.Bindings"},
 	"only pkg/kcp has the paths on bindings, and pkg/gc needs them":          {"kcp.Bindings.PathOf"},
 	"the report is the JSON of krop check":                                   {"check.Report.MissingGrants", "check.Report.SliceWarnings"},
 	"only pkg/kcp knows the kinds of slices, and krop check reports on them": {"kcp.Client.SliceWarnings"},

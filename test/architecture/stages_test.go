@@ -13,7 +13,7 @@ import (
 
 // stages are the types of a call in pkg/compose, by level. Each may use only those of earlier levels. docs/architecture.md draws them.
 var stages = [][]string{
-	{"scope"}, {"inventory"}, {"reader", "ownership"}, {"report", "writer"}, {"planner", "restore"}, {"work"}, {"lastSteps"}, {"preflight", "applier"},
+	{"scope"}, {"inventory"}, {"reader", "ownership"}, {"report", "writer"}, {"planner", "restore"}, {"work"}, {"laststeps"}, {"preflight", "applier"},
 }
 
 const maxMethodsOfStage = 30
@@ -65,7 +65,7 @@ func TestAStageAgainstTheOrderIsFound(t *testing.T) {
 
 // levelOf is -1 for a type that is no stage.
 func levelOf(name string) int {
-	return slices.IndexFunc(stages, func(level []string) bool { return slices.Contains(level, name) })
+	return slices.IndexFunc(stages, func(level []string) bool { return slices.Contains(level, strings.ToLower(name)) })
 }
 
 type stageReport struct {
@@ -157,7 +157,7 @@ func (r *stageReport) checkUses(owner string, declared ast.Decl) {
 		case *ast.CompositeLit:
 			used = node.Type
 		}
-		if name, is := used.(*ast.Ident); is && name.Name != owner && levelOf(name.Name) >= max(0, levelOf(owner)) {
+		if name, is := used.(*ast.Ident); is && !strings.EqualFold(name.Name, owner) && levelOf(name.Name) >= max(0, levelOf(owner)) {
 			r.fault("%s uses %s", owner, name.Name)
 		}
 		return true

@@ -20,13 +20,14 @@ var (
 		failing: []string{"krop plan", "krop plan", "krop plan", "kubectl apply", "kubectl apply", "krop rollout status"},
 	}
 	orderFromACluster = lesson{page: "docs/tutorials/order-from-a-cluster.md", failing: []string{"kubectl patch"}}
+	furnishAWorkspace = lesson{page: "docs/tutorials/furnish-a-workspace.md", failing: []string{"delete baseline"}}
 )
 
 func TestTheTutorialsWorkAsShown(t *testing.T) {
 	dir := unpack(t, "*")
 	startPlayground(t, dir, "--operators", "--cluster")
 	newReader(t, dir).follow(
-		firstAPI, firstBlueprint, offerPostgres, changeAnAPI, orderFromACluster, withdrawPostgres,
+		firstAPI, firstBlueprint, offerPostgres, changeAnAPI, orderFromACluster, withdrawPostgres, furnishAWorkspace,
 		lesson{page: "examples/database/README.md"},
 	)
 	checkVolumes(t, dir)

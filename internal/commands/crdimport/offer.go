@@ -109,7 +109,8 @@ func (o *Offer) read(wanted []string) error {
 	if err != nil {
 		return err
 	}
-	if o.crd = *crd; crdschema.IsResourceSchema(o.source) {
+	o.crd = *crd
+	if crdschema.IsResourceSchema(o.source) {
 		o.note("spec.group", "the operator on the host must have this group, kind and version: if a projection has changed them, import its CRD instead")
 	}
 	var versions []string

@@ -62,7 +62,8 @@ func (o *Offer) holdsWhenReady(name string) string {
 		if json.Unmarshal(value.Raw, &phase) != nil || !slices.Contains(goodPhases, strings.ToLower(phase)) {
 			continue
 		}
-		if good = append(good, string(value.Raw)); slices.Contains(endPhases, strings.ToLower(phase)) {
+		good = append(good, string(value.Raw))
+		if slices.Contains(endPhases, strings.ToLower(phase)) {
 			final = append(final, string(value.Raw))
 		}
 	}

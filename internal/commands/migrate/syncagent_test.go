@@ -284,7 +284,8 @@ func TestAnOrderOutlivesItsConsumersObjectButNotItsData(t *testing.T) {
 		t.Fatalf("it is forgotten: %+v", s.run.findings)
 	}
 	s.must(s.admin.Resource(runningBoxes).Namespace(s.old).Delete(s.ctx, "hash-a", metav1.DeleteOptions{}))
-	if s.says(s.surveyed().changes, "is given up"); len(s.run.saved.Orders) > 0 {
+	s.says(s.surveyed().changes, "is given up")
+	if len(s.run.saved.Orders) > 0 {
 		t.Error("it would be created empty")
 	}
 }

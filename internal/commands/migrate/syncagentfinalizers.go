@@ -38,7 +38,8 @@ func (m *agentRun) free(ctx context.Context, o *order) error {
 
 // freeSent does the same for the Secrets and ConfigMaps in the object's namespace.
 func (m *agentRun) freeSent(ctx context.Context, in v1alpha1.InstanceKey) error {
-	if in.Name = ""; m.freed.Has(in) {
+	in.Name = ""
+	if m.freed.Has(in) {
 		return nil
 	}
 	workspace, err := m.on(ctx, v1alpha1.TargetConsumer, in)

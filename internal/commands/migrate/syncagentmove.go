@@ -127,7 +127,8 @@ func (o *order) copiesFirst() (ids []string) {
 			ids = append(ids, id)
 		}
 	}
-	if slices.Sort(ids); o.Main != "" {
+	slices.Sort(ids)
+	if o.Main != "" {
 		ids = append(ids, o.Main)
 	}
 	return ids

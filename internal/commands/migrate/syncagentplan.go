@@ -64,7 +64,8 @@ func (f *fitting) readReference(ctx context.Context, reference *engine.Reference
 			result.Objects = []*unstructured.Unstructured{object}
 		}
 	}
-	if read[reference.Key()] = result; apierrors.IsForbidden(err) && at.Target == v1alpha1.TargetConsumer {
+	read[reference.Key()] = result
+	if apierrors.IsForbidden(err) && at.Target == v1alpha1.TargetConsumer {
 		return nil
 	}
 	return err
@@ -76,7 +77,8 @@ func (f *fitting) readChildren(ctx context.Context, node *engine.NodePlan, obser
 		if observed[child.Key] != nil {
 			continue
 		}
-		if observed[child.Key] = child.Object; node.Target != v1alpha1.TargetHost {
+		observed[child.Key] = child.Object
+		if node.Target != v1alpha1.TargetHost {
 			continue
 		}
 		found, err := f.host.find(ctx, node.GVK, child.Key.Namespace, child.Key.Name)

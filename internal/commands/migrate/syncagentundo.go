@@ -109,7 +109,8 @@ func (o *order) returnToAgent(id string, live *unstructured.Unstructured) error 
 	if err := checkNotOthers(live, o.Key); err != nil {
 		return err
 	}
-	if *live = *engine.Unmarked(live, ""); id != o.Main {
+	*live = *engine.Unmarked(live, "")
+	if id != o.Main {
 		return nil
 	}
 	live.SetManagedFields(slices.DeleteFunc(live.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {

@@ -71,7 +71,8 @@ func (p *platform) Create(_ context.Context, key v1alpha1.InstanceKey, _ *unstru
 	time.Sleep(time.Second)
 	p.locked(func() {
 		p.running--
-		if p.has[key.Cluster] = key.Cluster != p.rejecting; !p.has[key.Cluster] {
+		p.has[key.Cluster] = key.Cluster != p.rejecting
+		if !p.has[key.Cluster] {
 			err = errors.New("a claim is missing")
 		}
 	})

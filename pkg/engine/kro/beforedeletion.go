@@ -106,7 +106,8 @@ func inputsOf(step engine.Node, nodes []engine.Node) (inputs []engine.Node) {
 		if !read.Has(node.ID) {
 			continue
 		}
-		if inputs = append(inputs, node); node.External {
+		inputs = append(inputs, node)
+		if node.External {
 			read.Insert(node.DependsOn...)
 		}
 	}

@@ -61,7 +61,8 @@ func (c *compilation) passField(parent map[string]any, f passedField) {
 		c.taken.passed = append(c.taken.passed, f.steps)
 	case isObject && hasFields:
 		mayVanish := !f.spelledOut && readsOptional(r, object)
-		if c.passFields(object, f); mayVanish {
+		c.passFields(object, f)
+		if mayVanish {
 			c.taken.vanishing = append(c.taken.vanishing, f.steps)
 		}
 	case !strings.Contains(text, "${"): // with an expression, the author passes the value on

@@ -25,7 +25,8 @@ func (ev *evaluation) Desired(id v1alpha1.NodeID) ([]*unstructured.Unstructured,
 		s.objects, err = ev.render(ev.graph.nodes[id])
 		return err
 	})
-	if s.absent = ev.isForAbsent(s.unrendered); s.absent {
+	s.absent = ev.isForAbsent(s.unrendered)
+	if s.absent {
 		s.standIn = ev.standIn(ev.graph.nodes[id])
 	}
 	return s.objects, s.unrendered
