@@ -139,9 +139,10 @@ func setListed(listed bool) func(*position) *action {
 	}
 }
 
-// workByHand enlarges the data of a paused instance. A pause does not reach into nested instances.
+// workByHand enlarges the data of a paused instance. A pause does not reach into nested instances, nor the children of one that waits for its last step.
 func workByHand(p *position) *action {
-	if !p.view.File.Paused || p.move.unfinished || p.offer.hasNested() {
+	hasBegunStep := p.view.Deleting && text(p.objects[instanceKey].object, startedAt...) != ""
+	if !p.view.File.Paused || p.move.unfinished || p.offer.hasNested() || hasBegunStep {
 		return nil
 	}
 	return changing("handwork", onHost, "", func(object *unstructured.Unstructured) {

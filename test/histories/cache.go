@@ -39,6 +39,8 @@ var watches = []watched{
 	{onHost, operatorAPI, applications},
 	{onHost, operatorAPI, clusters},
 	{onHost, operatorAPI, databases},
+	{onHost, operatorAPI, backups},
+	{onHost, "batch/v1", jobs},
 	{atConsumer, "example.org/v1", vaults},
 }
 

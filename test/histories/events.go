@@ -22,6 +22,8 @@ const (
 	variant
 	// expanding only happens to a shape whose size follows the application.
 	expanding
+	// stepping only happens to a shape with a last step.
+	stepping
 	// delivery only happens during a lag.
 	delivery
 	// naming events only happen to shapes whose data is outside. Of the other events, these shapes only have the common ones.
@@ -63,6 +65,12 @@ var events = []event{
 	{"ready", delay | common, becomeReady},
 	{"expand", expanding, expand},
 
+	// A last step.
+	{"save", stepping, finishSteps(stepComplete)},
+	{"fail", stepping, failJobs},
+	{"lose-step", stepping, loseSteps},
+	{"time-out", stepping | incomparable, timeOut}, // a success counts if krop sees it first, as it may after a pause
+
 	// The administrator. A history begins with two backups: one from before the instance was created, and one from after.
 	{"backup", 0, backUp},
 	{"restore", incomparable, func(p *position) *action { return restore(p, p.backup) }},
@@ -101,6 +109,9 @@ func (s shape) eventsAt(p *position) (possible []*event) {
 	var excluded trait
 	if !s.expands {
 		excluded |= expanding
+	}
+	if !s.hasLastStep {
+		excluded |= stepping
 	}
 	if !p.view.Lagging {
 		excluded |= delivery

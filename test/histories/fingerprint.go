@@ -1,6 +1,9 @@
 package histories
 
-import "hash/maphash"
+import (
+	"hash/maphash"
+	"strings"
+)
 
 var fingerprintSeed = maphash.MakeSeed()
 
@@ -16,13 +19,25 @@ func isVolatile(field string) bool {
 	}
 }
 
+// withoutDeadline cuts the time off the message of a running last step.
+func withoutDeadline(message any) string {
+	whole, _ := message.(string)
+	before, _, _ := strings.Cut(whole, "at most until ")
+	return before
+}
+
 // fingerprintOf hashes a JSON value.
 func fingerprintOf(value any) (sum uint64) {
 	switch value := value.(type) {
 	case map[string]any:
 		for name, field := range value {
 			pair := [2]uint64{maphash.String(fingerprintSeed, name)}
-			if !isVolatile(name) {
+			switch {
+			case name == "startedAt": // it only matters whether the time is over
+				pair[1] = fingerprintOf(field == longAgo)
+			case name == "message":
+				pair[1] = fingerprintOf(withoutDeadline(field))
+			case !isVolatile(name):
 				pair[1] = fingerprintOf(field)
 			}
 			sum += maphash.Comparable(fingerprintSeed, pair)

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-// setFirstStatus makes a new object ready at once. Only events make anything wait.
+// setFirstStatus makes a new object ready at once, unless it is a last step. Only events make anything else wait.
 func (w *world) setFirstStatus(at key, object *unstructured.Unstructured) {
 	switch at.resource {
 	case applications:
@@ -23,6 +23,8 @@ func (w *world) setFirstStatus(at key, object *unstructured.Unstructured) {
 		}
 	case claims:
 		set(object.Object, "Bound", "status", "phase")
+	case jobs, backups:
+		set(object.Object, stepRunning, "status", "phase")
 	case namespaces:
 		set(object.Object, "Active", "status", "phase")
 	}

@@ -20,6 +20,8 @@ const (
 	claims       = "persistentvolumeclaims"
 	clusters     = "clusters"
 	databases    = "databases"
+	jobs         = "jobs"
+	backups      = "backups"
 )
 
 type planeKind struct{ kind, resource string }
@@ -27,7 +29,7 @@ type planeKind struct{ kind, resource string }
 // planeKinds are those that the planes serve. In every shape, a child only reads children of earlier kinds.
 var planeKinds = []planeKind{
 	{"Application", applications}, {"Namespace", namespaces}, {"Secret", secrets}, {"ConfigMap", configMaps},
-	{"PersistentVolumeClaim", claims}, {"Cluster", clusters}, {"Database", databases},
+	{"PersistentVolumeClaim", claims}, {"Cluster", clusters}, {"Database", databases}, {"Job", jobs}, {"Backup", backups},
 }
 
 func levelOf(resource string) int {

@@ -57,7 +57,7 @@ func (g *graph) next(p *position, m move) *position {
 	}
 	g.judge(n, judge.Step{
 		Request: a.request, File: a.file, Rejected: t.answer != nil, Before: p.view, After: n.view,
-		Sizes: sizesIn(n.writes), Unfinished: m.unfinished, Who: a.who, Edition: a.edition, Warnings: t.warnings,
+		Sizes: sizesIn(n.writes), Runs: runsIn(t.began, n.writes), Unfinished: m.unfinished, Who: a.who, Edition: a.edition, Warnings: t.warnings,
 	})
 	if restless {
 		n.violations = append(n.violations, judge.Restless)
@@ -89,9 +89,9 @@ func (g *graph) follow(p *position, moves history) *position {
 	return p
 }
 
-// conclude ends the pause, the lag and the wait, so that the judge sees what they have put off.
+// conclude ends the pause, the lag and the waits, so that the judge sees what they have put off.
 func (g *graph) conclude(p *position) *position {
-	for _, name := range []string{"resume", "catch-up", "ready"} {
+	for _, name := range []string{"resume", "catch-up", "ready", "save"} {
 		if len(p.violations) > 0 {
 			break
 		}

@@ -133,6 +133,9 @@ func (s *search) checkLonger(t *testing.T) {
 	if s.world.shape.isOutside {
 		longer = longerOutsideHistories
 	}
+	if s.world.shape.hasLastStep {
+		longer = slices.Concat(longer, longerStepHistories)
+	}
 	for _, written := range longer {
 		moves, err := parseHistory(written)
 		if err != nil {

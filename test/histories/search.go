@@ -25,7 +25,9 @@ const maxUnfinishedLength = 3
 func (s shape) isEnumerated(h history, next move, length int) bool {
 	h = append(slices.Clip(h), next)
 	hasMinorLag := !s.risksStaleReads && slices.ContainsFunc(h, func(m move) bool { return m.lags })
-	if h.has(variant) || hasMinorLag {
+	// Until the deletion, a shape with a last step is much like the others.
+	lacksDeletion := s.hasLastStep && !slices.ContainsFunc(h, func(m move) bool { return m.event.name == "delete" })
+	if h.has(variant) || hasMinorLag || lacksDeletion {
 		length--
 	}
 	if slices.ContainsFunc(h, func(m move) bool { return m.unfinished }) {

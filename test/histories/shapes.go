@@ -23,6 +23,8 @@ type shape struct {
 	risksStaleReads bool
 	// isOutside says that an operator keeps the data under an outside name.
 	isOutside bool
+	// hasLastStep says that a resource with beforeDeletion reads the data.
+	hasLastStep bool
 }
 
 var roles = map[string]judge.Role{
@@ -32,6 +34,7 @@ var roles = map[string]judge.Role{
 	"content":  {Revised: true, Optional: true, Indirect: true},
 	"nested":   {Revised: true, Optional: true},
 	"inner":    {Revised: true, Optional: true, Presumed: true},
+	"saved":    {Revised: true, Optional: true, Saved: true},
 	"login":    {},
 }
 
@@ -52,6 +55,8 @@ var shapes = []shape{
   pipeline: {steps: [{name: NAME-EXTRA, function: volumes}]}`},
 	{name: "derived", fixed: profile + application, expands: true, risksStaleReads: true,
 		data: strings.Replace(claim("optional-NAME"), "SIZE", "SIZE + int(app.status.expansion)", 1) + ifWanted},
+	{name: "last-job", fixed: profile + application, hasLastStep: true, data: claim("saved-NAME") + ifWanted + lastJob},
+	{name: "last-backup", fixed: profile + application, hasLastStep: true, data: claim("saved-NAME") + ifWanted + lastBackup},
 }
 
 const (

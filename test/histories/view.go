@@ -17,7 +17,7 @@ var wayOut = regexp.MustCompile(`the annotation |ask the provider (to|for) |choo
 
 // viewOf reads what the judge may know: the files, the planted data, the status and the Orphans.
 func viewOf(all objects, edition judge.Edition) judge.View {
-	view := judge.View{Edition: edition, Unlisted: !isListed(all[profileKey].object), Data: plantedIn(all)}
+	view := judge.View{Edition: edition, Unlisted: !isListed(all[profileKey].object), Data: plantedIn(all), Saving: all.isSaving()}
 	for _, at := range all.keys(onHost, applications) {
 		view.HasApplication = true
 		if text(all[at].object, "spec", "version") != text(all[at].object, "status", "version") {
@@ -46,9 +46,10 @@ func plantedIn(all objects) map[string]judge.Data {
 			continue
 		}
 		role, suffix, _ := strings.Cut(name, "-")
+		record := all[key{place: inLedger, name: uid}].object
 		planted[uid] = judge.Data{
 			Role: roles[role], Name: name, Renamed: suffix == "new", Size: sizeOf(object), Password: object.GetGeneration(),
-			Orphan: all[key{place: inLedger, name: uid}].object != nil,
+			Orphan: record != nil, Explained: record != nil && text(record, "spec", "message") != "",
 		}
 	}
 	return planted

@@ -11,6 +11,10 @@ type Judge struct {
 	asked      map[string]asked // by the UID of the data
 	restored   bool
 	unfinished bool
+	// ranFor is the UID of the instance whose last step was created most recently.
+	ranFor string
+	// leftUnsaved says that data has outlived its last step. The next instance finds it as it would after a restore.
+	leftUnsaved bool
 }
 
 // asked is what people have asked for one object with data.
@@ -30,6 +34,8 @@ type asked struct {
 	unguarded bool
 	// stray says that its instance has gone, and that no other has taken it back.
 	stray bool
+	// saving says that a last step has begun to save it since a living instance has used it, and saved that this has succeeded.
+	saving, saved bool
 }
 
 func (a asked) toGo() bool { return a.dropped || a.deleted || a.consented || a.deletedAsOrphan }
@@ -45,7 +51,8 @@ func (j Judge) Next(step Step) (Judge, []Violation) {
 	if !step.Rejected {
 		j.noteRequest(step)
 	}
-	violations := j.check(step)
+	ofRuns := j.noteRuns(step)
+	violations := j.check(step, ofRuns)
 	j.noteResult(step)
 	return j, violations
 }
@@ -132,6 +139,12 @@ func (j *Judge) noteResult(step Step) {
 		}
 		if !step.Unfinished && step.After.isFree() && step.After.wants(data) {
 			a.dropped = false
+		}
+		if a.saving && !step.After.Exists {
+			j.leftUnsaved = true
+		}
+		if step.After.IsLiving() {
+			a.saving, a.saved = false, false
 		}
 		if data.Size != SizeByHand {
 			a.resumed = false

@@ -26,10 +26,10 @@ const (
 	Restless        Violation = "5: krop does not stop writing"
 )
 
-func (j Judge) check(step Step) []Violation {
-	found := []Violation{j.checkInstance(step)}
+func (j Judge) check(step Step, found []Violation) []Violation {
+	found = append(found, j.checkInstance(step))
 	for uid, before := range step.Before.Data {
-		found = append(found, checkEdit(step, before))
+		found = append(found, checkEdit(step, before), j.checkSaved(step, uid))
 		found = append(found, j.checkData(step, uid)...)
 	}
 	slices.Sort(found)
@@ -143,7 +143,7 @@ func (j Judge) isPlainRequest(step Step, uid string) bool {
 	case DeleteOrphans:
 		return data.Orphan
 	case Delete:
-		return !j.restored
+		return !j.restored && !a.stray
 	default:
 		return a.toGo() && data.InUse && step.Before.Ready && !j.restored
 	}
@@ -152,7 +152,7 @@ func (j Judge) isPlainRequest(step Step, uid string) bool {
 func (j Judge) checkInstance(step Step) Violation {
 	before, after := step.Before, step.After
 	wasReady := before.Ready && before.isFree() && !j.unfinished
-	mayBeHeld := j.restored && step.Request != Confirm
+	mayBeHeld := (j.restored || j.leftUnsaved) && step.Request != Confirm
 	switch {
 	case step.Request == Delete && before.File.Protected && !step.Rejected:
 		return ProtectedGone
@@ -164,7 +164,7 @@ func (j Judge) checkInstance(step Step) Violation {
 		return ""
 	case after.Held && !mayBeHeld:
 		return HeldInVain
-	case after.NamesWayOut, after.Lagging:
+	case after.NamesWayOut, after.Lagging, after.Saving:
 		return ""
 	case after.Deleting, !after.Ready && !after.Waiting:
 		return Stuck

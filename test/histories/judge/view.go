@@ -30,6 +30,8 @@ type Role struct {
 	Revised bool
 	// Presumed data shows no sign of state. It only counts while the instance has a safeguard.
 	Presumed bool
+	// Saved data is read by a resource with beforeDeletion.
+	Saved bool
 }
 
 // Data is an object on a plane in which data was planted.
@@ -44,6 +46,8 @@ type Data struct {
 
 	// InUse, Orphan and KeptByPolicy are what the status and the Orphans tell the user.
 	InUse, Orphan, KeptByPolicy bool
+	// Explained says that its Orphan has a message.
+	Explained bool
 }
 
 // View is what people can see at one moment.
@@ -57,6 +61,8 @@ type View struct {
 	HasApplication bool
 	// Lagging says that krop has not been told of some change yet. That excuses a delay, and no loss.
 	Lagging bool
+	// Saving says that the last step of a deleted instance is running, and has time left.
+	Saving bool
 
 	Exists, Deleting, Ready, Held bool
 	// NamesWayOut says that the status tells the user what to do.
@@ -71,7 +77,9 @@ type View struct {
 func (v View) IsLiving() bool { return v.Exists && !v.Deleting }
 
 // isFree says whether nothing keeps krop from following the stored files.
-func (v View) isFree() bool { return !v.File.Paused && !v.Waiting && !v.Held && !v.Lagging }
+func (v View) isFree() bool {
+	return !v.File.Paused && !v.Waiting && !v.Held && !v.Lagging && !v.Saving
+}
 
 func (e Edition) has(data Data) bool {
 	if !data.Revised {
@@ -120,6 +128,8 @@ type Step struct {
 	Before, After View
 	// Sizes are all that were written in between, by the UID of the data.
 	Sizes map[string][]int
+	// Runs are in their order.
+	Runs []Run
 	// Unfinished says that krop has crashed, and has had no pass since.
 	Unfinished bool
 }
