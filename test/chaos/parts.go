@@ -16,6 +16,7 @@ var allParts = []struct {
 	{"agent", agentChaos},
 	{"functions", functionChaos},
 	{"data", dataChaos},
+	{"life", lifeChaos},
 }
 
 func partNames() (names []string) {
