@@ -57,7 +57,8 @@ func (s *lastSteps) check(ctx context.Context, of *work, living *engine.Plan) (f
 	maps.Copy(w.reader.references, of.reader.references)
 	plan := s.plan(ctx)
 	for _, done := range composing.InParallel(ctx, s.unwritten(plan), func(ctx context.Context, a attempt) attempt { return w.writer.check(ctx, living, a) }) {
-		if done.err != nil && !isSkipped(done.err) {
+		// After a restore, a living instance may find the object that its step had created.
+		if done.err != nil && !isSkipped(done.err) && !apierrors.IsAlreadyExists(done.err) {
 			w.inventory.child(done.child.Key).err = w.reader.redactedError(done)
 		}
 	}

@@ -154,6 +154,20 @@ func TestALastStepThatCannotBePlannedKeepsTheData(t *testing.T) {
 	f.expectLeft("disk")
 }
 
+func TestDataThatIsAnOrphanDoesNotGoWithoutItsLastStep(t *testing.T) {
+	f := newFixture(t, only(strings.Replace(savedDisk, "holdsData: true", `holdsData: true, includeWhen: ["${flag.data.state == 'up'}"]`, 1)+lastCopy+`
+  - {id: flag, target: provider, externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: PROVIDER, name: flag}}}`), map[string]any{})
+	f.put(f.providerNamespace, "flag", nil, map[string]string{"state": "up"})
+	f.write()
+	f.remove(f.providerNamespace, "flag")
+	f.put(f.providerNamespace, "flag", nil, map[string]string{"state": "down"})
+	f.apply()
+	f.prune()
+	f.beginDeletion()
+	f.expectPhase(v1alpha1.BeforeDeletionFailed, "is an orphan")
+	f.expectLeft("disk flag")
+}
+
 func TestALastStepIsSkipped(t *testing.T) {
 	for name, test := range map[string]struct {
 		disk, left string

@@ -114,8 +114,24 @@ func (s stepPlanner) visitStep(node *NodePlan) {
 		return
 	}
 	s.visit(node)
-	if node.Outcome == Pending && !s.input.DryRun && !s.input.FromFiles {
+	if s.input.DryRun || s.input.FromFiles {
+		return
+	}
+	if node.Outcome == Pending {
 		s.judgeMissing(node, inputs)
+	}
+	if node.Outcome == Ignored {
+		s.judgeOrphans(node, inputs)
+	}
+}
+
+// judgeOrphans fails a skipped step whose input has left the instance as an orphan, since that data would go without its backup.
+func (s stepPlanner) judgeOrphans(step *NodePlan, inputs []v1alpha1.NodeID) {
+	for _, row := range s.input.Deleting {
+		if row.State == v1alpha1.StateOrphaned && row.HoldsData != v1alpha1.DataNone && slices.Contains(inputs, v1alpha1.NodeID(row.ID)) {
+			step.decide(fmt.Errorf("it cannot read resource %q, whose child is an orphan", row.ID))
+			return
+		}
 	}
 }
 

@@ -30,7 +30,7 @@ func TestADeletedDatabaseLeavesADumpAndABrokenDumpLeavesTheDatabase(t *testing.T
 	ask("shop", "create table notes as select 'kept' as note; revoke all on notes from app")
 	before := databases()
 	r.follow(lastBackupPage, "Delete it", "If the dump fails")
-	b.provider.await("BackoffLimitExceeded", "kubectl get orphans -o yaml")
+	b.provider.await("beforeDeletion has failed: dump", "krop orphans")
 	expect(t, "the database after a broken dump", databases(), before)
 
 	r.run("kubectl apply -f shop.yaml")
