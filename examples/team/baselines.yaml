@@ -16,6 +16,7 @@ spec:
   defaultClaims: Own
   variables:
     workspace: ${schema.metadata.annotations["krop.opendefense.cloud/consumer-cluster"]}
+    granted: ${"%x".format([hash.fnv64a(access.subjects.map(subject, subject.name).join(","))])}
   resources:
   # The Team leaves its values here.
   - id: settings
@@ -54,7 +55,7 @@ spec:
       kind: TeamDatabase
       metadata: {namespace: "${apps.metadata.name}", name: main}
       spec: {size: "${schema.spec.databaseSize}"}
-  # The Team waits for this.
+  # The Team waits for this. Its name says which members have access.
   - id: receipt
     target: provider
     after: [access, quota, database]
@@ -62,4 +63,4 @@ spec:
     template:
       apiVersion: v1
       kind: ConfigMap
-      metadata: {namespace: default, name: "filled-${variables.workspace}"}
+      metadata: {namespace: default, name: "filled-${variables.workspace}-${variables.granted}"}

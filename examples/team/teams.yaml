@@ -15,6 +15,8 @@ spec:
       databases: integer | default=2 minimum=1 maximum=10 description="How many databases the namespace apps may have."
     status:
       url: ${space.spec.URL}
+  variables:
+    wanted: ${"%x".format([hash.fnv64a(schema.spec.members.join(","))])}
   resources:
   - id: space
     template:
@@ -39,4 +41,4 @@ spec:
     externalRef:
       apiVersion: v1
       kind: ConfigMap
-      metadata: {namespace: default, name: "filled-${space.spec.cluster}"}
+      metadata: {namespace: default, name: "filled-${space.spec.cluster}-${variables.wanted}"}

@@ -98,7 +98,7 @@ func announceDefault(out io.Writer, step offerings.Step) {
 	if step.DefaultInstance == "" {
 		return
 	}
-	fmt.Fprintf(out, "krop creates %s in your workspace at once. You can edit it, but it only goes with the binding.\n", plainLine(step.DefaultInstance))
+	fmt.Fprintf(out, "krop creates %s in your workspace by itself, within these claims. You can edit it, but it only goes with the binding.\n", plainLine(step.DefaultInstance))
 	if slices.ContainsFunc(step.Claims, func(claim offerings.Claim) bool {
 		return !claim.Rejected && strings.HasSuffix(claim.Resource, "rolebindings.rbac.authorization.k8s.io")
 	}) {

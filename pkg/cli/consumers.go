@@ -13,6 +13,7 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -124,6 +125,9 @@ func consumersOf(ctx context.Context, kubectl *genericclioptions.ConfigFlags, bl
 		found[workspace].add(instance)
 		return nil
 	})
+	if apierrors.IsNotFound(err) {
+		return nil, fmt.Errorf("kcp lists the instances of an API only while a workspace binds it; krop orphans and krop why rgd/%s show what is left: %w", blueprint.Name, err)
+	}
 	return slices.SortedFunc(maps.Values(found), func(a, b *consumer) int { return strings.Compare(a.Path, b.Path) }), err
 }
 

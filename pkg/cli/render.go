@@ -297,7 +297,7 @@ func placeOf(plan *engine.Plan, node *engine.NodePlan) string {
 func remarkOn(node *engine.NodePlan) string {
 	switch {
 	case node.Outcome == engine.Ignored && isLastStep(node.Node):
-		return "skipped at a deletion, since an includeWhen is false, or a policy keeps the data"
+		return "skipped at a deletion, since it or a resource that it reads is left out, or a policy keeps the data"
 	case node.Outcome == engine.Ignored:
 		return "left out, since an includeWhen is false"
 	case node.Outcome == engine.Pending && node.Waiting != nil:

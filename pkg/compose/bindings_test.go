@@ -1,6 +1,7 @@
 package compose_test
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -89,6 +90,22 @@ func TestANamespaceThatOthersNeedDoesNotGoBackToTheBinding(t *testing.T) {
 		f.succeeds(err)
 		if isOwned := len(house.OwnerReferences) > 0; isOwned == isOccupied {
 			t.Errorf("occupied: %t, and the owners are %v", isOccupied, house.OwnerReferences)
+		}
+	}
+}
+
+func TestANamespaceThatIsTakenBackOnlyGoesWithTheBindingIfNobodyNeedsIt(t *testing.T) {
+	for _, others := range []neighbourhood{{}, {occupied: true}, {err: errors.New("etcd is down")}} {
+		f, _ := newBound(t, strings.Replace(housed, "POLICY", "Delete", 1), map[string]any{"size": "house"})
+		f.composer.Neighbours = neighbourhood{occupied: true}
+		f.teardown()
+		f.replaceInstance()
+		f.composer.Neighbours = others
+		f.write()
+		house, err := f.client.CoreV1().Namespaces().Get(t.Context(), f.consumerNamespace+"-house", metav1.GetOptions{})
+		f.succeeds(err)
+		if isNeeded := others.occupied || others.err != nil; isNeeded == (len(house.OwnerReferences) > 0) || house.Labels[v1alpha1.LabelNode] != "house" {
+			t.Errorf("%+v: the owners are %v, and the labels %v", others, house.OwnerReferences, house.Labels)
 		}
 	}
 }

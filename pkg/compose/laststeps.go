@@ -285,7 +285,7 @@ func (s *lastSteps) store(ctx context.Context, statuses StatusWriter, retry erro
 	scope.request.Instance = stored
 	if failure != "" {
 		logger(ctx, scope.request).Info("beforeDeletion has failed, so the instance's data stays", "err", failure)
-		scope.composer.record(scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonBeforeDeletionFailed, Message: "its data stays: " + failure})
+		scope.composer.record(scope.request, events.Event{Warning: true, Reason: v1alpha1.ReasonBeforeDeletionFailed, Message: "its data stays, and applying it again takes that back: " + failure})
 	}
 	return &Result{Instance: stored, Err: retry}, nil
 }

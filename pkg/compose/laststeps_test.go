@@ -1,6 +1,7 @@
 package compose_test
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -143,6 +144,25 @@ func TestDataStaysIfALastStepDoesNotSucceed(t *testing.T) {
 				t.Errorf("the data is kept because %q", got)
 			}
 		})
+	}
+}
+
+func TestADeletionFinishesIfKropHasLostItsRightsOnTheLastStep(t *testing.T) {
+	for _, hasStarted := range []bool{false, true} {
+		f := withSteps(t, savedDisk+dumpJob)
+		f.beginDeletion()
+		if hasStarted {
+			f.expectPhase(v1alpha1.BeforeDeletionRunning, "")
+		}
+		f.providerProxy.Fail(func(w http.ResponseWriter, r *http.Request) bool {
+			isDenied := strings.Contains(r.URL.Path, "/jobs")
+			if isDenied {
+				http.Error(w, "denied", http.StatusForbidden)
+			}
+			return isDenied
+		})
+		f.expectPhase(v1alpha1.BeforeDeletionFailed, "")
+		f.expectLeft("disk")
 	}
 }
 

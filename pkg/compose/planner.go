@@ -46,7 +46,7 @@ func (p *planner) plan(ctx context.Context) *engine.Plan {
 	// Any plan may show that a child only leaves with a dependency, which its user has not asked for.
 	p.attributeToDependencies(plan)
 	// A binding may only own the children that their policy lets go with it.
-	p.setOwners(plan)
+	p.setOwners(ctx, plan)
 	// The marks repeat data and policy on each child, for a sweep that no longer has the instance.
 	p.setMarks(plan)
 	// These two fail new children before they are tried. They keep any error of the steps above.
@@ -111,15 +111,14 @@ func (p *planner) stopsAt(plan *engine.Plan, mayChange func(*engine.NodePlan) bo
 }
 
 // setOwners adds the owners that ownersOf chooses to the children of a plan.
-func (p *planner) setOwners(plan *engine.Plan) {
+func (p *planner) setOwners(ctx context.Context, plan *engine.Plan) {
 	if p.scope.composer.consumers == nil {
 		return
 	}
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		for _, child := range node.Children {
-			listed := p.inventory.row(child.Key)
-			row := v1alpha1.ComposedResource{Target: node.Target, Occupied: listed != nil && listed.Occupied}
+			row := v1alpha1.ComposedResource{Target: node.Target, Occupied: p.isOccupied(ctx, child.Key)}
 			fate.Class{Policy: node.DeletionPolicy}.PutInto(&row)
 			owners, err := p.scope.request.ownersOf(row, child.Observed, p.scope.bindings)
 			if err != nil {
@@ -130,6 +129,20 @@ func (p *planner) setOwners(plan *engine.Plan) {
 			}
 		}
 	}
+}
+
+// isOccupied asks about a container that is not the instance's yet: one that it takes back or adopts may be in use already.
+func (p *planner) isOccupied(ctx context.Context, key v1alpha1.ObjectKey) bool {
+	listed := p.inventory.row(key)
+	if key.Target != v1alpha1.TargetConsumer || !engine.IsContainer(key) || (listed != nil && listed.UID != "") {
+		return listed != nil && listed.Occupied
+	}
+	occupied, err := p.scope.composer.Neighbours.IsOccupied(ctx, p.scope.request.childAt(key))
+	occupied = occupied || err != nil // a later pass can still add the owner
+	if listed != nil {
+		listed.Occupied = occupied
+	}
+	return occupied
 }
 
 // setMarks puts the marks on the children of a plan, in place of any that their templates have.

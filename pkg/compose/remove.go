@@ -279,6 +279,10 @@ func (r remover) release(ctx context.Context, row v1alpha1.ComposedResource, fou
 
 // failed is a child that may still exist.
 func (r remover) failed(ctx context.Context, row v1alpha1.ComposedResource, err error) removal {
+	if apierrors.IsForbidden(err) && r.isOfStep(row) { // it must not hold up the deletion; the sweep finds it once krop has its rights again
+		logger(ctx, r.request).Info("child with beforeDeletion is left as it is", "child", composing.ChildName(row.Key()), "err", err)
+		return removal{row: row, gone: true}
+	}
 	failure := r.composer.tell(ctx, r.request, rejection.Finding{Node: nodeOf(row), Key: row.Key(), Err: err}, v1alpha1.ReasonChildFailed)
 	why := failure.Explanation
 	why.Message = "can't be deleted: " + why.Message

@@ -10,6 +10,7 @@ import (
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/events"
 )
 
 // split gives rows the states that the rule has for them.
@@ -97,5 +98,16 @@ func (r remover) considerNeighbours(ctx context.Context, row v1alpha1.ComposedRe
 	if stays, err = neighbours.IsOccupied(ctx, child); !stays || err != nil {
 		return false, err
 	}
-	return true, r.release(ctx, row, found)
+	if err := r.release(ctx, row, found); err != nil {
+		return true, err
+	}
+	r.composer.record(r.request, events.Event{Warning: true, Reason: reasonChildKept, Message: engine.Describe(row) + " stays, since something in it is protected or kept"})
+	return true, nil
+}
+
+const reasonChildKept = "ChildKept"
+
+// isOfStep says whether the row's resource has beforeDeletion.
+func (r remover) isOfStep(row v1alpha1.ComposedResource) bool {
+	return slices.ContainsFunc(r.request.Program.Nodes, func(node engine.Node) bool { return isStep(node) && string(node.ID) == row.ID })
 }

@@ -17,7 +17,9 @@ func TestADeletedDatabaseLeavesADumpAndABrokenDumpLeavesTheDatabase(t *testing.T
 	r.saveKubeconfig("consumer.kubeconfig", b.consumer)
 	r.run(`cp "$KUBECONFIG" host.kubeconfig`)
 	r.ownWords = strings.NewReplacer("--user=krop", "--serviceaccount="+b.namespace+":krop", "root:provider", b.providerPath)
-	t.Cleanup(func() { b.host.run("kubectl delete --ignore-not-found clusterrolebinding/krop-ledgers clusterrole/krop-ledgers") })
+	t.Cleanup(func() {
+		b.host.run("kubectl delete --ignore-not-found clusterrolebinding/krop-ledgers clusterrole/krop-ledgers")
+	})
 	r.follow(lastBackupPage, "Write the blueprint", "Publish it", "Order a database")
 	namespace := b.consumer.get("ledger/shop", `{.status.composition.resources[?(@.id=="cluster")].namespace}`)
 	t.Cleanup(func() { b.host.run("kubectl delete namespace --wait=false", namespace) })

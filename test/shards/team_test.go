@@ -56,13 +56,15 @@ func TestATeamsWorkspaceOnAnotherShardIsFilledAndFollowsAnEdit(t *testing.T) {
 
 	// kcp would delete the Workspace with the binding that owns it.
 	inside("annotate", "teamdatabase/main", "krop.opendefense.cloud/deletion-protection=true")
-	s.eventually(func() error {
+	hasNoOwner := func() error {
 		return mentions("["+s.kubectl(org.user, "get", "workspace/shop", "-o=jsonpath={.metadata.ownerReferences}")+"]", "[]")
-	})
+	}
+	s.eventually(hasNoOwner)
 	s.kubectl(org.user, "delete", "team/shop", "--timeout=90s")
 	s.must(mentions(disks(), "configmap/disk"))
 
 	order()
+	s.must(hasNoOwner())
 	inside("annotate", "teamdatabase/main", "krop.opendefense.cloud/deletion-protection-")
 	s.kubectl(org.user, "delete", "team/shop", "--timeout=3m")
 	s.eventually(func() error { return mentions("["+disks()+"]", "[]") })

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -262,7 +263,7 @@ func (c *Controller) ensure(ctx context.Context, key v1alpha1.InstanceKey, wante
 		c.update(key.Export, func(of *progress) { delete(of.lacking, key.Cluster) })
 		return nil
 	}
-	why := engine.Truncated(err.Error())
+	why := engine.Truncated(strings.ReplaceAll(err.Error(), v1alpha1.WaitForOthersHint, "")) // nobody can annotate it
 	klog.FromContext(ctx).V(2).Info("default instance is rejected", "export", key.Export.String(), "cluster", key.Cluster, "err", why)
 	c.update(key.Export, func(of *progress) { of.lacking[key.Cluster] = why })
 	c.config.Events.Record(events.Place{Target: v1alpha1.TargetConsumer, Export: key.Export, Consumer: key.Cluster}, binding, events.Event{

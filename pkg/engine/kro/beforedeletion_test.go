@@ -16,6 +16,7 @@ spec:
   - {id: disk, holdsData: true, template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: a, name: disk}}}
   - {id: last, beforeDeletion: {}, template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: a, name: last}, data: "${disk.data}"}}
   - {id: other, template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: a, name: other}}}
+  - {id: extra, includeWhen: ["${false}"], template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: a, name: extra}}}
 `
 
 func TestWhatAProviderHearsOfLastStepsAndDefaultInstances(t *testing.T) {
@@ -31,6 +32,9 @@ func TestWhatAProviderHearsOfLastStepsAndDefaultInstances(t *testing.T) {
 		{old: other, new: other + ", after: [last]", rejection: "nothing can read it"},
 		{old: "name: other}", new: `name: "${last.metadata.name}"}`, rejection: "nothing can read it"},
 		{old: `kind: ConfigMap, metadata: {namespace: a, name: last}, data: "${disk.data}"`, new: "kind: Service, metadata: {namespace: a, name: last}", rejection: "say when it has finished"},
+		{old: "id: disk", new: `id: disk, includeWhen: ["${false}"]`},
+		{old: step, new: step + ", after: [extra]"},
+		{old: "name: last}", new: `name: "${extra.metadata.name}"}`, warning: `if resource "extra" is left out, and the data of "disk"`},
 		{old: "id: disk", new: "id: disk, deletionPolicy: Retain", warning: "it is skipped"},
 		{old: other, new: other + `, includeWhen: ["${has(schema.metadata.deletionTimestamp)}"]`, warning: "use beforeDeletion"},
 		{old: "defaultTarget:", new: "defaultInstance: {name: default}\n  defaultTarget:", rejection: "Cluster"},
@@ -39,8 +43,12 @@ func TestWhatAProviderHearsOfLastStepsAndDefaultInstances(t *testing.T) {
 		program, errs := Compile(blueprintFromYAML(t, []byte(strings.Replace(withLastStep, test.old, test.new, 1))), testExport, kindsForTest(t), Limits{})
 		if (len(errs) > 0) != (test.rejection != "") || !strings.Contains(fmt.Sprint(errs), test.rejection) {
 			t.Errorf("%s: got %v, want %q", test.new, errs, test.rejection)
-		} else if len(errs) == 0 && !strings.Contains(fmt.Sprint(program.Warnings), test.warning) {
-			t.Errorf("%s: got the warnings %v, want %q", test.new, program.Warnings, test.warning)
+		}
+		if len(errs) > 0 {
+			continue
+		}
+		if said := fmt.Sprint(program.Warnings); !strings.Contains(said, test.warning) || (test.warning == "" && strings.Contains(said, "skipped")) {
+			t.Errorf("%s: got the warnings %s, want %q", test.new, said, test.warning)
 		}
 	}
 }

@@ -88,9 +88,13 @@ func (r *REST) checkUnused(ctx context.Context, stored *unstructured.Unstructure
 	if len(instances) > 0 && v1alpha1.WaitsForOthers(blueprint) {
 		warning.AddWarning(ctx, "", "the deletion waits: "+(&InstancesLeftError{Count: len(instances), Example: describeInstance(&instances[0])}).Error()+howToCancel(blueprint))
 	} else if len(instances) > 0 {
+		before := ""
+		if blueprint.Spec.DefaultInstance != nil {
+			before = "remove spec.defaultInstance and "
+		}
 		return served.Gate, apierrors.NewConflict(r.DefaultQualifiedResource, blueprint.Name, fmt.Errorf(
-			"it has %s: delete all instances first, or set the annotation %s=true to have them deleted with it%s",
-			v1alpha1.Count(len(instances), "instance"), v1alpha1.AnnotationForceDelete, v1alpha1.WaitForOthersHint))
+			"it has %s: %sdelete all instances first, or set the annotation %s=true to have them deleted with it%s",
+			v1alpha1.Count(len(instances), "instance"), before, v1alpha1.AnnotationForceDelete, v1alpha1.WaitForOthersHint))
 	}
 	return served.Gate, nil
 }
