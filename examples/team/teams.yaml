@@ -38,6 +38,7 @@ spec:
   # The workspace's Baseline writes this when the members can work there.
   - id: filled
     target: provider
+    shared: true # the name has the workspace's id, so no choice of members reaches another team's
     externalRef:
       apiVersion: v1
       kind: ConfigMap
