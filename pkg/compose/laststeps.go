@@ -130,7 +130,7 @@ func (s *lastSteps) run(ctx context.Context, statuses StatusWriter) (*Result, er
 	}
 	plan := s.plan(ctx)
 	if next := s.unwritten(plan); len(next) > 0 && s.composition.BeforeDeletion.IsOpen() {
-		s.judge(plan)
+		_ = s.judge(plan) // the attempts below decide about a retry
 		if stored, err := s.store(ctx, statuses, nil); err != nil || !s.composition.BeforeDeletion.IsOpen() {
 			return stored, err
 		}
