@@ -28,7 +28,7 @@ type importOptions struct {
 	crd                crdOptions
 }
 
-var errNothingToImport = errors.New("no blueprint found: expected a ResourceGraphDefinition, a CustomResourceDefinition, or a Composition of Crossplane")
+var errNothingToImport = errors.New("no blueprint found: expected a ResourceGraphDefinition, or a Composition of Crossplane")
 
 func newImportCommand() *cobra.Command {
 	options := importOptions{packages: &xpkgs{}}

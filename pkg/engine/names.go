@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -99,7 +100,7 @@ func (n naming) child(node *Node, name string) string {
 		return shorten(node.Naming.Prefix+name, suffix, cmp.Or(int(node.Naming.MaxLength), maxNameLength))
 	}
 	if n.moved != nil && node.Target == v1alpha1.TargetHost && !node.Collection {
-		if handed := n.moved.Children[n.program.FirstIDs.Of(string(node.ID))]; handed != "" {
+		if handed := composite.KeptNames(n.moved)[n.program.FirstIDs.Of(string(node.ID))]; handed != "" {
 			return handed
 		}
 	}

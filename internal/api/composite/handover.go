@@ -45,7 +45,7 @@ type Handover struct {
 }
 
 // IsForTemplates says whether the objects are for templates, and not for a pipeline. Composite then has their names.
-func (h *Handover) IsForTemplates() bool { return len(h.Composite.Children) > 0 }
+func (h *Handover) IsForTemplates() bool { return len(KeptNames(&h.Composite)) > 0 }
 
 // HandedObject is a composed resource as it is on the host.
 type HandedObject struct {

@@ -69,10 +69,18 @@ func TakenOver(instance *unstructured.Unstructured) *v1alpha1.CompositeIdentity 
 
 // Moved is TakenOver for an instance whose templates have taken the objects; nil for all others.
 func Moved(instance *unstructured.Unstructured) *v1alpha1.CompositeIdentity {
-	if identity := TakenOver(instance); identity != nil && len(identity.Children) > 0 {
+	if identity := TakenOver(instance); len(KeptNames(identity)) > 0 {
 		return identity
 	}
 	return nil
+}
+
+// KeptNames are the children of an identity, which may be nil.
+func KeptNames(identity *v1alpha1.CompositeIdentity) map[string]string {
+	if identity == nil || identity.Children == nil {
+		return nil
+	}
+	return *identity.Children
 }
 
 // Identity returns that of the composite that the instance has taken over, or else a derived one. It has a name, a UID and a root. None of

@@ -240,7 +240,7 @@ func TestAReleasedObjectIsOutOfTheAgentsReachUntilItIsGivenBack(t *testing.T) {
 	s.must(err)
 	handover, err := composite.HandoverIn(record)
 	s.must(err)
-	s.says(handover.Composite.Children, "map[copy:mine main:hash-a]")
+	s.says(*handover.Composite.Children, "map[copy:mine main:hash-a]")
 	patch := func(format string, args ...any) error {
 		_, err := running.Patch(s.ctx, "hash-a", types.MergePatchType, fmt.Appendf(nil, format, args...), metav1.PatchOptions{})
 		return err

@@ -120,7 +120,7 @@ func (f *fitting) handOver(ctx context.Context) error {
 	// Only the operator's object counts: once that is gone, an instance of this name is a new order.
 	f.Handover = &composite.Handover{
 		Instance: f.Key.String(), Host: host, Objects: map[string]composite.HandedObject{f.Main: main},
-		Composite: v1alpha1.CompositeIdentity{Name: f.main.Name, Namespace: f.main.Namespace, UID: f.main.Metadata.UID, Children: map[string]string{}},
+		Composite: v1alpha1.CompositeIdentity{Name: f.main.Name, Namespace: f.main.Namespace, UID: f.main.Metadata.UID, Children: &map[string]string{}},
 	}
 	f.hand(f.Main, f.main)
 	if err := cmp.Or(f.checkChosenReads(), f.keepReferredNames(ctx)); err != nil {
@@ -139,7 +139,7 @@ func (f *fitting) handOver(ctx context.Context) error {
 }
 
 func (f *fitting) hand(id string, object *hostObject) {
-	f.Handed[id], f.Handover.Composite.Children[id], f.given[object.key()] = object.original, object.Name, f.order
+	f.Handed[id], (*f.Handover.Composite.Children)[id], f.given[object.key()] = object.original, object.Name, f.order
 }
 
 func (f *fitting) sharesNamespace() bool {
@@ -201,7 +201,7 @@ func (f *fitting) keepReferredNames(ctx context.Context) error {
 		}
 		// A copy belongs to one instance. The others get their own, which shows as a change of their references.
 		if f.given[at.key()] == nil && (found == nil || f.isFree(found)) {
-			f.Handover.Composite.Children[id], f.given[at.key()] = at.Name, f.order
+			(*f.Handover.Composite.Children)[id], f.given[at.key()] = at.Name, f.order
 		}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -36,10 +37,11 @@ func (f *fitting) plan(ctx context.Context) (plan *engine.Plan, live engine.Obse
 
 func (f *fitting) byFirstIDs() *v1alpha1.CompositeIdentity {
 	identity := f.Handover.Composite
-	identity.Children = map[string]string{}
-	for id, name := range f.Handover.Composite.Children {
-		identity.Children[f.of.FirstIDs.Of(id)] = name
+	names := map[string]string{}
+	for id, name := range composite.KeptNames(&identity) {
+		names[f.of.FirstIDs.Of(id)] = name
 	}
+	identity.Children = &names
 	return &identity
 }
 

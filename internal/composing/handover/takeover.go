@@ -99,9 +99,10 @@ func (t *Takeover) Record() *composite.Handover { return t.record }
 // BecomeComposite returns a copy of a new instance with the identity of the composite. There must be a record.
 func (t *Takeover) BecomeComposite(instance *unstructured.Unstructured, ids engine.FirstIDs) (*unstructured.Unstructured, error) {
 	identity := t.record.Composite.DeepCopy()
-	clear(identity.Children)
-	for id, name := range t.record.Composite.Children {
-		identity.Children[ids.Of(id)] = name
+	names := composite.KeptNames(identity)
+	clear(names)
+	for id, name := range composite.KeptNames(&t.record.Composite) {
+		names[ids.Of(id)] = name
 	}
 	if engine.IsIsolatedNamespace(identity.Namespace) || engine.IsIsolatedNamespace(identity.ClaimNamespace) {
 		return nil, errors.New("the composite is in an isolated namespace, which may be another tenant's")

@@ -70,11 +70,8 @@ func (j Judge) checkSaved(step Step, uid string) Violation {
 	a, before := j.asked[uid], step.Before.Data[uid]
 	after, exists := step.After.Data[uid]
 	hasEnded := step.Before.Saving && !step.After.Exists && !j.restored
-	// The orphans of a living instance go when its user deletes it, and a step reads none of them.
-	mayBeOwn := !a.stray || j.restored
-	isOwnOrphan := before.Orphan && !before.InUse && !a.saving && mayBeOwn
 	switch {
-	case !before.Saved, a.dropped, a.consented, a.deletedAsOrphan, isOwnOrphan:
+	case !before.Saved, a.dropped, a.consented, a.deletedAsOrphan:
 		return ""
 	case !exists && !a.saved && !step.After.IsLiving():
 		return DeletedUnsaved

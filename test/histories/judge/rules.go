@@ -143,7 +143,8 @@ func (j Judge) isPlainRequest(step Step, uid string) bool {
 	case DeleteOrphans:
 		return data.Orphan
 	case Delete:
-		return !j.restored && !a.stray
+		lacksBackup := data.Saved && data.Orphan // no last step can read it
+		return !j.restored && !a.stray && !lacksBackup
 	default:
 		return a.toGo() && data.InUse && step.Before.Ready && !j.restored
 	}

@@ -105,5 +105,5 @@ type CompositeIdentity struct {
 	// taken them over. name, namespace and uid are then those of the operator's object.
 	//
 	// +optional
-	Children map[string]string `json:"children,omitempty"`
+	Children *map[string]string `json:"children,omitempty"` // a pointer keeps the type comparable
 }

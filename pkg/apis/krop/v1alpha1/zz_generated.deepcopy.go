@@ -160,9 +160,13 @@ func (in *CompositeIdentity) DeepCopyInto(out *CompositeIdentity) {
 	*out = *in
 	if in.Children != nil {
 		in, out := &in.Children, &out.Children
-		*out = make(map[string]string, len(*in))
-		for key, val := range *in {
-			(*out)[key] = val
+		*out = new(map[string]string)
+		if **in != nil {
+			in, out := *in, *out
+			*out = make(map[string]string, len(*in))
+			for key, val := range *in {
+				(*out)[key] = val
+			}
 		}
 	}
 }
