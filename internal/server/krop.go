@@ -49,27 +49,29 @@ import (
 
 // krop is the parts of a server that exist before kcp answers. No field changes after assemble.
 type krop struct {
-	config     *apiserver.Config
-	storage    *Storage
-	memory     *footprint.Budget
-	kcp        *connections
-	catalog    *registry.Catalog
-	index      *protection.Index
-	locks      *registry.Locks
-	leases     *gc.Leases // nil if there can be no other replica
-	events     *events.Recorder
-	orphans    *orphan.Ledger
-	names      *reservation.Keeper
-	policies   *policy.Enforcer
-	runtime    *kinds.Runtime
-	hosts      *hosts.Controller
-	functions  *functions.Controller
-	pipelines  *function.Runner
-	blueprints *blueprintloop.Queue
-	instances  *gc.InstanceController
-	builder    *instance.Builder
-	owners     *owners.Collector
-	defaults   *defaultinstances.Controller
+	config  *apiserver.Config
+	storage *Storage
+	memory  *footprint.Budget
+	kcp     *connections
+	catalog *registry.Catalog
+	index   *protection.Index
+	locks   *registry.Locks
+	leases  *gc.Leases // nil if there can be no other replica
+	events  *events.Recorder
+	orphans *orphan.Ledger
+	names   *reservation.Keeper
+	// followRecords tells names of the writes of all replicas, until its context ends.
+	followRecords func(context.Context)
+	policies      *policy.Enforcer
+	runtime       *kinds.Runtime
+	hosts         *hosts.Controller
+	functions     *functions.Controller
+	pipelines     *function.Runner
+	blueprints    *blueprintloop.Queue
+	instances     *gc.InstanceController
+	builder       *instance.Builder
+	owners        *owners.Collector
+	defaults      *defaultinstances.Controller
 }
 
 // assemble creates the parts of the server, each from earlier ones. What concerns a blueprint goes into their queue, whose controller
@@ -112,7 +114,8 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	namespaces := instance.NewPlaneNamespaces(planes)
 	composer := compose.New(planes, checkedConsumers(bindings))
 	composer.Events, composer.Nested, composer.Functions = recorder, catalog, pipelines
-	names := reservation.NewKeeper(storage.Values(reservationsFolder), planes, orphans)
+	records, followRecords := reservationsOf(storage)
+	names := reservation.NewKeeper(records, planes, orphans)
 	composer.Reservations = names
 	composer.RequireAdoptionConsent = options.HostRequireAdoptionConsent
 	composer.Cache = to.children
@@ -153,7 +156,10 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	providerHosts.Subscribe(instances.HostChanged)
 	providerHosts.Subscribe(blueprints.HostChanged)
 
-	memory := footprint.New(footprint.Config{Backend: storage.Backend, Encryption: storage.encryption.Transformers(), PerWorkspace: options.MaxMemoryPerWorkspace})
+	memory := footprint.New(footprint.Config{
+		Backend: storage.Backend, Encryption: storage.encryption.Transformers(),
+		PerWorkspace: options.MaxMemoryPerWorkspace, OfWorkspace: options.MaxMemoryOfWorkspace, Earlier: earlierRevisions(catalog),
+	})
 	builder := checkedBuilder(&instance.Builder{
 		NewStore: instanceStores(storage, memory, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
 		Timeout: options.ComposeTimeout, Limits: options.Limits, Namespaces: namespaces, NamespaceUID: namespaces.UID,
@@ -164,7 +170,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
 		orphans: orphans, names: names, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
-		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector, memory: memory, defaults: defaults,
+		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector, memory: memory, defaults: defaults, followRecords: followRecords,
 	}, nil
 }
 
@@ -207,6 +213,21 @@ func instanceStores(storage *Storage, memory *footprint.Budget, bindings *kcp.Bi
 	}
 }
 
+// earlierRevisions is for footprint.Config.
+func earlierRevisions(catalog *registry.Catalog) func(logicalcluster.Name) int64 {
+	return func(provider logicalcluster.Name) (bytes int64) {
+		for export := range catalog.ExportsIn(provider) {
+			if served := catalog.Storage(export); served != nil && served.Programs != nil {
+				for _, program := range served.Programs.Loaded() {
+					bytes += program.CompiledBytes
+				}
+				bytes -= served.Programs.Current().CompiledBytes
+			}
+		}
+		return bytes
+	}
+}
+
 // newStore opens a store whose writes are under the memory budget.
 func newStore(of *kind.Kind, memory *footprint.Budget, options kind.StoreOptions) (*kind.Store, error) {
 	store, err := kind.NewStore(of, options)
@@ -243,9 +264,6 @@ const replicaSuffixLength = 5
 
 // givenUpHostsFolder is where etcd has the Hosts that were deleted by force.
 const givenUpHostsFolder = "given-up-hosts"
-
-// reservationsFolder is where etcd has the names of Secrets and external objects that consumers have reserved.
-const reservationsFolder = "reserved-secrets"
 
 // unbindingsFolder is where etcd has the deletions of bindings that krop has seen.
 const unbindingsFolder = "unbindings"

@@ -108,6 +108,8 @@ type Options struct {
 	ChildCacheBytes int
 	// MaxMemoryPerWorkspace bounds what the stored objects of a workspace take, in bytes; 0 for a share of the memory limit.
 	MaxMemoryPerWorkspace int64
+	// MaxMemoryOfWorkspace replaces that for some workspaces, by their ids.
+	MaxMemoryOfWorkspace map[string]int64
 	// ProviderGracePeriod is how long the instances of a provider are kept whose workspace krop has lost.
 	ProviderGracePeriod time.Duration
 	// OrphanGracePeriod is how long other orphans without data are kept.

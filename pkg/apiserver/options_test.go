@@ -48,8 +48,12 @@ func TestEachBadFlagIsNamedOnce(t *testing.T) {
 		"--function-max-limits": {func(o *apiserver.Options) {
 			o.HostKubeconfig, o.FunctionNamespace, o.FunctionMaxLimits = o.Kubeconfig, "functions", map[string]string{"memory": "2GB"}
 		}},
-		"--child-cache-bytes":              {func(o *apiserver.Options) { o.ChildCacheBytes = -1 }},
-		"--max-memory-per-workspace":       {func(o *apiserver.Options) { o.MaxMemoryPerWorkspace = -1 }, func(o *apiserver.Options) { o.MaxMemoryPerWorkspace = 512 }},
+		"--child-cache-bytes":        {func(o *apiserver.Options) { o.ChildCacheBytes = -1 }},
+		"--max-memory-per-workspace": {func(o *apiserver.Options) { o.MaxMemoryPerWorkspace = -1 }, func(o *apiserver.Options) { o.MaxMemoryPerWorkspace = 512 }},
+		"--max-memory-of-workspace": {
+			func(o *apiserver.Options) { o.MaxMemoryOfWorkspace = map[string]int64{"root:team": 1 << 30} },
+			func(o *apiserver.Options) { o.MaxMemoryOfWorkspace = map[string]int64{"2x8kq0v1c7m3n5ab": 512} },
+		},
 		"--resync":                         {func(o *apiserver.Options) { o.Resync = 0 }},
 		"--compose-timeout":                {func(o *apiserver.Options) { o.ComposeTimeout = 34 * time.Second }, func(o *apiserver.Options) { o.ComposeTimeout = 0 }},
 		"--max-requests-inflight":          {func(o *apiserver.Options) { o.Limits[budget.Reads] = 0 }},

@@ -4,18 +4,21 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/cert"
 
 	"go.opendefense.cloud/krop/internal/api/functionspec"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
 // Validate checks all options, and reads the files that they name. It neither listens nor connects.
@@ -180,6 +183,13 @@ func (o *Options) validateLimits() []error {
 	}
 	if o.MaxMemoryPerWorkspace != 0 && o.MaxMemoryPerWorkspace < 1<<20 {
 		problems = append(problems, errors.New("--max-memory-per-workspace is in bytes, and must be 0 or at least 1048576"))
+	}
+	for _, id := range slices.Sorted(maps.Keys(o.MaxMemoryOfWorkspace)) {
+		if etcd.ValidateCluster(logicalcluster.Name(id)) != nil {
+			problems = append(problems, fmt.Errorf("--max-memory-of-workspace needs the id of a logical cluster, not %q: a Workspace has it in spec.cluster", id))
+		} else if o.MaxMemoryOfWorkspace[id] < 1<<20 {
+			problems = append(problems, fmt.Errorf("--max-memory-of-workspace is in bytes, and must be at least 1048576 for %s", id))
+		}
 	}
 	if o.Resync <= 0 {
 		problems = append(problems, errors.New("--resync must be positive"))

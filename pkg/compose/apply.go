@@ -160,7 +160,11 @@ func (ap *applier) conclude(ctx context.Context, plan *engine.Plan, stored *unst
 		Key: ap.scope.request.instanceKey(), Host: ap.scope.request.hostKey(), Planes: ap.scope.composer.planes, Children: diagnoser.Unready(rows),
 	}
 	result.Contested = len(ap.scope.composer.contests.Describe(ap.scope.request.Instance.GetUID(), rows)) > 0
-	result.Instance, err = recordStatus(ctx, statuses, stored, ap.report.status(plan, rows))
+	var isOutdated bool
+	result.Instance, isOutdated, err = recordWithinBudget(ctx, statuses, stored, ap.report.status(plan, rows))
+	if isOutdated {
+		result.Again = min(cmp.Or(result.Again, roomRetry), roomRetry)
+	}
 	if err == nil {
 		ap.scope.composer.recordCauses(ap.scope.request, diagnoser, rows)
 		ap.scope.request.Instance = result.Instance // for its counter

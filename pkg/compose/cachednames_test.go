@@ -101,3 +101,26 @@ func TestNoNameIsReservedForACachedChild(t *testing.T) {
 	other.change(map[string]any{"name": "tls-late"})
 	v.succeeds(other.submit())
 }
+
+func TestAReservedSecretCostsNoReadOfAChild(t *testing.T) {
+	f, first, second := newIssuer(t, strings.Replace(issuing, "${cert.data.secretName}", "${cert.data.?say.orValue(cert.data.secretName)}", 1))
+	late := f.withLateWatch()
+	f.issue("private")
+	f.apply()
+	f.providerProxy.Seen()
+	f.apply()
+	calls := f.providerProxy.Seen()
+	if len(calls) == 0 || slices.ContainsFunc(calls, func(call string) bool { return !strings.HasSuffix(call, "/secrets/tls") }) {
+		t.Errorf("got %v, want only reads of the Secret", calls)
+	}
+	first.conflicts()
+
+	late.sayAloud("cert", "late")
+	late.say("cert", "live")
+	f.apply()
+	second.change(map[string]any{"name": "live"})
+	second.conflicts()
+	f.sweepLeaves(2)
+	second.change(map[string]any{"name": "late"})
+	second.gets("", "")
+}

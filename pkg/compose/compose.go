@@ -156,7 +156,7 @@ type Result struct {
 	Left []v1alpha1.ComposedResource
 	// Contested says that another manager keeps changing a child, as the status says. It has to be renewed after ContestMemory.
 	Contested bool
-	// Again is when the pipeline has to run again without an event; 0 if it needn't. Only Apply sets it.
+	// Again is when a pass is due without an event, as for a pipeline; 0 if none is. Only Apply sets it.
 	Again time.Duration
 	// Unready has the children for which the next request should have Causes. Only Apply sets it.
 	Unready workload.Instance

@@ -34,6 +34,10 @@ func (p *planner) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
 		for _, key := range node.GuardedSecrets {
+			if cached := p.inventory.cached(); len(cached) > 0 && !guard.IsSettled(ctx, key, p.inventory.seen()) {
+				p.reader.confirm(ctx, cached)
+				return true
+			}
 			refused, err := guard.CheckSecret(ctx, node, key, p.inventory.seen())
 			for _, child := range refused {
 				p.inventory.child(child).refuse(err)

@@ -229,7 +229,7 @@ func (p *preflight) skippedWarnings(plan *engine.Plan) []string {
 
 // reserveNames reserves the names of a write that has no findings. It returns the findings as they are then.
 func (p *preflight) reserveNames(ctx context.Context, plan *engine.Plan, findings []rejection.Finding) []rejection.Finding {
-	isGuarded := !p.planner.checkedNames.IsEmpty() || slices.ContainsFunc(p.scope.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
+	isGuarded := !p.planner.checkedNames.IsEmpty() || readsGuarded(p.scope.request.Program)
 	if !isGuarded || !p.scope.mode.isWrite || p.scope.mode.isPreview || len(findings) > 0 {
 		return findings
 	}

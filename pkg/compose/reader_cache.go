@@ -31,23 +31,26 @@ type caching struct {
 	wasLate bool
 }
 
-// baseline is 0 if the work must not use the cache. No event corrects the answer to a dry run, a move ends by deleting, and a guarded
-// Secret is checked before and after each read.
+// baseline is 0 if the work must not use the cache. No event corrects the answer to a dry run, and a move ends by deleting.
 func (rd *reader) baseline() childcache.Moment {
 	origin := rd.scope.request.origin()
-	isGuarded := slices.ContainsFunc(rd.scope.request.Program.Nodes, func(node engine.Node) bool { return node.Guarded })
-	if rd.scope.request.isLive || rd.scope.mode.isPreview || rd.scope.move != nil || isGuarded || origin.GetResourceVersion() == "" {
+	if rd.scope.request.isLive || rd.scope.mode.isPreview || rd.scope.move != nil || origin.GetResourceVersion() == "" {
 		return 0
 	}
 	return rd.scope.composer.Cache.Since(origin)
 }
 
-// cachedSince is 0 if the work reads all live. So does one that decides whose external objects are: a client's write, a handover, or the
-// pass of an instance that shares one.
+// readsGuarded says whether a program reads a Secret that is checked before and after each read, and so is never from the cache.
+func readsGuarded(program *engine.Program) bool {
+	return slices.ContainsFunc(program.Nodes, func(node engine.Node) bool { return node.Guarded })
+}
+
+// cachedSince is 0 if the work reads all live. So does one that decides whose Secrets and external objects are: a client's write, a
+// handover, or the pass of an instance that shares an external object.
 func (rd *reader) cachedSince() childcache.Moment {
 	program := rd.scope.request.Program
 	isComposite := program.Pipeline != nil && program.Pipeline.Composite != nil
-	if !isComposite && !slices.ContainsFunc(program.Nodes, func(node engine.Node) bool { return node.Managed }) {
+	if !isComposite && !readsGuarded(program) && !slices.ContainsFunc(program.Nodes, func(node engine.Node) bool { return node.Managed }) {
 		return rd.caching.baseline
 	}
 	if rd.scope.mode.isWrite || rd.scope.takeover.Record() != nil || nameguard.SharesExternal(rd.scope.request.origin()) {

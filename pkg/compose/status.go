@@ -325,7 +325,7 @@ func mergeConditions(instance *unstructured.Unstructured, s status) ([]metav1.Co
 	for _, old := range known {
 		switch {
 		case isGiven(old.Type), old.Type == had.Type:
-		case isThrottling(old), s.evaluated && isDataRecreated(old), s.evaluated && isFieldsIgnored(old):
+		case isThrottling(old), s.evaluated && isDataRecreated(old), s.evaluated && isFieldsIgnored(old), s.plan != nil && isStatusOutdated(old):
 		case !s.evaluated:
 			others = append(others, old)
 		case s.unknown != nil:

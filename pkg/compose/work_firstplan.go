@@ -21,7 +21,7 @@ func (w *work) firstPlan(ctx context.Context) (*work, *engine.Plan, error) {
 	w.reader.caching = caching{baseline: w.reader.baseline(), references: map[engine.ReferenceKey]lookup{}}
 	since := w.reader.cachedSince()
 	// A client expects its write to see the object that it has changed just before.
-	w.reader.caching.readsReferences = since != 0 && !w.scope.mode.isWrite
+	w.reader.caching.readsReferences = since != 0 && !w.scope.mode.isWrite && !readsGuarded(w.scope.request.Program)
 	w.reader.observe(ctx, since)
 	for {
 		plan := w.planner.plan(ctx)

@@ -70,6 +70,8 @@ type Program struct {
 	AllowDataLoss map[string]int64
 	// FirstIDs are those of the GraphRevision, or what the blueprint itself says until there is one.
 	FirstIDs FirstIDs
+	// CompiledBytes estimates the memory of the expressions. It is 0 until the program has a revision.
+	CompiledBytes int64
 	// Warnings are for the blueprint's author.
 	Warnings []Warning
 	// Limits bound what an instance may be composed of.

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -165,7 +166,7 @@ func (r *reconciler) reconcile(ctx context.Context) (result, error) {
 	return resultSynced, nil
 }
 
-// enqueueAtTTL asks for a pass when the answer of the instance's pipeline has expired.
+// enqueueAtTTL asks for the pass that is due without an event, as when the answer of the instance's pipeline has expired.
 func (l *InstanceController) enqueueAtTTL(key v1alpha1.InstanceKey, applied *compose.Result) {
 	if applied.Again > 0 {
 		l.enqueueAfter(key, resync, wait.Jitter(applied.Again, delayJitter))
@@ -235,7 +236,10 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 	if !why.background { // an event may have removed the cause of a failure
 		l.resetBackoff(key)
 	}
-	l.queue.DropDelayed(key, why)
+	all := l.queue.DropDelayed(key, why)
+	if !all.always {
+		ctx = namespacesetup.ForChange(ctx)
+	}
 	for range maxConflicts {
 		if ended, err = r.traced(ctx); !apierrors.IsConflict(err) {
 			break

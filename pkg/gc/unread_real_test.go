@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -109,14 +110,24 @@ func BenchmarkChangeOfOneChild(b *testing.B) {
 			b.Run(fmt.Sprintf("%s/%d", name, children), func(b *testing.B) {
 				i, passes := newWideInstance(b, children), int64(0)
 				b.ReportAllocs()
+				before := cpuTime(b)
 				for b.Loop() {
 					i.world.running.SetChanges(i.world.key("db"), i.part.Key(), 0) // a long run would be throttled
 					passes += change(i)
 				}
 				b.ReportMetric(float64(passes)/float64(b.N), "passes/op")
+				b.ReportMetric(float64(cpuTime(b)-before)/float64(time.Millisecond)/float64(b.N), "cpu-ms/op")
 			})
 		}
 		run("status", (*wideInstance).changeNote)
 		run("annotation", (*wideInstance).annotate)
 	}
+}
+
+func cpuTime(b *testing.B) time.Duration {
+	var used syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

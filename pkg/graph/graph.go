@@ -111,6 +111,9 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 		if condition.Type == v1alpha1.ConditionFieldsIgnored && condition.Reason == v1alpha1.ReasonNotInRevision {
 			out.fieldsIgnored = condition.Message
 		}
+		if condition.Type == v1alpha1.ConditionStatusOutdated && condition.Reason == v1alpha1.ReasonOverBudget {
+			out.statusOutdated = condition.Message
+		}
 		if condition.Type == v1alpha1.ConditionDataRecreated && condition.Reason == v1alpha1.ReasonRecreated {
 			out.DataRecreated = condition.Message
 		}

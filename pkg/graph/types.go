@@ -69,6 +69,8 @@ type Instance struct {
 	runsLastSteps bool
 	// fieldsIgnored is the message of that condition.
 	fieldsIgnored string
+	// statusOutdated is the message of that condition.
+	statusOutdated string
 	// pausedBy is the annotation that pauses it, if it has one.
 	pausedBy string
 	// statusWaitingFor is that of its composition.

@@ -294,6 +294,9 @@ func (e *Explanation) Write(w io.Writer) error {
 	if e.Instance.fieldsIgnored != "" {
 		fmt.Fprintf(&b, "\nIt has the condition FieldsIgnored:\n\n  %s\n", e.Instance.fieldsIgnored)
 	}
+	if e.Instance.statusOutdated != "" {
+		fmt.Fprintf(&b, "\nIt has the condition StatusOutdated:\n\n  %s\n", e.Instance.statusOutdated)
+	}
 	if e.Instance.DataRecreated != "" {
 		fmt.Fprintf(&b, "\nIt has the condition DataRecreated:\n\n  %s\n", e.Instance.DataRecreated)
 	}

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -114,6 +115,9 @@ func (c *completeReads) getWhile(ctx context.Context, object plane.Object, isPro
 
 // List implements plane.Plane.
 func (c *completeReads) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) (found []*unstructured.Unstructured, err error) {
+	if _, trusts := selector.(claimscope.TrustingWatch); trusts && c.isShownByWatch(gvr.GroupResource()) {
+		return c.Plane.List(ctx, gvr, namespace, selector, limit)
+	}
 	err = c.untilComplete(ctx, gvr.GroupResource(), func() error {
 		return c.whileSynced(ctx, gvr.GroupResource(), shows, func() (err error) {
 			found, err = c.Plane.List(ctx, gvr, namespace, selector, limit)
@@ -124,6 +128,26 @@ func (c *completeReads) List(ctx context.Context, gvr schema.GroupVersionResourc
 		return nil, err
 	}
 	return found, nil
+}
+
+// isShownByWatch is what whileSynced proves, as far as the watch of bindings knows.
+func (c *completeReads) isShownByWatch(resource schema.GroupResource) bool {
+	isFor := func(claim apisv1alpha2.PermissionClaim) bool {
+		return claim.Group == resource.Group && claim.Resource == resource.Resource
+	}
+	c.bindings.mu.RLock()
+	defer c.bindings.mu.RUnlock()
+	tracked, ok := c.bindings.exports[c.export]
+	if !ok {
+		return false
+	}
+	for _, binding := range tracked.clusters[c.consumer] {
+		isSynced := slices.ContainsFunc(binding.accepted, func(accepted acceptedClaim) bool { return accepted.synced && isFor(accepted.claim) })
+		if isSynced && !slices.ContainsFunc(binding.unconfirmed, isFor) {
+			return true
+		}
+	}
+	return false
 }
 
 // visibility says whether a binding shows its export the objects of a resource.

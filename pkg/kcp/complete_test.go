@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -173,6 +174,25 @@ func TestListIsCompleteOrFails(t *testing.T) {
 				t.Errorf("got %d objects, %v, want %v", len(found), err, test.want)
 			}
 		})
+	}
+}
+
+func TestATrustingListAsksForNoBindingOnceTheClaimIsApplied(t *testing.T) {
+	claim := configMaps("get")
+	shown := apiBinding("consumer1", "1", accepts(claim, everything), synced(claim, everything))
+	hidden := apiBinding("consumer1", "2", accepts(claim, everything))
+	b, store := newTracked()
+	kcp := &answers{store: store, bindings: []*apisv1alpha2.APIBinding{hidden, hidden}}
+	list := func(watched *apisv1alpha2.APIBinding) error {
+		store.Put(watched)
+		_, err := b.Complete(kcp, testExport, "consumer1").List(t.Context(), configMapsV1, "", claimscope.TrustingWatch{Selector: labels.Everything()}, 10)
+		return err
+	}
+	if err := list(shown); err != nil || len(kcp.bindings) != 2 {
+		t.Errorf("with the claim: %v, and %d reads of the binding", err, 2-len(kcp.bindings))
+	}
+	if err := list(hidden); !errors.Is(err, plane.ErrIncomplete) {
+		t.Errorf("without it: %v", err)
 	}
 }
 

@@ -35,7 +35,7 @@ func newHostConnection(user *rest.Config, namespaces []string, limits budget.Lim
 		return nil, fmt.Errorf("host client configuration: %w", err)
 	}
 	connection := &HostConnection{config: config, namespaces: namespaces, children: newSharedWatches(), cacheKey: rand.Text()}
-	if connection.server, err = newServer(config, limits, limits.Of(budget.CallsPerConsumer)); err != nil {
+	if connection.server, err = newServer(config, limits); err != nil {
 		return nil, err
 	}
 	connection.server.target, connection.server.namespaces = v1alpha1.TargetHost, namespaces

@@ -21,6 +21,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -49,14 +50,14 @@ type server struct {
 
 var _ Plane = &server{}
 
-// newServer makes a plane of which one consumer may have so many calls in flight.
-func newServer(config *rest.Config, limits budget.Limits, perConsumer int) (*server, error) {
+// newServer makes a plane with slots of its own.
+func newServer(config *rest.Config, limits budget.Limits) (*server, error) {
 	client, err := discovery.NewDiscoveryClientForConfig(config)
 	if err != nil {
 		return nil, fmt.Errorf("client for %s: %w", config.Host, err)
 	}
 	return &server{
-		client: client.RESTClient(), limits: limits, slots: budget.NewFairSemaphore(limits.Of(budget.CallsPerPlane), perConsumer, math.MaxInt),
+		client: client.RESTClient(), limits: limits, slots: budget.NewFairSemaphore(limits.Of(budget.CallsPerPlane), limits.Of(budget.CallsPerConsumer), math.MaxInt),
 	}, nil
 }
 
@@ -161,6 +162,9 @@ func (s *server) within(ctx context.Context, do func(context.Context) error) (er
 	defer func() { observe(s.target, err, began) }()
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+	if s.target == v1alpha1.TargetConsumer { // nobody else uses the plane, but all share its shard
+		return reach(do(seats.InWindow(ctx)))
+	}
 	leave, err := s.acquireSlot(ctx)
 	if err != nil {
 		return reach(err)

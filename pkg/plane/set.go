@@ -133,14 +133,10 @@ func (s *Set) For(ctx context.Context, target v1alpha1.Target, export v1alpha1.E
 			return nil, err
 		}
 	}
-	perConsumer := s.limits.Of(budget.CallsPerConsumer)
-	if target == v1alpha1.TargetConsumer {
-		perConsumer = s.limits.Of(budget.CallsPerPlane) // nobody else uses it
-	}
 	key := serverKey{config.Host, max(seats.RankOf(ctx), seats.Write(0))}
 	shared, ok := s.servers.Get(key)
 	if !ok {
-		if shared, err = newServer(config, s.limits, perConsumer); err != nil {
+		if shared, err = newServer(config, s.limits); err != nil {
 			return nil, err
 		}
 		s.servers.Add(key, shared)

@@ -16,6 +16,7 @@ import (
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
 
+	"go.opendefense.cloud/krop/internal/admission/footprint"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -66,10 +67,17 @@ func (r *Records) Update(ctx context.Context, object *unstructured.Unstructured)
 func (r *Records) Record(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	owned := &unstructured.Unstructured{Object: next.Object}
 	OwnStatus(r.store.Kind, stored, owned)
-	object, err := r.store.UpdateStatus(writing(ctx, stored), stored, owned)
+	ctx = writing(ctx, stored)
+	room := footprint.Begin(r.store.Main, false)
+	defer room.End(nil)
+	if err := room.AdmitStatus(ctx, owned, stored); err != nil {
+		return nil, err
+	}
+	object, err := r.store.UpdateStatus(ctx, stored, owned)
 	if err != nil {
 		return nil, err
 	}
+	room.End(object)
 	return AsObject(object), nil
 }
 

@@ -16,6 +16,9 @@ import (
 // neighbourAim is how much longer the p95 of a neighbour's requests may be if a load goes through krop instead of plain custom resources.
 const neighbourAim = 1.5
 
+// floodAim is how much longer its median create may take in a flood than alone.
+const floodAim = 6
+
 // withNeighbour does something on a test bed with two consumers. Each has an API of its own, with five children.
 func withNeighbour(ctx context.Context, much size, do func(*bench)) error {
 	_, err := onBed(ctx, much, testbed.Options{WithoutHost: true}, func(b *bench) ([]result, error) {
@@ -62,7 +65,7 @@ func (b *bench) duringRollouts(ctx context.Context, much size) ([]result, error)
 		}
 		return nil
 	}
-	results, err := b.underLoad(ctx, much, "load-rollout", rollouts, plain.edits(much.clients))
+	results, err := b.underLoad(ctx, much, "load-rollout", noAim, rollouts, plain.edits(much.clients))
 	fmt.Printf("meanwhile %d rollouts to %d instances were finished, and %d to as many plain custom resources as these have children\n",
 		finished, b.pieces.count, plain.finished)
 	return results, err
@@ -75,7 +78,7 @@ func (b *bench) duringFlood(ctx context.Context, much size) ([]result, error) {
 		return nil, err
 	}
 	atKrop, atKCP := &hostile{codes: map[int32]int{}}, &hostile{codes: map[int32]int{}}
-	results, err := b.underLoad(ctx, much, "load-flood",
+	results, err := b.underLoad(ctx, much, "load-flood", floodAim,
 		atKrop.flood(b.other.Resource(pieces).Namespace(namespace), "Piece", much.flood),
 		atKCP.flood(plain.objects, plainKind, much.flood))
 	fmt.Printf("meanwhile krop answered %s; for plain custom resources, kcp answered %s\n", atKrop.answers(), atKCP.answers())
@@ -107,7 +110,7 @@ func (s size) loadTurn() time.Duration {
 }
 
 // underLoad has results for creates and for gets, so that neither hides among the other. Quiet turns vary less, and are half as long.
-func (b *bench) underLoad(ctx context.Context, much size, name string, throughKrop, throughPlain load) ([]result, error) {
+func (b *bench) underLoad(ctx context.Context, much size, name string, medianAim float64, throughKrop, throughPlain load) ([]result, error) {
 	busy, plain, quiet := newExperience(name), newExperience(name+"-plain"), newExperience("alone")
 	first := func() error { return b.besideLoad(ctx, much, busy, throughKrop) }
 	second := func() error { return b.besideLoad(ctx, much, plain, throughPlain) }
@@ -127,6 +130,7 @@ func (b *bench) underLoad(ctx context.Context, much size, name string, throughKr
 		busy.gets.wholeAgainst(&plain.gets, name+"-gets-plain", neighbourAim, p95),
 		busy.creates.wholeAgainst(&quiet.creates, name+"-creates", noAim, p95),
 		busy.gets.wholeAgainst(&quiet.gets, name+"-gets", noAim, p95),
+		busy.creates.wholeAgainst(&quiet.creates, name+"-creates-median", medianAim, p50),
 	}, errors.Join(busy.failure(), quiet.failure())
 }
 

@@ -38,13 +38,14 @@ type size struct {
 	onHost             bool          // whether the children of scale-start are there
 	profile            string        // the folder for krop's profiles; none are taken if empty
 	requests           int           // of a neighbour under load
+	tenants, ingresses int           // workspaces of a platform, and Ingresses of others on its host
 	flood              int           // clients that write without a pause
 	port               int           // the first of the servers'; free ones if zero
 	only               string        // the measures to take; the usual ones if empty
 }
 
 func main() {
-	much := size{stock: sizes{1000, 10_000}, bound: sizes{50, 500}, wide: sizes{100, 1000}, claims: sizes{100, 1000}}
+	much := size{stock: sizes{1000, 10_000}, bound: sizes{50, 500}, wide: sizes{100, 1000}, claims: sizes{10, 1000}}
 	flag.IntVar(&much.operations, "operations", 200, "operations of each kind that is measured one by one")
 	flag.IntVar(&much.clients, "clients", 16, "clients in a burst")
 	flag.IntVar(&much.changed, "changed", 500, "instances that are deleted")
@@ -70,6 +71,8 @@ func main() {
 	flag.StringVar(&much.profile, "profile", "", "a folder for krop's CPU and heap profiles; taking them costs krop some time and memory")
 	flag.IntVar(&much.requests, "neighbour-requests", 1000, "requests of a neighbour during a rollout, and during a flood; half are creates")
 	flag.IntVar(&much.flood, "flood", 100, "clients in a flood")
+	flag.IntVar(&much.tenants, "platform-workspaces", 30, "workspaces with one instance, for the measure platform")
+	flag.IntVar(&much.ingresses, "platform-others", 200, "Ingresses of others on the host, for the measure platform")
 	flag.IntVar(&much.port, "port", 0, "the first of the ports that servers take; free ones by default")
 	flag.StringVar(&much.only, "only", "", "measures to take, separated by commas; by default "+usual+". kro is all of kro-*. There are: "+strings.Join(names(), ", "))
 	flag.Usage = func() {

@@ -29,7 +29,7 @@ const (
 var sharedBeds = map[sharedBed]func(context.Context, size, func(*bench)) error{commonBed: withServers, kroBed: withKro, loadBed: withNeighbour}
 
 // usual are the measures of make bench.
-const usual = "kro,load-rollout,load-flood,watches,claims"
+const usual = "kro,load-rollout,load-flood,watches,claims,platform"
 
 // measures are all that there are.
 var measures = []measure{
@@ -43,6 +43,7 @@ var measures = []measure{
 	{name: "shards", alone: shards},
 	{name: "watches", alone: watches},
 	{name: "claims", alone: importedClaims},
+	{name: "platform", alone: platform},
 	{name: "limits", alone: limits},
 	{name: "scale-children", alone: scaleChildren},
 	{name: "scale-blueprints", alone: scaleBlueprints},

@@ -26,6 +26,9 @@ import (
 //go:embed watched.yaml
 var watched string
 
+//go:embed exported.yaml
+var exported string
+
 const (
 	// watchTurns are enough to tell a difference to an earlier run from chance. Each has watchWrites.
 	watchTurns, watchWrites = 4, 15
@@ -53,7 +56,7 @@ type audience struct {
 	redirected, ended atomic.Int64
 }
 
-// watches compares how fast many watchers see writes of instances, and of a custom resource in other workspaces of the same kcp.
+// watches compares how fast many watchers see writes of instances, and of an API that kcp stores itself, bound in other workspaces.
 // Meanwhile a tenant without krop keeps reading.
 func watches(ctx context.Context, much size) ([]result, error) {
 	return onBed(ctx, much, testbed.Options{WithoutHost: true, RedirectWatches: true}, func(b *bench) ([]result, error) {
@@ -104,7 +107,10 @@ func (b *bench) compareAudiences(ctx context.Context, much size) ([]result, erro
 	if err != nil {
 		return nil, err
 	}
-	plain, err := b.newAudience(ctx, much, "custom-resources", func(user testbed.User) error { return b.bed.Apply(ctx, user, watched) })
+	if err := errors.Join(b.bed.AddUser(ctx, plainUser), b.bed.Apply(ctx, plainUser, exported)); err != nil {
+		return nil, err
+	}
+	plain, err := b.newAudience(ctx, much, "bound-objects", func(user testbed.User) error { return b.bind(ctx, plainUser, user, bares) })
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +131,7 @@ func (b *bench) compareAudiences(ctx context.Context, much size) ([]result, erro
 	report(fmt.Sprintf("All %d watchers have seen each of %d creates", much.watchers, watchTurns*watchWrites), krop.sample, plain.sample)
 	used, err := b.bed.Krop.Usage()
 	fmt.Printf("krop has %d MiB of anonymous memory\n", used.Anonymous/mebi)
-	return []result{krop.sample.tailAgainst(plain.sample, "watches", 1.5)}, err
+	return []result{krop.sample.tailAgainst(plain.sample, "watches", 1.5), krop.sample.wholeAgainst(plain.sample, "watches-median", noAim, p50)}, err
 }
 
 // newAudience has as many workspaces as krop's default limit needs, and no watches yet. serve adds the kind to one.

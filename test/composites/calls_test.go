@@ -2,15 +2,9 @@ package composites
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"testing"
 
-	"k8s.io/client-go/discovery"
-	"k8s.io/client-go/rest"
-
 	"go.opendefense.cloud/krop/internal/testing/poll"
-	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
 // expectCheapEvent changes a child until its pass takes at most one request. The first rounds warm the cache, and periodic checks of the
@@ -35,23 +29,9 @@ func expectCheapEvent(t *testing.T, host terminal, child string) {
 	})
 }
 
-// metricSum adds those of krop's samples that begin with a text.
-func metricSum(t *testing.T, prefix string) (sum float64) {
+func metricSum(t *testing.T, prefix string) float64 {
 	t.Helper()
-	files, err := bed.PKI().Client(pki.Client, pki.Identity{Name: "kcp-shard"})
+	sum, err := bed.KropMetric(t.Context(), prefix)
 	must(t, err)
-	client, err := discovery.NewDiscoveryClientForConfig(&rest.Config{Host: bed.KropURL(), TLSClientConfig: rest.TLSClientConfig{
-		CAFile: bed.PKI().CAFile(pki.Serving), CertFile: files.CertFile, KeyFile: files.KeyFile,
-	}})
-	must(t, err)
-	page, err := client.RESTClient().Get().AbsPath("/metrics").DoRaw(t.Context())
-	must(t, err)
-	for line := range strings.Lines(string(page)) {
-		if strings.HasPrefix(line, prefix) {
-			value, err := strconv.ParseFloat(strings.Fields(line)[1], 64)
-			must(t, err)
-			sum += value
-		}
-	}
 	return sum
 }

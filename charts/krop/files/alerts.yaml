@@ -163,7 +163,7 @@ groups:
           description: Above 75%, krop rejects new and larger objects in all workspaces. A start needs more memory than a running krop.
           action: Raise the memory limit before you restart krop. See docs/admin/size.md.
       - alert: KropWorkspaceFillsUp
-        expr: max(krop_memory_largest_workspace_bytes / krop_memory_workspace_budget_bytes) > 0.8
+        expr: max(krop_memory_fullest_workspace_ratio) > 0.8
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -1,7 +1,7 @@
 // Package footprint bounds the memory that the stored objects of a workspace take, and rejects growth while krop is short of memory.
 //
-// Everything in etcd counts, whoever wrote it. Only creates and updates through the API ask for room, so nothing here can hold up a
-// status, a deletion or krop's own records.
+// Everything in etcd counts, whoever wrote it. A nested instance counts for the workspace that has ordered it. Creates and updates through
+// the API ask for room, and so do the author's fields of a status. Nothing here can hold up readiness, a deletion or krop's own records.
 package footprint
 
 import (
@@ -13,9 +13,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/storage/value"
 
+	"go.opendefense.cloud/krop/internal/storage/follow"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
@@ -29,7 +31,9 @@ const (
 	// policyRevisionBytes of that are used by each edit of a blueprint's data policy, which bounds the number of such revisions.
 	policyRevisionBytes = 2 << 10
 	// loadTimeout is how long a write waits for the first count after a start. The client then tries again.
-	loadTimeout = 5 * time.Second
+	loadTimeout, loadInterval = 5 * time.Second, 5 * time.Millisecond
+
+	advice = "Delete or shrink some, or ask krop's administrator to raise --max-memory-per-workspace"
 )
 
 var (
@@ -45,6 +49,10 @@ type Config struct {
 	Encryption value.ResourceTransformers
 	// PerWorkspace is the budget in bytes; 0 for a share of the memory limit.
 	PerWorkspace int64
+	// OfWorkspace has the budgets that differ, by the ids of their workspaces.
+	OfWorkspace map[string]int64
+	// Earlier is the memory of the compiled revisions of a workspace's blueprints, without the current ones. May be nil.
+	Earlier func(provider logicalcluster.Name) int64
 }
 
 // Budget decides whether there is room for a write. Safe for concurrent use.
@@ -52,10 +60,11 @@ type Config struct {
 // A replica counts its own writes in progress, but not those of others. Writes that several replicas store at the same moment can
 // exceed the budget by their size.
 type Budget struct {
-	config Config
-	heap   heap
-	ledger ledger
-	loaded atomic.Bool
+	config   Config
+	heap     heap
+	follower *follow.Follower
+	ledger   ledger
+	loaded   atomic.Bool
 }
 
 // New makes a budget, which admits growth once it runs. Go's memory limit has to be set by now.
@@ -64,8 +73,11 @@ func New(config Config) *Budget { return newBudget(config, &processHeap{}) }
 func newBudget(config Config, of heap) *Budget {
 	registerMetrics()
 	config.PerWorkspace = cmp.Or(config.PerWorkspace, of.limit()/defaultShare)
-	b := &Budget{config: config, heap: of, ledger: ledger{reserved: map[*reservation]struct{}{}}}
-	b.ledger.replace(map[objectKey]entry{}, 0)
+	b := &Budget{config: config, heap: of, ledger: ledger{reserved: map[*claim]struct{}{}}}
+	b.ledger.replace(nil, 0)
+	if config.Backend != nil {
+		b.follower = follow.New(config.Backend.Client().Client, config.Backend.Prefix())
+	}
 	return b
 }
 
@@ -77,31 +89,45 @@ func (b *Budget) Run(ctx context.Context) {
 		b.awaitLoaded(ctx) // the heap is reported in any case
 		wait.UntilWithContext(ctx, b.report, reportPeriod)
 	})
-	b.follow(ctx)
+	b.follower.Run(ctx, follow.Reader{Load: b.load, Observe: b.observe})
 }
 
 // awaitLoaded says whether the first count has ended within loadTimeout.
 func (b *Budget) awaitLoaded(ctx context.Context) bool {
 	isLoaded := func(context.Context) (bool, error) { return b.loaded.Load(), nil }
-	return wait.PollUntilContextTimeout(ctx, catchUpInterval, loadTimeout, true, isLoaded) == nil
+	return wait.PollUntilContextTimeout(ctx, loadInterval, loadTimeout, true, isLoaded) == nil
+}
+
+func (b *Budget) limitOf(workspace logicalcluster.Name) int64 {
+	return cmp.Or(b.config.OfWorkspace[workspace.String()], b.config.PerWorkspace)
+}
+
+// earlierOf is what a workspace takes beside its entries in the ledger.
+func (b *Budget) earlierOf(workspace logicalcluster.Name) int64 {
+	if b.config.Earlier == nil {
+		return 0
+	}
+	return b.config.Earlier(workspace)
+}
+
+func (b *Budget) usedBy(workspace logicalcluster.Name) int64 {
+	return b.ledger.sumOf(workspace) + b.earlierOf(workspace)
 }
 
 // reserveIfAmple is the usual case: a tenth of the budget stays free, so the last few events don't matter.
-func (b *Budget) reserveIfAmple(r *reservation) bool {
-	return b.loaded.Load() && !isShort(b.heap) && b.ledger.reserve(r, b.config.PerWorkspace/10*9)
+func (b *Budget) reserveIfAmple(c *claim) bool {
+	return b.loaded.Load() && !isShort(b.heap) && b.ledger.reserve(c, b.limitOf(c.payer)/10*9-b.earlierOf(c.payer))
 }
 
-// reserve fails with errLoading, errFull or errMemoryShort. The caller settles the reservation in any case.
-func (b *Budget) reserve(ctx context.Context, r *reservation) error {
+// reserve fails with errLoading, errFull or errMemoryShort. The caller settles the claim in any case.
+func (b *Budget) reserve(ctx context.Context, c *claim) error {
 	if !b.awaitLoaded(ctx) {
 		return errLoading
 	}
-	b.catchUp(ctx)
-	if !b.ledger.reserve(r, b.config.PerWorkspace) {
+	b.follower.CatchUp(ctx)
+	if !b.ledger.reserve(c, b.limitOf(c.payer)-b.earlierOf(c.payer)) {
 		rejections.WithLabelValues(limitOfWorkspace).Inc()
-		const advice = "Delete or shrink some, or ask krop's administrator to raise --max-memory-per-workspace"
-		return fmt.Errorf("%w of %s: they take %s, and this one needs %s. %s",
-			errFull, readable(b.config.PerWorkspace), readable(b.ledger.sumOf(r.key.workspace)), readable(r.bytes+r.extra), advice)
+		return errFull
 	}
 	if isShort(b.heap) {
 		b.heap.refresh()

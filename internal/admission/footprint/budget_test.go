@@ -3,6 +3,7 @@ package footprint_test
 import (
 	"context"
 	"crypto/aes"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -22,6 +23,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/internal/admission/footprint"
+	"go.opendefense.cloud/krop/internal/admission/room"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -111,6 +113,62 @@ func TestAWorkspaceBeyondItsBudgetStaysManageable(t *testing.T) {
 	must(t, r.create("w0"))
 }
 
+func TestOnlyTheAuthorsFieldsOfAStatusNeedRoom(t *testing.T) {
+	r := startReplica(t, startEtcd(t), "provider")
+	r.fill(t)
+	records := registry.NewRecords(v1alpha1.ExportKey{}, r.store, nil)
+	record := func(field string, maps int) error {
+		stored := r.get(t)
+		next := stored.DeepCopy()
+		must(t, unstructured.SetNestedMap(next.Object, content(maps), "status", field))
+		_, err := records.Record(room.Ask(t.Context()), stored, next)
+		return err
+	}
+	refuses := func(what string, err error, why string) {
+		t.Helper()
+		if refusal, _ := errors.AsType[room.Refusal](err); !strings.Contains(string(refusal), why) {
+			t.Errorf("%s: got %v, want %q", what, err, why)
+		}
+	}
+	refuses("a large field", record("hosts", largeMaps), "--max-memory-per-workspace")
+	must(t, record("composition", largeMaps))
+	must(t, record("hosts", 5))
+	refuses("beyond the allowance", record("hosts", 30), "--max-memory-per-workspace")
+	must(t, record("hosts", 1))
+
+	must(t, record("composition", 0))
+	_, _, err := r.store.Main.Delete(r.ctx, "w1", rest.ValidateAllObjectFunc, &metav1.DeleteOptions{})
+	must(t, err)
+	r.heap.Used.Store(1400 << 20)
+	refuses("with short memory", record("hosts", largeMaps), "memory limit")
+	r.heap.Used.Store(0)
+	must(t, record("hosts", largeMaps))
+	wantFull(t, "after the status has taken the room", r.create("w1"))
+}
+
+func TestAFullConsumerGetsNoNestedInstance(t *testing.T) {
+	r := startReplica(t, startEtcd(t), "provider")
+	must(t, r.createWith("parent", 0))
+	r.ctx = etcd.WithCluster(r.ctx, "provider")
+	nested := func(name, parent string, dryRun ...string) error {
+		object := &unstructured.Unstructured{Object: map[string]any{"spec": content(largeMaps)}}
+		object.SetGroupVersionKind(r.store.Kind.GVK())
+		object.SetName(name)
+		v1alpha1.Annotate(object, v1alpha1.AnnotationInstance, "provider/widgets.example.org|consumer|default/"+parent)
+		_, err := r.mutation().Create(r.ctx, object, nil, &metav1.CreateOptions{DryRun: dryRun})
+		return err
+	}
+	for i := range fitting {
+		must(t, nested(fmt.Sprint("nested", i), "parent"))
+	}
+	for _, err := range []error{nested("more", "parent"), nested("more", "not-stored-yet", metav1.DryRunAll)} {
+		if wantFull(t, "a nested instance", err); !apierrors.HasStatusCause(err, room.CauseFull) || strings.Contains(fmt.Sprint(err), "KiB") {
+			t.Errorf("got %v, want the cause, and no amounts of the consumer", err)
+		}
+	}
+	r.fill(t) // the provider's own room is untouched
+}
+
 func TestShortMemoryPutsOffOnlyGrowth(t *testing.T) {
 	r := startReplica(t, startEtcd(t), "provider")
 	r.heap.Garbage.Store(1400 << 20)
@@ -174,7 +232,7 @@ func startReplica(t *testing.T, backend *etcd.Backend, provider logicalcluster.N
 	of, err := kind.New(crd)
 	must(t, err)
 	r := &replica{ctx: request.WithNamespace(etcd.WithCluster(t.Context(), "consumer"), "default")}
-	r.store, err = kind.NewStore(of, kind.StoreOptions{Backend: backend, ExportCluster: provider, Allowed: v1alpha1.OwnAnnotations()})
+	r.store, err = kind.NewStore(of, kind.StoreOptions{Backend: backend, ExportCluster: provider, Allowed: append(v1alpha1.OwnAnnotations(), v1alpha1.AnnotationInstance)})
 	must(t, err)
 	t.Cleanup(r.store.Destroy)
 	must(t, r.store.WaitReady(t.Context()))

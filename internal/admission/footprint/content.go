@@ -2,6 +2,7 @@ package footprint
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"maps"
 	"strings"
@@ -88,13 +89,16 @@ type change struct {
 	changesSpec bool
 }
 
-func changeOf(object, old *unstructured.Unstructured) (change, error) {
+func changeOf(ctx context.Context, object, old *unstructured.Unstructured) (change, error) {
+	if old == nil {
+		return change{addsContent: true}, nil
+	}
 	var revision int64
 	if hasRevisions(object) {
 		whole, content := graphHashes(object)
 		oldWhole, oldContent := graphHashes(old)
-		if content != oldContent { // even a smaller graph is one more revision
-			return change{addsContent: true}, nil
+		if content != oldContent {
+			return changeOfGraph(ctx, object, old)
 		}
 		if whole != oldWhole {
 			revision = policyRevisionBytes

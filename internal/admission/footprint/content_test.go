@@ -1,9 +1,16 @@
 package footprint
 
 import (
+	"context"
+	"slices"
+	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/internal/api/ownkind"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 func TestRevisionsAreContentAndSettingsAreNot(t *testing.T) {
@@ -27,8 +34,46 @@ func TestRevisionsAreContentAndSettingsAreNot(t *testing.T) {
 			}
 			return object
 		}
-		if got, err := changeOf(with(c.after), with(c.before)); err != nil || got.addsContent != c.addsContent {
+		if got, err := changeOf(t.Context(), with(c.after), with(c.before)); err != nil || got.addsContent != c.addsContent {
 			t.Errorf("%+v: %+v, %v", c, got, err)
+		}
+	}
+}
+
+func TestARepairNeedsNoRoomUpToSomeRevisions(t *testing.T) {
+	withResources := func(count int, word string) *unstructured.Unstructured {
+		object := &unstructured.Unstructured{}
+		resources := repeated(count, `{"id":"`+word+`#","template":{"data":{"a":"${schema.spec.a}"}}}`)
+		err := object.UnmarshalJSON([]byte(`{"apiVersion":"krop.opendefense.cloud/v1alpha1","kind":"ResourceGraphDefinition","spec":{"resources":[` + resources + `]}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return object
+	}
+	large, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](withResources(50, "a"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	annotated := withResources(10, "b")
+	annotated.SetAnnotations(map[string]string{corev1.LastAppliedConfigAnnotation: strings.Repeat("x", 200_000)})
+	for name, c := range map[string]struct {
+		next      *unstructured.Unstructured
+		revisions int
+		passes    bool
+	}{
+		"an edit of the same size":  {withResources(10, "b"), 0, true},
+		"a larger one":              {withResources(50, "a"), 0, false},
+		"a rollback to a large one": {withResources(50, "a"), maxRevisions - 1, true},
+		"more than any revision":    {withResources(60, "a"), 2, false},
+		"data beside an edit":       {annotated, 0, false},
+		"too many revisions":        {withResources(1, "a"), maxRevisions, false},
+	} {
+		ctx := WithRollbacks(t.Context(), func(context.Context, *v1alpha1.ResourceGraphDefinition) ([]v1alpha1.ResourceGraphDefinitionSpec, error) {
+			return slices.Repeat([]v1alpha1.ResourceGraphDefinitionSpec{large.Spec}, c.revisions), nil
+		})
+		edit, err := changeOf(ctx, c.next, withResources(10, "a"))
+		if err != nil || new(ledger).excuse(&claim{}, edit) != c.passes {
+			t.Errorf("%s: %+v, %v", name, edit, err)
 		}
 	}
 }

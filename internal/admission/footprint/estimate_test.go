@@ -60,23 +60,24 @@ func TestTheEstimateCoversTheRealHeap(t *testing.T) {
 	}
 }
 
+func liveHeap() int64 {
+	runtime.GC()
+	runtime.GC() // empties pools
+	return new(processHeap).live()
+}
+
 // decodedSize decodes so many copies that other changes of the heap don't matter.
 func decodedSize(t *testing.T, text []byte) int64 {
 	t.Helper()
-	live := func() int64 {
-		runtime.GC()
-		runtime.GC() // empties pools
-		return new(processHeap).live()
-	}
 	copies := make([]unstructured.Unstructured, (16<<20)/estimate(text))
 	for i := range copies {
 		if err := copies[i].UnmarshalJSON(text); err != nil {
 			t.Fatal(err)
 		}
 	}
-	with := live()
+	with := liveHeap()
 	clear(copies)
-	without := live()
+	without := liveHeap()
 	runtime.KeepAlive(copies)
 	return (with - without) / int64(len(copies))
 }

@@ -1,138 +1,164 @@
 package footprint
 
 import (
+	"cmp"
 	"maps"
 	"sync"
 
 	"github.com/kcp-dev/logicalcluster/v3"
+
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
-// objectKey names a stored object. path is its key as etcd.ParseKey takes it.
-type objectKey struct {
-	workspace logicalcluster.Name
-	path      string
-}
+// maxAncestors is more than any instance has. It ends the search in marks that form a circle.
+const maxAncestors = 32
 
 // entry is what the ledger knows of an object.
 type entry struct {
 	// bytes is 0 for an object that was deleted.
-	bytes    int64
+	bytes int64
+	// payer is the workspace that has the object, or else the payer of its parent.
+	payer    logicalcluster.Name
 	revision int64
 	// excused is how much of allowanceBytes the object has used.
 	excused int64
 }
 
-// reservation is the room for a write that was admitted, and is not stored yet.
-type reservation struct {
-	key objectKey
+// claim is the room for a write that was admitted, and is not stored yet.
+type claim struct {
+	key   etcd.ObjectKey
+	payer logicalcluster.Name
 	// bytes is the size of the object, and extra that of what krop is going to store beside it.
 	bytes, extra int64
 	// excused is the entry's after the write.
 	excused int64
+	// isDryRun says that the room is only looked for.
+	isDryRun bool
 }
 
-// ledger has the size of all stored objects, and the sum of each workspace. Safe for concurrent use.
+// ledger has the size of all stored objects, and the sum that each workspace pays for. Safe for concurrent use.
 type ledger struct {
 	mutex    sync.Mutex
-	entries  map[objectKey]entry
+	entries  map[etcd.ObjectKey]entry
 	sums     map[logicalcluster.Name]int64
-	reserved map[*reservation]struct{}
+	reserved map[*claim]struct{}
 	// revision is that of etcd up to which all writes are known. Entries of this replica's own writes can be newer.
 	revision int64
 }
 
-// replace forgets all entries. Reservations stay.
-func (l *ledger) replace(entries map[objectKey]entry, revision int64) {
-	sums := map[logicalcluster.Name]int64{}
-	for key, each := range entries {
-		sums[key.workspace] += each.bytes
+// replace forgets all entries. Reserved room stays.
+func (l *ledger) replace(objects map[etcd.ObjectKey]measured, revision int64) {
+	entries, sums := make(map[etcd.ObjectKey]entry, len(objects)), map[logicalcluster.Name]int64{}
+	for key, each := range objects {
+		payer := outermost(objects, key).Cluster
+		entries[key] = entry{bytes: each.bytes, payer: payer}
+		sums[payer] += each.bytes
 	}
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	l.entries, l.sums, l.revision = entries, sums, revision
 }
 
-// observe records an event of etcd. Events have to arrive in order.
-func (l *ledger) observe(key objectKey, bytes, revision int64) {
+func outermost(objects map[etcd.ObjectKey]measured, key etcd.ObjectKey) etcd.ObjectKey {
+	for range maxAncestors {
+		nested := objects[key].nesting
+		if nested == nil || objects[nested.parent].bytes == 0 {
+			break
+		}
+		key = nested.parent
+	}
+	return key
+}
+
+// observe records an event of etcd. Events have to arrive in order, so a parent is known before its children.
+func (l *ledger) observe(key etcd.ObjectKey, object measured, revision int64) {
+	payer := cmp.Or(l.payerAbove(object), key.Cluster)
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if known := l.entries[key]; revision >= known.revision {
-		l.set(key, entry{bytes: bytes, revision: revision, excused: known.excused})
+		l.set(key, entry{bytes: object.bytes, payer: payer, revision: revision, excused: known.excused})
 	}
 	l.revision = max(l.revision, revision)
 }
 
-func (l *ledger) set(key objectKey, next entry) {
-	l.sums[key.workspace] += next.bytes - l.entries[key].bytes
+// payerAbove is empty unless the object has a parent that is stored.
+func (l *ledger) payerAbove(object measured) logicalcluster.Name {
+	if object.nesting == nil {
+		return ""
+	}
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	return l.entries[object.nesting.parent].payer
+}
+
+func (l *ledger) set(key etcd.ObjectKey, next entry) {
+	old := l.entries[key]
+	l.charge(old.payer, -old.bytes)
+	l.charge(next.payer, next.bytes)
 	l.entries[key] = next
 	if next.bytes == 0 {
 		delete(l.entries, key)
 	}
-	if l.sums[key.workspace] == 0 {
-		delete(l.sums, key.workspace)
+}
+
+func (l *ledger) charge(payer logicalcluster.Name, bytes int64) {
+	if l.sums[payer] += bytes; l.sums[payer] == 0 {
+		delete(l.sums, payer)
 	}
 }
 
-func (l *ledger) advance(revision int64) {
+// reserve succeeds if the payer stays within the limit, with this write and all others that are in progress.
+func (l *ledger) reserve(c *claim, limit int64) bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	l.revision = max(l.revision, revision)
-}
-
-func (l *ledger) hasReached(revision int64) bool {
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	return l.revision >= revision
-}
-
-// reserve succeeds if the workspace stays within the limit, with this write and all others that are in progress.
-func (l *ledger) reserve(r *reservation, limit int64) bool {
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	needed := l.sums[r.key.workspace] + l.growthBy(r)
+	needed := l.sums[c.payer] + l.growthBy(c)
 	for other := range l.reserved {
-		if other.key.workspace == r.key.workspace {
+		if other.payer == c.payer {
 			needed += l.growthBy(other)
 		}
 	}
 	if needed > limit {
 		return false
 	}
-	l.reserved[r] = struct{}{}
+	if !c.isDryRun {
+		l.reserved[c] = struct{}{}
+	}
 	return true
 }
 
-func (l *ledger) growthBy(r *reservation) int64 {
-	return max(0, r.bytes-l.entries[r.key].bytes) + r.extra
+func (l *ledger) growthBy(c *claim) int64 {
+	if known := l.entries[c.key]; known.payer == c.payer {
+		return max(0, c.bytes-known.bytes) + c.extra
+	}
+	return c.bytes + c.extra
 }
 
 // excuse succeeds if the object's allowance covers the growth. Negative growth gives some of it back.
-func (l *ledger) excuse(r *reservation, edit change) bool {
+func (l *ledger) excuse(c *claim, edit change) bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	excused := max(0, l.entries[r.key].excused+edit.growth)
-	if excused > edit.allowance() {
+	excused := max(0, l.entries[c.key].excused+edit.growth)
+	if edit.addsContent || excused > edit.allowance() {
 		return false
 	}
-	r.excused = excused
+	c.excused = excused
 	return true
 }
 
-// settle ends a reservation. revision is that of the stored object; 0 if nothing was stored. The write counts at once, however late
-// its event is.
-func (l *ledger) settle(r *reservation, revision int64) {
+// settle ends a claim. revision is that of the stored object; 0 if nothing was stored. The write counts at once, however late its event is.
+func (l *ledger) settle(c *claim, revision int64) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	delete(l.reserved, r)
+	delete(l.reserved, c)
 	if revision == 0 {
 		return
 	}
-	next := l.entries[r.key]
+	next := l.entries[c.key]
 	if revision > max(l.revision, next.revision) {
-		next.bytes, next.revision = r.bytes, revision
+		next.bytes, next.payer, next.revision = c.bytes, c.payer, revision
 	}
-	next.excused = r.excused
-	l.set(r.key, next)
+	next.excused = c.excused
+	l.set(c.key, next)
 }
 
 func (l *ledger) sumOf(workspace logicalcluster.Name) int64 {

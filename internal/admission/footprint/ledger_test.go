@@ -1,21 +1,29 @@
 package footprint
 
-import "testing"
+import (
+	"maps"
+	"testing"
+
+	"github.com/kcp-dev/logicalcluster/v3"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
+)
 
 func TestAWriteCountsOnceWheneverItsEventArrives(t *testing.T) {
-	key := objectKey{"one", "a"}
+	key := etcd.ObjectKey{Cluster: "one", Name: "a"}
 	// The object has 10 bytes at revision 1, is written with 50 at revision 2, and is deleted at revision 3.
 	for eventsBefore, want := range []int64{50, 50, 50, 0} {
 		l, sizes := &newBudget(Config{}, &Heap{}).ledger, []int64{10, 50, 0}
 		for i := range eventsBefore {
-			l.observe(key, sizes[i], int64(i+1))
+			l.observe(key, measured{bytes: sizes[i]}, int64(i+1))
 		}
-		l.settle(&reservation{key: key, bytes: 50}, 2)
+		l.settle(&claim{key: key, payer: key.Cluster, bytes: 50}, 2)
 		for i := eventsBefore; i < len(sizes); i++ {
-			if got := l.sumOf(key.workspace); got != want {
+			if got := l.sumOf(key.Cluster); got != want {
 				t.Errorf("settled after %d events: %d bytes before event %d, want %d", eventsBefore, got, i, want)
 			}
-			l.observe(key, sizes[i], int64(i+1))
+			l.observe(key, measured{bytes: sizes[i]}, int64(i+1))
 		}
 		if len(l.entries)+len(l.sums) > 0 {
 			t.Errorf("settled after %d events: %v and %v are left", eventsBefore, l.entries, l.sums)
@@ -24,8 +32,32 @@ func TestAWriteCountsOnceWheneverItsEventArrives(t *testing.T) {
 }
 
 func TestEditsOfTheSpecLeaveRoomForAPause(t *testing.T) {
-	l := ledger{entries: map[objectKey]entry{{}: {bytes: 1, excused: allowanceBytes / 2}}}
-	if l.excuse(&reservation{}, change{growth: 1, changesSpec: true}) || !l.excuse(&reservation{}, change{growth: 2 << 10}) {
+	l := ledger{entries: map[etcd.ObjectKey]entry{{}: {bytes: 1, excused: allowanceBytes / 2}}}
+	if l.excuse(&claim{}, change{growth: 1, changesSpec: true}) || !l.excuse(&claim{}, change{growth: 2 << 10}) {
 		t.Error("want the edit rejected, and the pause accepted")
+	}
+}
+
+func TestANestedInstanceCountsForWhoeverHasOrderedIt(t *testing.T) {
+	objects := map[etcd.ObjectKey]measured{}
+	followed, loaded := &newBudget(Config{}, &Heap{}).ledger, &newBudget(Config{}, &Heap{}).ledger
+	for i, each := range []struct{ path, parent string }{
+		{"first/example.org/apps/consumer/default/a", ""},
+		{"second/example.org/stores/first/default/a", "first/apps.example.org|consumer|default/a"},
+		{"third/example.org/disks/second/a", "second/stores.example.org|first|default/a"},
+		{"third/example.org/disks/first/beside", "second/stores.example.org|first|default/a"},
+		{"second/example.org/stores/first/default/left", "first/apps.example.org|consumer|default/gone"},
+		{"second/example.org/stores/stranger/default/a", "first/apps.example.org|consumer|default/a"},
+	} {
+		key, _ := etcd.ParseKey(each.path)
+		found := measure(key, []byte(`{"metadata":{"annotations":{"`+v1alpha1.AnnotationInstance+`":"`+each.parent+`"}}}`))
+		found.bytes = 1
+		objects[key] = found
+		followed.observe(key, found, int64(i+1))
+	}
+	loaded.replace(objects, 1)
+	want := map[logicalcluster.Name]int64{"consumer": 4, "first": 1, "stranger": 1}
+	if !maps.Equal(followed.sums, want) || !maps.Equal(loaded.sums, want) {
+		t.Errorf("got %v from events and %v at a start, want %v", followed.sums, loaded.sums, want)
 	}
 }

@@ -40,6 +40,11 @@ var (
 		Help:           "Estimated memory of the stored objects of the workspace that has the most.",
 		StabilityLevel: metrics.ALPHA,
 	})
+	fullestGauge = metrics.NewGauge(&metrics.GaugeOpts{
+		Namespace: "krop", Subsystem: "memory", Name: "fullest_workspace_ratio",
+		Help:           "Highest share that a workspace has used of its own memory budget. At 1 it is full.",
+		StabilityLevel: metrics.ALPHA,
+	})
 	rejections = metrics.NewCounterVec(&metrics.CounterOpts{
 		Namespace: "krop", Subsystem: "memory", Name: "rejections_total",
 		Help:           "Writes that were rejected for lack of memory. The limit is that of the workspace or of the process.",
@@ -47,7 +52,7 @@ var (
 	}, []string{"limit"})
 
 	registerMetrics = sync.OnceFunc(func() {
-		legacyregistry.MustRegister(liveGauge, limitGauge, budgetGauge, largestGauge, rejections)
+		legacyregistry.MustRegister(liveGauge, limitGauge, budgetGauge, largestGauge, fullestGauge, rejections)
 		rejections.WithLabelValues(limitOfWorkspace)
 		rejections.WithLabelValues(limitOfProcess)
 	})
@@ -55,9 +60,11 @@ var (
 
 func (b *Budget) report(ctx context.Context) {
 	var largest int64
-	for workspace, bytes := range b.ledger.allSums() {
-		largest = max(largest, bytes)
-		if bytes > b.config.PerWorkspace/100*logPercent {
+	var fullest float64
+	for workspace, stored := range b.ledger.allSums() {
+		bytes, limit := stored+b.earlierOf(workspace), b.limitOf(workspace)
+		largest, fullest = max(largest, bytes), max(fullest, float64(bytes)/float64(limit))
+		if bytes > limit/100*logPercent {
 			klog.FromContext(ctx).Info("a workspace fills its memory budget", "cluster", workspace, "bytes", bytes)
 		}
 	}
@@ -65,4 +72,5 @@ func (b *Budget) report(ctx context.Context) {
 	limitGauge.Set(float64(b.heap.limit()))
 	budgetGauge.Set(float64(b.config.PerWorkspace))
 	largestGauge.Set(float64(largest))
+	fullestGauge.Set(fullest)
 }

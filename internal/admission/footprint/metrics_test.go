@@ -4,18 +4,29 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/component-base/metrics/testutil"
 	"k8s.io/klog/v2"
 	"k8s.io/klog/v2/textlogger"
+
+	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
 func TestTheLogNamesEachWorkspaceThatFillsItsBudget(t *testing.T) {
-	b := New(Config{PerWorkspace: 1000})
-	b.ledger.replace(map[objectKey]entry{{"over", "a"}: {bytes: 2000}, {"near", "b"}: {bytes: 900}, {"small", "c"}: {bytes: 100}}, 1)
+	b := New(Config{PerWorkspace: 1000, OfWorkspace: map[string]int64{"raised": 9000}, Earlier: func(of logicalcluster.Name) int64 {
+		return map[logicalcluster.Name]int64{"near": 400}[of]
+	}})
+	b.ledger.replace(map[etcd.ObjectKey]measured{
+		{Cluster: "over"}: {bytes: 2000}, {Cluster: "near"}: {bytes: 500}, {Cluster: "small"}: {bytes: 100}, {Cluster: "raised"}: {bytes: 3000},
+	}, 1)
 	var log strings.Builder
 	b.report(klog.NewContext(t.Context(), textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&log)))))
-	for text, want := range map[string]bool{`"over" bytes=2000`: true, `"near" bytes=900`: true, "small": false} {
+	for text, want := range map[string]bool{`"over" bytes=2000`: true, `"near" bytes=900`: true, "small": false, "raised": false} {
 		if strings.Contains(log.String(), text) != want {
 			t.Errorf("want %q in the log: %t, got:\n%s", text, want, log.String())
 		}
+	}
+	if got, err := testutil.GetGaugeMetricValue(fullestGauge); err != nil || got != 2 {
+		t.Errorf("the fullest workspace has %v of its budget, %v", got, err)
 	}
 }

@@ -1,18 +1,22 @@
 package footprint
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/storage"
 
+	"go.opendefense.cloud/krop/internal/admission/room"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
@@ -30,11 +34,11 @@ func (b *Budget) Cover(store *genericregistry.Store) {
 	store.Storage.Storage = covered{store.Storage.Storage, b}
 }
 
-// Write is one create or update through the API. Not safe for concurrent use.
+// Write is one create or update. Not safe for concurrent use.
 type Write struct {
 	store    *genericregistry.Store
 	dryRun   bool
-	reserved *reservation
+	reserved *claim
 	budget   *Budget // nil if none covers the store
 }
 
@@ -46,37 +50,53 @@ func Begin(store *genericregistry.Store, dryRun bool) *Write {
 
 // Admit reserves room for the object that is about to be stored. old is nil for a create. It fails with 403 if the workspace has no
 // room, and with 429 if krop has none. Call it again if the store tries again.
-func (w *Write) Admit(ctx context.Context, object, old *unstructured.Unstructured) (err error) {
+func (w *Write) Admit(ctx context.Context, object, old *unstructured.Unstructured) error {
 	if w.budget == nil {
 		return nil
 	}
+	switch err := w.admit(ctx, object, func() (change, error) { return changeOf(ctx, object, old) }); {
+	case errors.Is(err, errFull):
+		return w.forbidden(object.GetName())
+	case errors.Is(err, errMemoryShort), errors.Is(err, errLoading):
+		return apierrors.NewTooManyRequests(err.Error(), retryAfterSeconds)
+	default:
+		return err
+	}
+}
+
+// admit only asks what changes if room is scarce.
+func (w *Write) admit(ctx context.Context, object *unstructured.Unstructured, changes func() (change, error)) (err error) {
 	w.End(nil)
-	if w.reserved, err = w.reservationFor(ctx, object); err != nil {
+	if w.reserved, err = w.claimFor(ctx, object); err != nil {
 		return err
 	}
 	if w.budget.reserveIfAmple(w.reserved) {
 		return nil
 	}
-	if old != nil {
-		edit, err := changeOf(object, old)
-		if err != nil {
-			return fmt.Errorf("measuring the update: %w", err)
-		}
-		if !edit.addsContent && w.budget.ledger.excuse(w.reserved, edit) {
-			return nil
-		}
+	edit, err := changes()
+	if err != nil {
+		return fmt.Errorf("measuring the update: %w", err)
 	}
-	switch err := w.budget.reserve(ctx, w.reserved); {
-	case err == nil:
+	if w.budget.ledger.excuse(w.reserved, edit) {
 		return nil
-	case errors.Is(err, errFull):
-		return apierrors.NewForbidden(w.store.DefaultQualifiedResource, object.GetName(), err)
-	default:
-		return apierrors.NewTooManyRequests(err.Error(), retryAfterSeconds)
 	}
+	return w.budget.reserve(ctx, w.reserved)
 }
 
-func (w *Write) reservationFor(ctx context.Context, object *unstructured.Unstructured) (*reservation, error) {
+// forbidden gives no amounts of another workspace.
+func (w *Write) forbidden(name string) error {
+	payer := w.reserved.payer
+	if payer == w.reserved.key.Cluster {
+		return apierrors.NewForbidden(w.store.DefaultQualifiedResource, name, fmt.Errorf("%w of %s: they take %s, and this one needs %s. %s",
+			errFull, readable(w.budget.limitOf(payer)), readable(w.budget.usedBy(payer)), readable(w.reserved.bytes+w.reserved.extra), advice))
+	}
+	why := fmt.Errorf("%w, since a nested instance counts for the workspace that has ordered it. %s", errFull, advice)
+	answer := apierrors.NewForbidden(w.store.DefaultQualifiedResource, name, why)
+	answer.ErrStatus.Details.Causes = []metav1.StatusCause{{Type: room.CauseFull, Message: why.Error()}}
+	return answer
+}
+
+func (w *Write) claimFor(ctx context.Context, object *unstructured.Unstructured) (*claim, error) {
 	path, err := w.store.KeyFunc(ctx, object.GetName())
 	if err != nil {
 		return nil, err
@@ -85,12 +105,27 @@ func (w *Write) reservationFor(ctx context.Context, object *unstructured.Unstruc
 	if err != nil {
 		return nil, fmt.Errorf("measuring the object: %w", err)
 	}
-	workspace, _ := etcd.ClusterFrom(ctx) // there is no key without one
-	r := &reservation{key: objectKey{workspace, strings.TrimPrefix(path, "/")}, bytes: estimate(text)}
+	key, _ := etcd.ParseKey(strings.TrimPrefix(path, "/"))
+	found := measure(key, text)
+	c := &claim{key: key, payer: cmp.Or(w.payerAbove(ctx, found), key.Cluster), bytes: found.bytes, isDryRun: w.dryRun}
 	if hasRevisions(object) {
-		r.extra = r.bytes
+		c.extra = estimate(text)
 	}
-	return r, nil
+	return c, nil
+}
+
+// payerAbove is empty if the object's own workspace pays.
+func (w *Write) payerAbove(ctx context.Context, object measured) logicalcluster.Name {
+	payer := w.budget.ledger.payerAbove(object)
+	switch {
+	case payer != "", object.nesting == nil:
+		return payer
+	case w.dryRun: // a new parent is stored after its dry runs
+		return object.nesting.root
+	default: // another replica may have stored the parent just now
+		w.budget.follower.CatchUp(ctx)
+		return w.budget.ledger.payerAbove(object)
+	}
 }
 
 // End takes the store's answer, which is nil if the write has failed.

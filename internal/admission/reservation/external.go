@@ -3,6 +3,7 @@ package reservation
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -48,6 +49,8 @@ type ExternalRequest struct {
 	SameAs *External
 	// Child has Live only if it stands for the object already. Then it is never refused.
 	Child Child
+	// IsIsolated says that the child is in one of the consumer's isolated namespaces.
+	IsIsolated bool
 	// Holders finds consumers without a record. It is nil for a name that krop has made unique.
 	Holders *Holders
 	// DryRun says that no record is written.
@@ -66,19 +69,25 @@ func (e externalOn) key() string { return e.keyOf("external", "", e.Digest()) }
 func CheckExternal(ctx context.Context, store Store, at plane.Plane, request ExternalRequest) (isShared bool, err error) {
 	subject := &externalOn{request.Site, request.External}
 	var others standings
+	var isNew bool
 	err = update(ctx, store, subject.key(), func(next *record) (save bool, err error) {
 		if next.External == nil {
 			next.External, next.Since = subject, time.Now()
 		}
+		next.External.IsWildcard = next.External.IsWildcard || subject.IsWildcard // earlier releases have not stored it
 		if others, err = request.sort(ctx, store, at, next.Users); err != nil {
 			return false, err
 		}
-		if request.Child.Live == nil && others.own == nil {
+		isNew = request.Child.Live == nil && others.own == nil
+		if isNew {
 			err = request.admit(ctx, store, at, others)
 		}
 		next.Users = request.join(others)
 		return !request.DryRun, err
 	})
+	if isNew && err == nil {
+		err = request.confirm(ctx, store, at, others.kept)
+	}
 	if (request.Leaves && !request.DryRun) || len(others.kept) > 0 || isShown(store, subject.key()) {
 		reviewSoon(store, subject.key())
 	}
@@ -189,13 +198,30 @@ func (r ExternalRequest) admit(ctx context.Context, store Store, at plane.Plane,
 	case r.Holders == nil:
 		return nil
 	default:
-		return r.checkHolders(ctx, store, at)
+		return r.checkOthers(ctx, store, at)
 	}
 }
 
+// checkOthers looks beyond the name's own record. It believes an index that has no holder, and asks for proof before it refuses.
+func (r ExternalRequest) checkOthers(ctx context.Context, store Store, at plane.Plane) error {
+	if err := r.checkRecent(ctx, store, at); err != nil {
+		return err
+	}
+	of := search{at: at, child: r.Child.Object, rule: r.Rule, external: r.External, trusts: true}
+	if !r.External.reading().isManaged { // composites have such names too, and no records
+		of.absences = absences{recentOf(store), r.Site.keyOf(), r.IsIsolated}
+	}
+	err := r.checkHolders(ctx, store, of)
+	if errors.Is(err, ErrTaken) {
+		of.trusts = false
+		err = r.checkHolders(ctx, store, of)
+	}
+	return err
+}
+
 // checkHolders looks for objects that have the name without a record.
-func (r ExternalRequest) checkHolders(ctx context.Context, store Store, at plane.Plane) error {
-	found, err := r.Holders.find(ctx, at, r.Child.Object, r.Rule, r.External)
+func (r ExternalRequest) checkHolders(ctx context.Context, store Store, of search) error {
+	found, err := r.Holders.find(ctx, of)
 	for _, other := range found {
 		if err := r.checkHolder(ctx, store, other); err != nil {
 			return err
@@ -207,7 +233,7 @@ func (r ExternalRequest) checkHolders(ctx context.Context, store Store, at plane
 	if err != nil || !r.Exclusive {
 		return err
 	}
-	found, err = r.Holders.findData(ctx, at, r.Child.Object, r.Rule, r.External)
+	found, err = r.Holders.findData(ctx, of)
 	if slices.ContainsFunc(found, func(other holder) bool { return other.instance != "" && other.instance != r.Instance }) {
 		return ErrOtherInstance
 	}

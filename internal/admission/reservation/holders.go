@@ -77,6 +77,8 @@ type census struct {
 	labels.Selector
 	index    *index
 	patience time.Duration
+	// trusts allows an index that may lag, and isUnproven says that it has one.
+	trusts, isUnproven bool
 	// onlyIn is set if krop may not list all namespaces.
 	onlyIn string
 }
@@ -86,6 +88,10 @@ func (c *census) Visit(object *unstructured.Unstructured) { c.index.put(object) 
 
 // ReadFeed implements feed.Reader.
 func (c *census) ReadFeed(ctx context.Context, from feed.Feed) error {
+	if kept := hostIndexes.unproven(from, c.index.reading); c.trusts && kept != nil {
+		c.index, c.isUnproven = kept, true
+		return nil
+	}
 	read, err := hostIndexes.read(ctx, from, c.index.reading, c.patience)
 	if err == nil {
 		c.index = read
@@ -93,31 +99,54 @@ func (c *census) ReadFeed(ctx context.Context, from feed.Feed) error {
 	return err
 }
 
-// find returns the objects of any kind whose names overlap with one of a child's.
-func (h *Holders) find(ctx context.Context, at plane.Plane, child plane.Object, rule knownkinds.Rule, external External) (found []holder, _ error) {
+// search is for the objects of any kind whose names overlap with one of a child's.
+type search struct {
+	at       plane.Plane
+	child    plane.Object
+	rule     knownkinds.Rule
+	external External
+	// trusts says that the result may lack the latest changes, as far as a watch lags.
+	trusts   bool
+	absences absences
+}
+
+func (h *Holders) find(ctx context.Context, of search) (found []holder, _ error) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
 	if h.byKind == nil {
 		h.byKind = map[censusKey]*census{}
 	}
-	for _, like := range append([]plane.Object{child}, relatedTo(child, rule)...) {
-		key := censusKey{like.GVR.GroupResource(), external.reading()}
-		if !h.byKind[key].has(like.Namespace) {
-			all := &census{Selector: labels.Everything(), index: newIndex(key.reading), patience: proofPatience - h.spent}
-			add := all.addRelated
-			if like == child {
-				add = all.add
-			}
-			began := time.Now()
-			if err := add(ctx, at, like); err != nil {
+	for _, like := range append([]plane.Object{of.child}, slices.DeleteFunc(relatedTo(of.child, of.rule), of.absences.has)...) {
+		key := censusKey{like.GVR.GroupResource(), of.external.reading()}
+		if known := h.byKind[key]; !known.has(like.Namespace) || (known.isUnproven && !of.trusts) {
+			all, err := h.take(ctx, of, like)
+			if err != nil {
 				return nil, err
 			}
-			h.spent += time.Since(began)
 			h.byKind[key] = all
 		}
-		found = append(found, h.byKind[key].index.overlapping(external)...)
+		found = append(found, h.byKind[key].index.overlapping(of.external)...)
 	}
 	return found, nil
+}
+
+// take reads the kind of the child, or a related one.
+func (h *Holders) take(ctx context.Context, of search, like plane.Object) (*census, error) {
+	all := &census{Selector: labels.Everything(), index: newIndex(of.external.reading()), patience: proofPatience - h.spent, trusts: of.trusts}
+	began := time.Now()
+	defer func() { h.spent += time.Since(began) }()
+	if like == of.child {
+		return all, all.add(ctx, of.at, like)
+	}
+	// No child can have a kind that is not installed, or that krop has no rights to.
+	err := all.addRelated(ctx, of.at, like)
+	if apierrors.IsForbidden(err) {
+		all.onlyIn = like.Namespace
+	} else if !apierrors.IsNotFound(err) {
+		return all, err
+	}
+	of.absences.add(like)
+	return all, nil
 }
 
 func (c *census) has(namespace string) bool {
@@ -136,18 +165,10 @@ func (c *census) add(ctx context.Context, at plane.Plane, like plane.Object) err
 	return err
 }
 
-// addRelated ignores a kind that is not installed or that krop has no rights to, since no child can have it.
 func (c *census) addRelated(ctx context.Context, at plane.Plane, like plane.Object) error {
 	_, served, err := at.Find(ctx, like) // for its version
 	if err == nil || plane.IsGone(err) {
-		err = c.add(ctx, at, served)
-	}
-	if apierrors.IsForbidden(err) {
-		c.onlyIn = like.Namespace
-		return nil
-	}
-	if apierrors.IsNotFound(err) {
-		return nil
+		return c.add(ctx, at, served)
 	}
 	return err
 }
@@ -193,7 +214,7 @@ func instanceOf(object *unstructured.Unstructured) string {
 }
 
 // findData is find without the kinds that only refer to the data, as an ACL does.
-func (h *Holders) findData(ctx context.Context, at plane.Plane, child plane.Object, rule knownkinds.Rule, external External) ([]holder, error) {
-	rule.AlsoIn = nil
-	return h.find(ctx, at, child, rule, external)
+func (h *Holders) findData(ctx context.Context, of search) ([]holder, error) {
+	of.rule.AlsoIn = nil
+	return h.find(ctx, of)
 }

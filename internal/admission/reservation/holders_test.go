@@ -26,8 +26,8 @@ var databases = schema.GroupVersionResource{Group: "sql.example.com", Version: "
 type databaseHost struct {
 	plane.Plane
 	t *testing.T
-	// pages counts those of whole lists.
-	pages atomic.Int32
+	// reads counts the pages of lists, also of those that only ask for the version.
+	reads atomic.Int32
 }
 
 func startDatabaseHost(t *testing.T) *databaseHost {
@@ -38,8 +38,8 @@ func startDatabaseHost(t *testing.T) *databaseHost {
 	t.Cleanup(server.Stop) // before the proxy, which waits for watches
 	proxy.Fail(func(_ http.ResponseWriter, r *http.Request) bool {
 		isList := r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "sql.example.com/v1/databases") && !r.URL.Query().Has("watch")
-		if isList && r.URL.Query().Get("limit") != "1" {
-			h.pages.Add(1)
+		if isList {
+			h.reads.Add(1)
 		}
 		if query := r.URL.Query(); query.Has("watch") {
 			if query.Has("timeout") || !query.Has("allowWatchBookmarks") {
@@ -108,26 +108,28 @@ func (h *databaseHost) remove(live *unstructured.Unstructured) bool {
 	return deletesExternal(spared)
 }
 
-func TestCreatesAndDeletesListNoLargeKindOnceItIsWarm(t *testing.T) {
+func TestOnlyARefusalAndADeletionNeedProofOfALargeKind(t *testing.T) {
 	h := startDatabaseHost(t)
 	for i := range minWatched {
 		h.create("databases", h.database("other", strconv.Itoa(i)))
 	}
 	h.must(h.admit("shop"))
-	if h.pages.Swap(0) == 0 {
+	if h.reads.Swap(0) == 0 {
 		t.Fatal("the first request has not listed")
+	}
+	h.create("namespaces", objectsOf(t, "Namespace.v1.", "metadata: {name: later}")()) // its version is beyond the kind's events
+	h.must(h.admit("shop"))
+	if got := h.reads.Load(); got != 0 {
+		t.Errorf("a free name has taken %d lists and waits, want none", got)
 	}
 
 	first, last := h.create("databases", h.database("one", "shop")), h.create("databases", h.database("two", "shop"))
-	h.create("namespaces", objectsOf(t, "Namespace.v1.", "metadata: {name: later}")()) // its version is beyond the kind's events
-	if err := h.admit("shop"); !errors.Is(err, ErrTaken) {
-		t.Errorf("got %v for a name that is taken", err)
+	if h.remove(first) {
+		t.Error("the first consumer has deleted the external object")
 	}
-	if h.remove(first) || !h.remove(last) {
-		t.Error("only the last consumer must delete the external object")
+	poll.Within(time.Minute).Holds(t, "the name is taken", func() bool { return errors.Is(h.admit("shop"), ErrTaken) })
+	if !h.remove(last) {
+		t.Error("the last consumer must delete the external object")
 	}
 	h.must(h.admit("shop"))
-	if got := h.pages.Load(); got != 0 {
-		t.Errorf("%d pages were listed, want none", got)
-	}
 }

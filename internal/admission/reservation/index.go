@@ -64,7 +64,7 @@ func (x *index) overlapping(external External) (found []holder) {
 	x.mutex.RLock()
 	defer x.mutex.RUnlock()
 	candidates := x.byName[external.Name].Union(x.byName[anyName])
-	if external.isWildcard {
+	if external.IsWildcard {
 		candidates = sets.KeySet(x.byObject)
 	}
 	for key := range candidates {
@@ -84,7 +84,7 @@ func (x *index) size() int64 {
 }
 
 func (h holder) indexKey() string {
-	if h.isWildcard {
+	if h.IsWildcard {
 		return anyName
 	}
 	return h.Name

@@ -35,6 +35,14 @@ type watchKey struct {
 	reading
 }
 
+// unproven returns the index that a watch keeps, unless that has been silent for too long. It makes no request.
+func (s *indexes) unproven(from feed.Feed, by reading) *index {
+	if kept := s.get(watchKey{from.ID(), by}); kept != nil && kept.isAlive() {
+		return kept.index
+	}
+	return nil
+}
+
 // read returns an index with all changes from before the call. It lists unless that is proven of one that it has kept. It waits
 // for that proof no longer than patience.
 func (s *indexes) read(ctx context.Context, from feed.Feed, by reading, patience time.Duration) (*index, error) {
@@ -48,7 +56,7 @@ func (s *indexes) read(ctx context.Context, from feed.Feed, by reading, patience
 			return kept.index, nil
 		}
 	}
-	listed, objects := newIndex(by), 0
+	listed, objects, began := newIndex(by), 0, time.Now()
 	version, err := from.List(ctx, func(object *unstructured.Unstructured) {
 		objects++
 		listed.put(object)
@@ -58,6 +66,9 @@ func (s *indexes) read(ctx context.Context, from feed.Feed, by reading, patience
 	}
 	if objects >= minWatched && s.get(key) == nil {
 		s.keep(ctx, from, listed, version)
+	}
+	if kept := s.get(key); kept != nil {
+		kept.listsFaster.Store(time.Since(began) < bookmarkWait)
 	}
 	return listed, nil
 }
@@ -76,6 +87,7 @@ func (s *indexes) keep(ctx context.Context, from feed.Feed, listed *index, versi
 		return
 	}
 	kept.version.Store(number)
+	kept.heard.Store(new(time.Now()))
 	kept.stream, err = from.Watch(ctx, version, indexLifetime)
 	if err != nil {
 		s.memory.Release(kept.charged)

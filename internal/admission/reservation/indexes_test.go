@@ -3,6 +3,7 @@ package reservation
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -36,7 +37,7 @@ type laggingHost struct {
 	long                      scriptedStream
 	lacksBookmarks            bool
 	watchError, versionsError error
-	patience                  time.Duration
+	patience, listing         time.Duration
 	lists, watches            atomic.Int32
 }
 
@@ -80,6 +81,7 @@ func (h *laggingHost) Version(context.Context) (string, error) {
 
 func (h *laggingHost) List(ctx context.Context, visit func(*unstructured.Unstructured)) (string, error) {
 	h.lists.Add(1)
+	time.Sleep(h.listing)
 	for _, object := range h.writes {
 		if object != nil {
 			visit(object)
@@ -120,6 +122,49 @@ func (h *laggingHost) expect(holders int) {
 	}
 }
 
+// newSlowHost takes longer for a list than for a bookmark. It needs a fake clock.
+func newSlowHost(t *testing.T) *laggingHost {
+	h := newLaggingHost(t)
+	h.listing = 2 * bookmarkWait
+	return h
+}
+
+func TestAProofListsIfThatIsQuickerThanABookmark(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newLaggingHost(t)
+		h.expect(0)
+		h.write("0", "shop")
+		h.listing = 2 * bookmarkWait
+		h.expect(1)
+		if h.lists.Load() != 2 || h.watches.Load() != 1 {
+			t.Errorf("after a quick list: %d lists and %d watches", h.lists.Load(), h.watches.Load())
+		}
+		h.write("1", "shop")
+		h.expect(2)
+		if h.lists.Load() != 2 || h.watches.Load() != 2 {
+			t.Errorf("after a slow list: %d lists and %d watches", h.lists.Load(), h.watches.Load())
+		}
+	})
+}
+
+func TestOnlyAWatchThatIsHeardIsTrusted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newLaggingHost(t)
+		isTrusted := func() bool { synctest.Wait(); return h.indexes.unproven(h, reading{}) != nil }
+		before := isTrusted()
+		h.expect(0)
+		listed := isTrusted()
+		time.Sleep(maxSilence)
+		silent := isTrusted()
+		h.long.events <- h.write("0", "blog")
+		heard := isTrusted()
+		h.long.Close()
+		if got := []bool{before, listed, silent, heard, isTrusted()}; !slices.Equal(got, []bool{false, true, false, true, false}) {
+			t.Errorf("before a list, after it, in silence, after an event and after a cut: %v", got)
+		}
+	})
+}
+
 func TestAnIndexIsOnlyUsedIfItIsProvenFresh(t *testing.T) {
 	restore := func(h *laggingHost, version int) { h.writes = h.writes[:version] }
 	for name, test := range map[string]struct {
@@ -137,7 +182,7 @@ func TestAnIndexIsOnlyUsedIfItIsProvenFresh(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				h := newLaggingHost(t)
+				h := newSlowHost(t)
 				h.expect(0)
 				test.before(h)
 				synctest.Wait()
@@ -182,7 +227,7 @@ func TestAnIndexDoesNotAnswerForAHostThatFails(t *testing.T) {
 
 func TestALateEventUndoesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := newLaggingHost(t)
+		h := newSlowHost(t)
 		h.expect(0)
 		late := h.write("0", "blog")
 		h.write("0", "shop")
@@ -198,7 +243,7 @@ func TestALateEventUndoesNothing(t *testing.T) {
 func TestConcurrentRequestsWaitForOneBookmark(t *testing.T) {
 	for _, lacksBookmarks := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			h := newLaggingHost(t)
+			h := newSlowHost(t)
 			h.expect(0)
 			h.writes, h.lacksBookmarks = append(h.writes, nil), lacksBookmarks
 			var requests sync.WaitGroup

@@ -25,8 +25,8 @@ type External struct {
 	Config   string            `json:"config"`
 	Location map[string]parent `json:"location,omitempty"`
 	Name     string            `json:"name"`
-
-	isWildcard bool
+	// IsWildcard says that the star at one end of the name stands for any text.
+	IsWildcard bool `json:"wildcard,omitempty"`
 }
 
 // parent is one part of a location. A provider resolves a selector to a reference, and that to a value.
@@ -53,7 +53,7 @@ func ExternalsOf(object *unstructured.Unstructured, rule knownkinds.Rule) (found
 		external.Field = field.String()
 	}
 	for _, name := range names {
-		external.Name, external.isWildcard = name, rule.Wildcards && strings.Trim(name, "*") != name
+		external.Name, external.IsWildcard = name, rule.Wildcards && strings.Trim(name, "*") != name
 		found = append(found, external)
 	}
 	return found, field
@@ -152,7 +152,7 @@ func (e External) overlaps(other External) bool {
 }
 
 func (e External) covers(name string) bool {
-	if !e.isWildcard {
+	if !e.IsWildcard {
 		return e.Name == name
 	}
 	if end, found := strings.CutPrefix(e.Name, "*"); found {

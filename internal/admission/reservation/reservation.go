@@ -70,6 +70,16 @@ func Check(ctx context.Context, store Store, at plane.Plane, request Request) (i
 	return isShared && err == nil, err
 }
 
+// IsSettled says whether the consumer may use the name whatever the children are: it is the only user, or all may use the Secret, or no
+// child names it. It is false if the record can't be read.
+func IsSettled(ctx context.Context, store Store, request Request) bool {
+	stored, err := load(ctx, store, request.Secret.key())
+	if err != nil || len(stored.Users) == 0 {
+		return err == nil && len(request.Children) == 0
+	}
+	return stored.Open || (len(stored.Users) == 1 && stored.Users[0].Consumer == request.Consumer)
+}
+
 // decision turns the stored record into the next one.
 type decision struct {
 	Request

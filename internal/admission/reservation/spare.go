@@ -61,7 +61,7 @@ func (h *Holders) SharedBy(ctx context.Context, at plane.Plane, child Leaving) (
 		}
 		externals, _ := ExternalsOf(child.Live, rule)
 		for _, external := range externals {
-			found, err := h.findData(ctx, at, child.Object, rule, external)
+			found, err := h.findData(ctx, search{at: at, child: child.Object, rule: rule, external: external})
 			if err != nil || slices.ContainsFunc(found, stays) {
 				return &rule, err
 			}

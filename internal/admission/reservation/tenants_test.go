@@ -145,7 +145,7 @@ func (h sharedHost) checkExternalNames() {
 }
 
 func (h sharedHost) checkWiderWildcard() {
-	wide := External{Kind: "host name", Name: "*.example.org", isWildcard: true}
+	wide := External{Kind: "host name", Name: "*.example.org", IsWildcard: true}
 	below := ExternalRequest{Site: adminsHost, External: External{Kind: wide.Kind, Name: "shop.example.org"}, Consumer: "beta"}
 	h.must(below.checkHolder(h.t.Context(), h.store, holder{External: wide, consumer: "alpha"})) // an author's constant
 	_, err := CheckExternal(h.t.Context(), h.store, h, ExternalRequest{Site: adminsHost, External: wide, Consumer: "alpha", Child: childOf("alpha", "wide", nil)})

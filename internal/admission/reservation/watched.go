@@ -18,6 +18,10 @@ const (
 	// bookmarkWatch is the shortest watch that gets a bookmark. An API server sends one about two seconds before the end, and
 	// otherwise only once a minute.
 	bookmarkWatch = 3 * time.Second
+	// bookmarkWait is how long such a watch takes to get it.
+	bookmarkWait = time.Second
+	// maxSilence is when a watch may hang: it has missed a bookmark.
+	maxSilence = 2 * time.Minute
 	// bookmarkBackoff is how long requests don't wait for a server that has sent no recent bookmark. One that serves consistent
 	// lists from etcd may never do so.
 	bookmarkBackoff = 5 * time.Minute
@@ -35,6 +39,10 @@ type watchedIndex struct {
 	// version is the resource version up to which the index has all changes.
 	version  atomic.Uint64
 	hasEnded atomic.Bool
+	// heard is when the last event or bookmark has come on the long watch.
+	heard atomic.Pointer[time.Time]
+	// listsFaster says that the last list took less time than a wait for a bookmark.
+	listsFaster atomic.Bool
 
 	// applying orders the events of two watches, and guards charged.
 	applying sync.Mutex
@@ -44,6 +52,10 @@ type watchedIndex struct {
 	// catchingUp lets concurrent requests share a bookmark, and guards retryAt.
 	catchingUp *semaphore.Weighted
 	retryAt    time.Time
+}
+
+func (w *watchedIndex) isAlive() bool {
+	return !w.hasEnded.Load() && time.Since(*w.heard.Load()) < maxSilence
 }
 
 // isFresh says whether the index has every change that a list would show if it began now.
@@ -58,7 +70,7 @@ func (w *watchedIndex) isFresh(ctx context.Context, from feed.Feed, patience tim
 		w.end()
 		return false, nil
 	}
-	if w.lags(wanted) {
+	if w.lags(wanted) && !w.listsFaster.Load() {
 		waiting, stop := context.WithTimeout(ctx, patience)
 		defer stop()
 		w.catchUp(waiting, from, wanted)
@@ -140,6 +152,7 @@ func (w *watchedIndex) run() {
 		if w.applyNext(w.stream) != nil {
 			w.end()
 		}
+		w.heard.Store(new(time.Now()))
 	}
 	w.applying.Lock()
 	defer w.applying.Unlock()

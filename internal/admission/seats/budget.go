@@ -56,7 +56,7 @@ func (b *Budget) shard(cluster logicalcluster.Name) *shard {
 	defer b.mutex.Unlock()
 	if b.shards[name] == nil {
 		b.shards[name] = newShard(name, b.part())
-		b.shards[name].promised = promisedWatches(b.limits)
+		b.shards[name].promised, b.shards[name].window = promisedWatches(b.limits), windowOf(b.limits)
 	}
 	return b.shards[name]
 }
@@ -91,7 +91,7 @@ func (b *Budget) Admit(work Work) (release func(), err error) {
 
 // call waits for its seats on the shard of a workspace.
 func (b *Budget) call(ctx context.Context, target logicalcluster.Name, work Work) (release func(), err error) {
-	s, call := b.shard(target), &waitingCall{holder: work.calls(), granted: make(chan struct{})}
+	s, call := b.shard(target), &waitingCall{holder: work.calls(), flow: flowOf(ctx, target, work.calls()), granted: make(chan struct{})}
 	b.mutex.Lock()
 	call.seats = seatsOfWrite(len(b.ownWatches[work.Writes]) * b.replicas)
 	if s.exceedsShare(call) {
@@ -109,11 +109,25 @@ func (b *Budget) call(ctx context.Context, target logicalcluster.Name, work Work
 		}
 	case <-time.After(callPatience):
 		if b.giveUp(s, call) {
-			rejections.WithLabelValues(s.name, useCall).Inc()
-			return nil, b.limits.Exceeded(budget.RequestsPerShard, "a call has waited for "+callPatience.String())
+			return nil, b.tooLate(s, call)
 		}
 	}
-	return b.releasing(s, func() { s.add(call.holder, -call.seats) }), nil
+	return b.releasing(s, func() {
+		s.add(call.holder, -call.seats)
+		count(s.flows, call.flow, -1)
+	}), nil
+}
+
+// tooLate names the limit that has kept a call waiting.
+func (b *Budget) tooLate(s *shard, call *waitingCall) error {
+	waited := "a call has waited for " + callPatience.String()
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	if s.fillsWindow(call.flow) {
+		return budget.Limits{budget.CallsPerConsumer: s.window}.Exceeded(budget.CallsPerConsumer, waited)
+	}
+	rejections.WithLabelValues(s.name, useCall).Inc()
+	return b.limits.Exceeded(budget.RequestsPerShard, waited)
 }
 
 // giveUp is false if the call has just got a seat.

@@ -44,6 +44,7 @@ type holder struct {
 
 type waitingCall struct {
 	holder  holder
+	flow    holder // see flowOf
 	seats   int
 	granted chan struct{}
 }
@@ -54,6 +55,8 @@ type shard struct {
 	size       int
 	held       map[holder]int
 	background int            // the seats of all holders with that origin
+	flows      map[holder]int // the running calls, by their flow
+	window     int
 	from       [levels]int    // the seats of each level and all above it
 	waiting    []*waitingCall // none of them fits
 
@@ -64,7 +67,7 @@ type shard struct {
 }
 
 func newShard(name string, size int) *shard {
-	s := &shard{name: name, held: map[holder]int{}, watches: map[logicalcluster.Name][]*watch{}, watchesOf: map[Objects]int{}}
+	s := &shard{name: name, held: map[holder]int{}, flows: map[holder]int{}, watches: map[logicalcluster.Name][]*watch{}, watchesOf: map[Objects]int{}}
 	s.resize(size)
 	for _, use := range []string{useRequest, useWatch, useCall} {
 		rejections.WithLabelValues(name, use) // a rate needs the zero
@@ -130,7 +133,7 @@ func (s *shard) exceedsShare(call *waitingCall) bool {
 
 // start gives a call its seats if it fits. One that needs several leaves about as many to requests, which can't wait.
 func (s *shard) start(call *waitingCall) bool {
-	if s.exceedsShare(call) {
+	if s.fillsWindow(call.flow) || s.exceedsShare(call) {
 		return false
 	}
 	free := s.free(call.holder)
@@ -139,6 +142,7 @@ func (s *shard) start(call *waitingCall) bool {
 	}
 	call.seats = min(call.seats, free)
 	s.add(call.holder, call.seats)
+	count(s.flows, call.flow, 1)
 	close(call.granted)
 	return true
 }

@@ -105,7 +105,7 @@ func TestWritesOfChildrenPayForKropsOwnWatches(t *testing.T) {
 
 func TestCallsWithSeveralSeatsAndRequestsDoNotStarveEachOther(t *testing.T) {
 	start := func(b *Budget, i int) bool {
-		return b.shard("").start(&waitingCall{Work{Tenant: tenant(i), Rank: Write(0)}.calls(), 10, make(chan struct{})})
+		return b.shard("").start(&waitingCall{holder: Work{Tenant: tenant(i), Rank: Write(0)}.calls(), seats: 10, granted: make(chan struct{})})
 	}
 	b := New(nil, OneShard)
 	for i := range 100 {

@@ -15,9 +15,8 @@ import (
 // live are the instance's existing children.
 func (g Guard) CheckSecret(ctx context.Context, node *engine.NodePlan, key v1alpha1.ObjectKey, live engine.Observed) (refused []v1alpha1.ObjectKey, _ error) {
 	use := nameUse{key: key, isRead: len(node.Found) > 0, dryRun: g.DryRun}
-	secret := reservation.Secret{Site: g.siteOf(key.Target), Namespace: key.Namespace, Name: key.Name}
-	request := reservation.Request{Secret: secret, Consumer: g.Instance.Consumer, Children: childrenNaming(g.Plan, secret, live), DryRun: use.dryRun}
-	if hasOwnHash(g.Plan, secret.Name) && !slices.ContainsFunc(request.Children, func(child reservation.Child) bool { return child.Planned }) {
+	request, isNeeded := g.requestForSecret(key, live)
+	if !isNeeded {
 		return nil, nil
 	}
 	for _, child := range request.Children {
@@ -30,10 +29,23 @@ func (g Guard) CheckSecret(ctx context.Context, node *engine.NodePlan, key v1alp
 	node.SharesSecret = node.SharesSecret || check.isShared
 	for _, child := range request.Children {
 		if check.err != nil && child.Planned {
-			refused = append(refused, v1alpha1.ObjectKey{Target: secret.Target, GroupResource: child.GVR.GroupResource(), Namespace: child.Namespace, Name: child.Name})
+			refused = append(refused, v1alpha1.ObjectKey{Target: key.Target, GroupResource: child.GVR.GroupResource(), Namespace: child.Namespace, Name: child.Name})
 		}
 	}
 	return refused, check.err
+}
+
+// IsSettled says whether CheckSecret would reserve nothing new. Only then may its plan rest on cached children.
+func (g Guard) IsSettled(ctx context.Context, key v1alpha1.ObjectKey, live engine.Observed) bool {
+	request, isNeeded := g.requestForSecret(key, live)
+	return !isNeeded || reservation.IsSettled(ctx, g.Store, request)
+}
+
+func (g Guard) requestForSecret(key v1alpha1.ObjectKey, live engine.Observed) (_ reservation.Request, isNeeded bool) {
+	secret := reservation.Secret{Site: g.siteOf(key.Target), Namespace: key.Namespace, Name: key.Name}
+	children := childrenNaming(g.Plan, secret, live)
+	isNeeded = !hasOwnHash(g.Plan, secret.Name) || slices.ContainsFunc(children, func(child reservation.Child) bool { return child.Planned })
+	return reservation.Request{Secret: secret, Consumer: g.Instance.Consumer, Children: children, DryRun: g.DryRun}, isNeeded
 }
 
 func (g Guard) reserveSecret(ctx context.Context, use nameUse, request reservation.Request) nameCheck {

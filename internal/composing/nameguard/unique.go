@@ -158,6 +158,7 @@ func (g childGuard) requestFor(rule knownkinds.Rule, external reservation.Extern
 	request := reservation.ExternalRequest{
 		Site: g.site, External: external, Rule: rule, Child: g.naming(nil), DryRun: g.DryRun, Exclusive: rule.OfData && !g.node.Shared,
 		Consumer: g.Instance.Consumer, Instance: g.Instance.Key().String(), Blueprint: g.Instance.Program.Blueprint,
+		IsIsolated: g.isOwnNamespace(g.child.Key.Namespace),
 	}
 	if root := reservation.ParseInstance(g.Root).Cluster; root != request.Consumer {
 		request.Root = root

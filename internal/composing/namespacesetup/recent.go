@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/utils/lru"
 
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -17,14 +17,30 @@ const setupMemory = time.Minute
 // maxRecent bounds the memory of namespaces. One that is forgotten is read again.
 const maxRecent = 1 << 16
 
-// Recent remembers the namespaces that passes have just set up. Safe for concurrent use.
+// Recent remembers the namespaces that passes have set up. Safe for concurrent use.
 type Recent struct {
-	// hashes has the hash of the labels and objects of each checkedNamespace.
-	hashes *cache.LRUExpireCache
+	// checks has the last check of each checkedNamespace.
+	checks *lru.Cache
+}
+
+type check struct {
+	// hash is that of the labels and objects.
+	hash string
+	at   time.Time
+}
+
+type changeKey struct{}
+
+// ForChange returns the context of a pass that only answers new versions of the instance or its children. That says nothing about their
+// namespace, so it relies on a check of any age. The resync makes the next one.
+func ForChange(ctx context.Context) context.Context { return context.WithValue(ctx, changeKey{}, true) }
+
+func (c check) stillCounts(ctx context.Context) bool {
+	return ctx.Value(changeKey{}) != nil || time.Since(c.at) < setupMemory
 }
 
 // NewRecent returns a Recent that knows no namespace.
-func NewRecent() *Recent { return &Recent{hashes: cache.NewLRUExpireCache(maxRecent)} }
+func NewRecent() *Recent { return &Recent{checks: lru.New(maxRecent)} }
 
 // checkedNamespace is a namespace that was set up for a blueprint.
 type checkedNamespace struct {
@@ -32,17 +48,18 @@ type checkedNamespace struct {
 	name, blueprint string
 }
 
-// refreshSetup is Write, unless another pass has just done the same.
+// refreshSetup is Write, unless the check of an earlier pass still counts.
 func (s *Setup) refreshSetup(ctx context.Context, of composing.Instance, name string) error {
 	last := checkedNamespace{of.HostKey(), name, of.Program.Blueprint}
 	hash := engine.HashOf(s.wanted(of).labels) + engine.HashOf(s.wanted(of).objects)
-	if known, _ := s.recent.hashes.Get(last); known == hash {
+	found, _ := s.recent.checks.Get(last)
+	if known, _ := found.(check); known.hash == hash && known.stillCounts(ctx) {
 		return nil
 	}
-	s.recent.hashes.Remove(last)
+	s.recent.checks.Remove(last)
 	err := s.Write(ctx, of, name)
 	if err == nil {
-		s.recent.hashes.Add(last, hash, setupMemory)
+		s.recent.checks.Add(last, check{hash, time.Now()})
 	}
 	return err
 }

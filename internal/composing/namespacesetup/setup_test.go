@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -89,4 +91,24 @@ func TestPassesRepeatOnlyASetupThatHasFailed(t *testing.T) {
 			t.Errorf("created %v with %v, want the namespace and its quota once", host.created, failures)
 		}
 	}
+}
+
+func TestOnlyAPassForAChangeReliesOnAnOldCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		host, recent, of := &emptyHost{}, NewRecent(), isolatedInstance(true)
+		checks := func(ctx context.Context) bool {
+			host.created = nil
+			if failures := New(host, noSiblings{}, recent).Ensure(ctx, of, &engine.Plan{}, false); len(failures) > 0 {
+				t.Fatal(failures)
+			}
+			return len(host.created) > 0
+		}
+		first := checks(ForChange(t.Context()))
+		time.Sleep(time.Hour)
+		later, resync := checks(ForChange(t.Context())), checks(t.Context())
+		of.Program.NamespaceObjects[0].Object.SetLabels(map[string]string{"edited": "yes"})
+		if edited := checks(ForChange(t.Context())); !first || later || !resync || !edited {
+			t.Errorf("checked at first: %t, later: %t, in the resync: %t, after an edit: %t", first, later, resync, edited)
+		}
+	})
 }

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/internal/admission/lending"
+	"go.opendefense.cloud/krop/internal/admission/room"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -72,6 +73,7 @@ func problemOf(of composing.Instance, f Finding) *Problem {
 	answer := apierrors.APIStatus(nil)
 	own := f.Key.Target == v1alpha1.TargetConsumer
 	isOver := errors.As(f.Err, &over)
+	full, isFull := apierrors.StatusCause(f.Err, room.CauseFull)
 	switch {
 	case engine.IsPipelineError(f.Err):
 		return pipelineProblem(f.Err)
@@ -93,6 +95,8 @@ func problemOf(of composing.Instance, f Finding) *Problem {
 		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonPlaneUnavailable, reference.Status().Message)
 	case errors.As(f.Err, &reference):
 		return newProblem(http.StatusForbidden, v1alpha1.ReasonChildRejected, engine.Truncated(reference.Status().Message))
+	case isFull && f.Key.Target == v1alpha1.TargetProvider:
+		return newProblem(http.StatusForbidden, v1alpha1.ReasonChildRejected, engine.Truncated(full.Message))
 	case denied && own:
 		p := newProblem(http.StatusForbidden, v1alpha1.ReasonClaimNotAccepted, permission(of, f, denial))
 		p.Details = &v1alpha1.RowDetails{Claim: denial.Resource.String()}

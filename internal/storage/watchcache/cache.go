@@ -54,6 +54,7 @@ func (c *Cache) Start(source storage.Interface) (err error) {
 	config.Storage, config.Codec = source, unstructured.UnstructuredJSONScheme
 	config.NewFunc, config.NewListFunc = newEntry, newEntryList
 	config.KeyFunc, config.GetAttrsFunc = keyOfEntry, attrsOfEntry
+	config.IndexerFuncs = storage.IndexerFuncs{workspaceField: c.workspaceOfEntry}
 	if c.entries, err = cacher.NewCacherFromConfig(config); err != nil {
 		return err
 	}

@@ -77,7 +77,7 @@ func (s *source) Watch(ctx context.Context, key string, opts storage.ListOptions
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	return sourceWatch{convertWatch(ctx, objects, s.record), cancel}, nil
+	return sourceWatch{convertWatch(ctx, objects, 0, s.record), cancel}, nil
 }
 
 type sourceWatch struct {

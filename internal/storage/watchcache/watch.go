@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/apiserver/pkg/storage"
-	"k8s.io/klog/v2"
 )
 
 // sharedEncodingBytes is the size up to which watchers share the encodings of an object. These stay in memory while any watcher has the
@@ -20,11 +19,11 @@ const sharedEncodingBytes = 64 << 10
 // Watch implements storage.Interface. The objects of its events are read-only.
 func (c *Cache) Watch(ctx context.Context, key string, opts storage.ListOptions) (watch.Interface, error) {
 	selected := &selection{ctx: ctx, cache: c}
-	entries, err := c.Interface.Watch(ctx, key, selected.of(opts))
+	entries, err := c.Interface.Watch(ctx, key, inWorkspace(selected.of(opts), c.workspaceOf(key)))
 	if err != nil {
 		return nil, err
 	}
-	return convertWatch(ctx, entries, func(ctx context.Context, event watch.Event) (runtime.Object, error) {
+	return convertWatch(ctx, entries, backlog, func(ctx context.Context, event watch.Event) (runtime.Object, error) {
 		if selected.hasFailed.Load() {
 			return nil, tooOld()
 		}
@@ -88,55 +87,3 @@ func (o encodedOnce) CacheEncode(id runtime.Identifier, encode func(runtime.Obje
 
 // GetObject implements runtime.CacheableObject.
 func (o encodedOnce) GetObject() runtime.Object { return o.DeepCopy() }
-
-type converter func(context.Context, watch.Event) (runtime.Object, error)
-
-// convertedWatch converts one event at a time. Unlike watch.Filter, it can fail, and ends with its context even if nobody receives.
-type convertedWatch struct {
-	watch.Interface
-	events chan watch.Event
-}
-
-func convertWatch(ctx context.Context, from watch.Interface, convert converter) watch.Interface {
-	w := &convertedWatch{from, make(chan watch.Event)}
-	events := from.ResultChan()
-	go func() {
-		defer close(w.events)
-		defer from.Stop()
-		for {
-			select {
-			case event, open := <-events:
-				if !open || !w.pass(ctx, event, convert) {
-					return
-				}
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
-	return w
-}
-
-// pass says whether the watch continues. An event is never skipped: if it can't be converted, 410 makes the client list again.
-func (w *convertedWatch) pass(ctx context.Context, event watch.Event, convert converter) bool {
-	var err error
-	if event.Type != watch.Error {
-		event.Object, err = convert(ctx, event)
-	}
-	if ctx.Err() != nil {
-		return false
-	}
-	if err != nil {
-		klog.FromContext(ctx).V(2).Info("Watch ends at an event that can't be read", "err", err)
-		event = watch.Event{Type: watch.Error, Object: &tooOld().ErrStatus}
-	}
-	select {
-	case w.events <- event:
-		return err == nil
-	case <-ctx.Done():
-		return false
-	}
-}
-
-// ResultChan implements watch.Interface.
-func (w *convertedWatch) ResultChan() <-chan watch.Event { return w.events }

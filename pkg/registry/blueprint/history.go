@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"go.opendefense.cloud/krop/internal/admission/footprint"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -66,5 +67,6 @@ func (h history) next(spec v1alpha1.ResourceGraphDefinitionSpec, mayLoseData []s
 func asRevision(program *engine.Program, revision v1alpha1.GraphRevisionSpec) *engine.Program {
 	out := *program
 	out.Revision, out.AllowDataLoss, out.FirstIDs = revision.Revision, revision.AllowDataLoss, revision.FirstIDs
+	out.CompiledBytes = footprint.OfCompiled(revision.Graph)
 	return &out
 }

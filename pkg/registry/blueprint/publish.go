@@ -45,7 +45,7 @@ func (r *Reconciler) serveAndPublish(ctx context.Context, blueprint *v1alpha1.Re
 	if err != nil {
 		return nil, fmt.Errorf("reading the instances: %w", err)
 	}
-	summaries := summariesOf(instances)
+	summaries := r.summaries.update(program.Export, instances)
 	used := needsOf(summaries)
 	if len(instances) > 0 {
 		used.revisions.Insert(served.Programs.Rollout().CompletedRevision) // instances get it if the rollout stops
@@ -75,7 +75,7 @@ func (r *Reconciler) updateHealth(ctx context.Context, blueprint *v1alpha1.Resou
 	if err != nil {
 		return fmt.Errorf("reading the instances: %w", err)
 	}
-	needsOf(summariesOf(instances)).setHealthy(blueprint)
+	needsOf(r.summaries.update(program.Export, instances)).setHealthy(blueprint)
 	return r.updateStatus(ctx, blueprint)
 }
 

@@ -24,6 +24,7 @@ import (
 	"k8s.io/apiserver/pkg/util/dryrun"
 	"k8s.io/apiserver/pkg/warning"
 
+	"go.opendefense.cloud/krop/internal/admission/footprint"
 	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/internal/api/withdrawal"
@@ -103,7 +104,7 @@ func (r *REST) Update(ctx context.Context, name string, info rest.UpdatedObjectI
 	}
 	defer w.unlock()
 	mutation := registry.Mutation{Store: r.Store, Mutate: w.mutate}
-	stored, created, err := mutation.Update(ctx, name, info, createValidation, updateValidation, forceAllowCreate, options)
+	stored, created, err := mutation.Update(footprint.WithRollbacks(ctx, w.rollbacks), name, info, createValidation, updateValidation, forceAllowCreate, options)
 	if err != nil {
 		return nil, false, w.withAllCauses(ctx, mutation.Object, err)
 	}

@@ -84,9 +84,6 @@ func (r *Reconciler) follow(blueprint *v1alpha1.ResourceGraphDefinition) error {
 	if !ok {
 		return nil
 	}
-	if rolloutOf(blueprint).State != v1alpha1.RolloutProgressing {
-		r.summaries.forget(served.Export)
-	}
 	served.Programs.SetRollout(rolloutOf(blueprint))
 	return r.Controller.Serve(served.Export, served.Programs, served.Records)
 }

@@ -2,6 +2,7 @@ package blueprint_test
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -121,5 +122,19 @@ func TestStatusThatAnotherReplicaHasWrittenIsNoFailure(t *testing.T) {
 	}
 	if got := s.get(t).Status; got.IdentityHash != "identity" || got.ObservedSpecHash == "" {
 		t.Errorf("status %+v, want what was published", got)
+	}
+}
+
+func TestAReconciliationAsForANewBindingDecodesNoInstance(t *testing.T) {
+	s := start(t)
+	s.create(t, widgets)
+	s.addInstance(t)
+	s.addInstance(t)
+	if err := s.ensure(t); err != nil {
+		t.Fatal(err)
+	}
+	before := s.reconciler.Summaries(export)
+	if err := s.ensure(t); err != nil || len(before) != 2 || !slices.Equal(s.reconciler.Summaries(export), before) {
+		t.Errorf("%v: had %v, and then %v", err, before, s.reconciler.Summaries(export))
 	}
 }

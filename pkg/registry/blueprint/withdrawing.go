@@ -45,7 +45,7 @@ func (r *Reconciler) continueRollout(ctx context.Context, blueprint *v1alpha1.Re
 	if err != nil {
 		return err
 	}
-	summaries := summariesOf(instances)
+	summaries := r.summaries.update(program.Export, instances)
 	needsOf(summaries).setHealthy(blueprint)
 	setPublished(blueprint, program, nil)
 	return r.rollOut(ctx, blueprint, rollout.Situation{

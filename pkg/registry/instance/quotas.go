@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -41,7 +42,7 @@ type PlaneQuotas struct {
 	planes plane.Planes
 	claims registry.AcceptedClaims
 	known  *cache.LRUExpireCache
-	// reading lets creates that come together share one read, which takes three requests to kcp.
+	// reading lets creates that come together share one read.
 	reading *sharedReads[[]corev1.ResourceQuota]
 }
 
@@ -120,7 +121,7 @@ func (q *PlaneQuotas) read(ctx context.Context, export v1alpha1.ExportKey, consu
 	if err != nil {
 		return nil, err
 	}
-	objects, err := at.List(ctx, corev1.SchemeGroupVersion.WithResource("resourcequotas"), namespace, labels.Everything(), maxQuotas)
+	objects, err := at.List(ctx, corev1.SchemeGroupVersion.WithResource("resourcequotas"), namespace, claimscope.TrustingWatch{Selector: labels.Everything()}, maxQuotas)
 	if err != nil {
 		return nil, err
 	}

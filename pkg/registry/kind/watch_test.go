@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -117,4 +118,39 @@ func TestAnUnmodifiedInformerSyncsAndFollows(t *testing.T) {
 		defer mutex.Unlock()
 		return seen["a"] && seen["b"]
 	})
+}
+
+func TestASlowWatcherSurvivesItsBacklogAndAllWritesOfOtherWorkspaces(t *testing.T) {
+	// So many events fill the watcher's buffers up to the first, which then takes a few more. Those of others would overflow it.
+	const own, others = 215, 30
+	k := newKind(t, definition(t, newGroup()))
+	store := newStore(t, k)
+	here, elsewhere := in(t.Context(), one, namespace), in(t.Context(), two, namespace)
+	watcher, err := store.Main.Watch(here, &metainternalversion.ListOptions{ResourceVersion: create(t, here, store, decoded(k, "first")).GetResourceVersion()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer watcher.Stop()
+	// The cache cuts any watcher if etcd hands it a whole batch at once, so each write waits for its event.
+	write := func(ctx context.Context, i int) {
+		created := create(t, ctx, store, decoded(k, fmt.Sprint("w", i)))
+		if _, err := store.Main.Get(ctx, created.GetName(), &metav1.GetOptions{ResourceVersion: created.GetResourceVersion()}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i := range own {
+		write(here, i)
+	}
+	for i := range others {
+		write(elsewhere, i)
+	}
+	for i := range own + 1 {
+		if i == own {
+			write(here, i)
+		}
+		event := <-watcher.ResultChan()
+		if object, ok := event.Object.(metav1.Object); !ok || object.GetName() != fmt.Sprint("w", i) {
+			t.Fatalf("event %d is %v", i, event)
+		}
+	}
 }
