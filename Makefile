@@ -236,7 +236,7 @@ chaos: build testbed-binaries ## Use krop while its servers and connections fail
 	@hack/progress.sh "Compiling the chaos test" go build -o bin/krop-chaos ./test/chaos
 	@exec $(if $(race),hack/races.sh) bin/krop-chaos --minutes="$(MINUTES)" $(topology) $(if $(SEED),--seed="$(SEED)") $(if $(SKIP),--skip="$(SKIP)") $(if $(ONLY),--only="$(ONLY)")
 
-bench: build testbed-binaries kro-binary ## Measure krop beside kro, under load, with 5,000 watches and among 1,000 claims; ONLY= names measures, PROFILE= a folder for profiles
+bench: build testbed-binaries kro-binary ## Measure krop beside kro, under load, with 5,000 watches, among 1,000 claims and as a platform; ONLY= names measures, PROFILE= a folder for profiles
 	@hack/progress.sh "Compiling the benchmarks" go build -o bin/krop-bench ./test/bench
 	@exec bin/krop-bench $(if $(ONLY),--only="$(ONLY)") $(if $(PROFILE),--profile="$(PROFILE)")
 

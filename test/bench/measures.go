@@ -44,6 +44,7 @@ var measures = []measure{
 	{name: "watches", alone: watches},
 	{name: "claims", alone: importedClaims},
 	{name: "platform", alone: platform},
+	{name: "calls", alone: callsAtOnce},
 	{name: "limits", alone: limits},
 	{name: "scale-children", alone: scaleChildren},
 	{name: "scale-blueprints", alone: scaleBlueprints},

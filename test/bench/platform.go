@@ -18,8 +18,6 @@ const (
 	// shortMemories is longer than krop remembers a namespace, its quotas and its setup. A workspace with few instances never gains by these.
 	shortMemories = 65 * time.Second
 
-	planeCalls = "krop_plane_calls_total{"
-
 	ingressManifest = `{"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": %[1]q}, "spec": {"rules": [{"host": "%[1]s.example.org"}]}}`
 	engineManifest  = `{"apiVersion": "operator.example.org/v1", "kind": "Engine", "metadata": {"name": %q}, "spec": {"text": "some text"}}`
 )
@@ -153,10 +151,11 @@ func (p *platformBench) bothChildren(call func(objects dynamic.ResourceInterface
 
 // countCalls returns those of krop to all planes.
 func (p *platformBench) countCalls(ctx context.Context, during func() error) (float64, error) {
-	before, err := p.bed.KropMetric(ctx, planeCalls)
+	const calls = "krop_plane_calls_total"
+	before, err := p.metrics(ctx, p.bed.KropURL())
 	if err := errors.Join(err, during()); err != nil {
 		return 0, err
 	}
-	after, err := p.bed.KropMetric(ctx, planeCalls)
-	return after - before, err
+	after, err := p.metrics(ctx, p.bed.KropURL())
+	return float64(sum(after[calls]) - sum(before[calls])), err
 }

@@ -32,11 +32,11 @@ func TestAPlatformsOrdersTakeFewRequestsAndItsTenantsPayForTheirMemory(t *testin
 	p.fillAWorkspace()
 }
 
-func (p platform) offer(name, export, blueprint string, consumers ...testbed.User) {
+func (p platform) offer(name, blueprint string, consumers ...testbed.User) {
 	p.Helper()
 	p.provider.apply(p.T, blueprint)
 	for _, user := range consumers {
-		must(p.T, p.bed.Bind(p.Context(), user, name, export))
+		must(p.T, p.bed.Bind(p.Context(), user, testbed.Provider, name))
 	}
 }
 
@@ -54,11 +54,11 @@ func (p platform) offerSites() {
 	must(p.T, err)
 	example, err := os.ReadFile("../../examples/site/blueprint.yaml")
 	must(p.T, err)
-	p.offer("sites", "sites.services.example.org", string(example), testbed.Consumer)
+	p.offer("sites", string(example), testbed.Consumer)
 	fenced := strings.NewReplacer("name: sites", "name: shops", "kind: Site", "kind: Shop",
 		"      url: ${address", "      at: ${ingress.?status.?loadBalancer.?ingress.orValue([]).size()}\n      url: ${address",
 		"  resources:\n  - id", "  hosts: {namespaces: Isolated, namespaceObjects: ["+houseRules("a: b")+"]}\n  resources:\n  - id")
-	p.offer("shops", "shops.services.example.org", fenced.Replace(string(example)), testbed.Consumer2)
+	p.offer("shops", fenced.Replace(string(example)), testbed.Consumer2)
 	p.consumer.apply(p.T, "---\n"+site("first"))
 	p.neighbour.apply(p.T, "---\n"+strings.Replace(site("shop"), "Site", "Shop", 1))
 	p.consumer.run(p.T, "kubectl wait --for=condition=Ready site/first --timeout=2m")
@@ -98,7 +98,7 @@ func (p platform) countRequests() {
 }
 
 const (
-	lists = `
+	rosters = `
 apiVersion: krop.opendefense.cloud/v1alpha1
 kind: ResourceGraphDefinition
 metadata: {name: rosters}
@@ -108,7 +108,7 @@ spec:
     apiVersion: v1
     kind: Roster
     spec: {note: string}
-    status: {members: '${names.data.all.split(",").map(name, {"name": name})}', edition: '${"EDITION"}'}
+    status: {members: '${names.data.all.split(",").map(name, {"name": name})}', edition: '${"EDITION of " + schema.metadata.name}'}
   resources:
   - {id: names, externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {name: names}}}
 `
@@ -123,12 +123,14 @@ func (p platform) fillAWorkspace() {
 		must(p.T, err)
 		small = append(small, "--max-memory-of-workspace="+id+"=1048576")
 	}
-	p.offer("rosters", "rosters.example.org", lists, testbed.Consumer, testbed.Consumer2)
-	large := strings.Replace(lists, `'${"EDITION"}'`, `'${"large"`+strings.Repeat(` + string(size([1, 2, 3, 4, 5, 6, 7, 8]))`, 20)+`}'`, 1)
-	for i := range 10 {
-		p.provider.apply(p.T, strings.NewReplacer("rosters", fmt.Sprint("large", i), "Roster", fmt.Sprint("Large", i)).Replace(large))
+	p.offer("rosters", rosters, testbed.Consumer, testbed.Consumer2)
+	large := strings.NewReplacer("rosters", "larges", "Roster", "Large").Replace(rosters) +
+		"  - id: large\n    template:\n      apiVersion: v1\n      kind: ConfigMap\n      metadata: {name: large}\n      data:\n"
+	for i := range 500 {
+		large += fmt.Sprintf("        k%[1]d: ${schema.spec.note + '%[1]d'}\n", i)
 	}
-	p.provider.apply(p.T, strings.Replace(lists, "EDITION", "edition", 1))
+	p.provider.apply(p.T, large)
+	p.provider.apply(p.T, strings.Replace(rosters, "EDITION", "edition", 1))
 	must(p.T, p.bed.Krop.Stop())
 	must(p.T, p.bed.Krop.Start(p.Context(), testbed.WithFlags(small...)))
 
@@ -148,7 +150,7 @@ func (p platform) fillAWorkspace() {
 	p.consumer.run(p.T, setNames, 3)
 	p.consumer.await(p.T, "[] ACTIVE 3.", "%s", outdated)
 
-	p.provider.fails(p.T, strings.NewReplacer("rosters", "more", "Roster", "More").Replace(lists), "kubectl apply -f -", "over budget", "1.0 MiB")
+	p.provider.fails(p.T, strings.NewReplacer("rosters", "more", "Roster", "More").Replace(rosters), "kubectl apply -f -", "over budget", "1.0 MiB")
 	p.provider.run(p.T, "krop rollback rgd/rosters --to=1")
 	p.neighbour.await(p.T, "EDITION", "kubectl get roster/all -o jsonpath='{.status.edition}'")
 }
