@@ -6,6 +6,7 @@ package seats
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -105,11 +106,11 @@ func (b *Budget) call(ctx context.Context, target logicalcluster.Name, work Work
 	case <-call.granted:
 	case <-ctx.Done():
 		if b.giveUp(s, call) {
-			return nil, ctx.Err()
+			return nil, b.whyEnded(ctx, s, call)
 		}
 	case <-time.After(callPatience):
 		if b.giveUp(s, call) {
-			return nil, b.tooLate(s, call)
+			return nil, b.tooLate(s, call, "for "+callPatience.String())
 		}
 	}
 	return b.releasing(s, func() {
@@ -118,9 +119,17 @@ func (b *Budget) call(ctx context.Context, target logicalcluster.Name, work Work
 	}), nil
 }
 
+// whyEnded keeps a call that was never sent from passing for one that kcp has not answered.
+func (b *Budget) whyEnded(ctx context.Context, s *shard, call *waitingCall) error {
+	if call.flow == (holder{}) || !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return ctx.Err()
+	}
+	return b.tooLate(s, call, "until its deadline")
+}
+
 // tooLate names the limit that has kept a call waiting.
-func (b *Budget) tooLate(s *shard, call *waitingCall) error {
-	waited := "a call has waited for " + callPatience.String()
+func (b *Budget) tooLate(s *shard, call *waitingCall, howLong string) error {
+	waited := "a call has waited " + howLong
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
 	if s.fillsWindow(call.flow) {

@@ -59,9 +59,13 @@ func TestAFullWindowDelaysNoOtherWork(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
-		err := call(inWindowOf(t.Context(), flood), "c", 0)
-		if !budget.IsBusy(err) || !strings.Contains(err.Error(), "--max-calls-per-plane-and-consumer") || !strings.Contains(err.Error(), fmt.Sprint(defaultWindow)) {
-			t.Errorf("one more call: %v", err)
+		hurried, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		for _, ctx := range []context.Context{hurried, t.Context()} {
+			err := call(inWindowOf(ctx, flood), "c", 0)
+			if !budget.IsBusy(err) || !strings.Contains(err.Error(), "--max-calls-per-plane-and-consumer") || !strings.Contains(err.Error(), fmt.Sprint(defaultWindow)) {
+				t.Errorf("one more call: %v", err)
+			}
 		}
 	})
 }
