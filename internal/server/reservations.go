@@ -18,5 +18,9 @@ func reservationsOf(storage *Storage) (*reservation.Recent, func(context.Context
 	follower := follow.New(storage.Client().Client, path.Join(storage.Prefix(), reservationsFolder))
 	records := reservation.NewRecent(storage.Values(reservationsFolder), follower.CatchUp)
 	observe := func(_ context.Context, key string, event *clientv3.Event) { records.Observe(key, event.Kv.Value) }
-	return records, func(ctx context.Context) { follower.Run(ctx, follow.Reader{Observe: observe}) }
+	begin := func(context.Context, int64) error {
+		records.Missed()
+		return nil
+	}
+	return records, func(ctx context.Context) { follower.Run(ctx, follow.Reader{Load: begin, Observe: observe}) }
 }

@@ -326,7 +326,7 @@ func mergeConditions(instance *unstructured.Unstructured, s status) ([]metav1.Co
 		switch {
 		case isGiven(old.Type), old.Type == had.Type:
 		case isThrottling(old), s.evaluated && isDataRecreated(old), s.evaluated && isFieldsIgnored(old), s.plan != nil && isStatusOutdated(old):
-		case !s.evaluated:
+		case !s.evaluated, isStatusOutdated(old):
 			others = append(others, old)
 		case s.unknown != nil:
 			unknown := *s.unknown

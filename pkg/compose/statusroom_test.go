@@ -22,7 +22,7 @@ func (s fullStore) Record(ctx context.Context, stored, next *unstructured.Unstru
 }
 
 func TestWithoutRoomStatusFieldsStayAndReadinessGoesOn(t *testing.T) {
-	f := lateWatch{fixture: newFixture(t, twoChildren, map[string]any{"value": "1"})}
+	f := lateWatch{fixture: newFixture(t, twoChildren+unlessBothSayNo, map[string]any{"value": "1"})}
 	f.write()
 	f.say("a", "first")
 	f.apply()
@@ -42,5 +42,17 @@ func TestWithoutRoomStatusFieldsStayAndReadinessGoesOn(t *testing.T) {
 		}
 		expect(result.Instance, "first", "True", say != "wait")
 	}
-	expect(f.apply().Instance, "third", "", true)
+
+	f.say("a", "no")
+	f.say("b", "no")
+	applied, err := f.composer.Apply(t.Context(), f.request(), fullStore{f.store})
+	if err != nil {
+		t.Fatal(err)
+	}
+	pruned, err := f.composer.Prune(t.Context(), f.request(), applied.Plan, f.store)
+	if err != nil || rows(t, pruned.Instance)["c"][0].Name != "" {
+		t.Fatal(pruned, err)
+	}
+	expect(pruned.Instance, "first", "True", true)
+	expect(f.apply().Instance, "no", "", true)
 }

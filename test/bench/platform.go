@@ -119,7 +119,8 @@ func (p *platformBench) takeTurn(ctx context.Context, round int) error {
 			return err
 		})
 	})
-	if p.calls += calls; err != nil {
+	p.calls += calls
+	if err != nil {
 		return err
 	}
 	return errors.Join(

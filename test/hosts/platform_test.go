@@ -92,7 +92,8 @@ func (p platform) countRequests() {
 	_, err := p.consumer.try(p.Context(), "---\n"+site("later"), "kubectl create --validate=false -f -")
 	must(p.T, err)
 	got, allowed := p.calls("")-before, 11+2*int(time.Since(began)/time.Second)
-	if p.Logf("a later Site has taken %d requests", got); got > allowed {
+	p.Logf("a later Site has taken %d requests", got)
+	if got > allowed {
 		p.Errorf("want at most %d", allowed)
 	}
 }

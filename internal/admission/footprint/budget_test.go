@@ -162,7 +162,8 @@ func TestAFullConsumerGetsNoNestedInstance(t *testing.T) {
 		must(t, nested(fmt.Sprint("nested", i), "parent"))
 	}
 	for _, err := range []error{nested("more", "parent"), nested("more", "not-stored-yet", metav1.DryRunAll)} {
-		if wantFull(t, "a nested instance", err); !apierrors.HasStatusCause(err, room.CauseFull) || strings.Contains(fmt.Sprint(err), "KiB") {
+		wantFull(t, "a nested instance", err)
+		if !apierrors.HasStatusCause(err, room.CauseFull) || strings.Contains(fmt.Sprint(err), "KiB") {
 			t.Errorf("got %v, want the cause, and no amounts of the consumer", err)
 		}
 	}

@@ -84,7 +84,9 @@ func contentIn(metadata map[string]string) (size int64) {
 
 // change is what an update does to the size of an object.
 type change struct {
-	growth      int64
+	growth int64
+	// ofGraph is the part of the growth that revisions keep.
+	ofGraph     int64
 	addsContent bool
 	changesSpec bool
 }

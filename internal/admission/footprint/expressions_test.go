@@ -33,7 +33,8 @@ func TestTheEstimateCoversCompiledExpressions(t *testing.T) {
 		programs := make([]*engine.Program, 3)
 		for i := range programs {
 			program, errs := kro.Compile(blueprint, v1alpha1.ExportKey{Cluster: "provider"}, known, nil)
-			if programs[i] = program; len(errs) > 0 {
+			programs[i] = program
+			if len(errs) > 0 {
 				t.Fatal(name, errs[0])
 			}
 		}

@@ -17,12 +17,14 @@ const maxAncestors = 32
 type entry struct {
 	// bytes is 0 for an object that was deleted.
 	bytes int64
-	// payer is the workspace that has the object, or else the payer of its parent.
+	// payer is that of the object's parent, or else the workspace that has it. It is chosen once, or an edit could move any amount.
 	payer    logicalcluster.Name
 	revision int64
-	// excused is how much of allowanceBytes the object has used.
-	excused int64
+	excused  excused
 }
+
+// excused is how much of allowanceBytes an object has used. No later write gives back the part forGood.
+type excused struct{ bytes, forGood int64 }
 
 // claim is the room for a write that was admitted, and is not stored yet.
 type claim struct {
@@ -31,7 +33,7 @@ type claim struct {
 	// bytes is the size of the object, and extra that of what krop is going to store beside it.
 	bytes, extra int64
 	// excused is the entry's after the write.
-	excused int64
+	excused excused
 	// isDryRun says that the room is only looked for.
 	isDryRun bool
 }
@@ -72,7 +74,7 @@ func outermost(objects map[etcd.ObjectKey]measured, key etcd.ObjectKey) etcd.Obj
 
 // observe records an event of etcd. Events have to arrive in order, so a parent is known before its children.
 func (l *ledger) observe(key etcd.ObjectKey, object measured, revision int64) {
-	payer := cmp.Or(l.payerAbove(object), key.Cluster)
+	payer := cmp.Or(l.knownPayer(key, object), key.Cluster)
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if known := l.entries[key]; revision >= known.revision {
@@ -81,13 +83,13 @@ func (l *ledger) observe(key etcd.ObjectKey, object measured, revision int64) {
 	l.revision = max(l.revision, revision)
 }
 
-// payerAbove is empty unless the object has a parent that is stored.
-func (l *ledger) payerAbove(object measured) logicalcluster.Name {
-	if object.nesting == nil {
-		return ""
-	}
+// knownPayer is empty unless the object or its parent is stored.
+func (l *ledger) knownPayer(key etcd.ObjectKey, object measured) logicalcluster.Name {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
+	if own := l.entries[key].payer; own != "" || object.nesting == nil {
+		return own
+	}
 	return l.entries[object.nesting.parent].payer
 }
 
@@ -102,7 +104,8 @@ func (l *ledger) set(key etcd.ObjectKey, next entry) {
 }
 
 func (l *ledger) charge(payer logicalcluster.Name, bytes int64) {
-	if l.sums[payer] += bytes; l.sums[payer] == 0 {
+	l.sums[payer] += bytes
+	if l.sums[payer] == 0 {
 		delete(l.sums, payer)
 	}
 }
@@ -127,21 +130,20 @@ func (l *ledger) reserve(c *claim, limit int64) bool {
 }
 
 func (l *ledger) growthBy(c *claim) int64 {
-	if known := l.entries[c.key]; known.payer == c.payer {
-		return max(0, c.bytes-known.bytes) + c.extra
-	}
-	return c.bytes + c.extra
+	return max(0, c.bytes-l.entries[c.key].bytes) + c.extra
 }
 
 // excuse succeeds if the object's allowance covers the growth. Negative growth gives some of it back.
 func (l *ledger) excuse(c *claim, edit change) bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	excused := max(0, l.entries[c.key].excused+edit.growth)
-	if edit.addsContent || excused > edit.allowance() {
+	next := l.entries[c.key].excused
+	next.forGood += edit.ofGraph
+	next.bytes = max(next.forGood, next.bytes+edit.growth)
+	if edit.addsContent || next.bytes > edit.allowance() {
 		return false
 	}
-	c.excused = excused
+	c.excused = next
 	return true
 }
 

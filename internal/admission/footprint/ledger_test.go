@@ -32,7 +32,7 @@ func TestAWriteCountsOnceWheneverItsEventArrives(t *testing.T) {
 }
 
 func TestEditsOfTheSpecLeaveRoomForAPause(t *testing.T) {
-	l := ledger{entries: map[etcd.ObjectKey]entry{{}: {bytes: 1, excused: allowanceBytes / 2}}}
+	l := ledger{entries: map[etcd.ObjectKey]entry{{}: {bytes: 1, excused: excused{bytes: allowanceBytes / 2}}}}
 	if l.excuse(&claim{}, change{growth: 1, changesSpec: true}) || !l.excuse(&claim{}, change{growth: 2 << 10}) {
 		t.Error("want the edit rejected, and the pause accepted")
 	}
@@ -59,5 +59,34 @@ func TestANestedInstanceCountsForWhoeverHasOrderedIt(t *testing.T) {
 	want := map[logicalcluster.Name]int64{"consumer": 4, "first": 1, "stranger": 1}
 	if !maps.Equal(followed.sums, want) || !maps.Equal(loaded.sums, want) {
 		t.Errorf("got %v from events and %v at a start, want %v", followed.sums, loaded.sums, want)
+	}
+}
+
+func TestNoEditMovesAnObjectToAnotherPayer(t *testing.T) {
+	l := &newBudget(Config{}, &Heap{}).ledger
+	parent, own, nested := etcd.ObjectKey{Cluster: "consumer"}, etcd.ObjectKey{Cluster: "provider", Name: "own"}, etcd.ObjectKey{Cluster: "provider", Name: "nested"}
+	marked := &nesting{parent: parent}
+	l.observe(parent, measured{bytes: 1}, 1)
+	l.observe(own, measured{bytes: 10}, 2)
+	l.observe(nested, measured{100, marked}, 3)
+	l.observe(own, measured{10, marked}, 4)
+	l.observe(parent, measured{}, 5)
+	l.observe(nested, measured{bytes: 100}, 6)
+	if want := map[logicalcluster.Name]int64{"consumer": 100, "provider": 10}; !maps.Equal(l.sums, want) {
+		t.Errorf("got %v, want %v", l.sums, want)
+	}
+}
+
+func TestShrunkMetadataBuysNoLargerGraph(t *testing.T) {
+	l := &newBudget(Config{}, &Heap{}).ledger
+	l.observe(etcd.ObjectKey{}, measured{bytes: 1}, 1)
+	passes := func(edit change) bool {
+		c := &claim{}
+		defer l.settle(c, 1)
+		return l.excuse(c, edit)
+	}
+	larger := change{growth: allowanceBytes / 2, ofGraph: allowanceBytes / 2, changesSpec: true}
+	if !passes(larger) || !passes(change{growth: -allowanceBytes}) || passes(larger) {
+		t.Error("want only the second larger graph rejected")
 	}
 }

@@ -48,7 +48,9 @@ func measure(key etcd.ObjectKey, text []byte) measured {
 	if key.Resource == blueprints {
 		found.bytes += ofExpressions(object.Spec)
 	}
-	found.nesting = nestingOf(key, object.Metadata.Annotations)
+	if key.Resource.Group != blueprints.Group {
+		found.nesting = nestingOf(key, object.Metadata.Annotations)
+	}
 	return found
 }
 

@@ -45,7 +45,8 @@ func changeOfGraph(ctx context.Context, object, old *unstructured.Unstructured) 
 	// kubectl's copy and managedFields grow with the spec.
 	size := sizeOfSpec(after.Spec)
 	metadata := sizeOfMetadata(object) - max(sizeOfMetadata(old), 2*size)
-	return change{growth: max(0, size-largest) + max(0, metadata), changesSpec: true}, nil
+	ofGraph := max(0, size-largest)
+	return change{growth: ofGraph + max(0, metadata), ofGraph: ofGraph, changesSpec: true}, nil
 }
 
 func sizeOfSpec(spec v1alpha1.ResourceGraphDefinitionSpec) int64 {

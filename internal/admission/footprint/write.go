@@ -107,16 +107,16 @@ func (w *Write) claimFor(ctx context.Context, object *unstructured.Unstructured)
 	}
 	key, _ := etcd.ParseKey(strings.TrimPrefix(path, "/"))
 	found := measure(key, text)
-	c := &claim{key: key, payer: cmp.Or(w.payerAbove(ctx, found), key.Cluster), bytes: found.bytes, isDryRun: w.dryRun}
+	c := &claim{key: key, payer: cmp.Or(w.payerOf(ctx, key, found), key.Cluster), bytes: found.bytes, isDryRun: w.dryRun}
 	if hasRevisions(object) {
 		c.extra = estimate(text)
 	}
 	return c, nil
 }
 
-// payerAbove is empty if the object's own workspace pays.
-func (w *Write) payerAbove(ctx context.Context, object measured) logicalcluster.Name {
-	payer := w.budget.ledger.payerAbove(object)
+// payerOf is empty for a new object whose own workspace pays.
+func (w *Write) payerOf(ctx context.Context, key etcd.ObjectKey, object measured) logicalcluster.Name {
+	payer := w.budget.ledger.knownPayer(key, object)
 	switch {
 	case payer != "", object.nesting == nil:
 		return payer
@@ -124,7 +124,7 @@ func (w *Write) payerAbove(ctx context.Context, object measured) logicalcluster.
 		return object.nesting.root
 	default: // another replica may have stored the parent just now
 		w.budget.follower.CatchUp(ctx)
-		return w.budget.ledger.payerAbove(object)
+		return w.budget.ledger.knownPayer(key, object)
 	}
 }
 

@@ -69,7 +69,7 @@ func (e externalOn) key() string { return e.keyOf("external", "", e.Digest()) }
 func CheckExternal(ctx context.Context, store Store, at plane.Plane, request ExternalRequest) (isShared bool, err error) {
 	subject := &externalOn{request.Site, request.External}
 	var others standings
-	var isNew bool
+	var isPending bool
 	err = update(ctx, store, subject.key(), func(next *record) (save bool, err error) {
 		if next.External == nil {
 			next.External, next.Since = subject, time.Now()
@@ -78,14 +78,15 @@ func CheckExternal(ctx context.Context, store Store, at plane.Plane, request Ext
 		if others, err = request.sort(ctx, store, at, next.Users); err != nil {
 			return false, err
 		}
-		isNew = request.Child.Live == nil && others.own == nil
-		if isNew {
+		// An earlier request may have joined the record, and ended before it could confirm that.
+		isPending = request.Child.Live == nil && (others.own == nil || time.Now().Before(others.own.Until))
+		if request.Child.Live == nil && others.own == nil {
 			err = request.admit(ctx, store, at, others)
 		}
 		next.Users = request.join(others)
 		return !request.DryRun, err
 	})
-	if isNew && err == nil {
+	if isPending && err == nil {
 		err = request.confirm(ctx, store, at, others.kept)
 	}
 	if (request.Leaves && !request.DryRun) || len(others.kept) > 0 || isShown(store, subject.key()) {

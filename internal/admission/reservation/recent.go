@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/cache"
@@ -23,6 +24,7 @@ const (
 	maxRemembered = 1 << 14
 	// maxRememberedName is more than any name has that a wildcard can match.
 	maxRememberedName = 1 << 10
+	withdrawTimeout   = 5 * time.Second
 )
 
 // Recent is a Store that knows which records any replica has written lately. Safe for concurrent use.
@@ -60,6 +62,9 @@ func (r *Recent) Observe(key string, value []byte) {
 	r.written.Add(recentName{key, of.keyOf(), of.Name, of.IsWildcard}, true, recordMemory)
 }
 
+// Missed says that there may have been writes that it doesn't know. They may be of a kind that it takes for absent.
+func (r *Recent) Missed() { r.absent.RemoveAll(func(any) bool { return true }) }
+
 // recentOf is nil for a store that knows no recent writes, such as that of previews.
 func recentOf(store Store) *Recent {
 	if keeper, is := store.(*Keeper); is {
@@ -74,8 +79,11 @@ func (r *Recent) resembling(subject externalOn) (keys []string) {
 	if r == nil {
 		return nil
 	}
-	own, site := subject.key(), subject.keyOf()
-	for _, found := range r.written.Keys() {
+	own, site, written := subject.key(), subject.keyOf(), r.written.Keys()
+	if len(written) == maxRemembered {
+		r.Missed()
+	}
+	for _, found := range written {
 		other, _ := found.(recentName)
 		matches := subject.covers(other.name) || External{Name: other.name, IsWildcard: other.isWildcard}.covers(subject.Name)
 		if matches && other.site == site && other.key != own {
@@ -159,7 +167,9 @@ func (r ExternalRequest) confirm(ctx context.Context, store Store, at plane.Plan
 	if refusal == nil {
 		return nil
 	}
-	// If this fails too, the name is free after the grace.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), withdrawTimeout)
+	defer cancel()
+	// If this fails too, the requester's next attempt is refused here again.
 	_ = update(ctx, store, externalOn{r.Site, r.External}.key(), func(next *record) (save bool, _ error) {
 		next.Users = slices.DeleteFunc(next.Users, r.is)
 		if i := slices.IndexFunc(earlier, r.is); i >= 0 {

@@ -114,3 +114,16 @@ func TestARaceForOverlappingNamesNeverHasTwoWinners(t *testing.T) {
 		}
 	}
 }
+
+func TestARequestThatHasEndedBeforeItsSecondLookGainsNoName(t *testing.T) {
+	replicas, host := startReplicas(t), &blindHost{}
+	if err := errors.Join(reserveHost(t.Context(), replicas[0], host, "beta", "shop.a.org"), reserveHost(t.Context(), replicas[1].Store, host, "alpha", "*.a.org")); err != nil {
+		t.Fatal(err)
+	}
+	if err := reserveHost(t.Context(), replicas[1], host, "alpha", "*.a.org"); !errors.Is(err, ErrTaken) {
+		t.Errorf("the retry: %v", err)
+	}
+	if err := reserveHost(t.Context(), replicas[0], host, "beta", "shop.a.org"); err != nil {
+		t.Errorf("the first consumer: %v", err)
+	}
+}

@@ -23,7 +23,7 @@ const (
 
 // Reader gets its calls one at a time.
 type Reader struct {
-	// Load comes before each watch, which begins after the revision. If it reads newer values, the watch repeats their events. May be nil.
+	// Load comes before each watch, which begins after the revision. If it reads newer values, the watch repeats their events.
 	Load func(ctx context.Context, revision int64) error
 	// Observe gets the key without the prefix.
 	Observe func(ctx context.Context, name string, event *clientv3.Event)
@@ -53,7 +53,7 @@ func (f *Follower) Run(ctx context.Context, reader Reader) {
 
 func (f *Follower) follow(ctx context.Context, reader Reader) error {
 	revision, err := f.currentRevision(ctx)
-	if err == nil && reader.Load != nil {
+	if err == nil {
 		err = reader.Load(ctx, revision)
 	}
 	if err != nil {

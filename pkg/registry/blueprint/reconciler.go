@@ -40,7 +40,7 @@ type Reconciler struct {
 	*stores
 	// since is when this replica began to follow the instances.
 	since time.Time
-	// summaries are only kept while a rollout progresses, since they take memory for each instance.
+	// summaries are kept while an export is served. They take about half a KiB for each child, and spare each count the decoding.
 	summaries *summaryCache
 }
 
