@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"sync"
@@ -250,9 +251,14 @@ func TestAReleasedObjectIsOutOfTheAgentsReachUntilItIsGivenBack(t *testing.T) {
 	}
 
 	t.Log("Without the file, the same objects are found.")
+	asJSON := func(value any) string {
+		text, err := json.Marshal(value)
+		s.must(err)
+		return string(text)
+	}
 	file := s.m.File
 	s.m.File += ".lost"
-	if again := s.surveyed(); len(again.blockers)+len(again.changes) > 0 || fmt.Sprint(again.saved.Orders[0].Handover) != fmt.Sprint(handover) {
+	if again := s.surveyed(); len(again.blockers)+len(again.changes) > 0 || asJSON(again.saved.Orders[0].Handover) != asJSON(handover) {
 		t.Errorf("%+v: %+v", again.findings, again.saved.Orders)
 	}
 	s.m.File += ".too"
