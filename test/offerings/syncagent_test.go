@@ -80,6 +80,10 @@ spec: {image: large, secretName: mine}
 func TestAnObjectOfAPISyncAgentMovesWithItsCopies(t *testing.T) {
 	t.Parallel()
 	s, folder := queueScene{t}, t.TempDir()
+	apply := func(user testbed.User, manifests string) error {
+		_, err := bed.Kubectl(user).Apply(t.Context(), "---\n"+manifests)
+		return err
+	}
 	provider := bed.NewProvider(t, "inboxes")
 	consumer := bed.NewConsumer(t, "mover", provider)
 	old, err := bed.Cluster(t.Context(), consumer)
@@ -89,11 +93,11 @@ func TestAnObjectOfAPISyncAgentMovesWithItsCopies(t *testing.T) {
 	must(t, err)
 	inboxCRD := strings.NewReplacer("Queue", "Inbox", "queues", "inboxes").Replace(string(crd))
 	must(t, os.WriteFile(filepath.Join(folder, "crd.yaml"), []byte(inboxCRD+"---"+publishedInbox), 0o600))
-	must(t, bed.Apply(t.Context(), testbed.Host, inboxCRD))
-	must(t, bed.Apply(t.Context(), provider, agentsExport))
-	eventually(t, func() error { return bed.Apply(t.Context(), consumer, fmt.Sprintf(agentsBinding, path)) })
-	eventually(t, func() error { return bed.Apply(t.Context(), consumer, agentsOrder) })
-	eventually(t, func() error { return bed.Apply(t.Context(), testbed.Host, fmt.Sprintf(agentsObjects, old)) })
+	must(t, apply(testbed.Host, inboxCRD))
+	must(t, apply(provider, agentsExport))
+	eventually(t, func() error { return apply(consumer, fmt.Sprintf(agentsBinding, path)) })
+	eventually(t, func() error { return apply(consumer, agentsOrder) })
+	eventually(t, func() error { return apply(testbed.Host, fmt.Sprintf(agentsObjects, old)) })
 	onHost := "get -n " + old + " inboxes/hash secrets/mine -o jsonpath={.items[*].metadata['uid','generation']}"
 	before := s.run(testbed.Host, onHost)
 
@@ -118,7 +122,7 @@ func TestAnObjectOfAPISyncAgentMovesWithItsCopies(t *testing.T) {
 	}
 
 	t.Log("A new order names the same Secret. A rotation reaches both, and the operator's copy follows its source.")
-	must(t, bed.Apply(t.Context(), consumer, "{apiVersion: mq.example.org/v1, kind: Inbox, metadata: {name: new}, spec: {image: large, secretName: mine}}"))
+	must(t, apply(consumer, "{apiVersion: mq.example.org/v1, kind: Inbox, metadata: {name: new}, spec: {image: large, secretName: mine}}"))
 	s.run(consumer, "patch secret mine -p", `{"stringData": {"password": "two"}}`)
 	copies := "get secrets -A -l krop.opendefense.cloud/consumer-cluster=" + old + " -o jsonpath={.items[*].data.password}"
 	s.shows(testbed.Host, copies, "dHdv dHdv")
