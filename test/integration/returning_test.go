@@ -12,12 +12,12 @@ import (
 // TestSkippedInstancesReturnInSteps has a revision that needs a claim, and then names that the consumer has taken.
 func TestSkippedInstancesReturnInSteps(t *testing.T) {
 	t.Parallel()
-	o := newOffering(t, "Raft", "rafts", newUser(t, "rafters"))
+	o := newOffering(t, "Pontoon", "pontoons", newUser(t, "ferrymen"))
 	o.fill(t, 2)
 	names := o.with(t, 1)
 	areKeptBy := func(reason string) {
 		t.Helper()
-		_, err := bed.Kubectl(o.consumer.user).Run(t.Context(), "wait", "rafts", "--all", "--all-namespaces",
+		_, err := bed.Kubectl(o.consumer.user).Run(t.Context(), "wait", "pontoons", "--all", "--all-namespaces",
 			`--for=jsonpath={.status.conditions[?(@.type=="Progressing")].reason}=`+reason)
 		must(t, err)
 		if state := o.reaches(t, 2, v1alpha1.RolloutComplete); !state.Untried || state.CompletedRevision != 1 {
@@ -31,11 +31,11 @@ func TestSkippedInstancesReturnInSteps(t *testing.T) {
 	const add = `{"op": "add", "path": "/spec/resources/-", "value": {"id": %q, "template": {"apiVersion": "v1", "kind": %q, "metadata": {"name": "${schema.metadata.name}"}}}}`
 	edit := fmt.Sprintf("["+add+","+add+`, {"op": "remove", "path": "/spec/rollout"}, {"op": "add", "path": "/spec/resources/0/readyWhen/-", "value": %q}]`,
 		"account", "ServiceAccount", "extra", "ConfigMap", approved)
-	_, err := bed.Kubectl(o.provider.user).Run(t.Context(), "patch", "rgd/rafts", "--type=json", "--patch", edit)
+	_, err := bed.Kubectl(o.provider.user).Run(t.Context(), "patch", "rgd/pontoons", "--type=json", "--patch", edit)
 	must(t, err)
 	areKeptBy(v1alpha1.ReasonClaimNotAccepted)
 
-	must(t, bindOfferings(t.Context(), o.consumer.user, "rafts"))
+	must(t, bindOfferings(t.Context(), o.consumer.user, "pontoons"))
 	areKeptBy(v1alpha1.ReasonRevisionRejected)
 
 	for _, name := range names {
