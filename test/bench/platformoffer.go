@@ -7,9 +7,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -44,21 +44,38 @@ func (b *bench) offerApps(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := host.Run(ctx, "apply", "-f", platformCRD, "-f", filepath.Join(folder, "host-role.yaml")); err != nil {
-		return err
+	for _, command := range [][]string{
+		{"apply", "-f", platformCRD},
+		{"wait", "--for=condition=Established", "-f", platformCRD},
+		{"create", "clusterrole", "engines", "--verb=get,list,watch,create,update,patch,delete", "--resource=" + engines.GroupResource().String()},
+		{"create", "clusterrolebinding", "engines", "--clusterrole=engines", "--user=krop"},
+	} {
+		if _, err := host.Run(ctx, command...); err != nil {
+			return err
+		}
 	}
-	if _, err := host.Run(ctx, "wait", "--for=condition=Established", "-f", platformCRD); err != nil {
-		return err
-	}
-	var imported v1alpha1.ResourceGraphDefinition
-	var additions v1alpha1.ResourceGraphDefinitionSpec
 	text, err := os.ReadFile(filepath.Join(folder, "blueprint.yaml"))
-	if err := errors.Join(err, yaml.Unmarshal(text, &imported), yaml.Unmarshal([]byte(platformAdditions), &additions)); err != nil {
-		return err
+	if err == nil {
+		text, err = withAdditions(text)
 	}
-	imported.Name, imported.Spec.Hosts, imported.Spec.Resources = apps.Resource, additions.Hosts, append(imported.Spec.Resources, additions.Resources...)
-	if text, err = json.Marshal(imported); err != nil {
+	if err != nil {
 		return err
 	}
 	return b.offer(ctx, testbed.Provider, string(text), apps)
+}
+
+func withAdditions(blueprint []byte) ([]byte, error) {
+	var imported, additions unstructured.Unstructured
+	if err := errors.Join(yaml.Unmarshal(blueprint, &imported.Object), yaml.Unmarshal([]byte(platformAdditions), &additions.Object)); err != nil {
+		return nil, err
+	}
+	own, _, errOwn := unstructured.NestedSlice(imported.Object, "spec", "resources")
+	more, _, errMore := unstructured.NestedSlice(additions.Object, "resources")
+	imported.SetName(apps.Resource)
+	err := errors.Join(errOwn, errMore, unstructured.SetNestedSlice(imported.Object, append(own, more...), "spec", "resources"),
+		unstructured.SetNestedField(imported.Object, additions.Object["hosts"], "spec", "hosts"))
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(imported.Object)
 }
