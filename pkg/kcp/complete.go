@@ -132,22 +132,34 @@ func (c *completeReads) List(ctx context.Context, gvr schema.GroupVersionResourc
 
 // isShownByWatch is what whileSynced proves, as far as the watch of bindings knows.
 func (c *completeReads) isShownByWatch(resource schema.GroupResource) bool {
-	isFor := func(claim apisv1alpha2.PermissionClaim) bool {
-		return claim.Group == resource.Group && claim.Resource == resource.Resource
+	return c.hasWatchedBinding(func(binding *ConsumerBinding) bool {
+		return binding.hasSynced(resource) && !binding.hasUnconfirmed(resource)
+	})
+}
+
+func (c *completeReads) hasWatchedBinding(matches func(*ConsumerBinding) bool) bool {
+	tracked, err := c.bindings.of(c.export)
+	if err != nil {
+		return false
 	}
 	c.bindings.mu.RLock()
 	defer c.bindings.mu.RUnlock()
-	tracked, ok := c.bindings.exports[c.export]
-	if !ok {
-		return false
-	}
 	for _, binding := range tracked.clusters[c.consumer] {
-		isSynced := slices.ContainsFunc(binding.accepted, func(accepted acceptedClaim) bool { return accepted.synced && isFor(accepted.claim) })
-		if isSynced && !slices.ContainsFunc(binding.unconfirmed, isFor) {
+		if matches(binding) {
 			return true
 		}
 	}
 	return false
+}
+
+func (b *ConsumerBinding) hasSynced(resource schema.GroupResource) bool {
+	return slices.ContainsFunc(b.accepted, func(claim acceptedClaim) bool { return claim.synced && claim.GroupResource() == resource })
+}
+
+func (b *ConsumerBinding) hasUnconfirmed(resource schema.GroupResource) bool {
+	return slices.ContainsFunc(b.unconfirmed, func(claim apisv1alpha2.PermissionClaim) bool {
+		return claim.Group == resource.Group && claim.Resource == resource.Resource
+	})
 }
 
 // visibility says whether a binding shows its export the objects of a resource.
@@ -269,10 +281,7 @@ func (b *AcceptedClaims) isConfirmed(export v1alpha1.ExportKey, binding *apisv1a
 		return true
 	}
 	seen := tracked.clusters[logicalcluster.From(binding)][binding.Name]
-	return seen != nil && seen.resourceVersion == binding.ResourceVersion &&
-		!slices.ContainsFunc(seen.unconfirmed, func(claim apisv1alpha2.PermissionClaim) bool {
-			return claim.Group == resource.Group && claim.Resource == resource.Resource
-		})
+	return seen != nil && seen.resourceVersion == binding.ResourceVersion && !seen.hasUnconfirmed(resource)
 }
 
 // isBehind says whether the watch has yet to see the binding as it is now.

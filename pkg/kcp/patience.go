@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -130,18 +129,7 @@ func (c *completeReads) untilComplete(ctx context.Context, resource schema.Group
 
 // isApplied says whether the watch has seen that kcp has applied the claim on a resource.
 func (c *completeReads) isApplied(resource schema.GroupResource) bool {
-	tracked, err := c.bindings.of(c.export)
-	if err != nil {
-		return false
-	}
-	c.bindings.mu.RLock()
-	defer c.bindings.mu.RUnlock()
-	for _, binding := range tracked.clusters[c.consumer] {
-		if slices.ContainsFunc(binding.accepted, func(claim acceptedClaim) bool { return claim.synced && claim.GroupResource() == resource }) {
-			return true
-		}
-	}
-	return false
+	return c.hasWatchedBinding(func(binding *ConsumerBinding) bool { return binding.hasSynced(resource) })
 }
 
 // claimPending is plane.ErrIncomplete with Retry-After, so that clients repeat their request by themselves.

@@ -33,7 +33,7 @@ const (
 	// loadTimeout is how long a write waits for the first count after a start. The client then tries again.
 	loadTimeout, loadInterval = 5 * time.Second, 5 * time.Millisecond
 
-	advice = "Delete or shrink some, or ask krop's administrator to raise --max-memory-per-workspace"
+	advice = "Delete or shrink some, or ask krop's administrator to raise --max-memory-per-workspace or --max-memory-of-workspace"
 )
 
 var (
@@ -73,7 +73,7 @@ func New(config Config) *Budget { return newBudget(config, &processHeap{}) }
 func newBudget(config Config, of heap) *Budget {
 	registerMetrics()
 	config.PerWorkspace = cmp.Or(config.PerWorkspace, of.limit()/defaultShare)
-	b := &Budget{config: config, heap: of, ledger: ledger{reserved: map[*claim]struct{}{}}}
+	b := &Budget{config: config, heap: of, ledger: ledger{reserved: map[*grant]struct{}{}}}
 	b.ledger.replace(nil, 0)
 	if config.Backend != nil {
 		b.follower = follow.New(config.Backend.Client().Client, config.Backend.Prefix())
@@ -115,17 +115,17 @@ func (b *Budget) usedBy(workspace logicalcluster.Name) int64 {
 }
 
 // reserveIfAmple is the usual case: a tenth of the budget stays free, so the last few events don't matter.
-func (b *Budget) reserveIfAmple(c *claim) bool {
-	return b.loaded.Load() && !isShort(b.heap) && b.ledger.reserve(c, b.limitOf(c.payer)/10*9-b.earlierOf(c.payer))
+func (b *Budget) reserveIfAmple(g *grant) bool {
+	return b.loaded.Load() && !isShort(b.heap) && b.ledger.reserve(g, b.limitOf(g.payer)/10*9-b.earlierOf(g.payer))
 }
 
-// reserve fails with errLoading, errFull or errMemoryShort. The caller settles the claim in any case.
-func (b *Budget) reserve(ctx context.Context, c *claim) error {
+// reserve fails with errLoading, errFull or errMemoryShort. The caller settles the grant in any case.
+func (b *Budget) reserve(ctx context.Context, g *grant) error {
 	if !b.awaitLoaded(ctx) {
 		return errLoading
 	}
 	b.follower.CatchUp(ctx)
-	if !b.ledger.reserve(c, b.limitOf(c.payer)-b.earlierOf(c.payer)) {
+	if !b.ledger.reserve(g, b.limitOf(g.payer)-b.earlierOf(g.payer)) {
 		rejections.WithLabelValues(limitOfWorkspace).Inc()
 		return errFull
 	}

@@ -72,7 +72,7 @@ func TestARepairNeedsNoRoomUpToSomeRevisions(t *testing.T) {
 			return slices.Repeat([]v1alpha1.ResourceGraphDefinitionSpec{large.Spec}, c.revisions), nil
 		})
 		edit, err := changeOf(ctx, c.next, withResources(10, "a"))
-		if err != nil || new(ledger).excuse(&claim{}, edit) != c.passes {
+		if err != nil || new(ledger).excuse(&grant{}, edit) != c.passes {
 			t.Errorf("%s: %+v, %v", name, edit, err)
 		}
 	}

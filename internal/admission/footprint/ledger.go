@@ -3,6 +3,7 @@ package footprint
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"sync"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -26,8 +27,8 @@ type entry struct {
 // excused is how much of allowanceBytes an object has used. No later write gives back the part forGood.
 type excused struct{ bytes, forGood int64 }
 
-// claim is the room for a write that was admitted, and is not stored yet.
-type claim struct {
+// grant is the room for a write that was admitted, and is not stored yet.
+type grant struct {
 	key   etcd.ObjectKey
 	payer logicalcluster.Name
 	// bytes is the size of the object, and extra that of what krop is going to store beside it.
@@ -43,7 +44,7 @@ type ledger struct {
 	mutex    sync.Mutex
 	entries  map[etcd.ObjectKey]entry
 	sums     map[logicalcluster.Name]int64
-	reserved map[*claim]struct{}
+	reserved map[*grant]struct{}
 	// revision is that of etcd up to which all writes are known. Entries of this replica's own writes can be newer.
 	revision int64
 }
@@ -111,56 +112,56 @@ func (l *ledger) charge(payer logicalcluster.Name, bytes int64) {
 }
 
 // reserve succeeds if the payer stays within the limit, with this write and all others that are in progress.
-func (l *ledger) reserve(c *claim, limit int64) bool {
+func (l *ledger) reserve(g *grant, limit int64) bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	needed := l.sums[c.payer] + l.growthBy(c)
+	needed := l.sums[g.payer] + l.growthBy(g)
 	for other := range l.reserved {
-		if other.payer == c.payer {
+		if other.payer == g.payer {
 			needed += l.growthBy(other)
 		}
 	}
 	if needed > limit {
 		return false
 	}
-	if !c.isDryRun {
-		l.reserved[c] = struct{}{}
+	if !g.isDryRun {
+		l.reserved[g] = struct{}{}
 	}
 	return true
 }
 
-func (l *ledger) growthBy(c *claim) int64 {
-	return max(0, c.bytes-l.entries[c.key].bytes) + c.extra
+func (l *ledger) growthBy(g *grant) int64 {
+	return max(0, g.bytes-l.entries[g.key].bytes) + g.extra
 }
 
 // excuse succeeds if the object's allowance covers the growth. Negative growth gives some of it back.
-func (l *ledger) excuse(c *claim, edit change) bool {
+func (l *ledger) excuse(g *grant, edit change) bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	next := l.entries[c.key].excused
+	next := l.entries[g.key].excused
 	next.forGood += edit.ofGraph
 	next.bytes = max(next.forGood, next.bytes+edit.growth)
 	if edit.addsContent || next.bytes > edit.allowance() {
 		return false
 	}
-	c.excused = next
+	g.excused = next
 	return true
 }
 
-// settle ends a claim. revision is that of the stored object; 0 if nothing was stored. The write counts at once, however late its event is.
-func (l *ledger) settle(c *claim, revision int64) {
+// settle ends a grant. revision is that of the stored object; 0 if nothing was stored. The write counts at once, however late its event is.
+func (l *ledger) settle(g *grant, revision int64) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	delete(l.reserved, c)
+	delete(l.reserved, g)
 	if revision == 0 {
 		return
 	}
-	next := l.entries[c.key]
+	next := l.entries[g.key]
 	if revision > max(l.revision, next.revision) {
-		next.bytes, next.payer, next.revision = c.bytes, c.payer, revision
+		next.bytes, next.payer, next.revision = g.bytes, g.payer, revision
 	}
-	next.excused = c.excused
-	l.set(c.key, next)
+	next.excused = g.excused
+	l.set(g.key, next)
 }
 
 func (l *ledger) sumOf(workspace logicalcluster.Name) int64 {
@@ -169,8 +170,8 @@ func (l *ledger) sumOf(workspace logicalcluster.Name) int64 {
 	return l.sums[workspace]
 }
 
-func (l *ledger) allSums() map[logicalcluster.Name]int64 {
+func (l *ledger) payers() []logicalcluster.Name {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	return maps.Clone(l.sums)
+	return slices.Collect(maps.Keys(l.sums))
 }

@@ -18,7 +18,7 @@ func TestAWriteCountsOnceWheneverItsEventArrives(t *testing.T) {
 		for i := range eventsBefore {
 			l.observe(key, measured{bytes: sizes[i]}, int64(i+1))
 		}
-		l.settle(&claim{key: key, payer: key.Cluster, bytes: 50}, 2)
+		l.settle(&grant{key: key, payer: key.Cluster, bytes: 50}, 2)
 		for i := eventsBefore; i < len(sizes); i++ {
 			if got := l.sumOf(key.Cluster); got != want {
 				t.Errorf("settled after %d events: %d bytes before event %d, want %d", eventsBefore, got, i, want)
@@ -33,7 +33,7 @@ func TestAWriteCountsOnceWheneverItsEventArrives(t *testing.T) {
 
 func TestEditsOfTheSpecLeaveRoomForAPause(t *testing.T) {
 	l := ledger{entries: map[etcd.ObjectKey]entry{{}: {bytes: 1, excused: excused{bytes: allowanceBytes / 2}}}}
-	if l.excuse(&claim{}, change{growth: 1, changesSpec: true}) || !l.excuse(&claim{}, change{growth: 2 << 10}) {
+	if l.excuse(&grant{}, change{growth: 1, changesSpec: true}) || !l.excuse(&grant{}, change{growth: 2 << 10}) {
 		t.Error("want the edit rejected, and the pause accepted")
 	}
 }
@@ -81,7 +81,7 @@ func TestShrunkMetadataBuysNoLargerGraph(t *testing.T) {
 	l := &newBudget(Config{}, &Heap{}).ledger
 	l.observe(etcd.ObjectKey{}, measured{bytes: 1}, 1)
 	passes := func(edit change) bool {
-		c := &claim{}
+		c := &grant{}
 		defer l.settle(c, 1)
 		return l.excuse(c, edit)
 	}

@@ -61,8 +61,8 @@ var (
 func (b *Budget) report(ctx context.Context) {
 	var largest int64
 	var fullest float64
-	for workspace, stored := range b.ledger.allSums() {
-		bytes, limit := stored+b.earlierOf(workspace), b.limitOf(workspace)
+	for _, workspace := range b.ledger.payers() {
+		bytes, limit := b.usedBy(workspace), b.limitOf(workspace)
 		largest, fullest = max(largest, bytes), max(fullest, float64(bytes)/float64(limit))
 		if bytes > limit/100*logPercent {
 			klog.FromContext(ctx).Info("a workspace fills its memory budget", "cluster", workspace, "bytes", bytes)

@@ -38,7 +38,7 @@ func (b *Budget) Cover(store *genericregistry.Store) {
 type Write struct {
 	store    *genericregistry.Store
 	dryRun   bool
-	reserved *claim
+	reserved *grant
 	budget   *Budget // nil if none covers the store
 }
 
@@ -67,7 +67,7 @@ func (w *Write) Admit(ctx context.Context, object, old *unstructured.Unstructure
 // admit only asks what changes if room is scarce.
 func (w *Write) admit(ctx context.Context, object *unstructured.Unstructured, changes func() (change, error)) (err error) {
 	w.End(nil)
-	if w.reserved, err = w.claimFor(ctx, object); err != nil {
+	if w.reserved, err = w.grantFor(ctx, object); err != nil {
 		return err
 	}
 	if w.budget.reserveIfAmple(w.reserved) {
@@ -96,7 +96,7 @@ func (w *Write) forbidden(name string) error {
 	return answer
 }
 
-func (w *Write) claimFor(ctx context.Context, object *unstructured.Unstructured) (*claim, error) {
+func (w *Write) grantFor(ctx context.Context, object *unstructured.Unstructured) (*grant, error) {
 	path, err := w.store.KeyFunc(ctx, object.GetName())
 	if err != nil {
 		return nil, err
@@ -107,11 +107,11 @@ func (w *Write) claimFor(ctx context.Context, object *unstructured.Unstructured)
 	}
 	key, _ := etcd.ParseKey(strings.TrimPrefix(path, "/"))
 	found := measure(key, text)
-	c := &claim{key: key, payer: cmp.Or(w.payerOf(ctx, key, found), key.Cluster), bytes: found.bytes, isDryRun: w.dryRun}
+	g := &grant{key: key, payer: cmp.Or(w.payerOf(ctx, key, found), key.Cluster), bytes: found.bytes, isDryRun: w.dryRun}
 	if hasRevisions(object) {
-		c.extra = estimate(text)
+		g.extra = estimate(text)
 	}
-	return c, nil
+	return g, nil
 }
 
 // payerOf is empty for a new object whose own workspace pays.
