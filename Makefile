@@ -214,7 +214,7 @@ test-faults: build demo-binaries apiserver-binary ## Plant each fault of hack/fa
 test-coverage: ## Run make test and make test-e2e, and write what they cover of the product to bin/coverage.txt; BEFORE=FILE lists what only that profile covers
 	@hack/coverage.sh $(BEFORE)
 
-test-long: build testbed-binaries chromium ## Run the long topologies and soak runs, LONG_JOBS=2 packages at once, then Argo CD and OpenTofu on the node, and list the result and duration of each; PACKAGES= runs some
+test-long: build testbed-binaries chromium tunnels ## Run the long topologies and soak runs, LONG_JOBS=2 packages at once, then Argo CD and OpenTofu on the node, and list the result and duration of each; PACKAGES= runs some
 	@$(if $(race),hack/races.sh) hack/long.sh "$(LONG_JOBS)" "$(strip $(long-parts))" $(if $(race),-race) $(TEST_FLAGS)
 
 # These tests mostly wait for probes and rollouts, but all at once starve kcp on a busy machine.
@@ -231,6 +231,10 @@ fuzz: ## Run each fuzzer for FUZZ_TIME=5m; FUZZ=FuzzPlan runs one
 
 chromium:
 	@hack/chromium.sh
+
+tunnels:
+	@hack/debian.sh socat socat
+	@hack/debian.sh tinyproxy tinyproxy-bin
 
 chaos: build testbed-binaries ## Use krop while its servers and connections fail, for MINUTES=5; SEED= repeats a run, ONLY=agent, ONLY=functions, ONLY=data or ONLY=life plays one part, RACE=1 looks for data races in krop
 	@hack/progress.sh "Compiling the chaos test" go build -o bin/krop-chaos ./test/chaos
@@ -314,6 +318,6 @@ help: ## List these commands
 		/^[a-z0-9-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: demo-binaries apiserver-binary test-e2e test-faults test-coverage etcd-binary node-check node-images test-node \
-	kro-binary demo playground playground-binary playground-clean build image release ui chromium kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update vulnerabilities \
+	kro-binary demo playground playground-binary playground-clean build image release ui chromium tunnels kcp-binaries host-binaries function-binaries registry-binary operator-binaries testbed-binaries test test-long test-unit fuzz chaos bench verify update vulnerabilities \
 	docs docs-preview verify-links verify-docs verify-lint verify-scripts verify-ui verify-modules update-modules \
 	verify-format update-format verify-vet verify-staticcheck verify-rules verify-promises verify-messages update-messages verify-generated update-generated verify-reference update-reference help

@@ -38,6 +38,13 @@ func TestADefaultInstanceComesAndGoesWithTheBinding(t *testing.T) {
 	eventually(t, "the blueprint is accepted", func() error { return p.provider.tryApply(blueprint) })
 	p.provider.awaitPublished("baselines")
 
+	must(t, bed.ShowExports(t.Context(), p.provider.user, p.consumer.user))
+	p.consumer.runsKrop(true, "Binding creates Baseline/default", "catalog", p.provider.user.Workspace())
+	page := openUI(t, p.consumer.user, "--catalog", p.provider.user.Workspace())
+	page.Text("Binding creates Baseline/default")
+	page.Press("button", "Claims Baseline")
+	page.Text("krop creates Baseline/default in your workspace")
+
 	must(t, bindLayer(t.Context(), p.consumer.user, baselines, "configmaps"))
 	p.provider.hears("is rejected in 1 workspace", "get", "rgd/baselines", "-o=jsonpath={.status.conditions}")
 	p.consumer.hears("configmaps", "get", "events", "--field-selector=reason="+v1alpha1.ReasonDefaultInstanceRejected)

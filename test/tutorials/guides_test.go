@@ -29,7 +29,7 @@ const (
 func TestLongTheGuidesToRestoresApprovalsAndTunnelsWorkAsShown(t *testing.T) {
 	for _, program := range []string{"socat", "tinyproxy"} {
 		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("install Debian's socat and tinyproxy-bin: %v", err)
+			t.Fatalf("run make tunnels: %v", err)
 		}
 	}
 	dir := unpack(t, "*")

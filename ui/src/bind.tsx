@@ -57,6 +57,7 @@ function Step({ step, writes }: { step: BindingStep; writes: boolean }) {
           ))}
         </tbody>
       </table>
+      {step.defaultInstance && <p>{`krop creates ${step.defaultInstance} in your workspace by itself, within these claims. You can edit it, but it only goes with the binding.`}</p>}
       {writes && step.needsConfirmation && <label class="confirm"><input type="checkbox" required /> Accept the claims of this other provider</label>}
     </section>
   )

@@ -97,6 +97,7 @@ function Tile({ listed, writes, onBind }: { listed: Listed; writes: boolean; onB
       <p class="description">{listed.description}</p>
       {claimed?.length ? <p class="hint">{`Claims ${claimed.join(', ')}`}</p> : null}
       {offering?.needs.length ? <p class="hint">{`Needs ${offering.needs.join(', ')}`}</p> : null}
+      {offering?.defaultInstance && <p class="hint">{`Binding creates ${offering.defaultInstance}`}</p>}
       <div class="actions">
         {writes && bound && <a class="button primary" href={orderLink(listed)} aria-label={`Order ${name}`}>Order</a>}
         {offering && <button type="button" class="button" aria-label={`${action} ${name}`} onClick={() => onBind(offering)}>{action} …</button>}

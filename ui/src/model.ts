@@ -253,6 +253,8 @@ export interface Offering {
   description?: string
   claims: Claim[]
   needs: string[]
+  /** KIND/NAME of the instance that a binding gets. */
+  defaultInstance?: string
   bound: boolean
 }
 
@@ -266,6 +268,7 @@ export interface BindingStep {
   export: string
   neededBy?: string
   needsConfirmation?: boolean
+  defaultInstance?: string
   claims: Claim[]
 }
 
