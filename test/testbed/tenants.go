@@ -105,7 +105,8 @@ func (b *Bed) PrepareProvider(ctx context.Context, provider User) error {
 			return err
 		}
 	}
-	if mayUseOwnSlices() && exists(filepath.Join(folder, sliceDefinitionFile)) {
+	// A folder may be started again, and kcp never serves a CRD that was not established when it stopped.
+	if (mayUseOwnSlices() || !b.volatile()) && exists(filepath.Join(folder, sliceDefinitionFile)) {
 		if err := b.awaitPath(ctx, provider, "/apis/"+ownSlices.GroupVersion().String()+"/"+ownSlices.Resource); err != nil {
 			return err
 		}

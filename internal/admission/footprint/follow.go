@@ -24,6 +24,7 @@ func (b *Budget) load(ctx context.Context, revision int64) error {
 	}
 	b.ledger.replace(objects, revision)
 	b.loaded.Store(true)
+	b.reportUnusedBudgets(ctx)
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/component-base/metrics"
 	"k8s.io/component-base/metrics/legacyregistry"
 	"k8s.io/klog/v2"
@@ -65,7 +66,7 @@ func (b *Budget) report(ctx context.Context) {
 		bytes, limit := b.usedBy(workspace), b.limitOf(workspace)
 		largest, fullest = max(largest, bytes), max(fullest, float64(bytes)/float64(limit))
 		if bytes > limit/100*logPercent {
-			klog.FromContext(ctx).Info("a workspace fills its memory budget", "cluster", workspace, "bytes", bytes)
+			klog.FromContext(ctx).Info("a workspace fills its memory budget", "cluster", workspace, "bytes", bytes, "budget", limit)
 		}
 	}
 	liveGauge.Set(float64(b.heap.live()))
@@ -73,4 +74,13 @@ func (b *Budget) report(ctx context.Context) {
 	budgetGauge.Set(float64(b.config.PerWorkspace))
 	largestGauge.Set(float64(largest))
 	fullestGauge.Set(fullest)
+}
+
+// reportUnusedBudgets shows a mistyped id. It is no error, since a workspace may get its objects later.
+func (b *Budget) reportUnusedBudgets(ctx context.Context) {
+	for id := range b.config.OfWorkspace {
+		if b.ledger.sumOf(logicalcluster.Name(id)) == 0 {
+			klog.FromContext(ctx).Info("--max-memory-of-workspace names a workspace without objects in krop: check that this is its spec.cluster", "cluster", id)
+		}
+	}
 }

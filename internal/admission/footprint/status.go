@@ -11,7 +11,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/admission/room"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 // AdmitStatus is Admit for krop's own write of a status. Only the author's fields need room, and only in a context from room.Ask. It fails
@@ -31,7 +30,7 @@ func (w *Write) AdmitStatus(ctx context.Context, object, old *unstructured.Unstr
 	})
 	switch {
 	case errors.Is(err, errFull):
-		return room.Refusal(budget.Prefix + "the workspace's objects take all of its memory in krop. " + advice)
+		return room.Refusal(errFull.Error() + ". " + advice)
 	case errors.Is(err, errMemoryShort), errors.Is(err, errLoading):
 		return room.Refusal(err.Error())
 	default:
