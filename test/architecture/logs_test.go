@@ -19,6 +19,7 @@ var logKeys = map[string]bool{
 	"connection": true, // of the agent
 
 	"address":   true, // that a tenant has chosen
+	"budget":    true, // the bytes that a workspace may store
 	"bytes":     true, // that a workspace stores
 	"function":  true, // of a provider
 	"host":      true, // of a provider
