@@ -98,7 +98,10 @@ func TestUniqueWildcardTakesItsNamesUnlessItIsAConstant(t *testing.T) {
 	second.manages("")
 	f.program = f.compile(routing)
 	f.namesake("third").naming("x.a *.b").manages("")
-	f.namesake("fourth").naming("*.a").conflicts()
+	want := "in spec.rules[*].host, or one that overlaps with it, is in use by another consumer"
+	if err := f.namesake("fourth").naming("*.a").submit(); !apierrors.IsConflict(err) || !strings.Contains(err.Error(), want) {
+		t.Fatalf("got %v, want %s", err, want)
+	}
 	f.namesake("fourth").naming("x.b").conflicts()
 }
 

@@ -75,7 +75,9 @@ type nameError struct {
 	// field of the child takes the place of what. inputs are the instance's fields that it is made from.
 	field  string
 	inputs []string
-	cause  error
+	// isWildcard says that any name which it matches may be the one in use.
+	isWildcard bool
+	cause      error
 }
 
 // Error is for the instance's user if the name is taken.
@@ -84,20 +86,24 @@ func (e *nameError) Error() string {
 	if e.field != "" {
 		subject = fmt.Sprintf("the name %q in %s", engine.Truncated(e.name), e.field)
 	}
+	taken := subject
+	if e.isWildcard {
+		taken += ", or one that overlaps with it,"
+	}
 	if len(e.inputs) > 0 {
 		advice += " in the instance's " + strings.Join(e.inputs, " or ")
 	}
 	switch {
 	case errors.Is(e.cause, reservation.ErrComposed):
-		return fmt.Sprintf("%s is in use by a running resource: %s, or ask the provider to move that to this instance", subject, advice)
+		return fmt.Sprintf("%s is in use by a running resource: %s, or ask the provider to move that to this instance", taken, advice)
 	case errors.Is(e.cause, reservation.ErrOtherInstance):
-		return fmt.Sprintf("%s is in use by another instance, or by a child that one has left, and both would have the same data: %s", subject, advice)
+		return fmt.Sprintf("%s is in use by another instance, or by a child that one has left, and both would have the same data: %s", taken, advice)
 	case errors.Is(e.cause, reservation.ErrKept):
-		return fmt.Sprintf("%s is in use by another consumer, whose data may still exist: %s, or ask the provider to free it", subject, advice)
+		return fmt.Sprintf("%s is in use by another consumer, whose data may still exist: %s, or ask the provider to free it", taken, advice)
 	case errors.Is(e.cause, reservation.ErrTooManyKept):
 		return fmt.Sprintf("%s can't be reserved, since this workspace has left data under %d names: use one of those, or ask the provider to free them", subject, reservation.MaxKept)
 	case errors.Is(e.cause, reservation.ErrTaken):
-		return fmt.Sprintf("%s is in use by another consumer: %s", subject, advice)
+		return fmt.Sprintf("%s is in use by another consumer: %s", taken, advice)
 	default:
 		return fmt.Sprintf("reserving %s: %v", subject, e.cause)
 	}

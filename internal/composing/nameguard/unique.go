@@ -145,7 +145,7 @@ func (g childGuard) reserveExternal(ctx context.Context, in uniqueField, externa
 	}
 	live := request.Child.Live
 	g.outlives = request.Outlives
-	failure := nameError{field: in.path, name: external.Name, inputs: in.source.Inputs}
+	failure := nameError{field: in.path, name: external.Name, inputs: in.source.Inputs, isWildcard: external.IsWildcard}
 	// No earlier check stands for that of a name that the child is about to leave.
 	return g.checkReserving(external.Digest(), live != nil && !request.Leaves, func() nameCheck {
 		return g.checkName(ctx, g.use(external.Digest(), live), failure, func(at plane.Plane) (bool, error) {
