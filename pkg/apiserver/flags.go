@@ -131,10 +131,10 @@ func (o *Options) addComposition(flags *pflag.FlagSet) {
 		"How often every instance is looked at, although no event asks for it. A backstop: nothing waits for it. If an API has many instances, cached children are only read again every sixth time.")
 	flags.IntVar(&o.ChildCacheBytes, "child-cache-bytes", o.ChildCacheBytes,
 		"Most bytes of children that a replica keeps in memory. Others are read from their API servers. 0 turns the cache off.")
-	flags.Int64Var(&o.MaxMemoryPerWorkspace, "max-memory-per-workspace", o.MaxMemoryPerWorkspace,
-		"Most memory for all objects that one workspace stores in krop, in bytes. Growth beyond it gets HTTP 403. By default 15% of the container's or the machine's memory, or a sixth of GOMEMLIMIT.")
-	flags.StringToInt64Var(&o.MaxMemoryOfWorkspace, "max-memory-of-workspace", o.MaxMemoryOfWorkspace,
-		"Gives single workspaces a larger or smaller budget than --max-memory-per-workspace, as ID=BYTES. The id is that of the logical cluster. May be repeated.")
+	flags.Var((*bytesFlag)(&o.MaxMemoryPerWorkspace), "max-memory-per-workspace",
+		"Most memory for all objects that one workspace stores in krop, such as 512Mi. Growth beyond it gets HTTP 403. By default 15% of the container's or the machine's memory, or a sixth of GOMEMLIMIT.")
+	flags.Var((*bytesByIDFlag)(&o.MaxMemoryOfWorkspace), "max-memory-of-workspace",
+		"Gives single workspaces a larger or smaller budget than --max-memory-per-workspace, as ID=SIZE. The id is that of the logical cluster. May be repeated.")
 	flags.DurationVar(&o.OrphanGracePeriod, "orphan-grace-period", o.OrphanGracePeriod,
 		"How long instances and children are kept after krop has first seen that their binding, namespace or instance is absent. Data and protected instances are kept until somebody deletes them.")
 	flags.DurationVar(&o.ProviderGracePeriod, "provider-grace-period", o.ProviderGracePeriod,

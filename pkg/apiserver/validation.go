@@ -182,13 +182,13 @@ func (o *Options) validateLimits() []error {
 		problems = append(problems, errors.New("--child-cache-bytes must not be negative"))
 	}
 	if o.MaxMemoryPerWorkspace != 0 && o.MaxMemoryPerWorkspace < 1<<20 {
-		problems = append(problems, errors.New("--max-memory-per-workspace is in bytes, and must be 0 or at least 1048576"))
+		problems = append(problems, errors.New("--max-memory-per-workspace must be 0 or at least 1Mi"))
 	}
 	for _, id := range slices.Sorted(maps.Keys(o.MaxMemoryOfWorkspace)) {
 		if etcd.ValidateCluster(logicalcluster.Name(id)) != nil {
 			problems = append(problems, fmt.Errorf("--max-memory-of-workspace needs the id of a logical cluster, not %q: a Workspace has it in spec.cluster", id))
 		} else if o.MaxMemoryOfWorkspace[id] < 1<<20 {
-			problems = append(problems, fmt.Errorf("--max-memory-of-workspace is in bytes, and must be at least 1048576 for %s", id))
+			problems = append(problems, fmt.Errorf("--max-memory-of-workspace must be at least 1Mi for %s", id))
 		}
 	}
 	if o.Resync <= 0 {

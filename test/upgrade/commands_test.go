@@ -51,6 +51,7 @@ var (
 var flagSamples = map[string]string{
 	"": "true", "string": "text", "strings": "a,b", "stringArray": "text", "duration": "1m", "float32": "1.5", "ip": "127.0.0.1",
 	"moduleSpec": "file=1", "pattern": "file=1", "namedCertKey": "tls.crt,tls.key", "quantity": "1Ki", "stringToString": "a=b",
+	"stringToQuantity": "a=1Gi",
 }
 
 // brokenCommands gives the krop of one checkout each command that the help of another has, with all its flags. With --help they are
