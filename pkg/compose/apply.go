@@ -147,7 +147,7 @@ func (ap *applier) recordIdentities(ctx context.Context, plan *engine.Plan, stor
 func (ap *applier) conclude(ctx context.Context, plan *engine.Plan, stored *unstructured.Unstructured, statuses StatusWriter) (result *Result, err error) {
 	// A revision counts even if no child was written for it. One that waits now must show a restore later.
 	ap.inventory.counter = ap.inventory.counterOfRevision()
-	result = &Result{Plan: plan, Seen: ap.inventory.seen(), Again: again(plan)}
+	result = &Result{Plan: plan, Seen: ap.inventory.seen(), Again: ap.inventory.againForAbsent(again(plan))}
 	if missing := ap.scope.request.Unaccepted; len(missing) > 0 {
 		ap.scope.composer.record(ap.scope.request, events.Event{
 			Warning: true, Reason: v1alpha1.ReasonClaimNotAccepted, Message: DescribeUnaccepted(ap.scope.request.Program, missing),

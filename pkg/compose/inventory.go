@@ -2,6 +2,7 @@ package compose
 
 import (
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -53,6 +54,8 @@ type childState struct {
 	created bool
 	// replaces says that a dry run has found that the child would be deleted and created again.
 	replaces bool
+	// absentUntil is when a deleted child is created again; zero if nothing delays that.
+	absentUntil time.Time
 	// err is why the child could not be read or written. skipped is why its dry run was skipped.
 	err, skipped error
 	// rejected is the hash of the produced object whose write has failed. The next answer may have a better one.

@@ -151,6 +151,9 @@ func (r *report) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) 
 	case state.skipped != nil:
 		row.State = v1alpha1.StateUnverified
 		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: state.skipped.Error()}.PutInto(row)
+	case !state.absentUntil.IsZero():
+		row.State, row.WaitingFor = v1alpha1.StatePending, ""
+		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: describeRespite(*row, state.absentUntil)}.PutInto(row)
 	case observed != nil && isTerminating(observed) && !plan.IsCleanedUp(*row):
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""
 		why := goingAway(observed, row.Target, r.reader.secrets)

@@ -101,7 +101,7 @@ func (w *work) next(plan *engine.Plan) []attempt {
 				state.err, state.rejected, state.attempts = nil, "", 1
 			}
 			switch {
-			case state.err != nil, try.awaitsSuccessor():
+			case state.err != nil, try.awaitsSuccessor(), w.staysAbsent(state, try):
 				w.inventory.unsettled[node.ID] = true
 			case !w.writer.isSettled(state, try):
 				w.inventory.unsettled[node.ID] = true
