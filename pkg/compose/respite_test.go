@@ -54,7 +54,7 @@ func TestANamespaceStaysAbsentWhileKcpMayBeDeletingTheWorkspace(t *testing.T) {
 			if _, err := f.client.CoreV1().Namespaces().Get(t.Context(), apps, metav1.GetOptions{}); !apierrors.IsNotFound(err) || again <= 0 {
 				t.Fatalf("got %v and another pass in %v, want no namespace yet", err, again)
 			}
-			if row := rows(t, f.store.get())["apps"][0]; row.State != v1alpha1.StatePending || !strings.Contains(row.Message, "only created again at") {
+			if row := rows(t, f.store.get())["apps"][0]; row.State != v1alpha1.StatePending || !strings.Contains(row.Message, "not created again before") {
 				t.Errorf("got %+v", row)
 			}
 			f.child("beside")

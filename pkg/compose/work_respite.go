@@ -38,6 +38,6 @@ func (inv *inventory) againForAbsent(again time.Duration) time.Duration {
 }
 
 func describeRespite(row v1alpha1.ComposedResource, until time.Time) string {
-	return engine.Describe(row) + " was deleted. In case the workspace is being deleted, it is only created again at " +
-		until.UTC().Format(time.RFC3339) + ", or when the instance's spec changes"
+	return engine.Describe(row) + " was deleted. In case the workspace is being deleted, it is not created again before " +
+		until.UTC().Format(time.RFC3339) + ", unless the instance's spec changes"
 }
