@@ -162,10 +162,10 @@ func (s *site) backUpAndRestore() {
 	const shop = asConsumer + "get project/shop -o jsonpath={.metadata.uid}"
 	uid := s.sh(shop)
 	s.eventually(inPod("check"))
-	s.sh(inPod("backup"))
+	s.sh(inPod("backup - "))
 	dated := s.sh("ls krop-*.db")
 	saved := contentOf(s.T, filepath.Join(s.dir, dated))
-	if _, err := s.try("KROP_CONTAINER=absent\n" + inPod("backup")); err == nil || s.sh("ls krop-*.db") != dated ||
+	if _, err := s.try("KROP_CONTAINER=absent\n" + inPod("backup - ")); err == nil || s.sh("ls krop-*.db") != dated ||
 		!bytes.Equal(saved, contentOf(s.T, filepath.Join(s.dir, dated))) {
 		s.Fatalf("a backup without a pod must fail, and keep the last one: %v", err)
 	}
@@ -173,7 +173,7 @@ func (s *site) backUpAndRestore() {
 
 	s.helmKrop(backupPage, "maintenance=true")
 	idle := s.startContainer(s.pod("krop"), s.pod("krop").Containers[0])
-	s.sh("mkdir stopped; cd stopped\n" + inPod("backup"))
+	s.sh("mkdir stopped; cd stopped\n" + inPod("backup - "))
 	s.sh(strings.ReplaceAll(inPod("restore"), "krop.db", dated))
 	if report, err := s.try(inPod("check")); err == nil || !strings.Contains(report, "shop-deployer") {
 		s.Errorf("the check of the restored data does not miss the deleted child: %v\n%s", err, report)
