@@ -38,10 +38,12 @@ type remover struct {
 	cause v1alpha1.Cause
 	// failure is that of a resource with beforeDeletion; empty if there is none.
 	failure string
+	// hasSteps says that the instance has resources with beforeDeletion.
+	hasSteps bool
 	// spared are the children that inOrder has taken out of the inventory, and has left as they are.
 	spared []v1alpha1.ComposedResource
-	// sharing counts those of them that stay for another object's data.
-	sharing int
+	// alone counts those of them that are no reason to keep any other data.
+	alone int
 	// holders serves the children that are deleted together; may be nil.
 	holders *nameguard.Holders
 	// began is when inOrder has chosen these children; may be zero.
@@ -57,11 +59,19 @@ func (r remover) facts(row v1alpha1.ComposedResource, live *unstructured.Unstruc
 	if row.HoldsReleased && !facts.Policy.Keeps() { // since the facts were gathered
 		facts = facts.With(fate.InRow(row))
 	}
+	if r.isUnsaved(row) {
+		facts.Cause = row.Cause
+	}
 	if live == nil {
 		return facts
 	}
 	facts.Outdated = r.request.Outdated || r.request.isOlderThan(live)
 	return facts.Confirmed(row, live)
+}
+
+// isUnsaved says whether a child has data that the last steps could not read, since it was an orphan already. It stays one.
+func (r remover) isUnsaved(row v1alpha1.ComposedResource) bool {
+	return r.hasSteps && fate.IsLeaving(row) && deletion.Decide(deletion.Facts{Cause: row.Cause}.With(fate.InRow(row))).Kept == v1alpha1.KeptData
 }
 
 // removal is what has become of a child that is to be deleted.
@@ -97,8 +107,8 @@ func (r *remover) inOrder(ctx context.Context, rows, going []v1alpha1.ComposedRe
 			if removal.spared {
 				r.spared = append(r.spared, removal.row)
 			}
-			if removal.sharesData {
-				r.sharing++
+			if removal.sharesData || removal.spared && r.isUnsaved(removal.row) {
+				r.alone++
 				fate.KeepAround(rows, removal.row.Key())
 				fate.KeepAround(going, removal.row.Key())
 			}
@@ -248,6 +258,8 @@ func (r remover) spare(ctx context.Context, row v1alpha1.ComposedResource, found
 	}
 	if r.failure != "" {
 		v1alpha1.Annotate(marked, v1alpha1.AnnotationKeptBecause, r.failure)
+	} else if r.isUnsaved(row) {
+		v1alpha1.Annotate(marked, v1alpha1.AnnotationKeptBecause, "it was an orphan already, so no resource with beforeDeletion has saved it")
 	}
 	if !maps.Equal(marked.GetAnnotations(), found.live.GetAnnotations()) {
 		options := plane.WriteOptions{FieldManager: engine.FieldManager(r.request.Instance.GetUID())}

@@ -34,7 +34,10 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 	request.Program.ReviewData(asDeleted(request.Instance), rows, nil)
 	fate.NoteReleases(rows, rows)
 	ctx = Enter(ctx, PhaseDelete)
-	r := remover{composer: c, request: request, inventory: rows, cause: v1alpha1.CauseInstanceDeleted, failure: composition.BeforeDeletion.Failure()}
+	r := remover{
+		composer: c, request: request, inventory: rows, cause: v1alpha1.CauseInstanceDeleted,
+		failure: composition.BeforeDeletion.Failure(), hasSteps: composition.BeforeDeletion != nil,
+	}
 	if composition.Hold == "" {
 		if composition.Hold = r.holdAtTeardown(ctx, rows); composition.Hold != "" {
 			if request.Instance, err = recordComposition(ctx, statuses, request.Instance, composition); err != nil {
@@ -57,7 +60,7 @@ func (c *Composer) Teardown(ctx context.Context, request Request, statuses Statu
 	if len(left)+len(v1alpha1.OthersFinalizers(request.Instance)) == 0 {
 		return true, &Result{Instance: request.Instance.DeepCopy(), Left: r.spared}, nil
 	}
-	if len(r.spared) > r.sharing { // or else the next pass would delete them as unlisted children
+	if len(r.spared) > r.alone { // or else the next pass would delete them as unlisted children
 		composition.Hold = cmp.Or(composition.Hold, request.holdToken(composition.Counter))
 	}
 	composition.Resources = keepMessages(left, composition.Resources)

@@ -103,14 +103,15 @@ func (r *reconciler) runLastSteps(ctx context.Context, instance *unstructured.Un
 }
 
 // deleteUnlisted asks the sweep to delete the instance's children that its inventory lacks since a restore. Protected ones only
-// go if a user has deleted the instance, and data only if its policy lets it.
+// go if a user has deleted the instance, and data only if its policy lets it, and no last step was to save it.
 func (r *reconciler) deleteUnlisted(ctx context.Context, instance *unstructured.Unstructured) error {
 	if deletion.IsHeld(instance) || r.isOfEarlierNamespace(instance) {
 		return nil
 	}
 	ledger := r.controller.config.Orphans
 	// These children are newer than the stored instance, so they may be of a later revision than its own.
-	keepsData := r.Program.DataPolicyOf(instance).Keeps() || r.programs.Current().DataPolicyOf(instance).Keeps()
+	keepsData := r.Program.DataPolicyOf(instance).Keeps() || r.programs.Current().DataPolicyOf(instance).Keeps() ||
+		composition(instance).BeforeDeletion != nil
 	for _, child := range ledger.ChildrenOf(instance.GetUID()) {
 		if child.Kept == v1alpha1.KeptShared {
 			continue

@@ -39,10 +39,13 @@ var (
 	longAgo = epoch.Format(time.RFC3339)
 )
 
-// longerStepHistories have a second deletion, or a restore amid the first, which no history of three events reaches.
+// longerStepHistories have a second deletion, a restore amid the first, or an orphan beside the data that is saved. No history of three
+// events reaches these.
 var longerStepHistories = []string{
 	"delete,save,apply,delete", "delete,time-out,apply,delete", "delete,lose-step,apply,delete",
 	"delete,restore,save,delete", "delete,save,restore,confirm,delete", "delete,backup,save,restore", "delete,backup,time-out,restore",
+	"unlist,rename,list,delete,save", "rename-allowed,restore,confirm,delete,save", "rename-allowed,restore,unlist,delete",
+	"pause,unlist,drop,delete,resume,save",
 }
 
 func isLastStep(at key) bool { return at.resource == jobs || at.resource == backups }

@@ -65,13 +65,14 @@ func (j Judge) checkStart(run Run) Violation {
 	}
 }
 
-// checkSaved is about the data that a last step reads. A drop, a consent and the deletion of an Orphan run no step.
+// checkSaved is about the data that a last step reads. A drop, a consent and the deletion of an Orphan run no step. Neither does an
+// edition without that data, which has no step either.
 func (j Judge) checkSaved(step Step, uid string) Violation {
 	a, before := j.asked[uid], step.Before.Data[uid]
 	after, exists := step.After.Data[uid]
 	hasEnded := step.Before.Saving && !step.After.Exists && !j.restored
 	switch {
-	case !before.Saved, a.dropped, a.consented, a.deletedAsOrphan:
+	case !before.Saved, a.dropped, a.consented, a.deletedAsOrphan, before.Orphan && step.Before.Edition.Removed:
 		return ""
 	case !exists && !a.saved && !step.After.IsLiving():
 		return DeletedUnsaved
