@@ -111,6 +111,16 @@ func (inv *inventory) seen() map[v1alpha1.ObjectKey]*unstructured.Unstructured {
 	return seen
 }
 
+// againForAbsent shortens the time until the next pass, which is 0 if none is due, to the end of the first respite.
+func (inv *inventory) againForAbsent(again time.Duration) time.Duration {
+	for _, state := range inv.children {
+		if left := max(time.Until(state.absentUntil), time.Millisecond); !state.absentUntil.IsZero() && (again == 0 || left < again) {
+			again = left
+		}
+	}
+	return again
+}
+
 // forgetUID removes the UID from a child's row, so that another object can take its place.
 func (inv *inventory) forgetUID(key v1alpha1.ObjectKey) {
 	if row := inv.row(key); row != nil && row.UID != "" {

@@ -27,16 +27,6 @@ func (w *work) staysAbsent(state *childState, a attempt) bool {
 	return !state.absentUntil.IsZero()
 }
 
-// againForAbsent shortens the time until the next pass, which is 0 if none is due, to the end of the first respite.
-func (inv *inventory) againForAbsent(again time.Duration) time.Duration {
-	for _, state := range inv.children {
-		if left := max(time.Until(state.absentUntil), time.Millisecond); !state.absentUntil.IsZero() && (again == 0 || left < again) {
-			again = left
-		}
-	}
-	return again
-}
-
 func describeRespite(row v1alpha1.ComposedResource, until time.Time) string {
 	return engine.Describe(row) + " was deleted. In case the workspace is being deleted, it is not created again before " +
 		until.UTC().Format(time.RFC3339) + ", unless the instance's spec changes"
