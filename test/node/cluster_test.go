@@ -27,9 +27,11 @@ func (s *sharedStep) do(t *testing.T, step func()) {
 
 var clusterStep, operatorStep sharedStep
 
+func onOwnNode() bool { return os.Getenv("NODE_ENTERED") != "" }
+
 // needOwnNode skips a test in any other cluster.
 func needOwnNode(t *testing.T) {
-	if os.Getenv("NODE_ENTERED") == "" {
+	if !onOwnNode() {
 		t.Skip("this test needs the network and the processes of hack/node.sh")
 	}
 }

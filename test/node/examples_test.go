@@ -9,6 +9,7 @@ func TestTheSecretOfACacheConnectsAlsoAfterARotation(t *testing.T) {
 	b := sharedSite(t).newTenants()
 	b.offer(read(t, "examples/cache/blueprint.yaml"), caches)
 	b.order("examples/cache/shop.yaml", "shop")
+	b.awaitRouteToCache("shop")
 	b.consumer.run(writeKey("shop"))
 	b.expectKey("shop")
 	b.consumer.await("Ready to accept connections", "krop logs cache/shop")
@@ -16,6 +17,7 @@ func TestTheSecretOfACacheConnectsAlsoAfterARotation(t *testing.T) {
 	before := b.consumer.get("secret/shop-cache", "{.data.password}")
 	b.consumer.run(`kubectl patch cache/shop --type=merge -p '{"spec": {"rotation": "second"}}'`)
 	b.consumer.awaitReady("cache/shop")
+	b.awaitRouteToCache("shop")
 	expect(t, "the answer after the rotation", b.consumer.run(valkey("shop", "ping")), "PONG")
 	if b.consumer.get("secret/shop-cache", "{.data.password}") == before {
 		t.Error("the password is the same")
@@ -26,28 +28,33 @@ func TestAnApplicationAnswersWithEachNewImage(t *testing.T) {
 	b := sharedSite(t).newTenants()
 	b.offer(read(t, "examples/application/blueprint.yaml"), applications)
 	b.order("examples/application/shop.yaml", "shop")
-	const visit = "wget -qO- $(kubectl get application/shop -o jsonpath={.status.url})"
-	expect(t, "the page", b.consumer.run(visit), "version 1 on postgres://db.example.org/shop")
+	visit := func() string {
+		address := b.consumer.get("application/shop", "{.status.url}")
+		b.awaitRoute(address)
+		return b.consumer.run("wget -qO-", address)
+	}
+	expect(t, "the page", visit(), "version 1 on postgres://db.example.org/shop")
 
 	b.consumer.run(`kubectl patch application/shop --type=merge -p '{"spec": {"image": "example.org/shop:2"}}'`)
 	b.consumer.awaitReady("application/shop")
-	expect(t, "the next page", b.consumer.run(visit), "version 2 on postgres://db.example.org/shop")
+	expect(t, "the next page", visit(), "version 2 on postgres://db.example.org/shop")
 }
 
 func TestPostgresConnectsAtTheFirstTryAndKeepsARow(t *testing.T) {
 	b := sharedSite(t).newTenants()
 	needCloudNativePG(t)
 	b.offer(read(t, "examples/postgres/blueprint.yaml"), databases)
-	const awaitReady = "kubectl wait --for=condition=Ready postgrescluster/shop"
-	b.consumer.apply(read(t, "examples/postgres/shop.yaml"))
-	b.consumer.run(awaitReady, timeout, "&&", writeRow("shop"))
+	b.order("examples/postgres/shop.yaml", "shop")
+	b.awaitRouteToDatabase("shop-postgres")
+	b.consumer.run(writeRow("shop"))
 	cluster := hostClusters + "/" + b.clusterOf("shop")
 
 	// Fencing stops PostgreSQL, and leaves its Pod.
 	b.host.run("kubectl annotate", cluster, `cnpg.io/fencedInstances='["*"]'`)
 	b.consumer.run("kubectl wait --for=condition=Ready=False postgrescluster/shop", timeout)
 	b.host.run("kubectl annotate", cluster, "cnpg.io/fencedInstances-")
-	b.consumer.run(awaitReady, timeout)
+	b.consumer.awaitReady("postgrescluster/shop")
+	b.awaitRouteToDatabase("shop-postgres")
 	b.expectRow("shop")
 
 	b.consumer.run("kubectl annotate postgrescluster/shop krop.opendefense.cloud/data-policy=Retain")

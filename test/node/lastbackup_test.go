@@ -25,6 +25,7 @@ func TestADeletedDatabaseLeavesADumpAndABrokenDumpLeavesTheDatabase(t *testing.T
 	t.Cleanup(func() { b.host.run("kubectl delete namespace --wait=false", namespace) })
 	b.host.showOnFailure("kubectl get pods,jobs,pvc -n", namespace, "; kubectl logs -l job-name -n", namespace)
 	ask := func(ledger, query string) string {
+		b.awaitRouteToDatabase(ledger + "-postgres")
 		return b.consumer.run(`psql "$(kubectl get secret`, ledger+`-postgres -o 'go-template={{base64decode .data.uri}}')" -Atc`, strconv.Quote(query))
 	}
 	databases := func() string { return b.host.get(hostClusters+" -n "+namespace, "{.items[*].metadata.uid}") }

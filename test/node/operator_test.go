@@ -18,6 +18,7 @@ func TestAnOperatorsCRDIsOfferedOrderedThroughArgoCDAndAnswers(t *testing.T) {
 	b.orderFromGit(order)
 	b.awaitHealth("Database", "Healthy")
 
+	b.awaitRouteToDatabase("billing-app")
 	const query = `psql "$(kubectl get secret billing-app -o 'go-template={{base64decode .data.uri}}')" -Atc "show max_connections"`
 	expect(t, "the ordered setting", b.consumer.run(query), "50")
 

@@ -71,6 +71,7 @@ func TestASecondConsumerNeverReadsARowOnASharedServer(t *testing.T) {
 	orderAndAsk := func(b tenants, database, query string) string {
 		b.consumer.apply(ledger("shop", database))
 		b.consumer.awaitReady("ledger/shop")
+		b.awaitRouteToDatabase("shop")
 		const address = `"$(kubectl get secret shop -o 'go-template={{base64decode .data.uri}}?dbname={{base64decode .data.database}}')"`
 		return b.consumer.run("psql", address, "-Atc", strconv.Quote(query))
 	}

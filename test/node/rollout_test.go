@@ -21,6 +21,7 @@ func TestAMistakeBreaksOneOfFiveCachesAndARollbackRestoresIt(t *testing.T) {
 			b.offer(blueprint, caches)
 			b.order("examples/cache/shop.yaml", names...)
 			for _, name := range names {
+				b.awaitRouteToCache(name)
 				b.consumer.run(writeKey(name))
 			}
 
@@ -31,6 +32,7 @@ func TestAMistakeBreaksOneOfFiveCachesAndARollbackRestoresIt(t *testing.T) {
 			b.provider.run("krop rollback rgd/caches")
 			t.Log(b.provider.run("krop rollout status rgd/caches --timeout=" + rolloutPatience.String()))
 			b.consumer.awaitReady("caches --all")
+			b.awaitRouteToCache(broken)
 			b.consumer.run(writeKey(broken))
 			time.Sleep(35 * time.Second) // A server that still crashes loses the key meanwhile.
 			for _, name := range append(others, broken) {
@@ -50,7 +52,10 @@ func TestAMissingImageBreaksOneOfTwoDatabases(t *testing.T) {
 	}
 	b.offer(withImage("node.test/postgres:17"), databases)
 	b.order("examples/postgres/shop.yaml", "blog", "shop")
-	b.consumer.run(writeRow("blog"), "&&", writeRow("shop"))
+	for _, name := range []string{"blog", "shop"} {
+		b.awaitRouteToDatabase(name + "-postgres")
+		b.consumer.run(writeRow(name))
+	}
 
 	broken := b.rollOutMistake("postgresclusters", withImage("node.test/missing:17"))
 	b.expectRow(map[string]string{"blog": "shop", "shop": "blog"}[broken])
@@ -62,6 +67,7 @@ func TestAMissingImageBreaksOneOfTwoDatabases(t *testing.T) {
 	b.host.run("kubectl -n default delete pods --field-selector=status.phase=Pending -l cnpg.io/cluster="+cluster, timeout)
 	t.Log(b.provider.run("krop rollout status rgd/postgresclusters", timeout))
 	b.consumer.awaitReady("postgresclusters --all")
+	b.awaitRouteToDatabase(broken + "-postgres")
 	b.expectRow("blog")
 	b.expectRow("shop")
 }

@@ -112,6 +112,8 @@ func (b tenants) expectMove(r reader, namespace string) {
 	b.consumer.apply(edited(t, clusterWithPassword, "name: shop", "name: second"))
 	b.consumer.awaitReady("clusters.db.example.org/second")
 	isolated := b.consumer.get("clusters.db.example.org/second", `{.status.composition.resources[?(@.id=="main")].namespace}`)
-	expect(t, "the new database", b.consumer.run("psql postgresql://app:chosen@second-rw."+isolated+"/app -Atc 'select current_user'"), "app")
+	second := "postgresql://app:chosen@second-rw." + isolated + "/app"
+	b.awaitRoute(second)
+	expect(t, "the new database", b.consumer.run("psql", second, "-Atc 'select current_user'"), "app")
 	expect(t, "the objects after a new order", running(), before)
 }
