@@ -188,6 +188,27 @@ func TestDataThatIsAnOrphanDoesNotGoWithoutItsLastStep(t *testing.T) {
 	f.expectLeft("disk flag")
 }
 
+func TestAnOrphanDoesNotFailALastStepThatIsSwitchedOff(t *testing.T) {
+	renamed := strings.Replace(savedDisk, "name: disk}", `name: "disk-${flag.data.state}"}`, 1)
+	off := strings.Replace(lastCopy, "beforeDeletion: {}", `beforeDeletion: {}, includeWhen: ["${schema.spec.value == 'on'}"]`, 1)
+	f := newFixture(t, only(renamed+off+`
+  - {id: flag, target: provider, externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: PROVIDER, name: flag}}}`), map[string]any{"value": "off"})
+	f.put(f.providerNamespace, "flag", nil, map[string]string{"state": "old"})
+	f.write()
+	orphan := f.child("disk").Name
+	f.remove(f.providerNamespace, "flag")
+	f.put(f.providerNamespace, "flag", nil, map[string]string{"state": "new"})
+	f.apply()
+	f.prune()
+	f.beginDeletion()
+	f.expectPhase(v1alpha1.BeforeDeletionSkipped, "")
+	f.expectLeft("disk flag")
+	kept, err := f.client.CoreV1().ConfigMaps(f.providerNamespace).Get(t.Context(), orphan, metav1.GetOptions{})
+	if err != nil || !strings.Contains(kept.Annotations[v1alpha1.AnnotationKeptBecause], "an orphan already") {
+		t.Errorf("got %v and %v, want the orphan with its reason", kept, err)
+	}
+}
+
 func TestALastStepIsSkipped(t *testing.T) {
 	for name, test := range map[string]struct {
 		disk, left string

@@ -259,7 +259,7 @@ func (r remover) spare(ctx context.Context, row v1alpha1.ComposedResource, found
 	if r.failure != "" {
 		v1alpha1.Annotate(marked, v1alpha1.AnnotationKeptBecause, r.failure)
 	} else if r.isUnsaved(row) {
-		v1alpha1.Annotate(marked, v1alpha1.AnnotationKeptBecause, "it was an orphan already, so no resource with beforeDeletion has saved it")
+		v1alpha1.Annotate(marked, v1alpha1.AnnotationKeptBecause, "it was an orphan already, which no last step reads")
 	}
 	if !maps.Equal(marked.GetAnnotations(), found.live.GetAnnotations()) {
 		options := plane.WriteOptions{FieldManager: engine.FieldManager(r.request.Instance.GetUID())}

@@ -16,7 +16,10 @@ func (w *work) staysAbsent(state *childState, a attempt) bool {
 	if !goesBeforeBindings || request.Instance.GetNamespace() != "" || a.node.UpdatePolicy.Replaces() || w.scope.mode.checksOnly {
 		return false
 	}
-	child := respite.Child{Instance: request.Instance.GetUID(), Generation: request.Instance.GetGeneration(), Revision: request.Program.Revision, Key: key}
+	child := respite.Child{
+		Workspace: request.Consumer, Instance: request.Instance.GetUID(), Generation: request.Instance.GetGeneration(),
+		Revision: request.Program.Revision, Key: key,
+	}
 	state.absentUntil = time.Time{}
 	switch live := a.child.Observed; {
 	case live == nil && a.foreign == nil:

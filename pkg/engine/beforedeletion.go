@@ -125,10 +125,13 @@ func (s stepPlanner) visitStep(node *NodePlan) {
 	}
 }
 
-// judgeOrphans fails a skipped step whose input has left the instance as an orphan, since that data would go without its backup.
+// judgeOrphans fails a skipped step whose input has left the instance as an orphan, since data would go without its backup. An orphan
+// with a successor is not why the step is skipped.
 func (s stepPlanner) judgeOrphans(step *NodePlan, inputs []v1alpha1.NodeID) {
 	for _, row := range s.input.Deleting {
-		if row.State == v1alpha1.StateOrphaned && row.HoldsData != v1alpha1.DataNone && slices.Contains(inputs, v1alpha1.NodeID(row.ID)) {
+		id := v1alpha1.NodeID(row.ID)
+		hasSuccessor := slices.ContainsFunc(s.rowsOf(id), func(row v1alpha1.ComposedResource) bool { return s.objectOf(row) != nil })
+		if row.State == v1alpha1.StateOrphaned && row.HoldsData != v1alpha1.DataNone && slices.Contains(inputs, id) && !hasSuccessor {
 			step.decide(fmt.Errorf("it cannot read resource %q, whose child is an orphan", row.ID))
 			return
 		}

@@ -96,6 +96,7 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 	if previous := status.Composition.Previous; previous != nil {
 		out.isRevisionUnproven = previous.Ready && previous.Stability != nil
 	}
+	out.hasLastSteps = status.Composition.BeforeDeletion != nil
 	out.runsLastSteps = out.State == v1alpha1.SummaryDeleting && status.Composition.BeforeDeletion.IsOpen()
 	// All children are ready says nothing new of a ready instance; that it keeps an earlier revision does.
 	if ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); ready != nil {

@@ -71,6 +71,8 @@ type Instance struct {
 	fieldsIgnored string
 	// statusOutdated is the message of that condition.
 	statusOutdated string
+	// hasLastSteps says that its blueprint has resources with beforeDeletion, so that orphans with data outlive it.
+	hasLastSteps bool
 	// pausedBy is the annotation that pauses it, if it has one.
 	pausedBy string
 	// statusWaitingFor is that of its composition.

@@ -304,8 +304,11 @@ func (e *Explanation) Write(w io.Writer) error {
 		fmt.Fprintf(&b, "\nIt has the condition Responsive=False, so its status and its children may be late:\n\n  %s\n", e.Instance.Throttled)
 	}
 	if len(e.Orphans) > 0 {
-		fmt.Fprintf(&b, "\nIt no longer needs these children. Their data is kept until you delete the instance, or the provider runs krop orphans delete:\n\n  %s\n",
-			strings.Join(e.Orphans, "\n  "))
+		until := "until you delete the instance, or the provider runs krop orphans delete"
+		if e.Instance.hasLastSteps {
+			until = "until the provider runs krop orphans delete, even if you delete the instance"
+		}
+		fmt.Fprintf(&b, "\nIt no longer needs these children. Their data is kept %s:\n\n  %s\n", until, strings.Join(e.Orphans, "\n  "))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -33,7 +33,7 @@ func TestADeletedDatabaseLeavesADumpAndABrokenDumpLeavesTheDatabase(t *testing.T
 	ask("shop", "create table notes as select 'kept' as note; revoke all on notes from app")
 	before := databases()
 	r.follow(lastBackupPage, "Delete it", "If the dump fails")
-	b.provider.await("beforeDeletion has failed: dump", "krop orphans")
+	b.provider.await("not saved by beforeDeletion: dump", "krop orphans")
 	expect(t, "the database after a broken dump", databases(), before)
 
 	r.run("kubectl apply -f shop.yaml")

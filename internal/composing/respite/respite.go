@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/lru"
 
@@ -28,6 +29,7 @@ const (
 
 // Child is one of an instance as it is wanted now. So an edit or another revision ends its respite.
 type Child struct {
+	Workspace            logicalcluster.Name
 	Instance             types.UID
 	Generation, Revision int64
 	Key                  v1alpha1.ObjectKey
@@ -46,10 +48,14 @@ type deletions struct {
 type Tracker struct {
 	mutex    sync.Mutex
 	children *lru.Cache
+	// ends has the end of the latest respite in each workspace. A round must find all its children absent at once.
+	ends *lru.Cache
 }
 
 // NewTracker remembers nothing yet.
-func NewTracker() *Tracker { return &Tracker{children: lru.New(maxChildren)} }
+func NewTracker() *Tracker {
+	return &Tracker{children: lru.New(maxChildren), ends: lru.New(maxChildren)}
+}
 
 // NoteDeletion says that a child is being deleted. One that goes at once needs no respite: kcp's round ends before krop can react.
 func (t *Tracker) NoteDeletion(child Child, since time.Time) {
@@ -69,10 +75,18 @@ func (t *Tracker) AbsentUntil(child Child, now time.Time) time.Time {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
 	known, has := t.get(child)
-	if has && known.absentUntil.IsZero() {
-		known.absentUntil = now.Add(min(growth*now.Sub(known.first), known.limit))
-		t.children.Add(child, known)
+	if !has {
+		return time.Time{}
 	}
+	if known.absentUntil.IsZero() {
+		known.absentUntil = now.Add(min(growth*now.Sub(known.first), known.limit))
+	}
+	value, _ := t.ends.Get(child.Workspace)
+	if end, _ := value.(time.Time); end.After(known.absentUntil) {
+		known.absentUntil = end
+	}
+	t.children.Add(child, known)
+	t.ends.Add(child.Workspace, known.absentUntil)
 	if !known.absentUntil.After(now) {
 		return time.Time{}
 	}

@@ -36,6 +36,30 @@ func TestTheRespiteGrowsWhileDeletionsFollowEachOther(t *testing.T) {
 	}
 }
 
+func TestChildrenOfOneWorkspaceReturnTogether(t *testing.T) {
+	tracker := respite.NewTracker()
+	quick, slow := respite.Child{Workspace: "a", Instance: "quick"}, respite.Child{Workspace: "a", Instance: "slow"}
+	elsewhere := respite.Child{Workspace: "b", Instance: "elsewhere"}
+	for _, child := range []respite.Child{quick, slow, elsewhere} {
+		tracker.NoteDeletion(child, start)
+	}
+	for _, step := range []struct {
+		child      respite.Child
+		now, until int
+	}{{quick, 6, 30}, {elsewhere, 6, 30}, {slow, 20, 100}, {elsewhere, 29, 30}, {quick, 30, 100}, {slow, 99, 100}} {
+		if got := tracker.AbsentUntil(step.child, at(step.now)); !got.Equal(at(step.until)) {
+			t.Errorf("%+v: got %v", step, got.Sub(start))
+		}
+	}
+	if until := tracker.AbsentUntil(respite.Child{Workspace: "a", Instance: "new"}, at(50)); !until.IsZero() {
+		t.Errorf("a new child waits until %v", until)
+	}
+	tracker.NoteDeletion(respite.Child{Workspace: "a"}, at(200))
+	if got := tracker.AbsentUntil(respite.Child{Workspace: "a"}, at(205)); !got.Equal(at(225)) {
+		t.Errorf("a later deletion of another child waits until %v", got.Sub(start))
+	}
+}
+
 // namespace is a child that takes some seconds to go.
 type namespace struct {
 	respite.Child
@@ -61,12 +85,12 @@ func (n *namespace) tick(tracker *respite.Tracker, now int, isRound bool) bool {
 func TestARoundOfKcpFindsTheWorkspaceEmpty(t *testing.T) {
 	for seed := range uint64(300) {
 		random, tracker := rand.New(rand.NewPCG(seed, 0)), respite.NewTracker()
-		namespaces := make([]namespace, 1+random.IntN(3))
+		namespaces := make([]namespace, 1+random.IntN(20))
 		for i := range namespaces {
 			namespaces[i] = namespace{Child: respite.Child{Generation: int64(i)}, takes: 5 << random.IntN(7), exists: true}
 		}
 		for now, round, pause, remain := 0, 0, 1, true; remain; now++ {
-			if now > 3*3600 {
+			if now > 1800 {
 				t.Fatalf("seed %d: the workspace stays, with %+v", seed, namespaces)
 			}
 			found := false

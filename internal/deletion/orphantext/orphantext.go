@@ -111,7 +111,7 @@ func (t Table) Write(out io.Writer, orphans []v1alpha1.Orphan) error {
 
 func why(spec v1alpha1.OrphanSpec) string {
 	if spec.Message != "" {
-		return "beforeDeletion has failed: " + spec.Message
+		return "not saved by beforeDeletion: " + spec.Message
 	}
 	return cmp.Or(causes[spec.Cause], string(spec.Cause))
 }
