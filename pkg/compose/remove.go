@@ -107,7 +107,7 @@ func (r *remover) inOrder(ctx context.Context, rows, going []v1alpha1.ComposedRe
 			if removal.spared {
 				r.spared = append(r.spared, removal.row)
 			}
-			if removal.sharesData || removal.spared && r.isUnsaved(removal.row) {
+			if removal.sharesData || (removal.spared && r.isUnsaved(removal.row)) {
 				r.alone++
 				fate.KeepAround(rows, removal.row.Key())
 				fate.KeepAround(going, removal.row.Key())
