@@ -1,9 +1,10 @@
+{{- /* Keys stay: if an authority were issued again with a new one, nobody would trust what it has signed. */}}
 {{- define "certificate" }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata: {name: {{ index . 0 }}}
-spec: {secretName: {{ index . 0 }}, issuerRef: {name: {{ index . 1 }}}, privateKey: {algorithm: ECDSA}, {{ index . 2 }}}
+spec: {secretName: {{ index . 0 }}, issuerRef: {name: {{ index . 1 }}}, privateKey: {algorithm: ECDSA, rotationPolicy: Never}, {{ index . 2 }}}
 {{- end }}
 apiVersion: cert-manager.io/v1
 kind: Issuer
