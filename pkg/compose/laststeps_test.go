@@ -174,15 +174,21 @@ func TestALastStepThatCannotBePlannedKeepsTheData(t *testing.T) {
 	f.expectLeft("disk")
 }
 
+// followFlag changes the ConfigMap that the blueprint reads, and lets krop drop what it no longer needs.
+func (f *fixture) followFlag(state string) {
+	f.Helper()
+	f.remove(f.providerNamespace, "flag")
+	f.put(f.providerNamespace, "flag", nil, map[string]string{"state": state})
+	f.apply()
+	f.prune()
+}
+
 func TestDataThatIsAnOrphanDoesNotGoWithoutItsLastStep(t *testing.T) {
 	f := newFixture(t, only(strings.Replace(savedDisk, "holdsData: true", `holdsData: true, includeWhen: ["${flag.data.state == 'up'}"]`, 1)+lastCopy+`
   - {id: flag, target: provider, externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: PROVIDER, name: flag}}}`), map[string]any{})
 	f.put(f.providerNamespace, "flag", nil, map[string]string{"state": "up"})
 	f.write()
-	f.remove(f.providerNamespace, "flag")
-	f.put(f.providerNamespace, "flag", nil, map[string]string{"state": "down"})
-	f.apply()
-	f.prune()
+	f.followFlag("down")
 	f.beginDeletion()
 	f.expectPhase(v1alpha1.BeforeDeletionFailed, "is an orphan")
 	f.expectLeft("disk flag")
@@ -196,10 +202,7 @@ func TestAnOrphanDoesNotFailALastStepThatIsSwitchedOff(t *testing.T) {
 	f.put(f.providerNamespace, "flag", nil, map[string]string{"state": "old"})
 	f.write()
 	orphan := f.child("disk").Name
-	f.remove(f.providerNamespace, "flag")
-	f.put(f.providerNamespace, "flag", nil, map[string]string{"state": "new"})
-	f.apply()
-	f.prune()
+	f.followFlag("new")
 	f.beginDeletion()
 	f.expectPhase(v1alpha1.BeforeDeletionSkipped, "")
 	f.expectLeft("disk flag")
