@@ -146,6 +146,36 @@ func TestUniqueFieldOfAReleasedChildStaysReserved(t *testing.T) {
 	second.conflicts()
 }
 
+var unreservedField = strings.Replace(ownField, "unique: [data.one]", "", 1)
+
+func TestUniqueFieldOfTheNewestRevisionIsReservedWithOlderOnes(t *testing.T) {
+	for name, newest := range map[string]string{
+		"the same id": ownField,
+		"a new id":    strings.Replace(ownField, "id: one", "id: two\n    previousId: one", 1),
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, first, _ := newIssuer(t, withNames+newest)
+			first.naming("mail").manages("")
+			f.program = f.compile(withNames + unreservedField).ForInstancesOf(f.program)
+			pinned := f.namesake("pinned")
+			pinned.naming("mail").conflicts()
+			pinned.naming("jobs").manages("")
+			pinned.naming("mail").conflicts()
+			first.naming("jobs").conflicts()
+		})
+	}
+}
+
+func TestUniqueFieldOfTheNewestRevisionStopsNoInstanceThatSharesItAlready(t *testing.T) {
+	f, first, second := newIssuer(t, withNames+unreservedField)
+	first.manages("")
+	second.manages("")
+	first.program = f.program.ForInstancesOf(f.compile(withNames + ownField))
+	second.program = first.program
+	first.manages("")
+	second.manages("True")
+}
+
 func TestUniqueValueThatComesLateIsCheckedInTheLoop(t *testing.T) {
 	f, first, second := newIssuer(t, withNames+strings.Replace(ownField, "schema.spec", "site.data", 1)+`
   - {id: site, externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {name: site, namespace: PROVIDER}}}`)

@@ -42,9 +42,10 @@ func (p *Program) APIVersion() string {
 }
 
 // ForInstancesOf is the program for instances that are in the version of the blueprint's current program. A revision of another version reads
-// converted copies of them. Its status needs no conversion: all versions have the same. It exposes no more messages than the current one.
+// converted copies of them. Its status needs no conversion: all versions have the same. It exposes no more messages than the current one,
+// and reserves no fewer names.
 func (p *Program) ForInstancesOf(current *Program) *Program {
-	if p = p.exposingAtMost(current); p.APIVersion() == current.APIVersion() {
+	if p = p.exposingAtMost(current).reservingAtLeast(current); p.APIVersion() == current.APIVersion() {
 		return p.servedAs(current)
 	}
 	converted := *p

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -113,6 +114,8 @@ type Node struct {
 	Managed bool
 	// Shared says that the author lets consumers have the same object.
 	Shared bool
+	// AlsoReserved are the names that only the newest revision reserves, if this is an earlier one.
+	AlsoReserved []knownkinds.Reserved
 	// ExposesMessages and ExposesLogs say what consumers may see of the children and their Pods.
 	ExposesMessages, ExposesLogs bool
 	// StatusReads are the fields of a status that expressions may read, for a node with the update policy RunOnce.

@@ -28,6 +28,39 @@ func (g convertedGraph) DataNames(id string) []knownkinds.Rule {
 	return nil
 }
 
+// reservingAtLeast returns the program with the names that the current revision has begun to reserve. Otherwise a consumer could take
+// another's name by pinning a revision.
+func (p *Program) reservingAtLeast(current *Program) *Program {
+	widened := p
+	for i := range p.Nodes {
+		added := p.reservedOnlyBy(current, &p.Nodes[i])
+		if len(added) == 0 {
+			continue
+		}
+		if widened == p {
+			widened = new(*p)
+			widened.Nodes = slices.Clone(p.Nodes)
+		}
+		widened.Nodes[i].AlsoReserved = added
+	}
+	return widened
+}
+
+// reservedOnlyBy leaves out the sources of the names, which describe another template.
+func (p *Program) reservedOnlyBy(current *Program, node *Node) (added []knownkinds.Reserved) {
+	successor := current.NodeOf(string(node.ID), node.GVR.GroupResource())
+	if node.External || successor == nil || successor.Target != node.Target {
+		return nil
+	}
+	own := convertedGraph{Graph: p.Graph}.Reserved(string(node.ID))
+	for _, reserved := range (convertedGraph{Graph: current.Graph}).Reserved(string(successor.ID)) {
+		if !slices.ContainsFunc(own, reserved.HasFieldsOf) {
+			added = append(added, knownkinds.Reserved{Rule: reserved.Rule})
+		}
+	}
+	return added
+}
+
 // mayRenameData says whether the edit itself may give a resource's children other outside names. A change that arrives through a
 // dependency is found when an instance moves, so that a correction of that dependency needs no plan of each instance.
 func (r reads) mayRenameData(was, is *v1alpha1.Resource) bool {

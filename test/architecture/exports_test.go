@@ -26,6 +26,7 @@ var newExports = map[string][]string{
 	"only the composer knows which fields are left to others": {"plane.WriteOptions.Spared"},
 	"an object among the observed ones would become a child":  {"engine.PlanInput.StandIns", "engine.PlanInput.Installed"},
 	"the memory budget reads them at each write":              {"engine.Program.SchemaBytes", "engine.UsedKind.SchemaBytes"},
+	"a graph only knows its own revision":                     {"engine.Node.AlsoReserved"},
 	"it is the JSON of krop tree":                             {"graph.Node.Workloads"},
 	"only the caller knows that an answer proves nothing":     {"plane.Object.IsHint"},
 	"a count for limits must not wait for etcd's progress":    {"registry.Catalog.InstancesIn"},

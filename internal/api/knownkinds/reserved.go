@@ -1,5 +1,7 @@
 package knownkinds
 
+import "slices"
+
 // Reserving is a compiled blueprint. The released engine.Graph can't get another method.
 type Reserving interface {
 	// Reserved returns what the children of a resource reserve. Callers must not change it.
@@ -15,6 +17,11 @@ type Reserved struct {
 	Sources map[string]Source
 	// IsAnswered says that there is no template, so the author's constants have to be found in a function's answer.
 	IsAnswered bool
+}
+
+// HasFieldsOf says whether two rules are about the same name.
+func (r Reserved) HasFieldsOf(other Reserved) bool {
+	return r.Of == other.Of && r.OnlyBeside == other.OnlyBeside && slices.EqualFunc(r.Fields, other.Fields, slices.Equal)
 }
 
 // Source is what a template says about the values of a field.

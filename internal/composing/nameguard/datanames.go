@@ -3,6 +3,7 @@ package nameguard
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -36,7 +37,7 @@ func Lasting(program *engine.Program, node *engine.Node, kind schema.GroupVersio
 	if !ok || node == nil {
 		return knownkinds.Rules(kind, v1alpha1.CategoryManaged)
 	}
-	for _, reserved := range graph.Reserved(string(node.ID)) {
+	for _, reserved := range slices.Concat(graph.Reserved(string(node.ID)), node.AlsoReserved) {
 		if !reserved.IsList() {
 			rules = append(rules, reserved.Rule)
 		}

@@ -24,7 +24,7 @@ const maxNames = 256
 
 func (g Guard) reservedBy(node *engine.NodePlan) []knownkinds.Reserved {
 	if graph, ok := g.Instance.Program.Graph.(knownkinds.Reserving); ok {
-		return graph.Reserved(string(node.ID))
+		return slices.Concat(graph.Reserved(string(node.ID)), node.AlsoReserved)
 	}
 	if !node.Managed || node.Shared {
 		return nil
