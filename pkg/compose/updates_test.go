@@ -51,7 +51,7 @@ func TestAnImmutableFieldIsNamedInShort(t *testing.T) {
 	f := newFixture(t, migration("updatePolicy: InPlace"), map[string]any{"value": "one"})
 	f.write()
 	f.change(map[string]any{"value": "two"})
-	if status := f.expectRefusal("spec.template: Invalid value: field is immutable (the blueprint doesn't set updatePolicy: Replace)"); len(status.Message) > 300 {
+	if status := f.expectRefusal("spec.template: Invalid value: field is immutable (the blueprint doesn't set updatePolicy: Replace, which would delete the child and create it again)"); len(status.Message) > 300 {
 		t.Errorf("the message is long: %s", status.Message)
 	}
 }

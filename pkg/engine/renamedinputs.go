@@ -12,48 +12,88 @@ import (
 )
 
 // Kubernetes can't start a container again whose ConfigMap, Secret or ServiceAccount is gone. So if one of these gets another name, the
-// old one stays until the workloads that read it have replaced their Pods. Other kinds go at once: an old one may block its successor.
+// old one stays until the workloads that read it have replaced their Pods. An old Deployment stays until its successor has Pods, as an
+// old ReplicaSet would. Other kinds go at once: an old one may block its successor.
 
 // laterGenerations is how many old children stay beside the oldest, which the Pods that serve have. The next updates may be stuck too,
 // each with a Pod or two.
 const laterGenerations = 2
 
-var podInputs = []schema.GroupResource{{Resource: "configmaps"}, {Resource: "secrets"}, {Resource: "serviceaccounts"}}
+var (
+	podInputs   = []schema.GroupResource{{Resource: "configmaps"}, {Resource: "secrets"}, {Resource: "serviceaccounts"}}
+	deployments = schema.GroupResource{Group: "apps", Resource: "deployments"}
+)
 
 // keptForWorkloads returns the old children that stay, each with a workload that has not moved on. The rows of a node are newest first.
 func (p *Plan) keptForWorkloads(rows []v1alpha1.ComposedResource, wanted map[v1alpha1.ObjectKey]bool) map[v1alpha1.ObjectKey]v1alpha1.NodeID {
-	var renamed map[*NodePlan][]v1alpha1.ObjectKey
+	type generations struct{ of, awaited v1alpha1.NodeID }
+	var renamed map[generations][]v1alpha1.ObjectKey
 	for _, row := range rows {
-		if row.UID == "" || wanted[row.Key()] || !p.isRenamedInput(row) {
+		if row.UID == "" || wanted[row.Key()] || !p.wouldBeDeleted(row) {
 			continue
 		}
-		if renamed == nil {
-			renamed = map[*NodePlan][]v1alpha1.ObjectKey{}
+		group := generations{of: v1alpha1.NodeID(row.ID), awaited: p.awaitedBy(row)}
+		if group.awaited == "" {
+			continue
 		}
-		node := writer(p, row)
-		renamed[node] = append(renamed[node], row.Key())
+		if node := writer(p, row); node != nil {
+			group.of = node.ID
+		}
+		if renamed == nil {
+			renamed = map[generations][]v1alpha1.ObjectKey{}
+		}
+		renamed[group] = append(renamed[group], row.Key())
 	}
 	kept := make(map[v1alpha1.ObjectKey]v1alpha1.NodeID, len(renamed))
-	for node, old := range renamed {
-		if reader := p.readerBehind(node.ID); reader != "" {
-			for _, key := range p.boundedGenerations(old) {
-				kept[key] = reader
-			}
+	for group, old := range renamed {
+		for _, key := range p.boundedGenerations(old) {
+			kept[key] = group.awaited
 		}
 	}
 	return kept
 }
 
-// isRenamedInput is for a child that the plan lacks. A member of a list may as well be removed.
-func (p *Plan) isRenamedInput(row v1alpha1.ComposedResource) bool {
-	node, live := writer(p, row), p.observed[row.Key()]
-	if node == nil || node.Collection || node.Outcome != Desired || !node.couldRender(row) {
-		return false
-	}
+// wouldBeDeleted is for a child that the plan lacks. It is false once the deletion has begun.
+func (p *Plan) wouldBeDeleted(row v1alpha1.ComposedResource) bool {
+	live := p.observed[row.Key()]
 	isGoing := fate.IsLeaving(row) || (live != nil && live.GetDeletionTimestamp() != nil)
-	wouldBeDeleted := row.HoldsData == v1alpha1.DataNone && !row.DeletionPolicy.Keeps()
-	return wouldBeDeleted && !isGoing && slices.Contains(podInputs, row.Key().GroupResource)
+	return row.HoldsData == v1alpha1.DataNone && !row.DeletionPolicy.Keeps() && !isGoing
 }
+
+// awaitedBy is the workload for whose rollout such a child stays; empty if there is none.
+func (p *Plan) awaitedBy(row v1alpha1.ComposedResource) v1alpha1.NodeID {
+	node, resource := writer(p, row), row.Key().GroupResource
+	// A member of a list may as well be removed.
+	isRenamed := node != nil && !node.Collection && node.Outcome == Desired && node.couldRender(row)
+	switch {
+	case isRenamed && slices.Contains(podInputs, resource):
+		return p.readerBehind(node.ID)
+	case isRenamed && resource == deployments && slices.ContainsFunc(node.Children, Child.needsPredecessor):
+		return node.ID
+	case node == nil && resource == deployments:
+		return p.laterDeploymentBehind(row)
+	default:
+		return ""
+	}
+}
+
+// laterDeploymentBehind finds the successor of a Deployment whose resource has got another id: any that is newer may be it.
+func (p *Plan) laterDeploymentBehind(row v1alpha1.ComposedResource) v1alpha1.NodeID {
+	old := p.observed[row.Key()]
+	maySucceed := func(c Child) bool {
+		isNewer := old == nil || c.Observed == nil || c.Observed.GetCreationTimestamp().After(old.GetCreationTimestamp().Time)
+		return isNewer && c.needsPredecessor()
+	}
+	for i := range p.Nodes {
+		if node := &p.Nodes[i]; node.couldRender(row) && slices.ContainsFunc(node.Children, maySucceed) {
+			return node.ID
+		}
+	}
+	return ""
+}
+
+// needsPredecessor is false for a Deployment whose author wants no two generations of Pods at once.
+func (c Child) needsPredecessor() bool { return readiness.Surges(c.Object) && c.isBehind() }
 
 // readerBehind is the first workload that reads a node, and may still have Pods of an earlier plan; empty if there is none.
 func (p *Plan) readerBehind(id v1alpha1.NodeID) v1alpha1.NodeID {

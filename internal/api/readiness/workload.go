@@ -1,7 +1,9 @@
 package readiness
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -41,6 +43,13 @@ func IsReplacingPods(object *unstructured.Unstructured) bool {
 		return false
 	}
 	return counter(object, "observedGeneration") < object.GetGeneration() || !hasAllPods(object, 0)
+}
+
+// Surges says whether a Deployment starts new Pods before it stops old ones.
+func Surges(deployment *unstructured.Unstructured) bool {
+	strategy, _, _ := unstructured.NestedString(deployment.Object, "spec", "strategy", "type")
+	surge, _, _ := unstructured.NestedFieldNoCopy(deployment.Object, "spec", "strategy", "rollingUpdate", "maxSurge")
+	return strategy != "Recreate" && strings.TrimSuffix(fmt.Sprint(surge), "%") != "0"
 }
 
 // hasAllPods does not ask for an update of the Pods of a StatefulSet below the partition.

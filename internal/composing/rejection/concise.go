@@ -27,7 +27,7 @@ func Concise(err error, policy v1alpha1.UpdatePolicy) error {
 	for i, cause := range said.Details.Causes {
 		short := withoutLongValue(cause.Message)
 		if strings.Contains(short, "immutable") && !strings.Contains(short, "updatePolicy") && !policy.Replaces() {
-			short += " (the blueprint doesn't set updatePolicy: Replace)"
+			short += " (the blueprint doesn't set updatePolicy: Replace, which would delete the child and create it again)"
 		}
 		if !strings.Contains(said.Message, cause.Field+": "+short) || len(short) < len(cause.Message) {
 			said.Message = strings.Replace(said.Message, cause.Field+": "+cause.Message, cause.Field+": "+short, 1)
