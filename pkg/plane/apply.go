@@ -29,6 +29,11 @@ func (s *server) Apply(ctx context.Context, gvr schema.GroupVersionResource, des
 		return nil, err
 	}
 	var err error
+	if !options.DryRun {
+		if live, err = s.withoutRemovedVersions(ctx, at, desired, live, options.FieldManager); err != nil {
+			return nil, err
+		}
+	}
 	if options.TakeOver && !options.DryRun {
 		if live, err = takenOver(live, desired); err != nil {
 			return nil, err
@@ -38,10 +43,15 @@ func (s *server) Apply(ctx context.Context, gvr schema.GroupVersionResource, des
 		return nil, err
 	}
 	answer, live, err := s.apply(ctx, at, desired, live, options)
-	if !apierrors.IsInvalid(err) {
+	refused := refusedApply{server: s, at: at, desired: desired, live: live, options: options, refusal: err}
+	switch {
+	case options.DryRun && namesRemovedVersion(err): // only an update can be tried
+		return refused.dryRunWithout(ctx, nil)
+	case apierrors.IsInvalid(err):
+		return refused.resolve(ctx)
+	default:
 		return answer, err
 	}
-	return refusedApply{server: s, at: at, desired: desired, live: live, options: options, refusal: err}.resolve(ctx)
 }
 
 // apply also returns the existing object as a refusal has left it: its managed fields may have changed.
