@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"encoding/json"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -46,6 +47,7 @@ func (inv *inventory) recordRead(r reading) {
 	switch {
 	case r.err == nil && row != nil && inv.scope.request.owns(*row, r.object):
 		inv.observed[r.key] = r.object
+		noteLostKeys(row, inv.scope.request.Program, r.object)
 	case r.err == nil:
 		state.foreign = r.object
 	case plane.IsGone(r.err):
@@ -60,6 +62,22 @@ func (inv *inventory) recordRead(r reading) {
 func noteLoss(row *v1alpha1.ComposedResource) {
 	if isNeededData(row) {
 		row.LostUID = row.UID
+	}
+}
+
+// noteLostKeys treats a Secret that lacks a value which krop has generated like one that was deleted: the next write draws another.
+func noteLostKeys(row *v1alpha1.ComposedResource, program *engine.Program, live *unstructured.Unstructured) {
+	node := program.NodeOf(row.ID, row.Key().GroupResource)
+	if node == nil || len(node.Generated) == 0 || !isNeededData(row) {
+		return
+	}
+	var recorded map[string]string
+	_ = json.Unmarshal([]byte(live.GetAnnotations()[v1alpha1.AnnotationRenewOn]), &recorded) // without a record, nothing was generated
+	for _, key := range node.Generated {
+		_, wasGenerated := recorded[key.Name]
+		if value, _, _ := unstructured.NestedString(live.Object, "data", key.Name); wasGenerated && value == "" {
+			row.LostUID = row.UID + "/" + types.UID(live.GetResourceVersion()) // each loss needs its own acknowledgement
+		}
 	}
 }
 

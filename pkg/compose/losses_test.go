@@ -2,6 +2,7 @@ package compose_test
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -105,5 +106,59 @@ func TestChildrenFromAnEarlierNamespaceAreOnlyTakenBackOnRequest(t *testing.T) {
 	f.annotateInstance(v1alpha1.AnnotationTakeBack, "present")
 	if f.write(); f.child("store").UID != left {
 		t.Error("the child is not taken back")
+	}
+}
+
+func TestALostGeneratedKeyIsALossToo(t *testing.T) {
+	const login = `
+spec:
+  schema: {apiVersion: v1alpha1, kind: Database, group: example.org, spec: {name: string}}
+  resources:
+  - {id: login, generate: {%s}, template: {apiVersion: v1, kind: Secret, metadata: {name: login}}}`
+	f := newFixture(t, fmt.Sprintf(login, "password: {}"), map[string]any{"name": "a"})
+	f.write()
+	told := func() *metav1.Condition {
+		f.settle()
+		f.settle()
+		conditions, err := engine.StatusConditions(f.store.get())
+		f.succeeds(err)
+		return meta.FindStatusCondition(conditions, v1alpha1.ConditionDataRecreated)
+	}
+	if f.program = f.compile(fmt.Sprintf(login, "password: {}, token: {}")); told() != nil {
+		t.Fatal("a new key counts as lost")
+	}
+	for range 2 {
+		f.patchChild("login", `{"data": {"password": null}}`)
+		loss := told()
+		if loss == nil || !strings.Contains(loss.Message, "rotate the password") {
+			t.Fatalf("got %v", loss)
+		}
+		_, token, _ := strings.Cut(loss.Message, v1alpha1.AnnotationAcknowledgeDataLoss+"=")
+		if f.annotateInstance(v1alpha1.AnnotationAcknowledgeDataLoss, token); told() != nil {
+			t.Fatal("the condition stays")
+		}
+	}
+}
+
+func TestALossNamesTheStepsThatAreNotRepeated(t *testing.T) {
+	const step = `
+  - id: %s
+    updatePolicy: RunOnce
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: %[1]s}, data: {of: "%s"}}`
+	f := newFixture(t, mounted+fmt.Sprintf(step, "seed", "${store.metadata.name}")+fmt.Sprintf(step, "repeated", "${store.metadata.uid}")+
+		fmt.Sprintf(step, "unrelated", "${note.metadata.name}"), map[string]any{"image": "a"})
+	f.write()
+	f.settle()
+	repeated := f.uidOf("repeated")
+	f.succeeds(f.client.CoreV1().ConfigMaps(f.consumerNamespace).Delete(t.Context(), "store", metav1.DeleteOptions{}))
+	f.settle()
+	f.settle()
+	conditions, err := engine.StatusConditions(f.store.get())
+	f.succeeds(err)
+	if loss := meta.FindStatusCondition(conditions, v1alpha1.ConditionDataRecreated); loss == nil || !strings.Contains(loss.Message, `What resource "seed" did`) {
+		t.Errorf("got %v", loss)
+	}
+	if f.uidOf("repeated") == repeated {
+		t.Error("a step that reads the UID has not run again")
 	}
 }

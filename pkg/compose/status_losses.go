@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -15,6 +16,10 @@ import (
 
 func isRecreated(row v1alpha1.ComposedResource) bool {
 	return row.LostUID != "" && row.UID != "" && row.UID != row.LostUID
+}
+
+func isRecreatedSecret(row v1alpha1.ComposedResource) bool {
+	return isRecreated(row) && row.Key().GroupResource == schema.GroupResource{Resource: "secrets"}
 }
 
 // losses describes the children that were created again, and returns the value that acknowledges just these.
@@ -32,15 +37,42 @@ func losses(rows []v1alpha1.ComposedResource) (children []string, token string) 
 	return children, tokenOf(strings.Join(lost, ","))
 }
 
+// unrepeatedSteps are the resources that run once, and that read a resource whose child was lost.
+func unrepeatedSteps(rows []v1alpha1.ComposedResource) (ids []string) {
+	wasLost := func(read string) bool {
+		id, _, _ := strings.Cut(read, ".")
+		return slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool {
+			return row.ID == id && isRecreated(row) && !isRecreatedSecret(row)
+		})
+	}
+	readsUID := func(read string) bool { return wasLost(read) && strings.HasSuffix(read, ".metadata.uid") }
+	for _, row := range rows {
+		if row.RunHash != "" && slices.ContainsFunc(row.DependsOn, wasLost) && !slices.ContainsFunc(row.DependsOn, readsUID) {
+			ids = append(ids, fmt.Sprintf("resource %q", row.ID))
+		}
+	}
+	return ids
+}
+
 // dataRecreated is that condition, if it holds and the author has none of its type.
 func dataRecreated(s status) []engine.Condition {
 	children, token := losses(s.composition.Resources)
 	if len(children) == 0 || slices.ContainsFunc(s.author, func(c engine.Condition) bool { return c.Type == v1alpha1.ConditionDataRecreated }) {
 		return nil
 	}
+	advice := "Restore the data if you need it"
+	if slices.ContainsFunc(s.composition.Resources, isRecreatedSecret) {
+		advice = "A Secret has new values, and a server may still expect the old ones: if logins fail, rotate the password, or ask the provider " +
+			"to restart the server or to restore the Secret. Restore other data if you need it"
+	}
+	lost := strings.Join(children, ", ")
+	if steps := unrepeatedSteps(s.composition.Resources); len(steps) > 0 {
+		lost += ". What " + strings.Join(steps, ", ") + " did to it may be lost too, and is only done again when its template changes: " +
+			"change a field that it reads, such as a password's rotation, or tell the provider"
+	}
 	return []engine.Condition{{
 		Type: v1alpha1.ConditionDataRecreated, Status: string(metav1.ConditionTrue), Reason: v1alpha1.ReasonRecreated,
-		Message: fmt.Sprintf("lost, and created again without its data: %s. Restore the data if you need it, and then set the annotation %s=%s",
-			engine.Truncated(strings.Join(children, ", ")), v1alpha1.AnnotationAcknowledgeDataLoss, token),
+		Message: fmt.Sprintf("lost, and created again without its data: %s. %s, and then set the annotation %s=%s",
+			engine.Truncated(lost), advice, v1alpha1.AnnotationAcknowledgeDataLoss, token),
 	}}
 }
