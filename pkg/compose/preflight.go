@@ -60,7 +60,7 @@ func (c *Composer) Preflight(ctx context.Context, request Request) (*Result, err
 	if !w.scope.mode.awaitsClaims {
 		findings = append(findings, p.awaitedDenials(ctx, plan)...)
 	}
-	findings = withSourcesOfRepeats(w.scope.request, slices.Concat(findings, p.checkRepeats(ctx, plan), p.checkResizes(ctx, plan)))
+	findings = withSourcesOfRepeats(w.scope.request, slices.Concat(findings, p.checkRepeats(ctx, plan), p.checkNameLengths(plan), p.checkResizes(ctx, plan)))
 	if len(findings) == 0 {
 		findings = p.checkLastSteps(ctx, plan)
 	}
