@@ -30,7 +30,7 @@ func (c *Composer) evaluated(request Request, plan *engine.Plan, composition v1a
 	}
 	s.observeStability(plan, growing.tooSmall())
 	s.health.Conditions = slices.Concat(s.health.Conditions, request.responsive(s), nameguard.Conditions(plan, s.author), dataRecreated(s),
-		fieldsIgnored(request, s.author), childrenWithheld(plan, s.author), growing.conditions(s.author))
+		fieldsIgnored(request, s.author), childrenWithheld(plan, s.author), growing.conditions(s.author), runsFailing(s))
 	return s
 }
 

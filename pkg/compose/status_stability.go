@@ -19,8 +19,17 @@ func (s *status) observeStability(plan *engine.Plan, growing v1alpha1.NodeID) {
 	}
 	s.composition.Previous = stability.Observe(s.composition, stability.Observation{
 		Ready: s.health.Summary == v1alpha1.SummaryActive, Time: time.Now(),
-		RollingOut: string(cmp.Or(firstWith(plan, readiness.IsRollingOut), growing)), Refused: string(firstWith(plan, isRefused)),
+		RollingOut: string(cmp.Or(firstWith(plan, readiness.IsRollingOut), growing)), Refused: cmp.Or(string(firstWith(plan, isRefused)), firstFailedRun(s.composition.Resources)),
 	})
+}
+
+func firstFailedRun(rows []v1alpha1.ComposedResource) (id string) {
+	for _, row := range rows {
+		if row.Reason == v1alpha1.ReasonRunFailed {
+			return row.ID
+		}
+	}
+	return ""
 }
 
 func isRefused(child *unstructured.Unstructured) bool {

@@ -90,6 +90,10 @@ func (a adviser) resolveConflict() *Advice {
 }
 
 func (a adviser) repairPod(repair string) *Advice {
+	if strings.Contains(a.node.diagnosis().Cause, reasons.OfEarlierSpec) {
+		return &Advice{Text: "Your last change has not reached this Pod, and Kubernetes may not replace it while it fails. " +
+			"If it stays so, send the provider this message. Its volumes stay when it is deleted."}
+	}
 	text := repair + " If that does not help, send the provider this message."
 	if a.node.diagnosis().HasLogs {
 		return a.commands.withLogs(text, a.owner.Instance)

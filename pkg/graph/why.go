@@ -293,9 +293,6 @@ func (e *Explanation) Write(w io.Writer) error {
 		fmt.Fprintf(&b, "\nIt has the condition ForeignFields:\n\n  %s\n", e.Instance.ForeignFields)
 	}
 	b.WriteString(e.Instance.notices)
-	if e.Instance.DataRecreated != "" {
-		fmt.Fprintf(&b, "\nIt has the condition DataRecreated:\n\n  %s\n", e.Instance.DataRecreated)
-	}
 	if e.Instance.Throttled != "" {
 		fmt.Fprintf(&b, "\nIt has the condition Responsive=False, so its status and its children may be late:\n\n  %s\n", e.Instance.Throttled)
 	}

@@ -32,6 +32,7 @@ var renewals = map[identity]Renewal{
 	{v1alpha1.ConditionExternalShared, v1alpha1.ReasonSameExternalName}:     WithConditions,
 	{v1alpha1.ConditionFieldsIgnored, v1alpha1.ReasonNotInRevision}:         WithConditions,
 	{v1alpha1.ConditionResponsive, v1alpha1.ReasonChangesTooOften}:          Always,
+	{v1alpha1.ConditionRunsFailing, v1alpha1.ReasonRunFailed}:               WithConditions,
 	{v1alpha1.ConditionSecretShared, v1alpha1.ReasonSameSecretName}:         WithConditions,
 	{v1alpha1.ConditionStatusOutdated, v1alpha1.ReasonOverBudget}:           WithFields,
 	{v1alpha1.ConditionVolumesResizing, v1alpha1.ReasonResizing}:            WithConditions,

@@ -9,6 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
+// OfEarlierSpec is in the cause of a row if the failing Pod of a StatefulSet lacks the latest change, which may be its correction.
+const OfEarlierSpec = " with an earlier spec"
+
 // Entry is all that is said of a reason, apart from the message that comes with it.
 type Entry struct {
 	// Phrase stands for the reason where there is no room for a message. It begins in lower case.

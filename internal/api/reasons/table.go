@@ -89,7 +89,7 @@ var table = map[string]Entry{
 		Phrase: "out of memory", Class: PodFault, Advice: Advice{"If your instance sets a size, choose one with more memory.", RepairPod},
 	},
 	v1alpha1.ReasonPodsRejected: {
-		Phrase: "pods rejected", Class: PodFault, Advice: Advice{"If your instance sets a size or a number of replicas, ask for less.", RepairPod},
+		Phrase: "pods rejected", Class: PodFault, Advice: Advice{"If your instance sets a size or a number of replicas, ask for less. If a name is too long, choose a shorter one.", RepairPod},
 	},
 	v1alpha1.ReasonCrashing: {
 		Phrase: "crashing", Class: PodFault, Advice: Advice{"If a value of your instance is the cause, correct it.", RepairPod},
@@ -158,13 +158,17 @@ var table = map[string]Entry{
 	// Conditions that a ready instance can have too.
 	v1alpha1.ReasonChangeReverted:   {Phrase: "a change was reverted", Advice: inMessage},
 	v1alpha1.ReasonChangesTooOften:  {Phrase: "an object keeps changing", Advice: inMessage},
-	v1alpha1.ReasonRecreated:        {Phrase: "data was lost", Advice: inMessage},
+	v1alpha1.ReasonRecreated:        {Phrase: "data was lost", Advice: inMessage, Notice: v1alpha1.ConditionDataRecreated, ProvidersSee: true},
 	v1alpha1.ReasonSameExternalName: {Phrase: "shares an external object", Advice: inMessage, Notice: v1alpha1.ConditionExternalShared},
 	v1alpha1.ReasonSameSecretName:   {Phrase: "shares a Secret", Advice: inMessage, Notice: v1alpha1.ConditionSecretShared},
 	v1alpha1.ReasonNotInRevision:    {Phrase: "fields are ignored", Advice: inMessage, Notice: v1alpha1.ConditionFieldsIgnored},
 	v1alpha1.ReasonNamedObjectMissing: {
 		Phrase: "a named object is missing", Notice: v1alpha1.ConditionChildrenWithheld, ProvidersSee: true,
 		Advice: Advice{Text: "Create the object, or correct its name in the spec."},
+	},
+	v1alpha1.ReasonRunFailed: {
+		Phrase: "a scheduled run has failed", Notice: v1alpha1.ConditionRunsFailing, ProvidersSee: true,
+		Advice: Advice{Text: "If a value of your instance is the cause, correct it. Otherwise send this message to the provider."},
 	},
 	v1alpha1.ReasonResizing: {Phrase: "volumes are growing", Advice: inMessage, Notice: v1alpha1.ConditionVolumesResizing},
 	v1alpha1.ReasonResizeSuperseded: {

@@ -11,9 +11,10 @@ func RefusalsBeforeMove(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Co
 	return refusals(composition)
 }
 
+// refusals counts the children that do not do what their spec says, although they may be ready.
 func refusals(composition v1alpha1.Composition) (count int32) {
 	for _, row := range composition.Resources {
-		if row.Reason == v1alpha1.ReasonNotSynced {
+		if row.Reason == v1alpha1.ReasonNotSynced || row.Reason == v1alpha1.ReasonRunFailed {
 			count++
 		}
 	}

@@ -37,8 +37,8 @@ func (c Cause) IsFailure() bool { return c.Reason != "" && c.Reason != v1alpha1.
 
 func rejectionOf(child *unstructured.Unstructured) Cause {
 	for _, c := range conditionsOf(child) {
-		if c.Type == string(appsv1.DeploymentReplicaFailure) && c.Status == corev1.ConditionTrue && c.Reason == "FailedCreate" {
-			return Cause{Reason: v1alpha1.ReasonPodsRejected, Summary: "the host rejects a Pod" + hintIn(c.Message), Said: c.Message}
+		if c.Type == string(appsv1.DeploymentReplicaFailure) && c.Status == corev1.ConditionTrue && c.Reason == failedCreate {
+			return rejection(c.Message)
 		}
 	}
 	return Cause{}
@@ -125,6 +125,7 @@ var hints = []struct{ said, hint string }{
 	{"persistentvolumeclaim ", "a volume is not available"},
 	{"didn't match", "no node matches"},
 	{"exceeded quota", "a quota is used up"},
+	{"must be no more than 63", "a name is too long"},
 }
 
 func hintIn(message string) string {

@@ -18,3 +18,11 @@ func TestAKnownKindComplainsInItsOwnConditions(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestAKnownKindComplainsOfASpecThatItHasNotObserved(t *testing.T) {
+	broker := parse(t, `{apiVersion: rabbitmq.com/v1beta1, kind: RabbitmqCluster, metadata: {generation: 4},
+		status: {observedGeneration: 3, conditions: [{type: ReconcileSuccess, status: "False", message: too small}]}}`)
+	if got := Complaints(broker); !slices.Equal(got, []string{"too small"}) {
+		t.Errorf("got %q", got)
+	}
+}

@@ -23,16 +23,21 @@ var eventResource = corev1.SchemeGroupVersion.WithResource("events")
 
 // eventsOf returns those of a finding's Pod and container, the newest first. Events only add to a cause, so there are none if they
 // can't be read.
-func eventsOf(ctx context.Context, at Reader, namespace string, f finding) (events []corev1.Event) {
+func eventsOf(ctx context.Context, at Reader, namespace string, f finding) []corev1.Event {
+	return slices.DeleteFunc(eventsWith(ctx, at, namespace, fields.OneTermEqualSelector("involvedObject.uid", string(f.pod))), func(event corev1.Event) bool {
+		return event.InvolvedObject.UID != f.pod || !slices.Contains([]string{"", f.container}, event.InvolvedObject.FieldPath)
+	})
+}
+
+// eventsWith is like eventsOf, for any selector.
+func eventsWith(ctx context.Context, at Reader, namespace string, selector fields.Selector) (events []corev1.Event) {
 	ctx, cancel := context.WithTimeout(ctx, eventsTimeout)
 	defer cancel()
-	ofPod := scope{namespace: namespace, selector: labels.Everything(), fields: fields.OneTermEqualSelector("involvedObject.uid", string(f.pod)).String()}
-	err := ofPod.each(ctx, at, eventResource, func(object *unstructured.Unstructured) error {
+	selected := scope{namespace: namespace, selector: labels.Everything(), fields: selector.String()}
+	err := selected.each(ctx, at, eventResource, func(object *unstructured.Unstructured) error {
 		var event corev1.Event
 		err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &event)
-		if about := event.InvolvedObject; about.UID == f.pod && slices.Contains([]string{"", f.container}, about.FieldPath) {
-			events = append(events, event)
-		}
+		events = append(events, event)
 		return err
 	})
 	if err != nil {

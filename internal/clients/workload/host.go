@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/api/reasons"
 	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -43,10 +44,14 @@ type survey struct {
 	failing []failingPod
 	owners  *owners
 	err     error
+	// rejections are only read for a child without a failing Pod.
+	rejections    []corev1.Event
+	hasRejections bool
 }
 
 type failingPod struct {
 	link
+	name     string
 	findings []finding
 }
 
@@ -92,10 +97,13 @@ func (h *host) findings(ctx context.Context, at Reader, child Child) (found []fi
 		}
 		for _, f := range pod.findings {
 			if chain.isOutdatedFor(statefulSetKind) { // it may block the rollout that would repair it
-				f.suffix = " with an earlier spec"
+				f.suffix = reasons.OfEarlierSpec + " (if that stays, the provider has to delete the Pod " + pod.name + ")"
 			}
 			found = append(found, f)
 		}
+	}
+	if len(found) == 0 && child.mayLackPods {
+		return s.rejectionsOf(ctx, at, child)
 	}
 	return found, nil
 }
@@ -108,7 +116,7 @@ func (h *host) survey(ctx context.Context, at Reader, child Child) *survey {
 	s, began := &survey{owners: ownersAround(child)}, time.Now()
 	s.err = child.eachCandidate(ctx, at, func(pod *corev1.Pod) error {
 		if found := findingsOf(pod); len(found) > 0 {
-			s.failing = append(s.failing, failingPod{linkOfPod(pod), found})
+			s.failing = append(s.failing, failingPod{linkOfPod(pod), pod.Name, found})
 		}
 		return nil
 	})

@@ -29,7 +29,8 @@ var troubles = []kstatus.BasicCondition{
 func Complaints(object *unstructured.Unstructured) (said []string) {
 	said = ComplaintsInConditions(object)
 	if known := knownkinds.Find(object.GroupVersionKind()); known != nil && len(said) == 0 {
-		if report := readiness.Of(readiness.Input{Object: object, Known: known}); report.Message != "" {
+		// Some operators only report a generation that has succeeded, so an outdated status counts too.
+		if report := readiness.Of(readiness.Input{Object: object, Known: known, ReadsGeneration: true}); report.Message != "" {
 			return []string{report.Message}
 		}
 	}

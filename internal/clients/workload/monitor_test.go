@@ -33,7 +33,7 @@ func (s *scene) CausesChanged(v1alpha1.InstanceKey) { s.passes.Add(1) }
 func inScene(t *testing.T, test func(*scene)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &scene{cluster: &cluster{t: t}}
-		s.monitor, s.child = NewMonitor(s), s.put("StatefulSet", "server", nil, "")
+		s.monitor, s.child = NewMonitor(s), s.put("StatefulSet", "server", nil, "replicas: 1")
 		t.Cleanup(s.monitor.Wait)
 		s.track(shop, s.child, false)
 		test(s)
@@ -135,8 +135,8 @@ func TestCustomResourcesShareAListAndNoCause(t *testing.T) {
 			s.track(v1alpha1.InstanceKey{Name: name}, other, false)
 		}
 		s.want(firstPause, "", 10)
-		if calls := s.takeCalls(); calls != 2 {
-			t.Errorf("%d calls, want one for Pods and one for StatefulSets", calls)
+		if calls := s.takeCalls(); calls != 3 {
+			t.Errorf("%d calls, want one each for Pods, StatefulSets and events", calls)
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -33,7 +34,7 @@ type link struct {
 	controller *metav1.OwnerReference
 	// revision names the template of a Deployment, a ReplicaSet, a StatefulSet or its Pod.
 	revision string
-	// isComplete is set for a Job that has succeeded.
+	// isComplete is set for a Job that has succeeded, and for a CronJob's that has failed: the next run takes its place.
 	isComplete bool
 }
 
@@ -43,11 +44,22 @@ func linkOf(object *unstructured.Unstructured) link {
 	case deploymentKind, replicaSetKind:
 		l.revision = object.GetAnnotations()[deploymentRevision]
 	case jobKind:
-		_, l.isComplete, _ = unstructured.NestedString(object.Object, "status", "completionTime")
+		_, hasSucceeded, _ := unstructured.NestedString(object.Object, "status", "completionTime")
+		isRun := l.controller != nil && l.controller.Kind == "CronJob"
+		l.isComplete = hasSucceeded || isRun && hasFailed(object)
 	case statefulSetKind:
 		l.revision, _, _ = unstructured.NestedString(object.Object, "status", "updateRevision")
 	}
 	return l
+}
+
+func hasFailed(job *unstructured.Unstructured) bool {
+	for _, c := range conditionsOf(job) {
+		if c.Type == string(batchv1.JobFailed) && c.Status == corev1.ConditionTrue {
+			return true
+		}
+	}
+	return false
 }
 
 func linkOfPod(pod *corev1.Pod) link {

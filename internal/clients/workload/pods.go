@@ -7,9 +7,11 @@ package workload
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -29,7 +31,8 @@ const (
 )
 
 var (
-	podResource = corev1.SchemeGroupVersion.WithResource("pods")
+	podResource         = corev1.SchemeGroupVersion.WithResource("pods")
+	statefulSetResource = appsv1.SchemeGroupVersion.WithResource("statefulsets")
 
 	podKind         = schema.GroupKind{Kind: "Pod"}
 	deploymentKind  = schema.GroupKind{Group: "apps", Kind: "Deployment"}
@@ -79,6 +82,26 @@ func Pods(ctx context.Context, at Reader, child *unstructured.Unstructured) ([]*
 	return found, nil
 }
 
+// StatefulSets returns those that a child controls in its namespace, directly or through other objects.
+func StatefulSets(ctx context.Context, at Reader, child *unstructured.Unstructured) (found []*unstructured.Unstructured, err error) {
+	c, hasPods := ChildOf(child)
+	if !hasPods {
+		return nil, nil
+	}
+	owners := ownersAround(c)
+	err = c.scope().each(ctx, at, statefulSetResource, func(object *unstructured.Unstructured) error {
+		chain, err := owners.chain(ctx, at, linkOf(object), c)
+		if chain != nil {
+			found = append(found, object)
+		}
+		return err
+	})
+	return found, err
+}
+
+// IsTooMany says whether a namespace has more objects than krop reads.
+func IsTooMany(err error) bool { return errors.Is(err, errTooMany) }
+
 // Child is what it takes to find the Pods of a child. It is much smaller than the object.
 type Child struct {
 	// HasCause says that the instance's status names a cause for it.
@@ -90,6 +113,8 @@ type Child struct {
 	selector                         labels.Selector
 	// rejection is set if the child itself reports that it can't create Pods.
 	rejection Cause
+	// mayLackPods says that only events would show that.
+	mayLackPods bool
 }
 
 // ChildOf returns false if the object can't have Pods.
@@ -98,7 +123,7 @@ func ChildOf(object *unstructured.Unstructured) (Child, bool) {
 		return Child{}, false
 	}
 	return Child{
-		link: linkOf(object), version: VersionOf(object), selector: selectorOf(object), rejection: rejectionOf(object),
+		link: linkOf(object), version: VersionOf(object), selector: selectorOf(object), rejection: rejectionOf(object), mayLackPods: mayLackPods(object),
 		namespace: object.GetNamespace(), name: object.GetName(), resourceVersion: object.GetResourceVersion(),
 	}, true
 }

@@ -69,7 +69,7 @@ func (c *cluster) takeCalls() (calls int) {
 
 var apiVersions = map[string]string{
 	"Pod": "v1", "ConfigMap": "v1", "Deployment": "apps/v1", "ReplicaSet": "apps/v1", "StatefulSet": "apps/v1", "Job": "batch/v1",
-	"Server": "example.org/v1", "PodSet": "example.org/v1", "Typo": "example.org/..",
+	"CronJob": "batch/v1", "Server": "example.org/v1", "PodSet": "example.org/v1", "Typo": "example.org/..",
 }
 
 // put adds or replaces an object. All have the same labels. The owner may be nil.
@@ -147,7 +147,8 @@ func TestOwnersDecideWhatAFailureMeans(t *testing.T) {
 	full := c.put("Deployment", "full", nil, `conditions: [{type: ReplicaFailure, status: "True", reason: FailedCreate, message: "exceeded quota: private"}]`)
 
 	for object, want := range map[*unstructured.Unstructured]string{
-		corrected: "", retried: "", stuck: "a container crashes with an earlier spec", full: "the host rejects a Pod (a quota is used up)",
+		corrected: "", retried: "", full: "the host rejects a Pod (a quota is used up)",
+		stuck: "a container crashes with an earlier spec (if that stays, the provider has to delete the Pod stuck-0)",
 	} {
 		if got := c.diagnose(object); got.Summary != want {
 			t.Errorf("%s: got %+v, want %q", object.GetName(), got, want)

@@ -93,6 +93,9 @@ func (d Diagnoser) Explain(rows []v1alpha1.ComposedResource) {
 		}
 		t.explain(cause, d.Secrets).PutInto(t.row)
 	}
+	for _, run := range d.unfinishedRuns(rows) {
+		d.explainRun(run)
+	}
 }
 
 // suspects are the objects whose Pods may be the cause: the child, or the workloads of a release.
@@ -186,6 +189,12 @@ func (d Diagnoser) Unready(rows []v1alpha1.ComposedResource) (children []workloa
 				child.HasCause = t.row.Details.BlamesPod()
 				children = append(children, child)
 			}
+		}
+	}
+	for _, run := range d.unfinishedRuns(rows) {
+		if child, hasPods := workload.ChildOf(run.live); hasPods && run.isWorthChecking() {
+			child.HasCause = run.row.Details.BlamesPod()
+			children = append(children, child)
 		}
 	}
 	return children[:min(len(children), maxDiagnosed)]

@@ -107,6 +107,9 @@ func (c Change) isJudgedAlike() bool {
 	if c.changesConditions() { // rows quote them, also for a ready child
 		return false
 	}
+	if readiness.LastRunOf(c.Before) != readiness.LastRunOf(c.After) {
+		return false
+	}
 	kind := c.After.GroupVersionKind()
 	for _, known := range slices.Compact([]*knownkinds.Row{nil, knownkinds.Find(kind), knownkinds.Find(kind, v1alpha1.CategoryManaged)}) {
 		for _, opinion := range []readiness.Opinion{readiness.NoOpinion, readiness.SaysReady, readiness.SaysNotReady} {

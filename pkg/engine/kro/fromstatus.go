@@ -67,6 +67,7 @@ var instanceConditions = []string{
 	v1alpha1.ConditionReady, v1alpha1.ConditionProgressing, v1alpha1.ConditionSynced, v1alpha1.ConditionReconciling, v1alpha1.ConditionStalled,
 	v1alpha1.ConditionResponsive, v1alpha1.ConditionDataRecreated, v1alpha1.ConditionExternalShared, v1alpha1.ConditionSecretShared,
 	v1alpha1.ConditionFieldsIgnored, v1alpha1.ConditionStatusOutdated, v1alpha1.ConditionChildrenWithheld, v1alpha1.ConditionVolumesResizing,
+	v1alpha1.ConditionRunsFailing,
 }
 
 // copiedConditions takes a resource's id and the types to skip. Some operators repeat a type, or leave out the status.

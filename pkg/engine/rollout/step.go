@@ -161,6 +161,9 @@ func reasonOf(i Instance) string {
 func describeRefusal(i Instance, id string) string {
 	text := fmt.Sprintf("the operator of resource %q refuses the new spec", id)
 	for _, row := range i.Composition.Resources {
+		if row.ID == id && row.Reason == v1alpha1.ReasonRunFailed {
+			return row.Message
+		}
 		if row.ID == id && row.Reason == v1alpha1.ReasonNotSynced && row.Message != "" {
 			return text + ": " + row.Message
 		}

@@ -9,13 +9,16 @@ const (
 	ReasonReadyWhenFalse = "ReadyWhenFalse"
 	// ReasonNotSynced says that the child has the condition Synced=False. It may be ready all the same.
 	ReasonNotSynced = "NotSynced"
+	// ReasonRunFailed says that the last run of a CronJob has failed, or does not finish because of a Pod. The child is ready all the same.
+	ReasonRunFailed = "RunFailed"
 	// ReasonReferenceMissing says that an object that is only read does not exist.
 	ReasonReferenceMissing = "ReferenceMissing"
 	// ReasonReadFailed says that such an object could not be read, and that no other reason fits.
 	ReasonReadFailed = "ReadFailed"
 	// ReasonKeptForPipeline says that the child is no longer wanted, and stays until the pipeline's answer is complete.
 	ReasonKeptForPipeline = "KeptForPipeline"
-	// ReasonKeptForWorkloads says that the child has got another name, and that this one stays for the Pods that still use it.
+	// ReasonKeptForWorkloads says that the child has got another name, and that this one stays for the Pods that still use it, or
+	// until its successor has Pods.
 	ReasonKeptForWorkloads = "KeptForWorkloads"
 	// ReasonFieldConflict says that the child can't be updated, because of a field that another manager has written.
 	ReasonFieldConflict = "FieldConflict"
@@ -94,6 +97,9 @@ type RowDetails struct {
 	// hasLogs says that the resource exposes logs, and that they may say more about the cause.
 	HasLogs bool `json:"hasLogs,omitempty"`
 }
+
+// ConditionRunsFailing is true while a row has ReasonRunFailed, which is also its reason. Otherwise there is no such condition.
+const ConditionRunsFailing = "RunsFailing"
 
 // BlamesPod says whether the row's child is not ready because of a Pod. The details may be nil.
 func (d *RowDetails) BlamesPod() bool { return d != nil && d.Cause != "" }
