@@ -72,9 +72,10 @@ func (c Child) IsWorkspace() bool {
 // StatefulSets create volume claims that outlive them.
 var StatefulSets = schema.GroupResource{Group: "apps", Resource: "statefulsets"}
 
-// LeavesClaims is true for StatefulSets, and for releases, which may install some.
-func LeavesClaims(resource schema.GroupResource) bool {
-	return resource == StatefulSets || knownkinds.ReleaseOf(resource) != nil
+// LeavesClaims is true for StatefulSets, and for what may make some: releases, and operators' objects with data. An empty mark counts as data.
+func LeavesClaims(child v1alpha1.ObjectKey, data v1alpha1.DataMark) bool {
+	isOfOperator := child.Target == v1alpha1.TargetHost && child.Namespace != "" && fate.IsCustom(child.Group) && data != v1alpha1.DataNone
+	return isOfOperator || child.GroupResource == StatefulSets || knownkinds.ReleaseOf(child.GroupResource) != nil
 }
 
 // ErrBeingSaved says that a container has data in it whose last step has not ended. It stays only if that fails.
@@ -87,11 +88,11 @@ type Neighbours interface {
 	IsOccupied(ctx context.Context, container Child) (bool, error)
 	// RecordRelease tells the containers of a child that they have to stay. Call it before a child that stays leaves its inventory.
 	RecordRelease(ctx context.Context, child Child) error
-	// RecordClaims makes orphans of the claims that will outlive a child, if that is a StatefulSet or a release. Call it before the child is deleted.
+	// RecordClaims makes orphans of the claims that will outlive a child, if LeavesClaims holds for it. Call it before the child is deleted.
 	RecordClaims(ctx context.Context, child Child, live *unstructured.Unstructured) error
-	// LeftClaims returns the instances whose claims a new StatefulSet or release would use.
+	// LeftClaims returns the instances whose claims a new child would use.
 	LeftClaims(statefulSet Child) []v1alpha1.OrphanInstance
-	// SetsWithLeftClaims returns the deleted StatefulSets and releases of a child's instance, or of an earlier one of its name, whose claims
+	// SetsWithLeftClaims returns the deleted StatefulSets, releases and operators' objects of a child's instance, or of an earlier one of its name, whose claims
 	// stay on the child's plane. Claims that go with their Namespace do not count.
 	SetsWithLeftClaims(ctx context.Context, beside Child) ([]v1alpha1.ObjectKey, error)
 	// Installed returns the workloads of a child that is a release; nil for any other. The instance gets a pass when they change.

@@ -108,7 +108,7 @@ spec:
                     type: string
                   release:
                     description: release is set for a volume claim, and names the
-                      release that left it behind.
+                      release or the operator's object that left it behind.
                     properties:
                       apiVersion:
                         description: apiVersion of the release.

@@ -54,9 +54,9 @@ func (w *writer) prepareNamespace(ctx context.Context, child v1alpha1.ObjectKey)
 	}
 }
 
-// checkLeftClaims fails if a new child is a StatefulSet or a release that would get somebody else's volumes.
+// checkLeftClaims fails if a new child would get somebody else's volumes.
 func (w *writer) checkLeftClaims(key v1alpha1.ObjectKey) error {
-	if !deletion.LeavesClaims(key.GroupResource) {
+	if !deletion.LeavesClaims(key, "") {
 		return nil
 	}
 	child := w.scope.request.childAt(key)

@@ -10,15 +10,18 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/clients/release"
+	"go.opendefense.cloud/krop/internal/clients/workload"
 	"go.opendefense.cloud/krop/internal/composing/volumes"
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// A StatefulSet's volume claims outlive it unless it owns them. They have no marks, so only their Orphans know whose they are.
+// A StatefulSet's volume claims outlive it unless it owns them. They have no marks, so only their Orphans know whose they are. The
+// StatefulSet may be a child, or be made for one. A record calls such a child its release, also if it is an operator's object.
 
 var volumeClaims = volumes.Resource
 
@@ -31,7 +34,7 @@ type leftClaim struct {
 // RecordClaims implements deletion.Neighbours. krop need not have the right to list claims, and deletes the child without it.
 func (n *neighbours) RecordClaims(ctx context.Context, child deletion.Child, live *unstructured.Unstructured) error {
 	claims, err := n.claimsLeftBy(ctx, child, live)
-	if release.IsUnchecked(err) {
+	if release.IsUnchecked(err) || workload.IsTooMany(err) {
 		loggerOf(ctx, child.Instance).Error(err, "the volume claims of a child stay without an Orphan", "child", child.Namespace+"/"+child.Name)
 		err = nil
 	}
@@ -59,7 +62,7 @@ func (n *neighbours) RecordClaims(ctx context.Context, child deletion.Child, liv
 }
 
 func (n *neighbours) claimsLeftBy(ctx context.Context, child deletion.Child, live *unstructured.Unstructured) ([]leftClaim, error) {
-	if child.Target != v1alpha1.TargetHost || !deletion.LeavesClaims(child.GroupResource) {
+	if child.Target != v1alpha1.TargetHost || !deletion.LeavesClaims(child.ObjectKey, fate.Marked(live).Mark) {
 		return nil, nil
 	}
 	at, err := n.planeOf(ctx, child)
@@ -69,7 +72,25 @@ func (n *neighbours) claimsLeftBy(ctx context.Context, child deletion.Child, liv
 	if r, isRelease := release.Of(child.Instance, child.ObjectKey, live); isRelease {
 		return claimsLeftByRelease(ctx, at, r)
 	}
-	return claimsLeftBySet(ctx, at, live)
+	if child.GroupResource == deletion.StatefulSets {
+		return claimsLeftBySet(ctx, at, live)
+	}
+	statefulSets, err := workload.StatefulSets(ctx, at, live)
+	if err != nil {
+		return nil, err
+	}
+	return claimsLeftBySets(ctx, at, statefulSets)
+}
+
+func claimsLeftBySets(ctx context.Context, at plane.Plane, statefulSets []*unstructured.Unstructured) (left []leftClaim, _ error) {
+	for _, statefulSet := range statefulSets {
+		claims, err := claimsLeftBySet(ctx, at, statefulSet)
+		if err != nil {
+			return nil, err
+		}
+		left = append(left, claims...)
+	}
+	return left, nil
 }
 
 // claimsLeftBySet also finds the claims of replicas that the StatefulSet had earlier.
@@ -92,7 +113,7 @@ func (n *neighbours) planeOf(ctx context.Context, child deletion.Child) (plane.P
 	return plane.On(n.controller.config.Planes, export.Host(child.Host)).For(ctx, child.Target, export, child.Instance.Cluster)
 }
 
-// claimRecords are the Orphans of the claims that a child would use, if it is a StatefulSet or a release.
+// claimRecords are the Orphans of the claims that a child would use.
 func (n *neighbours) claimRecords(child deletion.Child) []v1alpha1.OrphanSpec {
 	return slices.DeleteFunc(n.controller.config.Orphans.ClaimsOf(child.ObjectKey), func(record v1alpha1.OrphanSpec) bool {
 		return candidateOfRecord(record).located().Place().Host != child.Place().Host

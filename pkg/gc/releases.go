@@ -44,12 +44,8 @@ func claimsLeftByRelease(ctx context.Context, at plane.Plane, r release.Release)
 	if err != nil {
 		return nil, err
 	}
-	for _, statefulSet := range statefulSets {
-		claims, err := claimsLeftBySet(ctx, at, statefulSet)
-		if err != nil {
-			return nil, err
-		}
-		left = append(left, claims...)
+	if left, err = claimsLeftBySets(ctx, at, statefulSets); err != nil {
+		return nil, err
 	}
 	claims, err := r.List(ctx, at, volumes.Resource)
 	for _, claim := range claims {

@@ -117,11 +117,11 @@ func (p Placer) remainsOn(ctx context.Context, host v1alpha1.HostKey, children [
 	return found
 }
 
-// hasLeftClaims says whether a child is a StatefulSet or a release whose volumes are on the host. krop's own records know that while the host is down.
+// hasLeftClaims says whether an earlier child of this name has left volumes on the host. krop's own records know that while the host is down.
 func (p Placer) hasLeftClaims(host v1alpha1.HostKey, key v1alpha1.ObjectKey) bool {
 	child := p.Instance.ChildAt(key)
 	child.Host = host.Name
-	return deletion.LeavesClaims(key.GroupResource) && slices.ContainsFunc(p.Neighbours.LeftClaims(child), func(of v1alpha1.OrphanInstance) bool {
+	return deletion.LeavesClaims(key, "") && slices.ContainsFunc(p.Neighbours.LeftClaims(child), func(of v1alpha1.OrphanInstance) bool {
 		return of.Cluster == child.Instance.Cluster.String() && of.Namespace == child.Instance.Namespace && of.Name == child.Instance.Name &&
 			deletion.CheckNamespace(p.Instance.Object, of.NamespaceUID, child.NamespaceUID) == nil
 	})

@@ -148,7 +148,7 @@ type OrphanChild struct {
 	//
 	// +optional
 	StatefulSet string `json:"statefulSet,omitempty"`
-	// release is set for a volume claim, and names the release that left it behind.
+	// release is set for a volume claim, and names the release or the operator's object that left it behind.
 	//
 	// +optional
 	Release *OrphanRelease `json:"release,omitempty"`
@@ -157,7 +157,7 @@ type OrphanChild struct {
 	UID types.UID `json:"uid"`
 }
 
-// OrphanRelease names a child that has installed other objects, such as a HelmRelease.
+// OrphanRelease names a child that has installed other objects, such as a HelmRelease or an operator's database.
 type OrphanRelease struct {
 	// apiVersion of the release.
 	APIVersion string `json:"apiVersion"`
