@@ -124,7 +124,8 @@ spec:
 		f.succeeds(err)
 		return meta.FindStatusCondition(conditions, v1alpha1.ConditionDataRecreated)
 	}
-	if f.program = f.compile(fmt.Sprintf(login, "password: {}, token: {}")); told() != nil {
+	f.program = f.compile(fmt.Sprintf(login, "password: {}, token: {}"))
+	if told() != nil {
 		t.Fatal("a new key counts as lost")
 	}
 	for range 2 {
@@ -134,7 +135,8 @@ spec:
 			t.Fatalf("got %v", loss)
 		}
 		_, token, _ := strings.Cut(loss.Message, v1alpha1.AnnotationAcknowledgeDataLoss+"=")
-		if f.annotateInstance(v1alpha1.AnnotationAcknowledgeDataLoss, token); told() != nil {
+		f.annotateInstance(v1alpha1.AnnotationAcknowledgeDataLoss, token)
+		if told() != nil {
 			t.Fatal("the condition stays")
 		}
 	}

@@ -1,6 +1,7 @@
 package readiness
 
 import (
+	"fmt"
 	"slices"
 
 	// Flux keeps this fork of sigs.k8s.io/cli-utils up to date with Kubernetes; the original has had no release since 2024.
@@ -10,12 +11,13 @@ import (
 )
 
 var (
-	pods = schema.GroupKind{Kind: "Pod"}
-	jobs = schema.GroupKind{Group: "batch", Kind: "Job"}
+	pods         = schema.GroupKind{Kind: "Pod"}
+	jobs         = schema.GroupKind{Group: "batch", Kind: "Job"}
+	statefulSets = schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
 )
 
-// byKstatus corrects kstatus in three cases. It decides by the clock whether a Pod can be scheduled, and it takes a failed Pod and
-// a running Job for ready.
+// byKstatus corrects kstatus in four cases. It decides by the clock whether a Pod can be scheduled, and it takes a failed Pod,
+// a running Job and any StatefulSet with the strategy OnDelete for ready.
 func (s *childStatus) byKstatus() Report {
 	kind := s.object.GroupVersionKind().GroupKind()
 	if kind == pods {
@@ -34,6 +36,8 @@ func (s *childStatus) byKstatus() Report {
 		return s.reportOf(result)
 	case kind == jobs && s.conditions.find("Complete=True") == nil:
 		return Report{Summary: "Job is running"}
+	case kind == statefulSets && counter(s.object, "readyReplicas") < replicasOf(s.object):
+		return Report{Summary: fmt.Sprintf("Ready: %d/%d", counter(s.object, "readyReplicas"), replicasOf(s.object))}
 	case kstatus.GetLegacyConditionsFn(s.object) == nil && s.conditions.find("Ready=True") == nil:
 		return Report{Level: Unchecked}
 	default:

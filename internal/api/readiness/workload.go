@@ -54,10 +54,7 @@ func Surges(deployment *unstructured.Unstructured) bool {
 
 // hasAllPods does not ask for an update of the Pods of a StatefulSet below the partition.
 func hasAllPods(workload *unstructured.Unstructured, partition int64) bool {
-	wanted, isSet, _ := unstructured.NestedInt64(workload.Object, "spec", "replicas")
-	if !isSet {
-		wanted = 1
-	}
+	wanted := replicasOf(workload)
 	updated, available := counter(workload, "updatedReplicas"), counter(workload, "availableReplicas")
 	switch workload.GetKind() {
 	case "Deployment":
@@ -71,6 +68,14 @@ func hasAllPods(workload *unstructured.Unstructured, partition int64) bool {
 	default:
 		return available >= wanted
 	}
+}
+
+func replicasOf(workload *unstructured.Unstructured) int64 {
+	wanted, isSet, _ := unstructured.NestedInt64(workload.Object, "spec", "replicas")
+	if !isSet {
+		return 1
+	}
+	return wanted
 }
 
 // counter is 0 if the status has no such integer.

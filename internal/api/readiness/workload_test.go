@@ -1,6 +1,9 @@
 package readiness
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestAWorkloadRollsOutUntilOnlyAPersonCanContinue(t *testing.T) {
 	const partitioned = "spec: {replicas: 3, updateStrategy: {rollingUpdate: {partition: 2}}}, "
@@ -36,6 +39,23 @@ func TestOnlyKubernetesOwnKindsAreWorkloads(t *testing.T) {
 		object := objectOf(t, kind, "")
 		if got := IsWorkload(object.GroupVersionKind().GroupKind()); got != want || IsRollingOut(object) {
 			t.Errorf("%s: is a workload: %t, rolls out: %t", kind, got, IsRollingOut(object))
+		}
+	}
+}
+
+func TestNoStrategyMakesAWorkloadReadyWithoutPods(t *testing.T) {
+	const pods = "status: {observedGeneration: 2, replicas: 2, currentReplicas: 2, updatedReplicas: 2, readyReplicas: %d, availableReplicas: %[1]d, " +
+		"desiredNumberScheduled: 2, currentNumberScheduled: 2, updatedNumberScheduled: 2, numberReady: %[1]d, numberAvailable: %[1]d, " +
+		`conditions: [{type: Available, status: "True"}]}`
+	for _, kind := range []string{"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"} {
+		for _, spec := range []string{"paused: true", "updateStrategy: {type: OnDelete}", "updateStrategy: {rollingUpdate: {partition: 2}}"} {
+			for ready := range 3 {
+				object := objectOf(t, "apps/v1 "+kind, fmt.Sprintf("spec: {replicas: 2, %s}, %s", spec, fmt.Sprintf(pods, ready)))
+				object.Object["status"].(map[string]any)["fullyLabeledReplicas"] = int64(2)
+				if got := Of(Input{Object: object}); got.CountsAsReady() != (ready == 2) {
+					t.Errorf("a %s with %s and %d ready Pods of 2: %+v", kind, spec, ready, got)
+				}
+			}
 		}
 	}
 }

@@ -46,7 +46,7 @@ func linkOf(object *unstructured.Unstructured) link {
 	case jobKind:
 		_, hasSucceeded, _ := unstructured.NestedString(object.Object, "status", "completionTime")
 		isRun := l.controller != nil && l.controller.Kind == "CronJob"
-		l.isComplete = hasSucceeded || isRun && hasFailed(object)
+		l.isComplete = hasSucceeded || (isRun && hasFailed(object))
 	case statefulSetKind:
 		l.revision, _, _ = unstructured.NestedString(object.Object, "status", "updateRevision")
 	}

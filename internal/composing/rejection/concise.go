@@ -26,7 +26,8 @@ func Concise(err error, policy v1alpha1.UpdatePolicy) error {
 	said := new(answer.Status()).DeepCopy()
 	for i, cause := range said.Details.Causes {
 		short := withoutLongValue(cause.Message)
-		if strings.Contains(short, "immutable") && !strings.Contains(short, "updatePolicy") && !policy.Replaces() {
+		isImmutable := strings.Contains(short, "immutable") || strings.Contains(short, "cannot change")
+		if isImmutable && !strings.Contains(short, "updatePolicy") && !policy.Replaces() {
 			short += " (the blueprint doesn't set updatePolicy: Replace, which would delete the child and create it again)"
 		}
 		if !strings.Contains(said.Message, cause.Field+": "+short) || len(short) < len(cause.Message) {
