@@ -144,7 +144,10 @@ func (s Scope) readAt(ctx context.Context, at Place, read v1alpha1.OperationRead
 	var named []v1alpha1.ComposedResource
 	switch {
 	case read.Child != "":
-		named = slices.DeleteFunc(s.childrenAt(at, read.Namespace), func(row v1alpha1.ComposedResource) bool { return row.ID != read.Child })
+		// Both the Operation and the instance may be from before a rename.
+		named = slices.DeleteFunc(s.childrenAt(at, read.Namespace), func(row v1alpha1.ComposedResource) bool {
+			return s.Program.FirstIDs.Of(row.ID) != s.Program.FirstIDs.Of(read.Child)
+		})
 	case read.Name != "":
 		named = append(named, v1alpha1.ComposedResource{Namespace: at.Namespace, Name: read.Name})
 	default:

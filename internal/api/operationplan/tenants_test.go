@@ -109,3 +109,16 @@ func TestAFunctionCannotMarkAnObjectAsAnotherTenants(t *testing.T) {
 		t.Errorf("got %v and %v", object.GetLabels(), object.GetAnnotations())
 	}
 }
+
+func TestARunReadsTheChildOfARenamedResource(t *testing.T) {
+	for _, ids := range [][2]string{{"site", "page"}, {"page", "site"}} {
+		r := newRun(t, forAll, "")
+		r.Program.FirstIDs = map[string]string{"page": "site"}
+		r.Composition.Resources = []v1alpha1.ComposedResource{
+			{ID: ids[0], Target: v1alpha1.TargetProvider, APIVersion: "v1", Resource: "configmaps", Namespace: "a", Name: "site", UID: "its"},
+		}
+		if found, err := r.Read(t.Context(), *parse[v1alpha1.OperationRead](t, "CM, child: "+ids[1])); err != nil || len(found) != 1 {
+			t.Errorf("the row has %q, the Operation %q: got %v, %v", ids[0], ids[1], found, err)
+		}
+	}
+}

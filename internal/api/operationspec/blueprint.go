@@ -20,7 +20,7 @@ func CheckAgainst(blueprint *engine.Program, op *v1alpha1.Operation, parsed Comp
 	}
 	for i, read := range op.Spec.Reads {
 		isRead := func(node engine.Node) bool {
-			return string(node.ID) == read.Child && !node.External && node.Target == TargetOf(read.OperationKind) &&
+			return node.ID == blueprint.CurrentID(v1alpha1.NodeID(read.Child)) && !node.External && node.Target == TargetOf(read.OperationKind) &&
 				node.GVK.GroupKind() == KindOf(read.OperationKind).GroupKind()
 		}
 		if read.Child != "" && !slices.ContainsFunc(blueprint.Nodes, isRead) {

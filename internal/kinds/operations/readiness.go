@@ -8,6 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/api/operationspec"
 	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -68,11 +69,14 @@ func (p *pass) reviewAccess(served *registry.Served) {
 	})
 }
 
-// lostAccess repeats the checks of admission that are about krop's own user.
+// lostAccess repeats the checks of admission that are about the blueprint and about krop's own user.
 func (e *executor) lostAccess(ctx context.Context) (_ string, err error) {
 	a := &admission{Controller: e.Controller, op: e.op}
 	if a.served, err = e.served(e.op.Operation); err != nil {
 		return "", err
+	}
+	if a.served != nil {
+		a.errs = operationspec.CheckAgainst(a.served.Program, e.op.Operation, e.op.Compiled)
 	}
 	if err = a.checkAccess(ctx); a.denial != nil {
 		return a.denial.Error(), nil

@@ -118,3 +118,12 @@ func TestARunSaysWhyItWaits(t *testing.T) {
 		})
 	}
 }
+
+func TestAnOperationIsNotReadyWithoutTheResourceThatItReads(t *testing.T) {
+	s := prepare(t)
+	s.create(forAll + `reads: [{id: login, child: login, apiVersion: v1, kind: Secret}]`)
+	s.program.Nodes = nil
+	s.replica()
+	s.awaitCondition(v1alpha1.ConditionReady, v1alpha1.ReasonNoAccess)
+	s.contains(asJSON(s.operation().Status), "the blueprint has no resource with this id")
+}
