@@ -10,6 +10,7 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/handlers"
 	"k8s.io/apiserver/pkg/registry/rest"
 
+	"go.opendefense.cloud/krop/internal/api/defaulted"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
@@ -39,7 +40,7 @@ var verbs = []struct {
 		return handlers.CreateResource(s, scope, admit)
 	})},
 	{"update", handle(func(s rest.Updater, scope *handlers.RequestScope, admit admission.Interface) http.HandlerFunc {
-		return handlers.UpdateResource(s, scope, admit)
+		return defaulted.Handler(s, func(s rest.Updater) http.HandlerFunc { return handlers.UpdateResource(s, scope, admit) })
 	})},
 	{"watch", handle(func(s rest.Watcher, scope *handlers.RequestScope, _ admission.Interface) http.HandlerFunc {
 		lister, ok := s.(rest.Lister)

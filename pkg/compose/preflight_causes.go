@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/api/defaulted"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -26,13 +27,17 @@ func (p *preflight) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 	if earlier == nil { // then data stays, as if nobody had asked
 		return
 	}
+	by := p.scope.request.causeOfUpdate()
+	if by == v1alpha1.CauseInstanceChanged && defaulted.ChangesSpec(ctx) {
+		by = v1alpha1.CauseReferenceChanged
+	}
 	for i, row := range p.inventory.rows {
 		if row.Name == "" || !mayLoseData(plan, row) {
 			continue
 		}
 		state := p.inventory.child(row.Key())
 		update := fate.Update{
-			By: p.scope.request.causeOfUpdate(), Before: earlier.DemandFor(row), After: plan.DemandFor(row),
+			By: by, Before: earlier.DemandFor(row), After: plan.DemandFor(row),
 			Destructive: row.Nested || state.replaces, HashBefore: plannedHash(earlier, row), HashAfter: plannedHash(plan, row),
 		}
 		if state.live != nil {

@@ -9,6 +9,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/retry"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // editOf is a blueprint in the group of authored kinds. settings are more fields of its spec.
@@ -119,4 +123,32 @@ func TestARenamedResourceKeepsItsChildren(t *testing.T) {
 	provider.kubectl("krop", "rollback", "rgd/sheds", "--to=1")
 	moves(follower, 5, "first")
 	moves(skipper, 5, "first")
+}
+
+func TestAChangedDefaultDeletesNoDataWhenTheSameFileReplacesAnInstance(t *testing.T) {
+	t.Parallel()
+	provider, consumer := theOffers(t), newUser(t, "replacer")
+	defaulting := func(text string) string {
+		return strings.Replace(editOf("Attic", "", mapResource(`id: volume, holdsData: true, includeWhen: ["${schema.spec.text == 'kept'}"]`, "volume", "boxes")),
+			"text: string", fmt.Sprintf("text: 'string | default=%s'", text), 1)
+	}
+	provider.submits(defaulting("kept"), true)
+	must(t, bindOfferings(t.Context(), consumer.user, "attics"))
+	consumer.makesOwn("Attic", "one")
+	provider.submits(defaulting("dropped"), true)
+
+	attics := consumer.in(authored("attics"))
+	var replaced *unstructured.Unstructured
+	must(t, retry.RetryOnConflict(retry.DefaultBackoff, func() (err error) {
+		if replaced, err = attics.Get(t.Context(), "one", metav1.GetOptions{}); err == nil {
+			replaced.Object["spec"] = map[string]any{}
+			replaced, err = attics.Update(t.Context(), replaced, metav1.UpdateOptions{})
+		}
+		return err
+	}))
+	composition, err := engine.CompositionOf(replaced)
+	must(t, err)
+	if rows := composition.Resources; len(rows) != 1 || rows[0].State != v1alpha1.StateOrphaned {
+		t.Errorf("want an orphan, got %+v for %v", rows, replaced.Object["spec"])
+	}
 }
