@@ -83,7 +83,7 @@ func TestABlueprintIsExplainedByItsConditions(t *testing.T) {
 		{ready + `{type: InstancesHealthy, status: "False", reason: FunctionUnavailable}, {type: RolledOut, status: Unknown, reason: ` + v1alpha1.ReasonRolloutProgressing + `}`,
 			"kubectl get functions -o wide"},
 		{ready + `{type: InstancesHealthy, status: "False", message: failed}, {type: RolledOut, status: "False", reason: RolloutStopped, message: stopped}`,
-			"is ready, but: stopped failed Correct the blueprint, or return to the last revision: krop rollback rgd/apps"},
+			"is ready, but: stopped failed If only one consumer is to blame, raise spec.rollout.maxFailedConsumers and run krop rollout restart. Otherwise correct the blueprint, or return to the last revision: krop rollback rgd/apps"},
 		{`{type: Compiled, status: "False", message: typo}, {type: Ready, status: "False", reason: CompileFailed, message: typo}`, "is not ready. typo Correct the blueprint"},
 		{ready + `{type: Compiled, status: "False", reason: CompileFailed}, {type: HostsReady, status: "False", reason: HostNotReady}`, "kubectl get hosts"},
 		{`{type: Ready, status: "False", reason: Paused, message: anything}`, "kubectl annotate rgd/apps krop.opendefense.cloud/paused-"},

@@ -154,7 +154,8 @@ func (c Commands) adviseBlueprint(blueprint Instance, cause metav1.Condition) *A
 	case v1alpha1.ReasonWaitingForKind:
 		return &Advice{Text: "Apply the blueprint of that kind, and see with kubectl get rgd whether it waits too. Or correct the name:", Command: blueprint.edit()}
 	case v1alpha1.ReasonRolloutStopped:
-		return &Advice{Text: "Correct the blueprint, or return to the last revision:", Command: krop("rollback")}
+		return &Advice{Text: "If only one consumer is to blame, raise spec.rollout.maxFailedConsumers and run krop rollout restart.\n" +
+			"Otherwise correct the blueprint, or return to the last revision:", Command: krop("rollback")}
 	case v1alpha1.ReasonRolloutPaused:
 		return &Advice{Text: "Continue the rollout:", Command: krop("rollout resume")}
 	case v1alpha1.ReasonRolloutProgressing:
