@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -20,6 +21,11 @@ func isRecreated(row v1alpha1.ComposedResource) bool {
 
 func isRecreatedSecret(row v1alpha1.ComposedResource) bool {
 	return isRecreated(row) && row.Key().GroupResource == schema.GroupResource{Resource: "secrets"}
+}
+
+// mayHaveKeptVolumes is false for a StatefulSet, whose claims krop has checked.
+func mayHaveKeptVolumes(row v1alpha1.ComposedResource) bool {
+	return isRecreated(row) && row.Key().GroupResource != deletion.StatefulSets && deletion.LeavesClaims(row.Key(), row.HoldsData)
 }
 
 // losses describes the children that were created again, and returns the value that acknowledges just these.
@@ -66,6 +72,9 @@ func dataRecreated(s status) []engine.Condition {
 			"to restart the server or to restore the Secret. Restore other data if you need it"
 	}
 	lost := strings.Join(children, ", ")
+	if slices.ContainsFunc(s.composition.Resources, mayHaveKeptVolumes) {
+		lost += ". Some operators keep their volumes, so look at the data first"
+	}
 	if steps := unrepeatedSteps(s.composition.Resources); len(steps) > 0 {
 		lost += ". What " + strings.Join(steps, ", ") + " did to it may be lost too, and is only done again when its template changes: " +
 			"change a field that it reads, such as a password's rotation, or tell the provider"
