@@ -40,6 +40,7 @@ var textReaders = map[string]string{
 	"pkg/kcp:isUnresolved":                "kcp answers with a 500 without a cause",
 	"pkg/plane:DeniedBy":                  "authorizers name verb and resource only in their text",
 	"pkg/plane:asInvalid":                 "API servers name unknown and mistyped fields only in their text",
+	"pkg/plane:namesRemovedVersion":       "an API server answers with a 500 without a cause",
 	"pkg/registry/etcd:isEarlyCompaction": "raft only logs this error",
 
 	"internal/clients/managedfields:MarkRepeats":  "server-side apply names a repeated key only in its text",

@@ -64,9 +64,10 @@ func TestAnOperationNeedsItsRightsOnTheHostsOfItsBlueprint(t *testing.T) {
 	}
 	limited := rest.CopyConfig(server.Admin)
 	limited.Impersonate.UserName = s.namespace
-	s.await("<nil>", func() string {
-		_, err := plane.IdentifyHost(s.ctx, discovery.NewDiscoveryClientForConfigOrDie(limited).RESTClient(), "")
-		return fmt.Sprint(err)
+	s.await(identity, func() string { // it is empty until the role has taken effect
+		seen, err := plane.IdentifyHost(s.ctx, discovery.NewDiscoveryClientForConfigOrDie(limited).RESTClient(), "")
+		s.must(err)
+		return seen
 	})
 	host.connection, err = s.config.Planes.ConnectHost(limited, v1alpha1.HostSpec{Identity: identity})
 	s.must(err)
