@@ -133,8 +133,9 @@ func (c *changing) of(row v1alpha1.ComposedResource) *v1alpha1.ChildChange {
 		state = c.inventory.child(row.Key())
 	}
 	child, wanted := c.wanted[row.Key()]
+	goesLater := row.Reason == v1alpha1.ReasonKeptForWorkloads && c.plan.Node(v1alpha1.NodeID(row.ID)) == nil // no successor's row says it
 	switch {
-	case row.State == v1alpha1.StateDeleting:
+	case row.State == v1alpha1.StateDeleting, goesLater:
 		return c.removed(row, change)
 	case row.State == v1alpha1.StateOrphaned && state.live == nil: // it was one before
 		return nil

@@ -82,6 +82,9 @@ func TestADeploymentWhoseResourceHasGoneStaysForANewerOne(t *testing.T) {
 	_, old := f.live("web")
 	time.Sleep(time.Until(old.GetCreationTimestamp().Add(time.Second))) // servers note creations in seconds
 	f.program = f.compile(strings.NewReplacer("id: web", "id: next", `"${schema.spec.name}"`, "web", "%s", "").Replace(withRenamedDeployment))
+	if _, planned := f.changes(); !slices.Contains(planned, "web Delete old") {
+		t.Errorf("the plan is %v", planned)
+	}
 	f.reconcile()
 	f.expectDeployments("old", "web")
 	f.patchChild("next", `{"status":{"observedGeneration":1,"replicas":1,"updatedReplicas":1,"readyReplicas":1,"availableReplicas":1}}`, "status")
