@@ -137,7 +137,7 @@ func (r *replicas) divided(ctx context.Context, among int) error {
 		total += share
 	}
 	if len(shares) != among || total != leaseSlices {
-		return fmt.Errorf("parts by replica: %v", shares)
+		return fmt.Errorf("parts by replica: %v; the first at %s: %v; the second at %s: %v", shares, r.first.address, r.first.Ready(ctx), r.second.address, r.second.Ready(ctx))
 	}
 	return nil
 }
