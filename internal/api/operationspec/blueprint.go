@@ -19,9 +19,10 @@ func CheckAgainst(blueprint *engine.Program, op *v1alpha1.Operation, parsed Comp
 		errs = append(checkFields(instances, "onChange", op.Spec.OnChange, parsed.OnChange), checkFields(instances, "when", op.Spec.When, parsed.When)...)
 	}
 	for i, read := range op.Spec.Reads {
+		id := blueprint.CurrentID(v1alpha1.NodeID(read.Child))
 		isRead := func(node engine.Node) bool {
-			return node.ID == blueprint.CurrentID(v1alpha1.NodeID(read.Child)) && !node.External && node.Target == TargetOf(read.OperationKind) &&
-				node.GVK.GroupKind() == KindOf(read.OperationKind).GroupKind()
+			hasKindAndTarget := node.Target == TargetOf(read.OperationKind) && node.GVK.GroupKind() == KindOf(read.OperationKind).GroupKind()
+			return node.ID == id && !node.External && hasKindAndTarget
 		}
 		if read.Child != "" && !slices.ContainsFunc(blueprint.Nodes, isRead) {
 			errs = append(errs, field.Invalid(specPath.Child("reads").Index(i).Child("child"), read.Child, "the blueprint has no resource with this id, kind and target"))

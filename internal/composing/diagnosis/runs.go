@@ -42,14 +42,15 @@ func (r unfinishedRun) isWorthChecking() bool {
 	return r.Job != "" && r.row.Target == v1alpha1.TargetHost
 }
 
-// explainRun gives a row the reason RunFailed, if its CronJob deserves it.
+// explainRun gives a row the reason RunFailed, if the last run has failed or a Pod of the present one fails.
 func (d Diagnoser) explainRun(r unfinishedRun) {
 	cause, isChecked := d.Causes[workload.VersionOf(r.live)]
 	stored := d.storedRow(*r.row)
 	// The next run has yet to show that it does better. A stored cause counts until the Pods are checked again.
-	stays := stored.Reason == v1alpha1.ReasonRunFailed && stored.UID == r.row.UID && !r.IsOfEarlierSpec
+	wasFailing := stored.Reason == v1alpha1.ReasonRunFailed && stored.UID == r.row.UID
+	stays := wasFailing && !r.IsOfEarlierSpec
 	if stored.Details.BlamesPod() {
-		stays = stored.Reason == v1alpha1.ReasonRunFailed && stored.UID == r.row.UID && !isChecked
+		stays = wasFailing && !isChecked
 	}
 	began := r.Began.Format(time.RFC3339)
 	switch {
