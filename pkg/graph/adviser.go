@@ -91,8 +91,8 @@ func (a adviser) resolveConflict() *Advice {
 
 func (a adviser) repairPod(repair string) *Advice {
 	if strings.Contains(a.node.diagnosis().Cause, reasons.OfEarlierSpec) {
-		return &Advice{Text: "Your last change has not reached this Pod, and Kubernetes may not replace it while it fails. " +
-			"If it stays so, send the provider this message. Its volumes stay when it is deleted."}
+		return &Advice{Text: "The latest change has not reached this Pod, and Kubernetes may not replace it while it fails. " +
+			"If it stays so, send the provider this message. Deleting the Pod keeps its volume claims."}
 	}
 	text := repair + " If that does not help, send the provider this message."
 	if a.node.diagnosis().HasLogs {
