@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/url"
 	"path/filepath"
-	"strconv"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -67,24 +66,10 @@ func startFront(t *testing.T) *proxy.Proxy {
 
 func newReplica(t *testing.T, name, servers string) replica {
 	t.Helper()
-	address := freeAddress(t)
-	_, port, err := net.SplitHostPort(address)
-	must(t, err)
-	number, err := strconv.Atoi(port)
-	must(t, err)
-	server, err := bed.AnotherKrop(name, number, "--etcd-servers="+servers)
+	server, err := bed.AnotherKrop(name, 0, "--etcd-servers="+servers)
 	must(t, err)
 	t.Cleanup(server.Kill)
-	return replica{server, address}
-}
-
-// freeAddress is one that nobody listens at.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	defer func() { must(t, listener.Close()) }()
-	return listener.Addr().String()
+	return replica{server, server.Address()}
 }
 
 // startEtcd serves krop's data to whoever asks, until the test ends.

@@ -193,7 +193,13 @@ func (b *Bed) kropKubeconfigs() ([]string, error) {
 }
 
 // AnotherKrop describes a krop beside the first one, at a port and with flags of its own. Whoever starts it ends it.
-func (b *Bed) AnotherKrop(name string, port int, flags ...string) (*Server, error) {
+// The port 0 stands for one that no other server or connection takes.
+func (b *Bed) AnotherKrop(name string, port int, flags ...string) (_ *Server, err error) {
+	if port == 0 {
+		if port, err = b.findFree(1); err != nil {
+			return nil, err
+		}
+	}
 	return b.describeReplica(name, port, firstReplica, flags)
 }
 
