@@ -28,7 +28,10 @@ func (s *server) Apply(ctx context.Context, gvr schema.GroupVersionResource, des
 	if err := checkName(at); err != nil {
 		return nil, err
 	}
-	var err error
+	desired, err := withNothingRestored(live, desired, options)
+	if err != nil {
+		return nil, err
+	}
 	if !options.DryRun {
 		if live, err = s.withoutRemovedVersions(ctx, at, desired, live, options.FieldManager); err != nil {
 			return nil, err

@@ -26,9 +26,13 @@ func Concise(err error, policy v1alpha1.UpdatePolicy) error {
 	said := new(answer.Status()).DeepCopy()
 	for i, cause := range said.Details.Causes {
 		short := withoutLongValue(cause.Message)
-		isImmutable := strings.Contains(short, "immutable") || strings.Contains(short, "cannot change")
+		isImmutable := strings.Contains(short, "immutable") || strings.Contains(short, "cannot change") || strings.Contains(short, "may not change")
 		if isImmutable && !strings.Contains(short, "updatePolicy") && !policy.Replaces() {
-			short += " (the blueprint doesn't set updatePolicy: Replace, which would delete the child and create it again)"
+			short += " (the blueprint doesn't set updatePolicy: Replace, which would delete the child and create it again"
+			if said.Details.Kind == "Deployment" {
+				short += "; with another name, the old one serves until the new one has Pods"
+			}
+			short += ")"
 		}
 		if !strings.Contains(said.Message, cause.Field+": "+short) || len(short) < len(cause.Message) {
 			said.Message = strings.Replace(said.Message, cause.Field+": "+cause.Message, cause.Field+": "+short, 1)
