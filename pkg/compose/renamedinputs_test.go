@@ -67,7 +67,7 @@ func TestARenamedConfigMapStaysUntilItsReaderHasMovedOn(t *testing.T) {
 	f.succeeds(f.update(map[string]any{"release": "b", "wait": true}))
 	f.expectChildren(0, "config-a", "config-b", "list-b", "notes-b")
 	if gates := rows(t, f.store.get())["gate"]; len(gates) != 1 {
-		t.Errorf("a child of another kind stays: %+v", gates)
+		t.Errorf("a child that may block its successor stays: %+v", gates)
 	}
 	f.succeeds(f.update(map[string]any{"wait": false}))
 	f.patchChild("web", `{"spec":{"paused":true}}`)
@@ -115,4 +115,63 @@ func TestThePlanShowsARenamedConfigMapAsReplaced(t *testing.T) {
 	if _, planned := f.changes(); !slices.Contains(planned, "config Replace config-b") {
 		t.Errorf("the plan is %v", planned)
 	}
+}
+
+func TestARenamedServiceStaysForThePodsThatHaveItsAddress(t *testing.T) {
+	const blueprint = `
+spec:
+  schema: {apiVersion: v1alpha1, kind: Database, group: example.org, spec: {release: string}}
+  resources:
+  - {id: api, template: {apiVersion: v1, kind: Service, metadata: {name: "api-${schema.spec.release}"}, spec: {ports: [{port: 80}]}}}
+  - {id: unread, template: {apiVersion: v1, kind: Service, metadata: {name: "unread-${schema.spec.release}"}, spec: {ports: [{port: 80}]}}}
+  - {id: config, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: config}, data: {api: "${api.metadata.name}"}}}
+  - id: web
+    template:
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {name: web}
+      spec:
+        selector: {matchLabels: {app: web}}
+        template: {metadata: {labels: {app: web}}, spec: {containers: [{name: web, image: web, args: ["%s"]}]}}
+`
+	for _, read := range []string{"${api.metadata.name}", "${config.data.api}"} {
+		t.Run(read, func(t *testing.T) {
+			t.Parallel()
+			f := newFixture(t, fmt.Sprintf(blueprint, read), map[string]any{"release": "a"})
+			f.write()
+			f.finishRollout(1)
+			f.release("b")
+			for updated, want := range []int{2, 1} {
+				f.finishRollout(updated)
+				if all := rows(t, f.store.get()); len(all["api"]) != want || len(all["unread"]) != 1 {
+					t.Errorf("with %d new Pods, the Services are %+v and %+v", updated, all["api"], all["unread"])
+				}
+			}
+		})
+	}
+}
+
+func TestARenamedConfigMapStaysForTheActiveRunOfACronJob(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, `
+spec:
+  schema: {apiVersion: v1alpha1, kind: Database, group: example.org, spec: {release: string}}
+  resources:
+  - {id: config, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: "config-${schema.spec.release}"}}}
+  - id: report
+    template:
+      apiVersion: batch/v1
+      kind: CronJob
+      metadata: {name: report}
+      spec:
+        schedule: "@daily"
+        jobTemplate: {spec: {template: {spec: {restartPolicy: OnFailure, containers: [{name: run, image: run, args: ["${config.metadata.name}"]}]}}}}
+`, map[string]any{"release": "a"})
+	f.write()
+	f.patchChild("report", `{"status":{"active":[{"kind":"Job","name":"report-1"}]}}`, "status")
+	f.release("b")
+	f.expectChildren(0, "config-a", "config-b")
+	f.patchChild("report", `{"status":{"active":null}}`, "status")
+	f.reconcile()
+	f.expectChildren(0, "config-b")
 }

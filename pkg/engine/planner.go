@@ -96,6 +96,9 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 	if planner.production != nil {
 		planner.production.finish()
 	}
+	if !input.DryRun { // that checks what the children are to become
+		planner.delaySelectors()
+	}
 	plan.HostNamespaces = append(plan.HostNamespaces, planner.written...)
 	planner.listGuarded()
 	planner.classifyChildren()

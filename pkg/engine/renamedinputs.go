@@ -5,15 +5,16 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// Kubernetes can't start a container again whose ConfigMap, Secret or ServiceAccount is gone. So if one of these gets another name, the
-// old one stays until the workloads that read it have replaced their Pods. An old Deployment stays until its successor has Pods, as an
-// old ReplicaSet would. Other kinds go at once: an old one may block its successor.
+// Running Pods go on using a ConfigMap or a Service by its old name. So if a child gets another name, the old one stays until the
+// workloads that read it have replaced their Pods. An old Deployment stays until its successor has Pods, as an old ReplicaSet would.
+// An old child may also be what keeps its successor from getting ready, except for podInputs. So it only stays beside a ready one.
 
 // laterGenerations is how many old children stay beside the oldest, which the Pods that serve have. The next updates may be stuck too,
 // each with a Pod or two.
@@ -66,7 +67,7 @@ func (p *Plan) awaitedBy(row v1alpha1.ComposedResource) v1alpha1.NodeID {
 	// A member of a list may as well be removed.
 	isRenamed := node != nil && !node.Collection && node.Outcome == Desired && node.couldRender(row)
 	switch {
-	case isRenamed && slices.Contains(podInputs, resource):
+	case isRenamed && (slices.Contains(podInputs, resource) || (!readiness.IsWorkload(node.GVK.GroupKind()) && node.childrenAreReady())):
 		return p.readerBehind(node.ID)
 	case isRenamed && resource == deployments && slices.ContainsFunc(node.Children, Child.needsPredecessor):
 		return node.ID
@@ -75,6 +76,10 @@ func (p *Plan) awaitedBy(row v1alpha1.ComposedResource) v1alpha1.NodeID {
 	default:
 		return ""
 	}
+}
+
+func (n *NodePlan) childrenAreReady() bool {
+	return n.Ready && !slices.ContainsFunc(n.Children, func(c Child) bool { return c.Observed == nil || !n.readinessOf(c).CountsAsReady() })
 }
 
 // laterDeploymentBehind finds the successor of a Deployment whose resource has got another id: any that is newer may be it.
@@ -95,14 +100,17 @@ func (p *Plan) laterDeploymentBehind(row v1alpha1.ComposedResource) v1alpha1.Nod
 // needsPredecessor is false for a Deployment whose author wants no two generations of Pods at once.
 func (c Child) needsPredecessor() bool { return readiness.Surges(c.Object) && c.isBehind() }
 
-// readerBehind is the first workload that reads a node, and may still have Pods of an earlier plan; empty if there is none.
+// readerBehind is the first workload that reads a node, and may still have Pods of an earlier plan; empty if there is none. It may
+// read it through others, as an address in a ConfigMap.
 func (p *Plan) readerBehind(id v1alpha1.NodeID) v1alpha1.NodeID {
-	for i := range p.Nodes {
+	read := sets.New(id)
+	for i := range p.Nodes { // readers come after what they read
 		node := &p.Nodes[i]
-		if node.External || !readiness.IsWorkload(node.GVK.GroupKind()) || !slices.Contains(node.traits.Reads, id) {
-			continue
-		}
-		if node.undecided() || slices.ContainsFunc(node.Children, Child.isBehind) {
+		switch {
+		case node.External, !read.HasAny(node.traits.Reads...):
+		case !readiness.IsWorkload(node.GVK.GroupKind()):
+			read.Insert(node.ID)
+		case node.undecided() || slices.ContainsFunc(node.Children, Child.isBehind):
 			return node.ID
 		}
 	}
@@ -116,8 +124,13 @@ func (c Child) isBehind() bool {
 	if c.Observed == nil {
 		return true
 	}
+	return !c.isWritten() || readiness.IsReplacingPods(c.Observed)
+}
+
+// isWritten is for a child that is observed.
+func (c Child) isWritten() bool {
 	const hash = v1alpha1.AnnotationDesiredHash
-	return c.Observed.GetAnnotations()[hash] != c.Object.GetAnnotations()[hash] || readiness.IsReplacingPods(c.Observed)
+	return c.Observed.GetAnnotations()[hash] == c.Object.GetAnnotations()[hash]
 }
 
 // boundedGenerations keeps the oldest and the newest ones. It keeps all while one can't be read, which may be the oldest.

@@ -37,12 +37,28 @@ func IsRollingOut(object *unstructured.Unstructured) bool {
 }
 
 // IsReplacingPods is IsRollingOut, but also true where only a person continues the rollout: the earlier Pods still run.
+// A CronJob does not say which template its runs have, so it is true while it has any.
 func IsReplacingPods(object *unstructured.Unstructured) bool {
 	kind := object.GroupVersionKind().GroupKind()
+	if kind == (schema.GroupKind{Group: "batch", Kind: "CronJob"}) {
+		active, _, _ := unstructured.NestedSlice(object.Object, "status", "active")
+		return len(active) > 0
+	}
 	if kind.Group != "apps" || !IsWorkload(kind) {
 		return false
 	}
 	return counter(object, "observedGeneration") < object.GetGeneration() || !hasAllPods(object, 0)
+}
+
+// HasMostlyNewPods says whether a Deployment, StatefulSet or DaemonSet has at least as many available Pods of its present spec as it has
+// earlier Pods.
+func HasMostlyNewPods(workload *unstructured.Unstructured) bool {
+	all, updated, available := counter(workload, "replicas"), counter(workload, "updatedReplicas"), counter(workload, "availableReplicas")
+	if workload.GetKind() == "DaemonSet" {
+		all, updated, available = counter(workload, "currentNumberScheduled"), counter(workload, "updatedNumberScheduled"), counter(workload, "numberAvailable")
+	}
+	earlier := all - updated
+	return counter(workload, "observedGeneration") >= workload.GetGeneration() && available-earlier >= earlier
 }
 
 // Surges says whether a Deployment starts new Pods before it stops old ones.

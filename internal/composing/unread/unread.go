@@ -120,7 +120,9 @@ func (c Change) isJudgedAlike() bool {
 			}
 		}
 	}
-	return readiness.IsRollingOut(c.Before) == readiness.IsRollingOut(c.After) && readiness.IsReplacingPods(c.Before) == readiness.IsReplacingPods(c.After)
+	isAlike := func(judge func(*unstructured.Unstructured) bool) bool { return judge(c.Before) == judge(c.After) }
+	changesSelectors := readiness.IsWorkload(kind.GroupKind()) && !isAlike(readiness.HasMostlyNewPods)
+	return isAlike(readiness.IsRollingOut) && isAlike(readiness.IsReplacingPods) && !changesSelectors
 }
 
 func (c Change) changesConditions() bool {

@@ -1,0 +1,93 @@
+package engine
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/internal/api/readiness"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// A Service gets a new selector at once, and Pods get new labels one by one. So that it keeps its endpoints, the Service keeps its
+// selector until the new Pods can take over. The labels that both have would select all of them, but perhaps also another tenant's.
+
+var services = schema.GroupResource{Resource: "services"}
+
+// delaySelectors changes the planned Services in that way. All nodes must have been visited.
+func (p *planner) delaySelectors() {
+	for i := range p.nodes {
+		node := &p.nodes[i]
+		if node.GVR.GroupResource() != services || node.UpdatePolicy == v1alpha1.UpdateRunOnce {
+			continue
+		}
+		for j := range node.Children {
+			if service := &node.Children[j]; p.awaitsPods(*service) {
+				p.keepSelector(node, service)
+			}
+		}
+	}
+}
+
+// keepSelector copies the object, which expressions may have read.
+func (p *planner) keepSelector(node *NodePlan, service *Child) {
+	service.Object = service.Object.DeepCopy()
+	_ = unstructured.SetNestedStringMap(service.Object.Object, labelsAt(service.Observed, "selector"), "spec", "selector") // it has one
+	p.naming.mark(node.Node, service.Object)
+	if service.hashed != nil {
+		service.hashed = node.WithExternal(service.Object, nil).DeepCopy()
+	}
+}
+
+// awaitsPods says whether the planned selector has a label that only the next Pods of the Service's workload get.
+func (p *planner) awaitsPods(service Child) bool {
+	planned, live := labelsAt(service.Object, "selector"), labelsAt(service.Observed, "selector")
+	if len(live) == 0 || selects(planned, live) {
+		return false
+	}
+	for key, workload := range p.observed {
+		own := labelsAt(workload, "selector", "matchLabels")
+		isBeside := key.Target == service.Key.Target && key.Namespace == service.Key.Namespace && readiness.IsWorkload(workload.GroupVersionKind().GroupKind())
+		if !isBeside || len(own) == 0 || !selects(own, live) || !selects(own, planned) { // the Service may be meant to switch to another
+			continue
+		}
+		switch next, isUndecided := p.planFor(key); {
+		case next != nil && next.isBehind() && selects(planned, podLabels(next.Object)):
+			return selects(live, podLabels(next.Object)) || !next.isWritten() || !readiness.HasMostlyNewPods(workload)
+		case isUndecided && selects(live, podLabels(workload)) && !selects(planned, podLabels(workload)):
+			return true
+		}
+	}
+	return false
+}
+
+// planFor finds the plan of an existing child. Without one, it says whether a node that has to wait may yet want the child.
+func (p *planner) planFor(key v1alpha1.ObjectKey) (_ *Child, isUndecided bool) {
+	for i := range p.nodes {
+		node := &p.nodes[i]
+		if j := slices.IndexFunc(node.Children, func(c Child) bool { return c.Key == key }); j >= 0 {
+			return &node.Children[j], false
+		}
+		isUndecided = isUndecided || (node.undecided() && node.Target == key.Target && node.GVR.GroupResource() == key.GroupResource)
+	}
+	return nil, isUndecided
+}
+
+func selects(selector, of labels.Set) bool {
+	return labels.SelectorFromValidatedSet(selector).Matches(of)
+}
+
+func podLabels(workload *unstructured.Unstructured) labels.Set {
+	return labelsAt(workload, "template", "metadata", "labels")
+}
+
+// labelsAt reads a map below spec. The object may be nil.
+func labelsAt(object *unstructured.Unstructured, path ...string) labels.Set {
+	if object == nil {
+		return nil
+	}
+	found, _, _ := unstructured.NestedStringMap(object.Object, append([]string{"spec"}, path...)...)
+	return found
+}
