@@ -166,6 +166,9 @@ func (ap *applier) conclude(ctx context.Context, plan *engine.Plan, stored *unst
 		result.Warnings = append(result.Warnings, resized.message)
 	}
 	rows := ap.report.describeRows(plan)
+	if !ap.followClaims(ctx, rows) {
+		result.Again = min(cmp.Or(result.Again, unreadClaimsRetry), unreadClaimsRetry)
+	}
 	diagnoser := ap.report.diagnoser(plan)
 	result.Unready = workload.Instance{
 		Key: ap.scope.request.instanceKey(), Host: ap.scope.request.hostKey(), Planes: ap.scope.composer.planes, Children: diagnoser.Unready(rows),

@@ -37,6 +37,7 @@ import (
 	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/composing/respite"
+	"go.opendefense.cloud/krop/internal/composing/volumes"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -236,6 +237,7 @@ type Composer struct {
 	setups     *namespacesetup.Recent
 	passed     *nameguard.Passed
 	respites   *respite.Tracker
+	volumes    *volumes.Follower
 	// reported has a hash of the functions' last results, by the instance's UID.
 	reported *lru.Cache
 }
@@ -247,7 +249,7 @@ func New(planes plane.Planes, consumers Consumers) *Composer {
 		Neighbours: deletion.NoNeighbours{}, Fleet: noFleet{}, setups: namespacesetup.NewRecent(), passed: nameguard.NewPassed(),
 		planes: planes, consumers: consumers, log: rejection.NewLog(), contests: contest.NewTracker(),
 		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported), respites: respite.NewTracker(),
-		owners: optional.Or[optional.OwnerConfirmer](consumers, nil),
+		owners: optional.Or[optional.OwnerConfirmer](consumers, nil), volumes: volumes.NewFollower(),
 	}
 }
 

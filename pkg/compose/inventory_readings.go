@@ -76,9 +76,14 @@ func noteLostKeys(row *v1alpha1.ComposedResource, program *engine.Program, live 
 	for _, key := range node.Generated {
 		_, wasGenerated := recorded[key.Name]
 		if value, _, _ := unstructured.NestedString(live.Object, "data", key.Name); wasGenerated && value == "" {
-			row.LostUID = row.UID + "/" + types.UID(live.GetResourceVersion()) // each loss needs its own acknowledgement
+			notePartialLoss(row, live.GetResourceVersion())
 		}
 	}
+}
+
+// notePartialLoss is for a child that stays. Each such loss needs its own acknowledgement, so which must tell them apart.
+func notePartialLoss(row *v1alpha1.ComposedResource, which string) {
+	row.LostUID = row.UID + types.UID(partialLoss+which)
 }
 
 func isNeededData(row *v1alpha1.ComposedResource) bool {

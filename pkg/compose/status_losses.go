@@ -15,6 +15,9 @@ import (
 
 // A child with data that is lost comes back empty, and may be ready. Its user has to learn of that.
 
+// partialLoss follows the UID in the LostUID of a child that has only lost a part.
+const partialLoss = "/"
+
 func isRecreated(row v1alpha1.ComposedResource) bool {
 	return row.LostUID != "" && row.UID != "" && row.UID != row.LostUID
 }
@@ -23,18 +26,31 @@ func isRecreatedSecret(row v1alpha1.ComposedResource) bool {
 	return isRecreated(row) && row.Key().GroupResource == schema.GroupResource{Resource: "secrets"}
 }
 
-// mayHaveKeptVolumes is false for a StatefulSet, whose claims krop has checked.
+func hasLostAPart(row v1alpha1.ComposedResource) bool {
+	return strings.Contains(string(row.LostUID), partialLoss)
+}
+
+func hasLostAClaim(row v1alpha1.ComposedResource) bool {
+	return isRecreated(row) && !isRecreatedSecret(row) && hasLostAPart(row)
+}
+
+// mayHaveKeptVolumes is false where krop has checked the claims.
 func mayHaveKeptVolumes(row v1alpha1.ComposedResource) bool {
-	return isRecreated(row) && row.Key().GroupResource != deletion.StatefulSets && deletion.LeavesClaims(row.Key(), row.HoldsData)
+	return isRecreated(row) && !hasLostAClaim(row) && row.Key().GroupResource != deletion.StatefulSets && deletion.LeavesClaims(row.Key(), row.HoldsData)
 }
 
 // losses describes the children that were created again, and returns the value that acknowledges just these.
 func losses(rows []v1alpha1.ComposedResource) (children []string, token string) {
 	var lost []string
 	for _, row := range rows {
-		if isRecreated(row) {
-			children, lost = append(children, engine.Describe(row)), append(lost, string(row.LostUID))
+		if !isRecreated(row) {
+			continue
 		}
+		child := engine.Describe(row)
+		if hasLostAClaim(row) {
+			child = "a volume claim of " + child
+		}
+		children, lost = append(children, child), append(lost, string(row.LostUID))
 	}
 	if len(lost) == 0 {
 		return nil, ""
@@ -45,13 +61,14 @@ func losses(rows []v1alpha1.ComposedResource) (children []string, token string) 
 
 // unrepeatedSteps are the resources that run once, and that read a resource whose child was lost.
 func unrepeatedSteps(rows []v1alpha1.ComposedResource) (ids []string) {
-	wasLost := func(read string) bool {
+	isOf := func(read string, matches func(v1alpha1.ComposedResource) bool) bool {
 		id, _, _ := strings.Cut(read, ".")
-		return slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool {
-			return row.ID == id && isRecreated(row) && !isRecreatedSecret(row)
-		})
+		return slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.ID == id && matches(row) })
 	}
-	readsUID := func(read string) bool { return wasLost(read) && strings.HasSuffix(read, ".metadata.uid") }
+	wasLost := func(read string) bool { return isOf(read, isRecreated) && !isOf(read, isRecreatedSecret) }
+	readsUID := func(read string) bool {
+		return wasLost(read) && !isOf(read, hasLostAClaim) && strings.HasSuffix(read, ".metadata.uid")
+	}
 	for _, row := range rows {
 		if row.RunHash != "" && slices.ContainsFunc(row.DependsOn, wasLost) && !slices.ContainsFunc(row.DependsOn, readsUID) {
 			ids = append(ids, fmt.Sprintf("resource %q", row.ID))
@@ -74,6 +91,9 @@ func dataRecreated(s status) []engine.Condition {
 	lost := strings.Join(children, ", ")
 	if slices.ContainsFunc(s.composition.Resources, mayHaveKeptVolumes) {
 		lost += ". Some operators keep their volumes, so look at the data first"
+	}
+	if slices.ContainsFunc(s.composition.Resources, hasLostAClaim) {
+		lost += ". Other replicas or a snapshot may have filled the new volume, so look at the data first"
 	}
 	if steps := unrepeatedSteps(s.composition.Resources); len(steps) > 0 {
 		lost += ". What " + strings.Join(steps, ", ") + " did to it may be lost too, and is only done again when its template changes: " +

@@ -80,6 +80,9 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 			row.Workloads = listedWorkloads(child.installed)
 			p.describeObserved(&row, node, child)
 		}
+		if row.UID != "" && row.UID == before.UID {
+			row.VolumeClaims = before.VolumeClaims
+		}
 		p.describeRun(&row, before, node, child)
 		rows = append(rows, row)
 	}

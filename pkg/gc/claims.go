@@ -93,13 +93,13 @@ func claimsLeftBySets(ctx context.Context, at plane.Plane, statefulSets []*unstr
 	return left, nil
 }
 
-// claimsLeftBySet also finds the claims of replicas that the StatefulSet had earlier.
+// claimsLeftBySet also finds the claims of replicas that the StatefulSet had earlier, and those that were restored for it.
 func claimsLeftBySet(ctx context.Context, at plane.Plane, live *unstructured.Unstructured) (left []leftClaim, _ error) {
 	set, hasClaims := volumes.Of(v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: deletion.StatefulSets}, live)
 	if !hasClaims {
 		return nil, nil
 	}
-	claims, err := set.Labelled(ctx, at)
+	claims, err := set.Claims(ctx, at)
 	for _, claim := range claims {
 		if len(claim.GetOwnerReferences()) == 0 && !engine.Marked(claim.Unstructured) {
 			left = append(left, leftClaim{Unstructured: claim.Unstructured, statefulSet: live.GetName()})

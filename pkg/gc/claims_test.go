@@ -41,6 +41,19 @@ func TestTheVolumesOfAStatefulSetAreOnlyDeletedByName(t *testing.T) {
 	s.wantSwept("data-db-0")
 }
 
+func TestARestoredClaimWithoutLabelsBecomesAnOrphanToo(t *testing.T) {
+	for _, replicas := range []string{"0", "1"} {
+		s := newStepped(t)
+		s.addObject(volumeClaims, "default", "data-db-0")
+		set := &unstructured.Unstructured{}
+		s.must(yaml.Unmarshal([]byte(`{apiVersion: apps/v1, kind: StatefulSet, metadata: {namespace: default, name: db},
+  spec: {replicas: `+replicas+`, selector: {matchLabels: {app: db}}, volumeClaimTemplates: [{metadata: {name: data}}]}}`), set))
+		at := v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: deletion.StatefulSets, Namespace: "default", Name: "db"}
+		s.must(s.Neighbours().RecordClaims(t.Context(), deletion.Child{ObjectKey: at, Instance: steppedKey, InstanceUID: "gone"}, set))
+		s.wantOrphan("data-db-0", v1alpha1.CauseStatefulSetDeleted, v1alpha1.KeptData)
+	}
+}
+
 func TestDeletingItsOrphanSparesAVolumeThatIsUsedAgain(t *testing.T) {
 	sets := deletion.StatefulSets.WithVersion("v1")
 	for name, use := range map[string]func(*stepped, *unstructured.Unstructured){

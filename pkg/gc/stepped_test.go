@@ -81,9 +81,9 @@ func (l listing) Find(ctx context.Context, object plane.Object) (*unstructured.U
 	return l.shared.Find(ctx, object)
 }
 
-func (l listing) List(_ context.Context, gvr schema.GroupVersionResource, _ string, _ labels.Selector, _ int) (found []*unstructured.Unstructured, _ error) {
+func (l listing) List(_ context.Context, gvr schema.GroupVersionResource, _ string, selector labels.Selector, _ int) (found []*unstructured.Unstructured, _ error) {
 	for at, object := range l.objects {
-		if at.GVR == gvr {
+		if at.GVR == gvr && selector.Matches(labels.Set(object.GetLabels())) {
 			found = append(found, object)
 		}
 	}

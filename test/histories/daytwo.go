@@ -68,7 +68,7 @@ func (w *world) runWorkloads() {
 		}
 	}
 	for _, at := range all.keys(onHost, statefulSets) {
-		owner, claim := all[at].object, w.memory.get(volumeOf(at))
+		owner, claim := w.memory.get(at), w.memory.get(volumeOf(at))
 		if claim == nil {
 			claim = w.newObject(volumeOf(at), "PersistentVolumeClaim")
 			claim.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(owner, owner.GroupVersionKind())})
@@ -76,6 +76,8 @@ func (w *world) runWorkloads() {
 		}
 		claim.Object["status"] = map[string]any{"phase": "Bound", "capacity": map[string]any{"storage": text(claim, requested...)}}
 		w.memory.put(byOthers, volumeOf(at), claim)
+		runPods(owner) // a Pod starts after its volume
+		w.memory.put(byOthers, at, owner)
 	}
 }
 

@@ -23,7 +23,7 @@ func (w *world) setFirstStatus(at key, object *unstructured.Unstructured) {
 		}
 	case claims:
 		set(object.Object, "Bound", "status", "phase")
-	case deployments, statefulSets:
+	case deployments:
 		runPods(object)
 	case jobs, backups:
 		set(object.Object, stepRunning, "status", "phase")

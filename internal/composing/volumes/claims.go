@@ -34,8 +34,8 @@ type Claim struct {
 	ordinal  int64
 }
 
-// Labelled lists the claims that the StatefulSet has made, also for replicas that it had earlier.
-func (s Set) Labelled(ctx context.Context, at plane.Plane) (claims []Claim, _ error) {
+// labelled lists the claims that the StatefulSet has made, also for replicas that it had earlier.
+func (s Set) labelled(ctx context.Context, at plane.Plane) (claims []Claim, _ error) {
 	selector, _, _ := unstructured.NestedStringMap(s.object.Object, "spec", "selector", "matchLabels")
 	listed, err := at.List(ctx, Resource, s.object.GetNamespace(), labels.SelectorFromSet(selector), maxClaims)
 	for _, object := range listed {
@@ -51,9 +51,9 @@ func (s Set) Labelled(ctx context.Context, at plane.Plane) (claims []Claim, _ er
 
 func (s Set) prefix(template string) string { return template + "-" + s.object.GetName() + "-" }
 
-// Claims is Labelled, with the claims that somebody has made for its replicas beforehand, as from a snapshot.
+// Claims are those that the StatefulSet has made, and those that somebody has made for its replicas beforehand, as from a snapshot.
 func (s Set) Claims(ctx context.Context, at plane.Plane) ([]Claim, error) {
-	claims, err := s.Labelled(ctx, at)
+	claims, err := s.labelled(ctx, at)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (s Set) lacking(claims []Claim) (lacking []Claim) {
 	for _, claim := range claims {
 		known.Insert(Claim{template: claim.template, ordinal: claim.ordinal})
 	}
-	first, end := s.ordinals()
+	first, end := s.ordinalsWithData()
 	for _, template := range slices.Sorted(maps.Keys(s.sizes)) {
 		for ordinal := first; ordinal < end && len(lacking) < maxUnlabelled; ordinal++ {
 			if claim := (Claim{template: template, ordinal: ordinal}); !known.Has(claim) {

@@ -1,5 +1,5 @@
 // Package volumes follows the volume claims that a StatefulSet makes from its templates. They are no children: they have no marks and no
-// rows, and nothing watches them.
+// rows of their own, and nothing watches them.
 package volumes
 
 import (
@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -107,4 +108,14 @@ func (s Set) ordinals() (first, end int64) {
 		replicas = 1
 	}
 	return first, first + replicas
+}
+
+// ordinalsWithData is ordinals, but a StatefulSet that is scaled to zero still has its data in the claims of the first replica.
+func (s Set) ordinalsWithData() (first, end int64) {
+	first, end = s.ordinals()
+	whenScaled, _, _ := unstructured.NestedString(s.object.Object, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled")
+	if whenScaled == string(appsv1.DeletePersistentVolumeClaimRetentionPolicyType) {
+		return first, end
+	}
+	return first, max(end, first+1)
 }

@@ -78,6 +78,16 @@ func TestAGeneratedPasswordIsCopiedOrRestoredButNeverReplaced(t *testing.T) {
 	s.rejects("other generated values")
 }
 
+func TestTheClaimsOfTheOldHostAreNotMissedOnTheNewOne(t *testing.T) {
+	s := newScene(t)
+	row, _ := s.child("ConfigMap", "volume", v1alpha1.DataHeld, "")
+	row.VolumeClaims = []v1alpha1.VolumeClaim{{Namespace: "default", Name: "data-0", UID: "old"}}
+	s.next.add("ConfigMap", "volume", restored, "")
+	if rows := s.plans("volume Found stays").Resources; len(s.stored.Resources[0].VolumeClaims) != 1 || rows[0].VolumeClaims != nil {
+		t.Errorf("got %+v", rows)
+	}
+}
+
 func TestAllClaimsOfAStatefulSetHaveToBeRestored(t *testing.T) {
 	s := newScene(t)
 	set, _ := s.child("StatefulSet", "db", v1alpha1.DataHeld, "spec: {replicas: 2, ordinals: {start: 1}, volumeClaimTemplates: [{metadata: {name: data}}]}")

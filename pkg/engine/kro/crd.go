@@ -178,6 +178,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"holdsReleased":  {Type: "boolean", Description: "Whether the child is kept for an earlier child in it."},
 			"wave":           describedLevel("The dependency level of the child; deletion goes from the highest to 0."),
 			"dependsOn":      dependsOn,
+			"volumeClaims":   volumeClaimsSchema(),
 		},
 	})
 	resources.Description = "One row per child, and one for each resource of the blueprint that has none."
@@ -305,6 +306,20 @@ func installedWorkloadsSchema() apiextensionsv1.JSONSchemaProps {
 		},
 	})
 	list.Description, list.XListType = "What the child has installed, if it is a release such as a HelmRelease. At most 16 are listed.", ptr.To("atomic")
+	return list
+}
+
+// volumeClaimsSchema describes v1alpha1.VolumeClaim.
+func volumeClaimsSchema() apiextensionsv1.JSONSchemaProps {
+	list := listOf(apiextensionsv1.JSONSchemaProps{
+		Type: "object", Required: []string{"namespace", "name", "uid"},
+		Properties: map[string]apiextensionsv1.JSONSchemaProps{
+			"namespace": describedString("The claim's namespace."),
+			"name":      describedString("The claim's name."),
+			"uid":       describedString("The claim's uid."),
+		},
+	})
+	list.Description, list.XListType = "The claims of the child's StatefulSets, to notice a lost one. At most 16 are listed.", ptr.To("atomic")
 	return list
 }
 

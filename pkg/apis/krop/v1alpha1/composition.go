@@ -147,7 +147,8 @@ type ComposedResource struct {
 	HoldsData DataMark `json:"holdsData,omitempty"`
 	// dataBasis says what holdsData rests on.
 	DataBasis DataBasis `json:"dataBasis,omitempty"`
-	// lostUID is that of an earlier child with data that has gone without krop's doing, until a user acknowledges that.
+	// lostUID is that of an earlier child with data that has gone without krop's doing, until a user acknowledges that. If the child has
+	// only lost a generated key or a volume claim, a slash follows, and something that tells such losses apart.
 	LostUID types.UID `json:"lostUID,omitempty"`
 	// occupied says that the child, a namespace or a Workspace in the consumer's workspace, contains something that another instance keeps.
 	// Of a Secret, it says that data with a policy that keeps it reads the Secret.
@@ -175,6 +176,11 @@ type ComposedResource struct {
 	// +optional
 	// +listType=atomic
 	Workloads []InstalledWorkload `json:"workloads,omitempty"`
+	// volumeClaims have the data of a StatefulSet, or of the StatefulSets of an operator's object or a release. At most 16 are listed.
+	//
+	// +optional
+	// +listType=atomic
+	VolumeClaims []VolumeClaim `json:"volumeClaims,omitempty"`
 
 	// wave is the dependency level at which the child was written; teardown goes from the highest to 0.
 	Wave int32 `json:"wave,omitempty"`
@@ -183,6 +189,18 @@ type ComposedResource struct {
 	//
 	// +listType=atomic
 	DependsOn []string `json:"dependsOn,omitempty"`
+}
+
+// VolumeClaim is a claim that a StatefulSet has made. It is no child: krop only notices if another takes its place.
+type VolumeClaim struct {
+	// namespace of the claim.
+	Namespace string `json:"namespace"`
+
+	// name of the claim.
+	Name string `json:"name"`
+
+	// uid of the claim.
+	UID types.UID `json:"uid"`
 }
 
 // InstalledWorkload is a Deployment, StatefulSet or DaemonSet of a release. It is no child: krop only reads it.
