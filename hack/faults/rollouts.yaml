@@ -41,7 +41,7 @@
 - name: rollouts-withheld-children-vouch
   breaks: "docs/reference/rollouts.md: an instance with withheld children vouches for no revision"
   file: pkg/engine/rollout/untried.go
-  replace: "if lacksChildren(i.Composition) {"
-  with: "if false {"
+  replace: "if lacksChildren(i.Composition) || lacksPods(next, i) {"
+  with: "if lacksPods(next, i) {"
   package: pkg/engine/rollout
   test: TestAnInstanceWithWithheldChildrenVouchesForNoRevision

@@ -218,7 +218,7 @@ func describeSkipped(name string, state *v1alpha1.RolloutStatus) (text string) {
 	}
 	switch {
 	case state.Untried && text == "":
-		return "No instance has shown that the revision works. Those with the condition ChildrenWithheld cannot.\n"
+		return "No instance has shown that the revision works. Those that are scaled to zero, or have the condition ChildrenWithheld, cannot.\n"
 	case state.Untried:
 		text += "No instance has shown that the revision works, so the skipped ones will get it in steps.\n"
 	}

@@ -28,7 +28,7 @@ func (c *Composer) evaluated(request Request, plan *engine.Plan, composition v1a
 	if request.resize != nil {
 		growing = *request.resize
 	}
-	s.observeStability(plan, growing.tooSmall())
+	s.observeStability(plan, request.Instance, growing.tooSmall())
 	s.health.Conditions = slices.Concat(s.health.Conditions, request.responsive(s), nameguard.Conditions(plan, s.author), dataRecreated(s),
 		fieldsIgnored(request, s.author), childrenWithheld(plan, s.author), growing.conditions(s.author), runsFailing(s))
 	return s

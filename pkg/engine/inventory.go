@@ -115,6 +115,7 @@ func (p *Plan) describeObserved(row *v1alpha1.ComposedResource, node *NodePlan, 
 		p.setWaiting(row, child.Waiting)
 	}
 	p.reportNotSynced(row, child.Observed)
+	p.reportScaledToZero(row, node, child)
 }
 
 func observedState(node *NodePlan) v1alpha1.State {

@@ -16,6 +16,7 @@ var table = map[string]Entry{
 	v1alpha1.ReasonNotReady:       {Phrase: "not ready", Advice: byState},
 	v1alpha1.ReasonReadyWhenFalse: {Phrase: "a readyWhen does not hold", Advice: byState},
 	v1alpha1.ReasonNotChecked:     {Phrase: "not checked", Advice: byState},
+	v1alpha1.ReasonScaledToZero:   {Phrase: "scaled to zero", Advice: byState},
 	v1alpha1.ReasonFailed:         {Phrase: "failed", Advice: byState},
 	v1alpha1.ReasonNotWritten:     {Phrase: "not written yet", Class: Passing, Advice: waitAMoment},
 

@@ -58,7 +58,9 @@ type Observation struct {
 	RollingOut string
 	// Refused is the id of a resource whose operator refuses its spec.
 	Refused string
-	Time    time.Time
+	// WasScaledToZero is what IsScaledToZero says of the pass before.
+	WasScaledToZero bool
+	Time            time.Time
 }
 
 // Observe adds an observation to the record. The composition has the rows of the same pass.
@@ -77,8 +79,10 @@ func Observe(composition v1alpha1.Composition, seen Observation) *v1alpha1.Previ
 	if next.Ready != before.Ready {
 		next.LastTransitionTime, next.ReadySeconds = &metav1.Time{Time: seen.Time.Truncate(precision)}, 0
 	}
-	// An outage of a plane or a function starts the time again, but says nothing about the revision. Neither does a refusal that ends.
-	if before.Ready && !works && !HasOutage(composition) {
+	// An outage of a plane or a function starts the time again, but says nothing about the revision. Neither does a refusal that ends,
+	// or the start of a first Pod.
+	isExcused := HasOutage(composition) || seen.WasScaledToZero
+	if before.Ready && !works && !isExcused {
 		next.Relapses = min(next.Relapses+1, maxRelapses)
 	}
 	return with(composition.Previous, &next)
@@ -91,6 +95,11 @@ func HasOutage(composition v1alpha1.Composition) bool {
 	}
 	return slices.ContainsFunc(composition.Resources, func(row v1alpha1.ComposedResource) bool { return isOutage(row.Reason) }) ||
 		slices.ContainsFunc(composition.References, func(row v1alpha1.ComposedReference) bool { return isOutage(row.Reason) })
+}
+
+// IsScaledToZero says whether a workload among an instance's rows has no Pods, so that nothing shows whether its template works.
+func IsScaledToZero(rows []v1alpha1.ComposedResource) bool {
+	return slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.Reason == v1alpha1.ReasonScaledToZero })
 }
 
 // IsFlapping says whether an instance has relapsed too often. The record may be nil.
@@ -126,7 +135,10 @@ func Advance(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition, 
 		return with(previous, &confirmed)
 	}
 	isRolledOut := rollout.State == v1alpha1.RolloutComplete || composition.GraphRevision <= rollout.CompletedRevision
-	if since, isReady := readySince(Of(previous)); isReady && isRolledOut && now.Sub(since) >= keptFor {
+	awaitsPods := composition.GraphRevision > rollout.CompletedRevision && IsScaledToZero(composition.Resources)
+	since, isReady := readySince(Of(previous))
+	hasLongBeenReady := isReady && now.Sub(since) >= keptFor
+	if hasLongBeenReady && isRolledOut && !awaitsPods {
 		return with(previous, nil)
 	}
 	return previous

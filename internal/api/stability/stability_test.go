@@ -59,3 +59,10 @@ func TestTheRecordGoesWhenAnInstanceHasLongBeenReadyAfterItsRollout(t *testing.T
 		}
 	}
 }
+
+func TestTheStartOfAFirstPodIsNoRelapse(t *testing.T) {
+	got := stability.Observe(wasReady(v1alpha1.ReasonNotReady), stability.Observation{Time: start.Add(time.Hour), WasScaledToZero: true}).Stability
+	if got.Ready || got.ReadySeconds != 0 || got.Relapses != 0 {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -13,14 +13,15 @@ import (
 const maxFirst = 100
 
 // protectsSkipped says whether skipped instances have to be kept from the revision. They don't if the first step takes all anyway.
-// Withheld children are protected like skipped instances: they get the revision whenever their object comes.
+// Withheld children are protected like skipped instances: they get the revision whenever their object comes. So are workloads without Pods.
 func protectsSkipped(next *v1alpha1.RolloutStatus, queue []Instance, in Situation) bool {
 	steps := settingsOf(in.Settings).steps
 	if !next.Untried || len(steps) == 0 {
 		return false
 	}
 	movesAllAtOnce := steps[0] == step{number: 100, isPercentage: true}
-	if !movesAllAtOnce && slices.ContainsFunc(queue, func(i Instance) bool { return lacksChildren(i.Composition) }) {
+	isIncomplete := func(i Instance) bool { return lacksChildren(i.Composition) || lacksPods(next, i) }
+	if !movesAllAtOnce && slices.ContainsFunc(queue, isIncomplete) {
 		return true
 	}
 	all := len(queue)
@@ -42,7 +43,7 @@ func isSkipped(next *v1alpha1.RolloutStatus, i Instance) bool {
 // isCanary says whether a moved instance shows that the revision works by staying ready. One with a child that refused its spec before
 // shows nothing about a changed child.
 func isCanary(next *v1alpha1.RolloutStatus, i Instance) bool {
-	if lacksChildren(i.Composition) {
+	if lacksChildren(i.Composition) || lacksPods(next, i) {
 		return false
 	}
 	return mustBeReady(next, i) && (i.Composition.Previous.Refusals == 0 || stabilityOf(next, i) == nil)
@@ -54,7 +55,7 @@ func wouldBeCanary(next *v1alpha1.RolloutStatus, i Instance) bool {
 		return isCanary(next, i)
 	}
 	previous := Previous(next, i.Composition, i.Health == Ready)
-	return previous.Ready && previous.Refusals == 0
+	return previous.Ready && previous.Refusals == 0 && !lacksPods(next, i)
 }
 
 // nextToTry returns the instances of the next step that protects skipped ones; none if the queue has nothing left to show or to move.

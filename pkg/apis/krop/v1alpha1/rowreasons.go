@@ -11,6 +11,8 @@ const (
 	ReasonNotSynced = "NotSynced"
 	// ReasonRunFailed says that the last run of a CronJob has failed, or does not finish because of a Pod. The child is ready all the same.
 	ReasonRunFailed = "RunFailed"
+	// ReasonScaledToZero says that the child is a workload that is ready without any Pod.
+	ReasonScaledToZero = "ScaledToZero"
 	// ReasonReferenceMissing says that an object that is only read does not exist.
 	ReasonReferenceMissing = "ReferenceMissing"
 	// ReasonReadFailed says that such an object could not be read, and that no other reason fits.
