@@ -162,7 +162,8 @@ func (d *orphanDeletion) await(ctx context.Context, left []v1alpha1.Orphan) (err
 		return len(left) == 0, nil
 	})
 	for _, each := range left {
-		errs = append(errs, fmt.Errorf("orphan %s is not gone yet, and krop keeps trying: look for data that reads it, a paused blueprint, a finalizer, or a plane that can't be reached", each.Name))
+		errs = append(errs, fmt.Errorf("orphan %s is not gone yet, and krop keeps trying: look for data that reads it, a paused blueprint, a finalizer, or a plane that can't be reached. "+
+			"A Secret also waits for the claims of a StatefulSet that has just gone: krop orphans lists them now", each.Name))
 	}
 	return errs
 }

@@ -22,7 +22,8 @@ func printPackageRollout(out io.Writer, installed *v1alpha1.Package, before stri
 		_, err = fmt.Fprintf(out, "package/%s successfully rolled out: %s\n", installed.Name, ready.Message)
 		return "", err
 	case ready.Reason == v1alpha1.ReasonRolloutStopped:
-		return "", fmt.Errorf("the rollout of revision %d has stopped: %s\nInstall another version, or return to the one before: krop rollback package/%s",
+		return "", fmt.Errorf("the rollout of revision %d has stopped: %s\nInstall another version, or return to the one before: krop rollback package/%s\n"+
+			"If the cause is gone, restart the rollout of that blueprint: krop rollout restart rgd/NAME",
 			status.Revision, ready.Message, installed.Name)
 	case ready.Reason == v1alpha1.ReasonBlocked, meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionStalled):
 		return "", fmt.Errorf("revision %d of package/%s is blocked: %s", status.Revision, installed.Name, ready.Message)

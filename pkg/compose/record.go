@@ -45,7 +45,11 @@ func (c *Composer) wrote(ctx context.Context, request Request, a attempt, live *
 	case live == nil:
 		c.changed(ctx, request, a.node, a.child.Key, created)
 		if existedBefore(request.Instance, a) {
-			c.record(request, events.Event{Warning: a.row.LostUID != "", Reason: v1alpha1.ReasonRecreated, Message: about + " was deleted, and krop has created it again"})
+			why := " was deleted"
+			if a.node.UpdatePolicy.Replaces() && a.row.LostUID == "" { // a replacement can take several passes
+				why += " or had to be replaced"
+			}
+			c.record(request, events.Event{Warning: a.row.LostUID != "", Reason: v1alpha1.ReasonRecreated, Message: about + why + ", and krop has created it again"})
 		}
 	case a.child.Observed == nil:
 		c.changed(ctx, request, a.node, a.child.Key, adopted)

@@ -29,8 +29,11 @@ type Commands struct {
 // ownValue follows advice to ask the provider. It has its own line, since scripts may read the line before.
 const ownValue = "\nBut first check your instance: one of its values may be the cause."
 
-// afterRevision comes before other advice, on its own line.
-const afterRevision = "The instance was ready before it got its present revision, so the provider's change may be the cause.\n"
+// These come before other advice, on their own line.
+const (
+	afterRevision = "The instance was ready before it got its present revision, so the provider's change may be the cause.\n"
+	duringMove    = "The provider is moving the instance to another host, where its children start again.\n"
+)
 
 const expressionFails = "Tell the provider: an expression of the blueprint fails."
 

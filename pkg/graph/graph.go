@@ -98,6 +98,7 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 	if previous := status.Composition.Previous; previous != nil {
 		out.isRevisionUnproven = previous.Ready && previous.Stability != nil
 	}
+	out.isMoving = status.Composition.Move != nil
 	out.isDefault = defaultinstance.WasCreatedByKrop(instance)
 	out.hasLastSteps = status.Composition.BeforeDeletion != nil
 	out.isDeleted = out.State == v1alpha1.SummaryDeleting || instance.GetDeletionTimestamp() != nil

@@ -116,6 +116,12 @@ func TestAFailureAfterANewRevisionIsNotOnlyBlamedOnTheConsumer(t *testing.T) {
 	wantExplained(t, graphWith(t, fields, nil), "the provider's change may be the cause")
 }
 
+func TestAMoveIsNamedBeforeARevision(t *testing.T) {
+	const fields = `status: {composition: {move: {from: eu}, previous: {revision: 1, ready: true, stability: {}},
+  resources: [{id: a, target: host, name: a, state: Applied, reason: NotReady}]}}`
+	wantExplained(t, graphWith(t, fields, nil), "is moving the instance to another host")
+}
+
 func TestAnOperatorsObjectIsBlamedBeforeTheSecretThatItHasNotMade(t *testing.T) {
 	const fields = `status: {composition: {
   references: [{id: secret, state: Pending, reason: ReferenceMissing, %s}],

@@ -67,6 +67,8 @@ type Instance struct {
 	reason string
 	// isRevisionUnproven says that it was ready before its revision changed a workload, and has not stayed ready since.
 	isRevisionUnproven bool
+	// isMoving says that it has not left its previous host yet.
+	isMoving bool
 	// isDeleted says that it is being deleted, and hasKropsFinalizer that its children are not gone yet.
 	isDeleted, hasKropsFinalizer bool
 	// runsLastSteps says that its deletion waits for the resources with beforeDeletion.

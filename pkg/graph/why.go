@@ -84,7 +84,11 @@ func (g *Graph) Explain(commands Commands) *Explanation {
 	out.Others = slices.Compact(out.Others)
 	out.Waiting = g.waitingFor(causes[0])
 	out.follow(commands, g, causes[0])
-	if g.Instance.isRevisionUnproven && !g.Instance.isDeleted && out.Advice != nil {
+	switch {
+	case g.Instance.isDeleted, out.Advice == nil:
+	case g.Instance.isMoving:
+		out.Advice.Text = duringMove + out.Advice.Text
+	case g.Instance.isRevisionUnproven:
 		out.Advice.Text = afterRevision + out.Advice.Text
 	}
 	return out

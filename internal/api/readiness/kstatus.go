@@ -13,6 +13,8 @@ import (
 var (
 	pods         = schema.GroupKind{Kind: "Pod"}
 	jobs         = schema.GroupKind{Group: "batch", Kind: "Job"}
+	volumeClaims = schema.GroupKind{Kind: "PersistentVolumeClaim"}
+	deployments  = schema.GroupKind{Group: "apps", Kind: "Deployment"}
 	statefulSets = schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
 )
 
@@ -32,6 +34,10 @@ func (s *childStatus) byKstatus() Report {
 	switch {
 	case result == nil:
 		return Report{Level: Unchecked}
+	case result.Status == kstatus.InProgressStatus && kind == volumeClaims && phaseOf(s.object) == "Pending":
+		return Report{Summary: "it has no volume; some storage classes only provide one when a Pod uses the claim"}
+	case kind == deployments && hasExtraPods(result):
+		return Report{Summary: "earlier Pods are not replaced yet"} // kstatus says that they terminate, also while the new ones start
 	case result.Status != kstatus.CurrentStatus:
 		return s.reportOf(result)
 	case kind == jobs && s.conditions.find("Complete=True") == nil:
@@ -43,6 +49,10 @@ func (s *childStatus) byKstatus() Report {
 	default:
 		return Report{Level: Ready}
 	}
+}
+
+func hasExtraPods(result *kstatus.Result) bool {
+	return result.Status == kstatus.InProgressStatus && len(result.Conditions) > 0 && result.Conditions[0].Reason == "ExtraPods"
 }
 
 // computeKstatus is nil if the status can't be read. Any workspace can define kinds that are called like Kubernetes' own and have

@@ -2,6 +2,7 @@ package readiness
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -57,5 +58,21 @@ func TestNoStrategyMakesAWorkloadReadyWithoutPods(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestAPendingClaimMayWaitForAPod(t *testing.T) {
+	for phase, mayWait := range map[string]bool{"Pending": true, "Lost": false, "Bound": false} {
+		got := Of(Input{Object: objectOf(t, "v1 PersistentVolumeClaim", "status: {phase: "+phase+"}")})
+		if strings.Contains(got.Summary, "when a Pod uses the claim") != mayWait || got.CountsAsReady() != (phase == "Bound") {
+			t.Errorf("a claim that is %s: %+v", phase, got)
+		}
+	}
+}
+
+func TestADeploymentWhoseNewPodStartsBlamesNoTermination(t *testing.T) {
+	status := "spec: {replicas: 1}, status: {observedGeneration: 2, replicas: 2, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1}"
+	if got := Of(Input{Object: objectOf(t, "apps/v1 Deployment", status)}); got.CountsAsReady() || got.Summary != "earlier Pods are not replaced yet" {
+		t.Errorf("got %+v", got)
 	}
 }

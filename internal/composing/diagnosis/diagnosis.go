@@ -60,6 +60,11 @@ func (t troubledChild) mayHavePods() bool {
 	return t.row.Target == v1alpha1.TargetHost && t.row.State != v1alpha1.StateReady && !t.node.Managed && workload.MayHavePods(t.node.GVK.GroupKind())
 }
 
+// isFailedRun is false for a last step, which never runs again.
+func (t troubledChild) isFailedRun() bool {
+	return t.row.State == v1alpha1.StateUnhealthy && t.node.UpdatePolicy == v1alpha1.UpdateRunOnce && t.node.BeforeDeletion == 0
+}
+
 // troubledChildren are those of which more can be said than the plan does.
 func (d Diagnoser) troubledChildren(rows []v1alpha1.ComposedResource) (found []troubledChild) {
 	for i := 0; i < len(rows) && len(found) < maxDiagnosed; i++ {
@@ -146,6 +151,9 @@ func (t troubledChild) explain(cause workload.Cause, secrets *redact.Redactor) c
 	}
 	if len(said) > 0 {
 		e.Message += ": " + strings.Join(said, "; ")
+	}
+	if cause.Reason != "" && t.isFailedRun() {
+		e.Message += ". It only runs again when its own template changes"
 	}
 	return e
 }

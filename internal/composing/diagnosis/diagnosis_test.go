@@ -51,3 +51,17 @@ func TestChosenConditionsShowTheOperatorsMessageButNoneOfAPod(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedRunSaysWhenItIsRepeated(t *testing.T) {
+	for policy, says := range map[v1alpha1.UpdatePolicy]bool{v1alpha1.UpdateRunOnce: true, "": false} {
+		child := troubledChild{
+			row:  &v1alpha1.ComposedResource{Target: v1alpha1.TargetHost, State: v1alpha1.StateUnhealthy},
+			node: &engine.NodePlan{Node: &engine.Node{UpdatePolicy: policy}},
+			live: &unstructured.Unstructured{},
+		}
+		got := child.explain(workload.Cause{Reason: "Error", Summary: "a container crashes"}, &redact.Redactor{}).Message
+		if strings.Contains(got, "only runs again") != says {
+			t.Errorf("with the policy %q: %s", policy, got)
+		}
+	}
+}

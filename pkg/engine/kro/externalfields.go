@@ -1,6 +1,7 @@
 package kro
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -113,16 +114,15 @@ func isAtomic(schema *spec.Schema) bool {
 }
 
 var (
-	secrets     = schema.GroupVersionKind{Version: "v1", Kind: "Secret"}
-	autoscalers = schema.GroupKind{Group: "autoscaling", Kind: "HorizontalPodAutoscaler"}
-	replicas    = engine.FieldPath{"spec", "replicas"}
+	secrets  = schema.GroupVersionKind{Version: "v1", Kind: "Secret"}
+	replicas = engine.FieldPath{"spec", "replicas"}
 )
 
 // autoscaled returns a warning for each resource whose replicas both its template and an autoscaler of the blueprint set.
 func (x *checker) autoscaled(graph *compiledGraph) []engine.Warning {
 	var warnings []engine.Warning
 	for _, scaler := range x.resources {
-		if scaler.ExternalRef != nil || scaler.gvk().GroupKind() != autoscalers {
+		if scaler.ExternalRef != nil {
 			continue
 		}
 		for _, r := range x.resources {
@@ -148,11 +148,12 @@ func (x *checker) alwaysSetsReplicas(n *node) bool {
 	return sets
 }
 
-// scales says whether an autoscaler's target is the other resource: it has its name, or reads it.
+// scales says whether this is an autoscaler whose target is the other resource: it has its name, or reads it. KEDA's has the same field
+// as Kubernetes' own, and defaults to a Deployment.
 func (r *resource) scales(other *resource) bool {
 	target, _, _ := unstructured.NestedStringMap(r.object, "spec", "scaleTargetRef")
 	name, _, _ := unstructured.NestedString(other.object, "metadata", "name")
-	return r.Target == other.Target && other.ExternalRef == nil &&
-		schema.FromAPIVersionAndKind(target["apiVersion"], target["kind"]).GroupKind() == other.gvk().GroupKind() &&
+	kind := schema.FromAPIVersionAndKind(cmp.Or(target["apiVersion"], "apps/v1"), cmp.Or(target["kind"], "Deployment"))
+	return target["name"] != "" && r.Target == other.Target && other.ExternalRef == nil && kind.GroupKind() == other.gvk().GroupKind() &&
 		(target["name"] == name || strings.Contains(target["name"], "${"+other.ID+".metadata.name}"))
 }

@@ -29,6 +29,7 @@ spec:
 	}{
 		"by name":               {want: 1},
 		"by reference":          {replace: []string{"NAME", "${web.metadata.name}"}, want: 1},
+		"KEDA's defaults":       {replace: []string{"scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, ", "scaleTargetRef: {"}, want: 1},
 		"another Deployment":    {replace: []string{"NAME", "other"}},
 		"on another plane":      {replace: []string{"TARGET", "provider"}},
 		"external":              {replace: []string{"EXTERNAL", "externalFields: [spec.replicas]"}},
