@@ -95,6 +95,24 @@ func TestAServiceKeepsItsSelectorWhileItsWorkloadWaits(t *testing.T) {
 	f.expectSelector("app=web,version=2")
 }
 
+func TestAServiceKeepsItsSelectorForTheSlowestOfItsWorkloads(t *testing.T) {
+	t.Parallel()
+	_, web, _ := strings.Cut(withSelector, "  - id: web\n")
+	slow := "  - id: slow\n" + strings.Replace(web, "metadata: {name: web}", "metadata: {name: slow}", 1)
+	f := newFixture(t, withSelector+slow, labelled("app=web,version=1", "app=web,version=1", "open"))
+	f.write()
+	f.succeeds(f.update(labelled("app=web,version=2", "app=web,version=2", "open")))
+	const halfDone = `{"status":{"observedGeneration":2,"replicas":2,"updatedReplicas":1,"readyReplicas":2,"availableReplicas":2}}`
+	f.patchChild("web", halfDone, "status")
+	for range 20 { // the workloads are in a map
+		f.reconcile()
+		f.expectSelector("app=web,version=1")
+	}
+	f.patchChild("slow", halfDone, "status")
+	f.reconcile()
+	f.expectSelector("app=web,version=2")
+}
+
 func TestThePlanShowsTheWholeSelector(t *testing.T) {
 	f := newSelecting(t)
 	f.change(labelled("app=web,team=a,version=1", "app=web,team=a,version=1", "open"))

@@ -41,7 +41,7 @@ func (p *planner) keepSelector(node *NodePlan, service *Child) {
 	}
 }
 
-// awaitsPods says whether the planned selector has a label that only the next Pods of the Service's workload get.
+// awaitsPods says whether the planned selector has a label that only the next Pods of one of the Service's workloads get.
 func (p *planner) awaitsPods(service Child) bool {
 	planned, live := labelsAt(service.Object, "selector"), labelsAt(service.Observed, "selector")
 	if len(live) == 0 || selects(planned, live) {
@@ -53,14 +53,24 @@ func (p *planner) awaitsPods(service Child) bool {
 		if !isBeside || len(own) == 0 || !selects(own, live) || !selects(own, planned) { // the Service may be meant to switch to another
 			continue
 		}
-		switch next, isUndecided := p.planFor(key); {
-		case next != nil && next.isBehind() && selects(planned, podLabels(next.Object)):
-			return selects(live, podLabels(next.Object)) || !next.isWritten() || !readiness.HasMostlyNewPods(workload)
-		case isUndecided && selects(live, podLabels(workload)) && !selects(planned, podLabels(workload)):
+		if p.lacksPodsFor(key, live, planned) {
 			return true
 		}
 	}
 	return false
+}
+
+// lacksPodsFor says whether the Pods of an observed workload are not ready for the change from one selector to the other.
+func (p *planner) lacksPodsFor(key v1alpha1.ObjectKey, live, planned labels.Set) bool {
+	workload := p.observed[key]
+	next, isUndecided := p.planFor(key)
+	if next == nil {
+		return isUndecided && selects(live, podLabels(workload)) && !selects(planned, podLabels(workload))
+	}
+	if !next.isBehind() || !selects(planned, podLabels(next.Object)) {
+		return false
+	}
+	return selects(live, podLabels(next.Object)) || !next.isWritten() || !readiness.HasMostlyNewPods(workload)
 }
 
 // planFor finds the plan of an existing child. Without one, it says whether a node that has to wait may yet want the child.
