@@ -82,7 +82,7 @@ func TestOnlyTheClaimsOfReplicasThatAreToRunCanBeLost(t *testing.T) {
 	}
 	d.bindClaim("data-db-1")
 	scale(2)
-	if claims := d.serverRow().VolumeClaims; len(claims) != 2 {
+	if claims := d.serverRow().Volumes; len(claims) != 2 {
 		t.Fatalf("the row has the claims %v", claims)
 	}
 	scale(1)
@@ -131,7 +131,7 @@ spec:
 			f.patchChild("server", `{"status":{"up":true}}`)
 			f.reconcile()
 			// An earlier version has noted no claims.
-			f.editComposition(func(c *v1alpha1.Composition) { c.Resources[0].VolumeClaims = nil })
+			f.editComposition(func(c *v1alpha1.Composition) { c.Resources[0].Volumes = nil })
 			f.composer = compose.New(f.planes, nil)
 			f.composer.Neighbours = installing{workload: set}
 			d.expectLosses(kind.Kind)

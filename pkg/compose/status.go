@@ -305,7 +305,7 @@ func trim(instance *unstructured.Unstructured, s status, earlier any) error {
 	rows := slices.Clone(s.composition.Resources)
 	for i := range rows {
 		rows[i].Message, rows[i].WaitingFor, rows[i].DependsOn, rows[i].Details, rows[i].Workloads = "", "", nil, nil, nil
-		rows[i].VolumeClaims = nil
+		rows[i].Volumes = nil
 	}
 	s.composition.Resources = rows
 	rest := map[string]any{}

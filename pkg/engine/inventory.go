@@ -81,7 +81,7 @@ func (p *Plan) childRows(node *NodePlan, known map[v1alpha1.ObjectKey]v1alpha1.C
 			p.describeObserved(&row, node, child)
 		}
 		if row.UID != "" && row.UID == before.UID {
-			row.VolumeClaims = before.VolumeClaims
+			row.Volumes = before.Volumes
 		}
 		p.describeRun(&row, before, node, child)
 		rows = append(rows, row)

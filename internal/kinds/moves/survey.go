@@ -133,7 +133,7 @@ func (a *attempt) find(ctx context.Context, host string, object plane.Object) (l
 // newRow has the UID of a restored object, which makes that the child with or without marks. A row without UID has lost nothing.
 func (a *attempt) newRow(c child) v1alpha1.ComposedResource {
 	row := c.row
-	row.UID, row.VolumeClaims = "", nil
+	row.UID, row.Volumes = "", nil
 	fate.EndRequest(&row)
 	if c.found != nil && (c.holdsData() && c.row.UID != "" || engine.OwnedBy(c.found, a.request.UID, a.key.Cluster)) {
 		row.UID = c.found.GetUID()

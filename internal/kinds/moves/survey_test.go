@@ -81,9 +81,9 @@ func TestAGeneratedPasswordIsCopiedOrRestoredButNeverReplaced(t *testing.T) {
 func TestTheClaimsOfTheOldHostAreNotMissedOnTheNewOne(t *testing.T) {
 	s := newScene(t)
 	row, _ := s.child("ConfigMap", "volume", v1alpha1.DataHeld, "")
-	row.VolumeClaims = []v1alpha1.VolumeClaim{{Namespace: "default", Name: "data-0", UID: "old"}}
+	row.Volumes = []v1alpha1.VolumeClaim{{Namespace: "default", Name: "data-0", UID: "old"}}
 	s.next.add("ConfigMap", "volume", restored, "")
-	if rows := s.plans("volume Found stays").Resources; len(s.stored.Resources[0].VolumeClaims) != 1 || rows[0].VolumeClaims != nil {
+	if rows := s.plans("volume Found stays").Resources; len(s.stored.Resources[0].Volumes) != 1 || rows[0].Volumes != nil {
 		t.Errorf("got %+v", rows)
 	}
 }

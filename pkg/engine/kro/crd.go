@@ -178,7 +178,7 @@ var compositionSchema = sync.OnceValue(func() apiextensionsv1.JSONSchemaProps {
 			"holdsReleased":  {Type: "boolean", Description: "Whether the child is kept for an earlier child in it."},
 			"wave":           describedLevel("The dependency level of the child; deletion goes from the highest to 0."),
 			"dependsOn":      dependsOn,
-			"volumeClaims":   volumeClaimsSchema(),
+			"volumes":        volumeClaimsSchema(),
 		},
 	})
 	resources.Description = "One row per child, and one for each resource of the blueprint that has none."
@@ -309,7 +309,7 @@ func installedWorkloadsSchema() apiextensionsv1.JSONSchemaProps {
 	return list
 }
 
-// volumeClaimsSchema describes v1alpha1.VolumeClaim.
+// volumeClaimsSchema describes a list of v1alpha1.VolumeClaim.
 func volumeClaimsSchema() apiextensionsv1.JSONSchemaProps {
 	list := listOf(apiextensionsv1.JSONSchemaProps{
 		Type: "object", Required: []string{"namespace", "name", "uid"},
@@ -319,7 +319,7 @@ func volumeClaimsSchema() apiextensionsv1.JSONSchemaProps {
 			"uid":       describedString("The claim's uid."),
 		},
 	})
-	list.Description, list.XListType = "The claims of the child's StatefulSets, to notice a lost one. At most 16 are listed.", ptr.To("atomic")
+	list.Description, list.XListType = "The volume claims of the child's StatefulSets, to notice a lost one. At most 16 are listed.", ptr.To("atomic")
 	return list
 }
 

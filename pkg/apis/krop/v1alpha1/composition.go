@@ -176,11 +176,11 @@ type ComposedResource struct {
 	// +optional
 	// +listType=atomic
 	Workloads []InstalledWorkload `json:"workloads,omitempty"`
-	// volumeClaims have the data of a StatefulSet, or of the StatefulSets of an operator's object or a release. At most 16 are listed.
+	// volumes are the claims of a StatefulSet, or of the StatefulSets of an operator's object or a release. At most 16 are listed.
 	//
 	// +optional
 	// +listType=atomic
-	VolumeClaims []VolumeClaim `json:"volumeClaims,omitempty"`
+	Volumes []VolumeClaim `json:"volumes,omitempty"`
 
 	// wave is the dependency level at which the child was written; teardown goes from the highest to 0.
 	Wave int32 `json:"wave,omitempty"`

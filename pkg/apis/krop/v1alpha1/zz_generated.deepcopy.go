@@ -123,8 +123,8 @@ func (in *ComposedResource) DeepCopyInto(out *ComposedResource) {
 		*out = make([]InstalledWorkload, len(*in))
 		copy(*out, *in)
 	}
-	if in.VolumeClaims != nil {
-		in, out := &in.VolumeClaims, &out.VolumeClaims
+	if in.Volumes != nil {
+		in, out := &in.Volumes, &out.Volumes
 		*out = make([]VolumeClaim, len(*in))
 		copy(*out, *in)
 	}
