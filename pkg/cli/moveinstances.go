@@ -102,7 +102,7 @@ func (p *placements) find(ctx context.Context, name string) (placement, error) {
 	if i := slices.IndexFunc(found, func(each placement) bool { return each.name == name || each.id == name }); i >= 0 {
 		return found[i], nil
 	}
-	return placement{}, fmt.Errorf("%q: %w; krop move rgd/NAME lists them", name, errNoInstance)
+	return placement{}, fmt.Errorf("%q: %w; krop move rgd/NAME lists them. An orphan is not among them, and cannot be moved: see krop orphans", name, errNoInstance)
 }
 
 func (p *placements) print(ctx context.Context, out io.Writer) error {

@@ -85,7 +85,10 @@ For a Package, the command waits for all of its objects, and fails if one is blo
 				if err != nil {
 					return err
 				}
-				status := rolloutStatus[v1alpha1.Package]{noun: "Package", resource: packageResources, name: installed.Name, print: printPackageRollout}
+				rollout := packageRollout{blueprint: func(name string) (*v1alpha1.ResourceGraphDefinition, error) {
+					return blueprintOf(kubectl, []string{blueprints.GroupResource().String(), name})
+				}}
+				status := rolloutStatus[v1alpha1.Package]{noun: "Package", resource: packageResources, name: installed.Name, print: rollout.print}
 				return status.show(command, kubectl, installed, follow, timeout)
 			}
 			blueprint, err := blueprintOf(kubectl, args)

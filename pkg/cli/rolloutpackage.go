@@ -10,8 +10,13 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// printPackageRollout is printRollout for a Package, which is ready once all of its blueprints are rolled out.
-func printPackageRollout(out io.Writer, installed *v1alpha1.Package, before string) (said string, err error) {
+// packageRollout is the rollout of a Package, which is ready once all of its blueprints are rolled out.
+type packageRollout struct {
+	blueprint func(name string) (*v1alpha1.ResourceGraphDefinition, error)
+}
+
+// print is like printRollout.
+func (r packageRollout) print(out io.Writer, installed *v1alpha1.Package, before string) (said string, err error) {
 	status := installed.Status
 	switch ready := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionReady); {
 	case installed.DeletionTimestamp != nil:
@@ -19,7 +24,7 @@ func printPackageRollout(out io.Writer, installed *v1alpha1.Package, before stri
 	case ready == nil || status.ObservedGeneration != installed.Generation:
 		said = "Waiting until krop installs the Package"
 	case ready.Status == metav1.ConditionTrue:
-		_, err = fmt.Fprintf(out, "package/%s successfully rolled out: %s\n", installed.Name, ready.Message)
+		_, err = fmt.Fprintf(out, "package/%s successfully rolled out: %s\n%s", installed.Name, ready.Message, r.describeSkipped(status.Objects))
 		return "", err
 	case ready.Reason == v1alpha1.ReasonRolloutStopped:
 		return "", fmt.Errorf("the rollout of revision %d has stopped: %s\nInstall another version, or return to the one before: krop rollback package/%s\n"+
@@ -34,4 +39,23 @@ func printPackageRollout(out io.Writer, installed *v1alpha1.Package, before stri
 		_, err = fmt.Fprintln(out, said)
 	}
 	return said, err
+}
+
+// describeSkipped leaves out a blueprint that can't be read: who may follow a Package need not have that right.
+func (r packageRollout) describeSkipped(objects []v1alpha1.PackageObject) (text string) {
+	for _, object := range objects {
+		if object.Kind != "ResourceGraphDefinition" || object.State == v1alpha1.ObjectKept {
+			continue
+		}
+		blueprint, err := r.blueprint(object.Name)
+		if err != nil {
+			continue
+		}
+		if state := blueprint.Status.Rollout; state != nil && state.State == v1alpha1.RolloutComplete && state.Strategy != v1alpha1.RolloutManual {
+			if skipped := describeSkipped(object.Name, state); skipped != "" {
+				text += "rgd/" + object.Name + ": " + skipped
+			}
+		}
+	}
+	return text
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -47,8 +48,26 @@ func ofSharedPlane(of composing.Instance, target v1alpha1.Target, said metav1.St
 		kind = fmt.Sprintf("a quota in %s is used up", placeOf(of, target))
 	case code == http.StatusNotFound && said.Details != nil && said.Details.Kind == composing.Namespaces.Resource:
 		kind = fmt.Sprintf("its namespace does not exist in %s", placeOf(of, target))
+	case said.Details != nil && slices.ContainsFunc(said.Details.Causes, isOfTerminatingNamespace):
+		kind = fmt.Sprintf("its namespace is being deleted in %s", placeOf(of, target))
+	default:
+		kind += admissionThatRefuses(said)
 	}
 	return withheld(of, newProblem(code, reason, kind))
+}
+
+// admissionThatRefuses says which kind of admission an answer comes from, without its name and its words. It is empty for other answers.
+func admissionThatRefuses(said metav1.Status) string {
+	switch message := aboutChild.ReplaceAllString(said.Message, ""); {
+	case strings.HasPrefix(message, `admission webhook "`):
+		return ", because an admission webhook denies the request"
+	case strings.HasPrefix(message, "ValidatingAdmissionPolicy '"):
+		return ", because an admission policy denies the request"
+	case strings.HasPrefix(message, "Internal error occurred: failed calling webhook"):
+		return ", because its call of an admission webhook fails"
+	default:
+		return ""
+	}
 }
 
 // FieldCauses are the causes of a 422 that are about the object's own fields. A child that is itself an
@@ -88,6 +107,10 @@ func ReasonOfAnswer(said metav1.Status) string {
 }
 
 func canWait(cause metav1.StatusCause) bool { return cause.Type == v1alpha1.CauseTypeCanWait }
+
+func isOfTerminatingNamespace(cause metav1.StatusCause) bool {
+	return cause.Type == corev1.NamespaceTerminatingCause
+}
 
 func isOfOtherManager(cause metav1.StatusCause) bool {
 	return cause.Type == metav1.CauseTypeFieldManagerConflict
