@@ -278,3 +278,11 @@
   with: 'return nil'
   package: pkg/compose
   test: TestNoNamespaceIsCreatedUntilTheWorkspaceCanBeRead
+
+- name: deletion-unseen-contents
+  breaks: 'docs/deletion.md: data whose instance is absent keeps its Namespace'
+  file: pkg/gc/contents.go
+  replace: 'unknown = append(unknown, c)'
+  with: '_ = c'
+  package: pkg/gc
+  test: TestDeletingTheOrphanOfANamespaceTakesNoDataThatTheSweepHasNotSeen

@@ -14,6 +14,7 @@ import (
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // Child is an object with the instance that it belongs to.
@@ -81,6 +82,9 @@ func LeavesClaims(child v1alpha1.ObjectKey, data v1alpha1.DataMark) bool {
 // ErrBeingSaved says that a container has data in it whose last step has not ended. It stays only if that fails.
 var ErrBeingSaved = errors.New("contains data that a last step of another instance is saving")
 
+// ErrNewOrphans says that the deletion of a container has to be decided again.
+var ErrNewOrphans = errors.New("contains an orphan that krop has just found")
+
 // Neighbours knows what a deletion means for objects that the instance's inventory doesn't list. Safe for concurrent use.
 type Neighbours interface {
 	// IsOccupied says whether a container has something in it that another instance keeps or protects, or has released.
@@ -88,6 +92,9 @@ type Neighbours interface {
 	IsOccupied(ctx context.Context, container Child) (bool, error)
 	// RecordRelease tells the containers of a child that they have to stay. Call it before a child that stays leaves its inventory.
 	RecordRelease(ctx context.Context, child Child) error
+	// RecordContents makes orphans of the data in a container that no instance lists. Call it before the container is deleted. It fails
+	// with ErrNewOrphans if it has found any.
+	RecordContents(ctx context.Context, container Child, at plane.Plane) error
 	// RecordClaims makes orphans of the claims that will outlive a child, if LeavesClaims holds for it. Call it before the child is deleted.
 	RecordClaims(ctx context.Context, child Child, live *unstructured.Unstructured) error
 	// LeftClaims returns the instances whose claims a new child would use.
@@ -107,6 +114,9 @@ func (NoNeighbours) IsOccupied(context.Context, Child) (bool, error) { return fa
 
 // RecordRelease implements Neighbours.
 func (NoNeighbours) RecordRelease(context.Context, Child) error { return nil }
+
+// RecordContents implements Neighbours.
+func (NoNeighbours) RecordContents(context.Context, Child, plane.Plane) error { return nil }
 
 // RecordClaims implements Neighbours.
 func (NoNeighbours) RecordClaims(context.Context, Child, *unstructured.Unstructured) error {

@@ -129,8 +129,11 @@ func (r remover) considerNeighbours(ctx context.Context, row v1alpha1.ComposedRe
 	if !engine.IsContainer(row.Key()) {
 		return false, neighbours.RecordClaims(ctx, child, found.live)
 	}
-	if stays, err = neighbours.IsOccupied(ctx, child); !stays || err != nil {
+	if stays, err = neighbours.IsOccupied(ctx, child); err != nil {
 		return false, err
+	}
+	if !stays {
+		return false, neighbours.RecordContents(ctx, child, found.at)
 	}
 	if err := r.release(ctx, row, found); err != nil {
 		return true, err

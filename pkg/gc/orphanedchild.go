@@ -104,6 +104,11 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 	}
 	switch decided := deletion.Decide(facts); decided.Verdict {
 	case deletion.Delete:
+		if err := s.neighbours.RecordContents(ctx, o.child(), o.at); errors.Is(err, deletion.ErrNewOrphans) {
+			return sweepDelay, nil
+		} else if err != nil {
+			return 0, err
+		}
 		if err := s.neighbours.RecordClaims(ctx, o.child(), o.live); err != nil {
 			return 0, err
 		}
@@ -128,6 +133,10 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 		released := engine.Released(o.live, o.instanceKey(), o.instance, facts.Policy)
 		_, err = o.at.Update(ctx, o.found.GVR, released, plane.WriteOptions{FieldManager: engine.FieldManager(o.instance)})
 	default:
+		if s.recorded != nil && decided.Verdict == deletion.Orphan {
+			s.recorded()
+			return 0, s.Orphans.Await(ctx, s.recordOf(o, facts.Policy))
+		}
 		if decided.Kept == v1alpha1.KeptNotEmpty {
 			again = sweepRetry
 		}

@@ -45,11 +45,7 @@ func (l *InstanceController) sweepOrphans(ctx context.Context) (done bool) {
 func (l *InstanceController) sweepExport(ctx context.Context, export v1alpha1.ExportKey, found []candidate) (first error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
-	s := sweep{InstanceConfig: &l.config, kind: l.kind(export), neighbours: l.neighbours, holders: map[string]*nameguard.Holders{}}
-	if s.kind != nil {
-		_, s.instances = s.kind.current()
-		s.stored = readStoredUIDs(ctx, s.instances)
-	}
+	s := l.newSweep(ctx, export)
 	for stage := range sweepStages {
 		for _, c := range found {
 			if sweepStage(c) != stage || !l.config.Leases.Owns(c.consumer) {
@@ -79,6 +75,17 @@ type sweep struct {
 	// stored reads after the candidates were found. An instance is stored before its children are created, so one that is missing is
 	// absent.
 	stored storedUIDs
+	// recorded is called for each orphan that stays, and check then waits until reads find its record. It may be nil.
+	recorded func()
+}
+
+func (l *InstanceController) newSweep(ctx context.Context, export v1alpha1.ExportKey) sweep {
+	s := sweep{InstanceConfig: &l.config, kind: l.kind(export), neighbours: l.neighbours, holders: map[string]*nameguard.Holders{}}
+	if s.kind != nil {
+		_, s.instances = s.kind.current()
+		s.stored = readStoredUIDs(ctx, s.instances)
+	}
+	return s
 }
 
 // check does what the rule says for a candidate. again is the time until it has to be checked again; zero if an event will tell.

@@ -43,10 +43,11 @@ var textReaders = map[string]string{
 	"pkg/plane:namesRemovedVersion":       "an API server answers with a 500 without a cause",
 	"pkg/registry/etcd:isEarlyCompaction": "raft only logs this error",
 
-	"internal/clients/managedfields:MarkRepeats":  "server-side apply names a repeated key only in its text",
-	"internal/composing/volumes:isNotExpandable":  "admission answers with a 403 without a cause",
-	"internal/admission/lending:isAllowedDespite": "kcp's admission answers everything with a 403 without a cause",
-	"internal/composing/rejection:ReasonOfAnswer": "an exceeded quota is a 403 without a cause",
+	"internal/clients/managedfields:MarkRepeats":        "server-side apply names a repeated key only in its text",
+	"internal/composing/volumes:isNotExpandable":        "admission answers with a 403 without a cause",
+	"internal/admission/lending:isAllowedDespite":       "kcp's admission answers everything with a 403 without a cause",
+	"internal/composing/rejection:ReasonOfAnswer":       "an exceeded quota is a 403 without a cause",
+	"internal/composing/rejection:admissionThatRefuses": "webhooks and policies answer without a cause; it only words a message",
 
 	// The mark kept-because has one fixed value, which is stored data, besides the words of a failed step.
 	"internal/deletion:WhyKept":        "tells the two apart",

@@ -40,13 +40,14 @@ var (
 )
 
 // longerStepHistories have a second deletion, a restore amid the first, an orphan beside the data that is saved, or another order
-// after a failed step. No history of three events reaches these.
+// after a failed step. Others begin before krop has recovered from a crash. No history of three events reaches these.
 var longerStepHistories = []string{
 	"delete,save,apply,delete", "delete,time-out,apply,delete", "delete,lose-step,apply,delete",
 	"delete,restore,save,delete", "delete,save,restore,confirm,delete", "delete,backup,save,restore", "delete,backup,time-out,restore",
 	"unlist,rename,list,delete,save", "rename-allowed,restore,confirm,delete,save", "rename-allowed,restore,unlist,delete",
 	"pause,unlist,drop,delete,resume,save",
 	"delete,time-out,enlarge,apply", "delete,lose-step,enlarge,apply,delete,save",
+	"restore-oldest@1+,purge", "lose-storage@2+,delete", "rename-allowed@3+,delete", "orphan,restore@1+,confirm", "protect,restore,delete,purge",
 }
 
 func isLastStep(at key) bool { return at.resource == jobs || at.resource == backups }

@@ -25,3 +25,13 @@ var servedData = claim("served-NAME") + `
       apiVersion: batch/v1
       kind: Job
       metadata: {namespace: default, name: last, annotations: {source: '${server.metadata.annotations.source}', to: '${bucket.metadata.name}'}}`
+
+// servedClaim is the name of the claim that the server of servedData has; empty without a server.
+func (o objects) servedClaim() string {
+	for _, at := range o.keys(onHost, databases) {
+		if source := text(o[at].object, "metadata", "annotations", "source"); source != "" {
+			return source
+		}
+	}
+	return ""
+}

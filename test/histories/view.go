@@ -38,8 +38,16 @@ func viewOf(all objects, edition judge.Edition) judge.View {
 // markDataOfOrphanedVaults is for a nested instance that has outlived its parent. Its Orphan stands for its data too.
 func markDataOfOrphanedVaults(view *judge.View, all objects) {
 	for _, at := range all.keys(inStore, vaults) {
-		if all[key{place: inLedger, name: string(all[at].object.GetUID())}].object != nil {
-			readStatus(&judge.View{Data: view.Data}, all, all[at].object, true)
+		record := all[key{place: inLedger, name: string(all[at].object.GetUID())}].object
+		if record == nil {
+			continue
+		}
+		readStatus(&judge.View{Data: view.Data}, all, all[at].object, true)
+		for _, row := range rowsOf(all[at].object) {
+			if data, isPlanted := view.Data[text(row, "uid")]; isPlanted && all[key{place: inLedger, name: text(row, "uid")}].object == nil {
+				data.OfConsumer = text(record, "spec", "kept") == string(v1alpha1.KeptConsumer)
+				view.Data[text(row, "uid")] = data
+			}
 		}
 	}
 }
@@ -49,7 +57,7 @@ func isListed(profile *unstructured.Unstructured) bool {
 }
 
 func plantedIn(all objects) map[string]judge.Data {
-	planted, doomed := map[string]judge.Data{}, all.doomed()
+	planted, doomed, served := map[string]judge.Data{}, all.doomed(), all.servedClaim()
 	for _, at := range all.keys(onHost, "") {
 		object := all[at].object
 		name, uid := text(object, "metadata", "annotations", "planted"), string(object.GetUID())
@@ -62,6 +70,7 @@ func plantedIn(all objects) map[string]judge.Data {
 		planted[uid] = judge.Data{
 			Role: roles[role], Name: name, Renamed: suffix == "new", Size: sizeOf(object), Volume: all.volumeSize(at), Password: object.GetGeneration(),
 			Orphan: record != nil, Explained: record != nil && text(record, "spec", "message") != "",
+			Attached: served == at.name, Bypassed: served != "" && served != at.name,
 		}
 	}
 	return planted
@@ -86,7 +95,7 @@ func sizesIn(writes []write) map[string][]int {
 // readStatus adds what an instance says, and those nested in it.
 func readStatus(view *judge.View, all objects, instance *unstructured.Unstructured, isInOrphan bool) {
 	if holdOf(instance) != "" {
-		view.Held = true
+		view.Held, view.Holds = true, append(view.Holds, instance.GetName())
 	}
 	if wayOut.MatchString(text(readyCondition(instance), "message")) {
 		view.NamesWayOut = true

@@ -27,7 +27,7 @@ var (
 	renamed   change = func(v *View, _ *Data) { v.Edition.Renamed = true }
 	absent    change = func(v *View, _ *Data) { v.Exists = false }
 	unready   change = func(v *View, _ *Data) { v.Ready = false }
-	held      change = func(v *View, _ *Data) { v.Ready, v.Held, v.NamesWayOut = false, true, true }
+	held      change = func(v *View, _ *Data) { v.Ready, v.Held, v.NamesWayOut, v.Holds = false, true, true, []string{"shop"} }
 )
 
 type told struct {
@@ -109,6 +109,22 @@ func TestEachViolationIsFound(t *testing.T) {
 	} {
 		if got := violationsOf(c.steps); !slices.Equal(got, []Violation{c.want}) {
 			t.Errorf("case %d: got %q, want %q", i, got, c.want)
+		}
+	}
+}
+
+func TestOnlyAHoldThatNobodyCouldSeeOutlastsAConfirmation(t *testing.T) {
+	holding := func(name string) View {
+		return View{Exists: true, Held: true, NamesWayOut: true, Holds: []string{name}}
+	}
+	for _, c := range []struct {
+		crashed bool
+		after   string
+		want    []Violation
+	}{{true, "nested", nil}, {true, "parent", []Violation{HeldInVain}}, {false, "nested", []Violation{HeldInVain}}} {
+		j, _ := Judge{}.Next(Step{Request: Restore, After: holding("parent"), Unfinished: c.crashed})
+		if _, got := j.Next(Step{Request: Confirm, Before: holding("parent"), After: holding(c.after)}); !slices.Equal(got, c.want) {
+			t.Errorf("%+v: got %q", c, got)
 		}
 	}
 }

@@ -72,7 +72,7 @@ func (j Judge) checkSaved(step Step, uid string) Violation {
 	after, exists := step.After.Data[uid]
 	hasEnded := step.Before.Saving && !step.After.Exists && !j.restored
 	switch {
-	case !before.Saved, a.dropped, a.consented, a.deletedAsOrphan, before.Orphan && step.Before.Edition.Removed:
+	case !before.Saved, a.unattached, a.dropped, a.consented, a.deletedAsOrphan, before.Orphan && step.Before.Edition.Removed:
 		return ""
 	case !exists && !a.saved && !step.After.IsLiving():
 		return DeletedUnsaved

@@ -43,3 +43,29 @@ func TestLastStepsAreJudged(t *testing.T) {
 		}
 	}
 }
+
+func TestDataNeedsALastStepOnceItsServerHasNamedIt(t *testing.T) {
+	with := func(data Data) View {
+		data.Role, data.InUse = Role{Saved: true, Served: true}, true
+		return View{Exists: true, Ready: true, Data: map[string]Data{"1": data}}
+	}
+	bypassed, attached := with(Data{Bypassed: true}), with(Data{Attached: true})
+	for name, c := range map[string]struct {
+		views []View
+		want  []Violation
+	}{
+		"never":            {[]View{bypassed}, nil},
+		"by now":           {[]View{bypassed, attached}, []Violation{DeletedUnsaved}},
+		"earlier":          {[]View{bypassed, attached, bypassed}, []Violation{DeletedUnsaved}},
+		"without a server": {[]View{with(Data{})}, []Violation{DeletedUnsaved}},
+	} {
+		j, before := Judge{}, View{}
+		for _, view := range c.views {
+			j, _ = j.Next(Step{Before: before, After: view})
+			before = view
+		}
+		if _, got := j.Next(Step{Request: Delete, Before: before}); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}

@@ -34,6 +34,8 @@ type asked struct {
 	stray bool
 	// saving says that a last step has begun to save it since a living instance has used it, and saved that this has succeeded.
 	saving, saved bool
+	// unattached says that it was made beside the data of a server, which has not named it since. Nothing can have written to it.
+	unattached bool
 }
 
 func (a asked) toGo() bool { return a.dropped || a.deleted || a.consented || a.deletedAsOrphan }
@@ -124,6 +126,10 @@ func (j *Judge) noteResult(step Step) {
 		a, isKnown := j.asked[uid]
 		if stored := step.After.File; !isKnown {
 			a.unguarded = stored.Policy != j.File.Policy || stored.Protected != j.File.Protected
+			a.unattached = data.Bypassed
+		}
+		if data.Attached {
+			a.unattached = false
 		}
 		if a.stray && data.InUse && step.Request != Restore {
 			a.unguarded = false

@@ -141,7 +141,7 @@ func (j Judge) isPlainRequest(step Step, uid string) bool {
 	a, data := j.asked[uid], step.Before.Data[uid]
 	switch step.Request {
 	case DeleteOrphans:
-		return data.Orphan
+		return data.Orphan && !data.OfConsumer
 	case Delete:
 		lacksBackup := data.Saved && data.Orphan // no last step can read it
 		return !j.restored && !a.stray && !lacksBackup && !step.Before.lacksInputFor(data)
@@ -153,7 +153,9 @@ func (j Judge) isPlainRequest(step Step, uid string) bool {
 func (j Judge) checkInstance(step Step) Violation {
 	before, after := step.Before, step.After
 	wasReady := before.Ready && before.isFree() && !j.unfinished
-	mayBeHeld := j.restored && step.Request != Confirm
+	// Until its first pass after a restore, an instance shows no hold that a user could confirm.
+	showsLate := j.unfinished && !slices.ContainsFunc(after.Holds, func(name string) bool { return slices.Contains(before.Holds, name) })
+	mayBeHeld := j.restored && (step.Request != Confirm || showsLate)
 	switch {
 	case step.Request == Delete && before.File.Protected && !step.Rejected:
 		return ProtectedGone

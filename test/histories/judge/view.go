@@ -52,6 +52,10 @@ type Data struct {
 	InUse, Orphan, KeptByPolicy bool
 	// Explained says that its Orphan has a message.
 	Explained bool
+	// OfConsumer says that its Orphan is that of an object in the consumer's workspace, which the provider can't delete.
+	OfConsumer bool
+	// Attached says that the server of served data names it, and Bypassed that it names other data.
+	Attached, Bypassed bool
 }
 
 // View is what people can see at one moment.
@@ -69,6 +73,8 @@ type View struct {
 	Saving bool
 
 	Exists, Deleting, Ready, Held bool
+	// Holds are the names of the instances that are held.
+	Holds []string
 	// NamesWayOut says that the status tells the user what to do.
 	NamesWayOut bool
 	// LacksConfig says that the ConfigMap of a running Pod is gone. OtherConfigs counts those that it does not use.
