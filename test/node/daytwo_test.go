@@ -78,6 +78,50 @@ func TestDayTwoTakesNothingFromAShopsPods(t *testing.T) {
 	expect(t, "the row of the next order", ask("get note"), "kept")
 }
 
+func TestDayTwoKeepsServicesForTheOldPodsAndNoticesAnEmptyVolume(t *testing.T) {
+	const webLabels = `{app: web, level: "${schema.spec.logLevel}"}`
+	blueprint := section(t, dayTwoPage, "Publish an example")[0].Text
+	blueprint = edited(t, blueprint, "{labels: {app: web}}", "{labels: "+webLabels+"}")
+	blueprint = edited(t, blueprint, "{selector: {app: web},", "{selector: "+webLabels+",")
+	blueprint = edited(t, blueprint, "redis://store", "redis://${address.metadata.name}")
+	blueprint = edited(t, blueprint, "  - id: config\n", `  - id: address
+    template:
+      apiVersion: v1
+      kind: Service
+      metadata: {name: "store-${schema.spec.logLevel}"}
+      spec: {selector: {app: store}, ports: [{port: 6379}]}
+  - id: config
+`)
+	b := sharedSite(t).newTenants()
+	b.offer(blueprint, "shops.example.org")
+	b.consumer.apply("apiVersion: example.org/v1alpha1\nkind: Shop\nmetadata: {name: books}\nspec: {}")
+	b.consumer.awaitReady("shop/books")
+	namespace := b.consumer.get("shop/books", "{.status.namespace}")
+	host := b.host
+	host.prelude = `kubectl() { command kubectl -n ` + namespace + ` "$@"; }; `
+	host.showOnFailure("kubectl get pods,services,pvc,events")
+	address := "http://web." + namespace + ".svc"
+	b.awaitRoute(address)
+	stopVisits := keepVisiting(b.consumer, address)
+	defer stopVisits()
+
+	// No node has this image.
+	b.consumer.run(`kubectl patch shop/books --type=merge -p '{"spec": {"image": "example.org/shop:3", "logLevel": "debug"}}'`)
+	b.consumer.await("ImageNotPulled", "kubectl get shop/books -o yaml")
+	expect(t, "the selector during a stuck update", host.get("service/web", "{.spec.selector.level}"), "info")
+	b.awaitRoute("redis://store-info." + namespace + ".svc")
+
+	b.consumer.run(`kubectl patch shop/books --type=merge -p '{"spec": {"image": "example.org/shop:2"}}'`)
+	b.consumer.awaitReady("shop/books")
+	host.run("kubectl wait --for=delete service/store-info", timeout)
+	expect(t, "the selector after the update", host.get("service/web", "{.spec.selector.level}"), "debug")
+	b.consumer.await("version 2 on redis://store-debug", "timeout 2 wget -qO-", address)
+	stopVisits()
+
+	host.run("kubectl delete pvc/data-store-0 pod/store-0", timeout)
+	b.consumer.await("a volume claim of", `kubectl get shop/books -o 'jsonpath={.status.conditions[?(@.type=="DataRecreated")].message}'`)
+}
+
 // keepVisiting fails the test if an address does not answer for some seconds. kube-proxy takes one or two to drop a Pod that has ended.
 func keepVisiting(visitor shell, address string) (stop func()) {
 	var running sync.WaitGroup
