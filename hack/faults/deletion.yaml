@@ -282,7 +282,7 @@
 - name: deletion-unseen-contents
   breaks: 'docs/deletion.md: data whose instance is absent keeps its Namespace'
   file: pkg/gc/contents.go
-  replace: 'unknown = append(unknown, c)'
-  with: '_ = c'
+  replace: 'c.unknown = append(c.unknown, child)'
+  with: '_ = child'
   package: pkg/gc
   test: TestDeletingTheOrphanOfANamespaceTakesNoDataThatTheSweepHasNotSeen

@@ -92,9 +92,9 @@ type Neighbours interface {
 	IsOccupied(ctx context.Context, container Child) (bool, error)
 	// RecordRelease tells the containers of a child that they have to stay. Call it before a child that stays leaves its inventory.
 	RecordRelease(ctx context.Context, child Child) error
-	// RecordContents makes orphans of the data in a container that no instance lists. Call it before the container is deleted. It fails
-	// with ErrNewOrphans if it has found any.
-	RecordContents(ctx context.Context, container Child, at plane.Plane) error
+	// ReadContents asks the plane whether a container has released data in it. Call it before the container is deleted. It makes orphans
+	// of the data that no instance lists, and then fails with ErrNewOrphans.
+	ReadContents(ctx context.Context, container Child, at plane.Plane) (hasReleased bool, err error)
 	// RecordClaims makes orphans of the claims that will outlive a child, if LeavesClaims holds for it. Call it before the child is deleted.
 	RecordClaims(ctx context.Context, child Child, live *unstructured.Unstructured) error
 	// LeftClaims returns the instances whose claims a new child would use.
@@ -115,8 +115,10 @@ func (NoNeighbours) IsOccupied(context.Context, Child) (bool, error) { return fa
 // RecordRelease implements Neighbours.
 func (NoNeighbours) RecordRelease(context.Context, Child) error { return nil }
 
-// RecordContents implements Neighbours.
-func (NoNeighbours) RecordContents(context.Context, Child, plane.Plane) error { return nil }
+// ReadContents implements Neighbours.
+func (NoNeighbours) ReadContents(context.Context, Child, plane.Plane) (bool, error) {
+	return false, nil
+}
 
 // RecordClaims implements Neighbours.
 func (NoNeighbours) RecordClaims(context.Context, Child, *unstructured.Unstructured) error {

@@ -129,11 +129,12 @@ func (r remover) considerNeighbours(ctx context.Context, row v1alpha1.ComposedRe
 	if !engine.IsContainer(row.Key()) {
 		return false, neighbours.RecordClaims(ctx, child, found.live)
 	}
-	if stays, err = neighbours.IsOccupied(ctx, child); err != nil {
-		return false, err
+	stays, err = neighbours.IsOccupied(ctx, child)
+	if !stays && err == nil {
+		stays, err = neighbours.ReadContents(ctx, child, found.at)
 	}
-	if !stays {
-		return false, neighbours.RecordContents(ctx, child, found.at)
+	if !stays || err != nil {
+		return false, err
 	}
 	if err := r.release(ctx, row, found); err != nil {
 		return true, err

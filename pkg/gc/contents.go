@@ -8,8 +8,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/selection"
 
+	"go.opendefense.cloud/krop/internal/clients/release"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -17,55 +17,73 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// The data of an absent instance keeps its containers by its Orphan. After a restore or a crash, the sweep may not have written that yet.
+// What krop has stored of a container's contents may be incomplete. After a restore or a crash, the sweep may not have written their
+// Orphans yet, and an instance that takes the container back does not know what an earlier one has released in it.
 
-// contentsPage is the number of children that are read at once.
+// contentsPage is the number of objects that are read at once.
 const contentsPage = 100
 
-// RecordContents implements deletion.Neighbours. It leaves out a consumer's workspace, which each export sees through its own claims.
-func (n *neighbours) RecordContents(ctx context.Context, container deletion.Child, at plane.Plane) error {
-	if container.Target == v1alpha1.TargetConsumer || !engine.IsContainer(container.ObjectKey) {
-		return nil
+// ReadContents implements deletion.Neighbours.
+func (n *neighbours) ReadContents(ctx context.Context, container deletion.Child, at plane.Plane) (hasReleased bool, found error) {
+	if !engine.IsContainer(container.ObjectKey) {
+		return false, nil
 	}
-	var found error
 	for resource, kinds := range n.dataResourcesIn(container) {
-		unknown, err := listUnknown(ctx, at, container, resource, kinds)
-		if plane.IsTransient(err) || ctx.Err() != nil { // what krop may not list, it does not watch either
-			return fmt.Errorf("reading the contents: %w", cmp.Or(err, ctx.Err()))
+		read := &contents{Selector: labels.Everything(), of: resource, kinds: kinds}
+		listed, err := at.List(ctx, resource.gvr, namespaceInside(container), read, contentsPage)
+		if plane.IsTransient(err) || ctx.Err() != nil { // krop need not have the right to list each of them
+			return false, fmt.Errorf("reading the contents: %w", cmp.Or(err, ctx.Err()))
 		}
-		for _, c := range unknown {
+		for _, object := range listed { // a plane that does not visit
+			read.Visit(object)
+		}
+		if read.hasReleased {
+			return true, nil
+		}
+		for _, c := range read.unknown {
 			s := n.controller.newSweep(ctx, c.export)
 			s.recorded = func() { found = deletion.ErrNewOrphans }
 			if _, err := s.check(ctx, c); err != nil {
-				return err
+				return false, err
 			}
 		}
 	}
-	return found
+	return false, found
 }
 
-// dataResourcesIn are the resources that may have data in a container, each with the kinds that write it.
+// dataResourcesIn are the resources that may have data in a container, each with the kinds that write it. Kubernetes' own count even if
+// no blueprint has them any more. A consumer's workspace only shows what the container's export claims.
 func (n *neighbours) dataResourcesIn(container deletion.Child) map[planeResource][]*servedKind {
 	resources := map[planeResource][]*servedKind{}
+	if container.Target == v1alpha1.TargetHost && namespaceInside(container) != "" {
+		resources[resourceOn(container.Target, volumeClaims, container.Host)] = nil
+		resources[resourceOn(container.Target, release.StatefulSets, container.Host)] = nil
+	}
 	for _, kind := range n.controller.allKinds() {
+		if container.Target == v1alpha1.TargetConsumer && kind.export != container.Instance.Export {
+			continue
+		}
 		program, _ := kind.current()
 		for _, node := range program.Nodes {
-			data := engine.DataFinding{}.Reviewed(node.GVR.GroupResource(), &node, nil)
-			if node.External || (data.Mark == v1alpha1.DataNone && !data.IsOpen()) {
-				continue
-			}
 			for _, resource := range resourcesOf(program, node) {
-				inside := candidate{export: kind.export, target: resource.target, host: resource.host, object: plane.Object{GVR: resource.gvr}}
+				inside := candidate{export: kind.export, consumer: container.Instance.Cluster, target: resource.target, host: resource.host}
+				inside.object.GVR = resource.gvr
 				if node.Namespaced {
 					inside.object.Namespace = namespaceInside(container)
 				}
-				if slices.Contains(inside.located().Containers(), container.Place()) && !slices.Contains(resources[resource], kind) {
+				isInside := resource.target == container.Target && slices.Contains(inside.located().Containers(), container.Place())
+				if isInside && mayHoldData(&node) && !slices.Contains(resources[resource], kind) {
 					resources[resource] = append(resources[resource], kind)
 				}
 			}
 		}
 	}
 	return resources
+}
+
+func mayHoldData(node *engine.Node) bool {
+	data := engine.DataFinding{}.Reviewed(node.GVR.GroupResource(), node, nil)
+	return !node.External && (data.Mark != v1alpha1.DataNone || data.IsOpen())
 }
 
 // namespaceInside is that of the contents; empty unless the container is a Namespace.
@@ -76,34 +94,28 @@ func namespaceInside(container deletion.Child) string {
 	return ""
 }
 
-// visiting is a selector that gets the objects of a list page by page, so that their number needs no bound.
-type visiting struct {
+// contents is a selector that gets the objects of one resource page by page, so that their number needs no bound.
+type contents struct {
 	labels.Selector
-	visit func(*unstructured.Unstructured)
+	of    planeResource
+	kinds []*servedKind
+
+	hasReleased bool
+	// unknown are the children that neither an inventory nor an Orphan names.
+	unknown []candidate
 }
 
 // Visit is called by the plane.
-func (v visiting) Visit(object *unstructured.Unstructured) { v.visit(object) }
-
-// listUnknown finds the children in a container that neither an inventory nor an Orphan names.
-func listUnknown(ctx context.Context, at plane.Plane, container deletion.Child, of planeResource, kinds []*servedKind) (unknown []candidate, _ error) {
-	isChild, err := labels.NewRequirement(v1alpha1.LabelInstanceUID, selection.Exists, nil)
-	if err != nil {
-		return nil, err
+func (c *contents) Visit(object *unstructured.Unstructured) {
+	if object.GetAnnotations()[v1alpha1.AnnotationReleasedBy] != "" && object.GetDeletionTimestamp() == nil {
+		c.hasReleased = true
 	}
-	children := visiting{Selector: labels.NewSelector().Add(*isChild), visit: func(child *unstructured.Unstructured) {
-		for _, kind := range kinds {
-			program, _ := kind.current()
-			c := kind.candidateOf(of, child)
-			isOfKind := child.GetLabels()[v1alpha1.LabelBlueprint] == engine.BlueprintLabel(program.Blueprint) && isMarked(c, child)
-			if isOfKind && !kind.index.lists(c) && kind.controller.config.Orphans.Get(c.id()) == nil {
-				unknown = append(unknown, c)
-			}
+	for _, kind := range c.kinds {
+		program, _ := kind.current()
+		child := kind.candidateOf(c.of, object)
+		isOfKind := object.GetLabels()[v1alpha1.LabelBlueprint] == engine.BlueprintLabel(program.Blueprint) && isMarked(child, object)
+		if isOfKind && !kind.index.lists(child) && kind.controller.config.Orphans.Get(child.id()) == nil {
+			c.unknown = append(c.unknown, child)
 		}
-	}}
-	listed, err := at.List(ctx, of.gvr, namespaceInside(container), children, contentsPage)
-	for _, child := range listed { // a plane that does not visit
-		children.Visit(child)
 	}
-	return unknown, err
 }

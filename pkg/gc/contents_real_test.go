@@ -2,10 +2,14 @@ package gc_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -32,10 +36,33 @@ func TestANamespaceAndADefinitionAreSearchedForDataWithoutAnInstance(t *testing.
 		idle := gc.NewInstanceController(gc.InstanceConfig{Composer: w.composer, Planes: w.planes, Orphans: ledger})
 		idle.Serve(export, w.served.Programs, w.served.Records)
 		container.Target = v1alpha1.TargetProvider
-		err := idle.Neighbours().RecordContents(t.Context(), deletion.Child{ObjectKey: container, Instance: w.key("owner")}, at)
+		_, err := idle.Neighbours().ReadContents(t.Context(), deletion.Child{ObjectKey: container, Instance: w.key("owner")}, at)
 		orphans := ledger.Unlisted(export, consumer)
 		if !errors.Is(err, want) || (len(orphans) == 1) != (want != nil) {
 			t.Errorf("%s: %v, and the orphans %+v", container.Name, err, orphans)
 		}
+	}
+}
+
+func TestANamespaceIsSearchedForReleasedDataOnEachPlane(t *testing.T) {
+	for _, target := range []v1alpha1.Target{v1alpha1.TargetConsumer, v1alpha1.TargetProvider, v1alpha1.TargetHost} {
+		t.Run(string(target), func(t *testing.T) {
+			w := newWorld(t)
+			w.publish(w.compile(strings.Replace(serverNode, "provider", string(target), 1) + "    holdsData: true\n"))
+			idle := gc.NewInstanceController(gc.InstanceConfig{Composer: w.composer, Planes: w.planes})
+			idle.Serve(export, w.served.Programs, w.served.Records)
+			at := must(w.planes.For(t.Context(), target, export, consumer))(t)
+			space := deletion.Child{ObjectKey: v1alpha1.ObjectKey{Target: target, GroupResource: composing.Namespaces, Name: w.namespace}, Instance: w.key("owner")}
+			for _, releasedBy := range []string{"", w.key("earlier").String()} {
+				server := &unstructured.Unstructured{}
+				server.SetGroupVersionKind(servers.GroupVersion().WithKind("Server"))
+				server.SetGenerateName("server-")
+				v1alpha1.Annotate(server, v1alpha1.AnnotationReleasedBy, releasedBy)
+				must(w.admin.Resource(servers).Namespace(w.namespace).Create(t.Context(), server, metav1.CreateOptions{}))(t)
+				if hasReleased := must(idle.Neighbours().ReadContents(t.Context(), space, at))(t); hasReleased != (releasedBy != "") {
+					t.Errorf("released by %q: %t", releasedBy, hasReleased)
+				}
+			}
+		})
 	}
 }

@@ -62,16 +62,32 @@ func TestTheContentsOfANamespaceAreReadBeforeItGoes(t *testing.T) {
 			s.store(owner)
 			s.shared.fail = c.fail
 			space := childOf(testKey("d", "b"), owner, own.Key())
-			if err := s.Neighbours().RecordContents(t.Context(), space, listing{s.shared}); !errors.Is(err, c.want) {
+			if _, err := s.Neighbours().ReadContents(t.Context(), space, listing{s.shared}); !errors.Is(err, c.want) {
 				t.Errorf("got %v", err)
 			}
 			s.shared.fail = nil
-			if err := s.Neighbours().RecordContents(t.Context(), space, listing{s.shared}); err != nil {
+			if _, err := s.Neighbours().ReadContents(t.Context(), space, listing{s.shared}); err != nil {
 				t.Errorf("the next attempt fails with %v", err)
 			}
 			if isOccupied, err := s.Neighbours().IsOccupied(t.Context(), space); isOccupied != c.isOccupied || err != nil {
 				t.Errorf("occupied: %t, %v", isOccupied, err)
 			}
 		})
+	}
+}
+
+func TestTheOrphanOfANamespaceIsReleasedWithReleasedDataInIt(t *testing.T) {
+	s := withUnseenData(t)
+	clear(s.shared.objects)
+	annotated(s.addObject(testGVR, "default", "x"), v1alpha1.AnnotationReleasedBy, steppedKey.String())
+	space := dataChild("default", "parent")
+	space.SetNamespace("")
+	s.addChild(namespacesGVR, space)
+	s.sweepNow()
+	s.deleteOrphan("default")
+	s.sweepNow()
+	s.wantSwept()
+	if left := s.shared.objects[placeOf(namespacesGVR, space)]; left.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == "" {
+		t.Errorf("the namespace is not released: %v", left)
 	}
 }

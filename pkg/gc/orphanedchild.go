@@ -102,13 +102,18 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 	if err := siblingsOf(s, o).passOn(ctx, facts); err != nil {
 		return 0, err
 	}
+	if deletion.Decide(facts).Verdict == deletion.Delete {
+		switch hasReleased, err := s.neighbours.ReadContents(ctx, o.child(), o.at); {
+		case errors.Is(err, deletion.ErrNewOrphans):
+			return sweepDelay, nil
+		case err != nil:
+			return 0, err
+		case hasReleased:
+			facts.Policy = v1alpha1.DeletionOrphan
+		}
+	}
 	switch decided := deletion.Decide(facts); decided.Verdict {
 	case deletion.Delete:
-		if err := s.neighbours.RecordContents(ctx, o.child(), o.at); errors.Is(err, deletion.ErrNewOrphans) {
-			return sweepDelay, nil
-		} else if err != nil {
-			return 0, err
-		}
 		if err := s.neighbours.RecordClaims(ctx, o.child(), o.live); err != nil {
 			return 0, err
 		}

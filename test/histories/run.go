@@ -126,6 +126,8 @@ func (s *search) replay(t *testing.T) {
 var longerHistories = []string{
 	"unlist,rename,list,restore", "drop,rename,add,restore", "protect,backup,rename,restore", "restore-oldest,rename,apply,restore",
 	"drop,rename,add~,restore", "delete,rename,apply~,restore",
+	"orphan,rename-allowed,delete,apply,unretain,delete", "retain,rename-allowed,unretain,lose-storage,delete",
+	"orphan,rename-allowed,unretain,remove-allowed,lose-storage,drop",
 }
 
 func (s *search) checkLonger(t *testing.T) {
