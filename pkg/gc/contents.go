@@ -72,7 +72,7 @@ func (n *neighbours) dataResourcesIn(container deletion.Child) map[planeResource
 					inside.object.Namespace = namespaceInside(container)
 				}
 				isInside := resource.target == container.Target && slices.Contains(inside.located().Containers(), container.Place())
-				if isInside && mayHoldData(&node) && !slices.Contains(resources[resource], kind) {
+				if isInside && isSearched(&node) && !slices.Contains(resources[resource], kind) {
 					resources[resource] = append(resources[resource], kind)
 				}
 			}
@@ -81,9 +81,14 @@ func (n *neighbours) dataResourcesIn(container deletion.Child) map[planeResource
 	return resources
 }
 
-func mayHoldData(node *engine.Node) bool {
+// isSearched says whether a node's children may hold data, and can be listed. kcp may never confirm a claim on another export's kind, and
+// then no list of it counts as complete.
+func isSearched(node *engine.Node) bool {
+	if node.External || (node.Target == v1alpha1.TargetConsumer && node.Origin.Name != "") {
+		return false
+	}
 	data := engine.DataFinding{}.Reviewed(node.GVR.GroupResource(), node, nil)
-	return !node.External && (data.Mark != v1alpha1.DataNone || data.IsOpen())
+	return data.Mark != v1alpha1.DataNone || data.IsOpen()
 }
 
 // namespaceInside is that of the contents; empty unless the container is a Namespace.

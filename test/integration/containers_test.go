@@ -104,6 +104,23 @@ func TestAParentKeepsTheNamespaceInWhichANestedInstanceHasRetainedData(t *testin
 	p.host.prints("Secret", "get", "secrets", "-n=cellar", "-o=jsonpath={.items[*].kind}")
 }
 
+func TestANamespaceThatIsTakenBackStaysForTheReleasedDataInIt(t *testing.T) {
+	t.Parallel()
+	p := newPlainly(t, "attics")
+	const attic = `{id: spaceON, target: ON, naming: {exact: true}, template: {apiVersion: v1, kind: Namespace, metadata: {name: "${schema.spec.place.split('-')[0]}"}}},
+    {id: boxON, target: ON, holdsData: true, deletionPolicy: Orphan, includeWhen: ["${schema.spec.place.endsWith('-full')}"],
+      template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: "${spaceON.metadata.name}", name: box}}}`
+	p.offer("Attic", strings.ReplaceAll(attic, "ON", "host")+", "+strings.NewReplacer("naming: {exact: true}, ", "", "ON", "consumer").Replace(attic))
+	for _, place := range []string{"attic-full", "attic-bare", "shed-bare"} {
+		must(t, p.order("Attic", "default", place, ""))
+		p.consumer.kubectl("delete", "attic/a", "--timeout=120s")
+	}
+	for _, at := range []actor{p.consumer, p.host} {
+		at.prints("Active", "get", "namespace/attic", "-o=jsonpath={.status.phase}")
+		at.prints("", "get", "namespace/shed", "--ignore-not-found")
+	}
+}
+
 func TestTheClaimsThatAStatefulSetLeavesAreOrphans(t *testing.T) {
 	t.Parallel()
 	p := newPlainly(t, "barns")
