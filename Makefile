@@ -132,10 +132,10 @@ build: ## Build bin/krop, and link it as a plugin of kubectl
 playground-binary:
 	@hack/progress.sh "Compiling the playground" go build -o bin/krop-playground ./cmd/krop-playground
 
-ui: ui/node_modules ## Build the page of krop ui from ui/ with npm (Node 20); the result is committed, so that go build needs no Node
+ui: ui/node_modules ## Build the page of krop ui from ui/ with npm (Node 26); the result is committed, so that go build needs no Node
 	@cd ui && npm run build
 
-docs: hack/site/node_modules ## Check the links of all Markdown, and build the manual as a site into bin/docs, with npm (Node 20)
+docs: hack/site/node_modules ## Check the links of all Markdown, and build the manual as a site into bin/docs, with npm (Node 26)
 	@cd hack/site && npm run --silent build
 
 docs-preview: docs ## Serve that site on this machine until Ctrl-C

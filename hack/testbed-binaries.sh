@@ -84,17 +84,17 @@ mkdir -p "$bin"
 for component; do
   case $component in
     kcp | kcp-alone) provide kcp 'kcp v0.32.3 and kubectl.' ;;
-    kube | kube-apiserver) provide kube 'kube-apiserver v1.36.3.' ;;
+    kube | kube-apiserver) provide kube 'kube-apiserver v1.36.8.' ;;
     functions) provide functions 'function-go-templating v0.13.3 and function-patch-and-transform v0.11.3, with Go 1.27.' ;;
     registry) provide registry 'the OCI registry of CNCF distribution v3.1.1.' ;;
     operators) provide operators "cert-manager's controllers v1.20.0 and a provider on crossplane-runtime v2.4.3, with the CRDs of CloudNativePG v1.30.2." ;;
     cnpg) provide cnpg "CloudNativePG's operator v1.30.2." ;;
-    etcd) provide etcd 'etcd, etcdctl and etcdutl v3.6.17.' ;;
+    etcd) provide etcd 'etcd, etcdctl and etcdutl v3.6.18.' ;;
     kro) provide kro "kro's controller v0.9.4." ;;
     *) echo "there is no component $component" >&2; exit 1 ;;
   esac
   case $component in
     kcp) provide kcp-proxies 'kcp-front-proxy and virtual-workspaces v0.32.3.' ;;
-    kube) provide kube-workloads 'kube-controller-manager and kube-scheduler v1.36.3, and kwok v0.8.0.' ;;
+    kube) provide kube-workloads 'kube-controller-manager and kube-scheduler v1.36.8, and kwok v0.8.0.' ;;
   esac
 done

@@ -17,7 +17,7 @@ export default defineConfig({
   base: './',
   plugins: [sources],
   resolve: { alias: { react: 'preact/compat', 'markdown-to-jsx/react': '/src/plaintext.ts' } },
-  esbuild: { jsx: 'automatic', jsxImportSource: 'preact', legalComments: 'none' },
+  oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   build: {
     outDir: '../pkg/ui/dist',
     emptyOutDir: true,
@@ -25,10 +25,10 @@ export default defineConfig({
     modulePreload: false,
     assetsInlineLimit: 0,
     license: { fileName: 'LICENSES.md' },
-    rollupOptions: {
+    rolldownOptions: {
       // 'use client' means nothing without a React server.
       onwarn: (warning, warn) => warning.code === 'MODULE_LEVEL_DIRECTIVE' || warn(warning),
-      output: { entryFileNames: 'app.js', chunkFileNames: '[name].js', assetFileNames: 'app[extname]' },
+      output: { comments: false, entryFileNames: 'app.js', chunkFileNames: '[name].js', assetFileNames: 'app[extname]' },
     },
   },
 })

@@ -24,12 +24,10 @@ jobs:
     timeout-minutes: 120
     container:
       # .ci/run installs Chromium and shellcheck from Debian.
-      image: golang:1.26.8-bookworm
+      image: golang:1.27.5-bookworm
       # Tests make network namespaces and mounts.
       options: --init --privileged
     env:
-      # The composition functions need a newer Go than the image has.
-      GOTOOLCHAIN: auto
       KROP_CACHE: /cache/krop
     steps:
     - uses: actions/checkout@v5
@@ -40,7 +38,7 @@ jobs:
       run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
     - uses: actions/setup-node@v5
       with:
-        node-version: 20
+        node-version: 26
     - name: Keep the compiled servers
       uses: actions/cache@v4
       with:

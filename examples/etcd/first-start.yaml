@@ -13,7 +13,7 @@ spec:
             - {name: backup, mountPath: /backup}
         # It fails if the file is damaged, or if the volume has data.
         - name: restore
-          image: gcr.io/etcd-development/etcd:v3.6.17
+          image: gcr.io/etcd-development/etcd:v3.6.18
           command:
             - etcdutl
             - snapshot

@@ -33,7 +33,7 @@ spec:
           labelSelector: {matchLabels: {app.kubernetes.io/name: krop-etcd}}
       containers:
         - name: etcd
-          image: gcr.io/etcd-development/etcd:v3.6.17
+          image: gcr.io/etcd-development/etcd:v3.6.18
           command:
             - etcd
             - --name=$(MEMBER)

@@ -9,9 +9,7 @@ set -euo pipefail
 out=$2
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
-# The functions need a newer Go than krop. The go command downloads the one that go.mod names, as a module.
-GOTOOLCHAIN=go$(sed -n 's/^go //p' go.mod)
-export GOTOOLCHAIN GOFLAGS='' CGO_ENABLED=0
+export GOFLAGS='' CGO_ENABLED=0
 
 # No other build shares these packages. Most are Kubernetes' clients and types, which a function links and hardly runs: they
 # compile faster without optimization.

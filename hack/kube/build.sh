@@ -6,7 +6,7 @@
 #   COMPONENT  kube for kube-apiserver, or kube-workloads for the other programs
 set -euo pipefail
 
-version=v1.36.3
+version=v1.36.8
 out=$2
 case $3 in
   kube) programs=(k8s.io/kubernetes/cmd/kube-apiserver) ;;

@@ -103,7 +103,7 @@ pack_valkey() {
 
 pack_etcd() {
   add_programs bin/etcd-commands/*
-  finish '' gcr.io/etcd-development/etcd:v3.6.17
+  finish '' gcr.io/etcd-development/etcd:v3.6.18
 }
 
 pack_busybox() {

@@ -1,5 +1,5 @@
 import Slugger from 'github-slugger'
-import MarkdownIt, { type StateBlock, type Token } from 'markdown-it'
+import newParser, { type MarkdownIt, type StateBlock, type Token } from 'markdown-it'
 import type { MarkdownRenderer } from 'vitepress'
 
 /** The page whose lists of links are the site's navigation. */
@@ -32,7 +32,7 @@ function skipComment(state: Pick<StateBlock, 'src' | 'bMarks' | 'eMarks' | 'line
   return isComment
 }
 
-const markdown = new MarkdownIt().use(hideComments)
+const markdown = newParser().use(hideComments)
 
 const textOf = (tokens: Token[]) => tokens.map((token) => token.content).join('')
 
@@ -54,7 +54,7 @@ export function parse(text: string): Page {
     inline.forEach((token, i) => {
       if (token.type === 'softbreak') line++
       const href = token.attrGet('href') ?? token.attrGet('src')
-      if (href === null) return
+      if (typeof href !== 'string') return
       const end = inline.findIndex((other, j) => j > i && other.type === 'link_close')
       page.links.push({ href, text: textOf(inline.slice(i, end)), line, isImage: token.type === 'image', listedUnder })
     })
