@@ -88,6 +88,17 @@ func (f *fixture) providerVersions() (versions string) {
 	return versions
 }
 
+// releaseTwice has the instance release its data, and then a successor that has taken it back.
+func releaseTwice(f *fixture) {
+	f.Helper()
+	f.annotateInstance(v1alpha1.AnnotationDataPolicy, string(v1alpha1.DeletionOrphan))
+	f.userWrites(nil)
+	f.teardown()
+	f.replaceInstance()
+	f.write()
+	f.teardown()
+}
+
 func TestARestoredInstanceNeitherChangesNorDeletesNewerData(t *testing.T) {
 	retain := func(f *fixture) {
 		f.annotateInstance(v1alpha1.AnnotationDataPolicy, "Retain")
@@ -129,6 +140,24 @@ func TestARestoredInstanceNeitherChangesNorDeletesNewerData(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestDataThatASuccessorHasReleasedHoldsARestoredInstanceWithoutThePolicy(t *testing.T) {
+	for _, key := range []string{v1alpha1.AnnotationDataPolicy, v1alpha1.AnnotationConfirmRestore} {
+		f := restoredAfter(t, releaseTwice)
+		before := f.providerVersions()
+		f.succeeds(f.composer.Mark(t.Context(), f.request()))
+		if f.settle(); f.holdToken() == "" || f.providerVersions() != before {
+			t.Fatalf("the hold is %q. The provider has %s, and had %s", f.holdToken(), f.providerVersions(), before)
+		}
+		values := map[string]string{v1alpha1.AnnotationDataPolicy: string(v1alpha1.DeletionOrphan), v1alpha1.AnnotationConfirmRestore: f.holdToken()}
+		f.annotateInstance(key, values[key])
+		f.userWrites(nil)
+		f.expectNoHold()
+		if owner := f.child("store").Labels[v1alpha1.LabelInstanceUID]; owner != string(f.store.get().GetUID()) {
+			t.Errorf("after %s, the data belongs to %q", key, owner)
+		}
 	}
 }
 

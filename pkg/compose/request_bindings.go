@@ -60,7 +60,7 @@ func (r Request) withOwners(row v1alpha1.ComposedResource, child *unstructured.U
 		return nil
 	}
 	// An instance from a backup cannot know why its child has no owner.
-	if len(has) == 0 && (deletion.IsHeld(r.Instance) || r.isOlderThan(child)) {
+	if len(has) == 0 && r.isOutdatedFor(child) {
 		return nil
 	}
 	out := child.DeepCopy()

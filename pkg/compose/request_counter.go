@@ -16,6 +16,12 @@ func (r Request) isOlderThan(child metav1.Object) bool {
 	return deletion.CounterOn(child, r.Instance.GetUID()) > deletion.CounterOf(r.Instance)
 }
 
+// isOutdatedFor says whether a child's safeguards may be newer than the instance. A released child that the inventory still lists shows
+// that too, whichever instance of this name has released it.
+func (r Request) isOutdatedFor(child metav1.Object) bool {
+	return deletion.IsHeld(r.Instance) || r.isOlderThan(child) || isReleased(child)
+}
+
 // withCounter is a child as it is about to be written. A write that only reverts drift leaves the counter. live may be nil.
 func (r Request) withCounter(child, live *unstructured.Unstructured, counter int64) *unstructured.Unstructured {
 	marks := map[string]string{

@@ -61,7 +61,7 @@ func hasSameMarks(a, b metav1.Object) bool {
 func (r Request) remarked(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
 	has, wanted := live.GetAnnotations(), map[string]string{}
 	maps.Copy(wanted, has)
-	marks, isOutdated := r.marksOf(row, inventory), deletion.IsHeld(r.Instance) || r.isOlderThan(live)
+	marks, isOutdated := r.marksOf(row, inventory), r.isOutdatedFor(live)
 	if isOutdated { // it can add a protection, and take nothing away
 		maps.DeleteFunc(marks, func(key, value string) bool {
 			return key != v1alpha1.AnnotationInstanceProtected || value != "true" || isReleased(live)

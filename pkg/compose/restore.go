@@ -120,11 +120,12 @@ func (rs *restore) mayChangeContent(state *childState, planned attempt) bool {
 	return rs.scope.request.changesContent(state.live, tried, cmp.Or(rs.inventory.otherWriterOf(state), rs.scope.request.Instance.GetUID()))
 }
 
-// keepsSafeguards says whether a child would keep its protection, its policy and its mark of data.
+// keepsSafeguards says whether a child would keep its protection, its policy and its mark of data. A released child no longer
+// names the policy that has kept it.
 func keepsSafeguards(planned, live *unstructured.Unstructured) bool {
 	wants, has := deletion.OfChild(planned), deletion.OfChild(live)
 	losesProtection := live.GetAnnotations()[v1alpha1.AnnotationInstanceProtected] == "true" && !wants.Protected
-	losesPolicy := has.Policy.Keeps() && wants.Policy != has.Policy
+	losesPolicy := has.Policy.Keeps() && wants.Policy != has.Policy || isReleased(live) && !wants.Policy.Keeps()
 	losesParentsPolicy := fate.IsInKeptInstance(live) && !fate.IsInKeptInstance(planned)
 	losesData := has.Data != v1alpha1.DataNone && wants.Data == v1alpha1.DataNone
 	return !losesProtection && !losesPolicy && !losesParentsPolicy && !losesData
