@@ -127,6 +127,7 @@ func (j *Judge) noteResult(step Step) {
 		if stored := step.After.File; !isKnown {
 			a.unguarded = stored.Policy != j.File.Policy || stored.Protected != j.File.Protected
 			a.unattached = data.Bypassed
+			a.consented = step.Request == EditWithConsent && !step.Rejected && !step.After.Edition.has(data) // a nested instance was still making it
 		}
 		if data.Attached {
 			a.unattached = false
@@ -139,7 +140,9 @@ func (j *Judge) noteResult(step Step) {
 			a.hadPolicy = true
 		}
 		if !step.Unfinished {
-			a.released = a.hadPolicy && !data.InUse && !data.Orphan
+			// After a crash, the status may lack data that the instance has taken, until its next pass gets that far.
+			showsRelease := a.released || step.Before.Data[uid].InUse || step.After.isFree()
+			a.released = a.hadPolicy && !data.InUse && !data.Orphan && showsRelease
 		}
 		if !step.Unfinished && step.After.isFree() && step.After.wants(data) {
 			a.dropped = false
