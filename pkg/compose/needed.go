@@ -55,7 +55,7 @@ func staysAsOrphan(ctx context.Context, r remover, data v1alpha1.ComposedResourc
 	if err != nil {
 		return true
 	}
-	return found.live != nil && !isReleased(found.live)
+	return found.live != nil && !deletion.IsReleased(found.live)
 }
 
 // noteLeftClaims is called before some children are removed. The StatefulSets that read them have gone by then, and their claims are recorded.

@@ -81,7 +81,7 @@ func (r remover) holdAtTeardown(ctx context.Context, rows []v1alpha1.ComposedRes
 		if r.request.Version != nil && r.request.Version(row.UID) != "" {
 			return 0
 		}
-		if found, _ := r.find(ctx, row); found.live != nil && !isReleased(found.live) { // remove reads it again, and reports an error
+		if found, _ := r.find(ctx, row); found.live != nil && !deletion.IsReleased(found.live) { // remove reads it again, and reports an error
 			return deletion.CounterOn(found.live, r.request.Instance.GetUID())
 		}
 		return 0

@@ -51,7 +51,7 @@ func (r Request) goesWithBinding(row v1alpha1.ComposedResource) bool {
 
 // withOwners is a child that no plan writes, with the owners that ownersOf chooses; nil if nothing changes.
 func (r Request) withOwners(row v1alpha1.ComposedResource, child *unstructured.Unstructured, present presentBindings) *unstructured.Unstructured {
-	if row.Target != v1alpha1.TargetConsumer || isTerminating(child) || isReleased(child) || isKeptWithoutOwner(child) {
+	if row.Target != v1alpha1.TargetConsumer || isTerminating(child) || deletion.IsReleased(child) || isKeptWithoutOwner(child) {
 		return nil
 	}
 	has := bindingsOf(child)

@@ -19,7 +19,7 @@ func (r Request) isOlderThan(child metav1.Object) bool {
 // isOutdatedFor says whether a child's safeguards may be newer than the instance. A released child that the inventory still lists shows
 // that too, whichever instance of this name has released it.
 func (r Request) isOutdatedFor(child metav1.Object) bool {
-	return deletion.IsHeld(r.Instance) || r.isOlderThan(child) || isReleased(child)
+	return deletion.IsHeld(r.Instance) || r.isOlderThan(child) || deletion.IsReleased(child)
 }
 
 // withCounter is a child as it is about to be written. A write that only reverts drift leaves the counter. live may be nil.

@@ -64,7 +64,7 @@ func (r Request) remarked(row v1alpha1.ComposedResource, inventory []v1alpha1.Co
 	marks, isOutdated := r.marksOf(row, inventory), r.isOutdatedFor(live)
 	if isOutdated { // it can add a protection, and take nothing away
 		maps.DeleteFunc(marks, func(key, value string) bool {
-			return key != v1alpha1.AnnotationInstanceProtected || value != "true" || isReleased(live)
+			return key != v1alpha1.AnnotationInstanceProtected || value != "true" || deletion.IsReleased(live)
 		})
 	} else {
 		delete(wanted, v1alpha1.AnnotationInstanceKept)

@@ -55,8 +55,3 @@ func (r Request) isCopyFor(node *engine.Node, object *unstructured.Unstructured)
 		object.GetAnnotations()[v1alpha1.AnnotationInstance] == origin.String() &&
 		origin.Cluster != r.Consumer && origin.Export.Cluster != r.Consumer && labels[v1alpha1.LabelInstallation] == ""
 }
-
-// isReleased says whether krop has let go of a child. An inventory from a backup may still list it.
-func isReleased(live metav1.Object) bool {
-	return live.GetAnnotations()[v1alpha1.AnnotationReleasedBy] != "" && live.GetLabels()[v1alpha1.LabelInstanceUID] == ""
-}

@@ -13,6 +13,7 @@ import (
 	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/composing/volumes"
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -144,7 +145,7 @@ func (w *writer) removeBorrowedMark(ctx context.Context, at plane.Plane, a attem
 
 // withInherited is the existing object as an apply has to see it.
 func (w *writer) withInherited(a attempt, live *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	if w.scope.takeover.Identity == nil || a.child.Key.Target != v1alpha1.TargetHost || !isReleased(live) {
+	if w.scope.takeover.Identity == nil || a.child.Key.Target != v1alpha1.TargetHost || !deletion.IsReleased(live) {
 		return live, nil
 	}
 	return composite.WithInheritedFields(live)

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"k8s.io/utils/lru"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -64,10 +65,12 @@ func newObservedVersions() *observedVersions {
 	return &observedVersions{versions: lru.New(maxObserved), epochs: lru.New(maxObserved)}
 }
 
-// addChildren remembers children that belong to the instance.
+// addChildren remembers children that belong to the instance. These can be deleted unread, so a released one is not among them.
 func (o *observedVersions) addChildren(by v1alpha1.InstanceKey, children map[v1alpha1.ObjectKey]*unstructured.Unstructured) {
 	for _, child := range children {
-		o.add(by, versionOf(child))
+		if !deletion.IsReleased(child) {
+			o.add(by, versionOf(child))
+		}
 	}
 }
 

@@ -1,6 +1,26 @@
 package gc
 
-import "testing"
+import (
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+func TestAReleasedChildHasNoVersionToBeDeletedUnread(t *testing.T) {
+	for owner, want := range map[string]string{"": "", "successor": "100"} {
+		o, by, child := newObservedVersions(), testKey("c", "a"), &unstructured.Unstructured{}
+		child.SetUID("u")
+		child.SetResourceVersion("100")
+		child.SetLabels(map[string]string{v1alpha1.LabelInstanceUID: owner})
+		child.SetAnnotations(map[string]string{v1alpha1.AnnotationReleasedBy: by.String()})
+		o.addChildren(by, map[v1alpha1.ObjectKey]*unstructured.Unstructured{{Name: "data"}: child})
+		if got := o.versionOf(by, "u"); got != want {
+			t.Errorf("with the owner %q, the version is %q, want %q", owner, got, want)
+		}
+	}
+}
 
 func TestOnlyVersionsUpToTheObservedOneAreEchoes(t *testing.T) {
 	o, by := newObservedVersions(), testKey("c", "a")

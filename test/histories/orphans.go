@@ -42,10 +42,12 @@ func (o objects) orphans() (records []v1alpha1.Orphan) {
 	return records
 }
 
-// deleteOrphans is one request for all of them: no crash comes in between.
+// deleteOrphans is one request for all that the API lets go: no crash comes in between.
 func (w *world) deleteOrphans() {
 	for _, record := range w.memory.objects.orphans() {
-		must(w.ledger.Request(w.ctx, orphan.IDOf(record.Spec)))
+		if orphan.IsDeletable(record.Spec) {
+			must(w.ledger.Request(w.ctx, orphan.IDOf(record.Spec)))
+		}
 	}
 	w.start(w.memory.objects, w.offer)
 }

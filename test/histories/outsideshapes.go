@@ -65,4 +65,5 @@ var longerOutsideHistories = []string{
 	"protect,upgrade,switch", "switch,staging,switch", "switch,free,stranger", "rename-slowly,upgrade,rollback",
 	"unlist,rename", "rename-slowly,stranger,unlist,rollback", "unlist,enlarge,rollback", "upgrade,enlarge@1+,rollback",
 	"shared-stranger,delete,apply", "shared-staging,delete-staging,staging", "rename-allowed@5+,unlist",
+	"shared-staging,delete-staging,purge,switch", "shared-staging,delete-staging,delete,purge",
 }

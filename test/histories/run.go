@@ -128,6 +128,9 @@ var longerHistories = []string{
 	"drop,rename,add~,restore", "delete,rename,apply~,restore",
 	"orphan,rename-allowed,delete,apply,unretain,delete", "retain,rename-allowed,unretain,lose-storage,delete",
 	"orphan,rename-allowed,unretain,remove-allowed,lose-storage,drop",
+	"orphan,delete,apply,delete,restore,delete", "restore-oldest,apply,retain,delete,restore,remove-allowed",
+	"rename-allowed@5+,pause@2+,remove-allowed", "lose-storage@5+,pause,remove-allowed,orphan,unretain",
+	"retain@1+,restore-oldest,apply@4+,unready,remove-allowed",
 }
 
 func (s *search) checkLonger(t *testing.T) {

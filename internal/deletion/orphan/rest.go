@@ -59,6 +59,9 @@ var undeletable = map[v1alpha1.Kept]string{
 	v1alpha1.KeptShared:   "another object names the same data, and would lose it: try again a minute after that one is gone",
 }
 
+// IsDeletable says whether the API accepts the deletion of a record.
+func IsDeletable(spec v1alpha1.OrphanSpec) bool { return undeletable[spec.Kept] == "" }
+
 // Delete asks for the deletion of the object that a record names. krop's finalizer holds the record until the object is gone.
 func (r *REST) Delete(ctx context.Context, name string, validate rest.ValidateObjectFunc, options *metav1.DeleteOptions) (runtime.Object, bool, error) {
 	if policy := options.PropagationPolicy; policy != nil && *policy == metav1.DeletePropagationOrphan {
@@ -69,8 +72,8 @@ func (r *REST) Delete(ctx context.Context, name string, validate rest.ValidateOb
 		if err != nil {
 			return err
 		}
-		if why, isRefused := undeletable[record.Spec.Kept]; isRefused {
-			return apierrors.NewConflict(r.store.Kind.GVR().GroupResource(), name, errors.New(why))
+		if !IsDeletable(record.Spec) {
+			return apierrors.NewConflict(r.store.Kind.GVR().GroupResource(), name, errors.New(undeletable[record.Spec.Kept]))
 		}
 		return validate(ctx, object)
 	}, options)
