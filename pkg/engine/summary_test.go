@@ -50,8 +50,8 @@ func TestReadySaysWhyFieldsOfStatusAreLeftOut(t *testing.T) {
 func TestWhatBlocksAnInstanceFitsAColumn(t *testing.T) {
 	long := "krop may not create secrets in this workspace: accept the permission claim that the APIExport asks for"
 	for message, want := range map[string]string{
-		"quota exceeded":              "Secret ns/s: quota exceeded",
-		"* first line\n* second line": "Secret ns/s: * first line",
+		"quota exceeded":                                       "Secret ns/s: quota exceeded",
+		"* first line\n* second line":                          "Secret ns/s: * first line",
 		`expression "int(\"a\")": no number (reads spec.size)`: "Secret ns/s: no number (reads spec.size)",
 		long: "Secret ns/s: krop may not create secrets in this workspace: accept the permission claim that the…",
 		"StatefulSet apps/shop-db-44nihvh3kewlz: spec: Forbidden: updates to fields other than replicas are forbidden": "Secret ns/s: StatefulSet apps/shop-db-44nihvh…: spec: Forbidden: updates to fields other than…",

@@ -53,8 +53,8 @@ func TestOnlyTheFinalizersOfKropAndKCPStandForContents(t *testing.T) {
 	for live, want := range map[*unstructured.Unstructured]string{
 		object(t, fmt.Sprintf(workspace, "example.org/audit, core.kcp.io/logicalcluster")): v1alpha1.ReasonWaitsForContents,
 		object(t, fmt.Sprintf(workspace, "example.org/audit")):                             "",
-		nested(v1alpha1.Finalizer):  v1alpha1.ReasonWaitsForContents,
-		nested("example.org/audit"): "",
+		nested(v1alpha1.Finalizer):                                                         v1alpha1.ReasonWaitsForContents,
+		nested("example.org/audit"):                                                        "",
 	} {
 		if why, _ := deletionwait.OfContainer(live); why.Reason != want {
 			t.Errorf("%s with %v has the reason %q, want %q", live.GetKind(), live.GetFinalizers(), why.Reason, want)
