@@ -46,8 +46,8 @@ func newPackageBuildCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "build -f FILE -o FOLDER",
 		Short: "Check a package, and write it as an OCI layout",
-		Long: `Check the files as krop validate does, and write them as a package into an OCI layout. The same objects give the same digest.
-Objects of other kinds, such as instances, are left out with a warning. One document is the header:
+		Long: `Check the files as krop validate does, and write them as a package into an OCI layout. One version of krop gives the same
+objects the same digest. Objects of other kinds, such as instances, are left out with a warning. One document is the header:
 
 ` + headerExample + `
 

@@ -90,7 +90,7 @@ func TestDiffNamesFieldsAsPeopleDo(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var got []string
 			for _, change := range engine.Diff(parse(t, test.before), parse(t, test.after)) {
-				got = append(got, strings.Join(strings.Fields(fmt.Sprintf("%s: %s -> %s", change.Path, change.Old, change.New)), " "))
+				got = append(got, strings.Join(strings.Fields(fmt.Sprintf("%s: %s -> %s", change.Path, []byte(change.Old), []byte(change.New))), " "))
 			}
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)

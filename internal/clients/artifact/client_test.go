@@ -1,6 +1,8 @@
 package artifact
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
@@ -19,6 +21,8 @@ import (
 
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/registry"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -141,6 +145,38 @@ func TestAVersionIsOnlyReplacedByForce(t *testing.T) {
 	succeeds(t, s.client().Push(t.Context(), s.source("shop"), graph, PushOptions{Force: true}))
 	if got := must(s.resolve("shop", "")).Root(); got.Digest != graph.Root().Digest {
 		t.Errorf("got %s", got.Digest)
+	}
+}
+
+// recompressed is the package as another compressor builds it.
+func recompressed(t *testing.T, p *Package) *Package {
+	t.Helper()
+	var layer bytes.Buffer
+	writer := must(gzip.NewWriterLevel(&layer, gzip.NoCompression))
+	must(writer.Write(must(io.ReadAll(must(gzip.NewReader(bytes.NewReader(p.Layer)))))))
+	succeeds(t, writer.Close())
+	manifest := must(v1.ParseManifest(bytes.NewReader(p.Manifest)))
+	manifest.Layers[0] = describe(layerType, layer.Bytes())
+	return must(Read(must(json.Marshal(manifest)), layer.Bytes()))
+}
+
+func TestAVersionKeepsItsDigestIfOnlyTheCompressionDiffers(t *testing.T) {
+	t.Parallel()
+	s, earlier := serve(t), recompressed(t, built("shop", "1.0.0"))
+	s.push(earlier)
+	graph := &Graph{Packages: []*Package{built("shop", "1.0.0")}}
+	succeeds(t, s.client().Push(t.Context(), s.source("shop"), graph, PushOptions{}))
+	if got := must(s.resolve("shop", "")).Root(); got.Digest != earlier.Digest || graph.Root().Digest != earlier.Digest {
+		t.Errorf("the registry has %s and the graph %s, want %s", got.Digest, graph.Root().Digest, earlier.Digest)
+	}
+	for what, packages := range map[string][]*Package{
+		"other objects": {must(Build(earlier.Header, []*unstructured.Unstructured{function("shop", "example.org:9444")}))},
+		"a dependency":  {built("shop", "1.0.0"), built("mall", "1.0.0", "shop ^1")},
+	} {
+		graph := &Graph{Packages: packages}
+		if err := s.client().Push(t.Context(), s.source(graph.Root().Name), graph, PushOptions{}); !errors.Is(err, ErrExists) {
+			t.Errorf("%s: got %v", what, err)
+		}
 	}
 }
 

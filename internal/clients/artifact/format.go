@@ -50,7 +50,8 @@ func (p *Package) Release() Release {
 // String is the name and the version.
 func (p *Package) String() string { return p.Name + " " + p.Version }
 
-// Build makes a package. Its bytes depend only on the content: not on the order of the objects, nor on the time. It doesn't check specs.
+// Build makes a package. Its bytes depend on the content and on Go's gzip: not on the order of the objects, nor on the time.
+// It doesn't check specs.
 func Build(header Header, objects []*unstructured.Unstructured) (*Package, error) {
 	if errs := header.validate(); len(errs) > 0 {
 		return nil, errs.ToAggregate()

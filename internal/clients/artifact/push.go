@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 
 	"github.com/google/go-containerregistry/pkg/name"
@@ -33,7 +34,8 @@ type PushOptions struct {
 }
 
 // Push uploads the graph's root to a repository, and its other packages beside that. They keep their digests and signatures. Nothing
-// is written if one of the versions exists with other content, and a version's tag comes after all that it needs.
+// is written if one of the versions exists with other content, and a version's tag comes after all that it needs. If the registry has
+// the content of an unsigned root under another digest, that package stays, and becomes the graph's root.
 func (c *Client) Push(ctx context.Context, source string, graph *Graph, options PushOptions) error {
 	if err := checkRepository(source, graph.Root()); err != nil {
 		return err
@@ -44,7 +46,7 @@ func (c *Client) Push(ctx context.Context, source string, graph *Graph, options 
 		return err
 	}
 	var uploads []upload
-	for _, p := range graph.Packages {
+	for i, p := range graph.Packages {
 		r, err := c.repository(ctx, Beside(source, p.Name))
 		if err != nil {
 			return err
@@ -52,6 +54,9 @@ func (c *Client) Push(ctx context.Context, source string, graph *Graph, options 
 		present, err := r.manifest(ctx, p.Version)
 		if err == nil && !bytes.Equal(present, p.Manifest) && !options.Force {
 			err = ErrExists
+			if p == graph.Root() && len(p.signatures) == 0 { // nothing in the graph names its digest
+				graph.Packages[i], err = r.equalTo(ctx, p)
+			}
 		}
 		// Some registries deny reading a repository until the first push creates it.
 		if err != nil && !errors.Is(err, resolve.ErrNotFound) && !errors.Is(err, ErrDenied) {
@@ -66,6 +71,22 @@ func (c *Client) Push(ctx context.Context, source string, graph *Graph, options 
 		}
 	}
 	return nil
+}
+
+// equalTo returns the repository's package of p's version if only its compression differs, as between versions of Go. Otherwise it
+// returns p and ErrExists.
+func (r *repository) equalTo(ctx context.Context, p *Package) (*Package, error) {
+	present, err := r.download(ctx, p.Version)
+	if err == nil {
+		_, err = present.unpack()
+	}
+	switch {
+	case err != nil:
+		return p, fmt.Errorf("%w, or with content that can't be read: %s", ErrExists, err.Error())
+	case !reflect.DeepEqual(present.Header, p.Header) || !reflect.DeepEqual(present.Objects, p.Objects):
+		return p, ErrExists
+	}
+	return present, nil
 }
 
 func checkRepository(repository string, p *Package) error {
