@@ -148,7 +148,8 @@ func TestDataThatASuccessorHasReleasedHoldsARestoredInstanceWithoutThePolicy(t *
 		f := restoredAfter(t, releaseTwice)
 		before := f.providerVersions()
 		f.succeeds(f.composer.Mark(t.Context(), f.request()))
-		if f.settle(); f.holdToken() == "" || f.providerVersions() != before {
+		f.settle()
+		if f.holdToken() == "" || f.providerVersions() != before {
 			t.Fatalf("the hold is %q. The provider has %s, and had %s", f.holdToken(), f.providerVersions(), before)
 		}
 		values := map[string]string{v1alpha1.AnnotationDataPolicy: string(v1alpha1.DeletionOrphan), v1alpha1.AnnotationConfirmRestore: f.holdToken()}

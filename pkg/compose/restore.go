@@ -125,7 +125,7 @@ func (rs *restore) mayChangeContent(state *childState, planned attempt) bool {
 func keepsSafeguards(planned, live *unstructured.Unstructured) bool {
 	wants, has := deletion.OfChild(planned), deletion.OfChild(live)
 	losesProtection := live.GetAnnotations()[v1alpha1.AnnotationInstanceProtected] == "true" && !wants.Protected
-	losesPolicy := has.Policy.Keeps() && wants.Policy != has.Policy || deletion.IsReleased(live) && !wants.Policy.Keeps()
+	losesPolicy := (has.Policy.Keeps() && wants.Policy != has.Policy) || (deletion.IsReleased(live) && !wants.Policy.Keeps())
 	losesParentsPolicy := fate.IsInKeptInstance(live) && !fate.IsInKeptInstance(planned)
 	losesData := has.Data != v1alpha1.DataNone && wants.Data == v1alpha1.DataNone
 	return !losesProtection && !losesPolicy && !losesParentsPolicy && !losesData
