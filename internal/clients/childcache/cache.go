@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/snappy"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -91,7 +91,7 @@ func (c *Cache) Get(scope Scope, name Name, since Moment) *unstructured.Unstruct
 // decode returns nil if there is no content.
 func decode(content []byte, scope Scope, kind string) *unstructured.Unstructured {
 	object := &unstructured.Unstructured{}
-	if text, err := s2.Decode(nil, content); err != nil || utiljson.Unmarshal(text, &object.Object) != nil {
+	if text, err := snappy.Decode(nil, content); err != nil || utiljson.Unmarshal(text, &object.Object) != nil {
 		return nil
 	}
 	if object.GetKind() == "" { // as in lists of built-in kinds
@@ -229,7 +229,7 @@ func compress(text []byte) []byte {
 	if len(text) > maxObjectBytes {
 		return nil
 	}
-	return slices.Clone(s2.Encode(nil, text)) // without the encoder's spare room
+	return slices.Clone(snappy.Encode(nil, text)) // without the encoder's spare room
 }
 
 // versionOf is 0 if a resourceVersion is no number. Such objects are not cached.
