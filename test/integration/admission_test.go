@@ -70,7 +70,7 @@ func (a actor) admissionAnswer(method, path, body string) string {
 	if json.Unmarshal(text, &said) != nil {
 		said.Message = string(text)
 	}
-	return fmt.Sprintf("%d %s%s %s", response.StatusCode, said.Spec, said.Message, response.Header.Values("Warning"))
+	return fmt.Sprintf("%d %s%s %s", response.StatusCode, []byte(said.Spec), said.Message, response.Header.Values("Warning"))
 }
 
 func admissionRequest(t *testing.T, method, target, body string) *http.Request {
