@@ -120,15 +120,15 @@ func (rs *restore) mayChangeContent(state *childState, planned attempt) bool {
 	return rs.scope.request.changesContent(state.live, tried, cmp.Or(rs.inventory.otherWriterOf(state), rs.scope.request.Instance.GetUID()))
 }
 
-// keepsSafeguards says whether a child would keep its protection, its policy and its mark of data. A released child no longer
-// names the policy that has kept it.
+// keepsSafeguards says whether a child would keep its protection, its policy and its mark of data.
 func keepsSafeguards(planned, live *unstructured.Unstructured) bool {
 	wants, has := deletion.OfChild(planned), deletion.OfChild(live)
 	losesProtection := live.GetAnnotations()[v1alpha1.AnnotationInstanceProtected] == "true" && !wants.Protected
-	losesPolicy := (has.Policy.Keeps() && wants.Policy != has.Policy) || (deletion.IsReleased(live) && !wants.Policy.Keeps())
+	losesPolicy := has.Policy.Keeps() && wants.Policy != has.Policy
+	exposesReleased := deletion.IsReleased(live) && !wants.Policy.Keeps() // a released child no longer names the policy that has kept it
 	losesParentsPolicy := fate.IsInKeptInstance(live) && !fate.IsInKeptInstance(planned)
 	losesData := has.Data != v1alpha1.DataNone && wants.Data == v1alpha1.DataNone
-	return !losesProtection && !losesPolicy && !losesParentsPolicy && !losesData
+	return !losesProtection && !losesPolicy && !exposesReleased && !losesParentsPolicy && !losesData
 }
 
 func (h *hold) message() string {
