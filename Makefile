@@ -290,7 +290,7 @@ update-modules: ## Tidy them
 verify-rules: ## Check which package may import which, and that every package says what it is for
 	@go test -count=1 ./test/architecture
 
-verify-promises: build kcp-binaries registry-binary ## Check that the Go API, documented commands, flags, routes, metrics, chart values and API fields of the releases still work
+verify-promises: build kcp-binaries registry-binary ## Check that the documented commands, flags, routes, metrics, chart values and API fields of the releases still work
 	@go test -count=1 -vet=off -timeout 30m -run '$(PROMISES)' ./test/upgrade
 
 verify-messages: ## Check that docs/reference/errors.md has every reason and state, and quotes only messages that exist

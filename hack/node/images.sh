@@ -7,7 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 # shellcheck source=hack/node/common.sh
 . hack/node/common.sh
 
-release=f164ebb8
+release=7e92bdd9
 out=$PWD/bin/node
 packages=$(hack/node/fetch.sh tests)
 conda=$packages/conda

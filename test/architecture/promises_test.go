@@ -23,7 +23,7 @@ var promiseTests = []struct{ about, folder, name string }{
 	{"an upgrade", "upgrade", "TestUpgradeUnderLoad"},
 	{"older data", "upgrade", "TestOlderDataKeepsItsUIDs"},
 	{"data of format 5", "upgrade", "TestDataOfFormat5OpensWhole"},
-	{"data of formats 6 and 7", "upgrade", "TestDataOfSupersededReleasesIsReadWhole"},
+	{"data of formats 6 to 8", "upgrade", "TestDataOfSupersededReleasesIsReadWhole"},
 	{"data of every kind", "upgrade", "TestDataOfTheLatestReleaseOpensWhole"},
 	{"access", "production", "TestWhoMayDoWhat"},
 	{"a package's upgrade", "shipping", "TestNeitherAnUpgradeNorARemovalTakesABlueprintWithInstances"},

@@ -28,13 +28,30 @@ func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
 	fillFormat6(s) // first, since its restart resets the metrics
 	fillFormat7(s)
 	fillFormat8(s)
-	settle := func(s shell) {
-		awaitTheLastSteps(s)
-		awaitTheWaitingRollout(s)
-		awaitOnlyTheHold(s)
-	}
+	fillFormat9(s)
+	plurals := []string{"vaults", "signs", "mailboxes", "lobbies", "ledgers", "feeds", "safes"}
+	opensWhole(s, older, releasedData{release: latest, plurals: plurals, settle: settleFormat8, expect: expectRecountedDisks})
+	format6Holds(s)
+	format7Holds(s)
+	format8Holds(s)
+	format9Holds(s)
+	settled(t, s.bed)
+}
+
+func settleFormat8(s shell) {
+	awaitTheLastSteps(s)
+	awaitTheWaitingRollout(s)
+	awaitOnlyTheHold(s)
+}
+
+func TestLongDataOfFormat8OpensWhole(t *testing.T) {
+	t.Parallel()
+	s, older := startWithServices(t, format8)
+	fillFormat6(s)
+	fillFormat7(s)
+	fillFormat8(s)
 	plurals := []string{"vaults", "signs", "mailboxes", "lobbies", "ledgers", "feeds"}
-	opensWhole(s, older, releasedData{release: latest, plurals: plurals, settle: settle, expect: expectTeamsAndRunningStep})
+	opensWhole(s, older, releasedData{release: format8, plurals: plurals, settle: settleFormat8, expect: expectTeamsAndRunningStep})
 	format6Holds(s)
 	format7Holds(s)
 	format8Holds(s)

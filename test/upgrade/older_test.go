@@ -8,36 +8,39 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
 const (
-	// baseline is the first commit whose Go API, commands, flags, routes, metrics, chart values and API fields have to keep working.
+	// baseline is the first commit whose commands, flags, routes, metrics, chart values and API fields have to keep working.
 	baseline = "06783dd47419"
 	// oldest is the first commit whose data krop opens.
 	oldest = "0dddb9ce303a"
-	// format5 to format8 are the first releases that write these storage formats.
+	// format5 to format9 are the first releases that write these storage formats.
 	format5 = "a99e00fc"
 	format6 = "0ebb6d71"
 	format7 = "c4e83e9c"
 	format8 = "f164ebb8"
+	format9 = "7e92bdd9"
 	// latest is the last release.
-	latest = format8
+	latest = format9
 )
 
 // releases are the commits whose promises hold, from the oldest on.
-var releases = []string{baseline, format5, format6, format7, format8}
+var releases = []string{baseline, format5, format6, format7, format8, format9}
 
 // formats are those of the data of the releases.
-var formats = map[string]int{baseline: 2, format5: 5, format6: 6, format7: 7, format8: 8}
+var formats = map[string]int{baseline: 2, format5: 5, format6: 6, format7: 7, format8: 8, format9: 9}
 
 // laterReleases have the agent, and all of krop's kinds.
 var laterReleases = releases[1:]
 
 // superseded are the releases that only long tests compile, so that CI does not grow with each release. The latest release has all
-// their Go names, flags, routes and metrics, and CI compares with that one. It also reads their sources and what they have stored.
-var superseded = []string{format6, format7}
+// their flags, routes and metrics, and CI compares with that one. It also reads their sources and what they have stored.
+var superseded = []string{format6, format7, format8}
 
 // built leaves out the superseded releases.
 func built(versions []string) []string {
@@ -104,6 +107,14 @@ func run(t *testing.T, program string, args ...string) string {
 		t.Fatalf("%s: %v: %s%s", command, err, output, &stderr)
 	}
 	return string(output)
+}
+
+// lost are the statements that were true before, and are not any more.
+func lost(before, after sets.Set[string]) (broken []string) {
+	for _, statement := range sets.List(before.Difference(after)) {
+		broken = append(broken, "no longer true: "+statement)
+	}
+	return broken
 }
 
 // wantNone fails for each broken promise.

@@ -26,7 +26,7 @@ import (
 
 // releasedMetrics is how many metrics a release shows with one instance. Some only show once they have counted something:
 // TestDataOfTheLatestReleaseOpensWhole compares those of functions, operations and packages.
-var releasedMetrics = map[string]int{baseline: 15, format5: 24, format6: 34, format7: 40, format8: 42}
+var releasedMetrics = map[string]int{baseline: 15, format5: 24, format6: 34, format7: 40, format8: 42, format9: 48}
 
 func TestPromisedRoutesMetricsAndInstanceFields(t *testing.T) { keepsServing(t, built(releases)) }
 
