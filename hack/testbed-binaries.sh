@@ -13,6 +13,7 @@
 #   cnpg            CloudNativePG's operator and its manifest, for the tests on a real node
 #   etcd            etcd, etcdctl and etcdutl, for the tests on a real node
 #   kro             kro's controller and its CRDs, for the benchmarks
+# With KROP_KCP_BINARIES, which names a folder with kcp's servers, the first two only provide kubectl.
 set -euo pipefail
 hack=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export GOWORK=off # the components have their own versions of libraries
@@ -82,7 +83,11 @@ bin=${1:?usage: testbed-binaries.sh BIN COMPONENT...}
 shift
 mkdir -p "$bin"
 for component; do
+  if [[ ${KROP_KCP_BINARIES-} && $component == kcp* ]]; then
+    component=kubectl
+  fi
   case $component in
+    kubectl) provide kcp-kubectl kubectl. ;;
     kcp | kcp-alone) provide kcp 'kcp v0.32.3 and kubectl.' ;;
     kube | kube-apiserver) provide kube 'kube-apiserver v1.36.8.' ;;
     functions) provide functions 'function-go-templating v0.13.3 and function-patch-and-transform v0.11.3, with Go 1.27.' ;;

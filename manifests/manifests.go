@@ -42,12 +42,14 @@ const (
 	Binders = "krop/20-binders.yaml"
 	// ShardRights lets krop's user list kcp's shards. It is for the workspace root.
 	ShardRights = "krop/30-shard-rights.yaml"
-	// EndpointSliceCRD defines krop's kind of endpoint slices. The folder krop has a copy, and the files of the next two.
-	EndpointSliceCRD = "provider/10-endpointslice-crd.yaml"
-	// CachedResource brings such slices to kcp's cache server, on kcp v0.32.
-	CachedResource = "provider/kcp-v0.32/20-cachedresource.yaml"
-	// ClusterCachedResource is the same for kcp v0.33 and later.
-	ClusterCachedResource = "provider/kcp-v0.33/20-clustercachedresource.yaml"
+	// EndpointSliceCRD defines the kind that stores krop's address in its own workspace.
+	EndpointSliceCRD = "krop/10-endpointslice-crd.yaml"
+	// CachedResource is what all endpoint slices refer to on kcp v0.32.
+	CachedResource = "krop/kcp-v0.32/20-cachedresource.yaml"
+	// RouteGuard keeps a workspace's endpoint slices in kcp's cache server after v0.32.
+	RouteGuard = "krop/kcp-v0.33/20-route-guard.yaml"
+	// Partition keeps kcp from adding addresses to krop's endpoint slices. Each workspace with such slices has it.
+	Partition = "provider/20-partition.yaml"
 	// KropRights is what krop's user may do in a provider's workspace.
 	KropRights = "provider/30-krop-rights.yaml"
 	// ChildKinds are the kinds that krop's user may compose in a provider's workspace.
@@ -79,7 +81,7 @@ var files embed.FS
 
 // Objects are the objects in a manifest, in order.
 func Objects(name string) ([]*unstructured.Unstructured, error) {
-	data, err := files.ReadFile(fileOf(name))
+	data, err := files.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}

@@ -16,14 +16,3 @@ func TestFoldersForVersionsOfKcpOnlyRepeatThePartition(t *testing.T) {
 		}
 	}
 }
-
-func TestKropAndProvidersHaveTheSameKindOfSlices(t *testing.T) {
-	want, err := Objects(EndpointSliceCRD)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := Objects("krop/10-endpointslice-crd.yaml")
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("the folder krop has %v (%v), want %v", got, err, want)
-	}
-}

@@ -45,3 +45,43 @@ jobs:
         path: /cache/krop
         key: servers-${{ matrix.part }}-${{ hashFiles('go.work', 'hack/kcp/**', 'hack/kube/**', 'hack/functions/**', 'hack/operators/**', 'hack/registry/**') }}
     - run: .ci/run ${{ matrix.part }}
+
+  # This job has never run: the machines on which krop is developed can't download kcp's releases.
+  released-kcp:
+    name: kcp ${{ matrix.kcp }}
+    strategy:
+      fail-fast: false
+      matrix:
+        kcp: [0.33.7]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      image: golang:1.27.5-bookworm
+      options: --init --privileged
+    env:
+      KROP_CACHE: /cache/krop
+      KROP_KCP_BINARIES: /opt/kcp/bin
+      VERSION: ${{ matrix.kcp }}
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        persist-credentials: false
+    - name: Trust the checkout, which the runner's user owns
+      run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+    - uses: actions/setup-node@v5
+      with:
+        node-version: 26
+    - name: Download kcp's servers, and compare their checksums
+      shell: bash
+      run: |
+        mkdir -p /opt/kcp && cd /opt/kcp
+        release=https://github.com/kcp-dev/kcp/releases/download/v$VERSION
+        curl --fail --location --remote-name-all "$release/kcp_${VERSION}"_{checksums.txt,linux_amd64.tar.gz} \
+          "$release"/{kcp-front-proxy,virtual-workspaces}"_${VERSION}_linux_amd64.tar.gz"
+        sha256sum --check --ignore-missing "kcp_${VERSION}_checksums.txt"
+        for archive in *.tar.gz; do tar xzf "$archive" bin; done
+    - run: make demo
+    # test/upgrade runs earlier releases of krop, which need kcp v0.32.
+    - run: make test-e2e E2E_PART=integration
+    - run: make test-e2e E2E_PART=features
+    - run: make test-e2e PACKAGES="./test/setup ./test/shards ./test/connections"

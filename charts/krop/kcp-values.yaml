@@ -1,4 +1,4 @@
-# Values for kcp's own chart. They fit the release "krop" in the namespace "kcp": see docs/admin/install.md.
+# Values for kcp's own chart, for kcp v0.32. They fit the release "krop" in the namespace "kcp": see docs/admin/install.md.
 # Helm replaces lists. If your values set one of these three, add these entries to yours.
 kcp:
   extraFlags:

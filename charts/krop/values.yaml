@@ -24,27 +24,22 @@ externalURL: ""
 
 # Where users reach krop for watches, which then occupy no shard: see docs/admin/size.md. "same-origin" if their front-proxy sends
 # /services/krop/ to krop, as with front-proxy-values.yaml. Or https://host:port of krop. If empty, shards forward all watches.
-# After kcp v0.32, "same-origin" redirects nothing: that page says when to use "same-origin-unchecked".
+# It has no effect after kcp v0.32.
 watchRedirect: ""
 
-# The kind of endpoint slice that exports refer to: "auto", "apiexport", "krop" or "kcp". If empty, krop's default applies.
-# Read docs/admin/upgrade-kcp.md before you set it.
-endpointSlices: ""
-
 kcp:
-  # The release of kcp's own chart in this namespace, which needs kcp-values.yaml. krop then gets its certificates from kcp's Issuers,
-  # derives the addresses, and bootstraps in an init container.
+  # The release of kcp's own chart in this namespace, which needs one of this chart's files kcp-*values.yaml. krop then gets its
+  # certificates from kcp's Issuers, derives the addresses, and bootstraps in an init container.
   release: ""
   # The name of that release's Service for the shard, if nameOverride or fullnameOverride has changed it.
   fullname: ""
-  # With release: krop gets no proxy certificate, and serves none of kcp's own virtual workspaces at its address.
+  # With release: krop gets no proxy certificate, and serves none of kcp's own virtual workspaces at its address. Set it after kcp v0.32.
   withoutForwarding: false
   # krop's user in kcp: the common name of its client certificate.
   user: krop
   # Path of krop's own workspace. root:krop if empty.
   workspace: ""
-  # Common names of the shards' client certificates, which kcp has as --shard-client-cert-file. If empty, krop takes clients of the group
-  # system:masters for shards.
+  # Required. Common names of the shards' client certificates, which kcp has as --shard-client-cert-file.
   shardNames: []
   # Common names of routers between shards and krop. Never list a proxy that users reach.
   shardRouterNames: []

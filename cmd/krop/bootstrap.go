@@ -71,7 +71,6 @@ It also lets krop's user list kcp's shards in the workspace root, and warns if y
 	options.addFlags(flags)
 	flags.StringVar(&config.ExternalURL, "external-url", "", "https://host:port at which kcp's shards reach krop (required). On kcp v0.32 it begins with their --shard-virtual-workspace-url")
 	flags.StringSliceVar(&config.BindGroups, "bind-group", []string{"system:authenticated"}, "groups whose members may bind krop's kinds, and so become providers. Without the flag, a later run keeps the groups")
-	config.EndpointSlices.AddFlag(flags)
 	_ = command.MarkFlagRequired("external-url") // fails only for a flag that isn't defined
 	return command
 }

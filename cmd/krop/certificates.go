@@ -22,6 +22,7 @@ is changed. They are valid for a year. In production, use cert-manager or an aut
   requestheader-ca.crt  kcp's --requestheader-client-ca-file
   kcp.crt, krop.crt     --tls-cert-file of each
   kcp-shard.crt         kcp's --shard-client-cert-file, with krop's --shard-names=kcp-shard
+  kcp-forwarder.crt     kcp's --virtual-resource-endpoint-client-cert-file, if it has that flag
   krop-proxy.crt        krop's --proxy-client-cert-file
   prometheus.crt        for reading metrics, with krop's --monitoring-names=prometheus
   admin.kubeconfig      for krop bootstrap, and for you

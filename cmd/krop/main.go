@@ -10,6 +10,7 @@ import (
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/component-base/cli"
 
+	"go.opendefense.cloud/krop/internal/api/wire"
 	commands "go.opendefense.cloud/krop/pkg/cli"
 )
 
@@ -23,7 +24,7 @@ func main() {
 		}
 		if err != nil {
 			for _, problem := range problemsIn(err) {
-				fmt.Fprintln(command.ErrOrStderr(), "Error:", problem)
+				fmt.Fprintln(command.ErrOrStderr(), "Error:", wire.HideSecrets(problem.Error()))
 			}
 		}
 		os.Exit(code)

@@ -32,6 +32,8 @@ spec:
     # Where shards reach krop: its Service.
     - --external-url=https://krop-virtual-workspace.default.svc.cluster.local:6443
   extraArgs:
+  # The names in the shards' certificates: that of the RootShard, and shard-NAME for each Shard.
+  - --shard-names=root,shard-europe
   # krop's data, under the prefix /krop. Without an etcd cluster, use one replica and a volume at /var/lib/krop.
   - --etcd-servers=http://etcd.default.svc.cluster.local:2379
   replicas: 2

@@ -1,8 +1,8 @@
 - name: security-shard-names
-  breaks: 'docs/security.md: with --shard-names, the group system:masters has no meaning'
+  breaks: 'docs/security.md: the group system:masters has no meaning'
   file: pkg/apiserver/authentication.go
-  replace: 'return i.shards.Has(named.GetName())'
-  with: 'return i.shards.Has(named.GetName()) || slices.Contains(named.GetGroups(), user.SystemPrivilegedGroup)'
+  replace: 'named.GetName() == wire.ForwarderName'
+  with: 'len(named.GetGroups()) > 1 || named.GetName() == wire.ForwarderName'
   package: pkg/apiserver
   test: TestTrust
 
@@ -149,3 +149,11 @@
   with: 'name), nil}'
   package: pkg/compose
   test: TestAChildStaysIfItsSuccessorLacksAGrant
+
+- name: security-secret-address
+  breaks: 'docs/security.md: a shard needs the secret of the export'
+  file: pkg/apiserver/address.go
+  replace: 'gate.Admit(ctx, found.export, found.secret)'
+  with: 'func() (context.Context, error) { return ctx, nil }()'
+  package: pkg/apiserver
+  test: TestAShardGetsNothingWithoutTheExportsSecret

@@ -59,7 +59,7 @@ func buildPlayground(ctx context.Context, krop binary, scratch string) (playgrou
 	p := playground{krop, binary{platform: krop.platform, file: filepath.Join(scratch, playgroundName)}, filepath.Join(scratch, "servers")}
 	servers := exec.CommandContext(ctx, "hack/testbed-binaries.sh", p.servers, "kcp", "kube", "functions", "registry", "operators")
 	servers.Stderr = os.Stderr
-	servers.Env = append(os.Environ(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
+	servers.Env = append(os.Environ(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH, "KROP_KCP_BINARIES=")
 	if err := servers.Run(); err != nil {
 		return p, fmt.Errorf("hack/testbed-binaries.sh: %w", err)
 	}

@@ -36,7 +36,6 @@ func connect(user, host *rest.Config, options *apiserver.Options) (*connections,
 	user.Wrap(shards.Transport)
 	publisher, err := kcp.New(kcp.Config{
 		REST: user, ExternalURL: options.ExternalURL, VirtualWorkspacesURL: options.VirtualWorkspaces.URL, Home: logicalcluster.NewPath(options.Workspace),
-		EndpointSlices: options.EndpointSlices,
 	})
 	if err != nil {
 		return nil, err

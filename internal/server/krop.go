@@ -43,6 +43,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/gc"
 	"go.opendefense.cloud/krop/pkg/kcp"
+	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/instance"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -50,17 +51,18 @@ import (
 
 // krop is the parts of a server that exist before kcp answers. No field changes after assemble.
 type krop struct {
-	config  *apiserver.Config
-	storage *Storage
-	memory  *footprint.Budget
-	kcp     *connections
-	catalog *registry.Catalog
-	index   *protection.Index
-	locks   *registry.Locks
-	leases  *gc.Leases // nil if there can be no other replica
-	events  *events.Recorder
-	orphans *orphan.Ledger
-	names   *reservation.Keeper
+	config    *apiserver.Config
+	storage   *Storage
+	memory    *footprint.Budget
+	kcp       *connections
+	catalog   *registry.Catalog
+	index     *protection.Index
+	locks     *registry.Locks
+	leases    *gc.Leases // nil if there can be no other replica
+	events    *events.Recorder
+	orphans   *orphan.Ledger
+	addresses *addresses.Gate
+	names     *reservation.Keeper
 	// followRecords tells names of the writes of all replicas, until its context ends.
 	followRecords func(context.Context)
 	policies      *policy.Enforcer
@@ -97,6 +99,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	}
 	to.children.Start(uint64(now.Header.Revision))
 	fences, leases, recorder := fencesOf(storage), leasesOf(storage), events.New(to.planes, bindings)
+	gate := to.publisher.KeepAddresses(storage.Values(addresses.Folder), replicasOf(leases))
 	runtime := runtimeOf(options, to, leases, recorder)
 	providerHosts := hosts.New(hosts.Config{
 		Runtime: runtime, Connector: &hostaccess.Connector{Planes: to.planes, Allowed: allowed}, GivenUp: storage.Values(givenUpHostsFolder),
@@ -172,8 +175,11 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
 		orphans: orphans, names: names, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
 		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector, memory: memory, defaults: defaults, followRecords: followRecords,
+		addresses: gate,
 	}, nil
 }
+
+func replicasOf(all *gc.Leases) *leases.Leases { return (*leases.Leases)(all) }
 
 func runtimeOf(options *apiserver.Options, to *connections, replicas *gc.Leases, recorder *events.Recorder) *kinds.Runtime {
 	return &kinds.Runtime{
@@ -186,6 +192,8 @@ func (k *krop) dependencies() apiserver.Dependencies {
 	return checkedDependencies(apiserver.Dependencies{
 		Catalog:          k.catalog,
 		Bindings:         k.kcp.bindings,
+		Addresses:        k.addresses,
+		Kcp:              k.kcp.publisher,
 		Reviewer:         apiserver.NewReviewer(k.reviewConfig),
 		ProviderReviewer: apiserver.NewReviewer(k.providerConfig),
 		Policies:         k.policies,

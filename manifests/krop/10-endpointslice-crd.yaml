@@ -1,5 +1,4 @@
-# An object of this kind tells kcp's shards where krop serves an export. Exports refer to it after kcp v0.32.
-# In krop's own workspace, it also stores the address that `krop bootstrap` was given.
+# An object of this kind stores the address that `krop bootstrap` was given.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

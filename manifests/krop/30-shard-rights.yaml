@@ -5,6 +5,8 @@ kind: ClusterRole
 metadata:
   name: krop-shard-reader
 rules:
+- nonResourceURLs: ["/"]
+  verbs: [access]
 - apiGroups: [core.kcp.io]
   resources: [shards]
   verbs: [get, list, watch]

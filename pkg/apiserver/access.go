@@ -27,12 +27,10 @@ const (
 // auditUser is the audit annotation for whom a shard asks. The event's own user is the shard.
 const auditUser = "krop.opendefense.cloud/user"
 
-// auditAskedFor records the user only if the shard itself has named it. Shards of kcp v0.32 pass on any name that the client sends, and
-// always add X-Forwarded-For. Later ones replace the name, and always drop that header. So each request shows which kind of shard has
-// sent it, also in the middle of kcp's upgrade.
-func auditAskedFor(r *http.Request, who *caller) {
-	if who.isShard() && who.askedFor != nil && len(r.Header.Values("X-Forwarded-For")) == 0 {
-		audit.AddAuditAnnotation(r.Context(), auditUser, who.askedFor.GetName())
+// auditAskedFor records the user only if the shard itself has named it. Shards of kcp v0.32 pass on any name that the client sends.
+func (a access) auditAskedFor(ctx context.Context, who *caller) {
+	if who.isShard() && who.askedFor != nil && a.kcp.IsKnownToNameUsers() {
+		audit.AddAuditAnnotation(ctx, auditUser, who.askedFor.GetName())
 	}
 }
 
@@ -46,6 +44,7 @@ type access struct {
 	catalog  *registry.Catalog
 	bindings Bindings
 	reviewer Reviewer
+	kcp      Kcp
 
 	providerReviewer Reviewer
 	policies         *policy.Enforcer
@@ -56,7 +55,7 @@ func (a access) check(r *http.Request) (*registry.Served, error) {
 	ctx := r.Context()
 	found, who := routeFrom(ctx), callerFrom(ctx)
 	audit.AddAuditAnnotations(ctx, auditExport, found.export.String(), auditCluster, found.cluster.String())
-	auditAskedFor(r, who)
+	a.auditAskedFor(ctx, who)
 	attributes, err := filters.GetAuthorizerAttributes(ctx)
 	if err != nil {
 		return nil, apierrors.NewInternalError(err)
@@ -80,6 +79,8 @@ func (a access) served(ctx context.Context, attributes authorizer.Attributes) (*
 	found, who := routeFrom(ctx), callerFrom(ctx)
 	served, ok := a.catalog.Lookup(found.export)
 	switch {
+	case ok && who.isShard() && !isVouched(ctx): // it has come since withAddress looked
+		return nil, unavailable("the export's blueprint is still being loaded; see its conditions")
 	case ok:
 		return served, nil
 	case !a.catalog.Synced():

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apiserver/pkg/apis/apiserver"
@@ -17,6 +16,8 @@ import (
 	"k8s.io/apiserver/pkg/authentication/request/x509"
 	"k8s.io/apiserver/pkg/authentication/user"
 	"k8s.io/apiserver/pkg/server/dynamiccertificates"
+
+	"go.opendefense.cloud/krop/internal/api/wire"
 )
 
 // publicPaths need no authentication.
@@ -33,7 +34,7 @@ type identities struct {
 	nameless bool
 	// routers are the proxies that may speak for shards.
 	routers []string
-	// shards are the names of shards. Without any, shards are recognized by their group.
+	// shards are the names of shards.
 	shards sets.Set[string]
 }
 
@@ -85,12 +86,8 @@ func (i identities) shardOrUser(delegate authenticator.Request) authenticator.Re
 	})
 }
 
-// isShard goes by the group if no shards are named: who is in it may do everything in kcp, too.
 func (i identities) isShard(named user.Info) bool {
-	if len(i.shards) == 0 {
-		return slices.Contains(named.GetGroups(), user.SystemPrivilegedGroup)
-	}
-	return i.shards.Has(named.GetName())
+	return i.shards.Has(named.GetName()) || named.GetName() == wire.ForwarderName
 }
 
 // forUser adds whom a shard asks for. Shards of kcp v0.33 name the user in these headers, whatever the client sent. Those of v0.32

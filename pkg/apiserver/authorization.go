@@ -61,7 +61,7 @@ func monitoring(path string) bool {
 func export(who *caller, found *route) (authorizer.Decision, string, error) {
 	switch {
 	case who.isShard():
-		return authorizer.DecisionAllow, "a shard, which has authorized its user", nil
+		return authorizer.DecisionAllow, "a shard, which has authorized its user; subject to the export's secret", nil
 	case who.trust == trustTicket:
 		return authorizer.DecisionAllow, "a ticket for a watch that a shard has authorized", nil
 	case who.trust == trustNone: // withTicketLimits answers

@@ -11,6 +11,7 @@ import (
 	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -27,10 +28,18 @@ type Reviewer interface {
 	Review(ctx context.Context, export v1alpha1.ExportKey, cluster logicalcluster.Name, spec authorizationv1.SubjectAccessReviewSpec) (authorizationv1.SubjectAccessReviewStatus, error)
 }
 
+// Kcp says what the version of kcp does, without a request.
+type Kcp interface {
+	PassesRedirects() bool
+	IsKnownToNameUsers() bool
+}
+
 // Dependencies are the other parts of krop that the server needs.
 type Dependencies struct {
-	Catalog  *registry.Catalog
-	Bindings Bindings
+	Catalog   *registry.Catalog
+	Bindings  Bindings
+	Addresses *addresses.Gate
+	Kcp       Kcp
 	// Reviewer authorizes users who don't come through a shard. If it is nil, they are all rejected.
 	Reviewer Reviewer
 	// ProviderReviewer asks a provider's workspace whether an apply may create a blueprint. May be nil.

@@ -43,9 +43,8 @@ func (o *Options) addServing(flags *pflag.FlagSet) {
 	})
 	flags.StringVar(&o.ExternalURL, "external-url", o.ExternalURL,
 		"https://host:port at which shards reach krop. Shards of kcp v0.32 use it only if it begins with their --shard-virtual-workspace-url. By default, the address that krop bootstrap was given.")
-	o.EndpointSlices.AddFlag(flags)
 	flags.StringVar(&o.WatchRedirect, "watch-redirect", o.WatchRedirect,
-		"Redirect watches to krop after kcp has authorized them, so that they do not count against a shard's requests. Either same-origin, if the users' front-proxy maps /services/krop/ to krop, or the https://host:port at which all users reach krop. Clients send their credentials for kcp there. After kcp v0.32, shards do not say how a client has reached them: same-origin then redirects nothing, and same-origin-unchecked also redirects clients that bypass the front-proxy or use kubectl proxy. Off by default.")
+		"Redirect watches to krop after kcp has authorized them, so that they do not count against a shard's requests. Either same-origin, if the users' front-proxy maps /services/krop/ to krop, or the https://host:port at which all users reach krop. Clients send their credentials for kcp there. It has no effect after kcp v0.32, whose shards pass no redirects on. Off by default.")
 }
 
 // addIgnored adds flags of kcp's own server of virtual workspaces. kcp-operator passes them to every such server, and a server
@@ -57,7 +56,7 @@ func addIgnored(flags *pflag.FlagSet) {
 
 func (o *Options) addTrust(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&o.ShardNames, "shard-names", o.ShardNames,
-		"Common names of the client certificates that shards of kcp present. They, and nobody else, may do what kcp forwards. By default, all client certificates of the group system:masters, which kcp doesn't authorize either.")
+		"Common names of the client certificates that shards of kcp present. They, and nobody else, may do what kcp forwards. The name system:kcp:virtual-resource-forwarder, which newer shards present, always counts too. Required.")
 	flags.StringSliceVar(&o.ShardRouterNames, "shard-router-names", o.ShardRouterNames,
 		"Common names of proxies, verified by --requestheader-client-ca-file, that may name a shard in the request headers. They need not be in --requestheader-allowed-names. Never list a proxy that users reach.")
 	flags.StringVar(&o.ClientCAFile, "client-ca-file", o.ClientCAFile,

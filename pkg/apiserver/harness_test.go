@@ -34,6 +34,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -67,6 +68,7 @@ type bed struct {
 	bindings *bindings
 	reviews  *reviews
 	kcp      *fakeKcp
+	state    *kcpState
 	store    *kind.Store
 	policies *policy.Enforcer
 	seats    *seats.Budget
@@ -104,6 +106,7 @@ func prepare(t *testing.T) *bed {
 		catalog:  &registry.Catalog{},
 		bindings: &bindings{bound: map[logicalcluster.Name]bool{consumer: true, otherConsumer: true}},
 		reviews:  &reviews{},
+		state:    &kcpState{},
 	}
 	var err error
 	if b.pki, err = pki.Open(t.TempDir()); err != nil {
@@ -155,7 +158,10 @@ func configure(t *testing.T, options *apiserver.Options) *apiserver.Config {
 func (b *bed) run(t *testing.T, config *apiserver.Config) {
 	t.Helper()
 	var err error
-	b.server, err = config.New(apiserver.Dependencies{Catalog: b.catalog, Bindings: b.bindings, Reviewer: b.reviews, Policies: b.policies, Seats: b.seats, Tickets: b.tickets})
+	b.server, err = config.New(apiserver.Dependencies{
+		Catalog: b.catalog, Bindings: b.bindings, Reviewer: b.reviews, Policies: b.policies, Seats: b.seats, Tickets: b.tickets,
+		Addresses: addresses.NewGate(backend(t).Values(addresses.Folder), b.state.readSlice), Kcp: b.state,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

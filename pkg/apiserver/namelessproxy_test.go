@@ -107,7 +107,6 @@ func TestAuthoritiesBelowOneRootStayApart(t *testing.T) {
 		namelessProxy string
 	}{
 		"no other proxies": {func(*apiserver.Options) {}, ordinaryUser},
-		"shards by group":  {func(o *apiserver.Options) { o.ShardNames = nil }, ordinaryUser},
 		"named proxies too": {func(o *apiserver.Options) {
 			o.RequestHeader.AllowedNames, o.ShardRouterNames = []string{frontProxy}, []string{router}
 		}, ordinaryUser},

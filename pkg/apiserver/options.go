@@ -8,7 +8,6 @@ import (
 	logsapi "k8s.io/component-base/logs/api/v1"
 	_ "k8s.io/component-base/logs/json/register" // --logging-format=json
 
-	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -94,10 +93,8 @@ type Options struct {
 	FunctionMaxRequests, FunctionMaxLimits map[string]string
 	// Workspace is the path of krop's own workspace. Empty means root:krop.
 	Workspace string
-	// WatchRedirect is how users reach krop: "same-origin", "same-origin-unchecked", or an address. If it is empty, no watch is redirected.
+	// WatchRedirect is how users reach krop: "same-origin", or an address. If it is empty, no watch is redirected.
 	WatchRedirect string
-	// EndpointSlices chooses the kind of endpoint slice to which exports refer.
-	EndpointSlices wire.SliceChoice
 	// ExternalURL is the address that shards reach krop at. Empty means the one that krop bootstrap was given.
 	ExternalURL       string
 	VirtualWorkspaces VirtualWorkspaces

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -57,7 +58,9 @@ type route struct {
 	cluster logicalcluster.Name
 	// shard is the one that asks; empty if kcp has only one.
 	shard string
-	// path is the whole path, as it was sent.
+	// secret is that of the address; only a shard needs one.
+	secret wire.Secret
+	// path is the whole path as it was sent, without the secret.
 	path string
 	// ticket is that of a redirected watch; nil if the request has none.
 	ticket *tickets.Ticket
@@ -80,6 +83,16 @@ func routeFrom(ctx context.Context) *route {
 		return &route{surface: surfaceRejected, rejection: notFound("no route")}
 	}
 	return found
+}
+
+// cutSecret takes the secret out of /services/krop/<export cluster>/<export>/secret/<secret>/<rest>.
+func cutSecret(escaped string) (path string, _ wire.Secret) {
+	const at = 5 // the path begins with an empty segment
+	segments := strings.Split(escaped, "/")
+	if len(segments) <= at+1 || !strings.HasPrefix(escaped, kcp.ServicePrefix+"/") || segments[at] != wire.SecretSegment {
+		return escaped, wire.NoSecret
+	}
+	return strings.Join(slices.Concat(segments[:at], segments[at+2:]), "/"), wire.Secret(segments[at+1])
 }
 
 // parseRoute parses the escaped path, without decoding or cleaning it. It rejects paths that other layers could interpret
@@ -178,12 +191,13 @@ func rejected(rejection *apierrors.StatusError) *route {
 	return &route{surface: surfaceRejected, rejection: rejection}
 }
 
-// withRoute is the outermost filter. It parses the path, strips the part that only krop understands, and removes bearer tokens and
+// withRoute is the outermost filter. It parses the path, strips the part that only krop understands, and removes secrets, bearer tokens and
 // tickets, so that no other filter sees them.
 func withRoute(handler http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		found := parseRoute(r.URL.EscapedPath())
-		found.path = r.URL.EscapedPath()
+		path, secret := cutSecret(r.URL.EscapedPath())
+		found := parseRoute(path)
+		found.path, found.secret = path, secret
 		if r.URL.Path == kcp.PingPath {
 			w.Header().Set(kcp.HeaderServedBy, service)
 		}
@@ -201,7 +215,7 @@ func withRoute(handler http.Handler) http.Handler {
 		}
 		r.Header = r.Header.Clone()
 		r.Header.Del("Authorization")
-		r.URL = strippedURL(r.URL, found)
+		r.URL, r.RequestURI = strippedURL(r.URL, found), wire.HideSecrets(r.RequestURI)
 		if found.surface != surfaceForward { // the parameters of other virtual workspaces are their own
 			found.ticket = takeTicket(r)
 		}

@@ -14,20 +14,19 @@ import (
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 )
 
-// isSameOrigin says whether a value of --watch-redirect leaves clients at the address at which they reach kcp.
-func isSameOrigin(value string) bool {
-	return value == wire.RedirectSameOrigin || value == wire.RedirectSameOriginUnchecked
-}
-
 // redirector sends watches around the shard that has authorized them. A shard counts each watch that it forwards as a running request.
 type redirector struct {
 	to      string         // the value of --watch-redirect
 	tickets *tickets.Store // may be nil
+	kcp     Kcp
 }
 
+// isSameOrigin says that clients stay at the address at which they reach kcp.
+func (d redirector) isSameOrigin() bool { return d.to == wire.RedirectSameOrigin }
+
 func validateWatchRedirect(value string) error {
-	if value != "" && !isSameOrigin(value) && (address("watch-redirect", value) != nil || !canBeDialed(value) || strings.ContainsAny(value, "?#")) {
-		return fmt.Errorf("--watch-redirect: %q is neither %s, %s nor an address like https://host:port", value, wire.RedirectSameOrigin, wire.RedirectSameOriginUnchecked)
+	if value != "" && value != wire.RedirectSameOrigin && (address("watch-redirect", value) != nil || !canBeDialed(value) || strings.ContainsAny(value, "?#")) {
+		return fmt.Errorf("--watch-redirect: %q is neither %s nor an address like https://host:port", value, wire.RedirectSameOrigin)
 	}
 	return nil
 }
@@ -43,14 +42,7 @@ func canBeDialed(address string) bool {
 
 // redirect answers a watch with a ticket. If it returns false, it has sent nothing, and the watch is to be served.
 func (d redirector) redirect(w http.ResponseWriter, r *http.Request) bool {
-	if !d.applies(r) {
-		return false
-	}
-	switch reaches, known := d.isWithinReach(r); {
-	case !known && d.to == wire.RedirectSameOrigin: // with the other values, the administrator vouches for all clients
-		w.Header().Set(wire.HeaderUnknownOrigin, "true")
-		return false
-	case known && !reaches:
+	if !d.applies(r) || !d.isWithinReach(r) {
 		return false
 	}
 	ticket, err := d.tickets.Issue(r.Context(), useOf(r, callerFrom(r.Context())))
@@ -60,7 +52,7 @@ func (d redirector) redirect(w http.ResponseWriter, r *http.Request) bool {
 	}
 	watchTickets.WithLabelValues(ticketIssued).Inc()
 	location := routeFrom(r.Context()).path + "?"
-	if !isSameOrigin(d.to) {
+	if !d.isSameOrigin() {
 		location = strings.TrimRight(d.to, "/") + location
 	}
 	if query := r.URL.Query().Encode(); query != "" {
@@ -75,33 +67,30 @@ func (d redirector) redirect(w http.ResponseWriter, r *http.Request) bool {
 func (d redirector) applies(r *http.Request) bool {
 	found := routeFrom(r.Context())
 	switch {
-	case d.to == "" || d.tickets == nil:
+	case d.to == "" || d.tickets == nil || !d.kcp.PassesRedirects():
 		return false
 	case !callerFrom(r.Context()).isShard() || found.wildcard() || found.ticket != nil:
 		return false
 	case r.Method != http.MethodGet || r.Header.Get("Upgrade") != "":
 		return false
 	}
-	return followsRedirects(r.UserAgent(), isSameOrigin(d.to))
+	return followsRedirects(r.UserAgent(), d.isSameOrigin())
 }
 
 // isWithinReach says whether the client can reach the new address. The shard, its router and each proxy before them add their
-// caller to X-Forwarded-For. After v0.32, a shard drops that header instead, so that nothing is known.
-func (d redirector) isWithinReach(r *http.Request) (reaches, known bool) {
+// caller to X-Forwarded-For.
+func (d redirector) isWithinReach(r *http.Request) bool {
 	callers := strings.FieldsFunc(strings.Join(r.Header.Values("X-Forwarded-For"), ","), func(c rune) bool { return c == ',' })
 	expected := 1
 	if callerFrom(r.Context()).viaRouter {
 		expected++
 	}
-	if len(callers) < expected {
-		return false, false
-	}
-	if isSameOrigin(d.to) {
+	if d.isSameOrigin() {
 		if expected++; len(callers) < expected { // its origin is the shard, not a front-proxy
-			return false, true
+			return false
 		}
 	}
 	// kubectl proxy may put the workspace before each path, and its clients don't know kcp's CA.
 	hasLocalProxy := len(callers) > expected && net.ParseIP(strings.TrimSpace(callers[0])).IsLoopback()
-	return !hasLocalProxy, true
+	return !hasLocalProxy
 }

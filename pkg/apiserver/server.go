@@ -23,7 +23,7 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 		needs.Seats = seats.New(c.Options.Limits, seats.OneShard)
 	}
 	served := &exports{
-		access:    access{catalog: needs.Catalog, bindings: needs.Bindings, reviewer: needs.Reviewer, providerReviewer: needs.ProviderReviewer, policies: needs.Policies},
+		access:    access{catalog: needs.Catalog, bindings: needs.Bindings, reviewer: needs.Reviewer, providerReviewer: needs.ProviderReviewer, policies: needs.Policies, kcp: needs.Kcp},
 		views:     optional.Or[shardViews](needs.Bindings, nil),
 		asked:     needs.Asked,
 		deletions: needs.Deletions,
@@ -31,12 +31,13 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 		version:   versionHandler(c.Generic),
 		limits:    c.Options.Limits,
 		watches:   newWatchCounts(c.Options.Limits, needs.Seats),
-		redirects: redirector{to: c.Options.WatchRedirect, tickets: needs.Tickets},
+		redirects: redirector{to: c.Options.WatchRedirect, tickets: needs.Tickets, kcp: needs.Kcp},
 		documents: map[v1alpha1.ExportKey]*exportDocuments{},
 	}
 	fairness := newFairness(c.Options.Limits, needs.Catalog.Height, needs.Seats)
 	certificates := certexpiry.NewMonitor(c.Options.certificates())
-	limited := withTicketLimits(fairness.limit(withCertificates(served, certificates)), cmp.Or(c.watchLifetime, minWatch))
+	limited := withAddress(fairness.limit(withCertificates(served, certificates)), needs.Catalog, needs.Addresses)
+	limited = withTicketLimits(limited, cmp.Or(c.watchLifetime, minWatch))
 	c.Generic.BuildHandlerChainFunc = surfaces{export: withStorage(limited, needs.Storage), forwarder: c.forwarder}.buildHandlerChain
 	if needs.Tickets != nil { // also without --watch-redirect, which other replicas may have
 		c.Generic.Authentication.Authenticator = ticketAuthenticator{tickets: needs.Tickets, others: c.Generic.Authentication.Authenticator}

@@ -17,7 +17,6 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apiserver"
@@ -285,29 +284,6 @@ func TestClientsOfKubectlProxyAreForwarded(t *testing.T) {
 			if got := b.openStream(t, b.client(t, pki.Client, shard), widgetWatch, asKubectl, "X-Forwarded-For: "+client+later); got.code != want {
 				t.Errorf("%s, with a proxy's client at %s: %d, want %d", redirect, client, got.code, want)
 			}
-		}
-	}
-}
-
-func TestTheAdministratorDecidesIfTheShardNamesNoCallers(t *testing.T) {
-	t.Parallel()
-	all := newReplicas(t)
-	for redirect, want := range map[string]int{"same-origin": http.StatusOK, "same-origin-unchecked": http.StatusTemporaryRedirect} {
-		b := all.start(t, redirect)
-		fromShard := b.client(t, pki.Client, shard)
-		for pair, headers := range map[*pki.Pair][]string{
-			fromShard:                              {asKubectl},
-			b.client(t, pki.RequestHeader, router): {asKubectl, "X-Remote-User: " + shard, "X-Forwarded-For: 192.0.2.1"},
-		} {
-			got := b.openStream(t, pair, widgetWatch, headers...)
-			saysWhy, staysAtOrigin := got.header.Get(wire.HeaderUnknownOrigin) != "", strings.HasPrefix(got.header.Get("Location"), widgetWatch)
-			if got.code != want || saysWhy != (want == http.StatusOK) || staysAtOrigin == saysWhy {
-				t.Errorf("%s, with %q: %d %v", redirect, headers, got.code, got.header)
-			}
-		}
-		direct := b.openStream(t, fromShard, widgetWatch, asKubectl, "X-Forwarded-For: 192.0.2.1")
-		if direct.code != http.StatusOK || direct.header.Get(wire.HeaderUnknownOrigin) != "" {
-			t.Errorf("%s, for a client that is known to bypass the front-proxy: %d %v", redirect, direct.code, direct.header)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package apiserver_test
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -108,20 +109,11 @@ func (b *bed) wantAlikeEverywhere(t *testing.T, who *pki.Pair, headers []string,
 	}
 }
 
-// TestWithoutNamesShardsAreWhoKcpDoesNotAuthorize serves shards that no flag names.
-func TestWithoutNamesShardsAreWhoKcpDoesNotAuthorize(t *testing.T) {
-	b := start(t, func(options *apiserver.Options) { options.ShardNames = nil })
-	path := base + "*" + apis + "/widgets"
-	if got := b.get(t, b.client(t, pki.Client, "any", "system:masters"), path); got.code != http.StatusOK {
-		t.Errorf("a shard: %d: %s", got.code, got.body)
-	}
-	for name, who := range map[string]*pki.Pair{
-		"no group": b.client(t, pki.Client, "any"), "another group": b.client(t, pki.Client, "any", "system:kcp:admin"),
-		"the group, authority of proxies": b.client(t, pki.RequestHeader, frontProxy, "system:masters"),
-	} {
-		if got := b.get(t, who, path, "X-Remote-User: alice", "X-Remote-Group: system:masters"); got.code != http.StatusForbidden {
-			t.Errorf("%s: %d, want 403", name, got.code)
-		}
+func TestShardsHaveToBeNamed(t *testing.T) {
+	options := prepare(t).options(t)
+	options.ShardNames = nil
+	if problems := fmt.Sprint(options.Validate()); !strings.Contains(problems, "--shard-names is required") {
+		t.Errorf("got %s", problems)
 	}
 }
 

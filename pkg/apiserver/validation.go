@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/util/cert"
 
 	"go.opendefense.cloud/krop/internal/api/functionspec"
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
@@ -81,11 +82,14 @@ func (o *Options) validateTrust() []error {
 // validateNames rejects proxies with a shard's name: they would be trusted as shards whenever they name no user.
 func (o *Options) validateNames() []error {
 	problems := emptyNames("shard-names", o.ShardNames)
+	if len(o.ShardNames) == 0 {
+		problems = append(problems, errors.New("--shard-names is required: set it to the common name in each shard's --shard-client-cert-file"))
+	}
 	problems = append(problems, emptyNames("shard-router-names", o.ShardRouterNames)...)
 	problems = append(problems, emptyNames("monitoring-names", o.MonitoringNames)...)
 	for flag, names := range map[string][]string{"shard-router-names": o.ShardRouterNames, "requestheader-allowed-names": o.RequestHeader.AllowedNames} {
 		for _, name := range names {
-			if slices.Contains(o.ShardNames, name) {
+			if slices.Contains(o.ShardNames, name) || name == wire.ForwarderName {
 				problems = append(problems, fmt.Errorf("--%s: %q is also in --shard-names, but shards and proxies need different names", flag, name))
 			}
 		}

@@ -65,7 +65,7 @@ func (s *twoShards) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "down", http.StatusBadGateway)
 		return
 	}
-	list := apisv1alpha2.APIBindingList{ListMeta: metav1.ListMeta{ResourceVersion: "1"}}
+	list := apisv1alpha2.APIBindingList{TypeMeta: metav1.TypeMeta{APIVersion: "apis.kcp.io/v1alpha2", Kind: "APIBindingList"}, ListMeta: metav1.ListMeta{ResourceVersion: "1"}}
 	for _, consumer := range consumers.([]string) {
 		list.Items = append(list.Items, apisv1alpha2.APIBinding{ObjectMeta: objectOf(consumer).ObjectMeta})
 	}

@@ -11,11 +11,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/internal/api/workspaceend"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/kcp"
+	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -57,13 +57,6 @@ func (l *look) readExports(ctx context.Context, provider logicalcluster.Name) {
 		return
 	}
 	l.checkSlices(ctx, provider)
-	if slices.ContainsFunc(exports, func(export kcp.PublishedExport) bool { return export.Legacy }) {
-		user, err := l.config.Planes.User(ctx, v1alpha1.TargetProvider, v1alpha1.ExportKey{Cluster: provider})
-		if err != nil {
-			user = advice.UnknownUser
-		}
-		l.notChecked("other shards, for provider "+provider.String(), advice.WithFlags(kcp.ErrLegacySlice, advice.UserFlag(user)))
-	}
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	l.providers[provider] = true
@@ -76,13 +69,23 @@ func (l *look) readExports(ctx context.Context, provider logicalcluster.Name) {
 }
 
 func (l *look) checkSlices(ctx context.Context, workspace logicalcluster.Name) {
-	warnings, err := l.config.Published.SliceWarnings(ctx, workspace, l.home)
+	found, err := l.config.Published.CheckSlices(ctx, workspace, l.home, l.config.Storage.Values(addresses.Folder))
 	if err != nil {
 		l.notChecked("endpoint slices of workspace "+workspace.String(), err)
 	}
+	for _, fault := range found.Faults {
+		difference := Difference{Problem: NotRouted, Plane: "provider " + workspace.String(), Object: "workspace", Message: fault.Message, Action: fault.Action}
+		if fault.Export != "" {
+			difference.Object = locationOf(v1alpha1.ExportKey{Cluster: workspace, Name: fault.Export}).String()
+		}
+		if fault.IsOpen {
+			difference.Problem = OpenAddress
+		}
+		l.record(difference)
+	}
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	l.report.SliceWarnings = append(l.report.SliceWarnings, warnings...)
+	l.report.SliceWarnings = append(l.report.SliceWarnings, found.Warnings...)
 }
 
 func (l *look) readBindings(ctx context.Context, export v1alpha1.ExportKey) {

@@ -40,6 +40,8 @@ const (
 	NoNamespace Problem = "NoNamespace"
 	// NoExport is said of blueprints whose export is missing, or isn't routed to krop.
 	NoExport Problem = "NoExport"
+	// OpenAddress is said of exports that krop serves at an address which is not only theirs.
+	OpenAddress Problem = "OpenAddress"
 	// MissingClaim is said of exports that don't claim what krop needs.
 	MissingClaim Problem = "MissingClaim"
 	// UnneededClaim is said of exports that claim what krop doesn't need.

@@ -25,7 +25,7 @@ func (l *look) checkShards(ctx context.Context) {
 	l.checkMissingShards(ctx)
 	l.checkEmptyShards()
 	routes, unchecked := l.config.Published.CheckRoutes(ctx, l.home)
-	for _, err := range []error{l.config.Published.CheckShards(ctx), l.config.Published.CheckHomeSlice(ctx, l.home), unchecked} {
+	for _, err := range []error{l.config.Published.CheckShards(ctx), unchecked} {
 		if errors.Is(err, kcp.ErrSeveralShards) {
 			l.record(Difference{Problem: NotRouted, Plane: "kcp", Object: "shards", Message: err.Error(), Action: "do what the message says"})
 		} else if err != nil {

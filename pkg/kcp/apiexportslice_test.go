@@ -2,20 +2,20 @@ package kcp_test
 
 import (
 	"bytes"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
-	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
+	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
@@ -34,35 +34,28 @@ func (s newerScene) createSlice(t *testing.T, resource schema.GroupVersionResour
 
 func (s newerScene) testSlicesOfOthers(t *testing.T) {
 	s.set(2)
-	for _, c := range []struct {
-		choice   wire.SliceChoice
-		resource schema.GroupVersionResource
-		kind     string
-	}{{wire.SliceAuto, apiExportSlices, apiExportKind}, {wire.SliceKrop, ownSlices, ownKind}, {wire.SliceKcp, borrowedSlices, borrowedKind}} {
-		program, client := programOf("taken"+string(c.choice)), s.client(t, c.choice)
-		theirs := s.createSlice(t, c.resource, c.kind, sliceName(c.kind, program))
-		_, _, err := client.Publish(t.Context(), program, nil)
-		if !apierrors.IsConflict(err) || !strings.Contains(err.Error(), theirs.GetName()) {
-			t.Errorf("%s: got %v, want a conflict that names the slice", c.kind, err)
-		}
-		if err := client.Unpublish(t.Context(), program.Export, program.Blueprint); err != nil {
-			t.Fatal(err)
-		}
-		if get(t, s.objects, c.resource, theirs.GetName()).GetResourceVersion() != theirs.GetResourceVersion() {
-			t.Errorf("krop has changed somebody else's %s", c.kind)
-		}
+	taken, client := programOf("takens"), s.client(t)
+	theirs := s.createSlice(t, apiExportSlices, apiExportKind, sliceName(apiExportKind, taken))
+	if _, _, err := client.Publish(t.Context(), taken, nil); !apierrors.IsConflict(err) || !strings.Contains(err.Error(), theirs.GetName()) {
+		t.Errorf("got %v, want a conflict that names the slice", err)
+	}
+	if err := client.Unpublish(t.Context(), taken.Export, taken.Blueprint); err != nil {
+		t.Fatal(err)
+	}
+	if get(t, s.objects, apiExportSlices, theirs.GetName()).GetResourceVersion() != theirs.GetResourceVersion() {
+		t.Error("krop has changed somebody else's slice")
 	}
 
 	program := programOf("besides")
 	ofKcp := s.createSlice(t, apiExportSlices, apiExportKind, program.Export.Name)
-	s.publish(t, wire.SliceAuto, program)
+	s.publish(t, program)
 	route := sliceName(apiExportKind, program)
 	_, err := s.objects.Resource(apiExportSlices).Patch(t.Context(), route, types.MergePatchType, []byte(`{"metadata":{"labels":null}}`), metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.publish(t, wire.SliceAuto, program) // its own slice stays krop's without the label
-	if err := s.client(t, wire.SliceAuto).Unpublish(t.Context(), program.Export, program.Blueprint); err != nil {
+	s.publish(t, program) // its own slice stays krop's without the label
+	if err := s.client(t).Unpublish(t.Context(), program.Export, program.Blueprint); err != nil {
 		t.Fatal(err)
 	}
 	if s.has(t, apiExportSlices, route) {
@@ -76,8 +69,6 @@ func (s newerScene) testSlicesOfOthers(t *testing.T) {
 // Requests fail while an export refers to a slice without an address.
 func (s newerScene) testChangeOver(t *testing.T) {
 	program := programOf("movers")
-	s.set(1)
-	s.publish(t, wire.SliceAuto, program)
 	var writes []string
 	s.observe(func(to string, body []byte) {
 		if bytes.Contains(body, []byte(`"endpoints"`)) || path.Base(path.Dir(to)) == exportResource.Resource {
@@ -85,7 +76,7 @@ func (s newerScene) testChangeOver(t *testing.T) {
 		}
 	})
 	s.set(2)
-	err := s.client(t, wire.SliceAuto).EnsureRoute(t.Context(), program)
+	err := s.client(t).EnsureRoute(t.Context(), program)
 	s.observe(nil)
 	if want := []string{"status", program.Export.Name}; err != nil || !slices.Equal(writes, want) {
 		t.Errorf("krop has written %q, %v; want %q", writes, err, want)
@@ -95,29 +86,62 @@ func (s newerScene) testChangeOver(t *testing.T) {
 // kcp creates a cached resource of its own when it sees the export, and purges all of the workspace's slices when that goes.
 func (s newerScene) testGuard(t *testing.T) {
 	program := programOf("guardeds")
-	s.set(2)
+	if err := s.objects.Resource(cachedResources).Delete(t.Context(), "krop-routes", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s.set(1, cachedByKcp)
+	if _, _, err := s.client(t).Publish(t.Context(), program, nil); err == nil || !strings.Contains(err.Error(), "run krop prepare") {
+		t.Errorf("beside a cached resource of kcp's, a new export gets %v", err)
+	}
+	s.publish(t, programOf("movers")) // one that exists has nothing to lose
+	s.set(1)
 	var writes []string
 	s.observe(func(to string, _ []byte) {
 		if name := path.Base(to); name == "krop-routes" || name == exportResource.Resource {
 			writes = append(writes, name)
 		}
 	})
-	s.publish(t, wire.SliceAuto, program)
+	s.publish(t, program)
 	s.observe(nil)
 	if want := []string{"krop-routes", exportResource.Resource}; !slices.Equal(writes, want) {
 		t.Errorf("krop has written %q, want %q", writes, want)
 	}
-	if err := s.client(t, wire.SliceAuto).Unpublish(t.Context(), program.Export, program.Blueprint); err != nil {
+	if err := s.client(t).Unpublish(t.Context(), program.Export, program.Blueprint); err != nil {
 		t.Fatal(err)
 	}
 	guard := get(t, s.objects, cachedResources, "krop-routes")
-	if resource, _, _ := unstructured.NestedString(guard.Object, "spec", "resource"); resource != apiExportSlices.Resource || len(guard.GetOwnerReferences()) > 0 {
+	if spec := fmt.Sprint(guard.Object["spec"]); spec != "map[group:apis.kcp.io resource:apiexportendpointslices version:v1alpha1]" || len(guard.GetOwnerReferences()) > 0 {
 		t.Errorf("the guard is %v", guard)
 	}
 
-	s.set(2, cachedByKcp)
-	if got := s.publish(t, wire.SliceAuto, program)[0].Storage.Virtual.Reference.Kind; got != apiExportKind {
-		t.Errorf("beside a cached resource of kcp's, the export refers to a %s", got)
+	// A newer kcp removes from its cache what the guard does not select.
+	guard.Object["spec"].(map[string]any)["labelSelector"] = map[string]any{"matchLabels": map[string]any{"no-slice": "true"}}
+	guard.SetManagedFields(nil)
+	if _, err := s.objects.Resource(cachedResources).Apply(t.Context(), guard.GetName(), guard, metav1.ApplyOptions{FieldManager: "krop"}); err != nil {
+		t.Fatal(err)
+	}
+	s.publish(t, programOf("movers"))
+	if spec := fmt.Sprint(get(t, s.objects, cachedResources, "krop-routes").Object["spec"]); strings.Contains(spec, "no-slice") {
+		t.Errorf("the guard of an earlier release has %s", spec)
+	}
+}
+
+func (s newerScene) testSecondCachedResource(t *testing.T) {
+	objects, err := manifests.Objects(manifests.RouteGuard)
+	if err == nil {
+		objects[0].SetName("apiexport-of-kcp")
+		objects[0].SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "apis.kcp.io/v1alpha2", Kind: "APIExport", Name: "any", UID: "any"}})
+		_, err = s.objects.Resource(cachedResources).Create(t.Context(), objects[0], metav1.CreateOptions{})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if said := s.faults(t); !strings.Contains(said, "apiexport-of-kcp") || !strings.Contains(said, "run krop prepare") {
+		t.Errorf("the check says %s", said)
+	}
+	prepare(t, s.user)
+	if said := s.faults(t); strings.Contains(said, "apiexport-of-kcp") || !s.has(t, cachedResources, "krop-routes") {
+		t.Errorf("after krop prepare, the check says %s", said)
 	}
 }
 
@@ -127,12 +151,13 @@ func (k *newerKcp) observe(onWrite func(path string, body []byte)) {
 	k.onWrite = onWrite
 }
 
-// A running krop has to notice the new shard, then the provider's new rights, and then a slice that is deleted.
-func (s newerScene) testSecondShard(t *testing.T) {
-	program := programOf("growers")
-	s.set(1, noRightsOnAPIExport)
-	s.publish(t, wire.SliceAuto, program)
-	client := s.client(t, wire.SliceAuto)
+// A running krop has to notice the provider's new rights, and then a slice that is deleted.
+func (s newerScene) testNewRights(t *testing.T) {
+	program := programOf("waiters")
+	var tries atomic.Int32
+	s.countRefusals(&tries)
+	s.set(2, noRightsOnAPIExport)
+	client := s.client(t)
 	bindings := kcp.NewBindings(client)
 	t.Cleanup(bindings.Close)
 	var isChanged atomic.Bool
@@ -144,10 +169,7 @@ func (s newerScene) testSecondShard(t *testing.T) {
 	if err := bindings.Track(program.Export); err != nil {
 		t.Fatal(err)
 	}
-	var tries atomic.Int32
-	s.countRefusals(&tries)
-	s.set(2, noRightsOnAPIExport)
-	eventually(t, "krop tries its rights on the kind for several shards", func() (bool, string) {
+	eventually(t, "krop tries its rights", func() (bool, string) {
 		return tries.Load() > 0, errorText(client.CheckShards(t.Context()))
 	})
 	s.countRefusals(nil)
@@ -171,19 +193,4 @@ func (k *newerKcp) countRefusals(counter *atomic.Int32) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.refused = counter
-}
-
-func (s newerScene) testProtectedGroup(t *testing.T) {
-	s.set(1)
-	program := programOf("approveds")
-	program.CRD.Annotations = map[string]string{apiextensionsv1.KubeAPIApprovedAnnotation: "unapproved"}
-	entries := s.publish(t, wire.SliceAuto, program)
-	for _, entry := range entries {
-		if get(t, s.objects, resourceSchemas, entry.Schema).GetAnnotations()[apiextensionsv1.KubeAPIApprovedAnnotation] != "unapproved" {
-			t.Errorf("the schema of %s lacks the annotation without which kcp refuses a group below k8s.io", entry.Name)
-		}
-	}
-	if len(entries) != 2 {
-		t.Errorf("the export has %v", entries)
-	}
 }

@@ -2,6 +2,7 @@ package kcp
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -9,6 +10,7 @@ import (
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	"github.com/kcp-dev/sdk/apis/apis/v1alpha2/permissionclaims"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -33,7 +35,8 @@ type ConsumerBinding struct {
 	path            logicalcluster.Path // of the workspace; may be empty
 	resourceVersion string
 	deleting        bool
-	orphaning       bool // it is being deleted with --cascade=orphan
+	orphaning       bool // it is being deleted with --cascade=orphan, or with keepsObjects
+	keepsObjects    bool // its deletionPolicy is WaitForSuccessor
 	accepted        []acceptedClaim
 	unconfirmed     []apisv1alpha2.PermissionClaim // see unconfirmedClaims
 }
@@ -57,14 +60,14 @@ func (c *Client) bindings(shard Shard, export v1alpha1.ExportKey) *cache.ListWat
 				return nil, err
 			}
 			options.LabelSelector = bindingsSelector(export)
-			return plane.CompleteList(w.kcp.ApisV1alpha2().APIBindings().List(ctx, options))
+			return plane.CompleteList(w.dynamic.Resource(Bound()).List(ctx, options))
 		},
 		WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
 			if err != nil {
 				return nil, err
 			}
 			options.LabelSelector = bindingsSelector(export)
-			return w.kcp.ApisV1alpha2().APIBindings().Watch(ctx, options)
+			return w.dynamic.Resource(Bound()).Watch(ctx, options)
 		},
 	}
 }
@@ -74,15 +77,36 @@ func bindingsSelector(export v1alpha1.ExportKey) string {
 	return apisv1alpha1.InternalAPIBindingExportLabelKey + "=" + permissionclaims.ToAPIBindingExportLabelValue(export.Cluster, export.Name)
 }
 
+// decodedBinding is an APIBinding with what the type of kcp v0.32 lacks.
+type decodedBinding struct {
+	*apisv1alpha2.APIBinding
+	deletionPolicy string
+}
+
+// waitForSuccessor asks kcp to keep a deleted binding while it has objects. kcp counts only those that it stores, so the binding goes at
+// once, and krop has to keep the instances.
+const waitForSuccessor = "WaitForSuccessor"
+
+func decodeBinding(object *unstructured.Unstructured) (decoded decodedBinding, err error) {
+	decoded.APIBinding = &apisv1alpha2.APIBinding{}
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, decoded.APIBinding); err != nil {
+		return decoded, fmt.Errorf("the APIBinding %s: %w", object.GetName(), err)
+	}
+	decoded.deletionPolicy, _, err = unstructured.NestedString(object.Object, "spec", "deletionPolicy")
+	return decoded, err
+}
+
 // bindingOf reads a binding. before is what was known of it; nil if nothing was.
-func bindingOf(from *apisv1alpha2.APIBinding, before *ConsumerBinding) *ConsumerBinding {
+func (v version) bindingOf(decoded decodedBinding, before *ConsumerBinding) *ConsumerBinding {
+	from, keepsObjects := decoded.APIBinding, decoded.deletionPolicy == waitForSuccessor
 	result := &ConsumerBinding{
 		Cluster: logicalcluster.From(from), Name: from.Name, UID: from.UID, resourceVersion: from.ResourceVersion,
-		Bound:       from.Status.Phase == apisv1alpha2.APIBindingPhaseBound,
-		path:        notedPath(from.Annotations),
-		deleting:    from.DeletionTimestamp != nil,
-		orphaning:   from.DeletionTimestamp != nil && slices.Contains(from.Finalizers, metav1.FinalizerOrphanDependents),
-		unconfirmed: unconfirmedClaims(from, before),
+		Bound:        from.Status.Phase == apisv1alpha2.APIBindingPhaseBound,
+		path:         notedPath(from.Annotations),
+		deleting:     from.DeletionTimestamp != nil,
+		orphaning:    from.DeletionTimestamp != nil && (keepsObjects || slices.Contains(from.Finalizers, metav1.FinalizerOrphanDependents)),
+		keepsObjects: keepsObjects,
+		unconfirmed:  unconfirmedClaims(from, before),
 	}
 	for _, claim := range from.Spec.PermissionClaims {
 		if claim.State != apisv1alpha2.ClaimAccepted {
@@ -93,7 +117,7 @@ func bindingOf(from *apisv1alpha2.APIBinding, before *ConsumerBinding) *Consumer
 			continue // kcp ignores such a claim, too
 		}
 		effective := kropClaim(claim.PermissionClaim)
-		effective.Verbs = effectiveVerbs(claim.PermissionClaim, from.Status.ExportPermissionClaims)
+		effective.Verbs = v.effectiveVerbs(claim.PermissionClaim, from.Status.ExportPermissionClaims)
 		isClaimed := slices.ContainsFunc(from.Status.ExportPermissionClaims, claim.EqualGRI)
 		result.accepted = append(result.accepted, acceptedClaim{
 			PermissionClaim: effective, claim: claim.PermissionClaim, selector: selector, synced: isSynced(from, claim),
@@ -110,6 +134,7 @@ func (b *ConsumerBinding) serves() bool { return b.Bound && !b.deleting }
 // same says whether nothing has changed that krop cares about.
 func (b *ConsumerBinding) same(other *ConsumerBinding) bool {
 	return b.UID == other.UID && b.Bound == other.Bound && b.deleting == other.deleting && b.orphaning == other.orphaning &&
+		b.keepsObjects == other.keepsObjects &&
 		slices.EqualFunc(b.accepted, other.accepted, func(x, y acceptedClaim) bool {
 			return x.claim.EqualGRI(y.claim) && x.synced == y.synced && slices.Equal(x.Verbs, y.Verbs) && x.selector.String() == y.selector.String()
 		})
@@ -122,12 +147,17 @@ func selectorOf(selector apisv1alpha2.PermissionClaimSelector) (labels.Selector,
 	return metav1.LabelSelectorAsSelector(&selector.LabelSelector)
 }
 
-// effectiveVerbs are those that both sides name. kcp takes no side's "*" for more than itself.
-func effectiveVerbs(accepted apisv1alpha2.PermissionClaim, claimed []apisv1alpha2.PermissionClaim) []string {
-	for _, claim := range claimed {
-		if claim.EqualGRI(accepted) {
-			return slices.DeleteFunc(slices.Clone(accepted.Verbs), func(verb string) bool { return !slices.Contains(claim.Verbs, verb) })
-		}
+// effectiveVerbs are those that both sides allow.
+func (v version) effectiveVerbs(accepted apisv1alpha2.PermissionClaim, claimed []apisv1alpha2.PermissionClaim) []string {
+	i := slices.IndexFunc(claimed, accepted.EqualGRI)
+	switch {
+	case i < 0:
+		return nil
+	case v.hasWildcardVerb && slices.Contains(accepted.Verbs, "*"):
+		return claimed[i].Verbs
+	case v.hasWildcardVerb && slices.Contains(claimed[i].Verbs, "*"):
+		return accepted.Verbs
+	default:
+		return slices.DeleteFunc(slices.Clone(accepted.Verbs), func(verb string) bool { return !slices.Contains(claimed[i].Verbs, verb) })
 	}
-	return nil
 }

@@ -2,11 +2,15 @@ package kcp
 
 import (
 	"context"
+	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/kcp-dev/logicalcluster/v3"
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -47,6 +51,19 @@ func apiBinding(cluster, resourceVersion string, change ...func(*apisv1alpha2.AP
 	return from
 }
 
+// asWatched is a binding as the watch has it.
+func asWatched(binding *apisv1alpha2.APIBinding) *unstructured.Unstructured {
+	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(binding)
+	if err != nil {
+		panic(err)
+	}
+	return &unstructured.Unstructured{Object: content}
+}
+
+func bindingOf(from *apisv1alpha2.APIBinding, before *ConsumerBinding) *ConsumerBinding {
+	return v032.bindingOf(decodedBinding{APIBinding: from}, before)
+}
+
 func accepts(claim apisv1alpha2.PermissionClaim, selector apisv1alpha2.PermissionClaimSelector) func(*apisv1alpha2.APIBinding) {
 	return func(from *apisv1alpha2.APIBinding) {
 		accepted := apisv1alpha2.AcceptablePermissionClaim{State: apisv1alpha2.ClaimAccepted}
@@ -85,6 +102,33 @@ func TestVerbsTakeEffectOnlyWhereBothSidesNameThem(t *testing.T) {
 	}
 }
 
+func TestAfterV032TheWildcardStandsForTheVerbsOfTheOtherSide(t *testing.T) {
+	for _, sides := range [][2][]string{{{"*"}, {"get", "list"}}, {{"get", "list"}, {"*"}}} {
+		from := apiBinding("consumer1", "1", accepts(configMaps(sides[0]...), everything), claims(configMaps(sides[1]...)))
+		if got := afterV032.bindingOf(decodedBinding{APIBinding: from}, nil).accepted[0]; !cmp.Equal(got.Verbs, []string{"get", "list"}) || got.voidWildcard {
+			t.Errorf("%v: got %+v", sides, got)
+		}
+	}
+}
+
+func TestDeletingABindingThatWaitsForItsSuccessorOrphansItsInstances(t *testing.T) {
+	for policy, want := range map[string]bool{"WaitForSuccessor": true, "Delete": false} {
+		b, store := newTracked()
+		var last Event
+		b.Subscribe(func(event Event) { last = event })
+		for version, deleted := range []*metav1.Time{nil, new(metav1.Now())} {
+			object := asWatched(apiBinding("consumer1", fmt.Sprint(version)))
+			object.Object["spec"] = map[string]any{"deletionPolicy": policy}
+			object.SetUID("uid")
+			object.SetDeletionTimestamp(deleted)
+			store.Put(object)
+		}
+		if last.Deleting != "uid" || last.Orphaning != want {
+			t.Errorf("%s: got %+v", policy, last)
+		}
+	}
+}
+
 func TestAClaimThatTheExportDroppedHasNoEffect(t *testing.T) {
 	accepted := bindingOf(apiBinding("consumer1", "1", accepts(configMaps("get"), everything)), nil).accepted
 	if len(accepted) != 1 || len(accepted[0].Verbs) != 0 {
@@ -95,12 +139,12 @@ func TestAClaimThatTheExportDroppedHasNoEffect(t *testing.T) {
 func TestOnlyWhatHasChangedIsAnEvent(t *testing.T) {
 	b, store := newTracked()
 	for _, cluster := range []string{"stays", "changes", "goes"} {
-		store.Put(apiBinding(cluster, "1"))
+		store.Put(asWatched(apiBinding(cluster, "1")))
 	}
 	got := map[logicalcluster.Name]EventType{}
 	b.Subscribe(func(event Event) { got[event.Cluster] = event.Type })
 	for _, listed := range []*apisv1alpha2.APIBinding{apiBinding("stays", "1"), apiBinding("changes", "2", accepts(configMaps("get"), everything)), apiBinding("comes", "3")} {
-		store.Put(listed)
+		store.Put(asWatched(listed))
 	}
 	store.Remove(plane.ObjectID{Cluster: "goes", Name: "webapps"}, nil)
 	store.Listed()
@@ -116,7 +160,7 @@ func TestABindingIsAddedWhenItIsBound(t *testing.T) {
 	b.Subscribe(func(event Event) { got = append(got, event.Type) })
 	binding := func(from *apisv1alpha2.APIBinding) { from.Status.Phase = apisv1alpha2.APIBindingPhaseBinding }
 	for _, each := range []*apisv1alpha2.APIBinding{apiBinding("consumer1", "1", binding), apiBinding("consumer1", "2"), apiBinding("consumer1", "3")} {
-		store.Put(each)
+		store.Put(asWatched(each))
 	}
 	if diff := cmp.Diff([]EventType{BindingChanged, BindingAdded}, got); diff != "" {
 		t.Errorf("events (-want +got):\n%s", diff)
@@ -125,13 +169,13 @@ func TestABindingIsAddedWhenItIsBound(t *testing.T) {
 
 func TestUntrackForgetsBindings(t *testing.T) {
 	b, store := newTracked()
-	store.Put(apiBinding("consumer1", "1"))
+	store.Put(asWatched(apiBinding("consumer1", "1")))
 	if clusters := b.Clusters(testExport); len(clusters) != 1 {
 		t.Fatalf("got clusters %v, want one", clusters)
 	}
 	b.Observe(testExport)
 	b.Untrack(testExport)
-	store.Put(apiBinding("consumer1", "2")) // an event that was under way
+	store.Put(asWatched(apiBinding("consumer1", "2"))) // an event that was under way
 	if clusters := b.Clusters(testExport); len(clusters) != 0 {
 		t.Errorf("got clusters %v, want none", clusters)
 	}
@@ -145,7 +189,7 @@ func TestWaitBoundEndsWithTheFirstBinding(t *testing.T) {
 	waited := make(chan error)
 	wait := func() { waited <- b.WaitBound(t.Context(), testExport) }
 	go wait()
-	store.Put(apiBinding("consumer1", "1"))
+	store.Put(asWatched(apiBinding("consumer1", "1")))
 	if err := <-waited; err != nil {
 		t.Error(err)
 	}

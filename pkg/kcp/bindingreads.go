@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -29,10 +28,14 @@ func (c *Client) BindingsOn(ctx context.Context, shard Shard, export v1alpha1.Ex
 	if err != nil {
 		return nil, cmp.Or(c.shards.checkUp(shard.Name), err)
 	}
-	list := listed.(*apisv1alpha2.APIBindingList).Items
+	list := listed.(*unstructured.UnstructuredList).Items
 	found := make([]ConsumerBinding, len(list))
 	for i := range list {
-		found[i] = *bindingOf(&list[i], nil)
+		decoded, err := decodeBinding(&list[i])
+		if err != nil {
+			return nil, err
+		}
+		found[i] = *c.lastSeen().bindingOf(decoded, nil)
 		found[i].Shard = shard.Name
 		c.locations.replace(found[i].Cluster, location{}, shard.Name)
 	}

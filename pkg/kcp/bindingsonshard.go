@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
@@ -42,7 +42,7 @@ type shardBindings struct {
 	denies      bool
 }
 
-var _ plane.Observer[*apisv1alpha2.APIBinding] = &shardBindings{}
+var _ plane.Observer[*unstructured.Unstructured] = &shardBindings{}
 
 func newShardBindings(of *trackedExport, shard Shard, idle bool) *shardBindings {
 	s := &shardBindings{of: of, shard: shard, wakeUp: make(chan struct{}, 1), clusters: map[logicalcluster.Name]map[string]*ConsumerBinding{}}
@@ -167,14 +167,19 @@ func (s *shardBindings) change(do func() *Event) {
 }
 
 // Put implements plane.Observer.
-func (s *shardBindings) Put(from *apisv1alpha2.APIBinding) {
+func (s *shardBindings) Put(object *unstructured.Unstructured) {
+	from, err := decodeBinding(object)
+	if err != nil {
+		klog.FromContext(s.ctx).Error(err, "a binding can't be read", "export", s.of.export.String())
+		return
+	}
 	s.change(func() *Event {
 		cluster := logicalcluster.From(from)
 		before := s.clusters[cluster][from.Name]
 		if before != nil && before.resourceVersion == from.ResourceVersion {
 			return nil
 		}
-		after := bindingOf(from, before)
+		after := s.of.bindings.client.lastSeen().bindingOf(from, before)
 		after.Shard, s.inUse = s.shard.Name, s.inUse || after.Bound
 		s.idle.Store(false)
 		if s.clusters[cluster] == nil {
@@ -196,7 +201,7 @@ func (s *shardBindings) Put(from *apisv1alpha2.APIBinding) {
 }
 
 // Remove implements plane.Observer.
-func (s *shardBindings) Remove(id plane.ObjectID, _ *apisv1alpha2.APIBinding) {
+func (s *shardBindings) Remove(id plane.ObjectID, _ *unstructured.Unstructured) {
 	s.change(func() *Event {
 		cluster := logicalcluster.Name(id.Cluster)
 		last := s.clusters[cluster][id.Name]

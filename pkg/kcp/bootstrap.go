@@ -16,7 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/progress"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -34,8 +33,6 @@ type BootstrapConfig struct {
 	KeepBinders bool
 	// Kinds are krop's own kinds, the blueprint kind first. Empty means ResourceGraphDefinition, GraphRevision, Orphan and Usage.
 	Kinds []OwnKind
-	// EndpointSlices is the value of --endpoint-slices. Empty means auto.
-	EndpointSlices wire.SliceChoice
 }
 
 // Outcomes that Report is told.
@@ -53,7 +50,7 @@ func Bootstrap(ctx context.Context, config BootstrapConfig) (v1alpha1.ExportKey,
 	if err := checkURL(config.ExternalURL); err != nil {
 		return v1alpha1.ExportKey{}, fmt.Errorf("krop's address for shards: %w", err)
 	}
-	client, err := New(Config{REST: config.REST, ExternalURL: config.ExternalURL, Home: logicalcluster.NewPath(config.Home), EndpointSlices: config.EndpointSlices})
+	client, err := New(Config{REST: config.REST, ExternalURL: config.ExternalURL, Home: logicalcluster.NewPath(config.Home)})
 	if err != nil {
 		return v1alpha1.ExportKey{}, err
 	}
@@ -155,14 +152,14 @@ func universalWorkspace(name string) *tenancyv1alpha1.Workspace {
 }
 
 // prepare applies what the export builds on.
-func (b *bootstrap) prepare(ctx context.Context, home v1alpha1.ExportKey) error {
+func (b *bootstrap) prepare(ctx context.Context, _ v1alpha1.ExportKey) error {
 	if err := b.grantShards(ctx); err != nil {
 		return err
 	}
 	if err := b.own.applySlices(ctx); err != nil {
 		return err
 	}
-	if err := b.applyCachedResource(ctx, home); err != nil {
+	if err := b.own.applyCachedResource(ctx); err != nil {
 		return err
 	}
 	return b.own.each(ctx, []string{manifests.ServerRights, manifests.Binders}, func(ctx context.Context, object *unstructured.Unstructured) (string, error) {

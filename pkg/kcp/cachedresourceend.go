@@ -14,15 +14,25 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-// kcp can't finalize a cached resource once the CRD of its kind is gone, and it deletes a workspace's objects in any order. So krop's
-// cached resource must not outlive the last export, whose finalizer keeps krop's rights in a workspace that is being deleted.
+// Earlier releases have created a cached resource in providers' workspaces, for slices of krop's own kind. kcp can't finalize it once the
+// CRD of that kind is gone, and it deletes a workspace's objects in any order. So it must not outlive the last of those slices, whose
+// export's finalizer keeps krop's rights in a workspace that is being deleted.
 
-// deleteIfUnused deletes it if krop has created it, and no export needs it. It has no data: an export that is published at
-// the same time gets a new one.
+// sliceCache is that cached resource.
+type sliceCache struct{ *exportWriter }
+
+func (w *exportWriter) sliceCache() sliceCache { return sliceCache{w} }
+
+// deleteIfUnused deletes it if krop has created it, and no export needs it.
 func (c sliceCache) deleteIfUnused(ctx context.Context) (err error) {
 	c.on, err = c.version(ctx)
 	if err != nil {
 		return err
+	}
+	if c.on.cached != v032.cached { // an upgraded kcp runs no controller for the kind that it has renamed
+		if err := c.releaseFinalizer(ctx, v032.cached); err != nil {
+			return err
+		}
 	}
 	cached := c.dynamic.Resource(c.on.cached)
 	found, err := cached.Get(ctx, cachedResourceName, metav1.GetOptions{})
@@ -51,7 +61,7 @@ func (c sliceCache) deleteIfUnused(ctx context.Context) (err error) {
 	case !wait.Interrupted(err):
 		return err
 	case isEnding:
-		return c.release(ctx, c.on.cached)
+		return c.releaseFinalizer(ctx, c.on.cached)
 	default:
 		return nil // the CRD stays, so kcp can finish later
 	}
@@ -69,18 +79,9 @@ func unlessAbsentOrDenied(err error) error {
 	return err
 }
 
-// releaseFormer is for an upgraded kcp, which runs no controller for the kind that it has renamed.
-func (c sliceCache) releaseFormer(ctx context.Context) error {
-	former := versions[len(versions)-1].cached
-	if former == c.on.cached {
-		return nil
-	}
-	return c.release(ctx, former)
-}
-
-// release removes kcp's finalizer, which would block the deletion of the workspace.
-func (c sliceCache) release(ctx context.Context, resource schema.GroupVersionResource) error {
-	found, err := c.dynamic.Resource(resource).Get(ctx, cachedResourceName, metav1.GetOptions{})
+// releaseFinalizer removes kcp's finalizer, which would block the deletion of the workspace.
+func (w *workspace) releaseFinalizer(ctx context.Context, resource schema.GroupVersionResource) error {
+	found, err := w.dynamic.Resource(resource).Get(ctx, cachedResourceName, metav1.GetOptions{})
 	if err != nil {
 		return unlessAbsentOrDenied(err)
 	}
@@ -91,7 +92,7 @@ func (c sliceCache) release(ctx context.Context, resource schema.GroupVersionRes
 	}
 	path := fmt.Sprintf("/metadata/finalizers/%d", at)
 	patch := fmt.Appendf(nil, `[{"op":"test","path":%q,"value":%q},{"op":"remove","path":%[1]q}]`, path, finalizer)
-	options := metav1.PatchOptions{FieldManager: fieldManager, DryRun: c.dryRun}
-	_, err = c.dynamic.Resource(resource).Patch(ctx, cachedResourceName, types.JSONPatchType, patch, options)
+	options := metav1.PatchOptions{FieldManager: fieldManager}
+	_, err = w.dynamic.Resource(resource).Patch(ctx, cachedResourceName, types.JSONPatchType, patch, options)
 	return unlessAbsentOrDenied(err)
 }

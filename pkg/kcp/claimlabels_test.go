@@ -1,7 +1,9 @@
 package kcp
 
 import (
+	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,7 +19,7 @@ import (
 func TestAClaimWithASelectorStampsOnlyWhatItSelects(t *testing.T) {
 	b, store := newTracked()
 	selector := apisv1alpha2.PermissionClaimSelector{LabelSelector: metav1.LabelSelector{MatchLabels: map[string]string{"team": "a"}}}
-	store.Put(apiBinding("consumer1", "1", accepts(configMaps("get"), selector), claims(configMaps("get"))))
+	store.Put(asWatched(apiBinding("consumer1", "1", accepts(configMaps("list", "watch"), selector), claims(configMaps("list", "watch")))))
 	stamps := func(consumer logicalcluster.Name, team string) map[string]string {
 		all := b.WithClaimLabels(consumer, schema.GroupResource{Resource: "configmaps"}, map[string]string{"team": team})
 		delete(all, "team")
@@ -58,7 +60,7 @@ func TestLabelsFollowWhatIsAccepted(t *testing.T) {
 	if got := b.WithClaimLabels("consumer1", resource, stale); !cmp.Equal(got, object) {
 		t.Errorf("a claim of which it is known that it isn't accepted: %v, want %v", got, object)
 	}
-	store.Put(apiBinding("consumer1", "2", accepts(configMaps("get"), everything)))
+	store.Put(asWatched(apiBinding("consumer1", "2", accepts(configMaps("list", "watch"), everything), claims(configMaps("list", "watch")))))
 	want := maps.Clone(object)
 	maps.Copy(want, b.WithClaimLabels("consumer1", resource, nil))
 	if got := written(); len(want) != 3 || !cmp.Equal(got, want) {
@@ -71,8 +73,27 @@ func TestLabelsFollowWhatIsAccepted(t *testing.T) {
 		t.Errorf("an object without labels: %v, want one", got)
 	}
 	object = want
-	store.Put(apiBinding("consumer1", "3"))
+	store.Put(asWatched(apiBinding("consumer1", "3")))
 	if got := written(); len(got) != 2 || got["app"] != "mine" || got[foreignClaim] != "x" {
 		t.Errorf("a claim that was revoked: %v", got)
+	}
+}
+
+func TestAClaimWithoutListOrWatchMarksObjectsSo(t *testing.T) {
+	b, store := newTracked()
+	store.Listed()
+	var labels map[string]string
+	for version, c := range []struct {
+		verbs, want []string
+	}{{[]string{"get"}, []string{"", ".no-list", ".no-watch"}}, {[]string{"get", "list"}, []string{"", ".no-watch"}}, {[]string{"delete"}, nil}} {
+		store.Put(asWatched(apiBinding("consumer1", fmt.Sprint(version), accepts(configMaps(c.verbs...), everything), claims(configMaps("get", "list", "watch")))))
+		labels = b.WithClaimLabels("consumer1", schema.GroupResource{Resource: "configmaps"}, labels)
+		var got []string
+		for _, key := range slices.Sorted(maps.Keys(labels)) {
+			got = append(got, strings.TrimPrefix(key, claimLabel(testExport)))
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%v: the labels end in %q, want %q", c.verbs, got, c.want)
+		}
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -30,8 +29,6 @@ type Config struct {
 	VirtualWorkspacesURL string
 	// Home is the path of krop's own workspace. Empty means DefaultHome.
 	Home logicalcluster.Path
-	// EndpointSlices is the value of --endpoint-slices. Empty means auto.
-	EndpointSlices wire.SliceChoice
 }
 
 // DefaultHome is the workspace that krop's own export lives in, unless configured otherwise.
@@ -43,10 +40,11 @@ type Client struct {
 	// virtual is the address of the virtual workspaces, and external that of krop for shards. Neither ends in a slash.
 	virtual, external string
 	home              logicalcluster.Path
-	sliceChoice       wire.SliceChoice
 	shards            *shardDirectory
 	locations         *locations
 	operations        operationKinds // may be nil
+	keeper            *keeper        // nil in commands
+	lastVersion       atomic.Pointer[version]
 	// user is the name of krop's user; nil until kcp has said it.
 	user atomic.Pointer[string]
 }
@@ -66,7 +64,6 @@ func New(config Config) (*Client, error) {
 	}
 	client := &Client{config: user, virtual: strings.TrimRight(virtual, "/"), external: strings.TrimRight(config.ExternalURL, "/"), home: config.Home}
 	client.shards, client.locations = &shardDirectory{down: sets.New[string]()}, newLocations()
-	client.sliceChoice = cmp.Or(config.EndpointSlices, wire.SliceAuto)
 	if client.home.Empty() {
 		client.home = DefaultHome
 	}
@@ -86,6 +83,8 @@ type workspace struct {
 	cluster logicalcluster.Path
 	kcp     kcpclientset.Interface
 	dynamic dynamic.Interface
+	// lastVersion is that of the Client.
+	lastVersion *atomic.Pointer[version]
 }
 
 func (c *Client) workspace(path logicalcluster.Path) (*workspace, error) {
@@ -107,5 +106,5 @@ func (c *Client) at(path logicalcluster.Path, address string) (*workspace, error
 	if err != nil {
 		return nil, fmt.Errorf("client for %s: %w", path, err)
 	}
-	return &workspace{cluster: path, kcp: typed, dynamic: untyped}, nil
+	return &workspace{cluster: path, kcp: typed, dynamic: untyped, lastVersion: &c.lastVersion}, nil
 }

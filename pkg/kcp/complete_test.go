@@ -73,7 +73,7 @@ func TestThatAClaimIsSyncedIsAnEvent(t *testing.T) {
 		apiBinding("consumer1", "1", accepts(claim, everything)),
 		apiBinding("consumer1", "2", accepts(claim, everything), synced(claim, everything)),
 	} {
-		store.Put(each)
+		store.Put(asWatched(each))
 	}
 	if len(got) != 2 || got[1] != BindingChanged {
 		t.Errorf("events %v, want the binding added, and changed when the claim is applied", got)
@@ -101,7 +101,7 @@ func TestAClaimThatWasRevokedIsUnconfirmed(t *testing.T) {
 			var last *apisv1alpha2.APIBinding
 			for i, happened := range test.history {
 				last = apiBinding("consumer1", strconv.Itoa(i), happened...)
-				store.Put(last)
+				store.Put(asWatched(last))
 			}
 			resource := schema.GroupResource{Resource: "configmaps"}
 			if got := b.isConfirmed(testExport, last, resource); got != test.want {
@@ -132,7 +132,7 @@ func (a *answers) List(_ context.Context, gvr schema.GroupVersionResource, _ str
 	if a.bindings = a.bindings[1:]; now == nil {
 		return nil, plane.ErrNotReachable
 	}
-	a.store.Put(now)
+	a.store.Put(asWatched(now))
 	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(now)
 	return []*unstructured.Unstructured{{Object: object}}, err
 }
@@ -184,7 +184,7 @@ func TestATrustingListAsksForNoBindingOnceTheClaimIsApplied(t *testing.T) {
 	b, store := newTracked()
 	kcp := &answers{store: store, bindings: []*apisv1alpha2.APIBinding{hidden, hidden}}
 	list := func(watched *apisv1alpha2.APIBinding) error {
-		store.Put(watched)
+		store.Put(asWatched(watched))
 		_, err := b.Complete(kcp, testExport, "consumer1").List(t.Context(), configMapsV1, "", claimscope.TrustingWatch{Selector: labels.Everything()}, 10)
 		return err
 	}

@@ -46,7 +46,6 @@ func (p *publication) ensureExport(ctx context.Context, existing *apisv1alpha2.A
 	wanted := &apisv1alpha2.APIExport{}
 	if existing != nil {
 		wanted = existing.DeepCopy()
-		p.on.hashesStorage = p.on.hashesStorage || hasStorageHash(existing)
 	}
 	wanted.Name = p.export.Name
 	metav1.SetMetaDataLabel(&wanted.ObjectMeta, v1alpha1.LabelBlueprint, p.owner)
@@ -67,12 +66,7 @@ func (p *publication) ensureExport(ctx context.Context, existing *apisv1alpha2.A
 		return existing, nil
 	}
 	p.changed = true
-	written, err := p.writeExport(ctx, wanted, existing)
-	if !p.on.hashesStorage && lacksStorageHash(err) {
-		p.on.hashesStorage = true
-		return p.ensureExport(ctx, existing, schemas)
-	}
-	return written, err
+	return p.writeExport(ctx, wanted, existing)
 }
 
 // writeExport writes what krop decides about an export.
@@ -149,7 +143,7 @@ func (p *publication) offered(schemas []string, published []apisv1alpha2.Permiss
 		wanted.DefaultSelector = p.defaultSelector(claim, published)
 		claims = append(claims, wanted)
 	}
-	return p.withLogEntry(resources), claims
+	return resources, claims
 }
 
 func kcpClaim(claim v1alpha1.PermissionClaim) apisv1alpha2.PermissionClaim {

@@ -9,6 +9,7 @@ import (
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -49,7 +50,13 @@ func (c *Client) MissingAcceptances(ctx context.Context, program *engine.Program
 		if err != nil {
 			return nil, err
 		}
-		bindings = append(bindings, listed.(*apisv1alpha2.APIBindingList).Items...)
+		for _, item := range listed.(*unstructured.UnstructuredList).Items {
+			decoded, err := decodeBinding(&item)
+			if err != nil {
+				return nil, err
+			}
+			bindings = append(bindings, *decoded.APIBinding)
+		}
 	}
 	missing := map[logicalcluster.Name]Acceptance{}
 	for _, binding := range bindings {

@@ -1,6 +1,7 @@
 package kcp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,8 @@ type Ownership struct{ *bindingStore }
 
 // Owners returns owner references to the workspace's bindings to the export. One of them serves the export's kind. The others are
 // its successors: kcp completes a second binding to the same API only when the first one is gone. Objects with all of these owners
-// stay until the last binding is gone. A binding that is being deleted and waits for a successor is no owner.
+// stay until the last binding is gone. There are none if one has the policy WaitForSuccessor, since kcp would delete
+// the objects with the binding.
 func (b *Ownership) Owners(ctx context.Context, export v1alpha1.ExportKey, cluster logicalcluster.Name) ([]metav1.OwnerReference, error) {
 	serving, err := b.find(ctx, export, cluster, func(binding *ConsumerBinding) bool { return binding.Bound })
 	if err != nil {
@@ -29,18 +31,19 @@ func (b *Ownership) Owners(ctx context.Context, export v1alpha1.ExportKey, clust
 	if serving == nil {
 		return nil, fmt.Errorf("%w: workspace %s has no APIBinding to %s", plane.ErrNotReachable, cluster, export)
 	}
-	owners := b.lasting(export, serving)
-	if len(owners) > 0 {
-		return owners, nil
+	var owners []metav1.OwnerReference
+	for _, binding := range b.beside(export, serving) {
+		if binding.keepsObjects {
+			return nil, nil
+		}
+		if !binding.deleting {
+			owners = append(owners, metav1.OwnerReference{APIVersion: Bound().GroupVersion().String(), Kind: "APIBinding", Name: binding.Name, UID: binding.UID})
+		}
 	}
-	waits, err := b.client.waitsForSuccessor(ctx, export, serving)
-	if err == nil && !waits {
-		err = fmt.Errorf("the APIBinding %s is being deleted", serving.Name)
+	if len(owners) == 0 {
+		return nil, fmt.Errorf("%w: workspace %s: the APIBinding %s is being deleted", plane.ErrNotReachable, cluster, serving.Name)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: workspace %s: %w", plane.ErrNotReachable, cluster, err)
-	}
-	return nil, nil
+	return owners, nil
 }
 
 // ConfirmOwners asks kcp whether one of the bindings that Owners has returned still exists, and is not being deleted.
@@ -60,9 +63,8 @@ func (b *Ownership) ConfirmOwners(ctx context.Context, export v1alpha1.ExportKey
 	return fmt.Errorf("%w: workspace %s: %s", plane.ErrNotReachable, cluster, failure.Error())
 }
 
-// lasting returns references to the workspace's bindings that aren't being deleted: the one that serves, and those that the watch
-// has seen.
-func (b *Ownership) lasting(export v1alpha1.ExportKey, serving *ConsumerBinding) []metav1.OwnerReference {
+// beside returns the binding that serves, and the others that the watch has seen in its workspace, by name.
+func (b *Ownership) beside(export v1alpha1.ExportKey, serving *ConsumerBinding) []*ConsumerBinding {
 	names := map[string]*ConsumerBinding{}
 	b.mu.RLock()
 	if tracked := b.exports[export]; tracked != nil {
@@ -70,13 +72,7 @@ func (b *Ownership) lasting(export v1alpha1.ExportKey, serving *ConsumerBinding)
 	}
 	b.mu.RUnlock()
 	names[serving.Name] = serving
-	var owners []metav1.OwnerReference
-	for _, name := range slices.Sorted(maps.Keys(names)) {
-		if binding := names[name]; !binding.deleting {
-			owners = append(owners, metav1.OwnerReference{APIVersion: Bound().GroupVersion().String(), Kind: "APIBinding", Name: name, UID: binding.UID})
-		}
-	}
-	return owners
+	return slices.SortedFunc(maps.Values(names), func(a, b *ConsumerBinding) int { return cmp.Compare(a.Name, b.Name) })
 }
 
 // Holders returns the workspaces that have a binding to the export in any phase, even if it is being deleted. It reads them from

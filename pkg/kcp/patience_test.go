@@ -51,7 +51,9 @@ func (s slowKcp) source() *cache.ListWatch {
 			if time.Now().Before(s.servesAt) {
 				return nil, apierrors.NewNotFound(schema.GroupResource{}, "")
 			}
-			return &apisv1alpha2.APIBindingList{ListMeta: metav1.ListMeta{ResourceVersion: "2"}, Items: []apisv1alpha2.APIBinding{*s.binding()}}, nil
+			list := &unstructured.UnstructuredList{Items: []unstructured.Unstructured{*asWatched(s.binding())}}
+			list.SetResourceVersion("2")
+			return list, nil
 		},
 		WatchFuncWithContext: func(context.Context, metav1.ListOptions) (watch.Interface, error) { return watch.NewEmptyWatch(), nil },
 	}

@@ -41,7 +41,7 @@ func TestOnlyARequestWaitsForABusyKcpToPublish(t *testing.T) {
 			return err
 		},
 		"slice": func(ctx context.Context, p *publication) error {
-			slice := p.slice(versions[0].slices)
+			slice := p.slice(cachedSlices)
 			return slice.await(ctx, slice.hasCachedResource)
 		},
 	}

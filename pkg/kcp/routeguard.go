@@ -2,54 +2,158 @@ package kcp
 
 import (
 	"context"
+	"fmt"
+	"slices"
+	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/klog/v2"
+	"k8s.io/apimachinery/pkg/util/wait"
 
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/manifests"
 )
 
-// A newer kcp creates a cached resource for the APIExportEndpointSlice that an export refers to, although its cache server has them all.
-// It deletes that with the export, and then purges every such slice of the workspace from the cache. The provider's other APIs fail
-// until kcp has copied their slices again, which takes a fifth of a second for each.
+// After v0.32, kcp creates a cached resource for the APIExportEndpointSlice that an export refers to, although its cache server has them
+// all. That one selects a single slice. kcp removes the workspace's other slices from the cache when it deletes it, and later versions do so
+// at once. The provider's other APIs then fail.
 //
-// kcp admits one cached resource for each kind and workspace. So krop takes that place with one that selects nothing, and that stays.
+// kcp admits one cached resource for each kind and workspace. So krop takes that place with a guard that selects all slices, and stays.
+// kcp's admission only sees one that has a status, so the guard has to be ready before the first export.
 
-// routeGuardName is that cached resource.
+// routeGuardName is the object in manifests.RouteGuard.
 const routeGuardName = "krop-routes"
 
-// routeGuard has the fields that krop writes of it.
-type routeGuard struct {
-	metav1.TypeMeta   `json:",inline"`
-	metav1.ObjectMeta `json:"metadata"`
-	Spec              struct {
-		metav1.GroupVersionResource `json:",inline"`
-		LabelSelector               metav1.LabelSelector `json:"labelSelector"`
-	} `json:"spec"`
+// sliceCaches are a workspace's cached resources for APIExportEndpointSlices.
+type sliceCaches struct {
+	guard  *unstructured.Unstructured // nil if it is absent
+	others []unstructured.Unstructured
 }
 
-// guardRoutes has to precede the first export that refers to such a slice. Routes work without the guard, so a failure is only logged,
-// and the workspace's next export tries again.
-func (c sliceCache) guardRoutes(ctx context.Context) {
-	if err := c.applyRouteGuard(ctx); err != nil {
-		klog.FromContext(ctx).Info("warning: withdrawing a blueprint may interrupt the provider's other APIs for some seconds",
-			"cluster", c.cluster.String(), "err", err)
+func (w *workspace) sliceCaches(ctx context.Context) (found sliceCaches, _ error) {
+	list, err := w.dynamic.Resource(afterV032.cached).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return found, explained(err, w.cluster, "list", afterV032.cached.GroupResource())
 	}
+	for i, cached := range list.Items {
+		resource, _, _ := unstructured.NestedString(cached.Object, "spec", "resource")
+		switch {
+		case cached.GetName() == routeGuardName:
+			found.guard = &list.Items[i]
+		case resource == apiExportSlices.resource.Resource:
+			found.others = append(found.others, cached)
+		}
+	}
+	return found, nil
 }
 
-func (c sliceCache) applyRouteGuard(ctx context.Context) error {
-	guard := routeGuard{
-		TypeMeta:   metav1.TypeMeta{APIVersion: cacheGroup.String(), Kind: "ClusterCachedResource"},
-		ObjectMeta: metav1.ObjectMeta{Name: routeGuardName},
+// isGuarded is false for the guard of an earlier release, which selects nothing.
+func (c sliceCaches) isGuarded() bool {
+	if c.guard == nil {
+		return false
 	}
-	guard.Spec.GroupVersionResource = metav1.GroupVersionResource(apiExportSlices.resource)
-	guard.Spec.LabelSelector.MatchLabels = map[string]string{v1alpha1.Prefix + "no-slice": "true"}
-	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&guard)
+	_, selectsSome, _ := unstructured.NestedFieldNoCopy(c.guard.Object, "spec", "labelSelector")
+	return !selectsSome && isReplicating(c.guard)
+}
+
+func (c sliceCaches) namesOfOthers() string {
+	var names []string
+	for _, other := range c.others {
+		names = append(names, other.GetName())
+	}
+	return strings.Join(names, ", ")
+}
+
+func isReplicating(cached *unstructured.Unstructured) bool {
+	phase, _, _ := unstructured.NestedString(cached.Object, "status", "phase")
+	return phase == "Ready" && cached.GetDeletionTimestamp() == nil
+}
+
+// isCachedAlready says that kcp has refused a cached resource because another one has its kind.
+func isCachedAlready(err error) bool {
+	return apierrors.IsForbidden(err) && strings.Contains(err.Error(), "with this GVR already exists")
+}
+
+// guardRoutes makes sure of the guard. It only fails for an export that is about to refer to such a slice: others have nothing to lose.
+func (w *exportWriter) guardRoutes(ctx context.Context, isNew bool) error {
+	if err := w.ensureRouteGuard(ctx); isNew {
+		return err
+	}
+	return nil
+}
+
+func (w *exportWriter) ensureRouteGuard(ctx context.Context) error {
+	found, err := w.sliceCaches(ctx)
+	if err != nil || found.isGuarded() {
+		return err
+	}
+	objects, err := manifests.Objects(manifests.RouteGuard)
 	if err != nil {
 		return err
 	}
-	_, err = c.dynamic.Resource(c.on.cached).Apply(ctx, routeGuardName, &unstructured.Unstructured{Object: content}, c.applyOptions())
-	return explained(err, c.cluster, "patch and create", c.on.cached.GroupResource())
+	resource := afterV032.cached.GroupResource()
+	_, err = w.dynamic.Resource(afterV032.cached).Apply(ctx, routeGuardName, objects[0], w.applyOptions())
+	if isCachedAlready(err) {
+		return unprepared(w.cluster, fmt.Sprintf("the %s %s is in the place of %s", resource, found.namesOfOthers(), routeGuardName), resource, err)
+	}
+	if err != nil || w.dryRun != nil {
+		return explained(err, w.cluster, "patch and create", resource)
+	}
+	err = awaitController(ctx, bootstrapPoll, slicePatience, func(ctx context.Context) (bool, error) {
+		found, err := w.sliceCaches(ctx)
+		return found.isGuarded(), err
+	})
+	if wait.Interrupted(err) {
+		return apierrors.NewTimeoutError(fmt.Sprintf("the %s %s is not ready: is kcp's feature gate CacheAPIs on?", resource, routeGuardName), 1)
+	}
+	return err
+}
+
+// applyRouteGuard is for an administrator of the workspace, who may also delete what kcp has created in the guard's place. kcp creates
+// that again until the guard has a status, so this takes several turns.
+func (s *setup) applyRouteGuard(ctx context.Context) error {
+	objects, err := manifests.Objects(manifests.RouteGuard)
+	if err != nil {
+		return err
+	}
+	var outcome string
+	what := fmt.Sprintf("the %s %s (is kcp's feature gate CacheAPIs on?)", afterV032.cached.GroupResource(), routeGuardName)
+	err = poll(ctx, what, func(ctx context.Context) (bool, error) {
+		found, err := s.sliceCaches(ctx)
+		if err != nil {
+			return false, err
+		}
+		if err := s.deleteCaches(ctx, found.others); err != nil {
+			return false, err
+		}
+		if outcome == "" || found.guard == nil {
+			if outcome, err = applyObject(ctx, s.workspace, objects[0].DeepCopy()); err != nil && !isCachedAlready(err) {
+				return false, err
+			}
+		}
+		return outcome != "" && found.isGuarded() && len(found.others) == 0, nil
+	})
+	if err == nil {
+		s.said(kindName(objects[0]), outcome)
+	}
+	return err
+}
+
+// deleteCaches deletes only those that kcp has created for an export. They hold copies, and no data.
+func (s *setup) deleteCaches(ctx context.Context, caches []unstructured.Unstructured) error {
+	for _, cached := range caches {
+		if !slices.ContainsFunc(cached.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.Kind == exportKind }) {
+			return fmt.Errorf("krop needs the only ClusterCachedResource for APIExportEndpointSlices, but somebody has made %s: delete it", cached.GetName())
+		}
+		if cached.GetDeletionTimestamp() != nil {
+			continue
+		}
+		options := metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(cached.GetUID()))}
+		err := s.dynamic.Resource(afterV032.cached).Delete(ctx, cached.GetName(), options)
+		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
+			return err
+		}
+		s.said(kindName(&cached), "deleted")
+	}
+	return nil
 }

@@ -67,7 +67,7 @@ func (c *Client) probeOn(ctx context.Context, shard Shard, export v1alpha1.Expor
 	case several && apierrors.HasStatusCause(err, v1alpha1.CauseTypeNotFromShard):
 		return shardFault{shard.Name, "krop takes it for a user; see --shard-names and --shard-router-names"}
 	case several && isSliceKindUnknown(err) && c.isElsewhere(export.Cluster, shard):
-		return shardFault{shard.Name, c.adviceForOtherShards(ctx, export).Error()}
+		return shardFault{shard.Name, c.withSetupFlags(outdated(export)).Error()}
 	case several && isUnresolved(err):
 		return fmt.Errorf("%w on the shard %s: %w", ErrRouteLost, shard.Name, err)
 	case isUnresolved(err):

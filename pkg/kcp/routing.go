@@ -70,8 +70,8 @@ const maxProofBytes = 4 << 20
 // kcp routes no requests, and nothing can be checked. If kcp answers the request itself, the error is ErrNotRouted. If kcp sends
 // the request to another replica of krop, this replica also returns ErrNotRouted, until it gets a request itself.
 //
-// If kcp can't find krop's address, the error wraps ErrRouteLost, and Routed repairs what it can for the next call. If requests have
-// arrived before and the check fails for another reason, the error wraps plane.ErrNotReachable.
+// If kcp can't find krop's address, the error wraps ErrRouteLost. If requests have arrived
+// before and the check fails for another reason, the error wraps plane.ErrNotReachable.
 func (b *Routing) Routed(ctx context.Context, export v1alpha1.ExportKey, resource schema.GroupVersionResource) (bound bool, err error) {
 	clusters, several := b.clustersOf(export), len(b.client.knownShards(ctx)) > 1
 	if len(clusters) > 0 && several {
@@ -83,8 +83,6 @@ func (b *Routing) Routed(ctx context.Context, export v1alpha1.ExportKey, resourc
 	switch {
 	case len(clusters) == 0:
 		return seen, nil
-	case isSliceKindUnknown(err):
-		return true, errors.Join(err, b.client.announceSliceKind(ctx, export.Cluster))
 	case several: // the answers say who has given them
 		return true, err
 	case err == nil && !seen:

@@ -120,7 +120,7 @@ func (p *publication) deleteSchemas(ctx context.Context, kinds, keep []string) e
 		return explained(err, p.cluster, "list", apiResourceSchemas)
 	}
 	for _, schema := range list.Items {
-		isOfKinds := slices.Contains(kinds, schema.Spec.Names.Plural+"."+schema.Spec.Group) || strings.HasPrefix(schema.Name, p.logSchemaPrefix())
+		isOfKinds := slices.Contains(kinds, schema.Spec.Names.Plural+"."+schema.Spec.Group)
 		if !isOfKinds || slices.Contains(keep, schema.Name) {
 			continue
 		}

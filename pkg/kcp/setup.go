@@ -57,7 +57,7 @@ func Prepare(ctx context.Context, config SetupConfig) error {
 	if err := s.applyPartition(ctx); err != nil {
 		return err
 	}
-	if err := s.apply(ctx, manifests.EndpointSliceCRD, manifests.KropRights); err != nil {
+	if err := s.apply(ctx, manifests.KropRights); err != nil {
 		return err
 	}
 	if err := s.createAbsent(ctx, manifests.ChildKinds); err != nil {
@@ -67,7 +67,10 @@ func Prepare(ctx context.Context, config SetupConfig) error {
 		return err
 	}
 	s.checkRoute(ctx)
-	return s.awaitSliceKind(ctx)
+	if err := s.learnVersion(ctx); err != nil || s.on.slices != apiExportSlices {
+		return err
+	}
+	return s.applyRouteGuard(ctx)
 }
 
 // checkRoute warns if the workspace's shard doesn't know where krop is. It doesn't need krop to run.
@@ -115,7 +118,7 @@ func (s *setup) bindPartitions(ctx context.Context) error {
 type setup struct {
 	SetupConfig
 	*workspace
-	on         version // known once applySlices has begun
+	on         version // set by learnVersion
 	bindGroups []string
 	kinds      []OwnKind
 }
@@ -132,13 +135,16 @@ func (s *setup) warn(problem error) {
 	}
 }
 
-// applySlices applies what endpoint slices need in krop's own workspace.
-func (s *setup) applySlices(ctx context.Context) error {
-	err := poll(ctx, "the APIs of kcp's cache", func(ctx context.Context) (is bool, err error) {
+func (s *setup) learnVersion(ctx context.Context) error {
+	return poll(ctx, "the APIs of kcp's cache", func(ctx context.Context) (is bool, err error) {
 		s.on, err = s.version(ctx)
 		return err == nil, err
 	})
-	if err != nil {
+}
+
+// applySlices applies what endpoint slices need in krop's own workspace.
+func (s *setup) applySlices(ctx context.Context) error {
+	if err := s.learnVersion(ctx); err != nil {
 		return err
 	}
 	if err := s.applyPartition(ctx); err != nil {
@@ -148,6 +154,17 @@ func (s *setup) applySlices(ctx context.Context) error {
 		return err
 	}
 	return s.awaitSliceKind(ctx)
+}
+
+// applyCachedResource is for krop's own workspace.
+func (s *setup) applyCachedResource(ctx context.Context) error {
+	if s.on.slices == cachedSlices {
+		return s.apply(ctx, manifests.CachedResource)
+	}
+	if err := s.releaseFinalizer(ctx, v032.cached); err != nil {
+		return err
+	}
+	return s.applyRouteGuard(ctx)
 }
 
 func (s *setup) awaitSliceKind(ctx context.Context) error {
@@ -176,11 +193,16 @@ func (s *setup) bind(ctx context.Context) error {
 	})
 }
 
-// awaitCache waits until endpoint slices are brought to the cache server. Without the feature gate kcp accepts the object that asks for it
-// and never looks at it.
+// awaitCache waits until kcp has accepted that cached resource. Without the feature gate, kcp stores it and never looks at it.
 func (s *setup) awaitCache(ctx context.Context) error {
+	if s.on.slices != cachedSlices {
+		return nil // applyRouteGuard has waited
+	}
 	what := fmt.Sprintf("the %s %s (is kcp's feature gate CacheAPIs on?)", s.on.cached.GroupResource(), cachedResourceName)
-	return poll(ctx, what, func(ctx context.Context) (bool, error) { return s.isCaching(ctx, s.on) })
+	return poll(ctx, what, func(ctx context.Context) (bool, error) {
+		found, err := s.dynamic.Resource(s.on.cached).Get(ctx, cachedResourceName, metav1.GetOptions{})
+		return err == nil && isReplicating(found), err
+	})
 }
 
 func (s *setup) apply(ctx context.Context, names ...string) error {

@@ -44,7 +44,7 @@ func TestFixedAdviceNamesTheUserThatKcpHasRefused(t *testing.T) {
 	if err := client.CheckShards(t.Context()); !errors.Is(err, ErrShardsForbidden) || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
-	if err := client.withSetupFlags(ErrLegacySlice); !errors.Is(err, ErrLegacySlice) || !strings.Contains(err.Error(), want) {
+	if err := client.withSetupFlags(ErrProviderOutdated); !errors.Is(err, ErrProviderOutdated) || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }

@@ -102,23 +102,6 @@ func (c *Client) HasOneShard(ctx context.Context) bool {
 	return err == nil && len(shards) == 1
 }
 
-// hasSeveralShards is false if the shards can't be listed.
-func (c *Client) hasSeveralShards(ctx context.Context) bool { return len(c.knownShards(ctx)) > 1 }
-
-// awaitSeveralShards returns when hasSeveralShards has this result, or ctx ends.
-func (c *Client) awaitSeveralShards(ctx context.Context, result bool) {
-	for ctx.Err() == nil {
-		changed := c.ShardsChanged()
-		if c.hasSeveralShards(ctx) == result {
-			return
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
-	}
-}
-
 // ProvesAbsence says whether a binding that BindingsTo doesn't find in a workspace is absent: all shards are known, up and distinct, and the one
 // on which the workspace was last seen is among them.
 func (c *Client) ProvesAbsence(ctx context.Context, cluster logicalcluster.Name) bool {

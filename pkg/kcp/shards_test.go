@@ -60,8 +60,10 @@ func oneWitness(t *testing.T, shown *atomic.Value) *Client {
 		if cluster := shown.Load().(string); cluster == "" {
 			http.Error(w, "down", http.StatusBadGateway)
 			return
+		} else if strings.HasSuffix(r.URL.Path, "/cache.kcp.io/v1alpha1") {
+			answer = metav1.APIResourceList{APIResources: []metav1.APIResource{{Name: v032.cached.Resource}}}
 		} else if strings.HasSuffix(r.URL.Path, "/apibindings") {
-			answer = apisv1alpha2.APIBindingList{ListMeta: metav1.ListMeta{ResourceVersion: "1"}, Items: []apisv1alpha2.APIBinding{*apiBinding(cluster, "1")}}
+			answer = apisv1alpha2.APIBindingList{TypeMeta: metav1.TypeMeta{APIVersion: "apis.kcp.io/v1alpha2", Kind: "APIBindingList"}, ListMeta: metav1.ListMeta{ResourceVersion: "1"}, Items: []apisv1alpha2.APIBinding{*apiBinding(cluster, "1")}}
 		}
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(answer) // the client may have left
@@ -102,7 +104,7 @@ func TestTheConfiguredAddressStaysWithItsShardWhenASecondOneJoins(t *testing.T) 
 func onTwoShards() (b *Bindings, first, second *shardBindings) {
 	b = trackedOn(Shard{Name: "a", address: "a"}, Shard{Name: "b", address: "b"})
 	first, second = b.exports[testExport].shards["a"], b.exports[testExport].shards["b"]
-	first.Put(apiBinding("consumer1", "9", accepts(configMaps("get"), everything)))
+	first.Put(asWatched(apiBinding("consumer1", "9", accepts(configMaps("list", "watch"), everything), claims(configMaps("list", "watch")))))
 	first.Listed()
 	return b, first, second
 }
@@ -114,7 +116,7 @@ func TestAMoveIsNoUnbindingWhicheverShardTellsFirst(t *testing.T) {
 		stamped := b.WithClaimLabels("consumer1", configMapsV1.GroupResource(), nil)
 		for _, step := range order {
 			if step == "arrives" {
-				to.Put(apiBinding("consumer1", "1", accepts(configMaps("get"), everything)))
+				to.Put(asWatched(apiBinding("consumer1", "1", accepts(configMaps("list", "watch"), everything), claims(configMaps("list", "watch")))))
 			} else {
 				from.Remove(plane.ObjectID{Cluster: "consumer1", Name: "webapps"}, nil)
 			}
@@ -175,8 +177,8 @@ func TestAnUnlistedShardIsMissedAfterARestart(t *testing.T) {
 	if err := before.client.LoadConsumerShards(t.Context(), stored); err != nil {
 		t.Fatal(err)
 	}
-	second.Put(apiBinding("moves", "1"))
-	second.Put(apiBinding("unbinds", "2", func(b *apisv1alpha2.APIBinding) { b.DeletionTimestamp = &metav1.Time{} }))
+	second.Put(asWatched(apiBinding("moves", "1")))
+	second.Put(asWatched(apiBinding("unbinds", "2", func(b *apisv1alpha2.APIBinding) { b.DeletionTimestamp = new(metav1.Now()) })))
 	second.Remove(plane.ObjectID{Cluster: "unbinds", Name: "webapps"}, nil)
 	before.saveLocations(t.Context())
 	if got := slices.Sorted(maps.Keys(stored)); !slices.Equal(got, []string{"consumer1,a", "moves,b"}) {
@@ -222,7 +224,7 @@ func TestAWatchIsNotResumedFromBeforeAMove(t *testing.T) {
 	}
 	b.saveLocations(t.Context())
 	want("before the move", map[string]bool{"10": false, "11": true})
-	to.Put(apiBinding("consumer1", "1"))
+	to.Put(asWatched(apiBinding("consumer1", "1")))
 	from.Remove(plane.ObjectID{Cluster: "consumer1", Name: "webapps"}, nil)
 	want("until it is stored", map[string]bool{"11": false})
 	b.saveLocations(t.Context())
@@ -242,7 +244,7 @@ func TestAShardIsWatchedOnlyWhileItHasBindings(t *testing.T) {
 			sendDeletions(w, r, unbound)
 			return
 		}
-		list := apisv1alpha2.APIBindingList{ListMeta: metav1.ListMeta{ResourceVersion: "1"}}
+		list := apisv1alpha2.APIBindingList{TypeMeta: metav1.TypeMeta{APIVersion: "apis.kcp.io/v1alpha2", Kind: "APIBindingList"}, ListMeta: metav1.ListMeta{ResourceVersion: "1"}}
 		if hasBinding.Load() && strings.HasPrefix(r.URL.Path, "/b/") {
 			list.Items = append(list.Items, *apiBinding("consumer1", "1"), *apiBinding("consumer2", "1"))
 		}
@@ -300,11 +302,11 @@ func TestATrialDoesNotShowThatAShardHasItsData(t *testing.T) {
 	b, _, second := onTwoShards()
 	b.client.locations.set("lost", location{shard: "b"})
 	second.Listed()
-	second.Put(apiBinding("trial", "1", func(b *apisv1alpha2.APIBinding) { b.Name = trialName }))
+	second.Put(asWatched(apiBinding("trial", "1", func(b *apisv1alpha2.APIBinding) { b.Name = trialName })))
 	if !b.IsOnEmptyShard("lost") {
 		t.Error("a shard with a trial is not empty")
 	}
-	if second.Put(apiBinding("newcomer", "2")); b.IsOnEmptyShard("lost") {
+	if second.Put(asWatched(apiBinding("newcomer", "2"))); b.IsOnEmptyShard("lost") {
 		t.Error("a shard with a consumer is empty")
 	}
 }
@@ -314,10 +316,10 @@ func TestASecondCopyOfAWorkspaceIsNotBelieved(t *testing.T) {
 	b.client.shards.readAt = time.Now().Add(time.Hour)
 	b.client.locations.set("restored", location{shard: "b"})
 	b.client.locations.set("moved", location{shard: "b"})
-	first.Put(apiBinding("restored", "1"))
-	first.Put(apiBinding("moved", "1"))
-	second.Put(apiBinding("restored", "1"))
-	second.Put(apiBinding("consumer1", "1"))
+	first.Put(asWatched(apiBinding("restored", "1")))
+	first.Put(asWatched(apiBinding("moved", "1")))
+	second.Put(asWatched(apiBinding("restored", "1")))
+	second.Put(asWatched(apiBinding("consumer1", "1")))
 	second.Listed()
 	for consumer, want := range map[logicalcluster.Name]string{"consumer1": "a", "restored": "b", "moved": "a"} {
 		if got := b.ClustersByShard(testExport); !slices.Contains(got[want], consumer) {

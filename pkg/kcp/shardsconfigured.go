@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/kcp-dev/logicalcluster/v3"
-	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	corev1alpha1 "github.com/kcp-dev/sdk/apis/core/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 // krop reaches an only shard at Config.VirtualWorkspacesURL, and perhaps nowhere else. So it goes on using that address when a second
@@ -48,7 +48,7 @@ func (c *Client) shardOfHome(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if !slices.ContainsFunc(listed.(*apisv1alpha2.APIBindingList).Items, func(b apisv1alpha2.APIBinding) bool { return logicalcluster.From(&b) == home.Cluster }) {
+	if !slices.ContainsFunc(listed.(*unstructured.UnstructuredList).Items, func(b unstructured.Unstructured) bool { return logicalcluster.From(&b) == home.Cluster }) {
 		return "", nil
 	}
 	w, err := c.workspace(c.home) // by its id, the read would fail at once while the shard seems to be down

@@ -5,88 +5,55 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/kcp-dev/logicalcluster/v3"
+	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	"github.com/kcp-dev/sdk/apis/core"
 	corev1alpha1 "github.com/kcp-dev/sdk/apis/core/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 )
 
 var (
-	// ErrLegacySlice says that an export refers to an endpoint slice that other shards can't read.
-	ErrLegacySlice = errors.New("the API works on the provider's shard only: run krop prepare again in the provider's workspace")
-	// ErrLegacyHome says the same of krop's own export.
-	ErrLegacyHome = errors.New("blueprints work on the shard of krop's workspace only: run krop bootstrap again")
-
-	errLacksOwnSlices     = errors.New("it lacks the CRD or the rights for krop's endpoint slices, which kcp needs after v0.32: run krop prepare there")
-	errHomeLacksOwnSlices = errors.New("krop lacks the CRD or the rights for its own endpoint slice, which kcp needs after v0.32: run krop bootstrap again")
-
-	errLacksAPIExportSlices     = errors.New("it lacks krop's rights on APIExportEndpointSlices, which several shards need after kcp v0.32: run krop prepare there")
-	errHomeLacksAPIExportSlices = errors.New("krop lacks its rights on APIExportEndpointSlices, which several shards need after kcp v0.32: run krop bootstrap again")
-
-	errOneShard = errors.New("kcp resolves krop's kind of endpoint slice only on the export's own shard: see --endpoint-slices in docs/admin/upgrade-kcp.md")
+	// ErrProviderOutdated says that krop can't write the kind of endpoint slice that this kcp needs in a provider's workspace.
+	ErrProviderOutdated = errors.New("the API has an earlier kind of endpoint slice, which krop can't keep up to date: run krop prepare again in the provider's workspace")
+	// ErrHomeOutdated says the same of krop's own workspace.
+	ErrHomeOutdated = errors.New("krop's own export has an earlier kind of endpoint slice, which krop can't keep up to date: run krop bootstrap again")
 )
 
-// lackOfRights says what to do about a workspace in which krop can't write the wanted kind of slice.
-func lackOfRights(wanted sliceKind, isHome bool) error {
-	inHome, inProvider := ErrLegacyHome, ErrLegacySlice
-	switch wanted {
-	case ownSlices:
-		inHome, inProvider = errHomeLacksOwnSlices, errLacksOwnSlices
-	case apiExportSlices:
-		inHome, inProvider = errHomeLacksAPIExportSlices, errLacksAPIExportSlices
+func outdated(export v1alpha1.ExportKey) error {
+	if export.Name == HomeExport {
+		return ErrHomeOutdated
 	}
-	if isHome {
-		return inHome
-	}
-	return inProvider
+	return ErrProviderOutdated
 }
 
-// SliceWarnings says what an administrator has to do about the endpoint slices of a workspace, which is krop's own or a provider's.
-// It writes nothing.
-func (c *Client) SliceWarnings(ctx context.Context, cluster logicalcluster.Name, home v1alpha1.ExportKey) (warnings []string, _ error) {
-	isHome := cluster == home.Cluster
-	check, err := c.sliceCheck(ctx, cluster)
-	if err != nil {
-		return nil, err
-	}
-	warn := func(text string) { warnings = append(warnings, "workspace "+check.pathForPeople(ctx)+": "+text) }
-	lacking, err := check.lackingKind(ctx, isHome)
-	if err != nil {
-		return nil, err
-	}
-	if lacking != (sliceKind{}) {
-		warn(c.withSetupFlags(lackOfRights(lacking, isHome)).Error())
-	}
-	exports, err := check.exportsToChange(ctx)
-	if len(exports.former) > 0 {
-		warn(fmt.Sprintf("kcp no longer updates the endpoint slices of %s, which are from before its upgrade: "+
-			"see docs/admin/upgrade-kcp.md", strings.Join(exports.former, ", ")))
-	}
-	if len(exports.exposed) > 0 {
-		warn(fmt.Sprintf("kcp may show all objects of %s to any export that claims them, since they use kcp's kind of endpoint slice: "+
-			"see --endpoint-slices in docs/admin/upgrade-kcp.md", strings.Join(exports.exposed, ", ")))
-	}
-	if len(exports.local) > 0 {
-		warn(fmt.Sprintf("other shards cannot serve %s, until the endpoint slices have changed over: %s",
-			strings.Join(exports.local, ", "), c.withSetupFlags(changeOverAdvice(isHome))))
-	}
-	return warnings, err
+// SliceFault is something about a workspace's endpoint slices that somebody has to repair.
+type SliceFault struct {
+	// Export is empty if it is about the whole workspace.
+	Export string
+	// IsOpen says that any workspace can list the export's objects. Otherwise requests may fail.
+	IsOpen          bool
+	Message, Action string
 }
 
-func changeOverAdvice(isHome bool) error {
-	if isHome {
-		return errors.New("run krop bootstrap again")
-	}
-	return errors.New("run krop prepare in the provider's workspace")
+// SliceReport is what CheckSlices has found.
+type SliceReport struct {
+	Faults []SliceFault
+	// Warnings say what the workspace needs before kcp is upgraded.
+	Warnings []string
 }
 
-// sliceCheck finds out by dry runs which kinds of slices krop can write in a workspace.
-type sliceCheck struct{ *exportWriter }
+// sliceCheck looks at a workspace, and writes nothing.
+type sliceCheck struct {
+	*exportWriter
+	// setUp is the advice to set the workspace up again.
+	setUp string
+}
 
 func (c *Client) sliceCheck(ctx context.Context, cluster logicalcluster.Name) (sliceCheck, error) {
 	w, err := c.exportWriter(v1alpha1.ExportKey{Cluster: cluster, Name: HomeExport}, HomeExport)
@@ -95,110 +62,85 @@ func (c *Client) sliceCheck(ctx context.Context, cluster logicalcluster.Name) (s
 	}
 	w.dryRun = []string{metav1.DryRunAll}
 	w.on, err = w.version(ctx)
-	return sliceCheck{w}, err
+	return sliceCheck{exportWriter: w}, err
 }
 
-// tryProviderSlice fails with Forbidden if the workspace lacks what this release's krop prepare applies for krop's kind.
-func (c sliceCheck) tryProviderSlice(ctx context.Context) error {
-	err := c.slice(ownSlices).apply(ctx, nil)
-	if err == nil {
-		err = c.sliceCache().apply(ctx, c.dryRun)
+// CheckSlices looks at the endpoint slices of a workspace, which is krop's own or a provider's.
+func (c *Client) CheckSlices(ctx context.Context, cluster logicalcluster.Name, home v1alpha1.ExportKey, records addresses.Records) (report SliceReport, _ error) {
+	check, err := c.sliceCheck(ctx, cluster)
+	if err != nil {
+		return report, err
 	}
-	if isCachedAlready(err) {
-		return nil
+	refusal := check.trySlice(ctx, apiExportSlices)
+	if refusal != nil && !apierrors.IsForbidden(refusal) {
+		return report, refusal
 	}
-	return err
+	c.learnUser(refusal)
+	check.setUp = "run krop prepare" + c.setupFlags() + " in the workspace " + check.pathForPeople(ctx)
+	if cluster == home.Cluster {
+		check.setUp = "run krop bootstrap" + c.setupFlags() + " again"
+	}
+	if refusal != nil {
+		report.Warnings = []string{"krop lacks its rights on APIExportEndpointSlices, which kcp needs after v0.32: " + check.setUp}
+	}
+	if report.Faults, err = check.exportFaults(ctx, records); err != nil || check.on.slices != apiExportSlices || cluster == home.Cluster {
+		return report, err
+	}
+	found, err := check.sliceCaches(ctx)
+	if len(found.others) > 0 {
+		message := "kcp has the ClusterCachedResource " + found.namesOfOthers() + " there, which makes the workspace's APIs fail at times"
+		report.Faults = append(report.Faults, SliceFault{Message: message, Action: check.setUp})
+	}
+	return report, err
 }
 
-// tryHomeSlice is the same for krop bootstrap.
-func (c sliceCheck) tryHomeSlice(ctx context.Context) error {
-	tried := forShard(Shard{Name: corev1alpha1.RootShard}, ServiceURL("https://krop.invalid", c.export))
-	return c.slice(ownSlices).tryOwnEndpoints(ctx, []endpoint{tried})
-}
-
-// tryAPIExportSlice is the same for that kind, in both sorts of workspaces.
-func (c sliceCheck) tryAPIExportSlice(ctx context.Context) error {
-	slice := c.slice(apiExportSlices)
+// trySlice fails with Forbidden if krop may not write slices of a kind.
+func (c sliceCheck) trySlice(ctx context.Context, kind sliceKind) error {
+	slice := c.slice(kind)
 	return slice.apply(ctx, slice.borrowedSpec())
 }
 
-// isRefusal drops the error if it is a 403.
-func (c sliceCheck) isRefusal(err error) (bool, error) {
-	if apierrors.IsForbidden(err) {
-		c.client.learnUser(err)
-		return true, nil
-	}
-	return false, err
-}
-
-// isOutdated says that an earlier release has set up the workspace for krop's kind, or that somebody has taken something away.
-func (c sliceCheck) isOutdated(ctx context.Context, isHome bool) (bool, error) {
-	if isHome {
-		return c.isRefusal(c.tryHomeSlice(ctx))
-	}
-	return c.isRefusal(c.tryProviderSlice(ctx))
-}
-
-// lackingKind is a kind that exports need after v0.32, and that krop can't write in the workspace. It is empty if there is none.
-func (c sliceCheck) lackingKind(ctx context.Context, isHome bool) (sliceKind, error) {
-	if isOutdated, err := c.isOutdated(ctx, isHome); isOutdated || err != nil {
-		return ownSlices, err
-	}
-	if !c.client.sliceFacts(ctx, c.on, sliceKind{}).wantsAPIExportSlices() {
-		return sliceKind{}, nil
-	}
-	if isRefused, err := c.isRefusal(c.tryAPIExportSlice(ctx)); isRefused || err != nil {
-		return apiExportSlices, err
-	}
-	return sliceKind{}, nil
-}
-
-// checkNotLegacy is for an export with a slice of krop's kind. It fails with ErrLegacySlice or ErrLegacyHome if an earlier release has
-// left it so.
-func (c *Client) checkNotLegacy(ctx context.Context, export v1alpha1.ExportKey) error {
-	check, err := c.sliceCheck(ctx, export.Cluster)
-	if err != nil {
-		return err
-	}
-	isHome := export.Name == HomeExport
-	switch isOutdated, err := check.isOutdated(ctx, isHome); {
-	case isOutdated && isHome:
-		return ErrLegacyHome
-	case isOutdated:
-		return ErrLegacySlice
-	default:
-		return err
-	}
-}
-
-// exportsToChange are the names of those that should have another kind of slice.
-type exportsToChange struct {
-	exposed []string // have the present kind for cached resources
-	former  []string // have that of an earlier kcp
-	local   []string // have krop's kind, which only their own shard resolves
-}
-
-func (c sliceCheck) exportsToChange(ctx context.Context) (names exportsToChange, _ error) {
-	if !c.on.sharesCachedKinds {
-		return names, nil
-	}
+func (c sliceCheck) exportFaults(ctx context.Context, records addresses.Records) (faults []SliceFault, _ error) {
 	exports, err := c.kcp.ApisV1alpha2().APIExports().List(ctx, metav1.ListOptions{LabelSelector: v1alpha1.LabelBlueprint})
 	if err != nil {
-		return names, explained(err, c.cluster, "list", apiExports)
+		return nil, explained(err, c.cluster, "list", apiExports)
 	}
-	wanted := c.client.sliceKindOfNew(ctx, c.on)
 	for i := range exports.Items {
-		name := exports.Items[i].Name
-		switch kind := sliceKindOf(&exports.Items[i]); {
-		case kind == c.on.slices:
-			names.exposed = append(names.exposed, name)
-		case c.on.isFormer(kind):
-			names.former = append(names.former, name)
-		case kind == ownSlices && wanted == apiExportSlices:
-			names.local = append(names.local, name)
+		fault, err := c.exportFault(ctx, &exports.Items[i], records)
+		if err != nil {
+			return nil, err
+		}
+		if fault.Export = exports.Items[i].Name; fault.Message != "" {
+			faults = append(faults, fault)
 		}
 	}
-	return names, nil
+	return faults, nil
+}
+
+// exportFault is the zero value if there is none.
+func (c sliceCheck) exportFault(ctx context.Context, export *apisv1alpha2.APIExport, records addresses.Records) (SliceFault, error) {
+	const isPlain = "its address has no secret, so that any workspace can list its objects"
+	key, kind := v1alpha1.ExportKey{Cluster: c.export.Cluster, Name: export.Name}, sliceKindOf(export)
+	secret, found, err := c.secretOf(ctx, key, kind)
+	switch isEarlierKind := kind != c.on.slices; {
+	case err != nil || !found:
+		return SliceFault{}, err
+	case isEarlierKind && secret == wire.NoSecret:
+		return SliceFault{IsOpen: true, Message: fmt.Sprintf("%s, and krop can't change its %s", isPlain, kind.kind), Action: c.setUp}, nil
+	case isEarlierKind:
+		return SliceFault{Message: "kcp no longer updates its " + kind.kind + ", which is from before kcp's upgrade", Action: c.setUp}, nil
+	case secret == wire.NoSecret:
+		return SliceFault{IsOpen: true, Message: isPlain, Action: "start this release of krop, and stop all replicas of earlier ones"}, nil
+	case !secret.IsFor(export.Annotations[v1alpha1.AnnotationRenewAddress]):
+		return SliceFault{IsOpen: true, Message: "its address has not been renewed", Action: "krop renews it while it runs; if not, see krop's log"}, nil
+	}
+	if hasEarlier, err := addresses.HasEarlier(ctx, records, key, secret); !hasEarlier || err != nil {
+		return SliceFault{}, err
+	}
+	return SliceFault{
+		IsOpen: true, Message: "krop still answers at its earlier address, since no shard has asked at the new one",
+		Action: "krop closes it while it runs; if not, check that kcp's cache server runs, and that the shards reach it",
+	}, nil
 }
 
 // pathForPeople is the workspace's id if its path can't be read.
@@ -210,33 +152,19 @@ func (w *workspace) pathForPeople(ctx context.Context) string {
 	return cmp.Or(found.Annotations[core.LogicalClusterPathAnnotationKey], w.cluster.String())
 }
 
-// CheckHomeSlice fails with ErrLegacyHome if an earlier release has published krop's own export.
+// CheckHomeSlice fails with ErrHomeOutdated if krop's own export has not changed over to the kind of slice that this kcp needs.
 func (c *Client) CheckHomeSlice(ctx context.Context, home v1alpha1.ExportKey) error {
-	kind, err := c.homeSliceKind(ctx, home)
-	if err != nil || kind != ownSlices {
-		return err
-	}
-	return c.checkNotLegacy(ctx, home)
-}
-
-func (c *Client) homeSliceKind(ctx context.Context, home v1alpha1.ExportKey) (sliceKind, error) {
 	p, err := c.publication(home, HomeExport)
 	if err != nil {
-		return sliceKind{}, err
+		return err
 	}
 	export, err := p.existing(ctx)
-	return sliceKindOf(export), err
-}
-
-// adviceForOtherShards says what to do if they don't know the kind of an export's slice.
-func (c *Client) adviceForOtherShards(ctx context.Context, export v1alpha1.ExportKey) error {
-	err := c.checkNotLegacy(ctx, export)
-	if errors.Is(err, ErrLegacySlice) || errors.Is(err, ErrLegacyHome) {
-		return c.withSetupFlags(err)
+	if err != nil {
+		return err
 	}
-	check, err := c.sliceCheck(ctx, export.Cluster)
-	if err != nil || c.sliceKindOfNew(ctx, check.on) != apiExportSlices {
-		return errOneShard
+	on, err := p.version(ctx)
+	if err == nil && sliceKindOf(export) != on.slices {
+		return ErrHomeOutdated
 	}
-	return c.withSetupFlags(fmt.Errorf("the export's endpoint slice has not changed over: %w", changeOverAdvice(export.Name == HomeExport)))
+	return err
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // ShardSegment follows an export's address, with a shard's name, if kcp has several shards. So krop knows which one asks.
@@ -15,6 +17,10 @@ const ShardSegment = "shards"
 type endpoint struct {
 	URL    string          `json:"url"`
 	Shards *endpointShards `json:"shards,omitempty"`
+}
+
+func (e endpoint) isOf(export v1alpha1.ExportKey) bool {
+	return strings.Contains(e.URL+"/", ServiceURL("", export)+"/")
 }
 
 // endpointShards are those that an address is for. The most specific one wins.
@@ -85,28 +91,4 @@ func unambiguous(address string, shards []Shard) (kept []Shard) {
 		}
 	}
 	return kept
-}
-
-// withoutShardNames are endpoints of krop's own export that earlier releases understand.
-func withoutShardNames(endpoints []endpoint) (plain []endpoint) {
-	for _, e := range endpoints {
-		if e.Shards == nil || e.Shards.MatchAll {
-			e.URL = withoutShardName(e.URL)
-			plain = append(plain, e)
-		}
-	}
-	return plain
-}
-
-// withoutShardName undoes askedBy for an address of krop's own export. A shard's name may be anything without a slash.
-func withoutShardName(address string) string {
-	if plain, isAsked := strings.CutSuffix(address[:strings.LastIndex(address, "/")+1], "/"+HomeExport+"/"+ShardSegment+"/"); isAsked {
-		return plain + "/" + HomeExport
-	}
-	return address
-}
-
-// namesShards says that earlier releases don't understand these endpoints of krop's own export.
-func namesShards(endpoints []endpoint) bool {
-	return slices.ContainsFunc(endpoints, func(e endpoint) bool { return withoutShardName(e.URL) != e.URL })
 }

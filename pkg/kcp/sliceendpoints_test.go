@@ -3,6 +3,7 @@ package kcp
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,9 +28,6 @@ func TestEachShardFindsOneAddress(t *testing.T) {
 		"another shard is left":          {of(v32, beta), `[{url:kcp-2}]`},
 		"two shards":                     {of(v32, beta, root), `[{url:kcp-1/shards/root},{url:kcp-2/shards/beta}]`},
 		"a URL that begins with another": {of(v32, longer, root), `[{url:kcp-1/shards/root}]`},
-		"for an earlier release":         {withoutShardNames(of(v32, beta, root)), `[{url:kcp-1},{url:kcp-2}]`},
-		"a shard named like the export":  {withoutShardNames(of(v32, Shard{Name: HomeExport, VirtualWorkspaceURL: "https://kcp-2"}, root)), `[{url:kcp-1},{url:kcp-2}]`},
-		"v0.33 for an earlier release":   {withoutShardNames(of(v33, beta, root)), `[{url:kcp-1,shards:{matchAll:true}}]`},
 		"v0.33": {of(v33, beta, root), `[{url:kcp-1,shards:{matchAll:true}},{url:kcp-1/shards/beta,shards:{selector:{matchLabels:{name:beta}}}},` +
 			`{url:kcp-1/shards/root,shards:{selector:{matchLabels:{name:root}}}}]`},
 	} {
@@ -76,16 +74,18 @@ func TestMissingRightsAreTriedLessAndLessOften(t *testing.T) {
 	}
 }
 
-func TestAChosenSliceOfKropsKindHasAnAddressForTheProvidersShard(t *testing.T) {
-	client, err := New(Config{REST: &rest.Config{Host: "https://kcp"}, EndpointSlices: wire.SliceKrop})
-	if err != nil {
-		t.Fatal(err)
+func TestWhileShardsAreUnknownOnlyTheSecretOfTheirAddressesChanges(t *testing.T) {
+	b := trackedOn(Shard{})
+	slice := (&exportWriter{client: b.client, on: v032, export: testExport}).slice(cachedSlices)
+	at := func(secret wire.Secret) []endpoint {
+		shards := []Shard{{Name: "beta", VirtualWorkspaceURL: "https://beta"}, {Name: "root", VirtualWorkspaceURL: "https://root"}}
+		return v032.endpoints(secret.After(ServiceURL("https://root", testExport)), shards)
 	}
-	client.shards.set([]Shard{{Name: "beta", VirtualWorkspaceURL: "https://beta"}, {Name: "root", VirtualWorkspaceURL: "https://root"}})
-	client.shards.followed.Store(true)
-	w := &exportWriter{client: client, on: versions[len(versions)-1]}
-	got := w.slice(ownSlices).wantedEndpoints(t.Context(), "https://root/services/krop/provider/notes")
-	if len(got) != 2 || got[1].URL != "https://beta/services/krop/provider/notes/shards/beta" {
-		t.Errorf("got %v", got)
+	for _, before := range []wire.Secret{wire.NoSecret, wire.NewSecret("")} {
+		after := wire.NewSecret("again")
+		slice.status.Endpoints = at(before)
+		if got := slice.wantedEndpoints(t.Context(), ServiceURL("https://root", testExport), after); !slices.Equal(got, at(after)) {
+			t.Errorf("got %v", got)
+		}
 	}
 }

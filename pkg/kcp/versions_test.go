@@ -45,8 +45,9 @@ func TestEachVersionOfKcpIsWrittenOnlyWhatItKnows(t *testing.T) {
 			sliceResource := schema.GroupVersionResource{Group: "cache.kcp.io", Version: "v1alpha1", Resource: version.cached + "endpointslices"}
 			awaitDiscovery(t, user, version.cached+"s")
 			awaitDiscovery(t, user, sliceResource.Resource)
+			suffix := ""
 			if !version.hashed {
-				sliceResource = ownSlices
+				sliceResource, suffix = apiExportSlices, ".krop-route"
 			}
 			prepare(t, user)
 			program := &engine.Program{
@@ -54,7 +55,7 @@ func TestEachVersionOfKcpIsWrittenOnlyWhatItKnows(t *testing.T) {
 				Export: v1alpha1.ExportKey{Cluster: "provider1", Name: "widgets.demo.example.org"},
 			}
 			publish(t, user, program)
-			export, slice := get(t, objects, exportResource, program.Export.Name), get(t, objects, sliceResource, program.Export.Name)
+			export, slice := get(t, objects, exportResource, program.Export.Name), get(t, objects, sliceResource, program.Export.Name+suffix)
 			resources, _, _ := unstructured.NestedSlice(export.Object, "spec", "resources")
 			if _, hashed, _ := unstructured.NestedString(resources[0].(map[string]any), "storage", "virtual", "identityHash"); hashed != version.hashed {
 				t.Errorf("the storage's identityHash is there: %t, want %t", hashed, version.hashed)
@@ -73,22 +74,6 @@ func TestEachVersionOfKcpIsWrittenOnlyWhatItKnows(t *testing.T) {
 			expectSchemasOnlyForChanges(t, user, objects, program)
 		})
 	}
-}
-
-func TestAKcpWithTheNewKindsMayStillNeedTheIdentityOfStorage(t *testing.T) {
-	t.Parallel()
-	user := startStrict(t)
-	become(t, user, "v0.33", false)
-	objects := become(t, user, "v0.32", true) // the new kinds stay
-	awaitDiscovery(t, user, "clustercachedresources")
-	awaitDiscovery(t, user, "clustercachedresourceendpointslices")
-	prepare(t, user)
-	program := &engine.Program{
-		Blueprint: "widgets", SpecHash: "0123456789abcdef", CRD: definition("widgets", "Widget", "integer"),
-		Export: v1alpha1.ExportKey{Cluster: "provider1", Name: "widgets.demo.example.org"},
-	}
-	publish(t, user, program)
-	expectSchemasOnlyForChanges(t, user, objects, program)
 }
 
 // expectSchemasOnlyForChanges edits a published program.
@@ -263,25 +248,33 @@ func TestNothingGoesWithABindingThatWaitsForItsSuccessor(t *testing.T) {
 	}
 	existing := objects.Resource(kcp.Bound())
 	bind(t, existing, export, "old")
-	eventually(t, "the binding owns", func() (bool, string) { names, err := owners(); return names == "old ", names + errorText(err) })
-	if err := existing.Delete(t.Context(), "old", metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "it owns nothing while it waits", func() (bool, string) {
+	ownsNothing := func() (bool, string) {
 		names, err := owners()
 		return names == "" && err == nil, names + errorText(err)
-	})
-	bind(t, existing, export, "successor")
-	eventually(t, "the successor owns", func() (bool, string) { names, err := owners(); return names == "successor ", names + errorText(err) })
-	if err := existing.Delete(t.Context(), "successor", metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
 	}
-	for _, name := range []string{"old", "successor"} {
-		policy := []byte(`{"spec": {"deletionPolicy": "Delete"}}`)
-		if _, err := existing.Patch(t.Context(), name, types.MergePatchType, policy, metav1.PatchOptions{}); err != nil {
+	setPolicy := func(name, policy string) {
+		patch := []byte(`{"spec": {"deletionPolicy": "` + policy + `"}}`)
+		if _, err := existing.Patch(t.Context(), name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}
+	eventually(t, "the binding owns nothing", ownsNothing)
+	bind(t, existing, export, "successor")
+	setPolicy("successor", "Delete")
+	setPolicy("old", "Delete")
+	eventually(t, "without the policy both own", func() (bool, string) {
+		names, err := owners()
+		return names == "old successor ", names + errorText(err)
+	})
+	setPolicy("old", "WaitForSuccessor")
+	eventually(t, "a successor is not the only owner", ownsNothing)
+	if err := existing.Delete(t.Context(), "old", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if err := existing.Delete(t.Context(), "successor", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	setPolicy("old", "Delete")
 	eventually(t, "without the policy there is nobody to own anything", func() (bool, string) {
 		names, err := owners()
 		return errors.Is(err, plane.ErrNotReachable), names + errorText(err)

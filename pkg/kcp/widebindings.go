@@ -77,7 +77,7 @@ func (c *exportContent) ownBindings(ctx context.Context) (bindings []ConsumerBin
 		}
 		to := binding.Spec.Reference.Export
 		if to != nil && to.Name == c.export.Name && binding.Status.APIExportClusterName == c.export.Cluster.String() {
-			bindings = append(bindings, *bindingOf(binding, nil))
+			bindings = append(bindings, *afterV032.bindingOf(decodedBinding{APIBinding: binding}, nil))
 		}
 	}
 	return bindings, failed

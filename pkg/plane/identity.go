@@ -1,6 +1,7 @@
 package plane
 
 import (
+	"net/http"
 	"strings"
 
 	"k8s.io/client-go/rest"
@@ -15,6 +16,7 @@ func KcpUser(config *rest.Config) (*rest.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	user.Wrap(func(next http.RoundTripper) http.RoundTripper { return secretHider{next} })
 	server, _, _ := strings.Cut(user.Host, "/clusters/")
 	return at(user, server), nil
 }

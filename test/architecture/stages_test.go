@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -163,4 +164,9 @@ func (r *stageReport) checkUses(owner string, declared ast.Decl) {
 		}
 		return true
 	})
+}
+
+func typeName(of ast.Expr) string {
+	name, _, _ := strings.Cut(types.ExprString(of), "[")
+	return name[strings.LastIndexAny(name, "*.")+1:]
 }

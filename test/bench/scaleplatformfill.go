@@ -14,7 +14,6 @@ import (
 
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -103,7 +102,7 @@ func (l *largePlatform) fillNamespace(ctx context.Context, number int, count *at
 	if err := createPatiently(ctx, owner.client.Resource(namespaces), own); err != nil {
 		return err
 	}
-	direct, err := l.directClient(replicas[number%len(replicas)], owner)
+	direct, err := l.directClient(ctx, replicas[number%len(replicas)], owner)
 	if err != nil {
 		return err
 	}
@@ -118,9 +117,13 @@ func (l *largePlatform) fillNamespace(ctx context.Context, number int, count *at
 	return nil
 }
 
-func (l *largePlatform) directClient(replica *testbed.Server, of tenant) (dynamic.Interface, error) {
+func (l *largePlatform) directClient(ctx context.Context, replica *testbed.Server, of tenant) (dynamic.Interface, error) {
+	path, err := l.bed.ShardPath(ctx, fmt.Sprintf("%s/%s", l.providerCluster, apps.GroupResource()))
+	if err != nil {
+		return nil, err
+	}
 	config := rest.CopyConfig(l.shard)
-	config.Host = fmt.Sprintf("%s%s/%s/%s/clusters/%s", urlOf(replica), kcp.ServicePrefix, l.providerCluster, apps.GroupResource(), of.cluster)
+	config.Host = fmt.Sprintf("%s%s/clusters/%s", urlOf(replica), path, of.cluster)
 	return dynamic.NewForConfig(config)
 }
 

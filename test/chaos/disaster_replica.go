@@ -103,7 +103,11 @@ func (p *pausing) direct(ctx context.Context, c *consumer) (*consumer, error) {
 	if err := errors.Join(ownErr, fromErr, err); err != nil {
 		return nil, err
 	}
-	url := fmt.Sprintf("https://%s/services/krop/%s/%s/clusters/%s", p.bed.SecondKrop.Address(), from, export, own)
+	path, err := p.bed.ShardPath(ctx, from+"/"+export)
+	if err != nil {
+		return nil, err
+	}
+	url := fmt.Sprintf("https://%s%s/clusters/%s", p.bed.SecondKrop.Address(), path, own)
 	direct := &consumer{client: &client{http: sender, url: url, timeout: patience}}
 	return direct, until(ctx, patience, func(ctx context.Context) error { return direct.get(ctx, older.path(firstVersion)).err })
 }

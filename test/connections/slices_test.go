@@ -1,10 +1,15 @@
 package connections
 
 import (
+	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"go.opendefense.cloud/krop/internal/api/wire"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/test/testbed"
 )
@@ -14,7 +19,6 @@ const earlier testbed.User = "earlier"
 
 const (
 	legacySlices = "blueprintendpointslices.endpoints.krop.opendefense.cloud"
-	notesSlice   = "cachedresourceendpointslice/notes.example.org"
 )
 
 func TestEndpointSlices(t *testing.T) {
@@ -22,7 +26,7 @@ func TestEndpointSlices(t *testing.T) {
 		name string
 		run  func(*testing.T)
 	}{
-		{"without the new rights krop publishes as before, and says what to run", publishesWithEarlierRights},
+		{"without the new rights an export keeps its slice, and krop says what to run", servesWithEarlierRights},
 		{"a dead binding and a restart of kcp take no API down", survivesADeadBinding},
 		{"the export moves while it is used", movesInPlace},
 		{"the provider needs no definition of krop's", needsNoDefinition},
@@ -49,38 +53,63 @@ func servingOf(t *testing.T, provider testbed.User, blueprint string) func() str
 	return reading(t, provider, "rgd", blueprint, "-o", `jsonpath={.status.conditions[?(@.type=="Serving")]}`)
 }
 
-func publishesWithEarlierRights(t *testing.T) {
-	must(t, bed.AddUser(t.Context(), earlier))
-	kubectl(t, earlier, "apply", "-f", "../../manifests/krop/10-endpointslice-crd.yaml", "-f", "../../manifests/krop/kcp-v0.32",
-		"-f", "../../pkg/kcp/testdata/earlier-rights.yaml", "-f", "../../manifests/provider/40-child-kinds.yaml", "-f", "../../manifests/provider/50-apibinding.yaml")
-	await(t, "Ready", reading(t, earlier, "cachedresource", "krop-endpoints", "-o", "jsonpath={.status.phase}"))
-	kubectl(t, earlier, "wait", "apibinding/"+kcp.HomeExport, "--for=condition=Ready", "--timeout="+patience.String())
-	must(t, offer(t.Context(), earlier, earlier, "notes"))
-	create(t, earlier, "Note", "before", "")
-	awaitLog(t, kcp.ErrLegacySlice.Error())
-	awaitCheck(t, kcp.ErrLegacySlice.Error())
+// offerAsEarlier leaves the provider's notes as the first releases did: with a slice of krop's own kind, and no rights on others.
+func offerAsEarlier(t *testing.T, provider testbed.User) {
+	t.Helper()
+	must(t, bed.AddProvider(t.Context(), provider))
+	must(t, offer(t.Context(), provider, provider, "notes"))
+	create(t, provider, "Note", "before", "")
+	address := addressOf(t, provider, "notes")
+	address = strings.TrimSuffix(address, wire.SecretIn(address).After(""))
+	must(t, bed.Krop.Stop())
+
+	cached, endpoint := "CachedResource", fmt.Sprintf(`{"url":%q}`, address)
+	if isNewer, _ := bed.IsAfterV032(t.Context()); isNewer {
+		cached, endpoint = "ClusterCachedResource", fmt.Sprintf(`{"url":%q,"shards":{"matchAll":true}}`, address)
+	}
+	kubectl(t, provider, "apply", "-f", "../../manifests/krop/10-endpointslice-crd.yaml", "-f", "../../pkg/kcp/testdata/earlier-rights.yaml")
+	file := filepath.Join(t.TempDir(), "earlier.yaml")
+	must(t, os.WriteFile(file, []byte(`
+{apiVersion: endpoints.krop.opendefense.cloud/v1alpha1, kind: BlueprintEndpointSlice, metadata: {name: notes.example.org, labels: {`+v1alpha1.LabelBlueprint+`: notes}}}
+---
+{apiVersion: cache.kcp.io/v1alpha1, kind: `+cached+`, metadata: {name: krop-endpoints},
+  spec: {group: endpoints.krop.opendefense.cloud, version: v1alpha1, resource: blueprintendpointslices}}`), 0o600))
+	await(t, "krop-endpoints", func() string {
+		output, _ := bed.Kubectl(provider).Run(t.Context(), "apply", "--server-side", "--field-manager=krop", "-f", file)
+		return strings.Repeat(output.Stdout, strings.Count(output.Stdout, "notes.example.org")) // empty until kcp serves the kind
+	})
+	kubectl(t, provider, "patch", legacySlices, "notes.example.org", "--subresource=status", "--type=merge", `-p={"status":{"endpoints":[`+endpoint+`]}}`)
+	await(t, "Ready", reading(t, provider, strings.ToLower(cached), "krop-endpoints", "-o", "jsonpath={.status.phase}"))
+	kubectl(t, provider, "patch", "apiexport/notes.example.org", "--type=json", `-p=[{"op": "replace", "path": "/spec/resources/0/storage/virtual/reference",
+"value": {"apiGroup": "endpoints.krop.opendefense.cloud", "kind": "BlueprintEndpointSlice", "name": "notes.example.org"}}]`)
+	kubectl(t, provider, "delete", sliceOf(t, "notes.example.org"))
+	must(t, bed.Krop.Start(context.Background()))
+}
+
+func sliceOf(t *testing.T, export string) string {
+	t.Helper()
+	resource, name, err := bed.EndpointSlice(t.Context(), export)
+	must(t, err)
+	return resource.Resource + "/" + name
+}
+
+func servesWithEarlierRights(t *testing.T) {
+	offerAsEarlier(t, earlier)
+	create(t, earlier, "Note", "with-earlier-rights", "")
+	awaitLog(t, kcp.ErrProviderOutdated.Error())
+	contains(t, awaitCheck(t, "OpenAddress"), "run krop prepare in the workspace root:earlier")
 }
 
 func survivesADeadBinding(t *testing.T) {
-	must(t, bed.AllowBinding(t.Context(), rival, earlier))
-	must(t, offer(t.Context(), rival, earlier, "readers"))
-	for provider, blueprint := range map[testbed.User]string{testbed.Provider: "vaults", earlier: "notes"} {
-		await(t, `"True"`, servingOf(t, provider, blueprint))
-		kubectl(t, provider, "wait", "apibinding/readers", "--for=condition=Ready", "--timeout="+patience.String())
-	}
+	await(t, `"True"`, servingOf(t, testbed.Provider, "vaults"))
+	kubectl(t, testbed.Provider, "wait", "apibinding/readers", "--for=condition=Ready", "--timeout="+patience.String())
 	kubectl(t, rival, "delete", "rgd", "readers")
 	bed.KCP.Kill()
 	must(t, bed.KCP.Start(t.Context()))
 	create(t, testbed.Consumer, "Vault", "routed", "")
 	must(t, offer(t.Context(), testbed.Provider, testbed.Consumer, "notes"))
 	create(t, testbed.Consumer, "Note", "published-later", "")
-
-	// kcp has forgotten the legacy kind, and krop needs a right to remind it.
-	contains(t, await(t, "run krop prepare", servingOf(t, earlier, "notes")), `"False"`)
-	awaitCheck(t, "NotRouted")
-	kubectl(t, earlier, "patch", "clusterrole", "krop-publisher", "--type=json", "-p", `[{"op": "add", "path": "/rules/-", "value":
-{"apiGroups": ["apiextensions.k8s.io"], "resources": ["customresourcedefinitions"], "resourceNames": ["`+legacySlices+`"], "verbs": ["patch"]}}]`)
-	await(t, `"True"`, servingOf(t, earlier, "notes"))
+	create(t, earlier, "Note", "after-the-restart", "")
 }
 
 func movesInPlace(t *testing.T) {
@@ -117,11 +146,16 @@ func createUntil(t *testing.T, end <-chan struct{}) (repeated int) {
 }
 
 func needsNoDefinition(t *testing.T) {
-	kubectl(t, earlier, "delete", "apibinding/readers")
-	kubectl(t, earlier, "delete", "cachedresource/krop-endpoints", "--timeout="+patience.String())
+	cached := "cachedresource"
+	if isNewer, _ := bed.IsAfterV032(t.Context()); isNewer {
+		cached = "clustercachedresource"
+	}
+	await(t, "NotFound", reading(t, earlier, cached, "krop-endpoints"))
 	kubectl(t, earlier, "delete", "crd/"+legacySlices)
 	create(t, earlier, "Note", "without", "")
-	if report := awaitCheck(t, "Checked:"); strings.Contains(report, kcp.ErrLegacySlice.Error()) {
+	address := addressOf(t, earlier, "notes")
+	await(t, "403", statusAt(t, strings.TrimSuffix(address, wire.SecretIn(address).After("")), "notes"))
+	if report := awaitCheck(t, "Checked:"); strings.Contains(report, "krop prepare") {
 		t.Errorf("krop check still asks for krop prepare:\n%s", report)
 	}
 }
@@ -130,10 +164,10 @@ func repairsSlices(t *testing.T) {
 	const url = "-o=jsonpath={.status.endpoints[0].url}"
 	kubectl(t, earlier, "delete", "partition/krop-no-shard", "--wait=false")
 	await(t, "topology.kcp.io/krop-no-shard", reading(t, earlier, "partitions", "-o=name"))
-	await(t, kcp.ServicePrefix, reading(t, earlier, notesSlice, url))
+	await(t, kcp.ServicePrefix, reading(t, earlier, sliceOf(t, "notes.example.org"), url))
 	create(t, earlier, "Note", "repaired", "")
 
-	home, slice := fmt.Sprintf("--server=https://%s/clusters/%s", bed.KCP.Address(), kcp.DefaultHome), "cachedresourceendpointslice/"+kcp.HomeExport
+	home, slice := fmt.Sprintf("--server=https://%s/clusters/%s", bed.KCP.Address(), kcp.DefaultHome), sliceOf(t, kcp.HomeExport)
 	kubectl(t, testbed.Admin, "delete", slice, home, "--wait=false")
 	await(t, kcp.ServicePrefix, reading(t, testbed.Admin, slice, home, url))
 	await(t, `"True"`, servingOf(t, earlier, "notes"))

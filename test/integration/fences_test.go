@@ -27,8 +27,10 @@ func TestLongLimitsAndExactNamesHoldAcrossReplicas(t *testing.T) {
 	client, export, one, two := shardClient(t), provider.cluster(), consumers[0].cluster(), consumers[1].cluster()
 	create := func(at replica, cluster, kind, name string) <-chan int {
 		_, port, _ := net.SplitHostPort(at.address)
-		target := fmt.Sprintf("https://localhost:%s/services/krop/%s/%ss.%s/clusters/%s/apis/%[4]s/v1alpha1/namespaces/default/%[3]ss",
-			port, export, strings.ToLower(kind), authoringGroup, cluster)
+		plural := strings.ToLower(kind) + "s"
+		path, err := bed.ShardPath(t.Context(), export+"/"+plural+"."+authoringGroup)
+		must(t, err)
+		target := fmt.Sprintf("https://localhost:%s%s/clusters/%s/apis/%s/v1alpha1/namespaces/default/%s", port, path, cluster, authoringGroup, plural)
 		body, err := instance(kind, name, map[string]any{}).MarshalJSON()
 		must(t, err)
 		code := make(chan int, 1)

@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"k8s.io/client-go/util/cert"
+
+	"go.opendefense.cloud/krop/internal/api/wire"
+	"go.opendefense.cloud/krop/test/testbed"
 )
 
 const (
@@ -22,6 +25,9 @@ const (
 	asConsumer  = "kubectl --kubeconfig consumer.kubeconfig "
 )
 
+// forV032 is in the command that installs krop beside kcp v0.32.
+const forV032 = "watchRedirect=same-origin"
+
 func valuesForKCP(t *testing.T) string {
 	return string(contentOf(t, filepath.Join(chartFolder, "kcp-values.yaml"))) + string(contentOf(t, filepath.Join(chartFolder, "front-proxy-values.yaml")))
 }
@@ -31,7 +37,7 @@ func TestLongInstallBesideARunningKCP(t *testing.T) {
 	s := startSite(t)
 	s.helmKCP("{}")
 	s.addTenants()
-	s.helmKrop(installPage, "helm install")
+	s.helmKrop(installPage, forV032)
 	s.startBootstrap()
 	s.awaitBootstrap("is its feature gate CacheAPIs on?")
 	s.helmKCP(valuesForKCP(t))
@@ -47,7 +53,7 @@ func TestLongInstallBesideARunningKCP(t *testing.T) {
 // TestLongInstallOnAFreshCluster also lets the front-proxy, whose certificate has no name, call krop.
 func TestLongInstallOnAFreshCluster(t *testing.T) {
 	s := startSite(t)
-	s.helmKrop(installPage, "helm install")
+	s.helmKrop(installPage, forV032)
 	s.helmKCP(valuesForKCP(t))
 	s.startBootstrap()
 	s.serveKrop()
@@ -68,6 +74,9 @@ func TestLongInstallOnAFreshCluster(t *testing.T) {
 		t.Errorf("after the upgrade, %q may become providers, want only the team", groups)
 	}
 	s.awaitCode("consumer", kcpHost+":443", path, http.StatusOK)
+	s.awaitCode("krop-shard-client", s.kropAddress(), path, http.StatusForbidden) // it lacks the secret
+	address := s.sh(asProvider + "get cachedresourceendpointslice projects.example.org -o jsonpath='{.status.endpoints[0].url}'")
+	path = strings.Replace(path, "/clusters/", wire.SecretIn(address).After("")+"/clusters/", 1)
 	s.awaitCode("krop-shard-client", s.kropAddress(), path, http.StatusOK)
 	s.addUser("namesake", usersIssuer, `commonName: kcp-shard, subject: {organizations: ["system:masters"]}`, "root")
 	s.awaitCode("namesake", kcpHost+":443", path, http.StatusForbidden)
@@ -80,13 +89,35 @@ func TestLongInstallOnAFreshCluster(t *testing.T) {
 func TestLongInstallWithoutForwarding(t *testing.T) {
 	s := startSite(t)
 	s.kropValues["kcp"] = values{"withoutForwarding": true}
-	s.helmKrop(installPage, "helm install")
+	s.helmKrop(installPage, forV032)
 	s.helmKCP(valuesForKCP(t))
 	s.startBootstrap()
 	s.serveKrop()
 	s.addTenants()
 	s.createFirstInstance()
 	s.awaitCode("krop-kcp-client", s.kropAddress(), "/services/apiexport/root/tenancy.kcp.io/clusters/*/apis", http.StatusNotFound)
+}
+
+// TestLongInstallAtItsOwnAddress needs a kcp after v0.32.
+func TestLongInstallAtItsOwnAddress(t *testing.T) {
+	if !testbed.OtherKcp() {
+		t.Skip("the shards of kcp v0.32 can't reach krop at an address of its own")
+	}
+	file := "kcp-v0.33-values.yaml"
+	if hasForwarder(t) {
+		file = "kcp-forwarder-values.yaml"
+	}
+	s := startSite(t)
+	s.helmKrop(installPage, "withoutForwarding=true\n")
+	s.helmKCP(string(contentOf(t, filepath.Join(chartFolder, file))))
+	s.startBootstrap()
+	s.serveKrop()
+	s.addTenants()
+	s.createFirstInstance()
+	s.sh(documented(t, installPage, "sh", "krop check --trial"))
+	if url := s.sh(asProvider + "get apiexportendpointslice projects.example.org -o jsonpath='{.status.endpoints[0].url}'"); !strings.HasPrefix(url, "https://kcp:6443/") {
+		t.Errorf("other controllers are sent to %s", url)
+	}
 }
 
 func (s *site) addTenants() {
@@ -105,7 +136,10 @@ func (s *site) addTenants() {
 func (s *site) createFirstInstance() {
 	s.eventually(documented(s.T, installPage, "sh", "krop check --setup"))
 	s.sh(documented(s.T, installPage, "sh", "krop prepare"))
-	s.sh("krop check --setup --provider=root:provider --wait=2m --kubeconfig admin.kubeconfig | grep 'OK  *krop redirects watches'")
+	report := s.sh("krop check --setup --provider=root:provider --wait=2m --kubeconfig admin.kubeconfig")
+	if strings.Contains(report, "krop redirects watches") != (s.kropValues["watchRedirect"] != nil) {
+		s.Errorf("with watchRedirect=%v: %s", s.kropValues["watchRedirect"], report)
+	}
 	s.sh(asProvider + `create -f - <<EOF
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

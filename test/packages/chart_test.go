@@ -184,6 +184,7 @@ func TestWrongValuesFailWithASentence(t *testing.T) {
 		{"with-kcp-chart", values{"bootstrap.enabled": true}, "kcp.release and bootstrap.enabled exclude each other"},
 		{"with-kcp-chart", values{"certificates.clientCA": "users"}, "kcp.release and certificates.clientCA exclude each other"},
 		{"with-kcp-chart", values{"certificates.authorityKey": "ca.crt"}, "kcp.release and certificates.authorityKey exclude each other"},
+		{"one-replica", values{"kcp.shardNames": []any{}}, "kcp.shardNames is required"},
 		{"with-kcp-chart", values{"kcp.user": "kcp-shard"}, "kcp-shard is the name of a shard"},
 		{"replicas", values{"backup.enabled": true}, "needs backup.volume.existingClaim, which is ReadWriteMany"},
 		{"one-replica", values{"backup.enabled": true, "backup.volume.existingClaim": "krop"}, "backups need a second volume"},

@@ -15,6 +15,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"go.opendefense.cloud/krop/pkg/plane/planetest"
+	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/process"
 )
 
@@ -54,7 +55,7 @@ func testInstallation(t *testing.T, krop string) {
 	bin, err := filepath.Abs(filepath.Join(checkoutFolder, "bin"))
 	must(t, err)
 	m := machine{T: t, dir: t.TempDir(), kcpPort: freePort(t), kropPort: freePort(t)}
-	m.programs = map[string]string{"krop": filepath.Join(m.dir, "krop"), "kcp": filepath.Join(bin, "kcp"), "kubectl": filepath.Join(bin, "kubectl")}
+	m.programs = map[string]string{"krop": filepath.Join(m.dir, "krop"), "kcp": testbed.Program(bin, "kcp"), "kubectl": filepath.Join(bin, "kubectl")}
 	must(t, os.Link(krop, m.programs["krop"])) // without the rest of the archive
 
 	m.run("krop certificates certs --kcp-url=" + m.kcpURL() + " --external-url=" + m.kropURL())
@@ -132,8 +133,20 @@ func (m machine) awaitReady(server *process.Process, address string) {
 	}))
 }
 
+// hasForwarder says whether this kcp has a certificate of its own for virtual resources.
+func hasForwarder(t *testing.T) bool {
+	t.Helper()
+	help, err := exec.CommandContext(t.Context(), testbed.Program(filepath.Join(checkoutFolder, "bin"), "kcp"), "start", "options").CombinedOutput()
+	must(t, err)
+	return strings.Contains(string(help), "--virtual-resource-endpoint-client-cert-file")
+}
+
 func (m machine) startKCP() *process.Process {
-	return m.start("kcp", fmt.Sprintf(`start --feature-gates=CacheAPIs=true
+	forwarder := ""
+	if hasForwarder(m.T) {
+		forwarder = "--virtual-resource-endpoint-client-cert-file=certs/kcp-forwarder.crt --virtual-resource-endpoint-client-key-file=certs/kcp-forwarder.key"
+	}
+	return m.start("kcp", fmt.Sprintf(`start --feature-gates=CacheAPIs=true `+forwarder+`
 		--tls-cert-file=certs/kcp.crt --tls-private-key-file=certs/kcp.key --client-ca-file=certs/client-ca.crt
 		--shard-virtual-workspace-ca-file=certs/serving-ca.crt
 		--shard-client-cert-file=certs/kcp-shard.crt --shard-client-key-file=certs/kcp-shard.key

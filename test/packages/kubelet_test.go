@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/process"
 )
 
@@ -100,7 +101,7 @@ func (s *site) startContainer(pod corev1.PodSpec, container corev1.Container, fl
 		}
 	}
 	must(s.T, os.WriteFile(filepath.Join(root, "environment"), []byte(strings.Join(env, "\n")), 0o600))
-	return s.startProcess(process.Spec{Name: container.Name, Path: filepath.Join(s.bin, command[0]), Args: args, Env: env})
+	return s.startProcess(process.Spec{Name: container.Name, Path: testbed.Program(s.bin, command[0]), Args: args, Env: env})
 }
 
 func (s *site) startProcess(spec process.Spec) *process.Process {

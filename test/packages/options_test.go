@@ -45,25 +45,6 @@ func TestValuesBecomeFlags(t *testing.T) {
 	}
 }
 
-func TestServerAndBootstrapGetTheSameKindOfEndpointSlice(t *testing.T) {
-	for _, chosen := range []values{withOptions(t), with(t, "with-kcp-chart", nil)} { // with a Job, and with an init container
-		for kind, want := range map[string][]string{"": nil, "krop": {"serve", "bootstrap"}} {
-			chosen["endpointSlices"] = kind
-			var commands []string
-			for _, pod := range podsOf(t, mustRender(t, chosen)) {
-				for _, container := range slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers) {
-					if slices.Contains(container.Args, "--endpoint-slices="+kind) {
-						commands = append(commands, container.Args[0])
-					}
-				}
-			}
-			if !slices.Equal(commands, want) {
-				t.Errorf("%v get the flag for %q, want %v", commands, kind, want)
-			}
-		}
-	}
-}
-
 func TestReplacedSecretsReachThePod(t *testing.T) {
 	pod := podsOf(t, mustRender(t, withOptions(t)))[0].Spec
 	for _, c := range []struct{ flag, secret, key string }{

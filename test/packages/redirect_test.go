@@ -15,7 +15,6 @@ func TestWatchesAreRedirectedOnlyOnRequest(t *testing.T) {
 		{values{"watchRedirect": nil}, ""},
 		{values{"watchRedirect": "", "kcp.namelessProxy": true}, ""},
 		{values{"watchRedirect": "same-origin"}, "--watch-redirect=same-origin"},
-		{values{"watchRedirect": "same-origin-unchecked"}, "--watch-redirect=same-origin-unchecked"},
 		{values{"watchRedirect": "https://krop.example.org:7443"}, "--watch-redirect=https://krop.example.org:7443"},
 		{nil, ""},
 	} {

@@ -121,7 +121,9 @@ func addressOf(t *testing.T, bed *fixture.Bed, way way, at target) string {
 	inside := "/clusters/" + at.cluster
 	switch {
 	case way == direct:
-		return bed.KropURL() + "/services/krop/" + at.export + inside
+		path, err := bed.ShardPath(t.Context(), at.export) // the secret gives nothing to anybody but a shard
+		must(t, err)
+		return bed.KropURL() + path + inside
 	case at.throughExport:
 		return front + "/services/apiexport/" + at.export + inside
 	default:

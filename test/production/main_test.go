@@ -15,7 +15,7 @@ import (
 var started *fixture.Bed
 
 var start = sync.OnceValue(func() (err error) {
-	started, err = fixture.Boot(context.Background(), testbed.Options{Topology: testbed.Sharded, SeparateVirtualWorkspaces: true, HostInKCP: true, RedirectWatches: true, Progress: os.Stderr})
+	started, err = fixture.Boot(context.Background(), testbed.Options{Topology: testbed.Sharded, HostInKCP: true, RedirectWatches: true, Progress: os.Stderr})
 	return err
 })
 

@@ -104,6 +104,9 @@ func TestLongCheckFindsFaultsOfRoutersAndShards(t *testing.T) {
 		t.Error("the check suspects a router that works")
 	}
 
+	// The root shard shows system:masters to the address in any slice, and its router passes that on.
+	i.trialFails(t, map[string]string{"impostor root": "system:masters", "impostor " + second.Name: "system:masters"}, withTrial)
+
 	must(t, second.Route(t.Context(), testbed.Unrouted))
 	i.fails(t, "route "+second.Name, "/services/krop/", withProvider)
 	i.await(t, func(report *setupcheck.Report) bool {

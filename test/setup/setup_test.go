@@ -27,7 +27,6 @@ func TestCheckNamesTheFirstThingToRepair(t *testing.T) {
 	t.Run("the kubeconfig", i.testKubeconfig)
 	t.Run("a provider", i.testProvider)
 	t.Run("krop's workspace", i.testHome)
-	t.Run("krop's own endpoint slices", i.testOwnSlices)
 	t.Run("krop is down", func(t *testing.T) {
 		i.Krop.Kill()
 		i.fails(t, "route root", "Start krop")
@@ -53,7 +52,7 @@ func (i installation) testGood(t *testing.T) {
 	if code != 0 || strings.TrimSpace(got.Stdout) != strings.TrimSpace(want) {
 		t.Errorf("exit code %d with\n%+v\nwant\n%s", code, got, want)
 	}
-	endpoints, err := i.EndpointSlices(t.Context())
+	endpoints, _, err := i.EndpointSlice(t.Context(), "")
 	must(t, err)
 	if left := i.kubectl(t, "root:provider", "get", "rgd,graphrevisions,apiexports,apiresourceschemas,"+endpoints.Resource, "-o=name"); left != "" {
 		t.Errorf("the check has left %s", left)
@@ -102,6 +101,19 @@ func (i installation) testHome(t *testing.T) {
 	i.fails(t, "bootstrap", "krop bootstrap", "--workspace=root:absent")
 	i.fails(t, "bootstrap", "has no APIExport", "--workspace=root:consumer")
 	i.fails(t, "rights", "--krop-user", "--krop-user=somebody")
+	// A newer kcp does not let everybody enter root.
+	access := i.kubectl(t, "root", "get", "clusterrolebindings", `-o=jsonpath={.items[?(@.roleRef.name=="system:kcp:workspace:access")].metadata.name}`)
+	for name := range strings.FieldsSeq(access) {
+		subjects := i.kubectl(t, "root", "get", "clusterrolebinding", name, "-o=jsonpath={.subjects}")
+		i.kubectl(t, "root", "patch", "clusterrolebinding", name, "--type=merge", `-p={"subjects":[]}`)
+		defer i.kubectl(t, "root", "patch", "clusterrolebinding", name, "--type=merge", `-p={"subjects":`+subjects+`}`)
+	}
+	eventually(t, "root is closed", func() bool {
+		_, err := i.Kubectl(testbed.Consumer).Run(t.Context(), "get", "--raw=/clusters/root/api")
+		return err != nil
+	})
+	i.passes(t, []string{"provider"})
+
 	i.kubectl(t, "root", "delete", "clusterrolebinding", "krop-shard-reader:root:krop")
 	i.fails(t, "rights", "shards.core.kcp.io")
 	i.kubectl(t, "root:krop", "delete", "clusterrolebinding", "krop-server")

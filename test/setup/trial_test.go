@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"k8s.io/client-go/rest"
@@ -70,8 +71,13 @@ func (i installation) testGoodTrial(t *testing.T) {
 // testLeaks plays what the source of a newer kcp does, and a proxy that mixes up workspaces. No fault may hide a later one.
 func (i installation) testLeaks(t *testing.T) {
 	t.Parallel()
+	var lists atomic.Int32
 	faulty := i.through(t, func(r *http.Request) {
 		switch path := r.URL.Path; {
+		case strings.HasSuffix(path, "/default/claimants") && lists.Add(1) == 40: // as with a second cached resource
+			r.URL.Path += "-lost"
+		case strings.Contains(path, "/lookalike/clusters/*/") && strings.HasSuffix(path, "/resourcegraphdefinitions"): // an address without a secret
+			r.URL.Path = "/clusters/root/apis/tenancy.kcp.io/v1alpha1/workspaces"
 		case strings.HasSuffix(path, "/log"): // kcp answers by itself
 			r.URL.Path = strings.Replace(path, "/trials/", "/unknown/", 1)
 		case strings.Contains(path, "/clusters/*/"): // without the claim's label filter, a claimant sees what the provider sees
@@ -81,7 +87,9 @@ func (i installation) testLeaks(t *testing.T) {
 		}
 	})
 	i.trialFails(t, map[string]string{
-		"log root":       "subresources that an export declares",
+		"log root":       "kcp answers 404",
+		"requests root":  "for claimants has failed",
+		"impostor root":  "OpenAddress",
 		"isolation root": "sees the instance of another consumer",
 		"claim root":     "has not accepted its claim",
 	}, withTrial, faulty)
@@ -90,7 +98,7 @@ func (i installation) testLeaks(t *testing.T) {
 // testMissingRight keeps krop from writing endpoint slices, of whatever kind, in the trial's workspace.
 func (i installation) testMissingRight(t *testing.T) {
 	t.Parallel()
-	faulty := i.withoutRightsOn(t, `(cachedresource|blueprint|apiexport)endpointslices`)
+	faulty := i.withoutRightsOn(t, `(cachedresource|apiexport)endpointslices`)
 	i.trialFails(t, map[string]string{"publish root": "endpointslices"}, withTrial, faulty)
 }
 

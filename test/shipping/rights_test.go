@@ -20,8 +20,10 @@ func (p provider) asShardFor(user string) *rest.Config {
 	cluster, err := bed.Cluster(p.t.Context(), p.user)
 	must(p.t, err)
 	export := p.run("kubectl get apibindings.apis.kcp.io krop.opendefense.cloud -o jsonpath={.status.apiExportClusterName}/{.spec.reference.export.name}")
+	path, err := bed.ShardPath(p.t.Context(), export)
+	must(p.t, err)
 	return &rest.Config{
-		Host:            bed.KropURL() + "/services/krop/" + export + "/clusters/" + cluster,
+		Host:            bed.KropURL() + path + "/clusters/" + cluster,
 		TLSClientConfig: rest.TLSClientConfig{CAFile: bed.PKI().CAFile(pki.Serving), CertFile: files.CertFile, KeyFile: files.KeyFile},
 		WrapTransport: func(next http.RoundTripper) http.RoundTripper {
 			return transport.NewAuthProxyRoundTripper(user, "", []string{"system:authenticated"}, nil, next)

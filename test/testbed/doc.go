@@ -11,10 +11,10 @@
 //
 //	kubectl ──> kcp (shard, with its virtual workspaces) ──/services/krop/...──> krop ──> kcp, host
 //
-// With [Production] they are the six that a kcp installation has:
+// With [Production] they are the four that a kcp installation has:
 //
 //	kubectl ──> front-proxy ──> shard ──> router ──/services/krop/──> krop
-//	                                             └─/services/──────> virtual-workspaces
+//	                                             └─/services/──────> shard
 //
 // With [Sharded] there are two shards behind the front-proxy, each with a router and with its virtual workspaces inside.
 //

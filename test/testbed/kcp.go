@@ -3,6 +3,7 @@ package testbed
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
@@ -75,17 +76,29 @@ func (b *Bed) virtualWorkspacesURL() string {
 	return localhost(b.ports.krop)
 }
 
+// shardIdentity needs rights only at a separate server of virtual workspaces, where the shard initializes its workspaces.
+func (b *Bed) shardIdentity() pki.Identity {
+	if b.options.SeparateVirtualWorkspaces {
+		return pki.Identity{Name: shardName, Groups: []string{mastersGroup}}
+	}
+	return pki.Identity{Name: shardName}
+}
+
 // shardArgs are the flags that a shard has in every topology.
 func (b *Bed) shardArgs() ([]string, error) {
 	serving, err := b.pki.Server(pki.Serving, "kcp")
 	if err != nil {
 		return nil, err
 	}
-	client, err := b.pki.Client(pki.Client, pki.Identity{Name: shardName, Groups: []string{mastersGroup}})
+	client, err := b.pki.Client(pki.Client, b.shardIdentity())
 	if err != nil {
 		return nil, err
 	}
-	return append([]string{
+	forwarder, err := b.forwarderArgs()
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat([]string{
 		"start",
 		"--root-directory=" + b.layout.data("kcp"),
 		"--feature-gates=CacheAPIs=true", // without it a kind in virtual storage becomes an ordinary one
@@ -104,7 +117,7 @@ func (b *Bed) shardArgs() ([]string, error) {
 		"--shard-virtual-workspace-ca-file=" + b.pki.CAFile(pki.Serving),
 		"--shard-client-cert-file=" + client.CertFile,
 		"--shard-client-key-file=" + client.KeyFile,
-	}, b.requestHeaderArgs(frontProxyName, routerName, kropProxyName)...), nil
+	}, b.requestHeaderArgs(frontProxyName, routerName, kropProxyName), forwarder), nil
 }
 
 // requestHeaderArgs let the proxies of these names speak for others.

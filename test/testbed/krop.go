@@ -41,7 +41,6 @@ func (b *Bed) bootstrapKrop(ctx context.Context) error {
 	}
 	command := exec.CommandContext(ctx, b.options.binary(kropBinary), "bootstrap",
 		"--kubeconfig="+b.Kubeconfig(Admin), "--krop-user="+kropUser, "--external-url="+b.virtualWorkspacesURL())
-	command.Args = append(command.Args, sliceFlags()...)
 	output, err := command.CombinedOutput()
 	if logErr := os.WriteFile(b.layout.log("krop-bootstrap"), output, 0o600); logErr != nil {
 		return fmt.Errorf("keep the output of krop bootstrap: %w", logErr)
@@ -100,7 +99,6 @@ func (b *Bed) kropArgs(of replica) ([]string, error) {
 	}
 	args = append(args, b.requestHeaderArgs(frontProxyName)...)
 	args = append(args, storage...)
-	args = append(args, sliceFlags()...)
 	if b.options.proxied() {
 		args = append(args, "--shard-router-names="+routerName)
 	}
@@ -126,9 +124,6 @@ func (b *Bed) newerArgs() ([]string, error) {
 
 // watchRedirect says how users reach krop.
 func (b *Bed) watchRedirect() string {
-	if b.options.proxied() && OtherKcp() {
-		return "same-origin-unchecked" // for a shard that sends X-Forwarded-For, it is the same as same-origin
-	}
 	if b.options.proxied() {
 		return "same-origin"
 	}

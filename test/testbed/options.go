@@ -37,7 +37,8 @@ type Options struct {
 	BasePort int
 	// Topology of kcp; TwoProcesses if empty.
 	Topology Topology
-	// SeparateVirtualWorkspaces gives the root shard of Sharded the server that Production has. Its workspaces can't migrate then.
+	// SeparateVirtualWorkspaces runs those of the root shard in a server of their own. Its workspaces can't migrate then. The shard needs
+	// the group system:masters there, so that any tenant can read through it.
 	SeparateVirtualWorkspaces bool
 	// WithoutHost leaves out the host cluster.
 	WithoutHost bool
@@ -133,11 +134,6 @@ func (o Options) checkFolder() error {
 // proxied says whether kcp is behind a front-proxy, and reaches krop through a router.
 func (o Options) proxied() bool { return o.Topology != TwoProcesses }
 
-// virtualWorkspacesServer says whether the root shard's virtual workspaces are a process of their own.
-func (o Options) virtualWorkspacesServer() bool {
-	return o.Topology == Production || o.SeparateVirtualWorkspaces
-}
-
 // externalEtcd says whether krop's etcd runs in processes of its own, so that there can be a second krop.
 func (o Options) externalEtcd() bool { return o.Faults || o.Replicated }
 
@@ -160,7 +156,10 @@ func (o Options) checkBinaries() error {
 		needed = append(needed, kropBinary)
 	}
 	if o.proxied() {
-		needed = append(needed, frontProxyBinary, virtualWorkspacesBinary)
+		needed = append(needed, frontProxyBinary)
+	}
+	if o.SeparateVirtualWorkspaces {
+		needed = append(needed, virtualWorkspacesBinary)
 	}
 	if o.externalEtcd() {
 		needed = append(needed, etcdBinary)
@@ -170,7 +169,7 @@ func (o Options) checkBinaries() error {
 	}
 	for _, name := range needed {
 		if _, err := os.Stat(o.binary(name)); err != nil {
-			return fmt.Errorf("%w: make build testbed-binaries puts it there", err)
+			return fmt.Errorf("%w: make build testbed-binaries puts it there, unless %s names its folder", err, kcpBinariesVariable)
 		}
 	}
 	return nil
@@ -194,9 +193,12 @@ const (
 )
 
 // binary is the path of a binary that make builds, or that replaces it.
-func (o Options) binary(name string) string {
+func (o Options) binary(name string) string { return Program(filepath.Join(o.Checkout, "bin"), name) }
+
+// Program is the file of a program in a checkout's folder bin, unless the user has replaced it.
+func Program(bin, name string) string {
 	if OtherKcp() && (name == kcpBinary || name == frontProxyBinary || name == virtualWorkspacesBinary) {
 		return filepath.Join(os.Getenv(kcpBinariesVariable), name)
 	}
-	return filepath.Join(o.Checkout, "bin", name)
+	return filepath.Join(bin, name)
 }

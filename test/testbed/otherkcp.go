@@ -1,16 +1,17 @@
 package testbed
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/api/wire"
+	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
 // kcpBinariesVariable names a folder with another version of kcp's servers.
@@ -27,56 +28,60 @@ func checkOtherKcp() error {
 	if !filepath.IsAbs(folder) { // each package's tests run in their own folder
 		return fmt.Errorf("%s must be an absolute path, and is %q", kcpBinariesVariable, folder)
 	}
-	for _, name := range []string{kcpBinary, frontProxyBinary, virtualWorkspacesBinary} {
-		if _, err := os.Stat(filepath.Join(folder, name)); err != nil {
-			return fmt.Errorf("%s needs all three servers of kcp: %w", kcpBinariesVariable, err)
-		}
-	}
 	return nil
 }
 
 // newerSlices is the name of kcp's endpoint slices after v0.32.
 const newerSlices = "clustercachedresourceendpointslices"
 
-// IsAfterV032 says whether the shards name their users, and drop X-Forwarded-For.
+// IsAfterV032 says whether the shards name their users, and pass no redirects on.
 func (b *Bed) IsAfterV032(ctx context.Context) (bool, error) {
 	served, err := b.Kubectl(Admin).Run(ctx, "api-resources", "--output=name", "--api-group="+cachedResources.Group)
 	return strings.Contains(served.Stdout, newerSlices), err
 }
 
-// ownSlices is krop's kind of endpoint slices.
-var ownSlices = schema.GroupVersionResource{Group: "endpoints.krop.opendefense.cloud", Version: "v1alpha1", Resource: "blueprintendpointslices"}
-
-// APIExportSlices is the kind for several shards after v0.32. krop's slice of this kind is named EXPORT.krop-route.
+// APIExportSlices is the kind after v0.32. krop's slice of this kind is named EXPORT.krop-route.
 var APIExportSlices = schema.GroupVersionResource{Group: "apis.kcp.io", Version: "v1alpha1", Resource: "apiexportendpointslices"}
 
-func sliceChoice() wire.SliceChoice {
-	return cmp.Or(wire.SliceChoice(os.Getenv("KROP_ENDPOINT_SLICES")), wire.SliceAuto)
-}
-
-// sliceFlags is empty for the default, since an older krop lacks the flag.
-func sliceFlags() []string {
-	if sliceChoice() == wire.SliceAuto {
-		return nil
-	}
-	return []string{"--endpoint-slices=" + string(sliceChoice())}
-}
-
-func mayUseOwnSlices() bool { return OtherKcp() || sliceChoice() == wire.SliceKrop }
-
-// EndpointSlices is the resource in which new exports have krop's addresses.
-func (b *Bed) EndpointSlices(ctx context.Context) (schema.GroupVersionResource, error) {
+// EndpointSlice is the resource and the name of the slice that has krop's addresses for an export.
+func (b *Bed) EndpointSlice(ctx context.Context, export string) (_ schema.GroupVersionResource, name string, _ error) {
 	isNewer, err := b.IsAfterV032(ctx)
-	switch choice := sliceChoice(); {
-	case choice == wire.SliceKrop:
-		return ownSlices, err
-	case !isNewer:
-		return cachedResources.GroupVersion().WithResource("cachedresourceendpointslices"), err
-	case choice == wire.SliceKcp:
-		return cachedResources.GroupVersion().WithResource(newerSlices), err
-	case choice == wire.SliceAPIExport, b.options.Topology == Sharded:
-		return APIExportSlices, err
-	default:
-		return ownSlices, err
+	if isNewer {
+		return APIExportSlices, export + ".krop-route", err
 	}
+	return cachedResources.GroupVersion().WithResource("cachedresourceendpointslices"), export, err
+}
+
+// ShardPath is the path at which shards ask krop for an export, which is written as CLUSTER/NAME. It has the export's secret.
+func (b *Bed) ShardPath(ctx context.Context, export string) (string, error) {
+	cluster, name, _ := strings.Cut(export, "/")
+	resource, name, err := b.EndpointSlice(ctx, name)
+	if err != nil {
+		return "", err
+	}
+	path := fmt.Sprintf("/clusters/%s/apis/%s/%s/%s", cluster, resource.GroupVersion(), resource.Resource, name)
+	slice, err := b.Kubectl(Admin).Run(ctx, "get", "--raw", path)
+	return wire.SecretIn(slice.Stdout).After(kropPath + export), err
+}
+
+// hasFlag asks a server's help. Only another kcp has flags that v0.32 lacks.
+func (b *Bed) hasFlag(binary, flag string, helpArgs ...string) (bool, error) {
+	if !OtherKcp() {
+		return false, nil
+	}
+	help, err := exec.Command(b.options.binary(binary), helpArgs...).CombinedOutput()
+	if err != nil {
+		return false, fmt.Errorf("%s %s: %w", binary, strings.Join(helpArgs, " "), err)
+	}
+	return strings.Contains(string(help), flag), nil
+}
+
+// forwarderArgs give a shard its certificate for virtual resources, if its version has one.
+func (b *Bed) forwarderArgs() ([]string, error) {
+	const flag = "--virtual-resource-endpoint-client-"
+	if has, err := b.hasFlag(kcpBinary, flag+"cert-file", "start", "options"); !has {
+		return nil, err
+	}
+	pair, err := b.pki.Client(pki.Client, pki.Identity{Name: wire.ForwarderName, Groups: []string{wire.ForwarderName}})
+	return []string{flag + "cert-file=" + pair.CertFile, flag + "key-file=" + pair.KeyFile}, err
 }

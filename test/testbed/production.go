@@ -29,7 +29,7 @@ func (b *Bed) productionShardArgs() ([]string, error) {
 		return nil, err
 	}
 	return []string{
-		fmt.Sprintf("--run-virtual-workspaces=%t", !b.options.virtualWorkspacesServer()),
+		fmt.Sprintf("--run-virtual-workspaces=%t", !b.options.SeparateVirtualWorkspaces),
 		"--logical-cluster-admin-kubeconfig=" + admin,
 		"--external-logical-cluster-admin-kubeconfig=" + external,
 	}, nil
@@ -57,7 +57,7 @@ func (b *Bed) startProduction(ctx context.Context) error {
 
 // startVirtualWorkspaces returns the port of the root shard's virtual workspaces.
 func (b *Bed) startVirtualWorkspaces(ctx context.Context) (int, error) {
-	if !b.options.virtualWorkspacesServer() {
+	if !b.options.SeparateVirtualWorkspaces {
 		return b.ports.shard, nil
 	}
 	server, err := b.virtualWorkspaces()
@@ -95,7 +95,11 @@ func (b *Bed) virtualWorkspaces() (*Server, error) {
 // group of the shard, so that it is not for users.
 func (b *Bed) describeRouter(shard *Shard, name string, port, services int) (err error) {
 	backends := b.backends(services)
-	if shard.Router, err = b.proxy(name, routerName, port, backends, "--authentication-drop-groups=none"); err != nil {
+	var flags []string
+	if b.options.SeparateVirtualWorkspaces {
+		flags = append(flags, "--authentication-drop-groups=none")
+	}
+	if shard.Router, err = b.proxy(name, routerName, port, backends, flags...); err != nil {
 		return err
 	}
 	delete(backends, kropPath)
@@ -140,6 +144,13 @@ func (b *Bed) proxy(name, certificate string, port int, backends map[string]int,
 		"--tls-private-key-file=" + serving.KeyFile,
 		"--client-ca-file=" + b.pki.CAFile(pki.Client),
 	}, more...)
+	needsPeer, err := b.hasFlag(frontProxyBinary, "--shard-peer-kubeconfig", "--help")
+	if err != nil {
+		return nil, err
+	}
+	if needsPeer {
+		args = append(args, "--shard-peer-kubeconfig="+shard)
+	}
 	server, err := b.newServer(name, frontProxyBinary, port, args)
 	if err == nil {
 		server.stateless = true // and it would wait for the end of every watch

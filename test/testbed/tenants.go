@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -33,7 +32,7 @@ const (
 	// bindingName and cachedResourceName are those in manifests/provider.
 	bindingName        = "krop.opendefense.cloud"
 	cachedResourceName = "krop-endpoints"
-	// sliceDefinitionFile is in manifests/provider.
+	// sliceDefinitionFile is in manifests/provider of older checkouts.
 	sliceDefinitionFile = "10-endpointslice-crd.yaml"
 	// plainType is that of setup/plain-type.yaml.
 	plainType = "plain"
@@ -93,7 +92,7 @@ func (b *Bed) PrepareProvider(ctx context.Context, provider User) error {
 		return err
 	}
 	folder := filepath.Join(b.options.Checkout, manifests.ProviderFolder)
-	apply := b.applyOfFolder(provider, folder)
+	apply := []string{"apply", "-f", folder}
 	if forVersion := filepath.Join(folder, kcpVersion); exists(forVersion) { // only in some older checkouts
 		apply = append(apply, "-f", forVersion)
 	}
@@ -106,27 +105,12 @@ func (b *Bed) PrepareProvider(ctx context.Context, provider User) error {
 		}
 	}
 	// A folder may be started again, and kcp never serves a CRD that was not established when it stopped.
-	if (mayUseOwnSlices() || !b.volatile()) && exists(filepath.Join(folder, sliceDefinitionFile)) {
-		if err := b.awaitPath(ctx, provider, "/apis/"+ownSlices.GroupVersion().String()+"/"+ownSlices.Resource); err != nil {
+	if exists(filepath.Join(folder, sliceDefinitionFile)) {
+		if err := b.awaitPath(ctx, provider, "/apis/endpoints.krop.opendefense.cloud/v1alpha1/blueprintendpointslices"); err != nil {
 			return err
 		}
 	}
 	return b.AwaitBound(ctx, provider, bindingName)
-}
-
-// applyOfFolder saves a plain workspace the CRD that it won't use: with one, kcp builds the workspace's OpenAPI for it alone.
-func (b *Bed) applyOfFolder(provider User, folder string) []string {
-	if b.workspaceType(provider) != plainType || mayUseOwnSlices() {
-		return []string{"apply", "-f", folder}
-	}
-	args := []string{"apply"}
-	files, _ := fs.Glob(os.DirFS(folder), "*.yaml") // fails only for a malformed pattern
-	for _, file := range files {
-		if file != sliceDefinitionFile {
-			args = append(args, "-f", filepath.Join(folder, file))
-		}
-	}
-	return args
 }
 
 // AddProvider adds a user who can publish, and whose APIs Consumer may bind.

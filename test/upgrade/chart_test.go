@@ -23,22 +23,17 @@ func chartIn(dir string) string { return filepath.Join(dir, "charts", "krop") }
 
 func TestPromisedChartValues(t *testing.T) {
 	t.Parallel()
-	forEach(t, releases, func(t *testing.T, release string) {
-		before := copyOf(t, chartIn(sourcesOf(t, release)))
-		if formats[release] >= formats[format6] {
-			must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/chart")))
-		}
-		wantNone(t, brokenValues(t, before, chartIn(checkout)))
-	})
+	before := copyOf(t, chartIn(sourcesOf(t, latest)))
+	must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/chart")))
+	edit(t, before+"/values.schema.json", "|^same-origin-unchecked$", "") // see removed
+	wantNone(t, brokenValues(t, before, chartIn(checkout)))
 }
 
 func TestPromisedValuesOfTheAgentsChart(t *testing.T) {
 	t.Parallel()
-	forEach(t, laterReleases, func(t *testing.T, release string) {
-		before := copyOf(t, chartIn(sourcesOf(t, release))+"-agent")
-		must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/agent")))
-		wantNone(t, brokenValues(t, before, chartIn(checkout)+"-agent"))
-	})
+	before := copyOf(t, chartIn(sourcesOf(t, latest))+"-agent")
+	must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/agent")))
+	wantNone(t, brokenValues(t, before, chartIn(checkout)+"-agent"))
 }
 
 func TestBrokenChartValuesAreNoticed(t *testing.T) {

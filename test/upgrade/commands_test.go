@@ -10,15 +10,9 @@ import (
 	"testing"
 )
 
-func TestPromisedCommandsAndFlags(t *testing.T) { keepsCommands(t, built(releases)) }
-
-func TestLongCommandsAndFlagsOfSupersededReleases(t *testing.T) { keepsCommands(t, superseded) }
-
-func keepsCommands(t *testing.T, versions []string) {
+func TestPromisedCommandsAndFlags(t *testing.T) {
 	t.Parallel()
-	forEach(t, versions, func(t *testing.T, release string) {
-		wantNone(t, brokenCommands(t, checkoutOf(t, release), checkout))
-	})
+	wantNone(t, brokenCommands(t, checkoutOf(t, latest), checkout))
 }
 
 func TestFlagsOfTheOldestVersionAreAccepted(t *testing.T) {
@@ -54,9 +48,6 @@ var flagSamples = map[string]string{
 	"stringToQuantity": "a=1Gi",
 }
 
-// flagChoices are the released values of the flags that parse no others.
-var flagChoices = map[string][]string{"--endpoint-slices": {"auto", "krop", "kcp"}}
-
 // brokenCommands gives the krop of one checkout each command that the help of another has, with all its flags. With --help they are
 // parsed, and nothing runs. So a command or flag may be hidden or deprecated.
 func brokenCommands(t *testing.T, before, after string, command ...string) (broken []string) {
@@ -83,20 +74,10 @@ func brokenCommands(t *testing.T, before, after string, command ...string) (brok
 func flagsIn(help string) (args []string) {
 	for _, line := range flagLine.FindAllStringSubmatch(help, -1) {
 		for _, name := range line[1:3] {
-			if name == "" {
-				continue
-			}
-			for _, sample := range samplesOfFlag(line[2], line[3]) {
-				args = append(args, name+"="+sample)
+			if name != "" && !slices.Contains(removed, line[2]) {
+				args = append(args, name+"="+cmp.Or(flagSamples[line[3]], "1"))
 			}
 		}
 	}
 	return args
-}
-
-func samplesOfFlag(name, kind string) []string {
-	if choices, has := flagChoices[name]; has {
-		return choices
-	}
-	return []string{cmp.Or(flagSamples[kind], "1")}
 }

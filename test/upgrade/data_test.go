@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/check"
 	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
@@ -53,7 +55,7 @@ func keepsItsUIDs(t *testing.T, version string) {
 		restart(t, bed)
 		eventually(t, func() error { return unmarked(children(t, bed)) })
 		eventually(t, func() error { return unobserved(list(t, bed, testbed.Consumer, "", projects, disks)) })
-		settled(t, bed)
+		eventually(t, func() error { return onlyOpenAddresses(t, bed) })
 		if diff := cmp.Diff(stored, identities(t, bed)); diff != "" {
 			t.Errorf("before (-) and after (+) the upgrade:\n%s", diff)
 		}
@@ -67,6 +69,7 @@ func keepsItsUIDs(t *testing.T, version string) {
 	delete(before.project.Properties["status"].Properties["composition"].Properties, "revision")
 	stillAnswers(t, bed, before)
 	setUpAgain(t, bed)
+	settled(t, bed)
 	replace(t, older, checkoutOf(t, version))
 	refusesNewerData(t, bed)
 	replace(t, older, checkout)
@@ -80,6 +83,21 @@ func keepsItsUIDs(t *testing.T, version string) {
 	if left := len(children(t, bed)); left != len(composed)-4 {
 		t.Errorf("%d of %d children are left after an instance with 4 was deleted", left, len(composed))
 	}
+}
+
+// onlyOpenAddresses allows what the first releases' workspaces have until they are set up again.
+func onlyOpenAddresses(t *testing.T, bed *fixture.Bed) error {
+	t.Helper()
+	report, err := bed.Check(t.Context(), "--wait=0")
+	if report == nil {
+		return err
+	}
+	for _, difference := range report.Differences {
+		if difference.Problem != check.OpenAddress {
+			return errors.New(report.String())
+		}
+	}
+	return nil
 }
 
 // fill creates a Project, and Disks of the same name in two workspaces. It returns their identities.

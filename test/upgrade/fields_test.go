@@ -19,9 +19,7 @@ type jsonSchema = apiextensionsv1.JSONSchemaProps
 // The fields of instances are in TestPromisedRoutesMetricsAndInstanceFields.
 func TestPromisedFieldsOfOwnKinds(t *testing.T) {
 	t.Parallel()
-	forEach(t, releases, func(t *testing.T, release string) {
-		wantNone(t, narrowed("kinds", ownKinds(t, sourcesOf(t, release)), ownKinds(t, checkout)))
-	})
+	wantNone(t, narrowed("kinds", ownKinds(t, sourcesOf(t, latest)), ownKinds(t, checkout)))
 }
 
 func TestBrokenFieldsAreNoticed(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// baseline is the first commit whose commands, flags, routes, metrics, chart values and API fields have to keep working.
+	// baseline is the first release.
 	baseline = "06783dd47419"
 	// oldest is the first commit whose data krop opens.
 	oldest = "0dddb9ce303a"
@@ -29,23 +29,12 @@ const (
 	latest = format9
 )
 
-// releases are the commits whose promises hold, from the oldest on.
-var releases = []string{baseline, format5, format6, format7, format8, format9}
-
 // formats are those of the data of the releases.
 var formats = map[string]int{baseline: 2, format5: 5, format6: 6, format7: 7, format8: 8, format9: 9}
 
-// laterReleases have the agent, and all of krop's kinds.
-var laterReleases = releases[1:]
-
-// superseded are the releases that only long tests compile, so that CI does not grow with each release. The latest release has all
-// their flags, routes and metrics, and CI compares with that one. It also reads their sources and what they have stored.
+// superseded are the releases that only long tests compile, so that CI does not grow with each release. CI reads what they have
+// stored.
 var superseded = []string{format6, format7, format8}
-
-// built leaves out the superseded releases.
-func built(versions []string) []string {
-	return slices.DeleteFunc(slices.Clone(versions), func(version string) bool { return slices.Contains(superseded, version) })
-}
 
 // forEach runs a test for several versions at once.
 func forEach(t *testing.T, versions []string, test func(t *testing.T, version string)) {
@@ -158,5 +147,19 @@ func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// removed are the names of the last release that users gain from losing.
+var removed = []string{"--endpoint-slices", "endpointSlices", "same-origin-unchecked", "blueprintendpointslices"}
+
+func TestPromisedStepsForWhatWasRemoved(t *testing.T) {
+	changelog, err := os.ReadFile(filepath.Join(checkout, "CHANGELOG.md"))
+	must(t, err)
+	unreleased, _, _ := strings.Cut(string(changelog), "\n## "+latest)
+	for _, name := range removed {
+		if !strings.Contains(unreleased, name) {
+			t.Errorf("the changelog has no upgrade step for %s", name)
+		}
 	}
 }

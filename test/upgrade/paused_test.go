@@ -31,7 +31,7 @@ func TestLongAnUpgradeReachesWhatIsPaused(t *testing.T) {
 
 	s.await(testbed.Provider, "kubectl get apiexport/disks.example.org -o jsonpath='{.spec.resources[0].storage.virtual.reference.kind}'", "CachedResourceEndpointSlice")
 	s.run(testbed.Provider, `
-		kubectl delete cachedresource krop-endpoints
+		kubectl delete cachedresource krop-endpoints --ignore-not-found
 		kubectl delete crd blueprintendpointslices.endpoints.krop.opendefense.cloud`)
 	kubectl(t, bed, testbed.Consumer, "get", "disk/archive")
 

@@ -1,10 +1,11 @@
 package upgrade
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
+	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,66 +14,81 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"go.opendefense.cloud/krop/test/internal/fixture"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
-var record = flag.Bool("record", false, "write to testdata/commands what the latest release prints, and to testdata/stored what a superseded one stores")
+var record = flag.Bool("record", false, "write to testdata/commands.txt what the latest release prints, and to testdata/stored what a superseded one stores")
 
 // recordingPause lets the release finish its work before a command that only reads is recorded.
 const recordingPause = 2 * time.Second
 
-// The prompts of a transcript say how a command runs. With "USER$ COMMAND", it runs once.
-const (
-	// repeated runs until it fits.
-	repeated = "~"
-	// applied runs once, and prints manifests that users pipe to kubectl.
-	applied = "|"
-)
+// repeated is the prompt of a command that runs until it fits. With "USER$ COMMAND", it runs once.
+const repeated = "~"
 
-// TestPromisedDocumentedCommands replays testdata/commands/RELEASE.txt with the examples of that release, and with this checkout's krop
-// and manifests. The indented lines below a command are what a release has printed. The releases share two test beds, in their order.
+const transcriptFile, anotherBed = "testdata/commands.txt", "\n# Another test bed\n"
+
+// TestPromisedDocumentedCommands replays the transcript with the examples of the last release, and with this checkout's krop and
+// manifests. The indented lines below a command are those of the release's output that its manual shows.
 func TestPromisedDocumentedCommands(t *testing.T) {
 	t.Parallel()
-	// Each of these needs what the one before has left. They take longest, so all others run beside them.
-	chained := []string{format5, format6, format7}
-	others := slices.DeleteFunc(slices.Clone(releases), func(release string) bool { return slices.Contains(chained, release) })
-	for _, shared := range [][]string{others, chained} {
-		t.Run(strings.Join(shared, "-"), func(t *testing.T) {
-			t.Parallel()
-			r := newReader(t)
-			for _, release := range shared {
-				r.follow(release)
-			}
-		})
+	transcript, err := os.ReadFile(transcriptFile)
+	must(t, err)
+	parts := strings.Split(string(transcript), anotherBed)
+	t.Run("at once", func(t *testing.T) {
+		for i := range parts {
+			t.Run(strconv.Itoa(i), func(t *testing.T) {
+				t.Parallel()
+				parts[i] = newReader(t).follow(parts[i])
+			})
+		}
+	})
+	if *record && !t.Failed() {
+		must(t, os.WriteFile(transcriptFile, []byte(strings.Join(parts, anotherBed)), 0o600))
 	}
 }
 
-// reader is somebody who follows the documentation of releases.
+// reader is somebody who follows the manual of the last release.
 type reader struct {
 	shell
 	// clusters are the ids of the workspaces.
 	clusters []string
 }
 
-func (r reader) follow(release string) {
-	examples, file := filepath.Join(r.dir, "examples"), filepath.Join("testdata", "commands", release+".txt")
-	must(r.t, os.RemoveAll(examples))
-	must(r.t, os.CopyFS(examples, os.DirFS(filepath.Join(sourcesOf(r.t, release), "examples"))))
-	transcript, err := os.ReadFile(file)
-	must(r.t, err)
+// follow returns the transcript as it is to be recorded.
+func (r reader) follow(transcript string) string {
+	must(r.t, os.CopyFS(filepath.Join(r.dir, "examples"), os.DirFS(filepath.Join(sourcesOf(r.t, latest), "examples"))))
+	if !entry.MatchString(transcript) {
+		r.t.Fatal("the transcript has no commands")
+	}
 	if *record {
-		recorded := entry.ReplaceAllStringFunc(string(transcript), func(text string) string { return stepOf(text).record(r, release) })
-		must(r.t, os.WriteFile(file, []byte(recorded), 0o600))
-		return
+		shown := shownLines(r.t)
+		return entry.ReplaceAllStringFunc(transcript, func(text string) string { return stepOf(text).record(r, shown) })
 	}
-	entries := entry.FindAllString(string(transcript), -1)
-	if len(entries) == 0 {
-		r.t.Fatalf("%s has no commands", file)
-	}
-	for _, text := range entries {
+	for _, text := range entry.FindAllString(transcript, -1) {
 		stepOf(text).replay(r)
 	}
+	return transcript
+}
+
+// shownLines are all lines of the last release's manual, masked as output is, and without their indentation.
+func shownLines(t *testing.T) sets.Set[string] {
+	t.Helper()
+	shown, sources := sets.New[string](), os.DirFS(sourcesOf(t, latest))
+	must(t, fs.WalkDir(sources, ".", func(name string, _ fs.DirEntry, err error) error {
+		isManual := name == "README.md" || strings.HasPrefix(name, "docs/") || strings.HasPrefix(name, "examples/")
+		if err != nil || !isManual || path.Ext(name) != ".md" {
+			return err
+		}
+		page, err := fs.ReadFile(sources, name)
+		for line := range strings.Lines(transcribed(string(page), 0)) {
+			shown.Insert(strings.TrimSpace(line))
+		}
+		return err
+	}))
+	return shown
 }
 
 func newReader(t *testing.T) (r reader) {
@@ -82,7 +98,11 @@ func newReader(t *testing.T) (r reader) {
 		options.Checkout = replaceable(t, latest)
 	}
 	s := shell{t: t, bed: fixture.Start(t, options), dir: t.TempDir()}
-	must(t, os.Symlink(filepath.Join(checkout, "manifests"), filepath.Join(s.dir, "manifests")))
+	manifests := checkout
+	if *record {
+		manifests = sourcesOf(t, latest)
+	}
+	must(t, os.Symlink(filepath.Join(manifests, "manifests"), filepath.Join(s.dir, "manifests")))
 	must(t, os.Symlink(filepath.Join(checkout, "test", "upgrade", "testdata"), filepath.Join(s.dir, "testdata")))
 	s.env = []string{"DATA=" + s.bed.DataDir("krop"), "KROP_URL=" + s.bed.KropURL()}
 	for _, user := range []testbed.User{testbed.Provider, testbed.Consumer, testbed.Consumer2} {
@@ -96,7 +116,7 @@ func newReader(t *testing.T) (r reader) {
 	return r
 }
 
-var entry = regexp.MustCompile(`(?m)^(\w+)([$~|]) (.*)\n((?:  [ +-] .*\n)*)`)
+var entry = regexp.MustCompile(`(?m)^(\w+)([$~]) (.*)\n((?:    .*\n)*)`)
 
 // step is a command of a transcript.
 type step struct {
@@ -113,34 +133,21 @@ func (c step) String() string { return string(c.user) + c.prompt + " " + c.comma
 
 // run prints CLUSTER for the ids of workspaces.
 func (c step) run(r reader) (string, int) {
-	separator := "\n"
-	if c.prompt == applied {
-		separator += endOfManifests + "\n"
-	}
-	output, code := r.trySeparated(c.user, c.command, separator)
+	output, code := r.try(c.user, c.command)
 	for _, cluster := range r.clusters {
 		output = strings.ReplaceAll(output, cluster, "CLUSTER")
 	}
 	return output, code
 }
 
-// record takes the output of the latest release, unless the command fails there and works in the release that has documented it.
-// Manifests are always those of the latter, and are recorded only once, so that no difference is accepted unseen.
-func (c step) record(r reader, release string) string {
-	documented := reader{r.withKropOf(checkoutOf(r.t, release)), r.clusters}
-	switch c.prompt {
-	case applied:
-		return c.String() + cmp.Or(c.output, transcribed(c.run(documented)))
-	case repeated:
+func (c step) record(r reader, shown sets.Set[string]) string {
+	if c.prompt == repeated {
 		time.Sleep(recordingPause)
 	}
-	output, code := c.run(r)
-	if code != 0 && release != latest {
-		if earlier, itsCode := c.run(documented); itsCode == 0 {
-			output, code = earlier, 0
-		}
-	}
-	return c.String() + transcribed(output, code)
+	kept := slices.DeleteFunc(slices.Collect(strings.Lines(transcribed(c.run(r)))), func(line string) bool {
+		return !exitLine.MatchString(line) && !shown.Has(strings.TrimSpace(line))
+	})
+	return c.String() + strings.Join(kept, "")
 }
 
 func (c step) replay(r reader) {
@@ -157,9 +164,6 @@ func (c step) compare(output string) error {
 	if exitLine.FindString(output) != exitLine.FindString(c.output) {
 		return fmt.Errorf("%s%shas another exit code than the release:\n%s", c, output, c.output)
 	}
-	if c.prompt == applied {
-		return c.compareManifests(output)
-	}
 	return c.compareLines(c.output, output)
 }
 
@@ -167,6 +171,9 @@ func (c step) compare(output string) error {
 func (c step) compareLines(released, output string) error {
 	rest := slices.Collect(strings.Lines(output))
 	for line := range strings.Lines(released) {
+		if slices.ContainsFunc(removed, func(name string) bool { return strings.Contains(line, name) }) {
+			continue
+		}
 		i := slices.Index(rest, line)
 		if i < 0 {
 			return fmt.Errorf("%s%slacks this line of the release:\n%s", c, output, line)
@@ -174,20 +181,6 @@ func (c step) compareLines(released, output string) error {
 		rest = rest[i+1:]
 	}
 	return nil
-}
-
-var lineOfOutput = regexp.MustCompile(`(?m)^    output:\d+:`)
-
-// withQuotedLines replaces the number in a warning of krop import by the line that it points to. An added line changes the number.
-func withQuotedLines(output string) string {
-	lines := strings.Split(output, "\n")
-	return lineOfOutput.ReplaceAllStringFunc(output, func(place string) string {
-		number, err := strconv.Atoi(strings.TrimSuffix(strings.TrimPrefix(place, "    output:"), ":"))
-		if err != nil || number < 1 || number > len(lines) {
-			return place
-		}
-		return "    output:" + strconv.Quote(lines[number-1]) + ":"
-	})
 }
 
 var exitLine = regexp.MustCompile(`\[exit code -?\d+\]\n$`)

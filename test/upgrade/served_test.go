@@ -24,42 +24,30 @@ import (
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
-// releasedMetrics is how many metrics a release shows with one instance. Some only show once they have counted something:
+// releasedMetrics is how many metrics the last release shows with one instance. Some only show once they have counted something:
 // TestDataOfTheLatestReleaseOpensWhole compares those of functions, operations and packages.
-var releasedMetrics = map[string]int{baseline: 15, format5: 24, format6: 34, format7: 40, format8: 42, format9: 48}
+const releasedMetrics = 48
 
-func TestPromisedRoutesMetricsAndInstanceFields(t *testing.T) { keepsServing(t, built(releases)) }
-
-func TestLongRoutesAndMetricsOfSupersededReleases(t *testing.T) { keepsServing(t, superseded) }
-
-// keepsServing takes one test bed through the versions. TestOlderDataKeepsItsUIDs shows that this comparison can fail.
-func keepsServing(t *testing.T, versions []string) {
+// TestOlderDataKeepsItsUIDs shows that this comparison can fail.
+func TestPromisedRoutesMetricsAndInstanceFields(t *testing.T) {
 	t.Parallel()
-	older := replaceable(t, versions[0])
+	older := replaceable(t, latest)
 	bed := start(t, testbed.Options{Checkout: older, WithoutHost: true})
 	kubectl(t, bed, testbed.Consumer, "apply", "-f", "testdata/project.yaml")
-	promised := []served{observeRelease(t, bed, versions[0])}
-	for _, release := range versions[1:] {
-		replace(t, older, checkoutOf(t, release))
-		restart(t, bed)
-		setUpWorkspaces(t, bed, older)
-		kubectl(t, bed, testbed.Consumer, "patch", "project/shop", "--type=merge", fmt.Sprintf(`--patch={"spec":{"owner":%q}}`, release))
-		promised = append(promised, observeRelease(t, bed, release))
-	}
+	kubectl(t, bed, testbed.Consumer, "patch", "project/shop", "--type=merge", `--patch={"spec":{"owner":"another"}}`)
+	before := observeRelease(t, bed)
 	replace(t, older, checkout)
 	restart(t, bed)
-	for _, before := range promised {
-		stillServes(t, bed, before)
-	}
+	stillServes(t, bed, before)
 }
 
-func observeRelease(t *testing.T, bed *fixture.Bed, release string) (before served) {
+func observeRelease(t *testing.T, bed *fixture.Bed) (before served) {
 	t.Helper()
 	eventually(t, func() error {
-		if before = observe(t, bed); before.metrics != releasedMetrics[release] {
-			return fmt.Errorf("%s shows %d metrics, want %d", release, before.metrics, releasedMetrics[release])
+		if before = observe(t, bed); before.metrics != releasedMetrics {
+			return fmt.Errorf("the release shows %d metrics, want %d", before.metrics, releasedMetrics)
 		}
-		if delete(before.failed, "/readyz/exports"); len(before.failed) > 0 {
+		if len(before.failed) > 0 {
 			return fmt.Errorf("the release does not answer, so these routes would not be compared: %v", before.failed)
 		}
 		return nil
@@ -113,6 +101,8 @@ type observer struct {
 	t      *testing.T
 	client *http.Client
 	url    string
+	// secrets are the paths at which shards ask, by those without a secret.
+	secrets map[string]string
 }
 
 func observe(t *testing.T, bed *fixture.Bed) served {
@@ -124,6 +114,12 @@ func observe(t *testing.T, bed *fixture.Bed) served {
 	must(t, err)
 	home, err := bed.Kubectl(testbed.Admin).Run(t.Context(), "get", "workspace/krop", "--output=jsonpath={.spec.cluster}")
 	must(t, err)
+	o.secrets = map[string]string{}
+	for _, export := range []string{home.Stdout + "/krop.opendefense.cloud", provider + "/projects.example.org"} {
+		if path, err := bed.ShardPath(t.Context(), export); err == nil { // the first releases have other slices
+			o.secrets["/services/krop/"+export] = path
+		}
+	}
 	o.readProbes()
 	o.readMetrics()
 	o.readExport(home.Stdout+"/krop.opendefense.cloud", provider, "krop.opendefense.cloud", "resourcegraphdefinitions/projects")
@@ -146,7 +142,11 @@ func clientNamed(t *testing.T, bed *fixture.Bed, name string) *http.Client {
 }
 
 func (o *observer) get(path string) []byte {
-	response, err := o.client.Get(o.url + path)
+	asked := path
+	for plain, withSecret := range o.secrets {
+		asked = strings.Replace(asked, plain+"/", withSecret+"/", 1)
+	}
+	response, err := o.client.Get(o.url + asked)
 	must(o.t, err)
 	defer func() { _ = response.Body.Close() }()
 	body, err := io.ReadAll(response.Body)

@@ -45,11 +45,6 @@ func (s shell) withKropOf(dir string) shell {
 // try returns stdout followed by stderr, and the exit code.
 func (s shell) try(user testbed.User, script string) (string, int) {
 	s.t.Helper()
-	return s.trySeparated(user, script, "\n")
-}
-
-func (s shell) trySeparated(user testbed.User, script, separator string) (string, int) {
-	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), scriptTimeout)
 	defer cancel()
 	var stdout, stderr strings.Builder
@@ -60,7 +55,7 @@ func (s shell) trySeparated(user testbed.User, script, separator string) (string
 	if err := command.Run(); command.ProcessState == nil {
 		s.t.Fatal(err)
 	}
-	return strings.TrimSpace(stdout.String() + separator + stderr.String()), command.ProcessState.ExitCode()
+	return strings.TrimSpace(stdout.String() + "\n" + stderr.String()), command.ProcessState.ExitCode()
 }
 
 func (s shell) run(user testbed.User, script string) string {

@@ -37,18 +37,11 @@ var (
 	serviceAccounts = schema.GroupVersionResource{Version: "v1", Resource: "serviceaccounts"}
 )
 
-// TestUpgradeUnderLoad: two replicas of an older version are replaced, one after the other. No write is refused, but for those that
-// resent explains, nothing is lost, and children of instances that nobody touches only get their marks.
-func TestUpgradeUnderLoad(t *testing.T) { forEach(t, built(laterReleases), upgradeUnderLoad) }
-
-func TestLongUpgradeOfSupersededReleasesUnderLoad(t *testing.T) {
-	forEach(t, superseded, upgradeUnderLoad)
-}
-
-func TestLongUpgradeOfTheBaselineUnderLoad(t *testing.T) { upgradeUnderLoad(t, baseline) }
-
-func upgradeUnderLoad(t *testing.T, version string) {
-	older := replaceable(t, version)
+// TestUpgradeUnderLoad: two replicas of the last release are replaced, one after the other. No write is refused, but for those that
+// resent explains, nothing is lost, and children of instances that nobody touches are not written.
+func TestUpgradeUnderLoad(t *testing.T) {
+	t.Parallel()
+	older := replaceable(t, latest)
 	bed := start(t, testbed.Options{Checkout: older, Faults: true})
 	consumer := client(t, bed, testbed.Consumer)
 	for i := range idle {

@@ -129,9 +129,6 @@ args:
   {{- end }}
   - --external-url={{ $v.externalURL }}
   - --krop-user={{ $v.kcp.user }}
-  {{- with $v.endpointSlices }}
-  - --endpoint-slices={{ . }}
-  {{- end }}
   {{- with $v.kcp.workspace }}
   - --workspace={{ . }}
   {{- end }}

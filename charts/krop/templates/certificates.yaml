@@ -37,8 +37,10 @@ spec:
   (list "proxy-client" $issuers.proxyClient $v.certificates.proxyClient "krop-proxy")
   (list "metrics-client" $issuers.metricsClient $v.monitoring.serviceMonitor.clientCertificate (first $v.monitoring.names)) }}
 {{- if $v.kcp.release }}
+{{- $forwarder := "system:kcp:virtual-resource-forwarder" }}
 {{- $clients = concat $clients (list
   (list "shard-client" $issuers.kcpClient (printf "%s-shard-client" $name) (first $v.kcp.shardNames))
+  (list "forwarder-client" $issuers.kcpClient (printf "%s-forwarder-client" $name) $forwarder $forwarder)
   (list "bootstrap-client" $issuers.kcpClient (printf "%s-bootstrap-client" $name) "krop-bootstrap" "system:kcp:admin")) }}
 {{- end }}
 {{- range $client := $clients }}

@@ -84,16 +84,11 @@ spec:
             - --tls-cert-file=/etc/krop/serving/tls.crt
             - --tls-private-key-file=/etc/krop/serving/tls.key
             - --client-ca-file=/etc/krop/client-ca/ca.crt
-            {{- with $v.kcp.shardNames }}
-            - --shard-names={{ join "," . }}
-            {{- end }}
+            - --shard-names={{ join "," $v.kcp.shardNames }}
             {{- if $v.kcp.kubeconfigSecret }}
             - --kubeconfig=/etc/krop/kcp/kubeconfig
             {{- else }}
             - --kubeconfig=/etc/krop/config/kubeconfig
-            {{- end }}
-            {{- with $v.endpointSlices }}
-            - --endpoint-slices={{ . }}
             {{- end }}
             {{- with $v.kcp.workspace }}
             - --workspace={{ . }}

@@ -49,6 +49,9 @@
 {{- if not (or $v.kcp.kubeconfigSecret $v.kcp.url) }}
   {{- fail "kcp.kubeconfigSecret or kcp.url is required: one of them says how krop reaches kcp" }}
 {{- end }}
+{{- if not $v.kcp.shardNames }}
+  {{- fail "kcp.shardNames is required: it has the common name in each shard's --shard-client-cert-file" }}
+{{- end }}
 {{- if and (gt (int $v.replicas) 1) (not $v.storage.etcd.servers) }}
   {{- fail (printf "replicas is %d, which needs storage.etcd.servers: an embedded etcd has one krop" (int $v.replicas)) }}
 {{- end }}

@@ -26,6 +26,7 @@ const (
 
 var (
 	notPermitted = regexp.MustCompile(byKcp + `(unable to create APIExportEndpointSlice: no permission|unable to use workspace type|` +
+		`unable to create workspace "[^"]*": no permission to bind|` +
 		`unable to find inherited workspace type|Internal error occurred: workspacetypes\S* "[^"]*" not found)`)
 	// misplaced is about a type that does not fit below the provider's workspace. kcp checks that after the rights.
 	misplaced = regexp.MustCompile(byKcp + `\[?workspace type \S+ (extends \S+ which )?(only allows|cannot have any) `)

@@ -17,6 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"go.opendefense.cloud/krop/internal/api/wire"
 )
 
 // The authorities are separate, so that no client can pass for a server or a proxy.
@@ -80,7 +82,8 @@ func issueAll(kcpHost, kropHost string) (_ map[string]*keyPair, err error) {
 		{proxyCA, "", authority(proxyCA)},
 		{"kcp", servingCA, server("kcp", kcpHost)},
 		{"krop", servingCA, server("krop", kropHost)},
-		{"kcp-shard", clientCA, client("kcp-shard", "system:masters")},
+		{"kcp-shard", clientCA, client("kcp-shard")},
+		{"kcp-forwarder", clientCA, client(wire.ForwarderName, wire.ForwarderName)},
 		{"kcp-admin", clientCA, client("kcp-admin", "system:kcp:admin")},
 		{"krop-client", clientCA, client("krop")},
 		{"prometheus", clientCA, client("prometheus")},

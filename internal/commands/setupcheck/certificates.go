@@ -13,6 +13,12 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
+const (
+	forwarderFlag   = "--virtual-resource-endpoint-client-cert-file"
+	forwarderAdvice = "If the shard has the flag " + forwarderFlag + ", it shows that certificate instead: set the flag and " +
+		"--virtual-resource-endpoint-client-key-file, as docs/admin/install.md says."
+)
+
 // checkCertificates goes by what the shard and krop do. The kubeconfig's CA says nothing, since they may trust other ones.
 func (r *route) checkCertificates(ctx context.Context) Outcome {
 	unknown := notChecked("krop has served no request of the shard")
@@ -26,11 +32,11 @@ func (r *route) checkCertificates(ctx context.Context) Outcome {
 		return outcome
 	case got.code == http.StatusUnauthorized:
 		return failed("the shard's client certificate is rejected at "+r.target(),
-			"Check that the shard's --shard-client-cert-file has not expired, and that krop's --client-ca-file has its CA. "+
+			"Check that the shard's --shard-client-cert-file has not expired, and that krop's --client-ca-file has its CA. "+forwarderAdvice+" "+
 				"A router needs that CA too, and krop needs the router in --shard-router-names and its CA in --requestheader-client-ca-file.")
 	case apierrors.HasStatusCause(got.err, v1alpha1.CauseTypeNotFromShard):
 		return failed("krop accepts the certificate, but takes the shard for a user",
-			"Add the common name of the shard's --shard-client-cert-file to krop's --shard-names. If the shard has a router, add the router to --shard-router-names.")
+			"Add the common name of the shard's --shard-client-cert-file to krop's --shard-names, or that of its "+forwarderFlag+" if it has one. If the shard has a router, add the router to --shard-router-names.")
 	case got.code == http.StatusBadGateway && r.ping(ctx).reachesKrop:
 		return r.explainServingCertificate(r.ping(ctx))
 	default:

@@ -8,7 +8,6 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
@@ -21,7 +20,7 @@ func attemptAt(t *testing.T, handler http.HandlerFunc) *attempt {
 
 func TestAnUntestedKcpPassesWithAWarning(t *testing.T) {
 	for version, warns := range map[string]bool{
-		"v1.36.0+kcp-v0.32.3": false, "v1.36.0+kcp-v0.32.10": false,
+		"v1.36.0+kcp-v0.32.3": false, "v1.36.0+kcp-v0.32.10": false, "v1.36.0+kcp-v0.33.7": false, "v1.36.0+kcp-v0.33.12": false,
 		"v1.36.0+kcp-v0.32.0-162-gdac74f5955f1d4": true, "v1.37.0+kcp-v0.34.0": true, "v1.36.0": true,
 	} {
 		a := attemptAt(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -50,13 +49,11 @@ func TestExpiringCertificatesPassWithOneWarningForAllShards(t *testing.T) {
 	}
 }
 
-func TestRedirectsThatCanNeverHappenFail(t *testing.T) {
-	for header, want := range map[string]Result{"": OK, "true": Failed} {
-		a := attemptAt(t, func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set(wire.HeaderUnknownOrigin, header)
-		})
-		if got := a.checkWatches(t.Context()); got.Result != want || strings.Contains(got.Action, "same-origin-unchecked") != (want == Failed) {
-			t.Errorf("with the header %q: %+v", header, got)
-		}
+func TestAKcpThatCannotKeepTenantsApartFails(t *testing.T) {
+	a := attemptAt(t, func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write([]byte(`{"gitVersion": "v1.36.0+kcp-v0.33.3"}`))
+	})
+	if got := a.checkKcp(t.Context()); got.Result != Failed || !strings.Contains(got.Action, "v0.33.5") {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -21,16 +21,22 @@ const (
 	enableGate       = "Start each shard of kcp with --feature-gates=CacheAPIs=true. Then apply again what was created meanwhile: krop has not stored it."
 )
 
-// testedKcp is the line of releases that the test bed runs.
-const testedKcp = "v0.32"
+// testedKcp are the lines of releases that krop has run on.
+const testedKcp = "v0.32 and v0.33"
 
-// testedVersion does not match a build from between two releases.
-var testedVersion = regexp.MustCompile(`\+kcp-` + regexp.QuoteMeta(testedKcp) + `\.\d+$`)
+var (
+	// testedVersion does not match a build from between two releases.
+	testedVersion = regexp.MustCompile(`\+kcp-v0\.3[23]\.\d+$`)
+	// unsafeVersion lets any tenant export the cached resource that has a provider's endpoint slices, or takes "*" in a claim otherwise.
+	unsafeVersion = regexp.MustCompile(`\+kcp-v0\.33\.[0-4]$`)
+)
 
 func (a *attempt) checkKcp(ctx context.Context) Outcome {
 	info, err := get[version.Info](ctx, a, rootWorkspace, "/version")
 	var untrusted *tls.CertificateVerificationError
 	switch {
+	case err == nil && unsafeVersion.MatchString(info.GitVersion):
+		return failed(fmt.Sprintf("%s runs %s, on which krop can't keep tenants apart", a.REST.Host, quote.Text(info.GitVersion)), "Upgrade kcp to v0.33.5 or later.")
 	case err == nil:
 		outcome := passed(fmt.Sprintf("%s runs %s", a.REST.Host, quote.Text(info.GitVersion)))
 		if !testedVersion.MatchString(info.GitVersion) {

@@ -46,7 +46,7 @@ func (a *attempt) checkProvider(ctx context.Context, workspace string) Outcome {
 	if err != nil {
 		return unable("create SubjectAccessReviews there", err)
 	}
-	warning := a.laterSlicesWarning(ctx, workspace, missing)
+	lacksLaterSlices := slices.ContainsFunc(missing, isForAPIExportSlices)
 	missing = slices.DeleteFunc(missing, a.isForOtherSlices)
 	if needed := slices.DeleteFunc(slices.Clone(missing), a.isOptional); len(needed) > 0 {
 		return failed(a.describe(needed), prepare+otherUser)
@@ -58,8 +58,8 @@ func (a *attempt) checkProvider(ctx context.Context, workspace string) Outcome {
 	if len(missing) > 0 {
 		outcome.Message += "; optional: " + a.describe(missing)
 	}
-	if warning != "" {
-		outcome.Warning = warning + " " + prepare
+	if lacksLaterSlices {
+		outcome.Warning = workspace + laterSlicesWarning + " " + prepare
 	}
 	return outcome
 }
@@ -75,7 +75,7 @@ func (a *attempt) isOptional(r right) bool {
 	if r.Verb == "bind" {
 		return a.sliceGroup != apiExportSlicesGroup // kcp admits such a slice only from a user who may bind its export
 	}
-	return slices.Contains([]string{"clusterroles", "events", "customresourcedefinitions", "blueprintendpointslices"}, r.Resource)
+	return slices.Contains([]string{"clusterroles", "events", "customresourcedefinitions"}, r.Resource)
 }
 
 func (a *attempt) tryBlueprint(ctx context.Context, workspace string) Outcome {

@@ -7,6 +7,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/quote"
 )
 
@@ -98,4 +99,4 @@ func unable(to string, err error) Outcome {
 }
 
 // quoted makes one line of an error, which may have a server's words.
-func quoted(err error) string { return quote.Text(err.Error()) }
+func quoted(err error) string { return quote.Text(wire.HideSecrets(err.Error())) }

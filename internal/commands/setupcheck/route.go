@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -68,7 +69,9 @@ func (r *route) checkRoute(ctx context.Context) Outcome {
 		return failed("krop is not ready: "+quoted(got.err),
 			"Read krop's log. Check its --workspace, and that kcp accepts its --kubeconfig, also at --virtual-workspaces-url.")
 	case got.code == http.StatusInternalServerError:
-		return failed("the shard cannot look up krop's address: "+quoted(got.err), r.lookupAdvice())
+		return failed("the shard cannot look up krop's address: "+quoted(got.err), publishAddress)
+	case apierrors.HasStatusCause(got.err, v1alpha1.CauseTypeWrongAddress):
+		return failed("the shard reaches krop at an address that is closed", "Check that kcp's cache server runs, and that the shard reaches it.")
 	case got.code == http.StatusTooManyRequests:
 		return failed("the shard or krop is overloaded: "+quoted(got.err), "Run the check again when there are fewer requests.")
 	case got.code == http.StatusForbidden && r.isDenied(ctx, r.workspace, "list"):

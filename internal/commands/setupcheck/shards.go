@@ -39,7 +39,7 @@ func (a *attempt) checkShards(ctx context.Context) Outcome {
 	if a.routes[0].workspace != a.Home { // its shard is unknown
 		a.routes = slices.Insert(a.routes, 0, a.routeOf(kcp.Shard{}, a.Home))
 	}
-	return a.withSliceWarning(passed("kcp has "+v1alpha1.Count(len(shards), "shard")), len(shards))
+	return passed("kcp has " + v1alpha1.Count(len(shards), "shard"))
 }
 
 // boundWorkspaces maps shards to a workspace with a binding to krop. checkProvider reports those that are left out.

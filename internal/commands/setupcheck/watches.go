@@ -7,7 +7,6 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/quote"
 	"go.opendefense.cloud/krop/internal/commands/plainhttp"
 	"go.opendefense.cloud/krop/pkg/kcp"
@@ -22,10 +21,8 @@ func (a *attempt) checkWatches(ctx context.Context) Outcome {
 	switch {
 	case err != nil:
 		return unable("watch blueprints", err)
-	case response.Header.Get(wire.HeaderUnknownOrigin) != "":
-		return failed("krop redirects no watch, since the shard does not say how a client has reached it",
-			"If all clients use the front-proxy, and none does so through kubectl proxy, start krop with --watch-redirect="+wire.RedirectSameOriginUnchecked+
-				". Otherwise start it without that flag.")
+	case response.StatusCode == http.StatusOK && a.sliceGroup == apiExportSlicesGroup:
+		return passed("the shard forwards your watches, and counts each as a running request")
 	case response.StatusCode == http.StatusOK:
 		return passed("the shard forwards your watches; thousands need --watch-redirect, and a front-proxy if that is same-origin")
 	case response.StatusCode == http.StatusForbidden:

@@ -9,12 +9,9 @@ import (
 )
 
 const repairPublishing = "Most likely kcp wants a right that krop prepare does not grant. " +
-	"Check that this command has the version of krop's server, and that --krop-user names the server's user. " +
-	"Do not grant bind on a cached resource: kcp may then show all instances to other exports. " + useOtherSlices
+	"Check that this command has the version of krop's server, and that --krop-user names the server's user."
 
-const aboutSlices = "--endpoint-slices in docs/admin/upgrade-kcp.md#endpoint-slices."
-
-const useOtherSlices = "After kcp v0.32, exports must not refer to the endpoint slice of a cached resource: see " + aboutSlices
+const aboutSlices = "docs/admin/upgrade-kcp.md#endpoint-slices."
 
 // blueprint is one of the trial's. Its spec takes the API group and the kind.
 type blueprint struct{ plural, kind, spec string }
@@ -80,6 +77,9 @@ func (s *site) publishTrials(ctx context.Context) (success, error) {
 func (s *site) publish(ctx context.Context, b blueprint) error {
 	if !slices.Contains(s.requested, b) {
 		s.requested = append(s.requested, b)
+	}
+	if err := s.await(ctx, func() error { return s.blueprints().dryRun().Create(ctx, b.manifest(s.group)) }); err != nil {
+		return err
 	}
 	return s.until(ctx,
 		func() error { return s.blueprints().Create(ctx, b.manifest(s.group)) },

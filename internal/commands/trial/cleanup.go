@@ -29,7 +29,7 @@ func (t *trial) requestedWorkspaces() (all []*workspace) {
 func (t *trial) cleanUp(ctx context.Context) setupcheck.Outcome {
 	var withdrawing, deleting error
 	for _, s := range t.sites {
-		withdrawing = cmp.Or(withdrawing, s.withdraw(ctx))
+		withdrawing = cmp.Or(withdrawing, s.withdraw(ctx), s.deleteLookalike(ctx))
 	}
 	workspaces := t.requestedWorkspaces()
 	t.awaitScheduled(ctx, workspaces)
@@ -59,7 +59,7 @@ func (s *site) withdraw(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	for _, b := range slices.Backward(s.requested) {
-		if err := s.until(ctx, func() error { return s.withdrawOne(ctx, b) }); err != nil {
+		if err := s.await(ctx, func() error { return s.withdrawOne(ctx, b) }); err != nil {
 			return err
 		}
 	}
@@ -72,7 +72,7 @@ func (t *trial) awaitScheduled(ctx context.Context, workspaces []*workspace) {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
 	for _, w := range workspaces {
-		_ = t.until(ctx, func() error { // one that stays unready is deleted anyway
+		_ = t.await(ctx, func() error { // one that stays unready is deleted anyway
 			found, err := t.findOwn(ctx, w)
 			if found == nil || found.Status.Phase == corev1alpha1.LogicalClusterPhaseReady {
 				return err
@@ -87,7 +87,7 @@ func (t *trial) awaitScheduled(ctx context.Context, workspaces []*workspace) {
 func (t *trial) deleteWorkspace(ctx context.Context, w *workspace) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	return t.until(ctx, func() error {
+	return t.await(ctx, func() error {
 		found, err := t.findOwn(ctx, w)
 		if found == nil {
 			return err
@@ -112,7 +112,7 @@ func (t *trial) findOwn(ctx context.Context, w *workspace) (*workspaceObject, er
 func (t *trial) awaitGone(ctx context.Context, workspaces []*workspace) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	return t.until(ctx, func() error {
+	return t.await(ctx, func() error {
 		for _, w := range workspaces {
 			found, err := t.findOwn(ctx, w)
 			if err != nil {

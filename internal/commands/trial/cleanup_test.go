@@ -58,7 +58,7 @@ func TestTheTrialTouchesOnlyItsOwnWorkspaces(t *testing.T) {
 	all := maps.Clone(others)
 	all[ownProvider] = "mine"
 	s := siteWithLostCreates(t, all.answer)
-	if err := s.checkWorkspace(t.Context(), s.consumer); err == nil || isPending(err) {
+	if err := s.checkWorkspace(t.Context(), s.consumer); err == nil || isPendingOrBusy(err) {
 		t.Errorf("the trial goes on in somebody else's workspace: %v", err)
 	}
 	got := s.cleanUp(t.Context())

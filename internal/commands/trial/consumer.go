@@ -78,9 +78,17 @@ func (c *consumer) checkServed(ctx context.Context, b blueprint) error {
 	return pending(discard(c.instancesOf(b).open(ctx)))
 }
 
+func (c *consumer) manifest(text string) string {
+	return fmt.Sprintf("apiVersion: %s/v1\nkind: %s\nmetadata: {name: %q}\nspec: {text: %q}", c.from.group, c.api.kind, c.instanceName, text)
+}
+
+// checkAccepts makes a dry run, which fails until kcp shows krop what the binding has accepted.
+func (c *consumer) checkAccepts(ctx context.Context) error {
+	return c.instances().dryRun().Create(ctx, c.manifest(orderedText))
+}
+
 func (c *consumer) create(ctx context.Context, text string) error {
-	const manifest = "apiVersion: %s/v1\nkind: %s\nmetadata: {name: %q}\nspec: {text: %q}"
-	return c.instances().Create(ctx, fmt.Sprintf(manifest, c.from.group, c.api.kind, c.instanceName, text))
+	return c.instances().Create(ctx, c.manifest(text))
 }
 
 // checkComposed wants the instance to be ready, and both children to have the text.

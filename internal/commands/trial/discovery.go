@@ -53,7 +53,7 @@ func undiscovered(err error) error {
 }
 
 func (o *order) discover(ctx context.Context) (success, error) {
-	return success{message: "discovery has the new kind, with all verbs"}, o.until(ctx,
+	return success{message: "discovery has the new kind, with all verbs"}, o.await(ctx,
 		func() error { return o.first.findKind(ctx, trials) },
 		func() error { return o.second.findKind(ctx, trials) },
 	)

@@ -26,7 +26,7 @@ var (
 	}}
 	errClaimLeak = finalError{diagnosedError{
 		errors.New("an export sees the instance of a consumer who has not accepted its claim"),
-		keepTenantsOut + "Most likely this kcp takes each kind behind the export's kind of endpoint slice for public data. " + useOtherSlices,
+		keepTenantsOut + "Most likely this kcp takes each kind behind the export's kind of endpoint slice for public data. See " + aboutSlices,
 	}}
 )
 
@@ -57,14 +57,14 @@ func (o *order) checkIsolation(ctx context.Context) (success, error) {
 // claim, and the second accepts it.
 func (o *order) checkClaim(ctx context.Context) (success, error) {
 	var virtual *server
-	err := o.until(ctx, func() (err error) {
+	err := o.await(ctx, func() (err error) {
 		virtual, err = o.findVirtualWorkspaces(ctx)
 		return err
 	})
 	if err != nil {
 		return success{}, err
 	}
-	return success{message: "another export sees an instance only where its claim is accepted"}, o.until(ctx,
+	return success{message: "another export sees an instance only where its claim is accepted"}, o.await(ctx,
 		func() error { return o.first.checkBound(ctx, claimants) },
 		func() error { return o.second.bind(ctx, claimants, offerings.Options{Claims: offerings.ClaimsAll}) },
 		func() error { return pending(o.checkViewOfClaimant(ctx, virtual)) },

@@ -20,10 +20,16 @@ func (o *order) deleteNamespace(ctx context.Context) (success, error) {
 	c := o.first.ordering(trials, "in-namespace")
 	c.namespace = fmt.Sprintf("%sfrom-%d", o.namePrefix(), o.from.number)
 	namespaces := o.server.resource(c.path, namespacesPath)
-	return success{message: "a deleted namespace takes an instance and its children with it"}, o.until(ctx,
+	err := o.await(ctx,
 		func() error {
 			return namespaces.Create(ctx, fmt.Sprintf("apiVersion: v1\nkind: Namespace\nmetadata: {name: %q}", c.namespace))
 		},
+		func() error { return c.checkAccepts(ctx) },
+	)
+	if err != nil {
+		return success{}, err
+	}
+	return success{message: "a deleted namespace takes an instance and its children with it"}, o.until(ctx,
 		func() error { return c.create(ctx, orderedText) },
 		func() error { return c.checkComposed(ctx, orderedText) },
 		func() error { return namespaces.named(c.namespace).Delete(ctx, nil) },

@@ -2,6 +2,7 @@ package trial
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -14,13 +15,16 @@ import (
 )
 
 const (
-	shardsPath          = "/apis/core.kcp.io/v1alpha1/shards"
-	workspacesPath      = "/apis/tenancy.kcp.io/v1alpha1/workspaces"
-	bindingsPath        = "/apis/apis.kcp.io/v1alpha2/apibindings"
-	exportsPath         = "/apis/apis.kcp.io/v1alpha2/apiexports"
-	cachedResourcesPath = "/apis/cache.kcp.io/v1alpha1/clustercachedresources"
-	namespacesPath      = "/api/v1/namespaces"
-	inNamespace         = "/namespaces/" + metav1.NamespaceDefault
+	shardsPath                = "/apis/core.kcp.io/v1alpha1/shards"
+	workspacesPath            = "/apis/tenancy.kcp.io/v1alpha1/workspaces"
+	bindingsPath              = "/apis/apis.kcp.io/v1alpha2/apibindings"
+	exportsPath               = "/apis/apis.kcp.io/v1alpha2/apiexports"
+	cachedResourcesPath       = "/apis/cache.kcp.io/v1alpha1/clustercachedresources"
+	cachedResourcesOfV032Path = "/apis/cache.kcp.io/v1alpha1/cachedresources"
+	schemasPath               = "/apis/apis.kcp.io/v1alpha1/apiresourceschemas"
+	definitionsPath           = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+	namespacesPath            = "/api/v1/namespaces"
+	inNamespace               = "/namespaces/" + metav1.NamespaceDefault
 )
 
 var blueprintsPath = "/apis/" + v1alpha1.GroupVersion.String() + "/resourcegraphdefinitions"
@@ -29,7 +33,31 @@ func configMapsIn(namespace string) string { return namespacesPath + "/" + names
 
 // readable is what the trial reads. Its own types have only the fields that it needs: kcp's differ between its versions.
 type readable interface {
-	corev1alpha1.ShardList | corev1.ConfigMap | metav1.PartialObjectMetadataList | conditioned | workspaceObject | instance | instanceList
+	corev1alpha1.ShardList | corev1.ConfigMap | metav1.PartialObjectMetadataList | conditioned | workspaceObject | instance | instanceList |
+		exportObject | endpointSlice
+}
+
+type exportObject struct {
+	Spec struct {
+		Resources []struct {
+			Storage struct {
+				Virtual struct {
+					Reference corev1.TypedLocalObjectReference `json:"reference"`
+				} `json:"virtual"`
+			} `json:"storage"`
+		} `json:"resources"`
+	} `json:"spec"`
+}
+
+type endpointSlice struct {
+	Status struct {
+		Endpoints []endpoint `json:"endpoints"`
+	} `json:"status"`
+}
+
+type endpoint struct {
+	URL    string          `json:"url"`
+	Shards json.RawMessage `json:"shards,omitempty"`
 }
 
 // conditioned is a blueprint or a binding.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -47,7 +47,7 @@ func (o *order) subject() string {
 }
 
 func (o *order) steps() []step {
-	return []step{
+	steps := []step{
 		{name: "bind", run: o.bind, action: o.repairBinding()},
 		{name: "discovery", run: o.discover, isIndependent: true, action: discovered.Repair},
 		{name: "reject", run: o.reject, action: repairWrites},
@@ -66,10 +66,15 @@ func (o *order) steps() []step {
 			name: "second-api", run: o.useSecondAPI, isIndependent: true,
 			action: "Most likely this kcp brings only one endpoint slice of a workspace to its cache server. See " + aboutSlices,
 		},
+		{name: "requests", run: o.checkSteady, isIndependent: true, action: repairSteady},
 		{name: "isolation", run: o.checkIsolation, isIndependent: true, action: "The step could not tell what a consumer sees. Read krop's log, and run the trial again."},
 		{
 			name: "claim", run: o.checkClaim, isIndependent: true,
 			action: "A leak is not ruled out, since a claim on one of krop's kinds does not work. Read the logs of krop and of kcp's virtual workspaces.",
+		},
+		{
+			name: "impostor", run: o.checkImpostor, isIndependent: true,
+			action: "A leak is not ruled out, since an export with virtual storage does not work. Check that kcp's cache server runs, and read the shard's log.",
 		},
 		{name: "delete", run: o.delete, action: repairWrites},
 		{
@@ -77,6 +82,7 @@ func (o *order) steps() []step {
 			action: "Read the logs of krop and of the consumers' shard, whose controller for namespaces has to list and delete instances.",
 		},
 	}
+	return slices.DeleteFunc(steps, func(s step) bool { return s.name == "impostor" && o.at != o.from }) // a site has one outsider
 }
 
 func (o *order) repairBinding() string {
@@ -88,7 +94,7 @@ func (o *order) repairBinding() string {
 }
 
 func (o *order) bind(ctx context.Context) (success, error) {
-	return success{message: "both consumers bind the API, and reach krop"}, o.until(ctx,
+	return success{message: "both consumers bind the API, and reach krop"}, o.await(ctx,
 		func() error { return o.first.bind(ctx, trials, offerings.Options{}) },
 		func() error { return o.second.bind(ctx, trials, offerings.Options{}) },
 		func() error { return o.first.checkBound(ctx, trials) },
@@ -99,6 +105,9 @@ func (o *order) bind(ctx context.Context) (success, error) {
 }
 
 func (o *order) reject(ctx context.Context) (success, error) {
+	if err := o.await(ctx, func() error { return o.first.checkAccepts(ctx) }, func() error { return o.second.checkAccepts(ctx) }); err != nil {
+		return success{}, err
+	}
 	stored := finalError{errors.New("krop has stored an instance whose child is invalid")}
 	return success{message: "krop rejects an instance whose child is invalid"}, o.until(ctx,
 		func() error { return wantError(o.first.create(ctx, invalidText), apierrors.IsInvalid, stored) },
@@ -180,10 +189,6 @@ func (o *order) readLog(ctx context.Context) (success, error) {
 		err := discard(o.first.instance().named(wire.LogSubresource).open(ctx))
 		return wantError(err, apierrors.IsBadRequest, errors.New("a request for logs that do not exist succeeds"))
 	})
-	if unserved, ok := errors.AsType[unservedError](err); ok && unserved.status.Code == http.StatusNotFound {
-		err = diagnosedError{err, "This kcp forwards only the subresources that an export declares, so krop logs fails. " +
-			"Upgrade krop's server, or restart it if you have upgraded kcp."}
-	}
 	return success{message: "kcp forwards the subresource log to krop"}, err
 }
 
@@ -192,12 +197,11 @@ func (o *order) useSecondAPI(ctx context.Context) (success, error) {
 	if err := o.from.publish(ctx, claimants); err != nil {
 		return success{}, err
 	}
-	return success{message: "a second blueprint of the provider is served too"}, o.until(ctx,
+	return success{message: "a second blueprint of the provider is served too"}, o.await(ctx,
 		func() error { return o.first.bind(ctx, claimants, offerings.Options{Reject: []string{"*"}}) },
 		func() error { return o.first.checkBound(ctx, claimants) },
 		func() error { return o.first.checkServed(ctx, claimants) },
 		func() error { return o.first.findKind(ctx, claimants) },
-		func() error { return o.first.checkServed(ctx, trials) },
 	)
 }
 

@@ -72,6 +72,12 @@ func (r resource) named(name string) resource {
 	return r
 }
 
+// dryRun is a collection whose writes store nothing.
+func (r resource) dryRun() resource {
+	r.path += "?dryRun=All"
+	return r
+}
+
 // Create accepts an object that exists: the answer to an earlier attempt may have been lost.
 func (r resource) Create(ctx context.Context, manifest string) error {
 	err := discard(r.send(ctx, http.MethodPost, "application/yaml", manifest))
@@ -145,7 +151,9 @@ func discard(body io.ReadCloser, err error) error {
 	if err != nil {
 		return err
 	}
-	return body.Close()
+	defer body.Close()
+	_, err = io.Copy(io.Discard, body) // an answer that is cut off counts as a failure
+	return err
 }
 
 // send follows redirects, and returns the body of a success.

@@ -32,18 +32,28 @@ type finalError struct{ error }
 
 func (e finalError) Unwrap() error { return e.error }
 
-// until repeats each function until it succeeds, one after the other.
+// until calls each function once, one after the other. It repeats only one that has got an answer which is pending.
 func (t *trial) until(ctx context.Context, tries ...func() error) error {
 	for _, try := range tries {
-		if err := retry(ctx, t.Wait, try); err != nil {
+		if err := retry(ctx, 0, isMarkedPending, try); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// retry waits for what is pending until ctx ends. It bears other errors for a while, since kcp authorizes and routes from caches.
-func retry(ctx context.Context, patience time.Duration, try func() error) error {
+// await is for what has yet to appear. It also bears failures for a while, since kcp authorizes and routes from caches.
+func (t *trial) await(ctx context.Context, tries ...func() error) error {
+	for _, try := range tries {
+		if err := retry(ctx, t.Wait, isPendingOrBusy, try); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// retry waits for what is pending until ctx ends. It bears other errors for as long as patience says.
+func retry(ctx context.Context, patience time.Duration, isPending func(error) bool, try func() error) error {
 	var last error
 	for giveUp := time.Now().Add(patience); ; {
 		err := try()
@@ -65,8 +75,13 @@ func retry(ctx context.Context, patience time.Duration, try func() error) error 
 	}
 }
 
-func isPending(err error) bool {
+func isMarkedPending(err error) bool {
 	_, isMarked := errors.AsType[pendingError](err)
+	return isMarked
+}
+
+func isPendingOrBusy(err error) bool {
+	isMarked := isMarkedPending(err)
 	if unserved, ok := errors.AsType[unservedError](err); ok {
 		err = &apierrors.StatusError{ErrStatus: unserved.status} // either server may be busy
 	}

@@ -25,16 +25,20 @@ type site struct {
 	number int
 	// virtualWorkspaces is the address that the shard advertises for them.
 	virtualWorkspaces string
+	baseURL           string
 	// group is that of the provider's APIs. Each site has its own, so that consumers can bind those of two.
 	group                         string
 	provider, consumer, neighbour *workspace
+	// outsider binds no API of the provider. hasLookalike says that it may have the objects of an impostor.
+	outsider     *workspace
+	hasLookalike bool
 	// requested are the blueprints that may exist, in the order of their creation.
 	requested []blueprint
 }
 
 func (t *trial) findShards(ctx context.Context) (success, error) {
 	var shards corev1alpha1.ShardList
-	err := t.until(ctx, func() (err error) {
+	err := t.await(ctx, func() (err error) {
 		shards, err = get[corev1alpha1.ShardList](ctx, t.server.resource(core.RootCluster.String(), shardsPath))
 		return err
 	})
@@ -46,7 +50,7 @@ func (t *trial) findShards(ctx context.Context) (success, error) {
 		if _, isClosed := shard.Annotations[annotationUnschedulable]; isClosed {
 			closed = append(closed, shard.Name)
 		} else {
-			t.addSite(shard.Name, cmp.Or(shard.Spec.VirtualWorkspaceURL, shard.Spec.BaseURL))
+			t.addSite(shard.Name, shard.Spec)
 		}
 	}
 	if len(t.sites) == 0 {
@@ -60,18 +64,22 @@ func (t *trial) findShards(ctx context.Context) (success, error) {
 }
 
 // addSite numbers its names, since that of a shard need not fit into a DNS label.
-func (t *trial) addSite(shard, virtualWorkspaces string) {
+func (t *trial) addSite(shard string, spec corev1alpha1.ShardSpec) {
 	number := len(t.sites) + 1
 	t.sites = append(t.sites, &site{
-		trial: t, shard: shard, number: number, virtualWorkspaces: strings.TrimRight(virtualWorkspaces, "/"),
-		group:     fmt.Sprintf("krop-trial-%d.example.org", number),
-		provider:  t.newWorkspace("provider", number),
-		consumer:  t.newWorkspace("consumer", number),
-		neighbour: t.newWorkspace("neighbour", number),
+		trial: t, shard: shard, number: number, baseURL: strings.TrimRight(spec.BaseURL, "/"),
+		virtualWorkspaces: strings.TrimRight(cmp.Or(spec.VirtualWorkspaceURL, spec.BaseURL), "/"),
+		group:             fmt.Sprintf("krop-trial-%d.example.org", number),
+		provider:          t.newWorkspace("provider", number),
+		consumer:          t.newWorkspace("consumer", number),
+		neighbour:         t.newWorkspace("neighbour", number),
+		outsider:          t.newWorkspace("outsider", number),
 	})
 }
 
-func (s *site) workspaces() []*workspace { return []*workspace{s.provider, s.consumer, s.neighbour} }
+func (s *site) workspaces() []*workspace {
+	return []*workspace{s.provider, s.consumer, s.neighbour, s.outsider}
+}
 
 func (s *site) steps() []step {
 	return []step{
@@ -93,19 +101,19 @@ func (s *site) createWorkspaces(ctx context.Context) (success, error) {
 		creates = append(creates, func() error { return s.createWorkspace(ctx, w, s.shard) })
 		checks = append(checks, func() error { return s.checkWorkspace(ctx, w) })
 	}
-	err := s.until(ctx, append(creates, checks...)...)
+	err := s.await(ctx, append(creates, checks...)...)
 	return success{message: "a provider and two consumers are in " + s.Parent + ":" + s.namePrefix() + "*"}, err
 }
 
 func (s *site) prepare(ctx context.Context) (success, error) {
 	config := kcp.SetupConfig{REST: s.configFor(s.provider), Home: s.Home, KropUser: s.KropUser}
-	if err := s.until(ctx, func() error { return kcp.Prepare(ctx, config) }); err != nil {
+	if err := s.await(ctx, func() error { return kcp.Prepare(ctx, config) }); err != nil {
 		return success{}, err
 	}
-	if err := s.until(ctx, func() error { return discard(s.blueprints().open(ctx)) }); err != nil {
+	if err := s.await(ctx, func() error { return discard(s.blueprints().open(ctx)) }); err != nil {
 		return success{}, cmp.Or(s.diagnoseRoute(ctx), err)
 	}
-	return success{message: "krop serves its kinds to the provider"}, s.until(ctx, func() error { return s.findKropsKinds(ctx) })
+	return success{message: "krop serves its kinds to the provider"}, s.await(ctx, func() error { return s.findKropsKinds(ctx) })
 }
 
 // diagnoseRoute checks the setup again, which can test a shard only once that has a provider. It returns nil if it finds no cause.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/quote"
 	"go.opendefense.cloud/krop/internal/commands/setupcheck"
 )
@@ -88,7 +89,7 @@ const maxWords = 150
 
 // quoted makes one printable line of an error, which may have a server's words.
 func quoted(err error) string {
-	words := strings.Fields(err.Error())
+	words := strings.Fields(wire.HideSecrets(err.Error()))
 	if len(words) > maxWords {
 		words = append(words[:maxWords], "…")
 	}

@@ -1,8 +1,9 @@
-// Package trial proves an installation by using it, for krop check --trial. It plays a provider and two consumers on each shard. It
-// writes only in workspaces that it has made, and deletes them at its end.
+// Package trial proves an installation by using it, for krop check --trial. It plays a provider, two consumers and an impostor on each
+// shard. It writes only in workspaces that it has made, and deletes them at its end.
 package trial
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"go.opendefense.cloud/krop/internal/commands/setupcheck"
+	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -25,7 +27,8 @@ const idLength = 8
 
 // Config says where to run the trial.
 type Config struct {
-	// Config is for the first step, which checks the setup. Its Wait is also how long later steps repeat a request that fails.
+	// Config is for the first step, which checks the setup. Its Wait is also how long later steps bear failures while they wait for something
+	// to appear.
 	setupcheck.Config
 	// Parent is the path of the workspace below which the trial makes its own.
 	Parent string
@@ -70,6 +73,7 @@ func newTrial(config Config) (_ *trial, err error) {
 		return nil, fmt.Errorf("--trial: %q is not the path of a workspace, such as root", config.Parent)
 	}
 	t := &trial{Config: config, id: rand.String(idLength), table: table{out: config.Out}}
+	t.Home = cmp.Or(config.Home, kcp.DefaultHome.String())
 	t.REST, err = plane.KcpUser(config.REST)
 	if err != nil {
 		return nil, fmt.Errorf("kubeconfig: %w", err)

@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	corev1alpha1 "github.com/kcp-dev/sdk/apis/core/v1alpha1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
@@ -56,7 +57,7 @@ func trialOn(user answers) *trial {
 
 func orderOn(user answers) *order {
 	t := trialOn(user)
-	t.addSite("root", "http://shard.invalid")
+	t.addSite("root", corev1alpha1.ShardSpec{BaseURL: "http://shard.invalid"})
 	o := newOrder(t.sites[0], t.sites[0])
 	o.first.instanceName, o.second.instanceName = "first", "second"
 	return o
@@ -143,17 +144,16 @@ func TestIsolationPassesOnlyWithProof(t *testing.T) {
 func TestOnlyKropsAnswerProvesTheRouteOfLog(t *testing.T) {
 	for _, c := range []struct {
 		answer
-		passes, blamesKcp bool
+		passes bool
 	}{
-		{ofKrop(400, ""), true, false},
-		{ofKcp(404, ""), false, true},
-		{ofKcp(400, ""), false, false},
-		{ofKrop(404, ""), false, false},
-		{ofKrop(200, "{}"), false, false},
+		{ofKrop(400, ""), true},
+		{ofKcp(404, ""), false},
+		{ofKcp(400, ""), false},
+		{ofKrop(404, ""), false},
+		{ofKrop(200, "{}"), false},
 	} {
 		_, err := orderOn(func(*http.Request) answer { return c.answer }).readLog(t.Context())
-		_, blamesKcp := errors.AsType[diagnosedError](err)
-		if (err == nil) != c.passes || blamesKcp != c.blamesKcp {
+		if (err == nil) != c.passes {
 			t.Errorf("%+v: got %v", c.answer, err)
 		}
 	}
@@ -188,7 +188,7 @@ func TestHowLongAnErrorIsRetried(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 			defer cancel()
 			began := time.Now()
-			err := retry(ctx, patience, func() error { return cmp.Or(ctx.Err(), cause) })
+			err := retry(ctx, patience, isPendingOrBusy, func() error { return cmp.Or(ctx.Err(), cause) })
 			if !errors.Is(err, cause) || time.Since(began) != want {
 				t.Errorf("%v: got %v after %s", cause, err, time.Since(began))
 			}
@@ -260,4 +260,22 @@ func TestAParentMustBeAPath(t *testing.T) {
 			t.Errorf("%q: got %v, %v", parent, report, err)
 		}
 	}
+}
+
+func TestOnlyWhatHasYetToAppearIsAskedForAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		run := &trial{Config: Config{Config: setupcheck.Config{Wait: time.Minute}}}
+		for _, failure := range []error{apierrors.NewInternalError(errors.New("once")), apierrors.NewServiceUnavailable("once")} {
+			failsOnce := func() func() error {
+				left := failure
+				return func() (err error) {
+					err, left = left, nil
+					return err
+				}
+			}
+			if strict, waiting := run.until(t.Context(), failsOnce()), run.await(t.Context(), failsOnce()); strict == nil || waiting != nil {
+				t.Errorf("%v: got %v and %v", failure, strict, waiting)
+			}
+		}
+	})
 }

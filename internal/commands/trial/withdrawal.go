@@ -27,14 +27,25 @@ func (o *order) useAfterWithdrawal(ctx context.Context) (success, error) {
 		return success{}, err
 	}
 	c := o.first.ordering(spares, "spare")
-	return success{message: "a later blueprint still works after the first is withdrawn"}, o.until(ctx,
+	err := o.await(ctx,
 		func() error { return c.bind(ctx, spares, offerings.Options{}) },
 		func() error { return c.checkBound(ctx, spares) },
 		func() error { return c.checkServed(ctx, spares) },
-		func() error { return o.from.withdrawOne(ctx, claimants) },
-		func() error { return o.from.withdrawOne(ctx, trials) },
-		func() error { return o.from.checkUnpublished(ctx, claimants) },
-		func() error { return o.from.checkUnpublished(ctx, trials) },
+		func() error { return c.checkAccepts(ctx) },
+	)
+	if err != nil {
+		return success{}, err
+	}
+	withdraw := func() error {
+		return o.until(ctx,
+			func() error { return o.from.withdrawOne(ctx, claimants) },
+			func() error { return o.from.withdrawOne(ctx, trials) },
+			func() error { return o.from.checkUnpublished(ctx, claimants) },
+			func() error { return o.from.checkUnpublished(ctx, trials) },
+		)
+	}
+	return success{message: "a later blueprint still works after the first is withdrawn"}, o.until(ctx,
+		func() error { return c.instances().whileListing(ctx, withdraw) },
 		func() error { return c.create(ctx, orderedText) },
 		func() error { return c.checkComposed(ctx, orderedText) },
 		func() error { return c.findKind(ctx, spares) },

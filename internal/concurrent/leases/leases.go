@@ -34,9 +34,6 @@ const (
 
 	// Folders in etcd, below the prefix of the leases.
 	membersFolder, slicesFolder = "/members/", "/slices/"
-
-	// A replica registers with the value knowsTickets. Those of earlier releases have knowsShards, or none.
-	knowsShards, knowsTickets = "shards", "shards,tickets"
 )
 
 // Leases divide the consumers' clusters among replicas that share an etcd. A single replica has none: nil owns all clusters.
@@ -76,23 +73,6 @@ func (l *Leases) Owns(cluster logicalcluster.Name) bool {
 	l.mutex.RLock()
 	defer l.mutex.RUnlock()
 	return l.owned[SliceOf(cluster)]
-}
-
-// AllKnowShards says that no replica runs which answers 404 at an address with the name of a shard.
-func (l *Leases) AllKnowShards(ctx context.Context) (bool, error) {
-	if l == nil {
-		return true, nil
-	}
-	members, err := l.client.Get(ctx, l.prefix+membersFolder, clientv3.WithPrefix())
-	if err != nil {
-		return false, fmt.Errorf("reading the replicas: %w", err)
-	}
-	for _, member := range members.Kvs {
-		if len(member.Value) == 0 {
-			return false, nil
-		}
-	}
-	return true, nil
 }
 
 // Subscribe calls gained whenever clusters come to this replica; its argument says which.
@@ -153,7 +133,7 @@ func (l *Leases) hold(ctx context.Context) error {
 func (l *Leases) divide(ctx context.Context, session *concurrency.Session) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	registered, err := l.client.Put(ctx, l.prefix+membersFolder+l.name, knowsTickets, clientv3.WithLease(session.Lease()))
+	registered, err := l.client.Put(ctx, l.prefix+membersFolder+l.name, registration, clientv3.WithLease(session.Lease()))
 	if err != nil {
 		return fmt.Errorf("registering this replica: %w", err)
 	}

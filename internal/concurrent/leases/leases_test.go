@@ -99,10 +99,10 @@ func TestAReplicaOfAnEarlierReleaseIsNoticed(t *testing.T) {
 	a := startReplica(t, etcdtest.Run(t), "a")
 	eventually(t, "one replica owns all", func() bool { return a.count() == leaseSlices })
 	for _, want := range []bool{true, false} {
-		if got, err := a.AllKnowShards(t.Context()); got != want || err != nil {
+		if got, err := a.AllKnowSecrets(t.Context()); got != want || err != nil {
 			t.Errorf("got %t, %v; want %t", got, err, want)
 		}
-		if _, err := a.client.Put(t.Context(), a.prefix+membersFolder+"earlier", ""); err != nil {
+		if _, err := a.client.Put(t.Context(), a.prefix+membersFolder+"earlier", "shards,tickets"); err != nil {
 			t.Fatal(err)
 		}
 	}

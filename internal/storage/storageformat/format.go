@@ -15,7 +15,7 @@ import (
 
 const (
 	// Current is the format that this krop writes. Raise it whenever the previous release would lose or misread what this one stores.
-	Current = 9
+	Current = 10
 	// unmarked stands for the formats 1 and 2, which are read alike.
 	unmarked = 2
 	// Key has the marker, below the prefix.

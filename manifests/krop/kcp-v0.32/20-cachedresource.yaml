@@ -1,5 +1,4 @@
-# For kcp v0.32. Brings krop's endpoint slices to kcp's cache server. All slices of kcp's own kind refer to the one in
-# krop's workspace, and kcp empties them while it is missing.
+# For kcp v0.32. All of krop's endpoint slices refer to this, and kcp empties them while it is missing. What it caches has no secret.
 apiVersion: cache.kcp.io/v1alpha1
 kind: CachedResource
 metadata:

@@ -107,7 +107,7 @@ type Config struct {
 	Functions Functions
 	// DefaultInstances may be nil. spec.defaultInstance creates nothing then.
 	DefaultInstances defaultInstances
-	// Routes may be nil. The export of a paused blueprint then keeps the route that it has.
+	// Routes may be nil. An export that is not being published then keeps the route that it has.
 	Routes routeKeeper
 }
 

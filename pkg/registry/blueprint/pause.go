@@ -9,6 +9,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
+	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -35,10 +36,12 @@ type routeKeeper interface {
 	EnsureRoute(ctx context.Context, program *engine.Program) error
 }
 
-// keepRouted updates the route of a paused blueprint, whose kind is still served. Publishing does that for the others.
-func (r *Reconciler) keepRouted(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
+// keepRouted updates the route of a kind that is served, although advance, which has returned this error, may not have published it.
+// Otherwise its address would stay without a secret.
+func (r *Reconciler) keepRouted(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition, advanced error) error {
+	isPublished := isCompiled(blueprint) && v1alpha1.PausedBy(blueprint) == "" && blueprint.DeletionTimestamp == nil && !plane.IsTransient(advanced)
 	served, ok := r.Catalog.Lookup(exportOf(blueprint))
-	if v1alpha1.PausedBy(blueprint) == "" || r.Routes == nil || !ok || served.Blueprint() != blueprint.Name {
+	if isPublished || r.Routes == nil || !ok || served.Blueprint() != blueprint.Name {
 		return nil
 	}
 	return r.Routes.EnsureRoute(ctx, served.Program)

@@ -1,6 +1,7 @@
 package blueprint
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -71,7 +72,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, key v1alpha1.InstanceKey) (e
 
 	// Serve, publish and roll out, or withdraw.
 	err = r.advance(ctx, blueprint, nil)
-	unrouted := r.keepRouted(ctx, blueprint)
+	unrouted := r.keepRouted(ctx, blueprint, err)
 
 	// Whatever came of that, see whether kcp routes the kind, the provider is still there, its admission rules apply, and its hosts are
 	// ready. Each step returns the error that decides when to try again.
@@ -81,7 +82,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, key v1alpha1.InstanceKey) (e
 	if errors.Is(err, errPaused) {
 		return true, unrouted
 	}
-	return true, err
+	return true, cmp.Or(err, unrouted)
 }
 
 // advance moves a stored blueprint from state to state. The caller holds its lock. A request enters here with what it has compiled;
