@@ -60,6 +60,7 @@ func operatorFlags(t *testing.T) []string {
 		"--shard-external-url=https://127.0.0.1:6443",
 		"--cache-kubeconfig=/etc/cache-server/kubeconfig/kubeconfig",
 		"-v=2",
+		"--shard-names=root,shard-europe", // from the example's extraArgs
 	}
 }
 

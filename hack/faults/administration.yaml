@@ -17,7 +17,7 @@
 - name: administration-audit-user
   breaks: 'docs/admin/monitor.md: a client cannot choose its name in an audit event'
   file: pkg/apiserver/access.go
-  replace: ' && len(r.Header.Values("X-Forwarded-For")) == 0'
+  replace: ' && a.kcp.IsKnownToNameUsers()'
   with: ''
   package: pkg/apiserver
   test: TestAuditNamesOnlyAUserWhomTheShardVouchesFor

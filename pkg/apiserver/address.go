@@ -51,6 +51,6 @@ func withAddress(handler http.Handler, catalog *registry.Catalog, gate *addresse
 
 func wrongAddress(export v1alpha1.ExportKey) error {
 	denial := forbidden("the endpoint slice that has led here does not have the present address of the APIExport %q", export.Name)
-	denial.ErrStatus.Details = &metav1.StatusDetails{Causes: []metav1.StatusCause{{Type: v1alpha1.CauseTypeWrongAddress}}}
+	denial.ErrStatus.Details = &metav1.StatusDetails{Causes: []metav1.StatusCause{{Type: v1alpha1.CauseTypeWrongAddress, Field: export.Name}}}
 	return denial
 }

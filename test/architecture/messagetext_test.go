@@ -33,7 +33,6 @@ var textReaders = map[string]string{
 	"pkg/engine/kro:scanned":              "fmt has no type for input that does not match",
 	"pkg/kcp:isCachedAlready":             "kcp's admission answers with a 403 without a cause",
 	"pkg/kcp:isScopeRefusal":              "kcp's admission answers with a 403 without a cause",
-	"pkg/kcp:isUndeclaredField":           "server-side apply names an unknown field only in its text",
 	"pkg/kcp:isDeniedByShard":             "kcp's front-proxy and its shards answer with the same 403",
 	"pkg/kcp:isRBACRefusal":               "authorizers and admission answer with the same 403",
 	"pkg/kcp:isSliceKindUnknown":          "kcp answers with a 500 without a cause",

@@ -112,7 +112,8 @@ func (i impostor) tryKcp(ctx context.Context, address string, kind lookalikeKind
 }
 
 func isRefusalFor(export string, err error) bool {
-	return apierrors.HasStatusCause(err, v1alpha1.CauseTypeWrongAddress) && strings.Contains(err.Error(), fmt.Sprintf("%q", export))
+	cause, isRefusal := apierrors.StatusCause(err, v1alpha1.CauseTypeWrongAddress)
+	return isRefusal && cause.Field == export
 }
 
 func (i impostor) list(ctx context.Context, kind lookalikeKind) (metav1.PartialObjectMetadataList, error) {

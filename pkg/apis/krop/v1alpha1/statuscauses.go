@@ -8,6 +8,6 @@ const (
 	CauseTypeCanWait metav1.CauseType = "CanWaitForOthers"
 	// CauseTypeNotFromShard marks the denial of a request that has not come from a shard of kcp.
 	CauseTypeNotFromShard metav1.CauseType = "NotFromShard"
-	// CauseTypeWrongAddress marks the denial of a shard's request that lacks the secret of the export's address.
+	// CauseTypeWrongAddress marks the denial of a shard's request that lacks the secret of the export's address. Its field is the export's name.
 	CauseTypeWrongAddress metav1.CauseType = "WrongAddress"
 )
