@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"time"
 
+	"golang.org/x/time/rate"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/klog/v2"
@@ -22,6 +24,7 @@ func isVouched(ctx context.Context) bool { return ctx.Value(vouchedKey{}) != nil
 // withAddress checks the secret of a shard's request, and ends a watch when its address is closed. It comes before the limits, so that a
 // tenant's slice can't use up another export's share. access answers for an export that is not served.
 func withAddress(handler http.Handler, catalog *registry.Catalog, gate *addresses.Gate) http.Handler {
+	logging := &rate.Sometimes{Interval: time.Minute}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, found := r.Context(), routeFrom(r.Context())
 		if _, isServed := catalog.Lookup(found.export); !isServed || !callerFrom(ctx).isShard() {
@@ -34,7 +37,9 @@ func withAddress(handler http.Handler, catalog *registry.Catalog, gate *addresse
 			return
 		}
 		if err != nil { // the reason is about the provider's workspace, and anybody may have sent this
-			klog.FromContext(ctx).V(2).Info("an address can't be checked", "export", found.export.String(), "err", err)
+			logging.Do(func() {
+				klog.FromContext(ctx).Error(err, "the address of an export can't be checked", "export", found.export.String())
+			})
 			writeStatus(w, r, unavailable("the address of the export can't be checked now"))
 			return
 		}

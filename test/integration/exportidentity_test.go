@@ -27,7 +27,8 @@ func TestExportIdentityThatIsLostIsReported(t *testing.T) {
 			t.Fatalf("krop why advises a deletion:\n%s", told.Stdout)
 		}
 		if failure != nil {
-			slice, _ := bed.Kubectl(s.provider.user).Run(t.Context(), "get", endpointSlices(t).Resource+"/"+loginExport, "rgd/logins", "-o=jsonpath={.items[*].status}")
+			resource, name, _ := bed.EndpointSlice(t.Context(), loginExport)
+			slice, _ := bed.Kubectl(s.provider.user).Run(t.Context(), "get", resource.Resource+"/"+name, "rgd/logins", "-o=jsonpath={.items[*].status}")
 			return fmt.Errorf("%w\n%s\nthe slice and the blueprint: %s", failure, told.Stdout, slice.Stdout+slice.Stderr)
 		}
 		return err

@@ -31,24 +31,16 @@ func childless(name, kind string, resources ...any) *unstructured.Unstructured {
 	}}
 }
 
-func endpointSlices(t *testing.T) schema.GroupVersionResource {
-	t.Helper()
-	resource, err := bed.EndpointSlices(t.Context())
-	must(t, err)
-	return resource
-}
-
 func TestPublishedObjectsThatSomebodyDeletesComeBack(t *testing.T) {
 	t.Parallel()
 	provider := theOffers(t)
 	_, err := provider.Resource(blueprints).Create(t.Context(), childless("keepsakes", "Keepsake"), metav1.CreateOptions{})
 	must(t, err)
-	for _, resource := range []schema.GroupVersionResource{exports, endpointSlices(t)} {
+	const export = "keepsakes.test.example.org"
+	endpointSlices, slice, err := bed.EndpointSlice(t.Context(), export)
+	must(t, err)
+	for resource, name := range map[schema.GroupVersionResource]string{exports: export, endpointSlices: slice} {
 		objects := provider.Resource(resource)
-		name := "keepsakes.test.example.org"
-		if resource == testbed.APIExportSlices {
-			name += ".krop-route"
-		}
 		var before types.UID
 		eventually(t, resource.Resource+" is published", func() error {
 			found, err := objects.Get(t.Context(), name, metav1.GetOptions{})

@@ -9,6 +9,8 @@ import (
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"go.opendefense.cloud/krop/internal/api/wire"
 )
 
 func volumeOf(t *testing.T, pod corev1.PodSpec, mount corev1.VolumeMount) corev1.Volume {
@@ -63,7 +65,7 @@ func TestTheServerReadsOnlyTheSecretsThatItNeeds(t *testing.T) {
 func TestOnlyTheInitContainerIsAnAdministrator(t *testing.T) {
 	chart := mustRender(t, examples(t)["with-kcp-chart"])
 	for _, certificate := range all[certmanager.Certificate](t, chart, "Certificate") {
-		if spec := certificate.Spec; (spec.Subject != nil) != (spec.SecretName == "krop-bootstrap-client") {
+		if spec := certificate.Spec; (spec.Subject != nil && spec.Subject.Organizations[0] != wire.ForwarderName) != (spec.SecretName == "krop-bootstrap-client") {
 			t.Errorf("%s has the subject %v", spec.SecretName, spec.Subject)
 		}
 	}
@@ -77,8 +79,8 @@ func TestTheSecretsOfAReleaseHaveItsNameAndItsLabel(t *testing.T) {
 	chart, err := renderRelease(chartFolder, "eu", namespace, with(t, "with-kcp-chart", valuesIn(t, "monitoring: {names: [prometheus]}")))
 	must(t, err)
 	certificates := all[certmanager.Certificate](t, chart, "Certificate")
-	if len(certificates) != 6 {
-		t.Errorf("%d certificates, want 6", len(certificates))
+	if len(certificates) != 7 {
+		t.Errorf("%d certificates, want 7", len(certificates))
 	}
 	for _, c := range certificates {
 		if !strings.HasPrefix(c.Spec.SecretName, "eu-krop-") || c.Spec.SecretTemplate.Labels["krop.opendefense.cloud/release"] != "eu" {

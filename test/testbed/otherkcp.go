@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/api/wire"
@@ -59,9 +60,15 @@ func (b *Bed) ShardPath(ctx context.Context, export string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	path := fmt.Sprintf("/clusters/%s/apis/%s/%s/%s", cluster, resource.GroupVersion(), resource.Resource, name)
-	slice, err := b.Kubectl(Admin).Run(ctx, "get", "--raw", path)
-	return wire.SecretIn(slice.Stdout).After(kropPath + export), err
+	client, err := b.client(Admin, cluster)
+	if err != nil {
+		return "", err
+	}
+	slice, err := client.Resource(resource).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return "", err
+	}
+	return wire.SecretIn(fmt.Sprint(slice.Object["status"])).After(kropPath + export), nil
 }
 
 // hasFlag asks a server's help. Only another kcp has flags that v0.32 lacks.

@@ -63,6 +63,9 @@ func keepsItsUIDs(t *testing.T, version string) {
 		sameChildren(t, composed, now)
 		composed = now // marks are written once
 	}
+	if version == oldest { // its krop may not read its own slice. The guide runs this before each upgrade
+		run(t, kropIn(checkout), "bootstrap", "--kubeconfig="+bed.Kubeconfig(testbed.Admin), "--external-url="+bed.KropURL())
+	}
 	replace(t, older, checkout)
 	intact()
 	// The changelog says that graphRevision has replaced this field of the oldest version.

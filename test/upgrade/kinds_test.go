@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -346,6 +347,9 @@ func addFields(fields sets.Set[string], path string, value any) {
 			addFields(fields, path+"["+key+"]", element)
 		}
 	default:
+		if duration, err := time.ParseDuration(fmt.Sprint(value)); err == nil && strings.HasSuffix(path, ".timeout") {
+			value = duration // 2h is written back as 2h0m0s
+		}
 		fields.Insert(fmt.Sprintf("%s is %v", path, value))
 	}
 }

@@ -225,6 +225,6 @@ func (o *observer) readSchema(base string) {
 	body := o.get(base + "/openapi/v3/apis/" + projects.GroupVersion().String())
 	must(o.t, json.Unmarshal(body, &document))
 	if o.project = document.Components.Schemas["org.example.v1alpha1.Project"]; len(o.project.Properties) == 0 {
-		o.t.Fatalf("krop serves no schema of Projects: %s", body)
+		o.failed["the schema of Projects"] = string(body) // the address may just have got its secret
 	}
 }
