@@ -178,8 +178,9 @@ func asProviderOf(t *testing.T, who, provider actor) dynamic.Interface {
 // theEndpoint is where shards reach the offering.
 func theEndpoint(t *testing.T) string {
 	t.Helper()
-	return theOffers(t).kubectl("get", endpointSlices(t).GroupResource().String(),
-		"bundles.test.example.org", "-o", "jsonpath={.status.endpoints[0].url}")
+	resource, name, err := bed.EndpointSlice(t.Context(), "bundles.test.example.org")
+	must(t, err)
+	return theOffers(t).kubectl("get", resource.GroupResource().String(), name, "-o", "jsonpath={.status.endpoints[0].url}")
 }
 
 func shardClient(t *testing.T) *http.Client {
