@@ -299,7 +299,9 @@ func TestAnApplyThatCreatesNeedsTheVerbCreate(t *testing.T) {
 
 	provider := theOffers(t)
 	home := provider.kubectl("get", "apibindings.apis.kcp.io", "krop.opendefense.cloud", "-o", "jsonpath={.status.apiExportClusterName}/{.spec.reference.export.name}")
-	target = bed.KropURL() + "/services/krop/" + home + "/clusters/" + provider.cluster() + blueprintsPath + "/patcheds"
+	path, err := bed.ShardPath(t.Context(), home)
+	must(t, err)
+	target = bed.KropURL() + path + "/clusters/" + provider.cluster() + blueprintsPath + "/patcheds"
 	blueprint := strings.NewReplacer("bundles", "patcheds", "Bundle", "Patched").Replace(readTestdata(t, "bundles.yaml"))
 	must(t, apply("patcher", target, blueprint, dry, "needs the verb create"))
 	must(t, apply(string(provider.user), target, blueprint, dry, "code 201"))

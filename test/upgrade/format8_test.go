@@ -9,7 +9,7 @@ import (
 const (
 	lastSteps = "kubectl get ledgers -o jsonpath='<{.items[*].status.composition.beforeDeletion.phase}>'"
 	leftNames = "kubectl get orphans -o jsonpath='<{.items[*].spec.name.value}>'"
-	// feedReferences has one namespace that format 8 has rewritten, and one that it has passed on.
+	// feedReferences has one namespace that format 8 has rewritten, and one that it has passed on. Format 9 rewrites both.
 	feedReferences = "kubectl get queues --all-namespaces -o jsonpath='{.items[*].spec.secretRef.namespace} {.items[*].spec.login.namespace}'"
 )
 
@@ -65,9 +65,12 @@ func defaultInstanceHolds(s shell) {
 
 func referencesHold(s shell) {
 	s.t.Helper()
+	want := s.run(testbed.Host, feedReferences)
+	if own := s.run(testbed.Host, "kubectl get queues --all-namespaces -o jsonpath={.items[*].metadata.namespace}"); !strings.HasPrefix(want, own+" ") {
+		s.t.Errorf("the child in %s refers to the namespaces %q", own, want)
+	}
 	s.run(testbed.Consumer, `kubectl patch feed/news --type=merge --patch='{"spec":{"tier":"fast"}}'`)
 	s.await(testbed.Host, "kubectl get queues --all-namespaces -o jsonpath={.items[*].spec.tier}", "fast")
-	want := s.run(testbed.Host, "kubectl get queues --all-namespaces -o jsonpath={.items[*].metadata.namespace}") + " shared"
 	if got := s.run(testbed.Host, feedReferences); got != want {
 		s.t.Errorf("after an edit of another field, the child refers to the namespaces %q, want %q", got, want)
 	}
