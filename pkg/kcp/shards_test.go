@@ -306,7 +306,8 @@ func TestATrialDoesNotShowThatAShardHasItsData(t *testing.T) {
 	if !b.IsOnEmptyShard("lost") {
 		t.Error("a shard with a trial is not empty")
 	}
-	if second.Put(asWatched(apiBinding("newcomer", "2"))); b.IsOnEmptyShard("lost") {
+	second.Put(asWatched(apiBinding("newcomer", "2")))
+	if b.IsOnEmptyShard("lost") {
 		t.Error("a shard with a consumer is empty")
 	}
 }

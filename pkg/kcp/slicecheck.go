@@ -110,7 +110,8 @@ func (c sliceCheck) exportFaults(ctx context.Context, records addresses.Records)
 		if err != nil {
 			return nil, err
 		}
-		if fault.Export = exports.Items[i].Name; fault.Message != "" {
+		if fault.Message != "" {
+			fault.Export = exports.Items[i].Name
 			faults = append(faults, fault)
 		}
 	}

@@ -40,17 +40,21 @@ type follower struct {
 	versions map[types.UID]string
 }
 
-// follow gives each consumer a follower whose watches are redirected, and one whose watches kcp forwards. They end with ctx.
-func (r *run) follow(ctx context.Context, running *sync.WaitGroup) (all []*follower) {
+// follow gives each consumer a follower whose watches are redirected on kcp v0.32, and one whose watches kcp forwards. They end with ctx.
+func (r *run) follow(ctx context.Context, running *sync.WaitGroup) (all []*follower, _ error) {
+	forwardsAll, err := r.bed.IsAfterV032(ctx)
+	if err != nil {
+		return nil, err
+	}
 	for _, c := range r.consumers {
 		all = append(all,
-			&follower{consumer: c, tally: r.tally, userAgent: rest.DefaultKubernetesUserAgent(), wantsRedirect: true},
+			&follower{consumer: c, tally: r.tally, userAgent: rest.DefaultKubernetesUserAgent(), wantsRedirect: !forwardsAll},
 			&follower{consumer: c, tally: r.tally, userAgent: "unknown-client"})
 	}
 	for _, f := range all {
 		running.Go(func() { f.run(ctx) })
 	}
-	return all
+	return all, nil
 }
 
 func (f *follower) run(ctx context.Context) {

@@ -32,8 +32,12 @@ func (r *run) round(ctx context.Context, seed uint64) error {
 	seen := &witness{seen: map[identity][]string{}, consumers: r.consumers, ledger: r.ledger}
 	watching, stop := context.WithCancel(ctx)
 	var looking sync.WaitGroup
+	followers, err := r.follow(watching, &looking)
+	if err != nil {
+		stop()
+		return err
+	}
 	looking.Go(func() { seen.watch(watching, r.planes()) })
-	followers := r.follow(watching, &looking)
 	r.mix(ctx, seed)
 	r.say("the last fault and operation are over")
 	for _, f := range followers {

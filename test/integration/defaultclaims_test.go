@@ -44,7 +44,13 @@ func TestBindingsWidenOnlyOnRequest(t *testing.T) {
 
 	// The binding of v1alpha1 works, although it differs from the default.
 	s.awaitOutput(s.consumer, "selector differs", "get", "apibinding/logins", "-o=jsonpath={.status.conditions}")
-	s.awaitOutput(s.consumer, `with the verb "*"`, "krop", "create", "login", "old", "--set=note=a")
+	answer := `with the verb "*"`
+	hasWildcards, err := bed.IsAfterV032(t.Context())
+	must(t, err)
+	if hasWildcards {
+		answer = "created"
+	}
+	s.awaitOutput(s.consumer, answer, "krop", "create", "login", "old", "--set=note=a")
 	s.awaitReady("old")
 	wide := `"logins" in ` + s.consumer.user.Workspace() + " grants all configmaps and secrets"
 	s.provider.runsKrop(true, wide, "consumers", "rgd/logins")

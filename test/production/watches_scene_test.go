@@ -37,11 +37,16 @@ var pings = schema.GroupVersionResource{Group: "watches.example.org", Version: "
 type watchScene struct {
 	bed                *fixture.Bed
 	provider, consumer testbed.User
+	// forwardsAll is set after kcp v0.32, where each client has to work without a redirect.
+	forwardsAll bool
 }
 
 func newWatchScene(t *testing.T, bed *fixture.Bed, name string) watchScene {
 	t.Helper()
 	s := watchScene{bed: bed, provider: bed.NewName(name + "-provider"), consumer: bed.NewName(name + "-consumer")}
+	var err error
+	s.forwardsAll, err = bed.IsAfterV032(t.Context())
+	must(t, err)
 	must(t, together(
 		func() error { return bed.AddUserOn(t.Context(), s.provider, testbed.SecondShard) },
 		func() error { return bed.AddUser(t.Context(), s.consumer) },
@@ -131,6 +136,10 @@ func (s watchScene) tickets(t *testing.T, result string) int {
 // awaitRedirect starts a client, and waits until it has come to krop with a ticket.
 func (s watchScene) awaitRedirect(t *testing.T, start func()) {
 	t.Helper()
+	if s.forwardsAll {
+		s.forbidRedirects(t, start)
+		return
+	}
 	before := s.tickets(t, "spent")
 	start()
 	eventually(t, func() error {

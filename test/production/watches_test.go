@@ -21,16 +21,10 @@ import (
 // TestClientsWatchThroughTheFrontProxy begins with what must get no ticket: a client that is stopped can leave a request under way.
 func TestClientsWatchThroughTheFrontProxy(t *testing.T) {
 	s := newWatchScene(t, theBed(t), "watch")
-	t.Run("a client of the shard itself is forwarded if krop can tell", func(t *testing.T) {
+	t.Run("a client of the shard itself is forwarded", func(t *testing.T) {
 		config := configIn(t, s.bed.Kubeconfig(s.consumer))
 		config.Host = "https://" + s.bed.KCP.Address() + "/clusters/" + clusterOf(t, s.bed, s.consumer)
-		isUnrecognized, err := s.bed.IsAfterV032(t.Context())
-		must(t, err)
-		expect := s.forbidRedirects
-		if isUnrecognized {
-			expect = s.awaitRedirect
-		}
-		expect(t, func() { s.wantEvent(t, config) })
+		s.forbidRedirects(t, func() { s.wantEvent(t, config) })
 	})
 	s.testGoClients(t)
 }
@@ -149,7 +143,8 @@ func (s watchScene) testInformer(t *testing.T, config *rest.Config, watchList bo
 			return fmt.Errorf("the informer lacks %s", name)
 		})
 	}
-	if spent := s.tickets(t, "spent") - before; spent < 2 || listed.Load() == watchList {
-		t.Errorf("%d tickets were spent, want two or more; the informer has listed: %t", spent, listed.Load())
+	spent := s.tickets(t, "spent") - before
+	if isRedirected := spent >= 2; isRedirected == s.forwardsAll || listed.Load() == watchList {
+		t.Errorf("%d tickets were spent; the informer has listed: %t", spent, listed.Load())
 	}
 }

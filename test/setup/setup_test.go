@@ -45,8 +45,9 @@ func (i installation) testGood(t *testing.T) {
 	want = strings.NewReplacer("https://localhost:6443", kcp, "https://localhost:6448", i.KropURL()).Replace(want)
 	got, code := i.krop(t, "check", "--setup", withProvider, "--wait="+patience.String())
 	if testbed.OtherKcp() {
-		version := regexp.MustCompile(`runs v\S+`)
-		want = version.ReplaceAllLiteralString(want, version.FindString(got.Stdout))
+		for _, differs := range []*regexp.Regexp{regexp.MustCompile(`runs v\S+`), regexp.MustCompile(`\nwatches +OK .*`)} {
+			want = differs.ReplaceAllLiteralString(want, differs.FindString(got.Stdout))
+		}
 		got.Stdout = regexp.MustCompile(`\nWarning: krop is tested with.*\n`).ReplaceAllString(got.Stdout, "")
 	}
 	if code != 0 || strings.TrimSpace(got.Stdout) != strings.TrimSpace(want) {
