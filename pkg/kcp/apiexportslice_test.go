@@ -126,22 +126,31 @@ func (s newerScene) testGuard(t *testing.T) {
 	}
 }
 
+// No controller removes kcp's finalizer here. kcp's own may never do that either.
 func (s newerScene) testSecondCachedResource(t *testing.T) {
-	objects, err := manifests.Objects(manifests.RouteGuard)
-	if err == nil {
-		objects[0].SetName("apiexport-of-kcp")
-		objects[0].SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "apis.kcp.io/v1alpha2", Kind: "APIExport", Name: "any", UID: "any"}})
-		_, err = s.objects.Resource(cachedResources).Create(t.Context(), objects[0], metav1.CreateOptions{})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if said := s.faults(t); !strings.Contains(said, "apiexport-of-kcp") || !strings.Contains(said, "run krop prepare") {
-		t.Errorf("the check says %s", said)
-	}
-	prepare(t, s.user)
-	if said := s.faults(t); strings.Contains(said, "apiexport-of-kcp") || !s.has(t, cachedResources, "krop-routes") {
-		t.Errorf("after krop prepare, the check says %s", said)
+	stopped := map[string]any{"identityHash": "any", "phase": "Deleting", "conditions": []any{map[string]any{"type": "ResourceValid", "status": "True"}}}
+	for _, status := range []map[string]any{{}, stopped} {
+		objects, err := manifests.Objects(manifests.RouteGuard)
+		if err == nil {
+			objects[0].SetName("apiexport-of-kcp")
+			objects[0].SetFinalizers([]string{"cache.kcp.io/clustercachedresource"})
+			objects[0].SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "apis.kcp.io/v1alpha2", Kind: "APIExport", Name: "any", UID: "any"}})
+			objects[0], err = s.objects.Resource(cachedResources).Create(t.Context(), objects[0], metav1.CreateOptions{})
+		}
+		if err == nil {
+			objects[0].Object["status"] = status
+			_, err = s.objects.Resource(cachedResources).UpdateStatus(t.Context(), objects[0], metav1.UpdateOptions{})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if said := s.faults(t); !strings.Contains(said, "apiexport-of-kcp") || !strings.Contains(said, "run krop prepare") {
+			t.Errorf("the check says %s", said)
+		}
+		prepare(t, s.user)
+		if said := s.faults(t); strings.Contains(said, "apiexport-of-kcp") || !s.has(t, cachedResources, "krop-routes") {
+			t.Errorf("after krop prepare, the check says %s", said)
+		}
 	}
 }
 

@@ -7,8 +7,10 @@ import (
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"go.opendefense.cloud/krop/manifests"
@@ -19,14 +21,17 @@ import (
 // at once. The provider's other APIs then fail.
 //
 // kcp admits one cached resource for each kind and workspace. So krop takes that place with a guard that selects all slices, and stays.
-// kcp's admission only sees one that has a status, so the guard has to be ready before the first export.
+// kcp's admission only sees one that has an identity, so the guard needs that before the first export.
 
 // routeGuardName is the object in manifests.RouteGuard.
 const routeGuardName = "krop-routes"
 
+const cachedFinalizer = "cache.kcp.io/clustercachedresource"
+
 // sliceCaches are a workspace's cached resources for APIExportEndpointSlices.
 type sliceCaches struct {
-	guard  *unstructured.Unstructured // nil if it is absent
+	guard *unstructured.Unstructured // nil if it is absent
+	// others make kcp purge the slices, now or later. A guard that is being deleted is one of them.
 	others []unstructured.Unstructured
 }
 
@@ -38,7 +43,7 @@ func (w *workspace) sliceCaches(ctx context.Context) (found sliceCaches, _ error
 	for i, cached := range list.Items {
 		resource, _, _ := unstructured.NestedString(cached.Object, "spec", "resource")
 		switch {
-		case cached.GetName() == routeGuardName:
+		case cached.GetName() == routeGuardName && cached.GetDeletionTimestamp() == nil:
 			found.guard = &list.Items[i]
 		case resource == apiExportSlices.resource.Resource:
 			found.others = append(found.others, cached)
@@ -53,7 +58,7 @@ func (c sliceCaches) isGuarded() bool {
 		return false
 	}
 	_, selectsSome, _ := unstructured.NestedFieldNoCopy(c.guard.Object, "spec", "labelSelector")
-	return !selectsSome && isReplicating(c.guard)
+	return !selectsSome && hasIdentity(c.guard)
 }
 
 func (c sliceCaches) namesOfOthers() string {
@@ -64,9 +69,9 @@ func (c sliceCaches) namesOfOthers() string {
 	return strings.Join(names, ", ")
 }
 
-func isReplicating(cached *unstructured.Unstructured) bool {
-	phase, _, _ := unstructured.NestedString(cached.Object, "status", "phase")
-	return phase == "Ready" && cached.GetDeletionTimestamp() == nil
+func hasIdentity(cached *unstructured.Unstructured) bool {
+	identity, _, _ := unstructured.NestedString(cached.Object, "status", "identityHash")
+	return identity != ""
 }
 
 // isCachedAlready says that kcp has refused a cached resource because another one has its kind.
@@ -110,7 +115,7 @@ func (w *exportWriter) ensureRouteGuard(ctx context.Context) error {
 }
 
 // applyRouteGuard is for an administrator of the workspace, who may also delete what kcp has created in the guard's place. kcp creates
-// that again until the guard has a status, so this takes several turns.
+// that again until the guard has an identity, so this takes several turns.
 func (s *setup) applyRouteGuard(ctx context.Context) error {
 	objects, err := manifests.Objects(manifests.RouteGuard)
 	if err != nil {
@@ -139,21 +144,55 @@ func (s *setup) applyRouteGuard(ctx context.Context) error {
 	return err
 }
 
-// deleteCaches deletes only those that kcp has created for an export. They hold copies, and no data.
 func (s *setup) deleteCaches(ctx context.Context, caches []unstructured.Unstructured) error {
 	for _, cached := range caches {
-		if !slices.ContainsFunc(cached.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.Kind == exportKind }) {
-			return fmt.Errorf("krop needs the only ClusterCachedResource for APIExportEndpointSlices, but somebody has made %s: delete it", cached.GetName())
-		}
+		step := s.deleteCache
 		if cached.GetDeletionTimestamp() != nil {
-			continue
+			step = s.finishDeletion
 		}
-		options := metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(cached.GetUID()))}
-		err := s.dynamic.Resource(afterV032.cached).Delete(ctx, cached.GetName(), options)
-		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
+		if err := step(ctx, &cached); err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 			return err
 		}
-		s.said(kindName(&cached), "deleted")
 	}
 	return nil
+}
+
+// deleteCache deletes only one that kcp has created for an export. It holds copies, and no data.
+func (s *setup) deleteCache(ctx context.Context, cached *unstructured.Unstructured) error {
+	if !slices.ContainsFunc(cached.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.Kind == exportKind }) {
+		return fmt.Errorf("krop needs the only ClusterCachedResource for APIExportEndpointSlices, but somebody has made %s: delete it", cached.GetName())
+	}
+	options := metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(cached.GetUID()))}
+	err := s.dynamic.Resource(afterV032.cached).Delete(ctx, cached.GetName(), options)
+	if err == nil {
+		s.said(kindName(cached), "deleted")
+	}
+	return err
+}
+
+// finishDeletion removes kcp's finalizer, which can stay for ever. kcp purges the slices until its cache has none, while another of its
+// controllers copies them back. And it can't purge for a cached resource that was deleted before it had an identity.
+func (s *setup) finishDeletion(ctx context.Context, cached *unstructured.Unstructured) error {
+	if mayStillCopy(cached) {
+		return nil
+	}
+	cached.SetFinalizers(slices.DeleteFunc(cached.GetFinalizers(), func(name string) bool { return name == cachedFinalizer }))
+	_, err := s.dynamic.Resource(afterV032.cached).Update(ctx, cached, metav1.UpdateOptions{})
+	return err
+}
+
+// mayStillCopy says that kcp has yet to stop the replication of a deleted cached resource. kcp first sets the phase, with ResourceValid
+// false. The pass that stops the replication makes that true again.
+func mayStillCopy(cached *unstructured.Unstructured) bool {
+	var object struct {
+		Status struct {
+			Phase      string             `json:"phase"`
+			Conditions []metav1.Condition `json:"conditions"`
+		} `json:"status"`
+	}
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(cached.Object, &object); err != nil {
+		return true
+	}
+	isStopped := object.Status.Phase == "Deleting" && meta.IsStatusConditionTrue(object.Status.Conditions, "ResourceValid")
+	return hasIdentity(cached) && !isStopped
 }

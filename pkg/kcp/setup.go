@@ -288,3 +288,8 @@ const (
 	bindersRole      = "krop-binder"
 	usageBindersRole = "krop-usage-binder"
 )
+
+func isReplicating(cached *unstructured.Unstructured) bool {
+	phase, _, _ := unstructured.NestedString(cached.Object, "status", "phase")
+	return phase == "Ready" && cached.GetDeletionTimestamp() == nil
+}

@@ -32,7 +32,7 @@ var deletesOtherThings = map[string]string{
 	"internal/deletion/orphan/store.go request":               "only stores a request; a finalizer holds the object",
 	"pkg/kcp/shardsofconsumers.go saveOne":                    "a record of krop's own",
 	"pkg/kcp/addresses/gate.go Forget":                        "a record of krop's own",
-	"pkg/kcp/routeguard.go deleteCaches":                      "kcp's copies of endpoint slices, at an administrator's request",
+	"pkg/kcp/routeguard.go deleteCache":                       "kcp's copies of endpoint slices, at an administrator's request",
 	"internal/commands/trial/lookalike.go deleteLookalike":    "what the trial has made in a workspace of its own",
 	"pkg/kcp/deniedexport.go Delete":                          "passes on a call of a plane; its callers are checked",
 	"internal/storage/watchcache/writes.go Delete":            "passes on a call of a store; its callers are checked",

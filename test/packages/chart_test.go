@@ -190,7 +190,6 @@ func TestWrongValuesFailWithASentence(t *testing.T) {
 		{"one-replica", values{"backup.enabled": true, "backup.volume.existingClaim": "krop"}, "backups need a second volume"},
 		{"one-replica", values{"backup.enabled": true, "backup.volume": nil}, "upgrade with --reset-then-reuse-values"},
 		// What values.schema.json finds.
-		{"one-replica", values{"endpointSlices": "both"}, "at '/endpointSlices'"},
 		{"one-replica", values{"backup.interval": "0s"}, "at '/backup/interval'"},
 		{"one-replica", values{"backup.keep": int64(0)}, "at '/backup/keep'"},
 		{"one-replica", values{"registryProxy.url": "http://user:password@proxy"}, "at '/registryProxy/url'"},

@@ -25,7 +25,9 @@ func TestPromisedChartValues(t *testing.T) {
 	t.Parallel()
 	before := copyOf(t, chartIn(sourcesOf(t, latest)))
 	must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/chart")))
-	edit(t, before+"/values.schema.json", "|^same-origin-unchecked$", "") // see removed
+	for _, gone := range []string{"|^same-origin-unchecked$", `"endpointSlices": {"enum": ["", "auto", "apiexport", "krop", "kcp"]},`} { // see removed
+		edit(t, before+"/values.schema.json", gone, "")
+	}
 	wantNone(t, brokenValues(t, before, chartIn(checkout)))
 }
 

@@ -26,7 +26,7 @@ import (
 
 // releasedMetrics is how many metrics the last release shows with one instance. Some only show once they have counted something:
 // TestDataOfTheLatestReleaseOpensWhole compares those of functions, operations and packages.
-const releasedMetrics = 48
+const releasedMetrics = 45
 
 // TestOlderDataKeepsItsUIDs shows that this comparison can fail.
 func TestPromisedRoutesMetricsAndInstanceFields(t *testing.T) {

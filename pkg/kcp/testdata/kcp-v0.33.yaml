@@ -120,7 +120,7 @@ spec:
               resource: {type: string}
               names: {type: array, items: {type: string}}
               labelSelector: {type: object, properties: {matchLabels: {type: object, additionalProperties: {type: string}}}}
-          status: {type: object, default: {phase: Ready}, properties: {phase: {type: string}}}
+          status: {type: object, default: {phase: Ready, identityHash: any}, x-kubernetes-preserve-unknown-fields: true}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
