@@ -99,7 +99,21 @@ func TestWhatATenantCanExportOfKropsWorkspaceHasNoSecret(t *testing.T) {
 	kubectl(t, testbed.Consumer2, "delete", "apibinding/theirs", "apiexport/theirs", "cachedresourceendpointslice/theirs", "--wait=false")
 }
 
+// The role lets the shard read the export in kcp's virtual workspace for replication.
 const exportOfKropsEndpoints = `
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: theirs}
+rules:
+- {nonResourceURLs: [/], verbs: [access]}
+- {apiGroups: [apis.kcp.io], resources: [apiexports/content], resourceNames: [theirs], verbs: ["*"]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: theirs}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: theirs}
+subjects: [{kind: User, name: kcp-shard}]
+---
 apiVersion: apis.kcp.io/v1alpha1
 kind: APIResourceSchema
 metadata: {name: v1.` + legacySlices + `}

@@ -32,8 +32,8 @@ func TestBlueprintsKeepTheirAddressWhileAnEarlierReplicaRuns(t *testing.T) {
 		return s.inKropsWorkspace("get", resource.Resource, name, "-o=jsonpath={.status.endpoints}")
 	}
 
-	bed.Krop.Kill()
 	plain := strings.ReplaceAll(addresses(), wire.SecretIn(addresses()).After(""), "")
+	bed.Krop.Kill()
 	s.inKropsWorkspace("patch", resource.Resource, name, "--subresource=status", "--type=merge", `-p={"status":{"endpoints":`+plain+`}}`)
 	s.kubectl(testbed.Admin, "krop", "bootstrap", "--external-url="+bed.Shard(root).VirtualWorkspaceURL())
 	s.restartKrop()
