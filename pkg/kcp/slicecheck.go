@@ -87,9 +87,12 @@ func (c *Client) CheckSlices(ctx context.Context, cluster logicalcluster.Name, h
 		return report, err
 	}
 	found, err := check.sliceCaches(ctx)
-	if len(found.others) > 0 {
-		message := "kcp has the ClusterCachedResource " + found.namesOfOthers() + " there, which makes the workspace's APIs fail at times"
-		report.Faults = append(report.Faults, SliceFault{Message: message, Action: check.setUp})
+	for _, cached := range found.others {
+		fault := "kcp has the ClusterCachedResource " + cached.GetName() + " there"
+		if cached.GetDeletionTimestamp() != nil {
+			fault = "the ClusterCachedResource " + cached.GetName() + " is being deleted"
+		}
+		report.Faults = append(report.Faults, SliceFault{Message: fault + ", which makes the workspace's APIs fail at times", Action: check.setUp})
 	}
 	return report, err
 }
