@@ -46,7 +46,7 @@ func TestAShardGetsNothingWithoutTheExportsSecret(t *testing.T) {
 			{http.MethodPost, consumer.String() + widgets}, {http.MethodDelete, consumer.String() + widgets},
 		} {
 			got, err := b.try(fromShard, request[0], wrong+request[1])
-			if err != nil || got.code != http.StatusForbidden || !strings.Contains(string(got.body), v1alpha1.CauseTypeWrongAddress) {
+			if err != nil || got.code != http.StatusForbidden || !strings.Contains(got.body, string(v1alpha1.CauseTypeWrongAddress)) {
 				t.Errorf("%v at %s: %+v, %v", request, wrong, got, err)
 			}
 		}
