@@ -24,7 +24,7 @@ The shards of kcp reach krop over TLS, at --external-url. krop stores objects in
 --data-dir, or in the etcd cluster of --etcd-servers.`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			if err := utilerrors.NewAggregate(options.Validate()); err != nil {
+			if err := utilerrors.NewAggregate(server.Validate(options)); err != nil {
 				return err
 			}
 			if err := logsapi.ValidateAndApply(options.Logs, nil); err != nil {

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -24,6 +25,8 @@ type Instance struct {
 	Object   *unstructured.Unstructured
 	// ChosenHost is the Host that a plan has chosen. If it is empty, the one in the inventory counts.
 	ChosenHost string
+	// SetupAge is how old the last check of an isolated namespace may be; zero for the default.
+	SetupAge time.Duration
 }
 
 // Key identifies the instance by its name.
@@ -50,7 +53,7 @@ func (i Instance) ChildAt(key v1alpha1.ObjectKey) deletion.Child {
 
 // Plane is what a target means for the instance. It does not check the consumer's claims.
 func (i Instance) Plane(ctx context.Context, planes plane.Planes, target v1alpha1.Target) (plane.Plane, error) {
-	return plane.On(planes, i.HostKey()).For(ctx, target, i.Program.Export, i.Consumer)
+	return planes.OnHost(i.HostKey()).For(ctx, target, i.Program.Export, i.Consumer)
 }
 
 // Logger has the keys by which all lines about the instance can be found.

@@ -13,7 +13,6 @@ import (
 	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -51,7 +50,7 @@ func (c Child) Place() Place {
 
 // Containers are the places of the objects that would take the child along.
 func (c Child) Containers() (places []Place) {
-	for _, c.ObjectKey = range engine.Containers(c.ObjectKey) {
+	for _, c.ObjectKey = range fate.Containers(c.ObjectKey) {
 		places = append(places, c.Place())
 	}
 	return places

@@ -11,7 +11,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
-// Check compares what the server with these options has stored with what exists. See check.RunWithKinds for patience.
+// Check compares what the server with these options has stored with what exists. See check.Run for patience.
 func Check(ctx context.Context, kinds []Kind, options *apiserver.Options, patience time.Duration) (*check.Report, error) {
 	storage, err := ReadStorage(ctx, options.Etcd)
 	if err != nil {
@@ -28,7 +28,7 @@ func Check(ctx context.Context, kinds []Kind, options *apiserver.Options, patien
 	if err != nil {
 		return nil, err
 	}
-	return check.RunWithKinds(ctx, config, published(kinds), patience)
+	return check.Run(ctx, config, published(kinds), patience)
 }
 
 func checkConfig(ctx context.Context, options *apiserver.Options, storage *etcd.Backend) (check.Config, error) {

@@ -42,10 +42,10 @@ func connect(user, host *rest.Config, options *apiserver.Options) (*connections,
 	}
 	bindings := kcp.NewBindings(publisher)
 	children := childcache.New(options.ChildCacheBytes)
-	planes, err := plane.New(checkedPlanes(plane.Config{
+	planes, err := plane.New(plane.Config{
 		Kcp: user, Host: host, HostIdentity: options.HostIdentity, HostNamespaces: options.HostNamespaces, Consumers: bindings, Limits: options.Limits,
 		Cache: children,
-	}))
+	})
 	if err != nil {
 		return nil, err
 	}

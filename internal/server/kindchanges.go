@@ -13,7 +13,7 @@ import (
 // APIBindings, those of a host from CustomResourceDefinitions. Kinds of aggregated API servers are not watched: the resync
 // notices their changes.
 func followKinds(planes *plane.Set) *kindwatch.Watcher {
-	return kindwatch.New(planes, map[v1alpha1.Target][]schema.GroupVersionResource{
+	return kindwatch.New(func(host v1alpha1.HostKey) kindwatch.Sources { return planes.On(host) }, map[v1alpha1.Target][]schema.GroupVersionResource{
 		v1alpha1.TargetProvider: {kindwatch.CustomResourceDefinitions, kcp.Bound()},
 		v1alpha1.TargetHost:     {kindwatch.CustomResourceDefinitions},
 	})

@@ -58,7 +58,7 @@ type krop struct {
 	catalog   *registry.Catalog
 	index     *protection.Index
 	locks     *registry.Locks
-	leases    *gc.Leases // nil if there can be no other replica
+	leases    *leases.Leases // nil if there can be no other replica
 	events    *events.Recorder
 	orphans   *orphan.Ledger
 	addresses *addresses.Gate
@@ -99,7 +99,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	}
 	to.children.Start(uint64(now.Header.Revision))
 	fences, leases, recorder := fencesOf(storage), leasesOf(storage), events.New(to.planes, bindings)
-	gate := to.publisher.KeepAddresses(storage.Values(addresses.Folder), replicasOf(leases))
+	gate := to.publisher.KeepAddresses(storage.Values(addresses.Folder), leases)
 	runtime := runtimeOf(options, to, leases, recorder)
 	providerHosts := hosts.New(hosts.Config{
 		Runtime: runtime, Connector: &hostaccess.Connector{Planes: to.planes, Allowed: allowed}, GivenUp: storage.Values(givenUpHostsFolder),
@@ -116,7 +116,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	blueprints := blueprintloop.NewQueue(catalog)
 	users := protection.NewFinder(catalog.Instances(), bindings)
 	namespaces := instance.NewPlaneNamespaces(planes)
-	composer := compose.New(planes, checkedConsumers(bindings))
+	composer := compose.New(planes, bindings)
 	composer.Events, composer.Nested, composer.Functions = recorder, catalog, pipelines
 	records, followRecords := reservationsOf(storage)
 	names := reservation.NewKeeper(records, planes, orphans)
@@ -145,15 +145,15 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Since: since, NamesUsers: to.publisher.NamesUsers, Changed: blueprints.ExportChanged,
 	})
 
-	instances := gc.NewInstanceController(checkedInstances(gc.InstanceConfig{
+	instances := gc.NewInstanceController(gc.InstanceConfig{
 		Composer: composer, Planes: planes, Sources: planes, Cache: to.children, Bindings: bindings, Leases: leases, Owners: collector,
 		StorageSince: storage.Since, Installation: storage.Installation, Resync: options.Resync,
-		UsageChanged: blueprints.ExportChanged, InstancesChanged: instancesChanged, Uses: registry.UsesOf(users.Awaited), Index: index,
+		UsageChanged: blueprints.ExportChanged, InstancesChanged: instancesChanged, Uses: users.Awaited, Index: index,
 		IsPaused: catalog.IsPaused, Height: catalog.Height, IsLoading: catalog.Loading, HasLoaded: catalog.Synced, IsNamespaceEnding: namespaces.IsEnding,
 		Unbindings: storage.Values(unbindingsFolder), Kcp: to.publisher, CheckNamespaces: true, Stored: catalog.StoredChild,
 		Orphans: orphans, OrphanGracePeriod: options.OrphanGracePeriod, ProviderGracePeriod: options.ProviderGracePeriod,
 		Tracing: config.Generic.TracerProvider, Safeguards: composer, Usages: marker,
-	}))
+	})
 	composer.Neighbours = instances.Neighbours()
 	providerHosts.Mover = &moves.Mover{Catalog: catalog, Planes: planes, Composer: composer}
 	bindings.Subscribe(kcp.ToAll(instances.Handle, blueprints.Handle, marker.Handle, defaults.Handle))
@@ -164,13 +164,13 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Backend: storage.Backend, Encryption: storage.encryption.Transformers(),
 		PerWorkspace: options.MaxMemoryPerWorkspace, OfWorkspace: options.MaxMemoryOfWorkspace, Programs: programsIn(catalog),
 	})
-	builder := checkedBuilder(&instance.Builder{
+	builder := &instance.Builder{
 		NewStore: instanceStores(storage, memory, bindings), Composer: composer, Catalog: catalog, Locks: locks, Fences: fences,
 		Timeout: options.ComposeTimeout, Limits: options.Limits, Namespaces: namespaces, NamespaceUID: namespaces.UID,
 		Quotas: instance.NewPlaneQuotas(planes, bindings),
 		Logs:   podlog.NewReader(planes), Bindings: bindings,
-		Uses: registry.UsesOf(users.Users), Orphans: orphans.Unlisted, Owners: collector, Reads: instances.WillCompose, Composed: instances.Composed,
-	})
+		Uses: users.Users, Orphans: orphans.Unlisted, Owners: collector, Reads: instances.WillCompose, Composed: instances.Composed,
+	}
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
 		orphans: orphans, names: names, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
@@ -179,9 +179,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	}, nil
 }
 
-func replicasOf(all *gc.Leases) *leases.Leases { return (*leases.Leases)(all) }
-
-func runtimeOf(options *apiserver.Options, to *connections, replicas *gc.Leases, recorder *events.Recorder) *kinds.Runtime {
+func runtimeOf(options *apiserver.Options, to *connections, replicas *leases.Leases, recorder *events.Recorder) *kinds.Runtime {
 	return &kinds.Runtime{
 		Providers: to.publisher, GracePeriod: options.ProviderGracePeriod, Leases: (*leases.Leases)(replicas), Events: recorder, Limits: options.Limits,
 	}
@@ -189,7 +187,7 @@ func runtimeOf(options *apiserver.Options, to *connections, replicas *gc.Leases,
 
 // dependencies is what the HTTP server asks of the other parts.
 func (k *krop) dependencies() apiserver.Dependencies {
-	return checkedDependencies(apiserver.Dependencies{
+	return apiserver.Dependencies{
 		Catalog:          k.catalog,
 		Bindings:         k.kcp.bindings,
 		Addresses:        k.addresses,
@@ -210,7 +208,7 @@ func (k *krop) dependencies() apiserver.Dependencies {
 			apiserver.Probe("storage", k.storage.Check),
 			apiserver.Probe("kcp", k.kcp.publisher.ProveRouting),
 		},
-	})
+	}
 }
 
 // instanceStores opens the stores of the kinds that blueprints define.
@@ -252,12 +250,12 @@ func (k *krop) reviewConfig(ctx context.Context, export v1alpha1.ExportKey, clus
 
 // leasesOf returns the leases that divide the consumers among replicas. It returns nil with an embedded etcd: then there is no
 // other replica, and a restarted krop must not wait until the lease of its predecessor expires.
-func leasesOf(storage *Storage) *gc.Leases {
+func leasesOf(storage *Storage) *leases.Leases {
 	if storage.embedded != nil {
 		return nil
 	}
 	host, _ := os.Hostname() // the suffix tells replicas of one host apart
-	return gc.NewLeases(storage.Client().Client, storage.Prefix()+"/leases", host+"-"+rand.String(replicaSuffixLength))
+	return leases.New(storage.Client().Client, storage.Prefix()+"/leases", host+"-"+rand.String(replicaSuffixLength))
 }
 
 // fencesOf returns nil with an embedded etcd, where the locks of the only replica are enough.

@@ -27,7 +27,7 @@ func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error
 	previews := compose.New(plane.ForPreview(planes), bindings)
 	previews.Functions, previews.Reservations = h.pipelines, h.storage.Values(reservationsFolder)
 	previews.RequireAdoptionConsent = options.HostRequireAdoptionConsent
-	storage, reconciler := blueprint.New(checkedBlueprints(blueprint.Config{
+	storage, reconciler := blueprint.New(blueprint.Config{
 		Export: h.export, Blueprints: store, Locks: h.locks, Catalog: h.catalog,
 		Revisions: blueprint.NewRevisions(h.records(h.stores["GraphRevision"]), h.storage.Values(schemasFolder)),
 		Compiler: &blueprint.Compiler{
@@ -38,7 +38,7 @@ func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error
 		Publisher: publisher, Routes: publisher, Consumers: bindings, Routing: h.kcp.routes, Rights: planes, Hosts: planes, Changes: changes,
 		Orphans: h.orphans, GracePeriod: options.ProviderGracePeriod, Events: h.events, Policies: h.policies, Functions: h.functions,
 		DefaultInstances: h.defaults,
-	}))
+	})
 	controller := blueprintloop.New(blueprintloop.Config{Queue: h.blueprints, Reconciler: reconciler, Kinds: changes, Resync: options.Resync})
 	return parts{
 		storage: storage, status: registry.NewStatusREST(storage),

@@ -11,6 +11,7 @@ import (
 	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -19,6 +20,8 @@ import (
 type Bindings interface {
 	// Bound says whether the cluster has a binding to the export. known is false while the bindings have not been listed.
 	Bound(ctx context.Context, export v1alpha1.ExportKey, cluster logicalcluster.Name) (bound, known bool)
+	// ViewOf has the consumers of one shard. Its name is empty if the shard does not say it.
+	ViewOf(ctx context.Context, export v1alpha1.ExportKey, shard string) (*kcp.ShardView, error)
 }
 
 // Reviewer asks a workspace whether one of its users may do something.

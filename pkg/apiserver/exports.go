@@ -19,7 +19,6 @@ import (
 // exports serves everything below /services/krop/<export cluster>/<export>/clusters/<cluster>.
 type exports struct {
 	access access
-	views  shardViews // nil if the bindings know no shards
 	// asked may be nil: see Dependencies.
 	asked func(v1alpha1.ExportKey)
 	// deletions may be nil too.

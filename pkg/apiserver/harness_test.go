@@ -34,6 +34,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -402,6 +403,10 @@ func (b *bindings) set(change func(*bindings)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	change(b)
+}
+
+func (*bindings) ViewOf(context.Context, v1alpha1.ExportKey, string) (*kcp.ShardView, error) {
+	return &kcp.ShardView{}, nil
 }
 
 // reviews answers access reviews, and remembers what was asked last.

@@ -12,7 +12,6 @@ import (
 	"k8s.io/apiserver/pkg/server/healthz"
 
 	"go.opendefense.cloud/krop/internal/admission/seats"
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/clients/certexpiry"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -24,7 +23,6 @@ func (c *Config) New(needs Dependencies) (*Server, error) {
 	}
 	served := &exports{
 		access:    access{catalog: needs.Catalog, bindings: needs.Bindings, reviewer: needs.Reviewer, providerReviewer: needs.ProviderReviewer, policies: needs.Policies, kcp: needs.Kcp},
-		views:     optional.Or[shardViews](needs.Bindings, nil),
 		asked:     needs.Asked,
 		deletions: needs.Deletions,
 		addresses: discovery.DefaultAddresses{DefaultAddress: c.Generic.ExternalAddress},

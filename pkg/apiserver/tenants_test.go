@@ -66,7 +66,7 @@ func TestLogsAreOnlyForTheVerbGetInTheRequestsNamespace(t *testing.T) {
 }
 
 func TestListsAndWatchesAreRestrictedToTheConsumersOfAShard(t *testing.T) {
-	s := &exports{views: &kcp.Bindings{}}
+	s := &exports{}
 	for _, verb := range []string{"list", "watch"} {
 		if _, isRestricted := s.forShards(struct{ collection }{}, verb).(shardCollection); !isRestricted {
 			t.Errorf("a %s has the consumers of all shards", verb)

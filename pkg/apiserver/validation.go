@@ -16,7 +16,6 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/cert"
 
-	"go.opendefense.cloud/krop/internal/api/functionspec"
 	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
@@ -130,9 +129,6 @@ func (o *Options) validateHost() error {
 		}
 	}
 	if err := o.validateFunctionNamespace(); err != nil {
-		return err
-	}
-	if _, err := functionspec.ParsePolicy(o.FunctionEgress, o.FunctionMaxRequests, o.FunctionMaxLimits); err != nil {
 		return err
 	}
 	_, err := o.host()

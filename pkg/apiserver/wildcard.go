@@ -16,15 +16,11 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/utils/ptr"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
 // viewPeriod is how soon a wildcard watch ends after a workspace has moved.
 const viewPeriod = 2 * time.Second
-
-// shardViews are Bindings that know the shard of each consumer.
-type shardViews = optional.ShardViews[kcp.ShardView]
 
 type collection interface {
 	rest.Storage
@@ -35,14 +31,14 @@ type collection interface {
 // shardCollection restricts wildcard reads to the consumers of the shard that asks, and answers krop's probes of routes.
 type shardCollection struct {
 	collection
-	views shardViews
+	views Bindings
 }
 
 // forShards wraps the storage of lists and watches.
 func (s *exports) forShards(storage rest.Storage, verb string) rest.Storage {
 	objects, lists := storage.(collection)
-	if s.views != nil && lists && (verb == "list" || verb == "watch") {
-		return shardCollection{objects, s.views}
+	if lists && (verb == "list" || verb == "watch") {
+		return shardCollection{objects, s.access.bindings}
 	}
 	return storage
 }

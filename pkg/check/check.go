@@ -19,7 +19,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/progress"
-	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -51,21 +50,10 @@ type Config struct {
 
 // Run checks until nothing differs, or until patience is used up: what krop is working on differs for a moment. In the
 // end, only differences count that were there in the last two checks. Without patience there is one check, and all
-// of its differences count.
+// of its differences count. Each of krop's own kinds has to be published and served.
 //
 // It fails if krop's storage or kcp can't be read. What else can't be read is listed in the report.
-//
-// Deprecated: Use RunWithKinds, which can check all of krop's kinds.
-func Run(ctx context.Context, config Config, patience time.Duration) (*Report, error) {
-	blueprints, err := manifests.Blueprint()
-	if err != nil {
-		return nil, err
-	}
-	return RunWithKinds(ctx, config, []kcp.OwnKind{{Definition: blueprints}}, patience)
-}
-
-// RunWithKinds is like Run. It checks that each of these kinds is published and served, which Run does for the blueprint kind.
-func RunWithKinds(ctx context.Context, config Config, kinds []kcp.OwnKind, patience time.Duration) (*Report, error) {
+func Run(ctx context.Context, config Config, kinds []kcp.OwnKind, patience time.Duration) (*Report, error) {
 	planes, err := config.Planes.WithPinnedHost(readOnlyPins{config.Storage.Values(plane.HostPinFolder)})
 	if err != nil {
 		return nil, err

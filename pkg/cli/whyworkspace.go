@@ -15,8 +15,8 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/internal/api/reasons"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/graph"
 	"go.opendefense.cloud/krop/pkg/reader"
 )
@@ -98,7 +98,7 @@ func (v workspaceVisitor) customResources() (resources []schema.GroupVersionReso
 	lists, _ := client.ServerPreferredResources() // some groups may be gone already
 	for _, list := range lists {
 		version, err := schema.ParseGroupVersion(list.GroupVersion)
-		if err != nil || !engine.IsCustom(version.Group) || strings.HasSuffix(version.Group, ".kcp.io") {
+		if err != nil || !fate.IsCustom(version.Group) || strings.HasSuffix(version.Group, ".kcp.io") {
 			continue
 		}
 		for _, resource := range list.APIResources {

@@ -17,7 +17,7 @@ func (ap *applier) limitConsents(next []attempt) {
 		if row == nil || row.RequestedNames != fate.AnyNames {
 			continue
 		}
-		if rename := nameguard.RenameOf(ap.scope.request.Program, a.node, a.child, ap.inventory.child(a.child.Key).live); rename != nil {
+		if rename := nameguard.RenameOf(a.node, a.child, ap.inventory.child(a.child.Key).live); rename != nil {
 			fate.RequestNames(row, rename.Hash)
 			ap.inventory.unstored = true
 			// The consumer has not asked for it, and so has got no warning.

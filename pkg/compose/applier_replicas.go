@@ -34,7 +34,7 @@ func (ap *applier) checkOverwrites(ctx context.Context, next []attempt, stored *
 // now. If the instance is gone, it deletes them. What it can't do is left to the sweep.
 func (ap *applier) handOverCreated(ctx context.Context, statuses StatusWriter) {
 	created := slices.DeleteFunc(named(ap.inventory.rows), func(row v1alpha1.ComposedResource) bool { return !ap.inventory.child(row.Key()).created })
-	if ap.instances == nil || len(created) == 0 {
+	if len(created) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)

@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/clients/workload"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -34,7 +33,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 	if err != nil {
 		return nil, err
 	}
-	ap := newApplier(w, optional.Or[optional.InstanceReader](statuses, nil))
+	ap := newApplier(w, statuses)
 	defer func() {
 		c.noteOutcome(request, result, err)
 		// Somebody else has changed or deleted the instance, so its inventory may lack what this pass has created.
@@ -119,11 +118,11 @@ type applier struct {
 	planner   *planner
 	work      *work
 
-	// instances reads the stored instance in Apply; nil if its StatusWriter can't.
-	instances optional.InstanceReader
+	// instances reads the stored instance in Apply.
+	instances StatusWriter
 }
 
-func newApplier(w *work, instances optional.InstanceReader) *applier {
+func newApplier(w *work, instances StatusWriter) *applier {
 	return &applier{
 		scope: w.scope, inventory: w.inventory, reader: w.reader, writer: w.writer,
 		report: w.report, planner: w.planner, work: w, instances: instances,
@@ -190,6 +189,12 @@ func (ap *applier) conclude(ctx context.Context, plan *engine.Plan, stored *unst
 // recordStatus stores the status if it has changed. It does so even if the time for the call is up, so that users can see the
 // reason.
 func recordStatus(ctx context.Context, statuses StatusWriter, stored *unstructured.Unstructured, next status) (*unstructured.Unstructured, error) {
+	return recordWith(ctx, statuses.Record, stored, next)
+}
+
+type recordFunc func(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error)
+
+func recordWith(ctx context.Context, record recordFunc, stored *unstructured.Unstructured, next status) (*unstructured.Unstructured, error) {
 	instance := stored.DeepCopy()
 	if err := setStatus(instance, next); err != nil {
 		return nil, err
@@ -199,7 +204,7 @@ func recordStatus(ctx context.Context, statuses StatusWriter, stored *unstructur
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
 	defer cancel()
-	recorded, err := statuses.Record(ctx, stored, instance)
+	recorded, err := record(ctx, stored, instance)
 	if err != nil {
 		return nil, fmt.Errorf("recording status: %w", err)
 	}

@@ -10,10 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/internal/clients/managedfields"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -90,11 +90,11 @@ func (a attempt) awaitsSuccessor() bool {
 }
 
 // inputs are the nodes that a write rests on. A field that keeps its value needs none: the write fails unless the child is as it was read.
-func (a attempt) inputs(fields optional.ChangedInputs) []v1alpha1.NodeID {
+func (a attempt) inputs(fields engine.Evaluation) []v1alpha1.NodeID {
 	switch {
 	case a.node.UpdatePolicy.Replaces(), a.row.Nested: // the write may delete the child, or its own children
 		return []v1alpha1.NodeID{a.node.ID}
-	case a.child.Observed == nil, len(a.node.Generated) > 0, fields == nil:
+	case a.child.Observed == nil, len(a.node.Generated) > 0:
 		return a.node.DependsOn
 	default:
 		return fields.ChangedInputs(a.node.ID, a.child.Object, a.child.Observed)
@@ -111,7 +111,7 @@ func (a attempt) mayUndoNewer() bool {
 // changesWorkload counts each custom resource as a workload, since its operator may run anything.
 func (a attempt) changesWorkload() bool {
 	kind := a.node.GVK.GroupKind()
-	if !readiness.IsWorkload(kind) && !engine.IsCustom(kind.Group) {
+	if !readiness.IsWorkload(kind) && !fate.IsCustom(kind.Group) {
 		return false
 	}
 	return a.child.Observed == nil || hashOf(a.child.Observed) != a.hash()

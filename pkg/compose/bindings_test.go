@@ -179,7 +179,7 @@ func TestAnOutdatedPassDoesNotGiveAProtectedChildToTheBinding(t *testing.T) {
 	_, err := f.client.CoreV1().ConfigMaps(source.Namespace).Update(t.Context(), source, metav1.UpdateOptions{})
 	f.succeeds(err)
 
-	_, err = f.composer.Apply(t.Context(), outdated, readable{f.store})
+	_, err = f.composer.Apply(t.Context(), outdated, f.store)
 	f.succeeds(err)
 	if child := f.child("data"); len(child.OwnerReferences) > 0 || !deletion.IsProtected(child) {
 		t.Errorf("the child has the owners %v and the annotations %v", child.OwnerReferences, child.Annotations)

@@ -28,7 +28,6 @@ import (
 	"k8s.io/utils/lru"
 
 	"go.opendefense.cloud/krop/internal/admission/reservation"
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/internal/clients/workload"
 	"go.opendefense.cloud/krop/internal/composing"
@@ -92,15 +91,13 @@ type Request struct {
 	Seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
 	// Cached is that of the Result that Seen is from.
 	Cached sets.Set[v1alpha1.ObjectKey]
-	// Remembered has no effect.
-	//
-	// Deprecated: The composer has a cache of children.
-	Remembered map[v1alpha1.ObjectKey]*unstructured.Unstructured
-	// Deprecated: YieldsUntil has no effect. The budget of each shard paces background work.
-	YieldsUntil time.Time
 	// Version returns the resourceVersion at which a child was last seen to be the instance's, by its UID; empty if that isn't known.
 	// As long as it is the same, the child can be deleted without reading it first. May be nil.
 	Version func(child types.UID) string
+	// ByDefaults says that an update changes the spec by leaving out a field that has a default. So it asks for the deletion of no data.
+	ByDefaults bool
+	// SetupAge is how old the last check of an isolated namespace may be; zero for the default.
+	SetupAge time.Duration
 	// Unlisted are children of the instance that its inventory lacks. Their namespaces are not pruned.
 	Unlisted []v1alpha1.ObjectKey
 	// Outdated says that the instance is from an earlier namespace of its name. Teardown then leaves its data, as for one that is held.
@@ -125,7 +122,7 @@ type Request struct {
 
 // subject is what the packages of internal/composing know of a request. It is outdated once a plan chooses a Host.
 func (r Request) subject() composing.Instance {
-	return composing.Instance{Program: r.Program, Consumer: r.Consumer, Object: r.Instance, ChosenHost: r.host}
+	return composing.Instance{Program: r.Program, Consumer: r.Consumer, Object: r.Instance, ChosenHost: r.host, SetupAge: r.SetupAge}
 }
 
 func (r Request) instanceKey() v1alpha1.InstanceKey { return r.subject().Key() }
@@ -177,6 +174,11 @@ type StatusWriter interface {
 	// written, with all its fields. If somebody else has written since, Record fails with a Conflict, and composing stops. If the status
 	// is the same, nothing is written.
 	Record(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error)
+	// RecordIfRoom is Record for a status that can do without new values of the author's fields. It fails with a budget.Refusal if
+	// these don't fit into the memory budget.
+	RecordIfRoom(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error)
+	// Get reads an instance without a cache; NotFound if there is none. It keeps an outdated replica from writing.
+	Get(ctx context.Context, key v1alpha1.InstanceKey) (*unstructured.Unstructured, error)
 }
 
 // Consumers knows the consumers' APIBindings. *kcp.Bindings is one.
@@ -188,6 +190,8 @@ type Consumers interface {
 	// The instance itself can't be the owner. kcp doesn't store it, so its garbage collector would ask krop for the instance all
 	// the time, and a single wrong answer would delete the children.
 	Owners(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name) ([]metav1.OwnerReference, error)
+	// ConfirmOwners checks the result of Owners without a cache.
+	ConfirmOwners(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name, owners []metav1.OwnerReference) error
 	// Unaccepted returns those of the claims that the workspace has not accepted. known is false if that isn't known yet.
 	Unaccepted(export v1alpha1.ExportKey, consumer logicalcluster.Name, claims []v1alpha1.PermissionClaim) (missing []v1alpha1.PermissionClaim, known bool)
 	// ConfirmUnaccepted is like Unaccepted, but asks kcp again, for decisions that must not be based on outdated information.
@@ -229,7 +233,6 @@ type Composer struct {
 
 	planes    plane.Planes
 	consumers Consumers
-	owners    optional.OwnerConfirmer // or nil
 	log       *rejection.Log
 	contests  *contest.Tracker
 	// normalized has the keys of that type.
@@ -249,7 +252,7 @@ func New(planes plane.Planes, consumers Consumers) *Composer {
 		Neighbours: deletion.NoNeighbours{}, Fleet: noFleet{}, setups: namespacesetup.NewRecent(), passed: nameguard.NewPassed(),
 		planes: planes, consumers: consumers, log: rejection.NewLog(), contests: contest.NewTracker(),
 		normalized: cache.NewLRUExpireCache(maxNormalized), reported: lru.New(maxReported), respites: respite.NewTracker(),
-		owners: optional.Or[optional.OwnerConfirmer](consumers, nil), volumes: volumes.NewFollower(),
+		volumes: volumes.NewFollower(),
 	}
 }
 

@@ -42,8 +42,8 @@ func (c *Composer) followBindings(ctx context.Context, request Request, inventor
 // child. The read has to follow that of live, whose resourceVersion the write is bound to.
 func (c *Composer) confirmNewOwners(ctx context.Context, request Request, live, next *unstructured.Unstructured) error {
 	wanted := bindingsOf(next)
-	if c.owners == nil || len(wanted) == 0 || len(bindingsOf(live)) > 0 {
+	if len(wanted) == 0 || len(bindingsOf(live)) > 0 {
 		return nil
 	}
-	return c.owners.ConfirmOwners(ctx, request.Program.Export, request.Consumer, wanted)
+	return c.consumers.ConfirmOwners(ctx, request.Program.Export, request.Consumer, wanted)
 }

@@ -9,7 +9,6 @@ import (
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // A container is a child that takes others along when it is deleted, as a namespace does.
@@ -17,7 +16,7 @@ import (
 // contents are the children that would be deleted together with the row's child.
 func contents(row v1alpha1.ComposedResource, inventory []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
 	outer := row.Key()
-	if !engine.IsContainer(outer) {
+	if !fate.IsContainer(outer.GroupResource) {
 		return nil
 	}
 	return slices.DeleteFunc(named(inventory), func(inner v1alpha1.ComposedResource) bool { return !fate.Contains(outer, inner.Key()) })
@@ -30,7 +29,7 @@ func (c *Composer) noteContents(ctx context.Context, request Request, inventory 
 		return deletion.Decide(known[row.Key()]).Verdict == deletion.Delete
 	})
 	for key, facts := range known {
-		if !engine.IsContainer(key) {
+		if !fate.IsContainer(key.GroupResource) {
 			continue
 		}
 		keys, err := c.stored().Descendants(ctx, request.instanceKey(), staying)
@@ -55,7 +54,7 @@ func (c *Composer) noteOccupied(ctx context.Context, request Request, rows []v1a
 		if row := &rows[i]; row.Target == v1alpha1.TargetConsumer && deletion.MayBeNeeded(row.Key().GroupResource) {
 			row.Occupied = deletion.NeedsOf(request.Program).IsReadByReleased(*row, rows)
 		}
-		if row := &rows[i]; row.Target == v1alpha1.TargetConsumer && row.UID != "" && engine.IsContainer(row.Key()) {
+		if row := &rows[i]; row.Target == v1alpha1.TargetConsumer && row.UID != "" && fate.IsContainer(row.Key().GroupResource) {
 			if occupied, err := c.Neighbours.IsOccupied(ctx, request.childAt(row.Key())); err == nil { // otherwise it stays as it was
 				row.Occupied = occupied
 			}

@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/util/retry"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -29,7 +28,7 @@ func (c *Composer) Mark(ctx context.Context, request Request) error {
 }
 
 // markAll updates the marks and owners of the rows' children. instances may be nil if the caller has just stored the instance.
-func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource, instances optional.InstanceReader) error {
+func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory []v1alpha1.ComposedResource, instances StatusWriter) error {
 	present := c.bindingsFor(ctx, request, rows)
 	err := c.editAll(ctx, request, rows, func(row v1alpha1.ComposedResource, live *unstructured.Unstructured) *unstructured.Unstructured {
 		// A child keeps its safeguard until it can get an owner. And a user may have set that safeguard during this pass.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
@@ -67,11 +66,11 @@ func (t tooNarrow) Get(ctx context.Context, object plane.Object) (*unstructured.
 }
 
 // List implements plane.Plane.
-func (t tooNarrow) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) ([]*unstructured.Unstructured, error) {
+func (t tooNarrow) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, options plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	if err := t.check("list", gvr); err != nil {
 		return nil, err
 	}
-	return t.Plane.List(ctx, gvr, namespace, selector, limit)
+	return t.Plane.List(ctx, gvr, namespace, options)
 }
 
 // Create implements plane.Plane.

@@ -7,7 +7,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -49,7 +48,7 @@ func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan
 	if err != nil {
 		return nil, err
 	}
-	inventory := r.keep(ctx, composition.Resources, staying, optional.Or[optional.InstanceReader](statuses, nil))
+	inventory := r.keep(ctx, composition.Resources, staying, statuses)
 	left, failure := r.inOrder(ctx, inventory, going, request.Program.Removable)
 	// In the plan's order; a node without children gets a row that says why. A row that is left may say more than the plan knows.
 	composition.Resources = keepMessages(replaced(engine.Rows(plan, left), left), composition.Resources)

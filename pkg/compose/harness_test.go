@@ -70,6 +70,8 @@ func (s *split) For(ctx context.Context, target v1alpha1.Target, export v1alpha1
 	return s.provider.For(ctx, target, export, consumer)
 }
 
+func (s *split) OnHost(v1alpha1.HostKey) plane.Planes { return s }
+
 // newFixture compiles the blueprint, whose text may say CONSUMER and PROVIDER for the namespaces, and
 // makes an instance of it that isn't stored yet.
 func newFixture(t *testing.T, blueprint string, spec map[string]any) *fixture {
@@ -188,6 +190,10 @@ func (u unaccepted) Unaccepted(_ v1alpha1.ExportKey, _ logicalcluster.Name, clai
 func (u unaccepted) ConfirmUnaccepted(_ context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name, claims []v1alpha1.PermissionClaim) []v1alpha1.PermissionClaim {
 	missing, _ := u.Unaccepted(export, consumer, claims)
 	return missing
+}
+
+func (unaccepted) ConfirmOwners(context.Context, v1alpha1.ExportKey, logicalcluster.Name, []metav1.OwnerReference) error {
+	return nil
 }
 
 func (f *fixture) request() compose.Request {
@@ -367,6 +373,14 @@ func (s *store) Record(_ context.Context, _, instance *unstructured.Unstructured
 		s.put(instance)
 		s.writes++
 	}
+	return s.get(), nil
+}
+
+func (s *store) RecordIfRoom(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	return s.Record(ctx, stored, next)
+}
+
+func (s *store) Get(context.Context, v1alpha1.InstanceKey) (*unstructured.Unstructured, error) {
 	return s.get(), nil
 }
 

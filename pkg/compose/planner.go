@@ -137,7 +137,7 @@ func (p *planner) setOwners(ctx context.Context, plan *engine.Plan) {
 // isOccupied asks about a container that is not the instance's yet: one that it takes back or adopts may be in use already.
 func (p *planner) isOccupied(ctx context.Context, key v1alpha1.ObjectKey) bool {
 	listed := p.inventory.row(key)
-	if key.Target != v1alpha1.TargetConsumer || !engine.IsContainer(key) || (listed != nil && listed.UID != "") {
+	if key.Target != v1alpha1.TargetConsumer || !fate.IsContainer(key.GroupResource) || (listed != nil && listed.UID != "") {
 		return listed != nil && listed.Occupied
 	}
 	occupied, err := p.scope.composer.Neighbours.IsOccupied(ctx, p.scope.request.childAt(key))
@@ -152,7 +152,7 @@ func (p *planner) isOccupied(ctx context.Context, key v1alpha1.ObjectKey) bool {
 func (p *planner) setMarks(plan *engine.Plan) {
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]
-		class := fate.Class{Data: fate.Data(node.DataFound()), Policy: node.DeletionPolicy}
+		class := fate.Class{Data: node.DataFound(), Policy: node.DeletionPolicy}
 		for _, child := range node.Children {
 			annotations := child.Object.GetAnnotations()
 			for _, key := range append([]string{v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationRetained, v1alpha1.AnnotationBindings, v1alpha1.AnnotationDataBasis}, unplannedMarks...) {

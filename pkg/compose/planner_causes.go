@@ -32,7 +32,7 @@ func (p *planner) attributeToRevision(plan *engine.Plan) {
 		fate.AfterRevision(&p.inventory.rows[i], revision)
 		// The first write uses the consent up: see limitConsents.
 		isUnused := revision.Allowed && p.inventory.child(row.Key()).attempts == 0
-		if node := program.NodeOf(row.ID, row.Key().GroupResource); isUnused && node != nil && nameguard.MayRename(program, node) {
+		if node := program.NodeOf(row.ID, row.Key().GroupResource); isUnused && node != nil && nameguard.MayRename(node) {
 			fate.RequestNames(&p.inventory.rows[i], fate.AnyNames)
 		}
 	}

@@ -124,7 +124,7 @@ func (p *planner) unrequestedRename(node *engine.NodePlan, child engine.Child) *
 	if row == nil || state.foreign != nil || p.scope.allowsDataLoss(*row) {
 		return nil
 	}
-	rename := nameguard.RenameOf(p.scope.request.Program, node, child, state.live)
+	rename := nameguard.RenameOf(node, child, state.live)
 	if rename == nil || fate.AllowsNames(*row, rename.Hash) {
 		return nil
 	}

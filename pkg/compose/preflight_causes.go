@@ -7,7 +7,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/defaulted"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -28,7 +27,7 @@ func (p *preflight) attributeToUpdate(ctx context.Context, plan *engine.Plan) {
 		return
 	}
 	by := p.scope.request.causeOfUpdate()
-	if by == v1alpha1.CauseInstanceChanged && defaulted.ChangesSpec(ctx) {
+	if by == v1alpha1.CauseInstanceChanged && p.scope.request.ByDefaults {
 		by = v1alpha1.CauseReferenceChanged
 	}
 	for i, row := range p.inventory.rows {

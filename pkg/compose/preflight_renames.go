@@ -22,7 +22,7 @@ func (p *preflight) checkRenames(ctx context.Context, plan *engine.Plan) (findin
 		node := &plan.Nodes[i]
 		for _, child := range node.Children {
 			state := p.inventory.child(child.Key)
-			rename := nameguard.RenameOf(p.scope.request.Program, node, child, state.live)
+			rename := nameguard.RenameOf(node, child, state.live)
 			if rename == nil {
 				continue
 			}

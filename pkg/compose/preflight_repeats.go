@@ -8,7 +8,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/clients/managedfields"
 	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -51,8 +50,8 @@ func withSourcesOfRepeats(request Request, findings []rejection.Finding) []rejec
 		if !isRepeat || f.Node == nil || f.Advice != "" {
 			continue
 		}
-		sources := optional.Or[optional.FieldSources](request.Program.Graph.Start(request.Instance), nil)
-		if sources == nil {
+		sources, err := request.Program.Graph.Start(request.Instance)
+		if err != nil {
 			continue
 		}
 		if fields := sources.InstanceFields(f.Node.ID, cause.Field); len(fields) > 0 {

@@ -73,7 +73,7 @@ func (rd *reader) newerBeside(ctx context.Context, row v1alpha1.ComposedResource
 	own := labels.SelectorFromSet(labels.Set{
 		v1alpha1.LabelConsumerCluster: rd.scope.request.Consumer.String(), v1alpha1.LabelBlueprint: engine.BlueprintLabel(rd.scope.request.Program.Blueprint),
 	})
-	objects, err := at.List(ctx, rd.scope.request.version(row), row.Namespace, own, rd.scope.request.Program.Limits.Of(budget.Children))
+	objects, err := at.List(ctx, rd.scope.request.version(row), row.Namespace, plane.ListOptions{Labels: own, Limit: rd.scope.request.Program.Limits.Of(budget.Children)})
 	for _, object := range objects {
 		key := row.Key()
 		key.Name = object.GetName()

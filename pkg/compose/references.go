@@ -93,9 +93,7 @@ func (rd *reader) readUnfiltered(ctx context.Context, l lookup) lookup {
 		request := rd.scope.request
 		list := visibility.List{Reader: request.instanceKey(), Target: reference.Target, Host: request.hostKey().Name, Resource: reference.GVR.GroupResource()}
 		limit := request.Program.Limits.Of(budget.SelectedObjects)
-		l.objects, l.err = at.List(ctx, reference.GVR, reference.Namespace, list.Selector(reference.Selector), limit)
-		// The selector only keeps hidden objects out of the limits. A plane need not know it.
-		l.objects = slices.DeleteFunc(l.objects, func(object *unstructured.Unstructured) bool { return list.Hides(object) })
+		l.objects, l.err = at.List(ctx, reference.GVR, reference.Namespace, plane.ListOptions{Labels: reference.Selector, Limit: limit, Hides: list.Filter()})
 		return l
 	}
 	cached := &childcache.Read{Reader: rd.scope.request.Program.Export, Since: rd.referenceSince(l.node)}

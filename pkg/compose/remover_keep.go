@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
@@ -28,7 +27,7 @@ func (r remover) split(rows []v1alpha1.ComposedResource) (going, staying []v1alp
 
 // keep returns the inventory without the orphans that are gone, and updates the marks and owners of the others. An orphan that can't be
 // reached is no failure of the instance.
-func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.ComposedResource, instances optional.InstanceReader) []v1alpha1.ComposedResource {
+func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.ComposedResource, instances StatusWriter) []v1alpha1.ComposedResource {
 	var existing []v1alpha1.ComposedResource
 	var gone []removal
 	present := r.composer.bindingsFor(ctx, r.request, orphans)
@@ -94,7 +93,7 @@ func (r remover) holdAtTeardown(ctx context.Context, rows []v1alpha1.ComposedRes
 
 // keepAroundNested keeps the containers among rows that have children of a nested instance in them which stays.
 func (r remover) keepAroundNested(ctx context.Context, rows []v1alpha1.ComposedResource) error {
-	if !slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return engine.IsContainer(row.Key()) }) {
+	if !slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return fate.IsContainer(row.Key().GroupResource) }) {
 		return nil
 	}
 	staying := slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool {
@@ -114,7 +113,7 @@ func (r remover) keepAroundNested(ctx context.Context, rows []v1alpha1.ComposedR
 // spares, or one of a nested instance.
 func (r remover) contentsFirst(wave []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
 	return slices.DeleteFunc(slices.Clone(wave), func(outer v1alpha1.ComposedResource) bool {
-		hasChildrenInside := engine.IsContainer(outer.Key()) && outer.Key().GroupResource != fate.Workspaces
+		hasChildrenInside := fate.IsContainer(outer.Key().GroupResource) && outer.Key().GroupResource != fate.Workspaces
 		return hasChildrenInside && slices.ContainsFunc(wave, func(inner v1alpha1.ComposedResource) bool {
 			staysInside := fate.Contains(outer.Key(), inner.Key()) && !deletion.Decide(r.facts(inner, nil)).Removes()
 			return inner.Nested || staysInside
@@ -126,7 +125,7 @@ func (r remover) contentsFirst(wave []v1alpha1.ComposedResource) []v1alpha1.Comp
 // have released a child in it a moment ago.
 func (r remover) considerNeighbours(ctx context.Context, row v1alpha1.ComposedResource, found located) (stays bool, err error) {
 	neighbours, child := r.composer.Neighbours, r.request.childAt(row.Key())
-	if !engine.IsContainer(row.Key()) {
+	if !fate.IsContainer(row.Key().GroupResource) {
 		return false, neighbours.RecordClaims(ctx, child, found.live)
 	}
 	stays, err = neighbours.IsOccupied(ctx, child)

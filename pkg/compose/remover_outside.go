@@ -11,8 +11,8 @@ import (
 	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // mayNameData says whether the row's child has to be read before it is deleted, for its outside names. The program may lack its node.
@@ -23,9 +23,9 @@ func (r remover) mayNameData(row v1alpha1.ComposedResource) bool {
 	program, resource := r.request.Program, row.Key().GroupResource
 	node := program.NodeOf(row.ID, resource)
 	if node == nil {
-		return engine.IsCustom(resource.Group)
+		return fate.IsCustom(resource.Group)
 	}
-	return node.Managed || len(nameguard.DataNames(program, node))+len(nameguard.Lasting(program, node, node.GVK)) > 0
+	return node.Managed || len(node.DataNames)+len(nameguard.Lasting(node, node.GVK)) > 0
 }
 
 // spareExternal keeps outside data for the other objects that name it. It updates the preconditions if it changes the child.
@@ -35,7 +35,7 @@ func (r remover) spareExternal(ctx context.Context, row v1alpha1.ComposedResourc
 	}
 	program, kind := r.request.Program, found.live.GroupVersionKind()
 	node := program.NodeOf(row.ID, row.Key().GroupResource)
-	child := reservation.Leaving{Object: found.child, Live: found.live, DataNames: nameguard.DataNamesOf(program, node, kind), With: sets.New[types.UID]()}
+	child := reservation.Leaving{Object: found.child, Live: found.live, DataNames: nameguard.DataNamesOf(node, kind), With: sets.New[types.UID]()}
 	for _, sibling := range r.inventory {
 		if sibling.Kind == row.Kind && deletion.Decide(r.facts(sibling, nil)).Verdict == deletion.Delete {
 			child.With.Insert(sibling.UID)
@@ -49,7 +49,7 @@ func (r remover) spareExternal(ctx context.Context, row v1alpha1.ComposedResourc
 		only.ResourceVersion = new(spared.GetResourceVersion())
 	}
 	site := reservation.Site{Target: row.Target, Provider: program.Export.Cluster, Host: r.request.hostKey().Name}
-	reservation.ReviewNames(r.composer.Reservations, site, spared, nameguard.Lasting(program, node, kind))
+	reservation.ReviewNames(r.composer.Reservations, site, spared, nameguard.Lasting(node, kind))
 	return nil
 }
 

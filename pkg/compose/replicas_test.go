@@ -1,23 +1,12 @@
 package compose_test
 
 import (
-	"context"
 	"net/http"
 	"sync/atomic"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
-
-// readable is a store that Apply can read, as it can read etcd.
-type readable struct{ *store }
-
-func (r readable) Get(context.Context, v1alpha1.InstanceKey) (*unstructured.Unstructured, error) {
-	return r.get(), nil
-}
 
 // applyPaused applies as a replica that stands still at its first write to the provider's workspace, while another one works.
 func (f *fixture) applyPaused(meanwhile func()) {
@@ -29,7 +18,7 @@ func (f *fixture) applyPaused(meanwhile func()) {
 		}
 		return false
 	})
-	if _, err := f.composer.Apply(f.Context(), f.request(), readable{f.store}); !apierrors.IsConflict(err) {
+	if _, err := f.composer.Apply(f.Context(), f.request(), f.store); !apierrors.IsConflict(err) {
 		f.Fatalf("the paused replica ends with %v, want Conflict", err)
 	}
 }

@@ -13,7 +13,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -100,7 +99,7 @@ func disownBySiblings(child *unstructured.Unstructured, inventory []v1alpha1.Com
 
 // checkCurrent fails with Conflict or NotFound if the stored instance asks for other children or marks than the known version does.
 // instances may be nil.
-func (r Request) checkCurrent(ctx context.Context, instances optional.InstanceReader, known *unstructured.Unstructured) error {
+func (r Request) checkCurrent(ctx context.Context, instances StatusWriter, known *unstructured.Unstructured) error {
 	if instances == nil {
 		return nil
 	}

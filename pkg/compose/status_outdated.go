@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/admission/room"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -19,8 +19,8 @@ const roomRetry = time.Minute
 
 // recordWithinBudget is recordStatus. If there is no room for new values of the author's fields, it stores the rest, and says so.
 func recordWithinBudget(ctx context.Context, statuses StatusWriter, stored *unstructured.Unstructured, next status) (_ *unstructured.Unstructured, isOutdated bool, _ error) {
-	recorded, err := recordStatus(room.Ask(ctx), statuses, stored, next)
-	refusal, isRefused := errors.AsType[room.Refusal](err)
+	recorded, err := recordWith(ctx, statuses.RecordIfRoom, stored, next)
+	refusal, isRefused := errors.AsType[budget.Refusal](err)
 	if !isRefused {
 		return recorded, false, err
 	}

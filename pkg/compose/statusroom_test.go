@@ -6,19 +6,16 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/admission/room"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // fullStore has no room for any field of an author.
 type fullStore struct{ *store }
 
-func (s fullStore) Record(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	if room.IsAsked(ctx) {
-		return nil, room.Refusal("full")
-	}
-	return s.store.Record(ctx, stored, next)
+func (fullStore) RecordIfRoom(context.Context, *unstructured.Unstructured, *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	return nil, budget.Refusal("full")
 }
 
 func TestWithoutRoomStatusFieldsStayAndReadinessGoesOn(t *testing.T) {

@@ -30,6 +30,8 @@ func (revokedGrant) Create(_ context.Context, gvr schema.GroupVersionResource, o
 	return nil, lending.AlreadyExists(gvr.GroupResource(), object.GetName(), apierrors.NewBadRequest("no grant"))
 }
 
+func (r revokedGrant) OnHost(v1alpha1.HostKey) plane.Planes { return r }
+
 func TestAChildStaysIfItsSuccessorLacksAGrant(t *testing.T) {
 	f := newFixture(t, migration("updatePolicy: Replace"), map[string]any{"value": "one"})
 	f.write()

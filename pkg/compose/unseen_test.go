@@ -1,6 +1,7 @@
 package compose_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -38,6 +39,10 @@ type narrowed struct{ unaccepted }
 
 func (narrowed) Unaccepted(_ v1alpha1.ExportKey, _ logicalcluster.Name, claims []v1alpha1.PermissionClaim) (missing []v1alpha1.PermissionClaim, known bool) {
 	return slices.DeleteFunc(slices.Clone(claims), func(claim v1alpha1.PermissionClaim) bool { return !claimscope.IsWide(claim) }), true
+}
+
+func (narrowed) ConfirmOwners(context.Context, v1alpha1.ExportKey, logicalcluster.Name, []metav1.OwnerReference) error {
+	return nil
 }
 
 func TestNothingIsPrunedBecauseANarrowClaimHidesWhatIsRead(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -66,7 +65,7 @@ func (w *work) inputsOf(plan *engine.Plan) sets.Set[v1alpha1.ObjectKey] {
 	if len(w.inventory.unsettled) == 0 {
 		return nil
 	}
-	fields := optional.Or[optional.ChangedInputs](w.scope.request.Program.Graph.Start(w.scope.request.Instance), nil)
+	fields, _ := w.scope.request.Program.Graph.Start(w.scope.request.Instance) // nil only if all nodes have failed
 	now, later := sets.New[v1alpha1.NodeID](), sets.New[v1alpha1.NodeID]()
 	for i := range plan.Nodes {
 		node := &plan.Nodes[i]

@@ -63,7 +63,7 @@ func (w *writer) withMovedValues(ctx context.Context, a attempt) attempt {
 // readFormer returns nil unless the previous host has the row's child.
 func (w *writer) readFormer(ctx context.Context, row v1alpha1.ComposedResource) (*unstructured.Unstructured, error) {
 	export := w.scope.request.Program.Export
-	at, err := plane.On(w.scope.composer.planes, export.Host(w.scope.move.From)).For(ctx, row.Target, export, w.scope.request.Consumer)
+	at, err := w.scope.composer.planes.OnHost(export.Host(w.scope.move.From)).For(ctx, row.Target, export, w.scope.request.Consumer)
 	if err != nil {
 		return nil, err
 	}

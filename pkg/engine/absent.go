@@ -5,7 +5,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // lacksOptional says whether a node waits for an object that may be absent. It is Pending, so that its children stay, but the instance
@@ -15,7 +14,7 @@ func (p *Plan) lacksOptional(node *NodePlan) bool {
 		return false
 	}
 	awaited := p.Node(node.Waiting.Node)
-	return awaited != nil && awaited.traits.MayBeAbsent
+	return awaited != nil && awaited.Traits.MayBeAbsent
 }
 
 // withholdsChildren says whether a node is an absent optional object that the consumer has named, and that children wait for.
@@ -26,8 +25,7 @@ func withholdsChildren(plan *Plan, node *NodePlan) bool {
 	isWithheld := func(other NodePlan) bool {
 		return !other.External && plan.lacksOptional(&other) && other.Waiting.Node == node.ID
 	}
-	evaluation, knows := plan.evaluation.(optional.Attributing)
-	return knows && slices.ContainsFunc(plan.Nodes, isWithheld) && evaluation.IsNamedInSpec(node.ID)
+	return slices.ContainsFunc(plan.Nodes, isWithheld) && plan.evaluation.IsNamedInSpec(node.ID)
 }
 
 // describeStaying judges an existing child of such a node by its own status.
@@ -36,7 +34,7 @@ func (p *Plan) describeStaying(row *v1alpha1.ComposedResource, node *NodePlan) {
 	if live == nil || !p.lacksOptional(node) {
 		return
 	}
-	p.reportReadiness(row, live, readiness.Of(readiness.Input{Object: live, Known: node.knownKind(node.traits)}))
+	p.reportReadiness(row, live, readiness.Of(readiness.Input{Object: live, Known: node.knownKind()}))
 	if row.State == v1alpha1.StateReady {
 		row.Message = Truncated(Describe(*row) + " stays as it is, since " + p.Node(node.Waiting.Node).object("") + " does not exist")
 	}

@@ -9,7 +9,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // A step is a node with BeforeDeletion. Its inputs are the children that it reads, also by way of externalRefs. They are not rendered
@@ -21,15 +20,13 @@ const stepRun = "beforeDeletion"
 // stepPlanner makes the plan of a deletion. Only the steps have children in it.
 type stepPlanner struct {
 	*planner
-	assuming optional.Assuming
-	rows     []v1alpha1.ComposedResource
-	input    PlanInput
-	result   *Plan
+	rows   []v1alpha1.ComposedResource
+	input  PlanInput
+	result *Plan
 }
 
 func (p *planner) planSteps(plan *Plan, input PlanInput) {
-	assuming, can := p.evaluation.(optional.Assuming)
-	s := stepPlanner{planner: p, assuming: assuming, rows: slices.DeleteFunc(slices.Clone(input.Deleting), isFormer), input: input, result: plan}
+	s := stepPlanner{planner: p, rows: slices.DeleteFunc(slices.Clone(input.Deleting), isFormer), input: input, result: plan}
 	needed := sets.New[v1alpha1.NodeID]()
 	for i := range p.nodes {
 		if node := &p.nodes[i]; node.BeforeDeletion > 0 {
@@ -38,8 +35,6 @@ func (p *planner) planSteps(plan *Plan, input PlanInput) {
 	}
 	for i := range p.nodes {
 		switch node := &p.nodes[i]; {
-		case !can:
-			node.decide(fmt.Errorf("a %T cannot plan a deletion", p.evaluation))
 		case node.BeforeDeletion > 0:
 			s.visitStep(node)
 		case !needed.Has(node.ID):
@@ -74,7 +69,7 @@ func (s stepPlanner) rowsOf(ids ...v1alpha1.NodeID) []v1alpha1.ComposedResource 
 
 func (s stepPlanner) leaveOut(node *NodePlan) {
 	node.Outcome = Ignored
-	s.assuming.LeaveOut(node.ID)
+	s.evaluation.LeaveOut(node.ID)
 }
 
 // assume lets the steps read an input whether it is ready or not: a database with a replica too few still needs its backup.
@@ -96,7 +91,7 @@ func (s stepPlanner) assume(node *NodePlan) {
 		return
 	}
 	node.Outcome, node.Ready = Desired, true
-	s.assuming.AssumeReady(node.ID, objects)
+	s.evaluation.AssumeReady(node.ID, objects)
 }
 
 // objectOf is nil if the row has no child. A run that was cleaned up still has its name.

@@ -19,7 +19,6 @@ import (
 	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // Pipeline is a blueprint's compiled pipeline. Immutable.
@@ -48,20 +47,6 @@ type PipelineStep struct {
 	Input                          []byte
 	Credentials, RequiredResources map[string]v1alpha1.NodeID
 	RequiredSchemas                map[string]*spec.Schema
-}
-
-// PipelineEvaluation is the Evaluation of a graph that has a pipeline. Its methods need all nodes that the pipeline reads to be visited.
-type PipelineEvaluation interface {
-	Evaluation
-	// StepIncluded evaluates the includeWhen of a step of Pipeline.Steps.
-	StepIncluded(index int) (bool, error)
-	// Available returns nil if the objects of a node exist and are ready, and otherwise *Waiting.
-	Available(id v1alpha1.NodeID) error
-	// Answered sets what expressions see as pipeline.status, or why there is no answer.
-	Answered(status map[string]any, err error)
-	// Produced follows Desired, which renders one object with the namespace for a produced node. It sets the node's real objects, or
-	// why there are none. It may change them.
-	Produced(id v1alpha1.NodeID, objects []*unstructured.Unstructured, err error)
 }
 
 // call returns the call for what is observed now; nil if no step is included. Errors are those of an Evaluation.
@@ -247,8 +232,8 @@ func (p *Pipeline) seesChange(old, updated *unstructured.Unstructured) bool {
 // sentInstance looks like a composite resource of Crossplane v2.
 func (r *production) sentInstance() *unstructured.Unstructured {
 	out := r.sent(r.naming.instance)
-	if narrowing, ok := r.evaluation.(optional.Narrowing); ok && narrowing.Narrowed() != nil {
-		out.Object["spec"] = narrowing.Narrowed().Object["spec"]
+	if narrowed := r.evaluation.Narrowed(); narrowed != nil {
+		out.Object["spec"] = narrowed.Object["spec"]
 	}
 	v1alpha1.Annotate(out, v1alpha1.AnnotationConsumerCluster, r.naming.consumer.String())
 	_ = unstructured.SetNestedField(out.Object, r.composite(), "metadata", "labels", v1alpha1.LabelComposite) // sent has made the maps

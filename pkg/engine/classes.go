@@ -9,7 +9,7 @@ import (
 )
 
 // DataFound says whether the node's children hold data in this instance.
-func (n *NodePlan) DataFound() DataFinding { return DataFinding(n.class().Data) }
+func (n *NodePlan) DataFound() fate.Data { return n.class().Data }
 
 // class is what all children of the node have in common.
 func (n *NodePlan) class() fate.Class {

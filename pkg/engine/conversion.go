@@ -5,6 +5,7 @@ import (
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -62,10 +63,10 @@ type convertedGraph struct {
 }
 
 // Start implements Graph.
-func (g convertedGraph) Start(instance *unstructured.Unstructured) Evaluation {
+func (g convertedGraph) Start(instance *unstructured.Unstructured) (Evaluation, error) {
 	converted, err := g.convert(instance)
 	if err != nil {
-		return unconverted{err}
+		return nil, err
 	}
 	return g.Graph.Start(converted)
 }
@@ -90,39 +91,23 @@ func (g convertedGraph) convert(instance *unstructured.Unstructured) (*unstructu
 	return copied, nil
 }
 
-// unconverted is the evaluation of an instance that can't be converted. All nodes fail, so that no child is changed or deleted.
-type unconverted struct{ err error }
+// FieldsRead implements Graph. A converted instance is reconciled after any change of a child.
+func (convertedGraph) FieldsRead(schema.GroupVersionKind) [][]string { return [][]string{{}} }
 
-var _ Evaluation = unconverted{}
-
-func (u unconverted) failure(id v1alpha1.NodeID) error {
-	return &ExpressionError{Node: id, Message: u.err.Error(), Cause: u.err}
+// failAll completes the plan of an instance that can't be converted. All nodes fail, so that no child is changed or deleted.
+func (p *planner) failAll(plan *Plan, input PlanInput) {
+	for i := range plan.Nodes {
+		if node := &plan.Nodes[i]; node.BeforeDeletion > 0 && input.Deleting == nil {
+			node.Outcome = Ignored
+		} else {
+			node.decide(plan.startFailure(node.ID))
+		}
+	}
+	if input.Deleting == nil {
+		plan.StatusError = plan.startFailure("")
+	}
 }
 
-// Ignored implements Evaluation.
-func (u unconverted) Ignored(id v1alpha1.NodeID) (bool, error) { return false, u.failure(id) }
-
-// Desired implements Evaluation.
-func (u unconverted) Desired(id v1alpha1.NodeID) ([]*unstructured.Unstructured, error) {
-	return nil, u.failure(id)
-}
-
-// Reference implements Evaluation.
-func (u unconverted) Reference(id v1alpha1.NodeID) (*Reference, error) { return nil, u.failure(id) }
-
-// Observe implements Evaluation.
-func (u unconverted) Observe(v1alpha1.NodeID, []*unstructured.Unstructured) {}
-
-// Ready implements Evaluation.
-func (u unconverted) Ready(id v1alpha1.NodeID) error { return u.failure(id) }
-
-// ReadyElements implements Evaluation.
-func (u unconverted) ReadyElements(v1alpha1.NodeID) []error { return nil }
-
-// Status implements Evaluation.
-func (u unconverted) Status() (map[string]any, []*Waiting, error) { return nil, nil, u.failure("") }
-
-// Conditions implements Evaluation.
-func (u unconverted) Conditions([]Condition) ([]Condition, []*Waiting, error) {
-	return nil, nil, u.failure("")
+func (p *Plan) startFailure(id v1alpha1.NodeID) error {
+	return &ExpressionError{Node: id, Message: p.startError.Error(), Cause: p.startError}
 }

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/deletion/fate"
@@ -36,34 +35,6 @@ func DataMarkOf(node *Node) v1alpha1.DataMark {
 
 // mayShowData says whether objects of the node can hold data although the blueprint doesn't show it.
 func (n *Node) mayShowData() bool { return !n.External && n.Declared().Data().IsOpen() }
-
-// IsCustom says whether an API group is none of Kubernetes' own.
-func IsCustom(group string) bool { return fate.IsCustom(group) }
-
-// Containers are the objects that take an object along when they are deleted: its namespace, and the definition of its kind.
-func Containers(key v1alpha1.ObjectKey) []v1alpha1.ObjectKey { return fate.Containers(key) }
-
-// IsContainer says whether an object can be one of the Containers of another.
-func IsContainer(key v1alpha1.ObjectKey) bool { return fate.IsContainer(key.GroupResource) }
-
-// DataFinding says whether a child holds data, and how krop knows.
-type DataFinding struct {
-	Mark  v1alpha1.DataMark
-	Basis v1alpha1.DataBasis
-}
-
-// DataInRow is what the inventory says of a child.
-func DataInRow(row v1alpha1.ComposedResource) DataFinding { return DataFinding(fate.InRow(row).Data) }
-
-// IsOpen says whether a look at the object may still find data.
-func (d DataFinding) IsOpen() bool { return fate.Data(d).IsOpen() }
-
-// Reviewed checks a stored finding again before a deletion. It never finds less data. The "no data" of an earlier release only stands if the
-// node confirms it. node and live may be nil.
-func (d DataFinding) Reviewed(resource schema.GroupResource, node *Node, live *unstructured.Unstructured) DataFinding {
-	child := fate.Child{Key: v1alpha1.ObjectKey{GroupResource: resource}, Resource: node.Declared(), Recorded: fate.Class{Data: fate.Data(d)}, Live: live}
-	return DataFinding(child.Class().Data)
-}
 
 // NodeOf returns the node that writes children with this id and resource; nil if there is none.
 func (p *Program) NodeOf(id string, resource schema.GroupResource) *Node {

@@ -48,19 +48,9 @@ const (
 	RiskReplaced
 )
 
-// DataAtRisk returns the resources that may hold data and whose objects an edit may delete or replace: which objects there are, or how
-// they are named, may depend on something that the edit changes. Whether an instance loses data can only be told by planning it.
-//
-// Deprecated: Use Risks.
-func DataAtRisk(before, after Edition) map[v1alpha1.NodeID]bool {
-	atRisk := map[v1alpha1.NodeID]bool{}
-	for id := range Risks(before, after) {
-		atRisk[id] = true
-	}
-	return atRisk
-}
-
-// Risks is DataAtRisk with the kind of each risk. The ids are those before the edit.
+// Risks returns the resources that may hold data and whose objects an edit may delete or replace: which objects there are, or how they
+// are named, may depend on something that the edit changes. Whether an instance loses data can only be told by planning it. The ids
+// are those before the edit.
 func Risks(before, after Edition) map[v1alpha1.NodeID]Risk {
 	risks, was, is := map[v1alpha1.NodeID]Risk{}, before.transitive(), after.transitive()
 	from, to := specSchema(before.Program), specSchema(after.Program)
@@ -243,14 +233,9 @@ func Uncompiled(resources []v1alpha1.Resource, rows []v1alpha1.ComposedResource)
 	return program
 }
 
-// Wants says whether a child is part of the plan.
-//
-// Deprecated: Use DemandFor, which also knows the children of a node that waits.
-func (p *Plan) Wants(child v1alpha1.ObjectKey) bool { return wantedKeys(p)[child] }
-
 // Includes says whether it is certain that no includeWhen leaves a node out, even if it can't be rendered yet.
 func (p *Plan) Includes(id v1alpha1.NodeID) bool {
-	if p.Node(id) == nil {
+	if p.Node(id) == nil || p.startError != nil {
 		return false
 	}
 	ignored, err := p.evaluation.Ignored(id)

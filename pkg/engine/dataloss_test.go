@@ -66,7 +66,7 @@ func TestDataIsAtRiskIfAnEditMayChangeWhichObjectsThereAre(t *testing.T) {
 		if test.fallback == "" {
 			test.fallback = "1"
 		}
-		if got := slices.Sorted(maps.Keys(engine.DataAtRisk(edition(nil, "1"), edition(test.edit, test.fallback)))); !slices.Equal(got, test.want) {
+		if got := slices.Sorted(maps.Keys(engine.Risks(edition(nil, "1"), edition(test.edit, test.fallback)))); !slices.Equal(got, test.want) {
 			t.Errorf("%s: %v is at risk, want %v", name, got, test.want)
 		}
 	}
@@ -81,7 +81,7 @@ func TestDroppingTheRuleForNamesRisksNoData(t *testing.T) {
 		Type: "object", Properties: map[string]apiextensionsv1.JSONSchemaProps{"name": {Type: "string", MaxLength: new(int64(8))}},
 	}
 	after.CRD.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["metadata"] = apiextensionsv1.JSONSchemaProps{Type: "object"}
-	if got := engine.DataAtRisk(before, after); len(got) > 0 {
+	if got := engine.Risks(before, after); len(got) > 0 {
 		t.Errorf("%v is at risk", got)
 	}
 }

@@ -21,13 +21,6 @@ func (p *Program) DataPolicies() []v1alpha1.DeletionPolicy {
 	return append([]v1alpha1.DeletionPolicy{standard}, others...)
 }
 
-// MayKeep says whether a node's children may be ones that stay when their instance is deleted.
-//
-// Deprecated: It misses data that is only recognised on a plane. Use the DeletionPolicy in a plan.
-func (p *Program) MayKeep(node *Node) bool {
-	return node.DeletionPolicy.Keeps() || (HoldsData(node) || node.mayShowData()) && slices.ContainsFunc(p.DataPolicies(), v1alpha1.DeletionPolicy.Keeps)
-}
-
 // DataPolicyOf is what happens to the instance's children that hold data.
 func (p *Program) DataPolicyOf(instance *unstructured.Unstructured) v1alpha1.DeletionPolicy {
 	return p.safeguardsOf(instance).DataPolicy

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -34,7 +35,8 @@ func TestTheNoDataOfAnEarlierReleaseIsJudgedAgain(t *testing.T) {
 		if live.SetFinalizers(strings.Fields(c.finalizer)); c.isDropped {
 			node = nil
 		}
-		found := engine.DataFinding{Mark: v1alpha1.DataNone, Basis: c.basis}.Reviewed(c.node.GVR.GroupResource(), node, live)
+		recorded := fate.Class{Data: fate.Data{Mark: v1alpha1.DataNone, Basis: c.basis}}
+		found := fate.Child{Key: v1alpha1.ObjectKey{GroupResource: c.node.GVR.GroupResource()}, Resource: node.Declared(), Recorded: recorded, Live: live}.Class().Data
 		if (found.Mark == v1alpha1.DataHeld) != c.holds {
 			t.Errorf("%s: %v", name, found)
 		}

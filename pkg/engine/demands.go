@@ -5,7 +5,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // DemandFor says whether the plan has a row's child. Unlike Demands, it also decides about a node that waits, if its includeWhen, its
@@ -42,11 +41,10 @@ func (p *Plan) DemandFor(row v1alpha1.ComposedResource) fate.Demand {
 
 // awaitedKeys are the children that a Pending node is going to have; nil if that isn't known.
 func (p *Plan) awaitedKeys(node *NodePlan) sets.Set[v1alpha1.ObjectKey] {
-	evaluation, canName := p.evaluation.(optional.Naming)
-	if !canName || node.Produced || node.Outcome != Pending {
+	if node.Produced || node.Outcome != Pending {
 		return nil
 	}
-	names, err := evaluation.Names(node.ID)
+	names, err := p.evaluation.Names(node.ID)
 	if err != nil {
 		return nil
 	}

@@ -9,7 +9,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/redact"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -98,19 +97,6 @@ func (n *Node) withDroppedKeys(child, live *unstructured.Unstructured) *unstruct
 // LacksGenerated says whether one of the node's children has no value for a generated key.
 func (n *Node) LacksGenerated(live *unstructured.Unstructured) bool {
 	return slices.ContainsFunc(n.Generated, func(key GeneratedKey) bool { return key.valueIn(live) == "" })
-}
-
-// HideGenerated removes the generated values of one of the node's children from a message.
-//
-// Deprecated: Plans and the composer hide the values of all Secrets by themselves.
-func (n *Node) HideGenerated(message string, secret *unstructured.Unstructured) string {
-	var values redact.Redactor
-	for _, key := range n.Generated {
-		if value := key.valueIn(secret); len(value) >= MinGeneratedLength {
-			values.Add(value)
-		}
-	}
-	return values.Text(message)
 }
 
 // valueIn is empty if the Secret lacks the key, or has the placeholder, as after somebody has applied the output of krop render.

@@ -1,13 +1,11 @@
 package engine
 
 import (
-	"errors"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // listGuarded sets GuardedSecrets after all nodes were visited. An operator writes a Secret as soon as a child names it, which may be
@@ -18,18 +16,11 @@ func (p *planner) listGuarded() {
 		if !node.Guarded || node.Target == v1alpha1.TargetHost && p.hostError != nil {
 			continue
 		}
-		evaluation, can := p.evaluation.(optional.Expecting)
-		if node.Reference != nil && !can {
-			node.Reference = nil // so that it is never read
-			node.decide(errors.New("the name of this Secret can't be reserved"))
-		}
 		if node.Reference != nil {
 			node.guard(node.Reference.Namespace, node.Reference.Name)
 		}
-		if can {
-			if name, err := evaluation.Expected(node.ID); err == nil {
-				node.guard(name.Namespace, name.Name)
-			}
+		if name, err := p.evaluation.Expected(node.ID); err == nil {
+			node.guard(name.Namespace, name.Name)
 		}
 	}
 }

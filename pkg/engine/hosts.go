@@ -13,12 +13,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// HostSelector is an Evaluation of a blueprint that may have an expression in spec.hosts.select.
-type HostSelector interface {
-	// SelectHost evaluates it. The result is zero if there is none.
-	SelectHost() (HostSelection, error)
-}
-
 // HostSelection is the result of that expression.
 type HostSelection struct {
 	Name string
@@ -82,6 +76,8 @@ func isPlaced(instance *unstructured.Unstructured) bool {
 func (p *Program) chooseHost(plan *Plan, instance *unstructured.Unstructured, consumer logicalcluster.Name, input PlanInput) {
 	switch plan.Host = HostOf(instance); {
 	case !p.UsesHost() || len(p.Hosts) == 0:
+	case !isPlaced(instance) && plan.startError != nil:
+		plan.HostError = expressionError("", plan.startError)
 	case !isPlaced(instance):
 		selected, err := p.selectHost(plan.evaluation)
 		if err != nil {
@@ -99,13 +95,15 @@ func (p *Program) chooseHost(plan *Plan, instance *unstructured.Unstructured, co
 }
 
 func (p *Program) selectionOf(instance *unstructured.Unstructured, consumer logicalcluster.Name) (HostSelection, error) {
-	return p.selectHost(p.Graph.Start(withConsumer(instance, consumer)))
+	evaluation, err := p.Graph.Start(withConsumer(instance, consumer))
+	if err != nil {
+		return HostSelection{}, err
+	}
+	return p.selectHost(evaluation)
 }
 
 func (p *Program) selectHost(evaluation Evaluation) (selected HostSelection, err error) {
-	if selector, ok := evaluation.(HostSelector); ok {
-		selected, err = selector.SelectHost()
-	}
+	selected, err = evaluation.SelectHost()
 	if err == nil && selected.Name == "" && len(p.Hosts) > 0 {
 		selected.Name = p.Hosts[0]
 	}

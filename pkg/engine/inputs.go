@@ -6,24 +6,14 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// Inputs is an Evaluation that knows which nodes a value comes from.
-type Inputs interface {
-	// ExpressionInputs are the nodes that an expression of a node reads. The id is empty for the instance's status.
-	ExpressionInputs(id v1alpha1.NodeID, source string) []v1alpha1.NodeID
-	// FieldInputs are the nodes that a field of a template is computed from. The path is as API servers print it.
-	FieldInputs(id v1alpha1.NodeID, path string) []v1alpha1.NodeID
-}
-
 // FailsByReference says whether a change of an object that the instance only reads may repair an expression.
 func (p *Plan) FailsByReference(failure *ExpressionError) bool {
-	inputs, ok := p.evaluation.(Inputs)
-	return ok && p.followReferences(inputs.ExpressionInputs(failure.Node, failure.Expression))
+	return p.startError == nil && p.followReferences(p.evaluation.ExpressionInputs(failure.Node, failure.Expression))
 }
 
 // IsFromReference says whether such a change may change a field of a node's children.
 func (p *Plan) IsFromReference(id v1alpha1.NodeID, path string) bool {
-	inputs, ok := p.evaluation.(Inputs)
-	return ok && p.followReferences(inputs.FieldInputs(id, path))
+	return p.startError == nil && p.followReferences(p.evaluation.FieldInputs(id, path))
 }
 
 // followReferences says whether one of the nodes is external, or depends on an external one.
@@ -35,4 +25,19 @@ func (p *Plan) followReferences(ids []v1alpha1.NodeID) bool {
 		following[node.ID] = node.External || slices.ContainsFunc(node.DependsOn, follows)
 	}
 	return slices.ContainsFunc(ids, follows)
+}
+
+// IsExcludedWithDependency says whether a node is left out, and it isn't known that its own includeWhen asks for that. It
+// is also true of a node that stays, but may have other children since an optional one is left out.
+func (p *Plan) IsExcludedWithDependency(id v1alpha1.NodeID) bool {
+	switch node := p.Node(id); {
+	case node == nil:
+		return false
+	case p.startError != nil:
+		return node.Outcome == Ignored
+	case node.Outcome == Ignored:
+		return !p.evaluation.ExcludesItself(id)
+	default:
+		return p.evaluation.IsNamedByExcluded(id)
+	}
 }

@@ -9,18 +9,16 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/composite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // isolateReferences puts the consumer's own namespaces in place of those that it has written into references. A reference that the
 // existing child has as it is written stays: a running workload may depend on it. A new child never gets one like that.
 func (p *planner) isolateReferences(node *NodePlan, key v1alpha1.ObjectKey, object *unstructured.Unstructured) error {
-	evaluation, knows := p.evaluation.(optional.Referring)
-	if !knows || node.Produced {
+	if node.Produced {
 		return nil
 	}
-	present := evaluation.NamespacesIn(node.ID, p.existing(key))
-	for _, reference := range evaluation.NamespacesIn(node.ID, object) {
+	present := p.evaluation.NamespacesIn(node.ID, p.existing(key))
+	for _, reference := range p.evaluation.NamespacesIn(node.ID, object) {
 		written := reference.Namespace()
 		if slices.ContainsFunc(present, reference.IsSame) {
 			continue

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -38,7 +39,7 @@ func (p *Program) dataQuestion() string {
 func (p *Program) namesQuestion() string {
 	var open []string
 	for _, node := range p.Nodes {
-		if names := p.traitsOf(node.ID).OpenNames; names != "" {
+		if names := node.Traits.OpenNames; names != "" {
 			open = append(open, node.idAndKind()+" in "+names)
 		}
 	}
@@ -50,14 +51,10 @@ func (p *Program) namesQuestion() string {
 }
 
 func (p *Program) dataNamesQuestion() string {
-	graph, reserves := p.Graph.(knownkinds.Reserving)
-	if !reserves {
-		return ""
-	}
 	var open []string
 	for _, node := range p.Nodes {
 		var fields []string
-		for _, reserved := range graph.Reserved(string(node.ID)) {
+		for _, reserved := range node.Reserved {
 			if reserved.MayBeOfData {
 				fields = append(fields, strconv.Quote(reserved.Fields[0].String()))
 			}
@@ -76,9 +73,9 @@ func (p *Program) readinessQuestion() string {
 	var open []string
 	example := ""
 	for _, node := range p.Nodes {
-		traits := p.traitsOf(node.ID)
-		isAsked := !node.External && IsCustom(node.GVK.Group) && traits.HasStatus
-		isAnswered := node.HasReadyWhen || node.Composed || node.knownKind(traits) != nil
+		traits := node.Traits
+		isAsked := !node.External && fate.IsCustom(node.GVK.Group) && traits.HasStatus
+		isAnswered := node.HasReadyWhen || node.Composed || node.knownKind() != nil
 		if !isAsked || isAnswered {
 			continue
 		}

@@ -8,7 +8,6 @@ import (
 	"go.opendefense.cloud/krop/internal/api/redact"
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // Observed has the children that exist. In preflight, it also has the results of dry runs.
@@ -59,7 +58,8 @@ type Plan struct {
 	// PipelineError is set if the pipeline has failed or its answer can't be used. All produced nodes have failed then.
 	PipelineError *ExpressionError
 
-	evaluation Evaluation
+	evaluation Evaluation // nil with a startError
+	startError error
 	observed   Observed
 	// secrets hides values in what the controllers of children report.
 	secrets *redact.Redactor
@@ -103,8 +103,7 @@ type NodePlan struct {
 	// Ready is set when all children are observed and every readyWhen holds.
 	Ready bool
 
-	data   fate.Data
-	traits optional.Traits
+	data fate.Data
 }
 
 // Child is one object that should exist.

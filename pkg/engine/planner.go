@@ -13,7 +13,6 @@ import (
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // Plan plans what the instance should consist of. observed has the instance's existing children (see OwnedBy), or results of dry
@@ -47,14 +46,13 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 	plan := &Plan{Nodes: make([]NodePlan, len(p.Nodes)), observed: input.Observed, secrets: redactorOf(input.Observed, input.Read)}
 	for i := range p.Nodes {
 		plan.Nodes[i].Node = &p.Nodes[i]
-		plan.Nodes[i].traits = p.traitsOf(p.Nodes[i].ID)
 	}
-	plan.evaluation = p.Graph.Start(withConsumer(instance, consumer))
-	if evaluation, ok := plan.evaluation.(optional.Abandonable); ok {
-		evaluation.StopIf(input.Abandoned)
-	}
-	if evaluation, ok := plan.evaluation.(optional.Checking); ok && input.DryRun {
-		evaluation.OnlyCheck()
+	plan.evaluation, plan.startError = p.Graph.Start(withConsumer(instance, consumer))
+	if plan.startError == nil {
+		plan.evaluation.StopIf(input.Abandoned)
+		if input.DryRun {
+			plan.evaluation.OnlyCheck()
+		}
 	}
 	p.chooseHost(plan, instance, consumer, input)
 	planner := &planner{
@@ -72,14 +70,16 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 		nodes:      plan.Nodes,
 		safeguards: p.safeguardsOf(instance),
 	}
-	if evaluation, ok := plan.evaluation.(optional.SelfNaming[Node]); ok {
-		evaluation.NameWith(planner.naming.final)
-	}
-	if evaluation, ok := plan.evaluation.(PipelineEvaluation); ok && p.Pipeline != nil && input.Deleting == nil {
-		planner.production = &production{Pipeline: p.Pipeline, planner: planner, evaluation: evaluation, plan: plan, input: input, override: override}
-	}
 	for i := range plan.Nodes {
 		planner.classifyNode(&plan.Nodes[i])
+	}
+	if plan.startError != nil {
+		planner.failAll(plan, input)
+		return plan, nil
+	}
+	plan.evaluation.NameWith(planner.naming.final)
+	if p.Pipeline != nil && input.Deleting == nil {
+		planner.production = &production{Pipeline: p.Pipeline, planner: planner, plan: plan, input: input, override: override}
 	}
 	if input.Deleting != nil {
 		planner.planSteps(plan, input)
@@ -109,6 +109,10 @@ func (p *Program) plan(instance *unstructured.Unstructured, consumer logicalclus
 // Conditions evaluates the author's conditions, and adds those of functions. own are krop's conditions, which they can read. If some can't be evaluated, unknown
 // has the status and the reason for all conditions that are missing in the result. err says which ones failed.
 func (p *Plan) Conditions(own []Condition) (conditions []Condition, unknown *Condition, err error) {
+	if p.startError != nil {
+		err = p.startFailure("")
+		return nil, UnknownCondition(v1alpha1.ReasonFailed, err.Error()), err
+	}
 	conditions, pending, err := p.evaluation.Conditions(own)
 	switch {
 	case err != nil:

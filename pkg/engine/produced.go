@@ -28,9 +28,8 @@ var ErrEmptyAnswer error = &BadAnswerError{
 type production struct {
 	*Pipeline
 	*planner
-	evaluation PipelineEvaluation
-	plan       *Plan
-	input      PlanInput
+	plan  *Plan
+	input PlanInput
 	// known is the child of each key that exists, is an orphan, or is about to be adopted.
 	known map[string]v1alpha1.ObjectKey
 	// done says that run has set objects or err.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
@@ -114,6 +113,10 @@ type Node struct {
 	Managed bool
 	// Shared says that the author lets consumers have the same object.
 	Shared bool
+	// Reserved are the names of its children that no other consumer may have.
+	Reserved []knownkinds.Reserved
+	// DataNames identify the data of its children, whether they are reserved or not.
+	DataNames []knownkinds.Rule
 	// AlsoReserved are the names that only the newest revision reserves, if this is an earlier one.
 	AlsoReserved []knownkinds.Reserved
 	// ExposesMessages and ExposesLogs say what consumers may see of the children and their Pods.
@@ -137,43 +140,25 @@ type Node struct {
 	// Origin is the export that the child's kind comes from, if the kind is bound from one. If krop serves that export, the
 	// children are instances themselves.
 	Origin v1alpha1.ExportKey
+	Traits Traits
 }
 
-// Graph is a blueprint's compiled expressions. Implementations are immutable and safe for concurrent use.
-type Graph interface {
-	// Start begins an evaluation for an instance that has name, namespace, uid, creationTimestamp and generation. It reads the
-	// instance and doesn't change it.
-	Start(instance *unstructured.Unstructured) Evaluation
-}
-
-// Evaluation evaluates the expressions of a graph once, for one state of the observed objects. After a change, a new one is needed.
-// The methods for a node are called in the order in which they are declared here, and the nodes in topological order. Not safe for
-// concurrent use.
-//
-// Errors are *Waiting if a value doesn't exist yet, and *ExpressionError if an expression can't succeed with these values.
-type Evaluation interface {
-	// Ignored says whether the node is excluded, by its own includeWhen or by that of a node it depends on.
-	Ignored(id v1alpha1.NodeID) (bool, error)
-	// Desired renders the template of a node that isn't External: one object, or one per forEach combination, in order.
-	// The objects belong to the evaluation until it ends. The caller may rename and mark them in place,
-	// and must have done so before Observe.
-	Desired(id v1alpha1.NodeID) ([]*unstructured.Unstructured, error)
-	// Reference renders what an External node reads, without target and resource.
-	Reference(id v1alpha1.NodeID) (*Reference, error)
-	// Observe sets the node's objects that exist, in the order of Desired. For an External node, these are the objects that were
-	// read.
-	Observe(id v1alpha1.NodeID, objects []*unstructured.Unstructured)
-	// Ready evaluates readyWhen on what was observed: nil if all hold.
-	Ready(id v1alpha1.NodeID) error
-	// ReadyElements is what Ready has found of each object of a list, in the order of Observe: nil for those that
-	// are ready. It ends where an expression has failed.
-	ReadyElements(id v1alpha1.NodeID) []error
-	// Status evaluates the author's status. Fields whose values aren't there yet are left out;
-	// pending says what they wait for.
-	Status() (fields map[string]any, pending []*Waiting, err error)
-	// Conditions evaluates the author's conditions, given krop's own. Those whose values aren't there are left out;
-	// pending says what they wait for.
-	Conditions(own []Condition) (conditions []Condition, pending []*Waiting, err error)
+// Traits are what readiness and the open questions depend on, apart from the object.
+type Traits struct {
+	// Categories are those of the kind that the table of known kinds may ask for.
+	Categories []string
+	// ReadsGeneration says that a readyWhen names observedGeneration.
+	ReadsGeneration bool
+	// MayBeAbsent says that the node is an externalRef with optional.
+	MayBeAbsent bool
+	// Reads are the nodes that its expressions read, without those that it only comes after.
+	Reads []v1alpha1.NodeID
+	// HasStatus says that the kind has a status, and that it is not krop's own.
+	HasStatus bool
+	// ReadyWhenExample fits the kind's schema, and follows the object's name and a dot. It is empty if the schema suggests none.
+	ReadyWhenExample string
+	// OpenNames lists the fields of an unknown kind that two consumers can make equal, with the line that reserves them. It may be empty.
+	OpenNames string
 }
 
 // Condition is a condition of an instance, without its times.

@@ -9,32 +9,21 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/internal/api/readiness"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
-func (p *Program) traitsOf(id v1alpha1.NodeID) optional.Traits {
-	compiled := p.Graph
-	if converted, ok := compiled.(convertedGraph); ok {
-		compiled = converted.Graph
-	}
-	if graph, ok := compiled.(optional.Describing); ok {
-		return graph.Traits(id)
-	}
-	return optional.Traits{}
-}
-
 // knownKind is nil if the node's kind has no row.
-func (n *Node) knownKind(traits optional.Traits) *knownkinds.Row {
-	if !IsCustom(n.GVK.Group) {
+func (n *Node) knownKind() *knownkinds.Row {
+	if !fate.IsCustom(n.GVK.Group) {
 		return nil
 	}
-	return knownkinds.Find(n.GVK, traits.Categories...)
+	return knownkinds.Find(n.GVK, n.Traits.Categories...)
 }
 
 // readinessInput is what the blueprint says about an object. holds says whether all readyWhen do, if there are any.
 func (n *NodePlan) readinessInput(object *unstructured.Unstructured, holds bool) readiness.Input {
-	input := readiness.Input{Object: object, Known: n.knownKind(n.traits), ReadsGeneration: n.traits.ReadsGeneration}
+	input := readiness.Input{Object: object, Known: n.knownKind(), ReadsGeneration: n.Traits.ReadsGeneration}
 	switch {
 	case n.HasReadyWhen && holds:
 		input.ReadyWhen = readiness.SaysReady
@@ -72,7 +61,7 @@ func (n *NodePlan) ownReason(path string) string {
 // reportReadiness sets the state of a child's row to Ready, Applied or Unhealthy.
 func (p *Plan) reportReadiness(row *v1alpha1.ComposedResource, object *unstructured.Unstructured, report readiness.Report) {
 	setReady(row)
-	if report.Level == readiness.Unchecked && IsCustom(object.GroupVersionKind().Group) {
+	if report.Level == readiness.Unchecked && fate.IsCustom(object.GroupVersionKind().Group) {
 		row.Reason = v1alpha1.ReasonNotChecked
 		if report.Summary != "" {
 			row.Message = Describe(*row) + " says that it is ready. Its workloads are not checked: " + report.Summary

@@ -107,7 +107,7 @@ func (p *Plan) readerBehind(id v1alpha1.NodeID) v1alpha1.NodeID {
 	for i := range p.Nodes { // readers come after what they read
 		node := &p.Nodes[i]
 		switch {
-		case node.External, !read.HasAny(node.traits.Reads...):
+		case node.External, !read.HasAny(node.Traits.Reads...):
 		case !readiness.IsWorkload(node.GVK.GroupKind()):
 			read.Insert(node.ID)
 		case node.undecided() || slices.ContainsFunc(node.Children, Child.isBehind):

@@ -10,24 +10,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-var _ knownkinds.Reserving = convertedGraph{}
-
-// Reserved implements knownkinds.Reserving, so that a revision of an earlier version keeps reserving its names.
-func (g convertedGraph) Reserved(id string) []knownkinds.Reserved {
-	if graph, ok := g.Graph.(knownkinds.Reserving); ok {
-		return graph.Reserved(id)
-	}
-	return nil
-}
-
-// DataNames implements knownkinds.Reserving.
-func (g convertedGraph) DataNames(id string) []knownkinds.Rule {
-	if graph, ok := g.Graph.(knownkinds.Reserving); ok {
-		return graph.DataNames(id)
-	}
-	return nil
-}
-
 // reservingAtLeast returns the program with the names that the current revision has begun to reserve. Otherwise a consumer could take
 // another's name by pinning a revision.
 func (p *Program) reservingAtLeast(current *Program) *Program {
@@ -52,9 +34,8 @@ func (p *Program) reservedOnlyBy(current *Program, node *Node) (added []knownkin
 	if node.External || successor == nil || successor.Target != node.Target {
 		return nil
 	}
-	own := convertedGraph{Graph: p.Graph}.Reserved(string(node.ID))
-	for _, reserved := range (convertedGraph{Graph: current.Graph}).Reserved(string(successor.ID)) {
-		if !slices.ContainsFunc(own, reserved.HasFieldsOf) {
+	for _, reserved := range successor.Reserved {
+		if !slices.ContainsFunc(node.Reserved, reserved.HasFieldsOf) {
 			added = append(added, knownkinds.Reserved{Rule: reserved.Rule})
 		}
 	}
@@ -68,18 +49,18 @@ func (r reads) mayRenameData(was, is *v1alpha1.Resource) bool {
 	_ = json.Unmarshal(was.Template.Raw, &before.Object) // both have compiled
 	_ = json.Unmarshal(is.Template.Raw, &after.Object)
 	r.changed, r.sameNames = false, map[v1alpha1.NodeID]bool{}
-	return slices.ContainsFunc(identityFields(r.after.Graph, r.after.node(v1alpha1.NodeID(is.ID))), func(field knownkinds.Path) bool {
+	return slices.ContainsFunc(identityFields(r.after.node(v1alpha1.NodeID(is.ID))), func(field knownkinds.Path) bool {
 		text := field.Written(&after)
 		return text != field.Written(&before) || r.mayDiffer(text)
 	})
 }
 
 // identityFields decide which data the children of a node have. The node may be nil.
-func identityFields(graph Graph, node *Node) (fields []knownkinds.Path) {
+func identityFields(node *Node) (fields []knownkinds.Path) {
 	if node == nil {
 		return nil
 	}
-	for _, rule := range (convertedGraph{Graph: graph}).DataNames(string(node.ID)) {
+	for _, rule := range node.DataNames {
 		fields = append(fields, rule.IdentityFields()...)
 	}
 	if release := knownkinds.ReleaseOf(node.GVR.GroupResource()); release != nil {

@@ -140,7 +140,7 @@ func (p *Plan) describeRun(row *v1alpha1.ComposedResource, before v1alpha1.Compo
 	isUnchecked := row.Reason == v1alpha1.ReasonNotChecked
 	isWaiting := row.State == v1alpha1.StateApplied && !child.Run.Outdated
 	if isWaiting || isUnchecked {
-		if own := readiness.Of(readiness.Input{Object: child.Observed, Known: node.knownKind(node.traits)}); own.Level == readiness.Failed {
+		if own := readiness.Of(readiness.Input{Object: child.Observed, Known: node.knownKind()}); own.Level == readiness.Failed {
 			p.reportReadiness(row, child.Observed, own)
 		}
 	}

@@ -61,8 +61,7 @@ func (o stepOmission) judge() {
 
 // isRequested says whether the step's own includeWhen or forEach leaves it out.
 func (o stepOmission) isRequested() bool {
-	exclusions, knows := o.planned.evaluation.(Exclusions)
-	return knows && exclusions.ExcludesItself(o.step.ID)
+	return o.planned.evaluation.ExcludesItself(o.step.ID)
 }
 
 // lacking are the inputs that are left out or do not exist, in the program's order.

@@ -5,39 +5,7 @@ import (
 	"reflect"
 
 	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
-	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
-
-// UpToDate says whether live already has everything that desired has, so that applying it would change nothing: live was last
-// written from the same desired state, and still has these values. Fields that desired doesn't have are ignored.
-//
-// If the result is false, applying may still turn out to change nothing.
-//
-// Deprecated: It misses a removed zero value and an addition to an atomic one. Use DriftOf.
-func UpToDate(desired, live *unstructured.Unstructured) bool {
-	if desired.GetAnnotations()[v1alpha1.AnnotationDesiredHash] != live.GetAnnotations()[v1alpha1.AnnotationDesiredHash] {
-		return false
-	}
-	want := maps.Clone(desired.Object)
-	// Status is written through its own subresource, so that a template's is ignored.
-	delete(want, "status")
-	// live was read as the version that was asked for.
-	delete(want, "apiVersion")
-	delete(want, "kind")
-	if isSecret(desired) {
-		want = withStringData(want)
-	}
-	if metadata, ok := want["metadata"].(map[string]any); ok {
-		delete(want, "metadata")
-		liveMetadata, _ := live.Object["metadata"].(map[string]any)
-		if !metadataHolds(metadata, liveMetadata) {
-			return false
-		}
-	}
-	return mapHolds(want, live.Object, false)
-}
 
 // metadataSets are lists that several parties add to: each of the desired elements must be there.
 var metadataSets = []string{"ownerReferences", "finalizers"}

@@ -71,7 +71,7 @@ func (r *reconciler) review(ctx context.Context, instance *unstructured.Unstruct
 	case v1alpha1.CauseProviderAbsent:
 		grace, facts.Unproven = config.ProviderGracePeriod, !config.Kcp.HasLeft(ctx, r.key.Export.Cluster)
 	case v1alpha1.CauseBindingAbsent:
-		facts.Unproven = !config.adapted.provesAbsence(ctx, r.key.Cluster)
+		facts.Unproven = config.Bindings.IsOnEmptyShard(r.key.Cluster) || !config.Kcp.ProvesAbsence(ctx, r.key.Cluster)
 	}
 	if r.continuesDeletion(instance, facts) && r.unwanted != v1alpha1.CauseProviderAbsent {
 		return facts, nil // it waits for nothing that is absent
@@ -148,7 +148,7 @@ func (r *reconciler) confirm(ctx context.Context, facts deletion.Facts) error {
 	case r.unwanted == v1alpha1.CauseProviderAbsent:
 		confirmed = config.Kcp.IsAbsent(ctx, r.key.Export.Cluster)
 	case isAboutBinding(r.unwanted) && facts.Cause == v1alpha1.CauseOrphanDeleted: // somebody has asked, so other shards may be down
-		holders, unknown, _ := config.adapted.bindings.LastingAmong(ctx, r.key.Export, sets.New(r.key.Cluster))
+		holders, unknown, _ := config.Bindings.LastingAmong(ctx, r.key.Export, sets.New(r.key.Cluster))
 		_, holds := holders[r.key.Cluster]
 		confirmed = !holds && len(unknown) == 0
 	case isAboutBinding(r.unwanted) && facts.Cause != v1alpha1.CauseBindingDeleted:
@@ -182,8 +182,8 @@ func (r *reconciler) expire(ctx context.Context, instance *unstructured.Unstruct
 	children := slices.DeleteFunc(inventory(instance), func(row v1alpha1.ComposedResource) bool {
 		return row.Name == "" || !r.reaches(row.Target) || !deletion.Decide(facts.With(fate.InRow(row))).Removes()
 	})
-	composer := r.controller.config.adapted.expirer
-	if composer == nil || len(children) == 0 {
+	composer := r.controller.config.Composer
+	if len(children) == 0 {
 		return instance, nil
 	}
 	if err := r.confirm(ctx, facts); err != nil {

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/watch"
 
 	"go.opendefense.cloud/krop/pkg/gc"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -27,13 +27,17 @@ func BenchmarkChildStatusToInstanceStatus(b *testing.B) {
 	seen := make(chan string, 1024)
 	ctx, cancel := context.WithCancel(b.Context())
 	defer cancel()
+	changes, err := w.served.Records.ListerWatcher().WatchWithContext(ctx, metav1.ListOptions{})
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer changes.Stop()
 	go func() {
-		//lint:ignore SA1019 the shortest way to see each stored version
-		_ = w.served.Records.Watch(ctx, func(_ watch.EventType, instance *unstructured.Unstructured) {
-			if instance != nil {
+		for event := range changes.ResultChan() {
+			if instance, ok := event.Object.(*unstructured.Unstructured); ok {
 				seen <- endpointOf(instance)
 			}
-		})
+		}
 	}()
 	row, _ := w.row("db", "server")
 	var took []time.Duration

@@ -107,7 +107,7 @@ func (k *servedKind) checkBinding(consumers ...logicalcluster.Name) {
 // checkAllBindings finds the consumers that have unbound while nobody watched.
 func (k *servedKind) checkAllBindings() {
 	consumers := k.index.consumersWithInstances()
-	k.controller.config.adapted.bindings.Expect(k.export, consumers)
+	k.controller.config.Bindings.Expect(k.export, consumers)
 	k.checkBinding(consumers...)
 }
 
@@ -157,7 +157,7 @@ func (k *servedKind) readBindings(ctx context.Context, consumers sets.Set[logica
 	if len(instances) == 0 {
 		return nil
 	}
-	lasting, unknown, doubtful := k.controller.config.adapted.bindings.LastingAmong(ctx, k.export, sets.KeySet(instances))
+	lasting, unknown, doubtful := k.controller.config.Bindings.LastingAmong(ctx, k.export, sets.KeySet(instances))
 	for consumer, of := range instances {
 		if unknown.Has(consumer) || doubtful.Has(consumer) && seen[consumer] != nil { // an unbinding would delete at once
 			continue

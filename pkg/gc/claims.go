@@ -110,7 +110,7 @@ func claimsLeftBySet(ctx context.Context, at plane.Plane, live *unstructured.Uns
 
 func (n *neighbours) planeOf(ctx context.Context, child deletion.Child) (plane.Plane, error) {
 	export := child.Instance.Export
-	return plane.On(n.controller.config.Planes, export.Host(child.Host)).For(ctx, child.Target, export, child.Instance.Cluster)
+	return n.controller.config.Planes.OnHost(export.Host(child.Host)).For(ctx, child.Target, export, child.Instance.Cluster)
 }
 
 // claimRecords are the Orphans of the claims that a child would use.
@@ -172,7 +172,7 @@ func (s sweep) checkClaim(ctx context.Context, record v1alpha1.OrphanSpec) (agai
 		return 0, err
 	}
 	return sweepDelay, deletion.Run(facts, func() error {
-		_, err := at.Delete(ctx, c.object, metav1.Preconditions{UID: &c.uid})
+		_, err := at.Delete(ctx, c.object, plane.DeleteOptions{Preconditions: metav1.Preconditions{UID: &c.uid}})
 		return err
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"go.opentelemetry.io/otel/trace/noop"
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
+	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/internal/deletion/protection"
@@ -79,8 +80,8 @@ type InstanceConfig struct {
 	// OrphanGracePeriod is how long orphans without data are kept, and ProviderGracePeriod the same for those of an absent provider.
 	OrphanGracePeriod, ProviderGracePeriod time.Duration
 	// Leases say which consumers are this replica's; nil if there is no other replica.
-	Leases *Leases
-	// StorageSince is when the storage was first used (see the function StorageSince). Older children may belong to instances of a
+	Leases *leases.Leases
+	// StorageSince is when the storage was first used. Older children may belong to instances of a
 	// storage that was lost. They are only deleted by name.
 	StorageSince time.Time
 	// UsageChanged is called when the instances of an export, taken together, use other revisions or kinds of children than before, so
@@ -95,8 +96,6 @@ type InstanceConfig struct {
 	Height func(v1alpha1.ExportKey) int
 	// Safeguards may be nil. Then the children of paused instances keep their marks and owners.
 	Safeguards safeguards
-	// Deprecated: StepTimeout has no effect. The budget of each shard paces background work.
-	StepTimeout func(v1alpha1.ExportKey) time.Duration
 	// IsLoading says whether the blueprint of an export is stored and not served, so that its instances are not known. May be nil.
 	IsLoading func(v1alpha1.ExportKey) bool
 	// HasLoaded says whether all stored blueprints have been loaded once. Until then, no container is deleted. May be nil.
@@ -123,7 +122,6 @@ type InstanceConfig struct {
 
 	// referencePause is budget.ReadPause.
 	referencePause time.Duration
-	adapted        adapted
 }
 
 func (c InstanceConfig) withDefaults() InstanceConfig {
@@ -166,7 +164,6 @@ func (c InstanceConfig) withDefaults() InstanceConfig {
 	if c.Workers == 0 {
 		c.Workers = DefaultWorkers
 	}
-	c.adapted = adapt(c)
 	c.referencePause = time.Duration(budget.ReadPause.Default) * time.Second
 	return c
 }

@@ -12,6 +12,7 @@ import (
 	"go.opendefense.cloud/krop/internal/clients/release"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -25,17 +26,14 @@ const contentsPage = 100
 
 // ReadContents implements deletion.Neighbours.
 func (n *neighbours) ReadContents(ctx context.Context, container deletion.Child, at plane.Plane) (hasReleased bool, found error) {
-	if !engine.IsContainer(container.ObjectKey) {
+	if !fate.IsContainer(container.GroupResource) {
 		return false, nil
 	}
 	for resource, kinds := range n.dataResourcesIn(container) {
-		read := &contents{Selector: labels.Everything(), of: resource, kinds: kinds}
-		listed, err := at.List(ctx, resource.gvr, namespaceInside(container), read, contentsPage)
+		read := &contents{of: resource, kinds: kinds}
+		_, err := at.List(ctx, resource.gvr, namespaceInside(container), plane.ListOptions{Labels: labels.Everything(), Limit: contentsPage, Visit: read.visit})
 		if plane.IsTransient(err) || ctx.Err() != nil { // krop need not have the right to list each of them
 			return false, fmt.Errorf("reading the contents: %w", cmp.Or(err, ctx.Err()))
-		}
-		for _, object := range listed { // a plane that does not visit
-			read.Visit(object)
 		}
 		if read.hasReleased {
 			return true, nil
@@ -87,7 +85,7 @@ func isSearched(node *engine.Node) bool {
 	if node.External || (node.Target == v1alpha1.TargetConsumer && node.Origin.Name != "") {
 		return false
 	}
-	data := engine.DataFinding{}.Reviewed(node.GVR.GroupResource(), node, nil)
+	data := fate.Child{Key: v1alpha1.ObjectKey{GroupResource: node.GVR.GroupResource()}, Resource: node.Declared()}.Class().Data
 	return data.Mark != v1alpha1.DataNone || data.IsOpen()
 }
 
@@ -101,7 +99,6 @@ func namespaceInside(container deletion.Child) string {
 
 // contents is a selector that gets the objects of one resource page by page, so that their number needs no bound.
 type contents struct {
-	labels.Selector
 	of    planeResource
 	kinds []*servedKind
 
@@ -110,8 +107,7 @@ type contents struct {
 	unknown []candidate
 }
 
-// Visit is called by the plane.
-func (c *contents) Visit(object *unstructured.Unstructured) {
+func (c *contents) visit(object *unstructured.Unstructured) {
 	if object.GetAnnotations()[v1alpha1.AnnotationReleasedBy] != "" && object.GetDeletionTimestamp() == nil {
 		c.hasReleased = true
 	}

@@ -8,8 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
-	"k8s.io/apimachinery/pkg/watch"
 
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -19,15 +20,11 @@ import (
 // use, and comparable: a different value means that the storage was replaced.
 type Instances interface {
 	compose.StatusWriter
-	// Get reads one instance from storage itself; NotFound if there is none.
-	Get(ctx context.Context, key v1alpha1.InstanceKey) (*unstructured.Unstructured, error)
-	// UIDs returns the UIDs of all stored instances in all clusters. It reads etcd, and no cache: the result has every instance
-	// that was stored before the call and not deleted before its end. If it can't read all instances, it returns an error.
-	UIDs(ctx context.Context) (sets.Set[types.UID], error)
-	// Watch lists the instances of all clusters, then watches them, until ctx ends. It calls handle
-	// from one goroutine: with Added for each that is listed, then once with Bookmark and nil, then
-	// with every change. After a cut it calls handle with Error and nil, and lists anew.
-	Watch(ctx context.Context, handle func(watch.EventType, *unstructured.Unstructured)) error
+	// UIDsIn returns the UIDs of the stored instances of a cluster. It reads etcd, and no cache: the result has every instance
+	// that was stored before the call and not deleted before its end. If it can't read all of them, it returns an error.
+	UIDsIn(ctx context.Context, cluster logicalcluster.Name) (sets.Set[types.UID], error)
+	// ListerWatcher lists and watches the instances of all clusters. A list is always complete.
+	ListerWatcher() informer.Source
 	// DeleteExactly asks for the deletion of the instance with this UID; Conflict if there is another by now. krop's
 	// finalizer holds it until its children are gone.
 	DeleteExactly(ctx context.Context, key v1alpha1.InstanceKey, uid types.UID) error
@@ -55,6 +52,8 @@ type Composer interface {
 	Prune(ctx context.Context, request compose.Request, plan *engine.Plan, statuses compose.StatusWriter) (*compose.Result, error)
 	// Teardown continues to delete all children. done says that none is left.
 	Teardown(ctx context.Context, request compose.Request, statuses compose.StatusWriter) (done bool, result *compose.Result, err error)
+	// Expire deletes some children of an orphan.
+	Expire(ctx context.Context, request compose.Request, children []v1alpha1.ComposedResource, facts deletion.Facts, statuses compose.StatusWriter) (*compose.Result, error)
 	// RevertPause returns how long to wait after a change of an instance's child, if another manager keeps changing it.
 	RevertPause(instance, child types.UID) time.Duration
 }
@@ -65,6 +64,15 @@ type Bindings interface {
 	// known says that the result is complete. It must only be true after a successful, consistent read from all shards that krop knows,
 	// and never because of an error, of missing rights or of a cache. Kcp says whether there may be others.
 	Holders(ctx context.Context, export v1alpha1.ExportKey) (holders sets.Set[logicalcluster.Name], known bool)
+	// LastingAmong is Holders for some consumers, and says of each whether one of its bindings is not being deleted. unknown are
+	// those whose shard doesn't answer. doubtful were not found, but may be on a shard that could not be asked.
+	LastingAmong(ctx context.Context, export v1alpha1.ExportKey, consumers sets.Set[logicalcluster.Name]) (holders map[logicalcluster.Name]bool, unknown, doubtful sets.Set[logicalcluster.Name])
+	// IsOnEmptyShard says that the consumer's shard may have lost its data.
+	IsOnEmptyShard(consumer logicalcluster.Name) bool
+	// Expect says which consumers have instances.
+	Expect(export v1alpha1.ExportKey, consumers []logicalcluster.Name)
+	// PathOf asks no server. If the path is empty, known says that the workspace has no binding.
+	PathOf(cluster logicalcluster.Name) (path logicalcluster.Path, known bool)
 }
 
 // unknownBindings is used where nobody knows of bindings: then no binding is ever known to be gone.
@@ -74,10 +82,22 @@ func (unknownBindings) Holders(context.Context, v1alpha1.ExportKey) (holders set
 	return nil, false
 }
 
+func (unknownBindings) LastingAmong(_ context.Context, _ v1alpha1.ExportKey, consumers sets.Set[logicalcluster.Name]) (holders map[logicalcluster.Name]bool, unknown, doubtful sets.Set[logicalcluster.Name]) {
+	return nil, consumers, nil
+}
+
+func (unknownBindings) IsOnEmptyShard(logicalcluster.Name) bool { return false }
+
+func (unknownBindings) Expect(v1alpha1.ExportKey, []logicalcluster.Name) {}
+
+func (unknownBindings) PathOf(logicalcluster.Name) (path logicalcluster.Path, known bool) {
+	return logicalcluster.Path{}, false
+}
+
 // Kcp says whether an absence is proven. kcp.Client implements it. All methods return false if they can't tell.
 type Kcp interface {
-	// HasOneShard says that what krop doesn't see is on no other shard.
-	HasOneShard(ctx context.Context) bool
+	// ProvesAbsence says that krop asks every shard on which the workspace may be.
+	ProvesAbsence(ctx context.Context, cluster logicalcluster.Name) bool
 	// HasLeft says whether a provider's workspace is gone, or krop is not used there any more.
 	HasLeft(ctx context.Context, cluster logicalcluster.Name) bool
 	// IsAbsent is HasLeft without its proof.
@@ -87,7 +107,7 @@ type Kcp interface {
 // unknownKcp proves nothing.
 type unknownKcp struct{}
 
-func (unknownKcp) HasOneShard(context.Context) bool { return false }
+func (unknownKcp) ProvesAbsence(context.Context, logicalcluster.Name) bool { return false }
 
 func (unknownKcp) HasLeft(context.Context, logicalcluster.Name) bool { return false }
 

@@ -60,10 +60,10 @@ func (r *reconciler) recordData(ctx context.Context, instance *unstructured.Unst
 
 // readUndeclared reads the children that may have a sign of data by now, as far as krop could delete them.
 func (r *reconciler) readUndeclared(ctx context.Context, instance *unstructured.Unstructured) (engine.Observed, error) {
-	observed, planes := engine.Observed{}, plane.On(r.controller.config.Planes, r.key.Export.Host(engine.HostOf(instance)))
+	observed, planes := engine.Observed{}, r.controller.config.Planes.OnHost(r.key.Export.Host(engine.HostOf(instance)))
 	for _, row := range inventory(instance) {
 		isReachable := r.reaches(row.Target) && (r.unwanted != v1alpha1.CauseProviderAbsent || row.Target == v1alpha1.TargetHost)
-		if row.HoldsData != v1alpha1.DataNone || !engine.DataInRow(row).IsOpen() || !isReachable {
+		if row.HoldsData != v1alpha1.DataNone || !fate.InRow(row).Data.IsOpen() || !isReachable {
 			continue
 		}
 		at, err := planes.For(ctx, row.Target, r.key.Export, r.key.Cluster)

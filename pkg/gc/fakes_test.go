@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -115,7 +116,7 @@ func (m *memory) Get(_ context.Context, key v1alpha1.InstanceKey) (*unstructured
 	return nil, apierrors.NewNotFound(testResource, key.Name)
 }
 
-func (m *memory) UIDs(context.Context) (sets.Set[types.UID], error) {
+func (m *memory) UIDsIn(_ context.Context, in logicalcluster.Name) (sets.Set[types.UID], error) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	m.reads++
@@ -123,33 +124,12 @@ func (m *memory) UIDs(context.Context) (sets.Set[types.UID], error) {
 		return nil, m.failUIDs
 	}
 	uids := sets.New[types.UID]()
-	for _, object := range m.objects {
-		uids.Insert(object.GetUID())
-	}
-	return uids, nil
-}
-
-func (m *memory) Watch(ctx context.Context, handle func(watch.EventType, *unstructured.Unstructured)) error {
-	m.mutex.Lock()
-	events := make(chan watch.Event, 10000)
-	m.watchers = append(m.watchers, events)
-	var listed []*unstructured.Unstructured
-	for _, object := range m.objects {
-		listed = append(listed, object.DeepCopy())
-	}
-	m.mutex.Unlock()
-	for _, object := range listed {
-		handle(watch.Added, object)
-	}
-	handle(watch.Bookmark, nil)
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case event := <-events:
-			handle(event.Type, event.Object.(*unstructured.Unstructured))
+	for key, object := range m.objects {
+		if key.Cluster == in {
+			uids.Insert(object.GetUID())
 		}
 	}
+	return uids, nil
 }
 
 func (m *memory) Record(_ context.Context, _, instance *unstructured.Unstructured) (*unstructured.Unstructured, error) {
@@ -164,6 +144,10 @@ func (m *memory) Record(_ context.Context, _, instance *unstructured.Unstructure
 		return nil, apierrors.NewConflict(testResource, key.Name, nil)
 	}
 	return m.write(key, watch.Modified, instance), nil
+}
+
+func (m *memory) RecordIfRoom(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	return m.Record(ctx, stored, next)
 }
 
 func (m *memory) Delete(_ context.Context, key v1alpha1.InstanceKey) error {
@@ -328,6 +312,10 @@ func (c *composer) count(of string) int {
 	return n
 }
 
+func (*composer) Expire(_ context.Context, request compose.Request, _ []v1alpha1.ComposedResource, _ deletion.Facts, _ compose.StatusWriter) (*compose.Result, error) {
+	return &compose.Result{Instance: request.Instance}, nil
+}
+
 // sources hands events of children out by source.
 type sources struct {
 	mutex  sync.Mutex
@@ -395,6 +383,8 @@ func (s *sources) tell(of planeResource, event watch.EventType, child *unstructu
 	handle(event, child)
 }
 
+func (s *sources) SourcesOn(v1alpha1.HostKey) plane.Sources { return s }
+
 // notServed is what an API server answers where it has no such resource.
 var notServed = apierrors.NewGenericServerResponse(404, "get", schema.GroupResource{}, "", "404 page not found", 0, true)
 
@@ -435,7 +425,7 @@ func (s *shared) Find(ctx context.Context, object plane.Object) (*unstructured.U
 	return live, object, err
 }
 
-func (s *shared) Delete(_ context.Context, object plane.Object, only metav1.Preconditions) (gone bool, err error) {
+func (s *shared) Delete(_ context.Context, object plane.Object, only plane.DeleteOptions) (gone bool, err error) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if live := s.objects[object]; live == nil || live.GetUID() != *only.UID {
@@ -463,6 +453,8 @@ func (s *shared) has(name string) bool {
 	return false
 }
 
+func (s *shared) OnHost(v1alpha1.HostKey) plane.Planes { return s }
+
 // bindings is what is known of bindings.
 type bindings struct {
 	mutex   sync.Mutex
@@ -481,6 +473,26 @@ func (b *bindings) Holders(_ context.Context, export v1alpha1.ExportKey) (holder
 		return nil, false
 	}
 	return b.bound.Clone(), true
+}
+
+func (b *bindings) LastingAmong(ctx context.Context, export v1alpha1.ExportKey, consumers sets.Set[logicalcluster.Name]) (lasting map[logicalcluster.Name]bool, unknown, doubtful sets.Set[logicalcluster.Name]) {
+	holders, known := b.Holders(ctx, export)
+	if !known {
+		return nil, consumers, nil
+	}
+	lasting = map[logicalcluster.Name]bool{}
+	for holder := range holders {
+		lasting[holder] = true
+	}
+	return lasting, nil, nil
+}
+
+func (*bindings) IsOnEmptyShard(logicalcluster.Name) bool { return false }
+
+func (*bindings) Expect(v1alpha1.ExportKey, []logicalcluster.Name) {}
+
+func (*bindings) PathOf(logicalcluster.Name) (_ logicalcluster.Path, known bool) {
+	return logicalcluster.Path{}, false
 }
 
 func (b *bindings) set(cluster logicalcluster.Name, bound bool) {
@@ -518,4 +530,4 @@ func run(t *testing.T, l *InstanceController) {
 // oneShard is a kcp in which an absence is proven.
 type oneShard struct{ unknownKcp }
 
-func (oneShard) HasOneShard(context.Context) bool { return true }
+func (oneShard) ProvesAbsence(context.Context, logicalcluster.Name) bool { return true }

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/component-base/metrics/legacyregistry"
 
+	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -72,7 +73,7 @@ func TestAWithdrawnBlueprintLeavesNoSeries(t *testing.T) {
 
 func TestEachReplicaCountsOnlyItsOwnInstances(t *testing.T) {
 	s := newStepped(t)
-	s.config.Leases = NewLeases(nil, "", "")
+	s.config.Leases = leases.New(nil, "", "")
 	own(s.config.Leases, "mine")
 	kind := s.kind(testExport)
 	kind.index.put(instance("mine", "a", "1"))

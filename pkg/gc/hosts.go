@@ -7,7 +7,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // resourceOn is a resource on a plane of an instance that has this Host.
@@ -36,17 +35,6 @@ func withHosts(program *engine.Program, hosts []string) *engine.Program {
 	slices.Sort(wider.Hosts)
 	wider.Hosts = slices.Compact(wider.Hosts)
 	return &wider
-}
-
-// sourcesOn returns the sources in which the target host is this one.
-func sourcesOn(sources plane.Sources, host v1alpha1.HostKey) (plane.Sources, error) {
-	if host.Name == "" {
-		return sources, nil
-	}
-	if set, ok := sources.(*plane.Set); ok {
-		return set.On(host), nil
-	}
-	return nil, &plane.HostError{Host: host, Cause: plane.ErrNoSuchHost}
 }
 
 // HostChanged asks for a pass over the instances on a Host, and for a look at its orphans. It is called when the Host has another

@@ -5,16 +5,22 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	k8sruntime "k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/tools/cache"
 
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 var oneNode = &engine.Program{Blueprint: "databases", Export: export, SpecHash: "1", Nodes: []engine.Node{
@@ -40,13 +46,17 @@ func (m *many) make(i int) *unstructured.Unstructured {
 	}}
 }
 
-func (m *many) Watch(ctx context.Context, handle func(watch.EventType, *unstructured.Unstructured)) error {
-	for i := range m.count {
-		handle(watch.Added, m.make(i))
+func (m *many) ListerWatcher() informer.Source {
+	return &cache.ListWatch{
+		ListWithContextFunc: func(context.Context, metav1.ListOptions) (k8sruntime.Object, error) {
+			list := &unstructured.UnstructuredList{}
+			for i := range m.count {
+				list.Items = append(list.Items, *m.make(i))
+			}
+			return list, nil
+		},
+		WatchFuncWithContext: func(context.Context, metav1.ListOptions) (watch.Interface, error) { return watch.NewFake(), nil },
 	}
-	handle(watch.Bookmark, nil)
-	<-ctx.Done()
-	return nil
 }
 
 func (m *many) Get(_ context.Context, key v1alpha1.InstanceKey) (*unstructured.Unstructured, error) {
@@ -71,7 +81,11 @@ func (m *many) Record(_ context.Context, _, instance *unstructured.Unstructured)
 	return instance, nil
 }
 
-func (m *many) UIDs(context.Context) (sets.Set[types.UID], error) {
+func (m *many) RecordIfRoom(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	return m.Record(ctx, stored, next)
+}
+
+func (m *many) UIDsIn(context.Context, logicalcluster.Name) (sets.Set[types.UID], error) {
 	return nil, nil
 }
 func (m *many) Delete(context.Context, v1alpha1.InstanceKey) error                   { return nil }
@@ -99,6 +113,10 @@ func (nothing) Teardown(_ context.Context, request compose.Request, _ compose.St
 	return true, &compose.Result{Instance: request.Instance}, nil
 }
 
+func (nothing) Expire(_ context.Context, request compose.Request, _ []v1alpha1.ComposedResource, _ deletion.Facts, _ compose.StatusWriter) (*compose.Result, error) {
+	return &compose.Result{Instance: request.Instance}, nil
+}
+
 // silence tells of no children.
 type silence struct{}
 
@@ -111,3 +129,5 @@ func (silence) WatchAll(ctx context.Context, _ v1alpha1.Target, _ v1alpha1.Expor
 	<-ctx.Done()
 	return nil
 }
+
+func (s silence) SourcesOn(v1alpha1.HostKey) plane.Sources { return s }

@@ -1,28 +1,12 @@
 package gc
 
 import (
-	"context"
-
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
-
-// listerWatchers are Instances that client-go can list and watch.
-type listerWatchers interface{ ListerWatcher() informer.Source }
-
-var _ listerWatchers = &registry.Records{}
-
-// reflectInstances fills the index until ctx ends.
-func reflectInstances(ctx context.Context, instances Instances, index informer.Index) error {
-	if stored, ok := instances.(listerWatchers); ok {
-		return informer.Reflect(ctx, stored.ListerWatcher(), index)
-	}
-	return instances.Watch(ctx, forwardEvents(index))
-}
 
 // instanceEvents is the informer.Index for one storage of a kind's instances. It updates the kind's index, and enqueues.
 type instanceEvents struct {

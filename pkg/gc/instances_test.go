@@ -56,7 +56,6 @@ var secretNode = engine.Node{ID: "secret", Target: v1alpha1.TargetProvider, GVR:
 
 func (b *bed) start(t *testing.T, program *engine.Program) {
 	t.Helper()
-	b.config.adapted = adapt(b.config) // the test may have replaced a part
 	run(t, b.InstanceController)
 	b.Serve(testExport, only(program), b.stored)
 }
@@ -405,13 +404,13 @@ func testTick(t *testing.T) {
 
 func TestOnlyOwnedClustersAreWorkedOn(t *testing.T) {
 	b := newBed()
-	leases := NewLeases(nil, "", "")
-	b.InstanceController.config.Leases = leases
-	leases.Subscribe(b.gained)
+	replicas := leases.New(nil, "", "")
+	b.InstanceController.config.Leases = replicas
+	replicas.Subscribe(b.gained)
 	b.stored.put(instance("mine", "a", "1"))
 	b.stored.put(instance("theirs", "b", "2"))
-	own(leases, "mine")
-	if leases.Owns("theirs") {
+	own(replicas, "mine")
+	if replicas.Owns("theirs") {
 		t.Fatal("both clusters are in one slice")
 	}
 	b.start(t, testProgram("v1"))
@@ -420,7 +419,7 @@ func TestOnlyOwnedClustersAreWorkedOn(t *testing.T) {
 	if b.composer.count("v1 b") != 0 {
 		t.Error("another replica's instance had a pass")
 	}
-	own(leases, "mine", "theirs")
+	own(replicas, "mine", "theirs")
 	eventually(t, "what was gained has a pass", func() bool { return b.composer.count("v1 b") == 1 })
 	if b.composer.count("v1 a") != 1 {
 		t.Error("what was owned before had another pass")
@@ -498,10 +497,10 @@ func (m *memory) watched() int {
 var eventually = poll.Within(20 * time.Second).Holds
 
 // own gives a replica the slices of these clusters, and no others.
-func own(replica *Leases, clusters ...logicalcluster.Name) {
+func own(replica *leases.Leases, clusters ...logicalcluster.Name) {
 	var owned []int
 	for _, cluster := range clusters {
 		owned = append(owned, leases.SliceOf(cluster))
 	}
-	(*leases.Leases)(replica).Set(owned)
+	replica.Set(owned)
 }

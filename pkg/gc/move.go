@@ -53,7 +53,7 @@ func (r *reconciler) readFormer(ctx context.Context, instance *unstructured.Unst
 	for _, row := range move.Resources {
 		o := orphanedChild{candidate: r.kind.candidateOfRow(instance, row), parent: instance, row: &row}
 		o.host, o.object.Kind = move.From, row.Kind
-		if o.at, err = plane.On(planes, o.export.Host(o.host)).For(ctx, o.target, o.export, o.consumer); err == nil {
+		if o.at, err = planes.OnHost(o.export.Host(o.host)).For(ctx, o.target, o.export, o.consumer); err == nil {
 			o.live, o.found, err = o.at.Find(ctx, o.object)
 		}
 		switch {
@@ -88,9 +88,9 @@ func formerRows(former []orphanedChild) []v1alpha1.ComposedResource {
 
 // deleteFormer shows the composer an instance that is still on the previous host. It returns what is left there.
 func (r *reconciler) deleteFormer(ctx context.Context, instance *unstructured.Unstructured, former []orphanedChild) (v1alpha1.Composition, error) {
-	there, view, composer := composition(instance), instance.DeepCopy(), r.controller.config.adapted.expirer
+	there, view, composer := composition(instance), instance.DeepCopy(), r.controller.config.Composer
 	there.Host, there.Resources = there.Move.From, formerRows(former)
-	if err := engine.SetComposition(view, there); err != nil || composer == nil {
+	if err := engine.SetComposition(view, there); err != nil {
 		return there, err
 	}
 	request := r.request(view)
@@ -113,6 +113,10 @@ func (u unchanged) Record(ctx context.Context, _, next *unstructured.Unstructure
 	return next, err
 }
 
+func (u unchanged) RecordIfRoom(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	return u.Record(ctx, stored, next)
+}
+
 // keepFormer makes a child an orphan. With the present counter and without a hash, it holds an instance that is restored from
 // before the move, which would otherwise go on with the old data.
 func (r *reconciler) keepFormer(ctx context.Context, o orphanedChild) error {
@@ -124,4 +128,8 @@ func (r *reconciler) keepFormer(ctx context.Context, o orphanedChild) error {
 	}
 	_, _, err := r.controller.config.Orphans.Review(ctx, sweep{kind: r.kind}.recordOf(o, v1alpha1.DeletionDelete), deletion.Facts{Cause: v1alpha1.CauseInstanceMoved}, 0)
 	return err
+}
+
+func (u unchanged) Get(ctx context.Context, key v1alpha1.InstanceKey) (*unstructured.Unstructured, error) {
+	return u.instances.Get(ctx, key)
 }

@@ -62,7 +62,7 @@ func newMoving(t *testing.T, server *planetest.Server) *moving {
 	m.must(err)
 	t.Cleanup(m.newHost.connection.Close)
 	m.config.Planes = planes.WithHosts(&m.newHost)
-	m.config.adapted.expirer = compose.New(m.config.Planes, nil)
+	m.config.Composer = compose.New(m.config.Planes, nil)
 
 	owner := m.addSecret(plainChild("owner", "1"))
 	disk := m.addSecret(dataChild("disk", "1"), metav1.OwnerReference{APIVersion: "v1", Kind: "Secret", Name: owner.Name, UID: owner.UID})
@@ -158,10 +158,12 @@ func (l *lastDeleted) For(context.Context, v1alpha1.Target, v1alpha1.ExportKey, 
 	return l, nil
 }
 
-func (l *lastDeleted) Delete(ctx context.Context, object plane.Object, only metav1.Preconditions) (bool, error) {
+func (l *lastDeleted) Delete(ctx context.Context, object plane.Object, only plane.DeleteOptions) (bool, error) {
 	l.policy, _, _ = unstructured.NestedString(l.objects[object].Object, "spec", "deletionPolicy")
 	return l.listing.Delete(ctx, object, only)
 }
+
+func (l *lastDeleted) OnHost(v1alpha1.HostKey) plane.Planes { return l }
 
 // steadyMemory keeps the version of an instance that is recorded unchanged, as etcd's store does.
 type steadyMemory struct{ *memory }
@@ -171,4 +173,8 @@ func (m steadyMemory) Record(ctx context.Context, before, after *unstructured.Un
 		return current, err
 	}
 	return m.memory.Record(ctx, before, after)
+}
+
+func (m steadyMemory) RecordIfRoom(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	return m.Record(ctx, stored, next)
 }

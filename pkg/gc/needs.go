@@ -161,7 +161,7 @@ const sweepStages = 3
 // sweepStage puts children after the data that may need them, and containers after what is in them.
 func sweepStage(c candidate) int {
 	switch {
-	case engine.IsContainer(c.key()):
+	case fate.IsContainer(c.key().GroupResource):
 		return 2
 	case deletion.MayBeNeeded(c.key().GroupResource):
 		return 1

@@ -87,7 +87,7 @@ func containerUseOf(key v1alpha1.InstanceKey, instance *unstructured.Unstructure
 			continue
 		}
 		child := childOf(key, instance, row.Key())
-		if engine.IsContainer(child.ObjectKey) {
+		if fate.IsContainer(child.GroupResource) {
 			use.owns.Insert(child.Place())
 		}
 		if child.IsWorkspace() {

@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
@@ -24,13 +25,13 @@ func thatReads(name string, others ...string) *unstructured.Unstructured {
 
 // usersIn finds the users of an instance among those that are stored.
 func usersIn(stored *memory) registry.Uses {
-	return func(_ context.Context, _ v1alpha1.ExportKey, used *unstructured.Unstructured) (users []registry.User, err error) {
+	return func(_ context.Context, _ v1alpha1.ExportKey, used *unstructured.Unstructured) (users []protection.User, err error) {
 		stored.mutex.Lock()
 		defer stored.mutex.Unlock()
 		for key, other := range stored.objects {
 			for _, object := range engine.ReadObjects(other) {
 				if object.Name == used.GetName() {
-					users = append(users, registry.User{Key: key, Instance: other.DeepCopy()})
+					users = append(users, protection.User{Key: key, Instance: other.DeepCopy()})
 				}
 			}
 		}
@@ -68,7 +69,7 @@ func TestWhatIsUsedGoesAfterItsUsersUnlessTheyUseEachOther(t *testing.T) {
 				_ = b.stored.Delete(t.Context(), testKey("a", test.first))
 			}
 			eventually(t, "all are gone", func() bool {
-				uids, _ := b.stored.UIDs(t.Context())
+				uids, _ := b.stored.UIDsIn(t.Context(), "a")
 				return uids.Len() == 0
 			})
 		})

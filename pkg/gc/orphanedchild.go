@@ -40,7 +40,7 @@ type orphanedChild struct {
 
 // read says whether the child still is what it was when it was found.
 func (s sweep) read(ctx context.Context, o *orphanedChild) (exists bool, err error) {
-	if o.at, err = plane.On(s.Planes, o.export.Host(o.host)).For(ctx, o.target, o.export, o.consumer); err != nil {
+	if o.at, err = s.Planes.OnHost(o.export.Host(o.host)).For(ctx, o.target, o.export, o.consumer); err != nil {
 		if errors.Is(err, plane.ErrNoSuchHost) || errors.Is(err, plane.ErrHostGone) {
 			return false, nil // if the Host comes back, a watch finds the child again
 		}
@@ -83,7 +83,7 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 	if facts.UserWritable && !s.mayReport(o.candidate) {
 		return 0, nil
 	}
-	if engine.IsContainer(o.key()) && !facts.NotEmpty {
+	if fate.IsContainer(o.key().GroupResource) && !facts.NotEmpty {
 		if facts.NotEmpty, err = s.neighbours.IsOccupied(ctx, o.child()); errors.Is(err, deletion.ErrBeingSaved) {
 			facts.NotEmpty = true
 		} else if err != nil {
@@ -125,7 +125,7 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 			return 0, err
 		}
 		err = deletion.Run(facts, func() error {
-			_, err := o.at.Delete(ctx, o.found, metav1.Preconditions{UID: &o.uid, ResourceVersion: new(o.live.GetResourceVersion())})
+			_, err := o.at.Delete(ctx, o.found, plane.DeleteOptions{Preconditions: metav1.Preconditions{UID: &o.uid, ResourceVersion: new(o.live.GetResourceVersion())}})
 			return err
 		})
 		if err == nil {
@@ -183,7 +183,7 @@ func (s sweep) factsOf(o orphanedChild) deletion.Facts {
 
 // containsChildren says whether other orphans, or children of the same instance, would be deleted together with this one.
 func (s sweep) containsChildren(o orphanedChild) bool {
-	if !engine.IsContainer(o.key()) {
+	if !fate.IsContainer(o.key().GroupResource) {
 		return false
 	}
 	if o.parent != nil && !o.elsewhere && slices.ContainsFunc(inventory(o.parent), func(row v1alpha1.ComposedResource) bool {

@@ -5,6 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/watch"
 
+	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -24,11 +25,11 @@ func TestAnOrphanWhoseVersionWasDroppedIsDeletedInAnother(t *testing.T) {
 func TestOrphanCandidatesOfAnotherReplicaAreLeftToIt(t *testing.T) {
 	t.Parallel()
 	b := newBed()
-	leases := NewLeases(nil, "", "")
-	b.InstanceController.config.Leases = leases
-	leases.Subscribe(b.gained)
-	own(leases, "witness")
-	if leases.Owns("c") {
+	replicas := leases.New(nil, "", "")
+	b.InstanceController.config.Leases = replicas
+	replicas.Subscribe(b.gained)
+	own(replicas, "witness")
+	if replicas.Owns("c") {
 		t.Fatal("both clusters are in one slice")
 	}
 	b.start(t, testProgram("v1", secretNode))
@@ -41,7 +42,7 @@ func TestOrphanCandidatesOfAnotherReplicaAreLeftToIt(t *testing.T) {
 		t.Error("another replica's orphan is remembered, or was deleted")
 	}
 
-	own(leases, "witness", "c")
+	own(replicas, "witness", "c")
 	eventually(t, "with the cluster gained, children are listed anew", func() bool { return b.sources.started(of) == 2 })
 	b.sources.tell(of, watch.Added, orphan) // as that list does
 	eventually(t, "the orphan is deleted", func() bool { return !b.shared.has("orphan") })

@@ -40,7 +40,7 @@ func (s sweep) place(ctx context.Context, o *orphanedChild) (isMoving bool, err 
 
 // isOnHostOfParent says whether the instance's present host has this very object.
 func (o orphanedChild) isOnHostOfParent(ctx context.Context, planes plane.Planes) (bool, error) {
-	at, err := plane.On(planes, o.export.Host(engine.HostOf(o.parent))).For(ctx, o.target, o.export, o.consumer)
+	at, err := planes.OnHost(o.export.Host(engine.HostOf(o.parent))).For(ctx, o.target, o.export, o.consumer)
 	if errors.Is(err, plane.ErrHostGone) {
 		return false, nil
 	}

@@ -27,7 +27,7 @@ func (s sweep) leaving(o orphanedChild) reservation.Leaving {
 		program, _ = s.kind.current()
 		node = program.NodeOf(o.live.GetLabels()[v1alpha1.LabelNode], o.key().GroupResource)
 	}
-	return reservation.Leaving{Object: o.found, Live: o.live, DataNames: nameguard.DataNamesOf(program, node, o.live.GroupVersionKind())}
+	return reservation.Leaving{Object: o.found, Live: o.live, DataNames: nameguard.DataNamesOf(node, o.live.GroupVersionKind())}
 }
 
 // stillShares is only asked of a child that was given up for that reason. spare looks again before any deletion.

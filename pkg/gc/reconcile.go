@@ -47,6 +47,8 @@ type reconciler struct {
 	cached sets.Set[v1alpha1.ObjectKey]
 	// throttled are the objects whose changes are answered late.
 	throttled []v1alpha1.ObjectKey
+	// setupAge is compose.Request.SetupAge.
+	setupAge time.Duration
 }
 
 // traced calls reconcile, with a span and the metrics of its phases.
@@ -241,9 +243,9 @@ func (l *InstanceController) process(ctx context.Context, key v1alpha1.InstanceK
 	all := l.queue.DropDelayed(key, why)
 	switch {
 	case !all.always:
-		ctx = namespacesetup.ForChange(ctx)
+		r.setupAge = namespacesetup.AnyAge
 	case all.background: // with an older check, a namespace would miss its turn in this period
-		ctx = namespacesetup.Remembering(ctx, l.slotTime())
+		r.setupAge = l.slotTime()
 	}
 	for range maxConflicts {
 		if ended, err = r.traced(ctx); !apierrors.IsConflict(err) {
@@ -310,7 +312,8 @@ func (r *reconciler) request(instance *unstructured.Unstructured) compose.Reques
 	return compose.Request{
 		Unlisted: unlisted, Outdated: r.isOfEarlierNamespace(instance), Throttled: r.throttled, Cached: r.cached, Causes: r.controller.workloads.Causes(r.key),
 		Program: r.Program, Unaccepted: r.Unaccepted, Previous: r.Previous, Rejected: r.Rejected, Consumer: r.key.Cluster, Instance: instance, Stored: true,
-		Seen: r.seen, Version: func(child types.UID) string { return r.controller.observed.versionOf(r.key, child) },
+		SetupAge: r.setupAge,
+		Seen:     r.seen, Version: func(child types.UID) string { return r.controller.observed.versionOf(r.key, child) },
 		Reads: func(references []engine.Reference) {
 			r.kind.index.willRefer(r.key, instance.GetUID(), references)
 		},

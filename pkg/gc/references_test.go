@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -336,11 +337,11 @@ func TestASelectorThatAProgramBringsFindsWhatWasWatchedForNames(t *testing.T) {
 func TestOnlyTheOwnerActsOnWhatAnInstanceReads(t *testing.T) {
 	t.Parallel()
 	b, _ := readingBed(nil)
-	leases := NewLeases(nil, "", "")
-	b.InstanceController.config.Leases = leases
-	leases.Subscribe(b.gained)
-	own(leases, "mine", "witness")
-	if leases.Owns("theirs") {
+	replicas := leases.New(nil, "", "")
+	b.InstanceController.config.Leases = replicas
+	replicas.Subscribe(b.gained)
+	own(replicas, "mine", "witness")
+	if replicas.Owns("theirs") {
 		t.Fatal("both clusters are in one slice")
 	}
 	b.listed(t, testProgram("v1", vpcNode), allVPCs)

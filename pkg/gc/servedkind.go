@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/klog/v2"
 
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -128,7 +129,7 @@ func (k *servedKind) follow() {
 	instances, events := k.instances, k.newInstanceEvents()
 	k.running.Go(func() {
 		logger := klog.FromContext(ctx).WithValues("export", k.export.String())
-		if err := reflectInstances(klog.NewContext(ctx, logger), instances, events); err != nil && ctx.Err() == nil {
+		if err := informer.Reflect(klog.NewContext(ctx, logger), instances.ListerWatcher(), events); err != nil && ctx.Err() == nil {
 			logger.Error(err, "watch of instances has ended")
 		}
 	})

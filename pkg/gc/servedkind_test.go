@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/watch"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
@@ -13,15 +12,15 @@ import (
 func TestWhatHasGoneDuringACutIsForgotten(t *testing.T) {
 	b := newBed()
 	kind := newServedKind(b.InstanceController, testExport, only(testProgram("v1")), b.stored)
-	handle := forwardEvents(kind.newInstanceEvents())
-	handle(watch.Added, instance("c", "stays", "1"))
-	handle(watch.Added, instance("c", "goes", "2"))
-	handle(watch.Bookmark, nil)
+	events := kind.newInstanceEvents()
+	events.Added(instance("c", "stays", "1"))
+	events.Added(instance("c", "goes", "2"))
+	events.Listed()
 	kind.index.setBinding(v1alpha1.CauseBindingDeleted, kind.index.in("c"))
-	handle(watch.Error, nil)
+	events.Interrupted()
 	kind.put(instance("c", "made", "3")) // by a request, which the list may not have
-	handle(watch.Added, instance("c", "stays", "1"))
-	handle(watch.Bookmark, nil)
+	events.Added(instance("c", "stays", "1"))
+	events.Listed()
 	if known := kind.index.all(); len(known) != 2 || known["1"].Name != "stays" || known["3"].Name != "made" {
 		t.Errorf("known are %v", known)
 	}

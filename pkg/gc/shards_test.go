@@ -59,12 +59,8 @@ func TestTheGracePeriodBeginsWhenAMissingShardIsBack(t *testing.T) {
 // unlistedShard has the consumer "unlisted".
 type unlistedShard struct{ Bindings }
 
-func (unlistedShard) IsOnEmptyShard(logicalcluster.Name) bool { return false }
-
-func (unlistedShard) Expect(v1alpha1.ExportKey, []logicalcluster.Name) {}
-
 func (s unlistedShard) LastingAmong(ctx context.Context, export v1alpha1.ExportKey, consumers sets.Set[logicalcluster.Name]) (holders map[logicalcluster.Name]bool, unknown, doubtful sets.Set[logicalcluster.Name]) {
-	holders, unknown, _ = sharded(s.Bindings).LastingAmong(ctx, export, consumers)
+	holders, unknown, _ = s.Bindings.LastingAmong(ctx, export, consumers)
 	return holders, unknown, sets.New(cluster("unlisted"))
 }
 

@@ -37,7 +37,6 @@ var steppedKey = testKey("c", "a")
 func newStepped(t *testing.T) *stepped {
 	s := &stepped{bed: newBed(), t: t}
 	s.config.Composer, s.config.Planes, s.config.Kcp = expiring{s.composer, &s.expired}, listing{s.shared}, &s.kcp
-	s.config.adapted = adapt(s.config)
 	s.composer.teardown = func(_ context.Context, request compose.Request, _ compose.StatusWriter) (bool, *compose.Result, error) {
 		s.torn = request
 		return true, &compose.Result{Instance: request.Instance}, nil
@@ -81,19 +80,21 @@ func (l listing) Find(ctx context.Context, object plane.Object) (*unstructured.U
 	return l.shared.Find(ctx, object)
 }
 
-func (l listing) List(_ context.Context, gvr schema.GroupVersionResource, _ string, selector labels.Selector, _ int) (found []*unstructured.Unstructured, _ error) {
+func (l listing) List(_ context.Context, gvr schema.GroupVersionResource, _ string, options plane.ListOptions) (found []*unstructured.Unstructured, _ error) {
 	for at, object := range l.objects {
-		if at.GVR == gvr && selector.Matches(labels.Set(object.GetLabels())) {
+		if at.GVR == gvr && options.Labels.Matches(labels.Set(object.GetLabels())) {
 			found = append(found, object)
 		}
 	}
-	return found, l.fail
+	return options.Deliver(found), l.fail
 }
 
 func (l listing) Update(_ context.Context, gvr schema.GroupVersionResource, object *unstructured.Unstructured, _ plane.WriteOptions) (*unstructured.Unstructured, error) {
 	l.objects[placeOf(gvr, object)] = object
 	return object, nil
 }
+
+func (l listing) OnHost(v1alpha1.HostKey) plane.Planes { return l }
 
 func placeOf(gvr schema.GroupVersionResource, object metav1.Object) plane.Object {
 	return plane.Object{GVR: gvr, Namespace: object.GetNamespace(), Name: object.GetName()}

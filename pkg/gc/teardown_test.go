@@ -147,6 +147,26 @@ func (b *bindings) Holders(context.Context, v1alpha1.ExportKey) (holders sets.Se
 	return sets.New(consumer), true
 }
 
+func (b *bindings) LastingAmong(ctx context.Context, export v1alpha1.ExportKey, consumers sets.Set[logicalcluster.Name]) (lasting map[logicalcluster.Name]bool, unknown, doubtful sets.Set[logicalcluster.Name]) {
+	holders, known := b.Holders(ctx, export)
+	if !known {
+		return nil, consumers, nil
+	}
+	lasting = map[logicalcluster.Name]bool{}
+	for holder := range holders {
+		lasting[holder] = true
+	}
+	return lasting, nil, nil
+}
+
+func (*bindings) IsOnEmptyShard(logicalcluster.Name) bool { return false }
+
+func (*bindings) Expect(v1alpha1.ExportKey, []logicalcluster.Name) {}
+
+func (*bindings) PathOf(logicalcluster.Name) (_ logicalcluster.Path, known bool) {
+	return logicalcluster.Path{}, false
+}
+
 func TestUnbindReclaimsTheProvidersChildrenAndLeavesTheConsumersOwn(t *testing.T) {
 	w := newWorld(t)
 	w.publish(w.compile(serverNode + configNode))

@@ -10,7 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -165,19 +164,12 @@ func (w *watches) watch(ctx context.Context, of watched, selected bool, stopPrev
 }
 
 func (w *watches) follow(ctx context.Context, of watched, handle func(watch.EventType, metav1.Object)) error {
-	sources, err := sourcesOn(w.kind.controller.config.Sources, w.kind.export.Host(of.host))
-	if err != nil {
-		return err
-	}
+	sources := w.kind.controller.config.Sources.SourcesOn(w.kind.export.Host(of.host))
 	if of.all {
 		return sources.WatchAll(ctx, of.target, w.kind.export, of.gvr, handle)
 	}
 	program, _ := w.kind.current()
-	watchChildren := sources.Watch
-	if with, ok := sources.(optional.BookmarkingSources); ok {
-		watchChildren = with.WatchWithBookmarks
-	}
-	return watchChildren(ctx, of.target, w.kind.export, engine.BlueprintLabel(program.Blueprint), of.gvr, handle)
+	return sources.Watch(ctx, of.target, w.kind.export, engine.BlueprintLabel(program.Blueprint), of.gvr, handle)
 }
 
 // referencedChanged handles an event of an object to which instances may refer. When the first list is complete, it enqueues all

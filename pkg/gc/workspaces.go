@@ -33,7 +33,7 @@ func (n *neighbours) pathOf(cluster logicalcluster.Name) logicalcluster.Path {
 		path, _ := remembered.(logicalcluster.Path)
 		return path
 	}
-	path, _ := n.controller.config.adapted.paths.PathOf(cluster)
+	path, _ := n.controller.config.Bindings.PathOf(cluster)
 	if !path.Empty() {
 		n.paths.Add(cluster, path)
 	}
@@ -131,7 +131,7 @@ func (n *neighbours) containsFunc(ctx context.Context, workspace deletion.Child)
 		case !path.Empty() && path != outer:
 			return isWithin(path, outer), nil
 		}
-		seen, isKnown := n.controller.config.adapted.paths.PathOf(cluster)
+		seen, isKnown := n.controller.config.Bindings.PathOf(cluster)
 		if !seen.Empty() {
 			return isWithin(seen, outer), nil
 		}

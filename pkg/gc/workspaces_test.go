@@ -11,10 +11,13 @@ import (
 )
 
 // paths are those on bindings. A workspace with an empty one has a binding that does not tell it.
-type paths map[logicalcluster.Name]string
+type paths struct {
+	unknownBindings
+	of map[logicalcluster.Name]string
+}
 
 func (p paths) PathOf(cluster logicalcluster.Name) (logicalcluster.Path, bool) {
-	path, isBound := p[cluster]
+	path, isBound := p.of[cluster]
 	return logicalcluster.NewPath(path), path != "" || !isBound
 }
 
@@ -43,7 +46,7 @@ func TestAWorkspaceIsOccupiedByWhatStaysInItOrBelow(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, owner := newStepped(t), instance("c", "a", "1", space)
-			s.config.adapted.paths = paths{"c": "root:org", "d": test.inner}
+			s.config.Bindings = paths{of: map[logicalcluster.Name]string{"c": "root:org", "d": test.inner}}
 			s.store(owner)
 			s.store(test.resident)
 			occupied, err := s.Neighbours().IsOccupied(t.Context(), childOf(steppedKey, owner, space.Key()))

@@ -16,7 +16,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -114,13 +113,13 @@ func (c *completeReads) getWhile(ctx context.Context, object plane.Object, isPro
 }
 
 // List implements plane.Plane.
-func (c *completeReads) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) (found []*unstructured.Unstructured, err error) {
-	if _, trusts := selector.(claimscope.TrustingWatch); trusts && c.isShownByWatch(gvr.GroupResource()) {
-		return c.Plane.List(ctx, gvr, namespace, selector, limit)
+func (c *completeReads) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, options plane.ListOptions) (found []*unstructured.Unstructured, err error) {
+	if options.TrustsWatch && c.isShownByWatch(gvr.GroupResource()) {
+		return c.Plane.List(ctx, gvr, namespace, options)
 	}
 	err = c.untilComplete(ctx, gvr.GroupResource(), func() error {
 		return c.whileSynced(ctx, gvr.GroupResource(), shows, func() (err error) {
-			found, err = c.Plane.List(ctx, gvr, namespace, selector, limit)
+			found, err = c.Plane.List(ctx, gvr, namespace, options)
 			return err
 		})
 	})
@@ -192,7 +191,7 @@ func (c *completeReads) syncedBy(ctx context.Context, resource schema.GroupResou
 	if err != nil {
 		return "", err
 	}
-	list, err := c.Plane.List(ctx, Bound(), "", selector, maxBindings)
+	list, err := c.Plane.List(ctx, Bound(), "", plane.ListOptions{Labels: selector, Limit: maxBindings})
 	if err != nil {
 		return "", fmt.Errorf("reading the binding to %s: %w", c.export, err)
 	}

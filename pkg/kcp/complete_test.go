@@ -15,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -124,7 +123,7 @@ type answers struct {
 	created  error                      // of a dry run
 }
 
-func (a *answers) List(_ context.Context, gvr schema.GroupVersionResource, _ string, _ labels.Selector, _ int) ([]*unstructured.Unstructured, error) {
+func (a *answers) List(_ context.Context, gvr schema.GroupVersionResource, _ string, _ plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	if gvr != Bound() {
 		return []*unstructured.Unstructured{{}}, nil
 	}
@@ -169,7 +168,7 @@ func TestListIsCompleteOrFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b, store := newTracked()
 			at := b.Complete(&answers{store: store, bindings: test.bindings}, testExport, "consumer1")
-			found, err := at.List(t.Context(), configMapsV1, "", labels.Everything(), 10)
+			found, err := at.List(t.Context(), configMapsV1, "", plane.ListOptions{Labels: labels.Everything(), Limit: 10})
 			if !errors.Is(err, test.want) || err == nil && len(found) != 1 {
 				t.Errorf("got %d objects, %v, want %v", len(found), err, test.want)
 			}
@@ -185,7 +184,7 @@ func TestATrustingListAsksForNoBindingOnceTheClaimIsApplied(t *testing.T) {
 	kcp := &answers{store: store, bindings: []*apisv1alpha2.APIBinding{hidden, hidden}}
 	list := func(watched *apisv1alpha2.APIBinding) error {
 		store.Put(asWatched(watched))
-		_, err := b.Complete(kcp, testExport, "consumer1").List(t.Context(), configMapsV1, "", claimscope.TrustingWatch{Selector: labels.Everything()}, 10)
+		_, err := b.Complete(kcp, testExport, "consumer1").List(t.Context(), configMapsV1, "", plane.ListOptions{Labels: labels.Everything(), Limit: 10, TrustsWatch: true})
 		return err
 	}
 	if err := list(shown); err != nil || len(kcp.bindings) != 2 {

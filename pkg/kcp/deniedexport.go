@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"time"
 
@@ -12,7 +13,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/api/claimscope"
@@ -131,8 +131,8 @@ func (t *toldDenials) Find(ctx context.Context, object plane.Object) (*unstructu
 }
 
 // List implements plane.Plane.
-func (t *toldDenials) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) ([]*unstructured.Unstructured, error) {
-	found, err := t.workspace.List(ctx, gvr, namespace, selector, limit)
+func (t *toldDenials) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, options plane.ListOptions) ([]*unstructured.Unstructured, error) {
+	found, err := t.workspace.List(ctx, gvr, namespace, options)
 	return found, t.tell(ctx, err)
 }
 
@@ -155,7 +155,12 @@ func (t *toldDenials) Update(ctx context.Context, gvr schema.GroupVersionResourc
 }
 
 // Delete implements plane.Plane.
-func (t *toldDenials) Delete(ctx context.Context, object plane.Object, only metav1.Preconditions) (bool, error) {
+func (t *toldDenials) Delete(ctx context.Context, object plane.Object, only plane.DeleteOptions) (bool, error) {
 	gone, err := t.workspace.Delete(ctx, object, only)
 	return gone, t.tell(ctx, err)
+}
+
+// Log implements plane.Plane.
+func (t *toldDenials) Log(ctx context.Context, pod plane.Object, query url.Values, limit int64) ([]byte, error) {
+	return t.workspace.Log(ctx, pod, query, limit)
 }

@@ -15,7 +15,7 @@ import (
 // Endpoints knows where the consumers of an export are reached.
 type Endpoints struct{ *bindingStore }
 
-var _ plane.Endpoints = &Bindings{}
+var _ plane.Consumers = &Bindings{}
 
 // ShardsOf returns the shards on which a workspace was seen to have bound the export.
 func (b *Endpoints) ShardsOf(export v1alpha1.ExportKey) []Shard {

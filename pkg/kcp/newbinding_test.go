@@ -35,11 +35,11 @@ func (f failingKcp) Create(ctx context.Context, _ schema.GroupVersionResource, _
 	return f.Get(ctx, plane.Object{})
 }
 
-func (f failingKcp) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) ([]*unstructured.Unstructured, error) {
+func (f failingKcp) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, options plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	if time.Now().Before(f.until) {
 		return nil, f.failure
 	}
-	return f.slowKcp.List(ctx, gvr, namespace, selector, limit)
+	return f.slowKcp.List(ctx, gvr, namespace, options)
 }
 
 // admissionCalls makes each call of admission in a request of its own, and returns the errors.
@@ -60,7 +60,7 @@ func admissionCalls(t *testing.T, failure error, fails, applies time.Duration) m
 			case "get":
 				_, errs[call] = workspace.Get(ctx, plane.Object{GVR: configMapsV1})
 			case "list":
-				_, errs[call] = workspace.List(ctx, configMapsV1, "", labels.Everything(), 1)
+				_, errs[call] = workspace.List(ctx, configMapsV1, "", plane.ListOptions{Labels: labels.Everything(), Limit: 1})
 			default:
 				_, errs[call] = workspace.Create(ctx, configMapsV1, &unstructured.Unstructured{}, plane.WriteOptions{DryRun: true})
 			}

@@ -39,7 +39,7 @@ func (s slowKcp) binding() *apisv1alpha2.APIBinding {
 	return apiBinding("consumer1", "2", claims(claim), accepts(claim, everything), synced(claim, everything))
 }
 
-func (s slowKcp) List(context.Context, schema.GroupVersionResource, string, labels.Selector, int) ([]*unstructured.Unstructured, error) {
+func (s slowKcp) List(context.Context, schema.GroupVersionResource, string, plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(s.binding())
 	return []*unstructured.Unstructured{{Object: object}}, err
 }
@@ -70,7 +70,7 @@ func firstRequest(t *testing.T, serves, applies time.Duration) (err error) {
 			t.Fatalf("bound %t, known %t", bound, known)
 		}
 		ctx, hasWaited := bindwait.Track(ctx)
-		_, err = b.Complete(slow, testExport, "consumer1").List(ctx, configMapsV1, "", labels.Everything(), 1)
+		_, err = b.Complete(slow, testExport, "consumer1").List(ctx, configMapsV1, "", plane.ListOptions{Labels: labels.Everything(), Limit: 1})
 		if want := applies > serves; hasWaited() != want {
 			t.Errorf("the write is told that it has waited: %t, want %t", hasWaited(), want)
 		}

@@ -139,10 +139,10 @@ func droppedKeys(t *testing.T, p plane.Plane) {
 		t.Errorf("apply on another version: %v, want Conflict", err)
 	}
 	another := metav1.Preconditions{UID: new(types.UID("another"))}
-	if _, err := p.Delete(t.Context(), plane.Object{GVR: configMaps, Namespace: "default", Name: "c"}, another); !apierrors.IsConflict(err) {
+	if _, err := p.Delete(t.Context(), plane.Object{GVR: configMaps, Namespace: "default", Name: "c"}, plane.DeleteOptions{Preconditions: another}); !apierrors.IsConflict(err) {
 		t.Errorf("delete of another UID: %v, want Conflict", err)
 	}
-	if _, err := p.Delete(t.Context(), plane.Object{GVR: configMaps, Namespace: "default", Name: "c"}, metav1.Preconditions{UID: new(live.GetUID())}); err != nil {
+	if _, err := p.Delete(t.Context(), plane.Object{GVR: configMaps, Namespace: "default", Name: "c"}, plane.DeleteOptions{Preconditions: metav1.Preconditions{UID: new(live.GetUID())}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := p.Apply(t.Context(), configMaps, configMap("default", "c", nil), live, byKrop); !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
@@ -160,7 +160,7 @@ func denials(t *testing.T, set *plane.Set, p plane.Plane, export v1alpha1.Export
 		t.Errorf("rejected claim: %+v of %v", denial, err)
 	}
 	// An empty list in its place would be taken for the truth.
-	listed, err := p.List(t.Context(), secrets, "default", labels.Everything(), 10)
+	listed, err := p.List(t.Context(), secrets, "default", plane.ListOptions{Labels: labels.Everything(), Limit: 10})
 	if denial, ok := plane.DeniedBy(err); !ok || denial.Resource != secrets.GroupResource() || denial.Verb != "list" {
 		t.Errorf("list with a rejected claim: %d objects, %+v of %v", len(listed), denial, err)
 	}
@@ -168,7 +168,7 @@ func denials(t *testing.T, set *plane.Set, p plane.Plane, export v1alpha1.Export
 	if err != nil {
 		t.Fatal(err)
 	}
-	listed, err = other.List(t.Context(), configMaps, "", labels.Everything(), 10)
+	listed, err = other.List(t.Context(), configMaps, "", plane.ListOptions{Labels: labels.Everything(), Limit: 10})
 	if _, ok := plane.DeniedBy(err); !ok {
 		t.Errorf("list without a binding: %d objects, %v", len(listed), err)
 	}
@@ -182,7 +182,7 @@ func denials(t *testing.T, set *plane.Set, p plane.Plane, export v1alpha1.Export
 	if _, denied := plane.DeniedBy(err); !denied && !plane.IsNotServed(err) {
 		t.Errorf("a kind that isn't claimed: %v, want a denial or not served", err)
 	}
-	listed, err = p.List(t.Context(), unclaimed, "", labels.Everything(), 10)
+	listed, err = p.List(t.Context(), unclaimed, "", plane.ListOptions{Labels: labels.Everything(), Limit: 10})
 	if _, denied := plane.DeniedBy(err); !denied && !plane.IsNotServed(err) {
 		t.Errorf("list of a kind that isn't claimed: %d objects, %v", len(listed), err)
 	}

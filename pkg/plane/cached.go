@@ -108,7 +108,7 @@ func (p cachedPlane) Update(ctx context.Context, gvr schema.GroupVersionResource
 }
 
 // Delete implements Plane.
-func (p cachedPlane) Delete(ctx context.Context, object Object, only metav1.Preconditions) (gone bool, err error) {
+func (p cachedPlane) Delete(ctx context.Context, object Object, only DeleteOptions) (gone bool, err error) {
 	_, err = p.call(object, false, func() (_ *unstructured.Unstructured, err error) {
 		gone, err = p.Plane.Delete(ctx, object, only)
 		return nil, err
@@ -144,7 +144,15 @@ func (s *Set) reflectFor(ctx context.Context, name string, source *cache.ListWat
 			handle(event, object)
 		}
 	}
-	Reflect(ctx, name, source, newObjectStore(&to))
+	reporting := *source
+	reporting.ListWithContextFunc = func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+		list, err := CompleteList(source.ListWithContext(ctx, options))
+		if err != nil {
+			to.reportOutage()
+		}
+		return list, err
+	}
+	Reflect(ctx, name, &reporting, newObjectStore(&to))
 }
 
 // orMetadata gives up whole objects once their list exceeds the bound on a Host's answers, so that events keep coming.

@@ -47,7 +47,7 @@ func TestNoChildStaysCachedOnceAnotherHostHasAnswered(t *testing.T) {
 	listing, listed := context.WithTimeout(t.Context(), time.Minute)
 	defer listed()
 	go func() {
-		_ = set.WatchWithBookmarks(t.Context(), v1alpha1.TargetHost, v1alpha1.ExportKey{}, "any", child.GVR, func(watch.EventType, metav1.Object) { listed() })
+		_ = set.Watch(t.Context(), v1alpha1.TargetHost, v1alpha1.ExportKey{}, "any", child.GVR, func(watch.EventType, metav1.Object) { listed() })
 	}()
 	<-listing.Done()
 	isCached := func() bool {

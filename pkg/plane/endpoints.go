@@ -12,21 +12,11 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// Endpoints are Consumers that may be on several shards of kcp, each with an address of its own. kcp.Endpoints implements it.
-type Endpoints interface {
-	// ConsumerURL is Consumers.URL on the shard of one consumer.
-	ConsumerURL(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name) (string, error)
-	// URLsInUse is Consumers.URL on each shard that has consumers. changed is closed when they may have changed.
-	URLsInUse(export v1alpha1.ExportKey) (urls []string, changed <-chan struct{})
-	// CheckReachable fails if a workspace is on a shard that is down.
-	CheckReachable(cluster logicalcluster.Name) error
-}
-
 // consumerConfig reaches a consumer's workspace on its shard.
 func (s *Set) consumerConfig(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name) (_ *rest.Config, err error) {
 	address := s.consumers.URL(export)
-	if shards, ok := s.consumers.(Endpoints); ok && consumer != allConsumers && consumer != "" {
-		if address, err = shards.ConsumerURL(ctx, export, consumer); err != nil {
+	if consumer != allConsumers && consumer != "" {
+		if address, err = s.consumers.ConsumerURL(ctx, export, consumer); err != nil {
 			return nil, err
 		}
 	}
@@ -39,7 +29,7 @@ func (s *Set) EachShard(ctx context.Context, export v1alpha1.ExportKey, follow f
 	var running keyed.Group[string]
 	defer running.Wait()
 	for ctx.Err() == nil {
-		urls, changed := s.urlsInUse(export)
+		urls, changed := s.consumers.URLsInUse(export)
 		running.Set(ctx, urls, func(ctx context.Context, url string) {
 			consumers, err := metadata.NewForConfig(s.allConsumersAt(url))
 			if err != nil {
@@ -57,11 +47,4 @@ func (s *Set) EachShard(ctx context.Context, export v1alpha1.ExportKey, follow f
 
 func (s *Set) allConsumersAt(url string) *rest.Config {
 	return at(s.kcp, url+"/clusters/"+allConsumers.String())
-}
-
-func (s *Set) urlsInUse(export v1alpha1.ExportKey) (urls []string, changed <-chan struct{}) {
-	if shards, ok := s.consumers.(Endpoints); ok {
-		return shards.URLsInUse(export)
-	}
-	return []string{s.consumers.URL(export)}, nil
 }

@@ -11,48 +11,71 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
-
-	"go.opendefense.cloud/krop/internal/clients/feed"
 )
 
-// hostFeed implements feed.Feed. Its methods work on copies of a listing that has not begun.
-type hostFeed struct{ listing }
-
-// visitAll is a visitingSelector.
-type visitAll struct {
-	labels.Selector
-	visit func(*unstructured.Unstructured)
+// FeedID is the same for all feeds that show the same objects with the same credentials.
+type FeedID struct {
+	Connection string
+	Resource   schema.GroupVersionResource
+	// Namespace is empty for all namespaces.
+	Namespace string
+	// Selector is the label selector of the List.
+	Selector string
 }
 
-func (v visitAll) Visit(object *unstructured.Unstructured) { v.visit(object) }
+// Feed has the objects of one kind that a List selects. It is for a reader that needs resource versions and changes.
+type Feed interface {
+	ID() FeedID
+	// List visits all objects, and returns the resource version of the list.
+	List(ctx context.Context, visit func(*unstructured.Unstructured)) (version string, err error)
+	// Version returns the resource version that a List would have now.
+	Version(ctx context.Context) (string, error)
+	// Watch returns the changes after a version, and bookmarks. ctx only bounds the opening. The stream ends after its lifetime, which
+	// is in whole seconds, or with the connection.
+	Watch(ctx context.Context, after string, lifetime time.Duration) (FeedStream, error)
+}
 
-func (f hostFeed) ID() feed.ID {
-	return feed.ID{Connection: f.connection.cacheKey, Resource: f.gvr, Namespace: f.namespace, Selector: f.selector.String()}
+// FeedStream is one watch. It is never resumed.
+type FeedStream interface {
+	// Next waits for an event. It fails when the watch has ended.
+	Next() (watch.EventType, *unstructured.Unstructured, error)
+	// Close may be called concurrently, and more than once.
+	Close()
+}
+
+// MaxEventBytes is above what etcd stores by default. A larger event ends its FeedStream.
+const MaxEventBytes = 2 << 20
+
+// hostFeed implements Feed. Its methods work on copies of a listing that has not begun.
+type hostFeed struct{ listing }
+
+func (f hostFeed) ID() FeedID {
+	return FeedID{Connection: f.connection.cacheKey, Resource: f.gvr, Namespace: f.namespace, Selector: f.options.Labels.String()}
 }
 
 func (f hostFeed) List(ctx context.Context, visit func(*unstructured.Unstructured)) (string, error) {
-	f.selector = visitAll{f.selector, visit}
+	f.options.Visit = visit
 	err := f.allPages(ctx)
 	return f.version, err
 }
 
 func (f hostFeed) Version(ctx context.Context) (string, error) {
-	f.selector = visitAll{f.selector, func(*unstructured.Unstructured) {}}
-	f.limit = 0 // a page has one more
+	f.options.Visit = func(*unstructured.Unstructured) {}
+	f.options.Limit = 0 // a page has one more
 	err := f.page(ctx)
 	return f.version, err
 }
 
-func (f hostFeed) Watch(ctx context.Context, after string, lifetime time.Duration) (feed.Stream, error) {
+func (f hostFeed) Watch(ctx context.Context, after string, lifetime time.Duration) (FeedStream, error) {
 	options := &metav1.ListOptions{
-		Watch: true, AllowWatchBookmarks: true, ResourceVersion: after, TimeoutSeconds: new(int64(lifetime.Seconds())), LabelSelector: f.selector.String(),
+		Watch: true, AllowWatchBookmarks: true, ResourceVersion: after, TimeoutSeconds: new(int64(lifetime.Seconds())), LabelSelector: f.options.Labels.String(),
 	}
 	// The server's own client ends each request after 32 seconds.
 	client, err := rest.UnversionedRESTClientFor(dynamic.ConfigFor(f.connection.config))
@@ -61,7 +84,7 @@ func (f hostFeed) Watch(ctx context.Context, after string, lifetime time.Duratio
 	}
 	request := client.Get().AbsPath(resourcePath(f.gvr, f.namespace)...).SetHeader("Accept", runtime.ContentTypeJSON).
 		SpecificallyVersionedParams(options, scheme.ParameterCodec, metav1.Unversioned).MaxRetries(0)
-	var events feed.Stream
+	var events FeedStream
 	err = f.within(ctx, func(opening context.Context) error {
 		open, cancel := context.WithTimeout(f.connection.open, lifetime)
 		defer context.AfterFunc(opening, cancel)()
@@ -72,14 +95,14 @@ func (f hostFeed) Watch(ctx context.Context, after string, lifetime time.Duratio
 		}
 		context.AfterFunc(open, func() { _ = body.Close() })
 		lines := bufio.NewScanner(body)
-		lines.Buffer(nil, feed.MaxEventBytes)
+		lines.Buffer(nil, MaxEventBytes)
 		events = eventLines{lines, cancel}
 		return nil
 	})
 	return events, err
 }
 
-// eventLines implements feed.Stream. client-go's decoder would read an event of any size, and a tenant may have chosen the server.
+// eventLines implements FeedStream. client-go's decoder would read an event of any size, and a tenant may have chosen the server.
 type eventLines struct {
 	lines  *bufio.Scanner
 	cancel context.CancelFunc

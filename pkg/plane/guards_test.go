@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -29,7 +28,7 @@ func withAdministratorsHost(t *testing.T) *plane.Set {
 func TestAMissingHostNeverStandsForTheAdministrators(t *testing.T) {
 	set, of := withAdministratorsHost(t), v1alpha1.ExportKey{Cluster: "provider"}
 	for _, planes := range []plane.Planes{set, plane.ForPreview(set), foreignPlanes{set}} {
-		_, err := plane.On(planes, of.Host("missing")).For(t.Context(), v1alpha1.TargetHost, of, "consumer")
+		_, err := planes.OnHost(of.Host("missing")).For(t.Context(), v1alpha1.TargetHost, of, "consumer")
 		if !errors.Is(err, plane.ErrNoSuchHost) || !errors.Is(err, plane.ErrNotReachable) {
 			t.Errorf("%T: got %v, want a missing Host that counts as unreachable", planes, err)
 		}
@@ -51,7 +50,7 @@ func TestAPreviewSendsNoWrite(t *testing.T) {
 	_, failures["create"] = at.Create(t.Context(), gvr, object, plane.WriteOptions{})
 	_, failures["apply"] = at.Apply(t.Context(), gvr, object, object, plane.WriteOptions{})
 	_, failures["update"] = at.Update(t.Context(), gvr, object, plane.WriteOptions{})
-	_, failures["delete"] = at.Delete(t.Context(), plane.Object{GVR: gvr, Name: object.GetName()}, metav1.Preconditions{})
+	_, failures["delete"] = at.Delete(t.Context(), plane.Object{GVR: gvr, Name: object.GetName()}, plane.DeleteOptions{})
 	for verb, err := range failures {
 		if err == nil || !strings.Contains(err.Error(), "a preview writes nothing") {
 			t.Errorf("%s: got %v", verb, err)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -59,34 +58,20 @@ func (s *Set) On(host v1alpha1.HostKey) *Set {
 	return &view
 }
 
-// On is Set.On for any planes.
-func On(planes Planes, host v1alpha1.HostKey) Planes {
+// OnHost implements Planes.
+func (s *Set) OnHost(host v1alpha1.HostKey) Planes { return s.onNamed(host) }
+
+// SourcesOn implements Sources.
+func (s *Set) SourcesOn(host v1alpha1.HostKey) Sources { return s.onNamed(host) }
+
+// RightsOn implements Rights.
+func (s *Set) RightsOn(host v1alpha1.HostKey) Rights { return s.On(host) }
+
+func (s *Set) onNamed(host v1alpha1.HostKey) *Set {
 	if host.Name == "" {
-		return planes
+		return s
 	}
-	switch known := planes.(type) {
-	case *Set:
-		return known.On(host)
-	case previewPlanes:
-		known.planes = On(known.planes, host)
-		return known
-	default:
-		return withoutHost{planes, host}
-	}
-}
-
-// withoutHost are planes that know no Hosts.
-type withoutHost struct {
-	Planes
-	host v1alpha1.HostKey
-}
-
-// For implements Planes.
-func (w withoutHost) For(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, consumer logicalcluster.Name) (Plane, error) {
-	if target == v1alpha1.TargetHost {
-		return nil, &HostError{Host: w.host, Cause: ErrNoSuchHost}
-	}
-	return w.Planes.For(ctx, target, export, consumer)
+	return s.On(host)
 }
 
 // hostConnection is that to the host of the view.

@@ -16,7 +16,6 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"go.opendefense.cloud/krop/internal/clients/childcache"
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -25,7 +24,7 @@ import (
 func (s *Set) watchHost(ctx context.Context, gvr schema.GroupVersionResource, onlyChildren bool, to subscriber) error {
 	to = to.serialized()
 	return s.eachConnection(ctx, func(ctx context.Context, connection *HostConnection) error {
-		defer informer.ReportOutage(ctx)
+		defer to.reportOutage()
 		client, err := metadata.NewForConfig(connection.config)
 		if err != nil {
 			return err

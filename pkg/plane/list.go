@@ -10,23 +10,21 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
 
-	"go.opendefense.cloud/krop/internal/clients/feed"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 // List implements Plane.
-func (s *server) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) ([]*unstructured.Unstructured, error) {
+func (s *server) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, options ListOptions) ([]*unstructured.Unstructured, error) {
 	if problems := namespaceProblems(namespace); len(problems) > 0 {
 		return nil, apierrors.NewInvalid(schema.GroupKind{Group: gvr.Group, Kind: gvr.Resource}, "", problems)
 	}
-	reading := &listing{server: s, gvr: gvr, namespace: namespace, selector: selector, limit: limit, room: budget.SelectedBytes.Default}
-	if reader, is := selector.(feed.Reader); is && s.connection != nil {
-		return nil, reader.ReadFeed(ctx, hostFeed{*reading})
+	reading := &listing{server: s, gvr: gvr, namespace: namespace, options: options, room: budget.SelectedBytes.Default}
+	if options.ReadFeed != nil && s.connection != nil {
+		return nil, options.ReadFeed(ctx, hostFeed{*reading})
 	}
 	if err := reading.allPages(ctx); err != nil {
 		return nil, err
@@ -37,23 +35,12 @@ func (s *server) List(ctx context.Context, gvr schema.GroupVersionResource, name
 	return reading.found, nil
 }
 
-// visitingSelector gets the objects of a List in place of its caller. None is kept, so the bounds apply to each page.
-type visitingSelector interface {
-	Visit(*unstructured.Unstructured)
-}
-
-// fieldSelecting is a selector that also narrows a List by fields.
-type fieldSelecting interface {
-	FieldSelector() string
-}
-
 // listing is one List under way. A server may answer in pages even if all would fit into one, and the last page may be empty.
 type listing struct {
 	*server
 	gvr       schema.GroupVersionResource
 	namespace string
-	selector  labels.Selector
-	limit     int
+	options   ListOptions
 
 	found []*unstructured.Unstructured
 	room  int
@@ -81,20 +68,16 @@ func (l *listing) page(ctx context.Context) error {
 	if err := l.take(raw); err != nil {
 		return err
 	}
-	if len(l.found) > l.limit {
-		return l.exceeds(budget.SelectedObjects, l.limit)
+	if len(l.found) > l.options.Limit {
+		return l.exceeds(budget.SelectedObjects, l.options.Limit)
 	}
 	return nil
 }
 
 // fetch reads one page, or as much of it as shows that it is too large. A client would take it whole.
 func (l *listing) fetch(ctx context.Context) (raw []byte, err error) {
-	options := &metav1.ListOptions{LabelSelector: l.selector.String(), Limit: int64(l.limit) + 1, Continue: l.next}
-	if narrowed, is := l.selector.(fieldSelecting); is {
-		options.FieldSelector = narrowed.FieldSelector()
-	}
-	hiding, hides := l.selector.(hidingSelector)
-	if hides {
+	options := &metav1.ListOptions{LabelSelector: l.options.Labels.String(), FieldSelector: l.options.Fields, Limit: int64(l.options.Limit) + 1, Continue: l.next}
+	if l.options.Hides != nil {
 		options.Limit = max(options.Limit, minHidingPage)
 	}
 	request := l.client.Get().AbsPath(resourcePath(l.gvr, l.namespace)...).SetHeader("Accept", runtime.ContentTypeJSON).
@@ -105,8 +88,8 @@ func (l *listing) fetch(ctx context.Context) (raw []byte, err error) {
 			return err
 		}
 		defer func() { _ = body.Close() }()
-		if hides {
-			raw, err = withoutHidden(body, hiding, l.room)
+		if l.options.Hides != nil {
+			raw, err = withoutHidden(body, l.options.Hides, l.room)
 			return err
 		}
 		raw, err = io.ReadAll(io.LimitReader(body, int64(l.room)+1))
@@ -123,15 +106,12 @@ func (l *listing) take(raw []byte) error {
 	if _, err := CompleteList(list, nil); err != nil {
 		return err
 	}
-	visitor, visits := l.selector.(visitingSelector)
+	page := make([]*unstructured.Unstructured, len(list.Items))
 	for i := range list.Items {
-		if visits {
-			visitor.Visit(&list.Items[i])
-		} else {
-			l.found = append(l.found, &list.Items[i])
-		}
+		page[i] = &list.Items[i]
 	}
-	if visits {
+	l.found = append(l.found, l.options.Deliver(page)...)
+	if l.options.Visit != nil {
 		l.room += len(raw)
 	}
 	l.version = cmp.Or(l.version, list.GetResourceVersion())
@@ -166,8 +146,8 @@ func resourcePath(gvr schema.GroupVersionResource, namespace string) []string {
 // exceeds is the error of a list that is larger than a bound.
 func (l *listing) exceeds(bound *budget.Bound, limit int) error {
 	picked := "all " + l.gvr.GroupResource().String()
-	if !l.selector.Empty() {
-		picked = fmt.Sprintf("%s that match %q", l.gvr.GroupResource(), l.selector)
+	if !l.options.Labels.Empty() {
+		picked = fmt.Sprintf("%s that match %q", l.gvr.GroupResource(), l.options.Labels)
 	}
 	if l.namespace != "" {
 		picked += " in namespace " + l.namespace

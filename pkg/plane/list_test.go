@@ -57,7 +57,7 @@ func TestListsWhatASelectorPicksInOrder(t *testing.T) {
 		"one namespace":     {first, []string{first + "/a", first + "/b"}},
 		"missing namespace": {"nowhere", nil},
 	} {
-		got, err := p.List(t.Context(), configMaps, test.namespace, selector, 10)
+		got, err := p.List(t.Context(), configMaps, test.namespace, plane.ListOptions{Labels: selector, Limit: 10})
 		if err != nil || !slices.Equal(namesOf(got), test.want) {
 			t.Errorf("%s: %v, %v; want %v", name, namesOf(got), err, test.want)
 		}
@@ -67,7 +67,7 @@ func TestListsWhatASelectorPicksInOrder(t *testing.T) {
 			t.Errorf("read at another address: %s", seen)
 		}
 	}
-	got, err := p.List(t.Context(), configMaps, first, selector, 10)
+	got, err := p.List(t.Context(), configMaps, first, plane.ListOptions{Labels: selector, Limit: 10})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestListIsBounded(t *testing.T) {
 		}
 	}
 	small, big := labels.SelectorFromSet(labels.Set{"size": "small"}), labels.SelectorFromSet(labels.Set{"size": "large"})
-	if got, err := p.List(t.Context(), configMaps, ns, small, 3); err != nil || len(got) != 3 {
+	if got, err := p.List(t.Context(), configMaps, ns, plane.ListOptions{Labels: small, Limit: 3}); err != nil || len(got) != 3 {
 		t.Errorf("as many as the limit: %v, %v", namesOf(got), err)
 	}
 	for name, test := range map[string]struct {
@@ -103,7 +103,7 @@ func TestListIsBounded(t *testing.T) {
 		"objects": {small, 2, budget.SelectedObjects},
 		"bytes":   {big, 100, budget.SelectedBytes},
 	} {
-		_, err := p.List(t.Context(), configMaps, ns, test.selector, test.limit)
+		_, err := p.List(t.Context(), configMaps, ns, plane.ListOptions{Labels: test.selector, Limit: test.limit})
 		var over *budget.Over
 		if !errors.As(err, &over) || over.Bound != test.bound || errors.Is(err, plane.ErrNotReachable) {
 			t.Errorf("%s: got %v, want the bound %s", name, err, test.bound.Name)
@@ -117,12 +117,12 @@ func TestListIsBounded(t *testing.T) {
 func TestListErrorsAreTheServersOwn(t *testing.T) {
 	set, _, ns := workspaces(t)
 	p := planeFor(t, set, v1alpha1.TargetHost)
-	if _, err := p.List(t.Context(), configMaps, "a/b", labels.Everything(), 1); !apierrors.IsInvalid(err) {
+	if _, err := p.List(t.Context(), configMaps, "a/b", plane.ListOptions{Labels: labels.Everything(), Limit: 1}); !apierrors.IsInvalid(err) {
 		t.Errorf("a namespace that no path can hold: %v, want Invalid", err)
 	}
 	unserved := configMaps
 	unserved.Resource = "unicorns"
-	if _, err := p.List(t.Context(), unserved, ns, labels.Everything(), 1); !plane.IsNotServed(err) {
+	if _, err := p.List(t.Context(), unserved, ns, plane.ListOptions{Labels: labels.Everything(), Limit: 1}); !plane.IsNotServed(err) {
 		t.Errorf("a kind that isn't served: %v", err)
 	}
 	proxy := planetest.NewWorkspaces(t, server.Admin)
@@ -132,7 +132,7 @@ func TestListErrorsAreTheServersOwn(t *testing.T) {
 	}
 	lost := planeFor(t, down, v1alpha1.TargetConsumer)
 	proxy.Close()
-	if _, err := lost.List(t.Context(), configMaps, ns, labels.Everything(), 1); !errors.Is(err, plane.ErrNotReachable) {
+	if _, err := lost.List(t.Context(), configMaps, ns, plane.ListOptions{Labels: labels.Everything(), Limit: 1}); !errors.Is(err, plane.ErrNotReachable) {
 		t.Errorf("a plane that is gone: %v, want ErrNotReachable", err)
 	}
 }

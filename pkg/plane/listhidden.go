@@ -12,24 +12,18 @@ import (
 // minHidingPage is the least size of a page that may have hidden objects. With a low limit, few of them would take a request each.
 const minHidingPage = 500
 
-// hidingSelector leaves objects out of a List. They count towards no bound: else their owners could make the List fail, and its reader
-// could count them.
-type hidingSelector interface {
-	Hides(metav1.Object) bool
-}
-
 // pageFilter drops the hidden objects of a page as they arrive, so that it holds one of them at most.
 type pageFilter struct {
-	decoder  *json.Decoder
-	selector hidingSelector
+	decoder *json.Decoder
+	hides   func(metav1.Object) bool
 	// room is how many more bytes of objects it may keep.
 	room  int
 	items []json.RawMessage
 }
 
 // withoutHidden reads a page. Once its visible objects are larger than room, it returns only those that it has so far.
-func withoutHidden(body io.Reader, selector hidingSelector, room int) ([]byte, error) {
-	f := &pageFilter{decoder: json.NewDecoder(body), selector: selector, room: room, items: []json.RawMessage{}}
+func withoutHidden(body io.Reader, hides func(metav1.Object) bool, room int) ([]byte, error) {
+	f := &pageFilter{decoder: json.NewDecoder(body), hides: hides, room: room, items: []json.RawMessage{}}
 	fields, err := f.readPage()
 	if err != nil {
 		return nil, fmt.Errorf("decoding a list: %w", err)
@@ -90,7 +84,7 @@ func (f *pageFilter) readItem() error {
 	if err := utiljson.Unmarshal(item, &object); err != nil {
 		return err
 	}
-	if !f.selector.Hides(&object) {
+	if !f.hides(&object) {
 		f.items = append(f.items, item)
 		f.room -= len(item)
 	}

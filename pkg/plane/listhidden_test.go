@@ -13,16 +13,12 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // hiding leaves out the objects whose names begin with a prefix.
-type hiding struct {
-	labels.Selector
-	prefix string
-}
-
-func (h hiding) Hides(object metav1.Object) bool {
-	return strings.HasPrefix(object.GetName(), h.prefix)
+func hiding(selector labels.Selector, prefix string, limit int) plane.ListOptions {
+	return plane.ListOptions{Labels: selector, Limit: limit, Hides: func(object metav1.Object) bool { return strings.HasPrefix(object.GetName(), prefix) }}
 }
 
 func TestHiddenObjectsCountTowardsNoBound(t *testing.T) {
@@ -41,7 +37,7 @@ func TestHiddenObjectsCountTowardsNoBound(t *testing.T) {
 	all := labels.SelectorFromSet(labels.Set{"test": "yes"})
 
 	proxy.Seen()
-	got, err := p.List(t.Context(), configMaps, ns, hiding{all, "large"}, 2)
+	got, err := p.List(t.Context(), configMaps, ns, hiding(all, "large", 2))
 	if err != nil || !slices.Equal(namesOf(got), []string{ns + "/small-1", ns + "/small-2"}) {
 		t.Fatalf("got %v, %v", namesOf(got), err)
 	}
@@ -55,7 +51,7 @@ func TestHiddenObjectsCountTowardsNoBound(t *testing.T) {
 		hidden string
 		limit  int
 	}{budget.SelectedObjects: {"large", 1}, budget.SelectedBytes: {"small", 100}} {
-		_, err := p.List(t.Context(), configMaps, ns, hiding{all, test.hidden}, test.limit)
+		_, err := p.List(t.Context(), configMaps, ns, hiding(all, test.hidden, test.limit))
 		if over := (*budget.Over)(nil); !errors.As(err, &over) || over.Bound != bound {
 			t.Errorf("got %v, want the bound %s for visible objects", err, bound.Name)
 		}
@@ -88,7 +84,7 @@ func TestAListThatHidesObjectsIsWholeOrFails(t *testing.T) {
 			_, _ = w.Write([]byte(map[string]string{"": first, "2": test.second}[request.URL.Query().Get("continue")]))
 			return true
 		})
-		got, err := p.List(t.Context(), configMaps, ns, hiding{labels.Everything(), "hidden"}, 10)
+		got, err := p.List(t.Context(), configMaps, ns, hiding(labels.Everything(), "hidden", 10))
 		if (err != nil) != test.fails || !slices.Equal(namesOf(got), test.want) {
 			t.Errorf("%s: got %v, %v", name, namesOf(got), err)
 		}

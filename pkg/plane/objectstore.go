@@ -33,6 +33,14 @@ type subscriber struct {
 	// reader is the export of a watch of all objects; zero for one of children.
 	reader v1alpha1.ExportKey
 	handle func(watch.EventType, metav1.Object)
+	// onOutage may be nil.
+	onOutage func()
+}
+
+func (s subscriber) reportOutage() {
+	if s.onOutage != nil {
+		s.onOutage()
+	}
 }
 
 // serialized gets one event at a time, even from several stores.

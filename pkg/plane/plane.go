@@ -3,6 +3,8 @@ package plane
 import (
 	"context"
 	"errors"
+	"net/url"
+	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -45,10 +47,10 @@ type Plane interface {
 	// have been removed. at has the version that was used. An error for which IsGone is true proves that the object doesn't exist.
 	// If that can't be determined, it returns ErrIncomplete or another error.
 	Find(ctx context.Context, object Object) (live *unstructured.Unstructured, at Object, err error)
-	// List reads all objects that the selector picks, of one namespace or, if that is empty, of all; in the
+	// List reads all objects that the options pick, of one namespace or, if that is empty, of all; in the
 	// order of namespace and name, from the API server itself. It fails with ErrIncomplete if some may be missing, and
-	// with *budget.Over if there are more than limit, or if they are larger than budget.SelectedBytes.
-	List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) ([]*unstructured.Unstructured, error)
+	// with *budget.Over if there are more than their limit, or if they are larger than budget.SelectedBytes.
+	List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, options ListOptions) ([]*unstructured.Unstructured, error)
 	// Create creates an object. It fails with AlreadyExists if the object exists.
 	Create(ctx context.Context, gvr schema.GroupVersionResource, object *unstructured.Unstructured, options WriteOptions) (*unstructured.Unstructured, error)
 	// Apply changes live to what desired says. It removes fields that the same field manager has written earlier and that desired
@@ -60,7 +62,9 @@ type Plane interface {
 	Update(ctx context.Context, gvr schema.GroupVersionResource, object *unstructured.Unstructured, options WriteOptions) (*unstructured.Unstructured, error)
 	// Delete deletes the object, and says whether it is gone. Otherwise, something may hold it. It fails with Conflict if the object does
 	// not meet the preconditions.
-	Delete(ctx context.Context, object Object, only metav1.Preconditions) (gone bool, err error)
+	Delete(ctx context.Context, object Object, only DeleteOptions) (gone bool, err error)
+	// Log returns at most limit bytes of the answer to a query for a Pod's log. Logs are never cached.
+	Log(ctx context.Context, pod Object, query url.Values, limit int64) ([]byte, error)
 }
 
 // WriteOptions apply to one write.
@@ -79,10 +83,49 @@ type WriteOptions struct {
 	Spared *fieldpath.Set
 }
 
+// ListOptions say which objects a List reads, and who gets them.
+type ListOptions struct {
+	Labels labels.Selector
+	// Fields is a field selector; empty for all objects.
+	Fields string
+	Limit  int
+	// Hides leaves objects out, and may be nil. They count towards no bound: else their owners could make the List fail, and its reader
+	// could count them.
+	Hides func(metav1.Object) bool
+	// Visit gets the objects in place of the caller, unless it is nil. None is kept, so the bounds apply to each page.
+	Visit func(*unstructured.Unstructured)
+	// ReadFeed is for a reader that keeps its own index, and may be nil. A host calls it in place of listing. Other planes have no feed.
+	ReadFeed func(context.Context, Feed) error
+	// TrustsWatch lets the result lack objects while the consumer changes their claim. That takes one request instead of three, since
+	// the watch of bindings says whether the claim is applied. Nothing may be deleted because of such a list.
+	TrustsWatch bool
+}
+
+// Deliver gives objects to Visit, and returns those that the List has to return.
+func (o ListOptions) Deliver(objects []*unstructured.Unstructured) []*unstructured.Unstructured {
+	if o.Visit == nil {
+		return objects
+	}
+	for _, object := range objects {
+		o.Visit(object)
+	}
+	return nil
+}
+
+// DeleteOptions are those of one Delete.
+type DeleteOptions struct {
+	metav1.Preconditions
+	// Wave is when a group of deletes began that share one check of a host's identity; zero for a single one. The delete must have a
+	// UID as its precondition: then it fails on a cluster that takes the host's place after the check.
+	Wave time.Time
+}
+
 // Planes gives the plane that a target means for an instance.
 type Planes interface {
 	// For fails with ErrNoHost if the target is the host and none is configured.
 	For(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, consumer logicalcluster.Name) (Plane, error)
+	// OnHost returns the planes in which the target host is one of a provider's Hosts. A key without a name changes nothing.
+	OnHost(host v1alpha1.HostKey) Planes
 }
 
 // ErrNoHost says that krop was started without a host cluster. Its text is for everybody to read.
@@ -94,9 +137,12 @@ type Sources interface {
 	// consumer plane those of all consumers of the export. It resumes after cuts by listing anew, and calls handle for every object that
 	// was added, modified or deleted, from one goroutine. The object must not be changed. One that has gone during a cut has only its
 	// identity and krop's labels. A DELETED event is a hint: Find tells whether the object is gone. It returns nil when ctx ends, and
-	// ErrNoHost at once.
+	// ErrNoHost at once. After each list, handle is called with Bookmark and nil. Each shard has its own lists, as has each namespace to
+	// which a host is confined.
 	Watch(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, blueprintLabel string, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error
 	// WatchAll is Watch for all objects of gvr, whoever wrote them. After the first list of each shard, handle is called with
 	// Bookmark and nil.
 	WatchAll(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error
+	// SourcesOn is like Planes.OnHost.
+	SourcesOn(host v1alpha1.HostKey) Sources
 }

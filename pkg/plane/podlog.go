@@ -2,20 +2,11 @@ package plane
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net/url"
 )
 
-// logReader is a Plane that reads the logs of Pods. The released interface can't get another method.
-type logReader interface {
-	// Log returns at most limit bytes of the answer to a query for a Pod's log.
-	Log(ctx context.Context, pod Object, query url.Values, limit int64) ([]byte, error)
-}
-
-var _, _ logReader = &server{}, cachedPlane{}
-
-// Log implements logReader. It uses a stream, since client-go logs other answers at a high verbosity.
+// Log implements Plane. It uses a stream, since client-go logs other answers at a high verbosity.
 func (s *server) Log(ctx context.Context, pod Object, query url.Values, limit int64) (text []byte, err error) {
 	if err := checkName(pod); err != nil {
 		return nil, err
@@ -34,13 +25,4 @@ func (s *server) Log(ctx context.Context, pod Object, query url.Values, limit in
 		return err
 	})
 	return text, err
-}
-
-// Log implements logReader. Logs are never cached.
-func (p cachedPlane) Log(ctx context.Context, pod Object, query url.Values, limit int64) ([]byte, error) {
-	live, ok := p.Plane.(logReader)
-	if !ok {
-		return nil, errors.ErrUnsupported
-	}
-	return live.Log(ctx, pod, query, limit)
 }

@@ -3,12 +3,11 @@ package plane
 import (
 	"context"
 	"errors"
+	"net/url"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"golang.org/x/sync/semaphore"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -39,6 +38,12 @@ func (p previewPlanes) For(ctx context.Context, target v1alpha1.Target, export v
 		return nil, err
 	}
 	return previewPlane{at, p.slots}, nil
+}
+
+// OnHost implements Planes.
+func (p previewPlanes) OnHost(host v1alpha1.HostKey) Planes {
+	p.planes = p.planes.OnHost(host)
+	return p
 }
 
 type previewPlane struct {
@@ -72,12 +77,12 @@ func (p previewPlane) Find(ctx context.Context, object Object) (*unstructured.Un
 }
 
 // List implements Plane.
-func (p previewPlane) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) ([]*unstructured.Unstructured, error) {
+func (p previewPlane) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, options ListOptions) ([]*unstructured.Unstructured, error) {
 	if err := p.acquire(ctx); err != nil {
 		return nil, err
 	}
 	defer p.slots.Release(1)
-	return p.plane.List(ctx, gvr, namespace, selector, limit)
+	return p.plane.List(ctx, gvr, namespace, options)
 }
 
 // Create implements Plane.
@@ -117,6 +122,11 @@ func (p previewPlane) Update(ctx context.Context, gvr schema.GroupVersionResourc
 }
 
 // Delete implements Plane.
-func (previewPlane) Delete(context.Context, Object, metav1.Preconditions) (bool, error) {
+func (previewPlane) Delete(context.Context, Object, DeleteOptions) (bool, error) {
 	return false, errPreview
+}
+
+// Log implements Plane.
+func (p previewPlane) Log(ctx context.Context, pod Object, query url.Values, limit int64) ([]byte, error) {
+	return p.plane.Log(ctx, pod, query, limit)
 }

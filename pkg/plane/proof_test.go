@@ -28,7 +28,7 @@ func TestAListWithoutResourceVersionIsIncomplete(t *testing.T) {
 		fmt.Fprint(w, `{"apiVersion": "meta.k8s.io/v1", "kind": "PartialObjectMetadataList", "metadata": {}, "items": []}`)
 		return true
 	})
-	if _, err := planeFor(t, set, v1alpha1.TargetProvider).List(t.Context(), configMaps, ns, labels.Everything(), 1); !errors.Is(err, plane.ErrIncomplete) {
+	if _, err := planeFor(t, set, v1alpha1.TargetProvider).List(t.Context(), configMaps, ns, plane.ListOptions{Labels: labels.Everything(), Limit: 1}); !errors.Is(err, plane.ErrIncomplete) {
 		t.Errorf("got %v, want ErrIncomplete", err)
 	}
 	var listed atomic.Bool
@@ -79,8 +79,8 @@ func TestNoCallReachesAHostWithAnotherIdentity(t *testing.T) {
 	var create, find, list, remove, kinds, rights error
 	_, create = host.Create(t.Context(), configMaps, configMap(ns, "child", nil), write)
 	_, _, find = host.Find(t.Context(), object)
-	_, list = host.List(t.Context(), configMaps, ns, labels.Everything(), 1)
-	_, remove = host.Delete(t.Context(), object, metav1.Preconditions{})
+	_, list = host.List(t.Context(), configMaps, ns, plane.ListOptions{Labels: labels.Everything(), Limit: 1})
+	_, remove = host.Delete(t.Context(), object, plane.DeleteOptions{})
 	_, kinds = set.Schemas(t.Context(), v1alpha1.TargetHost, export)
 	_, rights = set.Denied(t.Context(), v1alpha1.TargetHost, export, []plane.Right{{GroupResource: secrets.GroupResource(), Verbs: plane.ReadVerbs}})
 	for call, err := range map[string]error{"create": create, "find": find, "list": list, "delete": remove, "kinds": kinds, "rights": rights} {

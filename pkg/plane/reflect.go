@@ -47,9 +47,6 @@ func NewReflector[T metav1.Object](name string, source *cache.ListWatch, observe
 			options.ResourceVersion = "" // another shard, or a restored one, may never reach the last version
 		}
 		list, err := CompleteList(source.ListWithContext(ctx, options))
-		if err != nil {
-			informer.ReportOutage(ctx)
-		}
 		shareEqualParts(list)
 		return list, err
 	}
@@ -68,14 +65,6 @@ const (
 func WatchBackoff() *wait.Backoff {
 	return &wait.Backoff{Duration: watchRetryFirst, Cap: watchRetryMost, Steps: watchRetrySteps, Factor: 2, Jitter: 0.5}
 }
-
-// ListFirst makes a reflector list before it watches: virtual workspaces don't promise the bookmark that ends a streamed list.
-//
-// Deprecated: Use NewReflector, which always lists first.
-type ListFirst struct{ *cache.ListWatch }
-
-// IsWatchListSemanticsUnSupported tells the reflector so.
-func (ListFirst) IsWatchListSemanticsUnSupported() bool { return true }
 
 // observed is an observer as an informer.Sink.
 type observed[T metav1.Object] struct{ Observer[T] }

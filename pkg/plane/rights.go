@@ -162,3 +162,17 @@ func askRights(ctx context.Context, client authorizationclient.AuthorizationV1In
 	}
 	return denied, nil
 }
+
+// Rights knows what users may do on planes. *Set is one.
+type Rights interface {
+	// Denied are those of the rights that krop's user lacks.
+	Denied(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, rights []Right) ([]Right, error)
+	// DeniedTo are those that another user lacks in the provider's workspace.
+	DeniedTo(ctx context.Context, who user.Info, export v1alpha1.ExportKey, rights []Right) ([]Right, error)
+	// User is the name of krop's user on a plane.
+	User(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey) (string, error)
+	// HostNamespaces are those to which krop is confined on the host; none if it uses all.
+	HostNamespaces(ctx context.Context) ([]string, error)
+	// RightsOn returns the rights for which the target host is this one.
+	RightsOn(host v1alpha1.HostKey) Rights
+}

@@ -136,17 +136,18 @@ func (s *server) exchange(ctx context.Context, request *rest.Request, body []byt
 }
 
 // Delete implements Plane. It does not wait for what depends on the object.
-func (s *server) Delete(ctx context.Context, object Object, only metav1.Preconditions) (gone bool, err error) {
+func (s *server) Delete(ctx context.Context, object Object, only DeleteOptions) (gone bool, err error) {
 	if err := checkName(object); err != nil {
 		return false, err
 	}
 	background := metav1.DeletePropagationBackground
 	options, err := json.Marshal(metav1.DeleteOptions{
-		TypeMeta: metav1.TypeMeta{APIVersion: coreVersion, Kind: "DeleteOptions"}, Preconditions: &only, PropagationPolicy: &background,
+		TypeMeta: metav1.TypeMeta{APIVersion: coreVersion, Kind: "DeleteOptions"}, Preconditions: &only.Preconditions, PropagationPolicy: &background,
 	})
 	if err != nil {
 		return false, fmt.Errorf("deleting %s: %w", object.Name, err)
 	}
+	ctx = context.WithValue(ctx, waveKey{}, only.Wave)
 	answer, err := s.exchange(ctx, s.client.Delete().SetHeader("Content-Type", runtime.ContentTypeJSON).AbsPath(object.path()...), options)
 	if err != nil {
 		return false, err

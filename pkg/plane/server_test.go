@@ -295,8 +295,9 @@ func TestDryRunToleratesWhatTheRealApplyRemoves(t *testing.T) {
 	}
 }
 
-// only is the precondition that an object has this UID.
-func only(uid types.UID) metav1.Preconditions { return metav1.Preconditions{UID: &uid} }
+func only(uid types.UID) plane.DeleteOptions {
+	return plane.DeleteOptions{Preconditions: metav1.Preconditions{UID: &uid}}
+}
 
 func TestDeleteSaysWhetherTheObjectIsGone(t *testing.T) {
 	set, _, ns := workspaces(t)

@@ -25,6 +25,12 @@ const maxPlanes = 4096
 type Consumers interface {
 	// URL is the address below which the consumers' workspaces are, as /clusters/<name>.
 	URL(export v1alpha1.ExportKey) string
+	// ConsumerURL is URL on the shard of one consumer.
+	ConsumerURL(ctx context.Context, export v1alpha1.ExportKey, consumer logicalcluster.Name) (string, error)
+	// URLsInUse is URL on each shard that has consumers. changed is closed when they may have changed.
+	URLsInUse(export v1alpha1.ExportKey) (urls []string, changed <-chan struct{})
+	// CheckReachable fails if a workspace is on a shard that is down.
+	CheckReachable(cluster logicalcluster.Name) error
 	// WaitBound waits until a workspace has bound the export: before, there is nothing to watch.
 	WaitBound(ctx context.Context, export v1alpha1.ExportKey) error
 	// Complete returns the plane of a consumer with reads that are complete or fail with ErrIncomplete.
@@ -48,8 +54,6 @@ type Config struct {
 	Limits budget.Limits
 	// Cache gets the children that are watched, read and written. May be nil.
 	Cache *childcache.Cache
-	// Deprecated: Seats has no effect. Calls take their seats in the transport of Kcp.
-	Seats *seats.Budget
 }
 
 // Set is all planes that krop can reach. Safe for concurrent use.
@@ -128,8 +132,8 @@ func (s *Set) For(ctx context.Context, target v1alpha1.Target, export v1alpha1.E
 	if err != nil {
 		return nil, err
 	}
-	if shards, ok := s.consumers.(Endpoints); ok && target == v1alpha1.TargetProvider {
-		if err := shards.CheckReachable(export.Cluster); err != nil {
+	if target == v1alpha1.TargetProvider {
+		if err := s.consumers.CheckReachable(export.Cluster); err != nil {
 			return nil, err
 		}
 	}

@@ -24,16 +24,6 @@ const allConsumers logicalcluster.Name = "*"
 // On the host and in a provider's workspace, one watch of a resource is for the children of all blueprints. In the consumers' workspaces,
 // each export only sees what it has claimed.
 func (s *Set) Watch(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, blueprintLabel string, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error {
-	return s.WatchWithBookmarks(ctx, target, export, blueprintLabel, gvr, func(event watch.EventType, object metav1.Object) {
-		if event != watch.Bookmark {
-			handle(event, object)
-		}
-	})
-}
-
-// WatchWithBookmarks is Watch, and also calls handle with Bookmark and nil after each list. Each shard has its own lists, as has each
-// namespace to which a host is confined.
-func (s *Set) WatchWithBookmarks(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, blueprintLabel string, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error {
 	selected := childrenOf(target, export, blueprintLabel)
 	to := &subscriber{labels: markLabelsOf(selected), relists: true, handle: handle}
 	if target == v1alpha1.TargetConsumer {
@@ -52,7 +42,12 @@ func (s *Set) WatchWithBookmarks(ctx context.Context, target v1alpha1.Target, ex
 
 // WatchAll implements Sources. In consumers' workspaces, the first list of each shard is followed by a Bookmark.
 func (s *Set) WatchAll(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error {
-	to := subscriber{labels: markLabelsOf(nil), reader: export, handle: handle}
+	return s.WatchAllWithOutages(ctx, target, export, gvr, handle, nil)
+}
+
+// WatchAllWithOutages is WatchAll, and calls onOutage whenever it can't list, or loses its server. It keeps trying. onOutage must not block.
+func (s *Set) WatchAllWithOutages(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object), onOutage func()) error {
+	to := subscriber{labels: markLabelsOf(nil), reader: export, handle: handle, onOutage: onOutage}
 	if target == v1alpha1.TargetConsumer {
 		return s.watchConsumers(ctx, export, "", gvr, to)
 	}

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
-
-	"go.opendefense.cloud/krop/internal/deletion/wave"
 )
 
 // deleteCounter answers deletes with a code.
@@ -52,7 +50,7 @@ func TestTheDeletesOfOneWaveShareAComparison(t *testing.T) {
 					t.Fatal(err)
 				}
 				host.comparisons.Store(0)
-				ctx := wave.Join(t.Context(), time.Now())
+				ctx := context.WithValue(t.Context(), waveKey{}, time.Now())
 				for range 5 {
 					if err := remove(ctx); err != nil || host.comparisons.Load() != 1 {
 						t.Fatalf("%d comparisons, and %v", host.comparisons.Load(), err)
@@ -61,7 +59,7 @@ func TestTheDeletesOfOneWaveShareAComparison(t *testing.T) {
 				host.isSwapped.Store(true)
 				*children = deleteCounter{code: test.code}
 				if time.Sleep(test.pause); test.isNextWave {
-					ctx = wave.Join(ctx, time.Now())
+					ctx = context.WithValue(ctx, waveKey{}, time.Now())
 				}
 				if err := remove(ctx); !errors.Is(err, ErrWrongHost) || children.deletes != test.sent {
 					t.Errorf("got %v after %d deletes, want ErrWrongHost after %d", err, children.deletes, test.sent)

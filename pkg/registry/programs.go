@@ -93,18 +93,6 @@ func (p *Programs) Loaded() []*engine.Program {
 	return slices.Collect(maps.Values(p.loaded))
 }
 
-// LoadUsed loads the programs of all revisions that instances have. This replica may not have needed them until now.
-//
-// Deprecated: Each revision is loaded when it is needed.
-func (p *Programs) LoadUsed(ctx context.Context) error {
-	for _, counted := range p.Rollout().Instances {
-		if _, err := p.compiled(ctx, counted.Revision); err != nil {
-			return fmt.Errorf("revision %d of %s: %w", counted.Revision, p.current.Blueprint, err)
-		}
-	}
-	return nil
-}
-
 // hasUsed says whether the programs of all revisions that instances have are in memory.
 func (p *Programs) hasUsed() bool {
 	return !slices.ContainsFunc(p.Rollout().Instances, func(counted v1alpha1.RevisionInstances) bool { return p.known(counted.Revision) == nil })

@@ -65,13 +65,24 @@ func (r *Records) Update(ctx context.Context, object *unstructured.Unstructured)
 
 // Record implements compose.StatusWriter.
 func (r *Records) Record(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	return r.record(ctx, stored, next, false)
+}
+
+// RecordIfRoom is Record, but fails with a budget.Refusal if the author's fields outgrow the memory budget.
+func (r *Records) RecordIfRoom(ctx context.Context, stored, next *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+	return r.record(ctx, stored, next, true)
+}
+
+func (r *Records) record(ctx context.Context, stored, next *unstructured.Unstructured, needsRoom bool) (*unstructured.Unstructured, error) {
 	owned := &unstructured.Unstructured{Object: next.Object}
 	OwnStatus(r.store.Kind, stored, owned)
 	ctx = writing(ctx, stored)
 	room := footprint.Begin(r.store.Main, false)
 	defer room.End(nil)
-	if err := room.AdmitStatus(ctx, owned, stored); err != nil {
-		return nil, err
+	if needsRoom {
+		if err := room.AdmitStatus(ctx, owned, stored); err != nil {
+			return nil, err
+		}
 	}
 	object, err := r.store.UpdateStatus(ctx, stored, owned)
 	if err != nil {

@@ -1,6 +1,7 @@
 package registry_test
 
 import (
+	"context"
 	"testing"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -111,4 +112,11 @@ func must(t *testing.T, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// storedRevisions compile to programs that only have their number.
+type storedRevisions struct{ registry.Revisions }
+
+func (storedRevisions) Load(_ context.Context, revision int64) (*engine.Program, error) {
+	return &engine.Program{Revision: revision}, nil
 }

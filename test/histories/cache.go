@@ -61,7 +61,7 @@ func (w *world) openCache(ctx context.Context, present, stale objects) {
 	w.cache = laggingCache{childcache.New(childcache.DefaultBytes), map[place]plane.Plane{}, map[place]string{}}
 	w.cache.Start(uint64(w.memory.version))
 	// Each place is a workspace of a kcp that is never called.
-	planes, err := plane.New(plane.Config{Kcp: &rest.Config{Host: "http://kcp.invalid"}, Consumers: struct{ plane.Consumers }{}, Cache: w.cache.Cache})
+	planes, err := plane.New(plane.Config{Kcp: &rest.Config{Host: "http://kcp.invalid"}, Consumers: reachable{}, Cache: w.cache.Cache})
 	must(err)
 	for _, in := range []place{onHost, atProvider, atConsumer} {
 		export := v1alpha1.ExportKey{Cluster: logicalcluster.Name(in)}
@@ -173,6 +173,11 @@ func (c laggingCache) hitFor(instance *unstructured.Unstructured, at key) *unstr
 	}
 	return nil
 }
+
+// reachable has no shard that is down, and no consumer.
+type reachable struct{ plane.Consumers }
+
+func (reachable) CheckReachable(logicalcluster.Name) error { return nil }
 
 // countingPlane counts the reads whose answers are outdated.
 type countingPlane struct {

@@ -56,6 +56,19 @@ func (willingKcp) Changed(logicalcluster.Name, engine.UsedKinds) (time.Duration,
 	return 0, false
 }
 
+func (willingKcp) User(context.Context, v1alpha1.Target, v1alpha1.ExportKey) (string, error) {
+	return "krop", nil
+}
+
+func (willingKcp) HostNamespaces(context.Context) ([]string, error) { return nil, nil }
+
+func (w willingKcp) RightsOn(v1alpha1.HostKey) plane.Rights { return w }
+
+func (w willingKcp) ReadHolders(ctx context.Context, export v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], error) {
+	holders, _ := w.Holders(ctx, export)
+	return holders, nil
+}
+
 func newCompiler() *blueprint.Compiler {
 	return &blueprint.Compiler{
 		Schemas: func(context.Context, logicalcluster.Name) (blueprint.Schemas, error) { return schemas{}, nil },

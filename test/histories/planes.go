@@ -3,6 +3,7 @@ package histories
 import (
 	"context"
 	"errors"
+	"net/url"
 	"reflect"
 
 	"github.com/kcp-dev/logicalcluster/v3"
@@ -63,17 +64,20 @@ func (p memoryPlane) Find(ctx context.Context, object plane.Object) (*unstructur
 	return live, object, err
 }
 
-func (p memoryPlane) List(_ context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, _ int) (found []*unstructured.Unstructured, _ error) {
+func (p memoryPlane) List(_ context.Context, gvr schema.GroupVersionResource, namespace string, options plane.ListOptions) (found []*unstructured.Unstructured, _ error) {
 	for _, at := range p.world.memory.keys(p.key(gvr.Resource, "", "").place, gvr.Resource) {
 		live := p.world.memory.get(at)
-		if live == nil || !selector.Matches(labels.Set(live.GetLabels())) {
+		if live == nil || !options.Labels.Matches(labels.Set(live.GetLabels())) {
+			continue
+		}
+		if options.Hides != nil && options.Hides(live) {
 			continue
 		}
 		if namespace == "" || namespace == live.GetNamespace() {
 			found = append(found, live)
 		}
 	}
-	return found, nil
+	return options.Deliver(found), nil
 }
 
 func (p memoryPlane) Create(_ context.Context, gvr schema.GroupVersionResource, object *unstructured.Unstructured, options plane.WriteOptions) (*unstructured.Unstructured, error) {
@@ -135,9 +139,9 @@ func (p memoryPlane) replace(how verb, at key, live, next *unstructured.Unstruct
 	return next, nil
 }
 
-func (p memoryPlane) Delete(_ context.Context, object plane.Object, only metav1.Preconditions) (gone bool, err error) {
+func (p memoryPlane) Delete(_ context.Context, object plane.Object, only plane.DeleteOptions) (gone bool, err error) {
 	at := p.key(object.GVR.Resource, object.Namespace, object.Name)
-	live, err := p.present(at, only)
+	live, err := p.present(at, only.Preconditions)
 	switch {
 	case err != nil:
 		return false, err
@@ -153,3 +157,10 @@ func (p memoryPlane) Delete(_ context.Context, object plane.Object, only metav1.
 		return true, nil
 	}
 }
+
+func (memoryPlane) Log(context.Context, plane.Object, url.Values, int64) ([]byte, error) {
+	return nil, errors.ErrUnsupported
+}
+
+// OnHost implements plane.Planes. No shape has a Host.
+func (w *world) OnHost(v1alpha1.HostKey) plane.Planes { return w }

@@ -39,7 +39,6 @@ type Server struct {
 
 	mu      sync.Mutex
 	process *process.Process
-	readyAt time.Time
 }
 
 // Start starts the server and returns when it is ready. More flags and environment can be given for this one
@@ -49,22 +48,7 @@ func (s *Server) Start(ctx context.Context, with ...StartOption) error {
 	if err != nil {
 		return err
 	}
-	if err := started.AwaitReady(ctx, readyTimeout, s.ready); err != nil {
-		return err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.readyAt = time.Now()
-	return nil
-}
-
-// Uptime is the time since Start last succeeded.
-//
-// Deprecated: test beds live briefly, so no test has to wait for what kcp does every ten minutes.
-func (s *Server) Uptime() time.Duration {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return time.Since(s.readyAt)
+	return started.AwaitReady(ctx, readyTimeout, s.ready)
 }
 
 // Ready says what is wrong unless the server runs and is ready.

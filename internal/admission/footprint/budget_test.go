@@ -23,8 +23,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/internal/admission/footprint"
-	"go.opendefense.cloud/krop/internal/admission/room"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -121,12 +121,12 @@ func TestOnlyTheAuthorsFieldsOfAStatusNeedRoom(t *testing.T) {
 		stored := r.get(t)
 		next := stored.DeepCopy()
 		must(t, unstructured.SetNestedMap(next.Object, content(maps), "status", field))
-		_, err := records.Record(room.Ask(t.Context()), stored, next)
+		_, err := records.RecordIfRoom(t.Context(), stored, next)
 		return err
 	}
 	refuses := func(what string, err error, why string) {
 		t.Helper()
-		if refusal, _ := errors.AsType[room.Refusal](err); !strings.Contains(string(refusal), why) {
+		if refusal, _ := errors.AsType[budget.Refusal](err); !strings.Contains(string(refusal), why) {
 			t.Errorf("%s: got %v, want %q", what, err, why)
 		}
 	}
@@ -163,7 +163,7 @@ func TestAFullConsumerGetsNoNestedInstance(t *testing.T) {
 	}
 	for _, err := range []error{nested("more", "parent"), nested("more", "not-stored-yet", metav1.DryRunAll)} {
 		wantFull(t, "a nested instance", err)
-		if !apierrors.HasStatusCause(err, room.CauseFull) || strings.Contains(fmt.Sprint(err), "KiB") {
+		if !apierrors.HasStatusCause(err, budget.CauseFull) || strings.Contains(fmt.Sprint(err), "KiB") {
 			t.Errorf("got %v, want the cause, and no amounts of the consumer", err)
 		}
 	}

@@ -9,14 +9,14 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/admission/room"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget"
 )
 
 // AdmitStatus is Admit for krop's own write of a status. Only the author's fields need room, and only in a context from room.Ask. It fails
-// with room.Refusal.
+// with budget.Refusal.
 func (w *Write) AdmitStatus(ctx context.Context, object, old *unstructured.Unstructured) error {
-	if w.budget == nil || !room.IsAsked(ctx) {
+	if w.budget == nil {
 		return nil
 	}
 	before, after := authorsFields(old), authorsFields(object)
@@ -30,9 +30,9 @@ func (w *Write) AdmitStatus(ctx context.Context, object, old *unstructured.Unstr
 	})
 	switch {
 	case errors.Is(err, errFull):
-		return room.Refusal(errFull.Error() + ". " + advice)
+		return budget.Refusal(errFull.Error() + ". " + advice)
 	case errors.Is(err, errMemoryShort), errors.Is(err, errLoading):
-		return room.Refusal(err.Error())
+		return budget.Refusal(err.Error())
 	default:
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/storage"
 
-	"go.opendefense.cloud/krop/internal/admission/room"
+	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
 
@@ -98,7 +98,7 @@ func (w *Write) forbidden(name string) error {
 	}
 	why := fmt.Errorf("%w, since a nested instance counts for the workspace that has ordered it. %s", errFull, advice)
 	answer := apierrors.NewForbidden(w.store.DefaultQualifiedResource, name, why)
-	answer.ErrStatus.Details.Causes = []metav1.StatusCause{{Type: room.CauseFull, Message: why.Error()}}
+	answer.ErrStatus.Details.Causes = []metav1.StatusCause{{Type: budget.CauseFull, Message: why.Error()}}
 	return answer
 }
 

@@ -116,7 +116,7 @@ func (p paramReader) List(selector labels.Selector) (params []runtime.Object, er
 	if err != nil {
 		return nil, p.redacted(err)
 	}
-	found, err := at.List(p.ctx, p.resource, p.namespace, selector, p.config.Limits.Of(budget.SelectedObjects))
+	found, err := at.List(p.ctx, p.resource, p.namespace, plane.ListOptions{Labels: selector, Limit: p.config.Limits.Of(budget.SelectedObjects)})
 	for _, param := range found {
 		params = append(params, param)
 	}

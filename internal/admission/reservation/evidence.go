@@ -135,7 +135,7 @@ func (e evidence) siblingsOf(ctx context.Context, child Child) ([]*unstructured.
 	if err != nil {
 		return nil, err
 	}
-	siblings, err := e.at.List(ctx, child.GVR, child.Namespace, ofConsumers, maxSiblings)
+	siblings, err := e.at.List(ctx, child.GVR, child.Namespace, plane.ListOptions{Labels: ofConsumers, Limit: maxSiblings})
 	if errors.As(err, new(*budget.Over)) && child.Live != nil {
 		return itself, nil
 	}

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/rand"
@@ -103,7 +102,7 @@ func (h *databaseHost) remove(live *unstructured.Unstructured) bool {
 	child := plane.Object{GVR: databases, Name: live.GetName()}
 	spared, err := new(Holders).Spare(h.t.Context(), h, Leaving{Object: child, Live: live})
 	h.must(err)
-	_, err = h.Delete(h.t.Context(), child, metav1.Preconditions{})
+	_, err = h.Delete(h.t.Context(), child, plane.DeleteOptions{})
 	h.must(err)
 	return deletesExternal(spared)
 }

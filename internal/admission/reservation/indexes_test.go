@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"go.opendefense.cloud/krop/internal/clients/feed"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 func ingressOf(name, host string) *unstructured.Unstructured {
@@ -74,7 +74,7 @@ func (h *laggingHost) write(name, host string) watch.Event {
 	return watch.Event{Type: watch.Modified, Object: object}
 }
 
-func (h *laggingHost) ID() feed.ID { return feed.ID{} }
+func (h *laggingHost) ID() plane.FeedID { return plane.FeedID{} }
 
 func (h *laggingHost) Version(context.Context) (string, error) {
 	return strconv.Itoa(len(h.writes)), h.versionsError
@@ -94,7 +94,7 @@ func (h *laggingHost) List(ctx context.Context, visit func(*unstructured.Unstruc
 	return strconv.Itoa(len(writes)), cmp.Or(ctx.Err(), h.versionsError)
 }
 
-func (h *laggingHost) Watch(_ context.Context, after string, lifetime time.Duration) (feed.Stream, error) {
+func (h *laggingHost) Watch(_ context.Context, after string, lifetime time.Duration) (plane.FeedStream, error) {
 	h.watches.Add(1)
 	if h.watchError != nil {
 		return nil, h.watchError

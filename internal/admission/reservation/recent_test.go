@@ -12,7 +12,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/storage/follow"
@@ -26,7 +25,7 @@ type blindHost struct {
 	finds atomic.Int32
 }
 
-func (*blindHost) List(context.Context, schema.GroupVersionResource, string, labels.Selector, int) ([]*unstructured.Unstructured, error) {
+func (*blindHost) List(context.Context, schema.GroupVersionResource, string, plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	return nil, nil
 }
 

@@ -49,5 +49,5 @@ func sweepOne(ctx context.Context, store Store, planes plane.Planes, key string)
 
 func (s Site) plane(ctx context.Context, planes plane.Planes) (plane.Plane, error) {
 	export := v1alpha1.ExportKey{Cluster: s.Provider}
-	return plane.On(planes, export.Host(s.Host)).For(ctx, s.Target, export, "")
+	return planes.OnHost(export.Host(s.Host)).For(ctx, s.Target, export, "")
 }

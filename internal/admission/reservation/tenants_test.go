@@ -68,7 +68,7 @@ func (h sharedHost) reserveExternal(consumer logicalcluster.Name, name string, l
 }
 
 func (h sharedHost) deleteAndSweep(live *unstructured.Unstructured) {
-	_, err := h.Delete(h.t.Context(), plane.Object{GVR: databases, Name: live.GetName()}, metav1.Preconditions{UID: new(live.GetUID())})
+	_, err := h.Delete(h.t.Context(), plane.Object{GVR: databases, Name: live.GetName()}, plane.DeleteOptions{Preconditions: metav1.Preconditions{UID: new(live.GetUID())}})
 	h.must(err)
 	h.must(Sweep(h.t.Context(), h.store, h))
 }
@@ -152,3 +152,5 @@ func (h sharedHost) checkWiderWildcard() {
 	h.must(err)
 	h.isTaken("a name below a reserved wildcard", below.checkHolder(h.t.Context(), h.store, holder{External: wide, consumer: "alpha"}))
 }
+
+func (h sharedHost) OnHost(v1alpha1.HostKey) plane.Planes { return h }

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"go.opendefense.cloud/krop/internal/clients/feed"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 	// The handover needs two events, and a quiet kind has one bookmark a minute.
 	renewalMargin, renewalPause = 5 * time.Minute, 30 * time.Second
 	// watchBytes is charged for each index, for the buffer of its watch.
-	watchBytes = feed.MaxEventBytes
+	watchBytes = plane.MaxEventBytes
 )
 
 var errEnded = errors.New("the index is no longer kept")
@@ -71,7 +71,7 @@ func (w *watchedIndex) isAlive() bool {
 }
 
 // isFresh says whether the index has every change that a list would show if it began now.
-func (w *watchedIndex) isFresh(ctx context.Context, from feed.Feed, patience time.Duration) (bool, error) {
+func (w *watchedIndex) isFresh(ctx context.Context, from plane.Feed, patience time.Duration) (bool, error) {
 	before := w.version.Load()
 	version, err := from.Version(ctx)
 	if err != nil {
@@ -95,7 +95,7 @@ func (w *watchedIndex) lags(wanted uint64) bool {
 }
 
 // catchUp opens a second watch for its bookmark. A list's version counts the writes of all kinds, so a quiet kind's events never reach it.
-func (w *watchedIndex) catchUp(ctx context.Context, from feed.Feed, wanted uint64) {
+func (w *watchedIndex) catchUp(ctx context.Context, from plane.Feed, wanted uint64) {
 	if w.catchingUp.Acquire(ctx, 1) != nil {
 		return
 	}
@@ -118,7 +118,7 @@ func (w *watchedIndex) catchUp(ctx context.Context, from feed.Feed, wanted uint6
 }
 
 // applyNext takes a stream that began at a version that the index has had. So no change is skipped, whichever stream is ahead.
-func (w *watchedIndex) applyNext(stream feed.Stream) error {
+func (w *watchedIndex) applyNext(stream plane.FeedStream) error {
 	change, object, err := stream.Next()
 	if err != nil {
 		return err
@@ -159,7 +159,7 @@ func (w *watchedIndex) charge() bool {
 }
 
 // run applies events until the index ends, and then releases the memory.
-func (w *watchedIndex) run(from feed.Feed, stream feed.Stream) {
+func (w *watchedIndex) run(from plane.Feed, stream plane.FeedStream) {
 	for stream != nil {
 		stream = w.follow(from, stream)
 	}
@@ -168,7 +168,7 @@ func (w *watchedIndex) run(from feed.Feed, stream feed.Stream) {
 
 // follow applies the events of one watch, and returns its successor; nil if there is none. The watch must be heard once more after that
 // was opened, which shows that both are on the same storage.
-func (w *watchedIndex) follow(from feed.Feed, stream feed.Stream) (next feed.Stream) {
+func (w *watchedIndex) follow(from plane.Feed, stream plane.FeedStream) (next plane.FeedStream) {
 	defer stream.Close()
 	defer context.AfterFunc(w.life, stream.Close)()
 	renewAt := time.Now().Add(indexLifetime - renewalMargin)
@@ -189,7 +189,7 @@ func (w *watchedIndex) follow(from feed.Feed, stream feed.Stream) (next feed.Str
 }
 
 // watchAgain returns nil if it fails.
-func (w *watchedIndex) watchAgain(from feed.Feed) feed.Stream {
+func (w *watchedIndex) watchAgain(from plane.Feed) plane.FeedStream {
 	stream, err := from.Watch(w.life, strconv.FormatUint(w.version.Load(), 10), indexLifetime)
 	if err != nil {
 		return nil

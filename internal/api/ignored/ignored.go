@@ -15,12 +15,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// partialGraph is the part of the engine's optional.PartialGraph that this package needs.
-type partialGraph interface {
-	Seen(instance *unstructured.Unstructured, own *apiextensionsv1.CustomResourceDefinition) *unstructured.Unstructured
-	NewerAPI() *apiextensionsv1.CustomResourceDefinition
-}
-
 // Describe is a message that names the fields; empty if there are none.
 func Describe(program *engine.Program, instance *unstructured.Unstructured) string {
 	fields := Fields(program, instance)
@@ -32,8 +26,8 @@ func Describe(program *engine.Program, instance *unstructured.Unstructured) stri
 
 // Fields returns sorted paths. It leaves out defaults, which every instance has, and which no consumer can remove.
 func Fields(program *engine.Program, instance *unstructured.Unstructured) []string {
-	graph, ok := program.Graph.(partialGraph)
-	if !ok {
+	graph := program.Graph
+	if program.TeardownOnly {
 		return nil
 	}
 	served := graph.NewerAPI()

@@ -2,14 +2,6 @@ package knownkinds
 
 import "slices"
 
-// Reserving is a compiled blueprint. The released engine.Graph can't get another method.
-type Reserving interface {
-	// Reserved returns what the children of a resource reserve. Callers must not change it.
-	Reserved(id string) []Reserved
-	// DataNames returns the rules that identify their data, whether these are reserved or not. Callers must not change it.
-	DataNames(id string) []Rule
-}
-
 // Reserved is a rule as it applies to one resource of a blueprint.
 type Reserved struct {
 	Rule

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/operationspec"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -60,7 +61,7 @@ func (r *Run) Plan(ctx context.Context, answer map[string]engine.DesiredObject) 
 			return nil, fmt.Errorf("object %q: %w", key, err)
 		case seen.Has(at):
 			return nil, fmt.Errorf("object %q: the pipeline has returned %s %q twice", key, next.Write.Kind, at.Name)
-		case engine.IsContainer(at):
+		case fate.IsContainer(at.GroupResource):
 			containers, seen = append(containers, next), seen.Insert(at)
 		default:
 			others, seen = append(others, next), seen.Insert(at)
@@ -124,7 +125,7 @@ func (r *Run) planNew(to entry, key string, returned *unstructured.Unstructured)
 		return Planned{}, errors.New("this namespace on the host belongs to another consumer")
 	}
 	write := to.write(v1alpha1.WriteCreate, namespace, name)
-	write.DeletedWithRun = !operationspec.HoldsData(to.OperationWrite) && !engine.IsContainer(ObjectKeyOf(write))
+	write.DeletedWithRun = !operationspec.HoldsData(to.OperationWrite) && !fate.IsContainer(ObjectKeyOf(write).GroupResource)
 	object := cleaned(returned, write)
 	r.mark(object, to.at)
 	return Planned{Write: write, Object: object}, nil

@@ -22,7 +22,11 @@ func TestTakenFieldsStayInTheAPIAndAreHiddenFromResources(t *testing.T) {
 		t.Fatal(errs)
 	}
 	instance := parse[*unstructured.Unstructured](t, "{apiVersion: kro.run/v1, kind: Topic, metadata: {name: a, namespace: b}, spec: {o: {a: p, b: q}}}")
-	children, err := after.Graph.Start(instance).Desired("thing")
+	evaluation, err := after.Graph.Start(instance)
+	if err != nil {
+		t.Fatal(err)
+	}
+	children, err := evaluation.Desired("thing")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -135,7 +135,11 @@ func checkSeen(t *testing.T, program *engine.Program, stored, seen string) {
 	t.Helper()
 	instance := parse[*unstructured.Unstructured](t, "{apiVersion: kro.run/%s, kind: Topic, metadata: {name: a, namespace: b, uid: c}, spec: {%s}}", program.APIVersion(), stored)
 	before, want := instance.DeepCopy(), parse[map[string]any](t, "{%s}", seen)
-	children, err := program.Graph.Start(instance).Desired("thing")
+	evaluation, err := program.Graph.Start(instance)
+	if err != nil {
+		t.Fatal(err)
+	}
+	children, err := evaluation.Desired("thing")
 	if err != nil {
 		t.Fatal(err)
 	}

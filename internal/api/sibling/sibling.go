@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -23,7 +24,7 @@ func Defined(blueprint *v1alpha1.ResourceGraphDefinition) schema.GroupKind {
 
 // MayDefine says whether a sibling of the blueprint could define a kind.
 func MayDefine(blueprint *v1alpha1.ResourceGraphDefinition, kind schema.GroupKind) bool {
-	return kind != Defined(blueprint) && engine.IsCustom(kind.Group)
+	return kind != Defined(blueprint) && fate.IsCustom(kind.Group)
 }
 
 // Used returns the kinds that a sibling could provide, by the field that names them, such as spec.resources[0].template.kind. Only

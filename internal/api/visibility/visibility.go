@@ -7,7 +7,6 @@ package visibility
 import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -47,19 +46,10 @@ func (l List) Hides(object metav1.Object) bool {
 // namesProvider says whether an object has the marks of any provider: to a reader without a workspace, each is another one.
 func namesProvider(object metav1.Object) bool { return engine.IsOfOtherProvider(object, "") }
 
-// Selector makes a plane's List leave out the hidden objects while it reads, so that they count towards no limit.
-func (l List) Selector(written labels.Selector) labels.Selector {
+// Filter is Hides, or nil if nothing can be hidden. A plane's List applies it while it reads, so that hidden objects count towards no limit.
+func (l List) Filter() func(metav1.Object) bool {
 	if !l.isOnSharedHost() {
-		return written
+		return nil
 	}
-	return hidingSelector{written, l}
+	return l.Hides
 }
-
-// hidingSelector is known to pkg/plane by its method Hides.
-type hidingSelector struct {
-	labels.Selector
-	list List
-}
-
-// Hides is that of the list.
-func (s hidingSelector) Hides(object metav1.Object) bool { return s.list.Hides(object) }

@@ -7,6 +7,7 @@ import (
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -25,6 +26,6 @@ func IsClaimedBy(program *engine.Program) bool {
 // IsHeldUpBy says whether krop could hold up the deletion of a workspace by creating a node's children again: kcp deletes them before it
 // deletes the bindings. A child that krop replaces was more likely deleted for that.
 func IsHeldUpBy(node *engine.Node) bool {
-	goesBeforeBindings := node.Target == v1alpha1.TargetConsumer && !node.Namespaced && !engine.IsCustom(node.GVR.Group)
+	goesBeforeBindings := node.Target == v1alpha1.TargetConsumer && !node.Namespaced && !fate.IsCustom(node.GVR.Group)
 	return goesBeforeBindings && !node.External && !node.UpdatePolicy.Replaces()
 }

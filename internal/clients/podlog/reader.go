@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -53,17 +52,11 @@ type Request struct {
 	Program, Newest *engine.Program
 }
 
-// host is the plane of a cluster.
-type host interface {
-	plane.Plane
-	Log(ctx context.Context, pod plane.Object, query url.Values, limit int64) ([]byte, error)
-}
-
 // tail is one request under way.
 type tail struct {
 	Request
 	inventory v1alpha1.Composition
-	host      host
+	host      plane.Plane
 }
 
 // Tail returns printable text of at most wire.MaxLogBytes. Warnings in ctx say what is left out. Errors are for the consumer.
@@ -107,15 +100,8 @@ func (r *Reader) acquire(ctx context.Context, key v1alpha1.InstanceKey) (release
 	return release, nil
 }
 
-func (r *Reader) hostOf(ctx context.Context, key v1alpha1.InstanceKey, name string) (host, error) {
-	at, err := plane.On(r.planes, key.Export.Host(name)).For(ctx, v1alpha1.TargetHost, key.Export, key.Cluster)
-	if err != nil {
-		return nil, err
-	}
-	if withLogs, ok := at.(host); ok {
-		return withLogs, nil
-	}
-	return nil, errors.ErrUnsupported
+func (r *Reader) hostOf(ctx context.Context, key v1alpha1.InstanceKey, name string) (plane.Plane, error) {
+	return r.planes.OnHost(key.Export.Host(name)).For(ctx, v1alpha1.TargetHost, key.Export, key.Cluster)
 }
 
 // forConsumer replaces an error of the host, which may name its nodes, addresses and users.

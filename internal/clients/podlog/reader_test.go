@@ -88,6 +88,8 @@ func (s *scene) tail(t *testing.T) (string, error) {
 	return NewReader(s).Tail(warning.WithWarningRecorder(t.Context(), s), s.request)
 }
 
+func (s *scene) OnHost(v1alpha1.HostKey) plane.Planes { return s }
+
 func TestOnlyTheInstancesOwnContainersAreRead(t *testing.T) {
 	for name, change := range map[string]func(*scene, *corev1.Pod){
 		"a copy of the child":     func(_ *scene, pod *corev1.Pod) { pod.UID = "other" },

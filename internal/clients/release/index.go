@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
-	"go.opendefense.cloud/krop/internal/clients/feed"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 const (
@@ -66,7 +66,7 @@ func newIndex(row *knownkinds.Release) *index {
 }
 
 // begin lists, and opens the watch that follows.
-func (x *index) begin(ctx context.Context, from feed.Feed) (stream feed.Stream, err error) {
+func (x *index) begin(ctx context.Context, from plane.Feed) (stream plane.FeedStream, err error) {
 	defer close(x.listed)
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
@@ -91,7 +91,7 @@ func (x *index) begin(ctx context.Context, from feed.Feed) (stream feed.Stream, 
 }
 
 // follow applies the events of a stream until it ends, and says which instances each one concerns.
-func (x *index) follow(stream feed.Stream, changed func(v1alpha1.InstanceKey)) {
+func (x *index) follow(stream plane.FeedStream, changed func(v1alpha1.InstanceKey)) {
 	defer stream.Close()
 	silence := time.AfterFunc(maxSilence, stream.Close)
 	defer silence.Stop()

@@ -20,6 +20,7 @@ import (
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // maxObjects bounds the objects of one kind and one release.
@@ -44,7 +45,7 @@ var (
 
 // Lister lists the objects of a host. A plane.Plane is one.
 type Lister interface {
-	List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) ([]*unstructured.Unstructured, error)
+	List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, options plane.ListOptions) ([]*unstructured.Unstructured, error)
 }
 
 // Release is a child on a host that installs other objects.
@@ -75,7 +76,7 @@ func (r Release) List(ctx context.Context, at Lister, resource schema.GroupVersi
 	}
 	selector := labels.SelectorFromSet(labels.Set{r.row.NameLabel: r.object.GetName(), r.row.NamespaceLabel: r.object.GetNamespace()})
 	return r.find(func(namespace string) ([]*unstructured.Unstructured, error) {
-		return at.List(ctx, resource, namespace, hidingSelector{selector, r}, maxObjects)
+		return at.List(ctx, resource, namespace, plane.ListOptions{Labels: selector, Limit: maxObjects, Hides: r.hides})
 	})
 }
 
@@ -119,12 +120,3 @@ func (r Release) isForeign(namespace string) bool {
 	own := engine.Isolation{Provider: r.instance.Export.Cluster, Consumer: r.instance.Cluster}
 	return engine.IsIsolatedNamespace(namespace) && !own.Has(namespace)
 }
-
-// hidingSelector keeps hidden objects out of the limits of a list. pkg/plane knows it by its method.
-type hidingSelector struct {
-	labels.Selector
-	release Release
-}
-
-// Hides is that of the release.
-func (s hidingSelector) Hides(object metav1.Object) bool { return s.release.hides(object) }

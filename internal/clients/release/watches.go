@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"go.opendefense.cloud/krop/internal/api/readiness"
-	"go.opendefense.cloud/krop/internal/clients/feed"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -40,12 +39,12 @@ type Watches struct {
 	close   context.CancelFunc
 
 	mutex   sync.Mutex
-	indexes map[feed.ID]*index
+	indexes map[plane.FeedID]*index
 }
 
 // NewWatches calls changed for the instances whose last answer is outdated.
 func NewWatches(changed func(instance v1alpha1.InstanceKey, after time.Duration)) *Watches {
-	w := &Watches{changed: changed, indexes: map[feed.ID]*index{}}
+	w := &Watches{changed: changed, indexes: map[plane.FeedID]*index{}}
 	w.open, w.close = context.WithCancel(context.Background())
 	return w
 }
@@ -103,21 +102,20 @@ func (w *Watches) read(ctx context.Context, at Lister, r Release, resource schem
 	if err != nil {
 		return nil, err
 	}
-	reader := &reading{Selector: labels.NewSelector().Add(*isLabelled), watches: w, release: r}
-	listed, err := at.List(ctx, resource, namespace, reader, pageSize) // a plane without feeds lists as usual
+	reader := &reading{watches: w, release: r}
+	options := plane.ListOptions{Labels: labels.NewSelector().Add(*isLabelled), Limit: pageSize, ReadFeed: reader.readFeed}
+	listed, err := at.List(ctx, resource, namespace, options) // a plane without feeds lists as usual
 	return append(listed, reader.found...), err
 }
 
-// reading is a selector that a host gives its feed to.
+// reading is one look at a host's feed.
 type reading struct {
-	labels.Selector
 	watches *Watches
 	release Release
 	found   []*unstructured.Unstructured
 }
 
-// ReadFeed implements feed.Reader.
-func (r *reading) ReadFeed(ctx context.Context, from feed.Feed) (err error) {
+func (r *reading) readFeed(ctx context.Context, from plane.Feed) (err error) {
 	for range 2 { // a watch may end just now
 		x := r.watches.indexOf(ctx, from, r.release)
 		select {
@@ -133,7 +131,7 @@ func (r *reading) ReadFeed(ctx context.Context, from feed.Feed) (err error) {
 	return err
 }
 
-func (w *Watches) indexOf(ctx context.Context, from feed.Feed, r Release) *index {
+func (w *Watches) indexOf(ctx context.Context, from plane.Feed, r Release) *index {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	if w.indexes[from.ID()] == nil {
@@ -144,7 +142,7 @@ func (w *Watches) indexOf(ctx context.Context, from feed.Feed, r Release) *index
 }
 
 // follow is the life of an index. One that has failed stays for a while, so that many releases make one request.
-func (w *Watches) follow(ctx context.Context, from feed.Feed, x *index) {
+func (w *Watches) follow(ctx context.Context, from plane.Feed, x *index) {
 	var pause time.Duration
 	switch stream, err := x.begin(ctx, from); {
 	case err == nil:

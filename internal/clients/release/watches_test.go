@@ -17,7 +17,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"go.opendefense.cloud/krop/internal/clients/feed"
 	"go.opendefense.cloud/krop/internal/clients/release"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -54,16 +53,16 @@ func withHost(t *testing.T, test func(*host)) {
 	})
 }
 
-func (h *host) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, _ int) ([]*unstructured.Unstructured, error) {
-	return nil, selector.(feed.Reader).ReadFeed(ctx, hostFeed{h, feed.ID{Resource: gvr, Namespace: namespace, Selector: selector.String()}})
+func (h *host) List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, options plane.ListOptions) ([]*unstructured.Unstructured, error) {
+	return nil, options.ReadFeed(ctx, hostFeed{h, plane.FeedID{Resource: gvr, Namespace: namespace, Selector: options.Labels.String()}})
 }
 
 type hostFeed struct {
 	*host
-	id feed.ID
+	id plane.FeedID
 }
 
-func (f hostFeed) ID() feed.ID                             { return f.id }
+func (f hostFeed) ID() plane.FeedID                        { return f.id }
 func (f hostFeed) Version(context.Context) (string, error) { return "1", nil }
 
 func (f hostFeed) List(_ context.Context, visit func(*unstructured.Unstructured)) (string, error) {
@@ -78,7 +77,7 @@ func (f hostFeed) List(_ context.Context, visit func(*unstructured.Unstructured)
 	return "1", f.errors[f.id.Namespace]
 }
 
-func (f hostFeed) Watch(context.Context, string, time.Duration) (feed.Stream, error) {
+func (f hostFeed) Watch(context.Context, string, time.Duration) (plane.FeedStream, error) {
 	s := stream{}
 	s.open, s.close = context.WithCancel(context.Background())
 	if f.id.Resource == release.StatefulSets {

@@ -64,7 +64,7 @@ func (h *host) check(ctx context.Context, instance Instance, child Child, earlie
 	defer release()
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	at, err := plane.On(instance.Planes, instance.Host).For(ctx, v1alpha1.TargetHost, instance.Key.Export, instance.Key.Cluster)
+	at, err := instance.Planes.OnHost(instance.Host).For(ctx, v1alpha1.TargetHost, instance.Key.Export, instance.Key.Cluster)
 	if err != nil || concurrent.Sleep(ctx, childPause) != nil {
 		return Cause{}, false
 	}

@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -49,12 +50,12 @@ var (
 // Reader reads a host. A plane.Plane is one.
 type Reader interface {
 	Get(ctx context.Context, object plane.Object) (*unstructured.Unstructured, error)
-	List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, selector labels.Selector, limit int) ([]*unstructured.Unstructured, error)
+	List(ctx context.Context, gvr schema.GroupVersionResource, namespace string, options plane.ListOptions) ([]*unstructured.Unstructured, error)
 }
 
 // MayHavePods is true for Pods, Kubernetes' workloads, and custom resources.
 func MayHavePods(kind schema.GroupKind) bool {
-	return slices.Contains(selectingKinds, kind) || slices.Contains(otherKinds, kind) || engine.IsCustom(kind.Group)
+	return slices.Contains(selectingKinds, kind) || slices.Contains(otherKinds, kind) || fate.IsCustom(kind.Group)
 }
 
 // Pods returns the Pods that a child controls in its namespace, the newest first. A Pod is its own. The caller must have checked that
@@ -173,32 +174,23 @@ func (c Child) scope() scope { return scope{namespace: c.namespace, selector: c.
 func (s scope) each(ctx context.Context, at Reader, resource schema.GroupVersionResource, visit func(*unstructured.Unstructured) error) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	v := &visitor{Selector: s.selector, fields: s.fields, visit: visit, stop: stop}
-	unvisited, err := at.List(ctx, resource, s.namespace, v, pageSize)
-	for _, object := range unvisited {
-		v.Visit(object)
-	}
+	v := &visitor{visit: visit, stop: stop}
+	_, err := at.List(ctx, resource, s.namespace, plane.ListOptions{Labels: s.selector, Fields: s.fields, Limit: pageSize, Visit: v.take})
 	if err = cmp.Or(v.err, err); err != nil {
 		return fmt.Errorf("listing %s: %w", resource.GroupResource(), err)
 	}
 	return nil
 }
 
-// visitor is a selector that a plane shows each object to, so that it need not keep them all.
+// visitor ends a list after the first error, or after too many bytes.
 type visitor struct {
-	labels.Selector
-	fields string
-	visit  func(*unstructured.Unstructured) error
-	stop   context.CancelFunc
-	bytes  int
-	err    error
+	visit func(*unstructured.Unstructured) error
+	stop  context.CancelFunc
+	bytes int
+	err   error
 }
 
-// FieldSelector is called by the plane.
-func (v *visitor) FieldSelector() string { return v.fields }
-
-// Visit is called by the plane.
-func (v *visitor) Visit(object *unstructured.Unstructured) {
+func (v *visitor) take(object *unstructured.Unstructured) {
 	if v.bytes += engine.JSONSize(object.Object); v.bytes > maxListedBytes {
 		v.err = errTooMany
 	}

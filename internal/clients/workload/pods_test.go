@@ -13,7 +13,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/yaml"
 
@@ -38,7 +37,7 @@ func (c *cluster) For(context.Context, v1alpha1.Target, v1alpha1.ExportKey, logi
 	return c, nil
 }
 
-func (c *cluster) List(_ context.Context, gvr schema.GroupVersionResource, _ string, _ labels.Selector, _ int) ([]*unstructured.Unstructured, error) {
+func (c *cluster) List(_ context.Context, gvr schema.GroupVersionResource, _ string, _ plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	if c.calls++; c.err != nil {
@@ -84,6 +83,8 @@ func (c *cluster) put(kind, name string, owner *unstructured.Unstructured, statu
 	c.objects = append(slices.DeleteFunc(c.objects, func(o *unstructured.Unstructured) bool { return o.GetName() == name }), object)
 	return object
 }
+
+func (c *cluster) OnHost(v1alpha1.HostKey) plane.Planes { return c }
 
 func parse(t *testing.T, text string) *unstructured.Unstructured {
 	t.Helper()

@@ -104,7 +104,7 @@ func (r handedReader) read(ctx context.Context, key string) handedObject {
 }
 
 func (r handedReader) readOnHost(ctx context.Context, o composite.HandedObject) (_ *unstructured.Unstructured, gone bool, _ error) {
-	at, err := plane.On(r.planes, r.to.Export.Host(r.record.Host)).For(ctx, v1alpha1.TargetHost, r.to.Export, r.to.Cluster)
+	at, err := r.planes.OnHost(r.to.Export.Host(r.record.Host)).For(ctx, v1alpha1.TargetHost, r.to.Export, r.to.Cluster)
 	if err != nil {
 		return nil, false, err
 	}

@@ -32,7 +32,7 @@ func (g Guard) guardsReferences(node *engine.NodePlan) bool {
 
 // Covers says whether the children of a node need CheckChild.
 func (g Guard) Covers(node *engine.NodePlan) bool {
-	return g.guardsReferences(node) || len(g.reservedBy(node)) > 0 || MayRename(g.Instance.Program, node.Node)
+	return g.guardsReferences(node) || len(slices.Concat(node.Reserved, node.AlsoReserved)) > 0 || MayRename(node.Node)
 }
 
 // CheckChild fails if a child leads to something of another consumer. live is the object under the child's name; may be nil.
@@ -41,7 +41,7 @@ func (g Guard) CheckChild(ctx context.Context, node *engine.NodePlan, child engi
 	if err := guard.checkReferences(ctx); err != nil {
 		return err
 	}
-	for _, reserved := range g.reservedBy(node) {
+	for _, reserved := range slices.Concat(node.Reserved, node.AlsoReserved) {
 		if err := guard.checkUnique(ctx, reserved); err != nil {
 			return err
 		}

@@ -15,29 +15,20 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// DataNames returns the rules that identify the data of a node's children. Callers must not change it.
-func DataNames(program *engine.Program, node *engine.Node) []knownkinds.Rule {
-	if graph, ok := program.Graph.(knownkinds.Reserving); ok {
-		return graph.DataNames(string(node.ID))
-	}
-	return knownkinds.DataNames(node.GVK)
-}
-
-// DataNamesOf is DataNames for a child whose node or program may be nil.
-func DataNamesOf(program *engine.Program, node *engine.Node, kind schema.GroupVersionKind) []knownkinds.Rule {
+// DataNamesOf returns the rules that identify the data of a child. Its node may be nil. Callers must not change the result.
+func DataNamesOf(node *engine.Node, kind schema.GroupVersionKind) []knownkinds.Rule {
 	if node == nil {
 		return knownkinds.DataNames(kind)
 	}
-	return DataNames(program, node)
+	return node.DataNames
 }
 
 // Lasting returns the rules whose names may stay reserved when a child is gone. Its node may be nil.
-func Lasting(program *engine.Program, node *engine.Node, kind schema.GroupVersionKind) (rules []knownkinds.Rule) {
-	graph, ok := program.Graph.(knownkinds.Reserving)
-	if !ok || node == nil {
+func Lasting(node *engine.Node, kind schema.GroupVersionKind) (rules []knownkinds.Rule) {
+	if node == nil {
 		return knownkinds.Rules(kind, v1alpha1.CategoryManaged)
 	}
-	for _, reserved := range slices.Concat(graph.Reserved(string(node.ID)), node.AlsoReserved) {
+	for _, reserved := range slices.Concat(node.Reserved, node.AlsoReserved) {
 		if !reserved.IsList() {
 			rules = append(rules, reserved.Rule)
 		}
@@ -71,15 +62,15 @@ func (r Rename) Consequence() string {
 }
 
 // MayRename says whether RenameOf can find anything for the children of a node.
-func MayRename(program *engine.Program, node *engine.Node) bool {
-	return len(DataNames(program, node)) > 0 || len(identityOf(node)) > 0
+func MayRename(node *engine.Node) bool {
+	return len(node.DataNames) > 0 || len(identityOf(node)) > 0
 }
 
 // RenameOf compares a planned child with the existing object, which may be nil. It returns nil if the child keeps its data.
-func RenameOf(program *engine.Program, node *engine.NodePlan, child engine.Child, live *unstructured.Unstructured) (rename *Rename) {
+func RenameOf(node *engine.NodePlan, child engine.Child, live *unstructured.Unstructured) (rename *Rename) {
 	g := childGuard{node: node, child: child, live: live}
 	rename = g.reinstallation()
-	for _, rule := range DataNames(program, node.Node) {
+	for _, rule := range node.DataNames {
 		change, differs := g.changeOf(rule)
 		if !differs || reservation.OnlyObserves(g.written(rule), rule) {
 			continue
@@ -121,7 +112,7 @@ func RenameIn(program *engine.Program, plan *engine.Plan, key v1alpha1.ObjectKey
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
 			if child.Key == key {
-				return RenameOf(program, &plan.Nodes[i], child, live)
+				return RenameOf(&plan.Nodes[i], child, live)
 			}
 		}
 	}

@@ -26,7 +26,7 @@ func TestAChangeThatUninstallsAReleaseIsARename(t *testing.T) {
 	changeOf := func(live *unstructured.Unstructured, spec string, holdsData bool) string {
 		node := &engine.NodePlan{Node: &engine.Node{GVR: resource, GVK: resource.GroupVersion().WithKind("HelmRelease"), Data: &holdsData}}
 		child := engine.Child{Key: v1alpha1.ObjectKey{GroupResource: resource.GroupResource()}, Object: release(spec)}
-		if rename := RenameOf(&engine.Program{}, node, child, live); rename != nil {
+		if rename := RenameOf(node, child, live); rename != nil {
 			return fmt.Sprint(rename.Change)
 		}
 		return ""

@@ -15,27 +15,11 @@ import (
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // maxNames bounds the names in one list of a child, since each is a record in etcd. A list that is longer already may stay so.
 const maxNames = 256
-
-func (g Guard) reservedBy(node *engine.NodePlan) []knownkinds.Reserved {
-	if graph, ok := g.Instance.Program.Graph.(knownkinds.Reserving); ok {
-		return slices.Concat(graph.Reserved(string(node.ID)), node.AlsoReserved)
-	}
-	if !node.Managed || node.Shared {
-		return nil
-	}
-	// The graph is of another language, which has no unique.
-	var reserved []knownkinds.Reserved
-	for _, rule := range knownkinds.Rules(node.GVK, v1alpha1.CategoryManaged) {
-		reserved = append(reserved, knownkinds.Reserved{Rule: rule})
-	}
-	return reserved
-}
 
 // uniqueField has the names that one rule finds in one version of a child, without the author's constants.
 type uniqueField struct {

@@ -56,6 +56,8 @@ func (h *distantHost) Create(_ context.Context, _ schema.GroupVersionResource, o
 	return object, nil
 }
 
+func (h *distantHost) OnHost(v1alpha1.HostKey) plane.Planes { return h }
+
 func TestANamespaceThatIsSetUpCostsOneRoundTripForAllItsAPIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		host, recent := &distantHost{objects: map[string]*unstructured.Unstructured{}}, NewRecent()

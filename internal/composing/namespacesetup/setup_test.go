@@ -39,6 +39,8 @@ func (h *emptyHost) Create(_ context.Context, gvr schema.GroupVersionResource, o
 	return object, nil
 }
 
+func (h *emptyHost) OnHost(v1alpha1.HostKey) plane.Planes { return h }
+
 type noSiblings struct{}
 
 func (noSiblings) Siblings(v1alpha1.ExportKey) []*engine.Program { return nil }
@@ -96,22 +98,23 @@ func TestPassesRepeatOnlyASetupThatHasFailed(t *testing.T) {
 func TestOnlyAPassForAChangeReliesOnAnOldCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		host, recent, of := &emptyHost{}, NewRecent(), isolatedInstance(true)
-		checks := func(ctx context.Context) bool {
+		checks := func(age time.Duration) bool {
 			host.created = nil
-			if failures := New(host, noSiblings{}, recent).Ensure(ctx, of, &engine.Plan{}, false); len(failures) > 0 {
+			of.SetupAge = age
+			if failures := New(host, noSiblings{}, recent).Ensure(t.Context(), of, &engine.Plan{}, false); len(failures) > 0 {
 				t.Fatal(failures)
 			}
 			return len(host.created) > 0
 		}
-		first := checks(ForChange(t.Context()))
+		first := checks(AnyAge)
 		time.Sleep(time.Hour)
-		later, resync := checks(ForChange(t.Context())), checks(t.Context())
+		later, resync := checks(AnyAge), checks(0)
 		time.Sleep(setupMemory / 2)
-		if checks(t.Context()) || !checks(Remembering(t.Context(), setupMemory/2)) {
+		if checks(0) || !checks(setupMemory/2) {
 			t.Error("a shorter memory makes no difference")
 		}
 		of.Program.NamespaceObjects[0].Object.SetLabels(map[string]string{"edited": "yes"})
-		if edited := checks(ForChange(t.Context())); !first || later || !resync || !edited {
+		if edited := checks(AnyAge); !first || later || !resync || !edited {
 			t.Errorf("checked at first: %t, later: %t, in the resync: %t, after an edit: %t", first, later, resync, edited)
 		}
 	})

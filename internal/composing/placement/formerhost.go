@@ -91,7 +91,7 @@ func childrenToSearch(plan *engine.Plan) (children []plannedChild) {
 // remainsOn does not fail, since one host must not keep instances off the others.
 func (p Placer) remainsOn(ctx context.Context, host v1alpha1.HostKey, children []plannedChild) remains {
 	found := remains{host: host}
-	at, err := plane.On(p.Planes, host).For(ctx, v1alpha1.TargetHost, p.Instance.Program.Export, p.Instance.Consumer)
+	at, err := p.Planes.OnHost(host).For(ctx, v1alpha1.TargetHost, p.Instance.Program.Export, p.Instance.Consumer)
 	if composing.IsMissingHost(err) {
 		return found
 	}

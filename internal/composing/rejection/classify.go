@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/internal/admission/lending"
-	"go.opendefense.cloud/krop/internal/admission/room"
 	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/internal/composing/volumes"
 	"go.opendefense.cloud/krop/internal/storage/members"
@@ -85,7 +84,7 @@ func problemOf(of composing.Instance, f Finding) *Problem {
 	answer := apierrors.APIStatus(nil)
 	own := f.Key.Target == v1alpha1.TargetConsumer
 	isOver := errors.As(f.Err, &over)
-	full, isFull := apierrors.StatusCause(f.Err, room.CauseFull)
+	full, isFull := apierrors.StatusCause(f.Err, budget.CauseFull)
 	switch {
 	case errors.As(f.Err, &storage):
 		return newProblem(http.StatusServiceUnavailable, v1alpha1.ReasonPlaneUnavailable, storage.Error())

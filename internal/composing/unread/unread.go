@@ -18,26 +18,19 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// Graph is an engine.Graph that knows what its expressions read. Any other may read everything.
-type Graph interface {
-	// FieldsRead returns the paths at and below which expressions may read objects of a kind. An empty path is the whole object.
-	FieldsRead(kind schema.GroupVersionKind) [][]string
-}
-
 // Change has two versions of a child.
 type Change struct{ Before, After *unstructured.Unstructured }
 
 // IsUnread says whether only the status has changed, and a ready instance of the program is the same with either version.
 func (c Change) IsUnread(program *engine.Program) bool {
 	kind := c.After.GroupVersionKind()
-	graph, isKnown := program.Graph.(Graph)
-	if !isKnown || !hasPlainChildren(program, kind) {
+	if !hasPlainChildren(program, kind) {
 		return false
 	}
 	if engine.IsInstance(c.Before) || engine.IsInstance(c.After) { // a parent reads their inventories
 		return false
 	}
-	return !slices.ContainsFunc(graph.FieldsRead(kind), c.touches) && c.isOnlyOfStatus() && c.isJudgedAlike()
+	return !slices.ContainsFunc(program.Graph.FieldsRead(kind), c.touches) && c.isOnlyOfStatus() && c.isJudgedAlike()
 }
 
 // hasPlainChildren says whether the program has children of a kind, and nothing takes them as a whole. Functions do, and so do the checks of

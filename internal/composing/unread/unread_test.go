@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"testing"
 
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/yaml"
@@ -79,13 +80,15 @@ func TestOnlyAStatusThatNothingReadsIsUnread(t *testing.T) {
 }
 
 func TestWhatTakesWholeChildrenReadsEachChange(t *testing.T) {
+	inVersion2 := &apiextensionsv1.CustomResourceDefinition{}
+	inVersion2.Spec.Versions = []apiextensionsv1.CustomResourceDefinitionVersion{{Name: "v2"}}
 	for name, edit := range map[string]func(*engine.Program){
-		"functions":          func(p *engine.Program) { p.Pipeline = &engine.Pipeline{} },
-		"an unknown graph":   func(p *engine.Program) { p.Graph = nil },
-		"another version":    func(p *engine.Program) { p.Nodes[0].GVK.Version = "v2" },
-		"a managed resource": func(p *engine.Program) { p.Nodes[0].Managed = true },
-		"a run":              func(p *engine.Program) { p.Nodes[0].UpdatePolicy = v1alpha1.UpdateRunOnce },
-		"a guarded Secret":   func(p *engine.Program) { p.Nodes = append(p.Nodes, engine.Node{External: true, Guarded: true}) },
+		"functions":            func(p *engine.Program) { p.Pipeline = &engine.Pipeline{} },
+		"a converted instance": func(p *engine.Program) { *p = *p.ForInstancesOf(&engine.Program{CRD: inVersion2}) },
+		"another version":      func(p *engine.Program) { p.Nodes[0].GVK.Version = "v2" },
+		"a managed resource":   func(p *engine.Program) { p.Nodes[0].Managed = true },
+		"a run":                func(p *engine.Program) { p.Nodes[0].UpdatePolicy = v1alpha1.UpdateRunOnce },
+		"a guarded Secret":     func(p *engine.Program) { p.Nodes = append(p.Nodes, engine.Node{External: true, Guarded: true}) },
 	} {
 		change, program := changeOf(t, "", "status: {note: a}", "status: {note: b}")
 		edit(program)

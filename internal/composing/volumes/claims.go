@@ -37,7 +37,7 @@ type Claim struct {
 // labelled lists the claims that the StatefulSet has made, also for replicas that it had earlier.
 func (s Set) labelled(ctx context.Context, at plane.Plane) (claims []Claim, _ error) {
 	selector, _, _ := unstructured.NestedStringMap(s.object.Object, "spec", "selector", "matchLabels")
-	listed, err := at.List(ctx, Resource, s.object.GetNamespace(), labels.SelectorFromSet(selector), maxClaims)
+	listed, err := at.List(ctx, Resource, s.object.GetNamespace(), plane.ListOptions{Labels: labels.SelectorFromSet(selector), Limit: maxClaims})
 	for _, object := range listed {
 		for template := range s.sizes {
 			suffix, isOfTemplate := strings.CutPrefix(object.GetName(), s.prefix(template))

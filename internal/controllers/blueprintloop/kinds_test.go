@@ -48,7 +48,7 @@ func (w *definitionsWatch) synced() { w.handle(watch.Bookmark, nil) }
 func following(t *testing.T, uses string, target v1alpha1.Target) (*kindwatch.Watcher, *looks, *shelf, *definitionsWatch) {
 	t.Helper()
 	sources := &definitions{watches: make(chan *definitionsWatch, 2)}
-	kinds := kindwatch.New(sources, map[v1alpha1.Target][]schema.GroupVersionResource{target: {kindwatch.CustomResourceDefinitions}})
+	kinds := kindwatch.New(func(v1alpha1.HostKey) kindwatch.Sources { return sources }, map[v1alpha1.Target][]schema.GroupVersionResource{target: {kindwatch.CustomResourceDefinitions}})
 	seen := newLooks()
 	shelf, _ := startBlueprints(t, script{
 		kinds: kinds,
@@ -120,7 +120,7 @@ func TestWorkspaceOfABlueprintThatIsCreatedAgainDuringItsDeletionIsWatched(t *te
 	looking, made := make(chan struct{}), make(chan struct{})
 	seen := newLooks()
 	shelf, _ := startBlueprints(t, script{
-		kinds: kindwatch.New(sources, map[v1alpha1.Target][]schema.GroupVersionResource{v1alpha1.TargetProvider: {kindwatch.CustomResourceDefinitions}}),
+		kinds: kindwatch.New(func(v1alpha1.HostKey) kindwatch.Sources { return sources }, map[v1alpha1.Target][]schema.GroupVersionResource{v1alpha1.TargetProvider: {kindwatch.CustomResourceDefinitions}}),
 		uses:  func(v1alpha1.InstanceKey, v1alpha1.Target, string) bool { return true },
 		reconcile: func(_ context.Context, key v1alpha1.InstanceKey) (bool, error) {
 			if seen.at(key.Name) != 2 {

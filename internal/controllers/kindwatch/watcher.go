@@ -40,6 +40,9 @@ const (
 	pauseJitter = 0.2
 )
 
+// SourcesOn returns the sources in which the target host is this one.
+type SourcesOn func(v1alpha1.HostKey) Sources
+
 // Sources is how kinds are followed. *plane.Set is one.
 type Sources interface {
 	WatchAll(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, gvr schema.GroupVersionResource, handle func(watch.EventType, metav1.Object)) error
@@ -49,7 +52,7 @@ type Sources interface {
 // Watcher watches the objects that define kinds, such as CustomResourceDefinitions, in the workspaces of providers and on the
 // host. Safe for concurrent use.
 type Watcher struct {
-	sources Sources
+	sources SourcesOn
 	// resources are what is watched, by plane.
 	resources map[v1alpha1.Target][]schema.GroupVersionResource
 
@@ -77,7 +80,7 @@ type Group struct {
 }
 
 // New makes one that watches nothing yet. resources are, for each plane, the objects that its kinds come from.
-func New(sources Sources, resources map[v1alpha1.Target][]schema.GroupVersionResource) *Watcher {
+func New(sources SourcesOn, resources map[v1alpha1.Target][]schema.GroupVersionResource) *Watcher {
 	return &Watcher{
 		sources: sources, resources: resources,
 		follows: map[Plane]context.CancelFunc{}, recent: map[Group]time.Time{},
@@ -151,10 +154,7 @@ func (k *Watcher) watch(ctx context.Context, at Plane, resource schema.GroupVers
 }
 
 func (k *Watcher) sourcesOf(at Plane) Sources {
-	if set, ok := k.sources.(*plane.Set); ok {
-		return set.On(v1alpha1.ExportKey{Cluster: at.Workspace}.Host(at.Host))
-	}
-	return k.sources
+	return k.sources(v1alpha1.ExportKey{Cluster: at.Workspace}.Host(at.Host))
 }
 
 // awaitRights waits until krop's user may watch, or ctx ends. A watch that is refused would be tried, and complained

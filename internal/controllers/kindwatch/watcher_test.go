@@ -58,7 +58,7 @@ func TestKindsAreWatchedOnceThatIsAllowed(t *testing.T) {
 		sources := &definitions{}
 		sources.down.Store(true)
 		sources.denied.Store(true)
-		New(sources, resources).Follow(t.Context(), workspace, func(Group) {})
+		New(func(v1alpha1.HostKey) Sources { return sources }, resources).Follow(t.Context(), workspace, func(Group) {})
 		sources.wantOpen(t, "while the rights are unknown", 0)
 		sources.down.Store(false)
 		sources.wantOpen(t, "without the rights", 0)
@@ -70,7 +70,7 @@ func TestKindsAreWatchedOnceThatIsAllowed(t *testing.T) {
 func TestAPlaneIsWatchedOnceWhileItIsFollowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sources := &definitions{}
-		kinds := New(sources, resources)
+		kinds := New(func(v1alpha1.HostKey) Sources { return sources }, resources)
 		kinds.Follow(t.Context(), workspace, func(Group) {})
 		kinds.Follow(t.Context(), workspace, func(Group) {})
 		sources.wantOpen(t, "followed twice", 1)

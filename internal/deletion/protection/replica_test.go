@@ -150,7 +150,7 @@ func newReplica(t *testing.T, url string, exports ...v1alpha1.ExportKey) *replic
 	r.catalog = &registry.Catalog{Index: protection.NewIndex(backend)}
 	r.builder = &instance.Builder{
 		NewStore: r.newStore, Catalog: r.catalog, Namespaces: &r.kcp, Locks: &registry.Locks{},
-		Uses: registry.UsesOf(protection.NewFinder(countingStorage{r.catalog.Instances()}, &r.kcp).Users),
+		Uses: protection.NewFinder(countingStorage{r.catalog.Instances()}, &r.kcp).Users,
 	}
 	r.serveBlueprints()
 	for _, export := range exports {

@@ -83,6 +83,6 @@ func (s *site) tryWorkload(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err := s.host.List(ctx, pods, s.namespace, labels.SelectorFromSet(s.selector()), mostPods)
+	_, err := s.host.List(ctx, pods, s.namespace, plane.ListOptions{Labels: labels.SelectorFromSet(s.selector()), Limit: mostPods})
 	return err
 }

@@ -56,7 +56,7 @@ func (r *Runner) siteOf(ctx context.Context, f *v1alpha1.Function) (*site, error
 			return nil, errOff
 		}
 	}
-	host, err := plane.On(r.Planes, provider.Host(f.Spec.Host)).For(ctx, v1alpha1.TargetHost, provider, provider.Cluster)
+	host, err := r.Planes.OnHost(provider.Host(f.Spec.Host)).For(ctx, v1alpha1.TargetHost, provider, provider.Cluster)
 	return &site{host: host, function: f, namespace: namespace, name: nameOf(f)}, err
 }
 
@@ -171,7 +171,7 @@ func (r *Runner) remove(ctx context.Context, f *v1alpha1.Function) error {
 		return err
 	}
 	// The policy holds until the last pod has ended.
-	if left, err := s.host.List(ctx, pods, s.namespace, labels.SelectorFromSet(s.selector()), mostPods); err != nil {
+	if left, err := s.host.List(ctx, pods, s.namespace, plane.ListOptions{Labels: labels.SelectorFromSet(s.selector()), Limit: mostPods}); err != nil {
 		return err
 	} else if len(left) > 0 {
 		return problemf(v1alpha1.ReasonPodsNotReady, "its pods are ending")

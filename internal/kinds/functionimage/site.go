@@ -126,7 +126,7 @@ func (s *site) remove(ctx context.Context, of kind) error {
 	isGone := err == nil && !s.owns(live)
 	if err == nil && !isGone {
 		err = deletion.Run(deletion.Facts{Cause: deletion.CauseOwnerDeleted}, func() (err error) {
-			isGone, err = s.host.Delete(ctx, s.locate(of), *metav1.NewUIDPreconditions(string(live.GetUID())))
+			isGone, err = s.host.Delete(ctx, s.locate(of), plane.DeleteOptions{Preconditions: *metav1.NewUIDPreconditions(string(live.GetUID()))})
 			return err
 		})
 	}

@@ -238,3 +238,5 @@ func (s *setup) must(err error) {
 		s.Fatal(err)
 	}
 }
+
+func (s *setup) OnHost(v1alpha1.HostKey) plane.Planes { return s }

@@ -137,7 +137,7 @@ func (a *attempt) obstacle(ctx context.Context) string {
 }
 
 func (a *attempt) plane(ctx context.Context, host string) (plane.Plane, error) {
-	return plane.On(a.Planes, a.key.Export.Host(host)).For(ctx, v1alpha1.TargetHost, a.key.Export, a.key.Cluster)
+	return a.Planes.OnHost(a.key.Export.Host(host)).For(ctx, v1alpha1.TargetHost, a.key.Export, a.key.Cluster)
 }
 
 // checkData also rejects a confirmation that is evidently wrong: krop would create the missing children empty.

@@ -246,7 +246,7 @@ func (f *feed) watch(ctx context.Context, changed *concurrent.Signal) error {
 	}
 	at, err := f.scope(f.op.provider, nil).Locate(ctx, watched.OperationKind)
 	if err == nil {
-		err = f.planesOf(at).WatchAll(informer.OnOutage(ctx, changed.Broadcast), at.Target, v1alpha1.ExportKey{Cluster: f.op.provider}, at.Resource, signal)
+		err = f.planesOf(at).WatchAllWithOutages(ctx, at.Target, v1alpha1.ExportKey{Cluster: f.op.provider}, at.Resource, signal, changed.Broadcast)
 	}
 	if err != nil {
 		return fmt.Errorf("spec.watch: %w", err)

@@ -16,6 +16,7 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/plane"
 )
 
 // expired are the runs that the history has no room for. runs are sorted by age.
@@ -158,7 +159,7 @@ func (c *Controller) removeObject(ctx context.Context, run *v1alpha1.OperationRu
 	}
 	return deletion.Run(asRequested, func() error {
 		only := metav1.Preconditions{UID: new(live.GetUID()), ResourceVersion: new(live.GetResourceVersion())}
-		_, err := on.Delete(ctx, objectAt(placeOf(run, write), write.Namespace, write.Name), only)
+		_, err := on.Delete(ctx, objectAt(placeOf(run, write), write.Namespace, write.Name), plane.DeleteOptions{Preconditions: only})
 		return err
 	})
 }

@@ -73,7 +73,7 @@ func (s planeSource) List(ctx context.Context, at operationplan.Place, selector 
 	if err != nil {
 		return nil, err
 	}
-	return on.List(ctx, at.Resource, at.Namespace, selector, s.Limits.Of(budget.SelectedObjects))
+	return on.List(ctx, at.Resource, at.Namespace, plane.ListOptions{Labels: selector, Limit: s.Limits.Of(budget.SelectedObjects)})
 }
 
 // placeOf is where a run writes an object.

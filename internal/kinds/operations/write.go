@@ -16,8 +16,8 @@ import (
 	"go.opendefense.cloud/krop/internal/admission/lending"
 	"go.opendefense.cloud/krop/internal/api/operationplan"
 	"go.opendefense.cloud/krop/internal/api/operationspec"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -51,7 +51,7 @@ func (a *attempt) writeAll(ctx context.Context, dryRun bool) error {
 
 func (a *attempt) createsNamespaceOf(inner v1alpha1.RunWrite) bool {
 	return slices.ContainsFunc(a.run.Status.Writes, func(outer v1alpha1.RunWrite) bool {
-		return !outer.Written && outer.Host == inner.Host && slices.Contains(engine.Containers(operationplan.ObjectKeyOf(inner)), operationplan.ObjectKeyOf(outer))
+		return !outer.Written && outer.Host == inner.Host && slices.Contains(fate.Containers(operationplan.ObjectKeyOf(inner)), operationplan.ObjectKeyOf(outer))
 	})
 }
 

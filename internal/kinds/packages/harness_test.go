@@ -346,7 +346,7 @@ func (s *setup) remove(name string, options metav1.DeleteOptions) {
 func (s *setup) pass() sets.Set[string] {
 	next := s.newPass()
 	if err := next.run(s.Context()); err != nil {
-		s.Log(err)
+		s.T.Log(err)
 	}
 	return next.idle
 }
@@ -450,3 +450,5 @@ func (s *setup) must(err error) {
 		s.Fatal(err)
 	}
 }
+
+func (s *setup) OnHost(v1alpha1.HostKey) plane.Planes { return s }

@@ -31,6 +31,8 @@ func (unreadRights) DeniedTo(context.Context, user.Info, v1alpha1.ExportKey, []p
 	return nil, errors.New("kcp is down")
 }
 
+func (u unreadRights) OnHost(v1alpha1.HostKey) plane.Planes { return u }
+
 func TestNothingIsRemovedWhileInstancesOrRightsCannotBeRead(t *testing.T) {
 	s := withLeftover(t)
 	count := s.controller.Instances

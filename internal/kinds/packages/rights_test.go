@@ -54,6 +54,8 @@ func (p pullSecret) Get(context.Context, plane.Object) (*unstructured.Unstructur
 	return &unstructured.Unstructured{Object: map[string]any{"data": map[string]any{".dockerconfigjson": config}}}, nil
 }
 
+func (p pullSecret) OnHost(v1alpha1.HostKey) plane.Planes { return p }
+
 func TestStoredContentIsOnlyForItsWorkspaceAndItsDigest(t *testing.T) {
 	s := start(t)
 	s.push("db 1.0.0", blueprint("db", "1"))

@@ -7,7 +7,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // While the object of an optional externalRef is absent, the nodes that need it wait, so that their children stay. For all others, it
@@ -21,9 +20,7 @@ func (ev *evaluation) isForAbsent(err error) bool {
 	return waits && waiting.Missing != "" && ev.graph.nodes[waiting.Node].mayBeAbsent
 }
 
-var _ optional.Attributing = (*evaluation)(nil)
-
-// IsNamedInSpec implements optional.Attributing.
+// IsNamedInSpec implements engine.Evaluation.
 func (ev *evaluation) IsNamedInSpec(id v1alpha1.NodeID) bool {
 	spec := specValue{value: ev.instance.Object["spec"], schema: ev.graph.spec}
 	return spec.names(ev.graph.nodes[id], ev.state(id).writtenName)

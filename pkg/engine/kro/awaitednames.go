@@ -9,14 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
-
-var _ optional.Naming = (*evaluation)(nil)
 
 var errNoName = errors.New("the name is not known")
 
-// Names implements optional.Naming.
+// Names implements engine.Evaluation.
 func (ev *evaluation) Names(id v1alpha1.NodeID) (names []types.NamespacedName, err error) {
 	if undecided := ev.state(id).undecided; undecided != nil {
 		return nil, undecided

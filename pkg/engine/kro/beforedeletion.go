@@ -15,15 +15,12 @@ import (
 	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
-var _ optional.Assuming = (*evaluation)(nil)
-
-// LeaveOut implements optional.Assuming.
+// LeaveOut implements engine.Evaluation.
 func (ev *evaluation) LeaveOut(id v1alpha1.NodeID) { ev.state(id).ignored = true }
 
-// AssumeReady implements optional.Assuming.
+// AssumeReady implements engine.Evaluation.
 func (ev *evaluation) AssumeReady(id v1alpha1.NodeID, objects []*unstructured.Unstructured) {
 	ev.Observe(id, objects)
 	s := ev.state(id)
@@ -97,7 +94,7 @@ func (c *compilation) checkSteps(graph *compiledGraph, nodes []engine.Node) (war
 		if r.BeforeDeletion == nil || r.kind == nil {
 			continue
 		}
-		path, traits := r.path.Child("beforeDeletion"), graph.Traits(v1alpha1.NodeID(r.ID))
+		path, traits := r.path.Child("beforeDeletion"), graph.traitsOf(v1alpha1.NodeID(r.ID))
 		if traits.HasStatus && len(r.ReadyWhen) == 0 && !r.isJob() && knownkinds.Find(r.gvk(), traits.Categories...) == nil {
 			c.reject(field.Required(r.path.Child("readyWhen"), c.about(r, "", "say when it has finished, or the other children would be deleted at once")))
 		}

@@ -324,7 +324,7 @@ func evaluated(t *testing.T, expression string, vars any) (ref.Val, error) {
 
 func TestAPanicIsAnErrorOfTheNode(t *testing.T) {
 	program := oneExpression(t, "schema.spec.text", Limits{})
-	broken := program.Graph.Start(oneInstance(map[string]any{"text": "x"})).(*evaluation)
+	broken := program.Graph.(*compiledGraph).start(oneInstance(map[string]any{"text": "x"}))
 	broken.graph = &compiledGraph{limits: broken.graph.limits, nodes: map[v1alpha1.NodeID]*node{"one": {Node: engine.Node{ID: "one"}}}}
 	_, err := broken.Desired("one")
 	var failure *engine.ExpressionError

@@ -207,6 +207,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	c.noteStatusReads(nodes)
 	ofSecrets := append(checker.guardReferences(graph, visible, nodes), checker.seededSecrets(graph)...)
 	ofSharing := checker.checkSeparation(graph, visible)
+	graph.complete(nodes)
 	ofDefaults := fixedInDefaultInstance(c.spec.DefaultInstance, &c.fields, crd)
 	return &engine.Program{
 		Blueprint: c.name,

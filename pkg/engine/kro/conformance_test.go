@@ -55,7 +55,7 @@ func compareWithKro(t *testing.T, files map[string][]byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ours := program.Graph.Start(instance)
+	ours := program.Graph.(*compiledGraph).start(instance)
 	for _, node := range theirs.Nodes() {
 		id := v1alpha1.NodeID(node.Spec.Meta.ID)
 		wantIgnored, wantErr := node.IsIgnored()

@@ -108,7 +108,7 @@ func (c *versionConversion) Default(spec map[string]any, version string) {
 // values evaluates what the author has written. Fields that can't be evaluated are omitted. That is no error if the instance doesn't have
 // what they read.
 func (s *conversionStep) values(instance *unstructured.Unstructured) (map[string]any, error) {
-	ev := s.graph.Start(instance).(*evaluation)
+	ev := s.graph.start(instance)
 	values := runtime.DeepCopyJSON(s.written.object)
 	var failures []error
 	err := ev.step("", func() error {

@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 func (r *resource) rowCategories() []string {
@@ -23,7 +23,7 @@ func (c *sharedChild) isUnknown() bool {
 	hasNames := len(knownkinds.Rules(c.gvk(), c.rowCategories()...)) > 0
 	hasRow := hasNames || knownkinds.Find(c.gvk()) != nil || knownkinds.HoldsNoData(c.gvk())
 	_, isInstance := c.kind.Schema.Properties["status"].Properties["composition"]
-	return engine.IsCustom(c.gvk().Group) && !hasRow && !isInstance
+	return fate.IsCustom(c.gvk().Group) && !hasRow && !isInstance
 }
 
 // declaredNames are those of the author, or else those of the kind's row.

@@ -16,9 +16,7 @@ import (
 // As in kro, a resource is left out with any resource that one of its expressions names, whether or not evaluation would get there.
 // The exceptions are those that it lists as optional.
 
-var _ engine.Exclusions = (*evaluation)(nil)
-
-// ExcludesItself implements engine.Exclusions.
+// ExcludesItself implements engine.Evaluation.
 func (ev *evaluation) ExcludesItself(id v1alpha1.NodeID) (excludes bool) {
 	n := ev.graph.nodes[id]
 	if n.BeforeDeletion > 0 && hasEmptyAxis(ev, n) {
@@ -38,7 +36,7 @@ func (ev *evaluation) ExcludesItself(id v1alpha1.NodeID) (excludes bool) {
 	return excludes
 }
 
-// IsNamedByExcluded implements engine.Exclusions.
+// IsNamedByExcluded implements engine.Evaluation.
 func (ev *evaluation) IsNamedByExcluded(id v1alpha1.NodeID) bool {
 	n := ev.graph.nodes[id]
 	return slices.ContainsFunc(n.axes, func(a axis) bool { return ev.firstNone(a.list) != "" }) ||

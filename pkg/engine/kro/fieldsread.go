@@ -47,7 +47,7 @@ func fieldSelectedBy(expr celast.Expr) string {
 	return ""
 }
 
-// FieldsRead implements unread.Graph.
+// FieldsRead implements engine.Graph.
 func (g *compiledGraph) FieldsRead(kind schema.GroupVersionKind) (read [][]string) {
 	for _, e := range g.expressions() {
 		for _, use := range e.uses {

@@ -9,6 +9,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/kindfields"
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -88,7 +89,7 @@ func (c *compilation) resourceWith(id string) *resource {
 // take returns nil if there are errors.
 func (c *compilation) take(from *v1alpha1.KindFields, path *field.Path) *takenFields {
 	r := c.resourceWith(from.Resource)
-	if r == nil || r.ExternalRef != nil || r.isList() || !engine.IsCustom(r.gvk().Group) {
+	if r == nil || r.ExternalRef != nil || r.isList() || !fate.IsCustom(r.gvk().Group) {
 		c.reject(field.Invalid(path.Child("resource"), from.Resource, "expected the id of a resource with the template of a custom resource, and without forEach"))
 		return nil
 	}

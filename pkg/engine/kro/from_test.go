@@ -66,7 +66,7 @@ func TestTakenFieldsReachTheChildAsTheyAre(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			children, err := program.Graph.Start(instanceFromYAML(t, brokerOrder(c.given))).Desired("main")
+			children, err := program.Graph.(*compiledGraph).start(instanceFromYAML(t, brokerOrder(c.given))).Desired("main")
 			if err != nil {
 				t.Fatal(err)
 			}

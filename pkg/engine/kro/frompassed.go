@@ -11,6 +11,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/api/kindfields"
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -64,7 +65,7 @@ func (p *passedSpec) passesPartOf(at []string) bool {
 	return slices.ContainsFunc(p.passed, func(inner []string) bool { return len(inner) > len(at) && slices.Equal(inner[:len(at)], at) })
 }
 
-// NamespacesIn implements optional.Referring.
+// NamespacesIn implements engine.Evaluation.
 func (ev *evaluation) NamespacesIn(id v1alpha1.NodeID, child *unstructured.Unstructured) []knownkinds.Reference {
 	taken := ev.graph.nodes[id].taken
 	if taken == nil || !taken.isolates || child == nil {
@@ -84,7 +85,7 @@ func (c *compilation) checkNamespacesOf(from *v1alpha1.KindFields, r *resource, 
 
 // isChosenNamespace says whether consumers choose the namespace of a reference in a child's content.
 func (c *sharedChild) isChosenNamespace(f textField) bool {
-	if f.by != byConsumer || f.steps[0] == "metadata" || f.isPayload() || !engine.IsCustom(c.gvk().Group) {
+	if f.by != byConsumer || f.steps[0] == "metadata" || f.isPayload() || !fate.IsCustom(c.gvk().Group) {
 		return false
 	}
 	if !knownkinds.WordsOf(f.steps[len(f.steps)-1]).EndIn("namespace") { // which saves collecting the keys for each field

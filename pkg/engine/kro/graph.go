@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -54,18 +53,14 @@ type node struct {
 	after []v1alpha1.NodeID
 	// follows are the nodes that the author has named in after. Their status must not be outdated either.
 	follows []v1alpha1.NodeID
-	// readNodes is optional.Traits.Reads.
+	// readNodes is engine.Traits.Reads.
 	readNodes []v1alpha1.NodeID
-	// mayBeAbsent is optional.Traits.MayBeAbsent.
+	// mayBeAbsent is engine.Traits.MayBeAbsent.
 	mayBeAbsent bool
 	// taken is set if the instance's fields come from this node's kind.
 	taken *passedSpec
-	// openNames is optional.Traits.OpenNames.
+	// openNames is engine.Traits.OpenNames.
 	openNames string
-	// reserved are the names of its children that no other consumer may have.
-	reserved []knownkinds.Reserved
-	// dataNames identify their data.
-	dataNames []knownkinds.Rule
 }
 
 // isList says whether other nodes see a list in this one.
@@ -120,7 +115,11 @@ type templateField struct {
 }
 
 // Start implements engine.Graph.
-func (g *compiledGraph) Start(instance *unstructured.Unstructured) engine.Evaluation {
+func (g *compiledGraph) Start(instance *unstructured.Unstructured) (engine.Evaluation, error) {
+	return g.start(instance), nil
+}
+
+func (g *compiledGraph) start(instance *unstructured.Unstructured) *evaluation {
 	instance = g.withoutKept(instance)
 	return &evaluation{
 		graph:    g,

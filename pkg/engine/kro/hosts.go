@@ -19,8 +19,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-var _ engine.HostSelector = (*evaluation)(nil)
-
 func hostsPath() *field.Path { return field.NewPath("spec", "hosts") }
 
 func (c *compilation) hosts() v1alpha1.Hosts {
@@ -82,7 +80,7 @@ func (x *checker) compileHostSelection() *hostSelection {
 	return &hostSelection{e.compiled, hosts.Names}
 }
 
-// SelectHost implements engine.HostSelector. A missing value is an error, since no controller will set a field of the instance.
+// SelectHost implements engine.Evaluation. A missing value is an error, since no controller will set a field of the instance.
 func (ev *evaluation) SelectHost() (selected engine.HostSelection, _ error) {
 	selection := ev.graph.host
 	if selection == nil {

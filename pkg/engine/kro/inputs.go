@@ -14,9 +14,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-var _ engine.Inputs = (*evaluation)(nil)
-
-// ExpressionInputs implements engine.Inputs.
+// ExpressionInputs implements engine.Evaluation.
 func (ev *evaluation) ExpressionInputs(id v1alpha1.NodeID, source string) []v1alpha1.NodeID {
 	for _, e := range ev.graph.expressions() {
 		if e.source == source {
@@ -26,7 +24,7 @@ func (ev *evaluation) ExpressionInputs(id v1alpha1.NodeID, source string) []v1al
 	return nil
 }
 
-// FieldInputs implements engine.Inputs. An expression may compute a part of the field, or an object around it.
+// FieldInputs implements engine.Evaluation. An expression may compute a part of the field, or an object around it.
 func (ev *evaluation) FieldInputs(id v1alpha1.NodeID, path string) (inputs []v1alpha1.NodeID) {
 	n, asked := ev.graph.nodes[id], pathWords(path)
 	if n == nil || len(asked) == 0 {
@@ -41,7 +39,7 @@ func (ev *evaluation) FieldInputs(id v1alpha1.NodeID, path string) (inputs []v1a
 	return inputs
 }
 
-// InstanceFields implements optional.FieldSources of internal/api. Servers name an element by its key, and templates by its position, so
+// InstanceFields implements engine.Evaluation. Servers name an element by its key, and templates by its position, so
 // all elements of a list count.
 func (ev *evaluation) InstanceFields(id v1alpha1.NodeID, path string) (fields []string) {
 	n, asked := ev.graph.nodes[id], withoutElements(path)

@@ -15,7 +15,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
 // After a rollback, the API has more fields than the resources were written for. Expressions are checked and evaluated without those,
@@ -165,9 +164,7 @@ func narrowedTo(visible *structuralschema.Structural, instance *unstructured.Uns
 	return narrowed
 }
 
-var _ optional.Narrowing = (*evaluation)(nil)
-
-// Narrowed implements optional.Narrowing.
+// Narrowed implements engine.Evaluation.
 func (ev *evaluation) Narrowed() *unstructured.Unstructured {
 	if ev.graph.visible == nil {
 		return nil

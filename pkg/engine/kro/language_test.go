@@ -75,7 +75,7 @@ func dials(t *testing.T, fields string) *engine.Program {
 // secondDial returns the rendered spec of "second" as JSON.
 func secondDial(t *testing.T, program *engine.Program, instance map[string]any) string {
 	t.Helper()
-	evaluation := program.Graph.Start(oneInstance(instance))
+	evaluation := program.Graph.(*compiledGraph).start(oneInstance(instance))
 	var rendered any
 	for _, id := range []v1alpha1.NodeID{"first", "second"} {
 		objects, err := evaluation.Desired(id)
@@ -153,7 +153,7 @@ func TestNullIsLeftOutUnlessTheKindAllowsIt(t *testing.T) {
 		`parts: [null, {name: null, namespace: a}]`:         `{"parts":[{"namespace":"a"}]}`,
 		`maybe: '${dyn(null)}', free: {a: null, b: [null]}`: `{"free":{"a":null,"b":[null]},"maybe":null}`,
 	})
-	status, pending, err := dials(t, "").Graph.Start(oneInstance(map[string]any{})).Status()
+	status, pending, err := dials(t, "").Graph.(*compiledGraph).start(oneInstance(map[string]any{})).Status()
 	if len(status)+len(pending) > 0 || err != nil {
 		t.Errorf("status %v, pending %v, error %v: want none", status, pending, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -110,7 +111,7 @@ func (o openNamespaces) writtenIn(c *sharedChild, taken []openNamespace) (open [
 
 // fieldAround returns the steps to the field about namespaces that a consumer's string is, or is in; nil if there is none.
 func (o openNamespaces) fieldAround(c *sharedChild, f textField) []string {
-	isOperatorsField := c.Target == v1alpha1.TargetHost && engine.IsCustom(c.gvk().Group) && f.steps[0] != "metadata"
+	isOperatorsField := c.Target == v1alpha1.TargetHost && fate.IsCustom(c.gvk().Group) && f.steps[0] != "metadata"
 	if f.by != byConsumer || !isOperatorsField || c.isIdentity(f) {
 		return nil
 	}

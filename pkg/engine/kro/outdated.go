@@ -7,7 +7,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// OnlyCheck implements optional.Checking.
+// OnlyCheck implements engine.Evaluation.
 func (ev *evaluation) OnlyCheck() { ev.onlyChecks = true }
 
 // awaitCurrentStatus returns nil unless the readyWhen of an available node holds only for the status of an earlier spec.
@@ -16,7 +16,7 @@ func (ev *evaluation) awaitCurrentStatus(id v1alpha1.NodeID) error {
 	if len(n.ready) == 0 || ev.onlyChecks || ev.state(id).assumed {
 		return nil
 	}
-	traits := ev.graph.Traits(id)
+	traits := n.Traits
 	input := readiness.Input{Known: knownkinds.Find(n.GVK, traits.Categories...), ReadyWhen: readiness.SaysReady, ReadsGeneration: traits.ReadsGeneration}
 	for i, object := range ev.state(id).observed {
 		input.Object = object

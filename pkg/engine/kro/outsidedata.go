@@ -9,14 +9,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// DataNames implements knownkinds.Reserving.
-func (g *compiledGraph) DataNames(id string) []knownkinds.Rule {
-	if n := g.nodes[v1alpha1.NodeID(id)]; n != nil {
-		return n.dataNames
-	}
-	return nil
-}
-
 // checkOutsideData checks the resource's outsideData against its kind.
 func (x *checker) checkOutsideData(r *resource) {
 	if r.OutsideData == nil || x.stage == Revision {

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
@@ -133,7 +134,7 @@ func (s *separation) isOwnParent(c *sharedChild, f textField) bool {
 		sibling = named[0]
 	}
 	if sibling != nil {
-		return sibling.ExternalRef == nil && engine.IsCustom(sibling.gvk().Group)
+		return sibling.ExternalRef == nil && fate.IsCustom(sibling.gvk().Group)
 	}
 	return f.by == byKrop && !f.isInSection() && f.steps[0] != "metadata"
 }
@@ -160,7 +161,7 @@ var addressInText = regexp.MustCompile(`(://|\b[au]rn:)\S*\$\{`)
 // mayName judges by the name of a field. In an unknown kind, a consumer's text counts unless the field is known to be harmless.
 func (c *sharedChild) mayName(f textField, isUnknown bool) bool {
 	noun := f.noun()
-	isChosenAddress := f.by == byConsumer && engine.IsCustom(c.gvk().Group) && f.steps[0] != "metadata" && addressInText.MatchString(f.text)
+	isChosenAddress := f.by == byConsumer && fate.IsCustom(c.gvk().Group) && f.steps[0] != "metadata" && addressInText.MatchString(f.text)
 	switch {
 	case f.isObjectName(): // operators use it unless a field has another name
 		return isUnknown && !slices.ContainsFunc(c.fields, c.replacesName)
@@ -182,18 +183,18 @@ func (c *sharedChild) mayName(f textField, isUnknown bool) bool {
 		return noun.Mean(knownkinds.Outside)
 	case isUnknown:
 		return true
-	case f.isPayload() && !engine.IsCustom(c.gvk().Group):
+	case f.isPayload() && !fate.IsCustom(c.gvk().Group):
 		return false
 	case f.isReference(), noun.EndIn("namespace"), slices.Contains(f.steps, unknownKey):
 		return true
 	}
-	isOperatorsName := engine.IsCustom(c.gvk().Group) && f.key(0).EndIn("name")
+	isOperatorsName := fate.IsCustom(c.gvk().Group) && f.key(0).EndIn("name")
 	return isOperatorsName || noun.Mean(knownkinds.Outside)
 }
 
 // isIdentity says whether a field is called like the name of what the child stands for: spec.name, or spec.topicName of a Topic.
 func (c *sharedChild) isIdentity(f textField) bool {
-	if len(f.steps) != 2 || f.steps[0] != "spec" || !engine.IsCustom(c.gvk().Group) {
+	if len(f.steps) != 2 || f.steps[0] != "spec" || !fate.IsCustom(c.gvk().Group) {
 		return false
 	}
 	rest := f.key(0).Without("name", "id")

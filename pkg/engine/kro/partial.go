@@ -5,12 +5,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
 )
 
-var _ optional.PartialGraph[engine.Graph] = (*compiledGraph)(nil)
-
-// Seen implements optional.PartialGraph.
+// Seen implements engine.Graph.
 func (g *compiledGraph) Seen(instance *unstructured.Unstructured, own *apiextensionsv1.CustomResourceDefinition) *unstructured.Unstructured {
 	if g.visible == nil {
 		return narrowedTo(structuralSpec(&own.Spec.Versions[0]), instance)
@@ -18,12 +15,12 @@ func (g *compiledGraph) Seen(instance *unstructured.Unstructured, own *apiextens
 	return g.withoutKept(instance)
 }
 
-// WithNewerAPI implements optional.PartialGraph.
+// WithNewerAPI implements engine.Graph.
 func (g *compiledGraph) WithNewerAPI(served *apiextensionsv1.CustomResourceDefinition) engine.Graph {
 	return earlierGraph{g, served}
 }
 
-// NewerAPI implements optional.PartialGraph.
+// NewerAPI implements engine.Graph.
 func (*compiledGraph) NewerAPI() *apiextensionsv1.CustomResourceDefinition { return nil }
 
 // earlierGraph is the graph of a revision that is not the newest.
@@ -32,5 +29,5 @@ type earlierGraph struct {
 	served *apiextensionsv1.CustomResourceDefinition
 }
 
-// NewerAPI implements optional.PartialGraph.
+// NewerAPI implements engine.Graph.
 func (g earlierGraph) NewerAPI() *apiextensionsv1.CustomResourceDefinition { return g.served }

@@ -10,15 +10,13 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-var _ engine.PipelineEvaluation = (*evaluation)(nil)
-
 // compiledStep has the includeWhen of a step, and the nodes that these read.
 type compiledStep struct {
 	name string
 	node
 }
 
-// StepIncluded implements engine.PipelineEvaluation. Like a resource, a step is left out if a condition reads a resource that is.
+// StepIncluded implements engine.Evaluation. Like a resource, a step is left out if a condition reads a resource that is.
 func (ev *evaluation) StepIncluded(index int) (included bool, err error) {
 	step := &ev.graph.steps[index]
 	if len(step.include) == 0 {
@@ -35,12 +33,12 @@ func (ev *evaluation) StepIncluded(index int) (included bool, err error) {
 	return included, err
 }
 
-// Available implements engine.PipelineEvaluation.
+// Available implements engine.Evaluation.
 func (ev *evaluation) Available(id v1alpha1.NodeID) error {
 	return ev.step(id, func() error { return ev.available(id) })
 }
 
-// Answered implements engine.PipelineEvaluation.
+// Answered implements engine.Evaluation.
 func (ev *evaluation) Answered(status map[string]any, err error) {
 	s := ev.state(engine.PipelineID)
 	if s.undecided = err; err == nil {
@@ -48,7 +46,7 @@ func (ev *evaluation) Answered(status map[string]any, err error) {
 	}
 }
 
-// Produced implements engine.PipelineEvaluation.
+// Produced implements engine.Evaluation.
 func (ev *evaluation) Produced(id v1alpha1.NodeID, objects []*unstructured.Unstructured, err error) {
 	s := ev.state(id)
 	s.objects, s.unrendered = objects, err

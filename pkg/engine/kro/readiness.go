@@ -7,13 +7,19 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/internal/optional"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-var _ optional.Describing = (*compiledGraph)(nil)
+// complete gives the program's nodes what the checks have found out since these were copied.
+func (g *compiledGraph) complete(nodes []engine.Node) {
+	for i := range nodes {
+		n := g.nodes[nodes[i].ID]
+		n.Traits = g.traitsOf(n.ID)
+		nodes[i].Traits, nodes[i].Reserved, nodes[i].DataNames = n.Traits, n.Reserved, n.DataNames
+	}
+}
 
-// Traits implements optional.Describing.
-func (g *compiledGraph) Traits(id v1alpha1.NodeID) (traits optional.Traits) {
+func (g *compiledGraph) traitsOf(id v1alpha1.NodeID) (traits engine.Traits) {
 	n := g.nodes[id]
 	if n == nil || n.types == nil || n.types.schema == nil {
 		return traits

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -126,10 +127,10 @@ func (f textField) suggests(other *resource) bool {
 	domain, _, hasDomain := strings.Cut(f.steps[len(f.steps)-1], "/")
 	switch {
 	case hasDomain: // an operator's label or annotation
-		return engine.IsCustom(kind.Group) && strings.HasSuffix("."+kind.Group, "."+domain)
+		return fate.IsCustom(kind.Group) && strings.HasSuffix("."+kind.Group, "."+domain)
 	case f.isPayload() && !f.key(0).EndIn("name"), f.key(1).EndIn("volume", "container", "port") && len(f.key(0)) == 1:
 		return false
-	case f.noun().Mean(knownkinds.Object) && engine.IsCustom(kind.Group): // secretName means no SealedSecret
+	case f.noun().Mean(knownkinds.Object) && fate.IsCustom(kind.Group): // secretName means no SealedSecret
 		return false
 	}
 	word := knownkinds.WordsOf(kind.Kind).Last()

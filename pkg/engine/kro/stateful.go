@@ -7,13 +7,14 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
 	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // isStateful is engine.Node.Stateful.
 func (r *resource) isStateful() bool {
-	if r.ExternalRef != nil || !engine.IsCustom(r.kind.GVR.Group) {
+	if r.ExternalRef != nil || !fate.IsCustom(r.kind.GVR.Group) {
 		return false
 	}
 	var categories []string

@@ -16,16 +16,6 @@ import (
 // maxUnique is the MaxItems of Resource.Unique.
 const maxUnique = 16
 
-var _ knownkinds.Reserving = (*compiledGraph)(nil)
-
-// Reserved implements knownkinds.Reserving.
-func (g *compiledGraph) Reserved(id string) []knownkinds.Reserved {
-	if n := g.nodes[v1alpha1.NodeID(id)]; n != nil {
-		return n.reserved
-	}
-	return nil
-}
-
 // checkUnique checks the resource's unique against its kind.
 func (x *checker) checkUnique(r *resource) {
 	if r.Unique == nil || len(*r.Unique) == 0 || x.stage == Revision {
@@ -113,13 +103,13 @@ func (r *resource) reservingRules() []knownkinds.Rule {
 func (c choosers) noteReserved() {
 	for _, r := range c.resources {
 		n := c.graph.nodeOf(r)
-		n.dataNames = r.dataNames()
+		n.DataNames = r.dataNames()
 		for _, rule := range r.reservingRules() {
 			reserved := knownkinds.Reserved{Rule: rule, IsAnswered: r.Produced != nil && r.Unique == nil}
 			if r.Produced == nil {
 				reserved.Sources = c.sourcesOfNames(r, rule)
 			}
-			n.reserved = append(n.reserved, reserved)
+			n.Reserved = append(n.Reserved, reserved)
 		}
 	}
 }

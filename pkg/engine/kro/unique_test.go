@@ -3,6 +3,7 @@ package kro
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,7 +69,7 @@ func queueWith(spec string) string {
 }
 
 func reservedByQueue(program *engine.Program) []knownkinds.Reserved {
-	return program.Graph.(knownkinds.Reserving).Reserved("queue")
+	return program.Nodes[slices.IndexFunc(program.Nodes, func(n engine.Node) bool { return n.ID == "queue" })].Reserved
 }
 
 func TestUniqueDefaultsSkipAnAuthorsConstants(t *testing.T) {

@@ -24,3 +24,16 @@ func (Consumers) WaitBound(context.Context, v1alpha1.ExportKey) error { return n
 func (Consumers) Complete(workspace plane.Plane, _ v1alpha1.ExportKey, _ logicalcluster.Name) plane.Plane {
 	return workspace
 }
+
+// ConsumerURL implements plane.Consumers.
+func (c Consumers) ConsumerURL(context.Context, v1alpha1.ExportKey, logicalcluster.Name) (string, error) {
+	return string(c), nil
+}
+
+// URLsInUse implements plane.Consumers.
+func (c Consumers) URLsInUse(v1alpha1.ExportKey) (urls []string, changed <-chan struct{}) {
+	return []string{string(c)}, nil
+}
+
+// CheckReachable implements plane.Consumers.
+func (Consumers) CheckReachable(logicalcluster.Name) error { return nil }

@@ -202,7 +202,7 @@ func (s *stores) use(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefin
 	}
 	use := usedBy{instances: len(instances)}
 	_ = wait.PollUntilContextTimeout(ctx, holdersPoll, holdersPatience, true, func(context.Context) (bool, error) {
-		holders, err := s.adapted.ReadHolders(ctx, exportOf(blueprint))
+		holders, err := s.Consumers.ReadHolders(ctx, exportOf(blueprint))
 		use.holders, use.doubt = len(holders), err
 		return err == nil || use.isCertain() || errors.Is(err, kcp.ErrShardDown), nil
 	})

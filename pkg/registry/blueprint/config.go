@@ -36,6 +36,8 @@ type Publisher interface {
 	// Both are false if that can't be known.
 	IsEnding(ctx context.Context, cluster logicalcluster.Name) bool
 	HasLeft(ctx context.Context, cluster logicalcluster.Name) bool
+	// IsAbsent is HasLeft, and also tells of an absence that can't be proven.
+	IsAbsent(ctx context.Context, cluster logicalcluster.Name) bool
 }
 
 // InstanceController is the controller of instances. gc.Exports implements it. Its methods start watches and enqueue; none waits for a pass.
@@ -54,6 +56,8 @@ type InstanceController interface {
 type Consumers interface {
 	// Holders are the workspaces that have a binding to the export. known is false if they are not certainly all.
 	Holders(ctx context.Context, export v1alpha1.ExportKey) (holders sets.Set[logicalcluster.Name], known bool)
+	// ReadHolders is Holders, and says why they are not known.
+	ReadHolders(ctx context.Context, export v1alpha1.ExportKey) (sets.Set[logicalcluster.Name], error)
 	// Awaited counts the workspaces that have bound the export and not accepted all of the claims, and says which ones.
 	Awaited(export v1alpha1.ExportKey, claims []v1alpha1.PermissionClaim) (waiting, of int, missing []v1alpha1.PermissionClaim)
 	registry.AcceptedClaims
@@ -64,6 +68,8 @@ type Routing interface {
 	// Routed asks through a consumer's binding. bound is false while there is none; err says that the
 	// question did not come to krop.
 	Routed(ctx context.Context, export v1alpha1.ExportKey, resource schema.GroupVersionResource) (bound bool, err error)
+	// ShardProblems says on which shards the export can't be used.
+	ShardProblems(export v1alpha1.ExportKey) error
 }
 
 // Changes knows which kinds of which planes have changed a moment ago.
@@ -88,7 +94,7 @@ type Config struct {
 	// Previews plans instances with blueprints that are not stored yet.
 	Previews  Previewer
 	Publisher Publisher
-	Rights    Rights
+	Rights    plane.Rights
 	// Hosts reaches the hosts of blueprints. If it is nil, only the kinds and rights of the administrator's host are checked.
 	Hosts      *plane.Set
 	Controller InstanceController
@@ -116,7 +122,7 @@ func New(config Config) (*REST, *Reconciler) {
 	if config.Orphans == nil {
 		config.Orphans = orphan.NewLedger()
 	}
-	shared := &stores{Config: config, adapted: adapt(config), records: registry.NewRecords(config.Export, config.Blueprints, config.Locks)}
+	shared := &stores{Config: config, records: registry.NewRecords(config.Export, config.Blueprints, config.Locks)}
 	if config.Compiler != nil {
 		config.Compiler.stores = shared
 	}

@@ -23,7 +23,7 @@ func (r *Reconciler) followWorkspace(ctx context.Context, blueprint *v1alpha1.Re
 	case failure == nil:
 	case blueprint.DeletionTimestamp == nil && r.Publisher.IsEnding(ctx, key.Cluster): // otherwise Reconcile has asked already
 		return r.withdrawWithWorkspace(ctx, key)
-	case r.adapted.IsAbsent(ctx, key.Cluster):
+	case r.Publisher.IsAbsent(ctx, key.Cluster):
 		if gone, err := r.keepOrphan(ctx, blueprint); gone || err != nil {
 			return err
 		}

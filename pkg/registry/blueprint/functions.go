@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -16,6 +17,8 @@ import (
 type Functions interface {
 	// Exists is false for a Function that is being deleted.
 	Exists(ctx context.Context, key v1alpha1.FunctionKey) (bool, error)
+	// Names lists the Functions of a workspace.
+	Names(ctx context.Context, cluster logicalcluster.Name) ([]string, error)
 }
 
 // maxNamedFunctions is how many Functions a message lists.
@@ -51,7 +54,7 @@ func (w *write) checkFunctions(ctx context.Context, blueprint *v1alpha1.Resource
 
 // existingFunctions ends a message about a missing Function; empty if there is no other, or if that isn't known.
 func (w *write) existingFunctions(ctx context.Context) string {
-	names, err := w.stores.adapted.Names(ctx, w.key.Cluster)
+	names, err := w.Functions.Names(ctx, w.key.Cluster)
 	if err != nil || len(names) == 0 {
 		return ""
 	}

@@ -10,9 +10,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"go.opendefense.cloud/krop/internal/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
-	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 func (s *setup) mustEdit(t *testing.T, replace ...string) {
@@ -122,12 +122,12 @@ func TestUsersAreFoundIfTheirBlueprintDoesNotLoad(t *testing.T) {
 		t.Fatalf("%v, or the revision compiles", err)
 	}
 	s.catalog.MarkSynced()
-	usersIn := func(cluster string) []registry.User {
+	usersIn := func(cluster string) []protection.User {
 		used := &unstructured.Unstructured{}
 		used.SetNamespace("default")
 		used.SetName("used")
 		v1alpha1.Annotate(used, v1alpha1.AnnotationCluster, cluster)
-		users, err := s.catalog.Users(t.Context(), export, used)
+		users, err := protection.StoredUsers(t.Context(), s.catalog.Instances(), export, used)
 		if err != nil {
 			t.Fatal(err)
 		}

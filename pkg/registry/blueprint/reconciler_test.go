@@ -27,19 +27,3 @@ func TestTheReconcilerWaitsForTheRequestThatHasTheBlueprint(t *testing.T) {
 		t.Errorf("%v, published %d times", err, s.publisher.published)
 	}
 }
-
-func TestRESTForwardsToItsReconciler(t *testing.T) {
-	s := start(t)
-	s.create(t, widgets)
-	s.catalog.Remove(export)
-	storage := blueprint.NewREST(s.main.Config)
-	if storage.Expect(s.stored(t)); !s.catalog.Loading(export) {
-		t.Error("not expected")
-	}
-	if err := storage.Load(t.Context(), key); err != nil || s.catalog.Loading(export) {
-		t.Errorf("not loaded: %v", err)
-	}
-	if exists, err := storage.Ensure(t.Context(), key); !exists || err != nil || s.publisher.published != 2 {
-		t.Errorf("exists %v, %v, published %d times", exists, err, s.publisher.published)
-	}
-}

@@ -19,7 +19,7 @@ import (
 
 // warnOfReleases names the rights that krop lacks to see what releases install, on the first host that lacks any. It rejects nothing:
 // the blueprint works without them.
-func warnOfReleases(ctx context.Context, rights Rights, program *engine.Program, at func(v1alpha1.NodeID) *field.Path) {
+func warnOfReleases(ctx context.Context, rights plane.Rights, program *engine.Program, at func(v1alpha1.NodeID) *field.Path) {
 	first := slices.IndexFunc(program.Nodes, func(node engine.Node) bool {
 		return node.Target == v1alpha1.TargetHost && !node.External && knownkinds.ReleaseOf(node.GVR.GroupResource()) != nil
 	})
@@ -36,12 +36,9 @@ func warnOfReleases(ctx context.Context, rights Rights, program *engine.Program,
 }
 
 // deniedForReleases finds none on a host that can't be asked now. CheckRights reports that.
-func deniedForReleases(ctx context.Context, rights Rights, export v1alpha1.ExportKey, host v1alpha1.HostKey) (user string, denied []plane.Right) {
-	var confined []string
-	if set, ok := rights.(*plane.Set); ok {
-		rights = set.On(host)
-		confined, _ = set.On(host).HostNamespaces(ctx)
-	}
+func deniedForReleases(ctx context.Context, rights plane.Rights, export v1alpha1.ExportKey, host v1alpha1.HostKey) (user string, denied []plane.Right) {
+	rights = rights.RightsOn(host)
+	confined, _ := rights.HostNamespaces(ctx)
 	if len(confined) == 0 {
 		confined = []string{""}
 	}
@@ -53,8 +50,8 @@ func deniedForReleases(ctx context.Context, rights Rights, export v1alpha1.Expor
 		needed = append(needed, plane.Right{GroupResource: volumes.Resource.GroupResource(), Verbs: []string{"get", "list", "delete"}, Namespace: namespace})
 	}
 	denied, _ = rights.Denied(ctx, v1alpha1.TargetHost, export, needed)
-	if users, ok := rights.(userNames); ok && len(denied) > 0 {
-		user, _ = users.User(ctx, v1alpha1.TargetHost, export) // or the advice has a placeholder
+	if len(denied) > 0 {
+		user, _ = rights.User(ctx, v1alpha1.TargetHost, export) // or the advice has a placeholder
 	}
 	return user, denied
 }

@@ -359,6 +359,10 @@ func (p *publisher) IsEnding(context.Context, logicalcluster.Name) bool {
 
 func (p *publisher) HasLeft(context.Context, logicalcluster.Name) bool { return false }
 
+func (p *publisher) IsAbsent(ctx context.Context, cluster logicalcluster.Name) bool {
+	return p.HasLeft(ctx, cluster)
+}
+
 type loop struct {
 	serving map[v1alpha1.ExportKey]bool
 	again   int
@@ -382,6 +386,8 @@ func (r *routing) Routed(context.Context, v1alpha1.ExportKey, schema.GroupVersio
 	return r.bound, r.err
 }
 
+func (*routing) ShardProblems(v1alpha1.ExportKey) error { return nil }
+
 // childless composes instances that have no children.
 type childless struct{}
 
@@ -394,6 +400,10 @@ func (childless) Preflight(_ context.Context, request compose.Request) (*compose
 func (childless) Apply(_ context.Context, request compose.Request, _ compose.StatusWriter) (*compose.Result, error) {
 	return &compose.Result{Instance: request.Instance}, nil
 }
+
+func (childless) IsCurrent(context.Context, compose.Request) bool { return true }
+
+func (childless) Mark(context.Context, compose.Request) error { return nil }
 
 type anyNamespace struct{}
 

@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
-	"k8s.io/apiserver/pkg/authentication/user"
 
 	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/internal/api/ownkind"
@@ -23,28 +22,10 @@ import (
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
-// Rights knows what users may do on planes. *plane.Set is one.
-type Rights interface {
-	// Denied are those of the rights that krop's user lacks.
-	Denied(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey, rights []plane.Right) ([]plane.Right, error)
-	// DeniedTo are those that another user lacks in the provider's workspace.
-	DeniedTo(ctx context.Context, who user.Info, export v1alpha1.ExportKey, rights []plane.Right) ([]plane.Right, error)
-}
-
-// userNames are Rights that know the name of krop's user on a plane.
-type userNames interface {
-	User(ctx context.Context, target v1alpha1.Target, export v1alpha1.ExportKey) (string, error)
-}
-
-var (
-	_ Rights    = &plane.Set{}
-	_ userNames = &plane.Set{}
-)
-
 // CheckRights fails with Forbidden unless krop's user may do on planes what the program needs there: otherwise consumers would
 // be rejected for what the provider or the host's operator has to grant. In the provider's workspace the blueprint's author needs the
 // same rights, if the author is known: krop's user may have more. at is the place of a resource in the blueprint.
-func CheckRights(ctx context.Context, rights Rights, program *engine.Program, at func(v1alpha1.NodeID) *field.Path) error {
+func CheckRights(ctx context.Context, rights plane.Rights, program *engine.Program, at func(v1alpha1.NodeID) *field.Path) error {
 	found := denials{program: program, at: at}
 	if err := found.addKrops(ctx, rights, registry.MissingRights{Target: v1alpha1.TargetProvider}, neededRights(program, v1alpha1.TargetProvider)); err != nil {
 		return err
@@ -71,7 +52,7 @@ type denials struct {
 type sentence func(*engine.Program, v1alpha1.Target, ...plane.Right) string
 
 // addKrops adds what krop's user lacks on a plane.
-func (d *denials) addKrops(ctx context.Context, rights Rights, on registry.MissingRights, needed []plane.Right) (err error) {
+func (d *denials) addKrops(ctx context.Context, rights plane.Rights, on registry.MissingRights, needed []plane.Right) (err error) {
 	if len(needed) == 0 {
 		return nil
 	}
@@ -80,25 +61,23 @@ func (d *denials) addKrops(ctx context.Context, rights Rights, on registry.Missi
 		return registry.Unavailable(fmt.Sprintf("the rights of krop's user on the %s plane can't be read now", on.Target), err)
 	}
 	var name string
-	if users, ok := rights.(userNames); ok && len(on.Rights) > 0 {
-		name, _ = users.User(ctx, on.Target, d.program.Export) // or the advice has a placeholder
+	if len(on.Rights) > 0 {
+		name, _ = rights.User(ctx, on.Target, d.program.Export) // or the advice has a placeholder
 	}
 	d.add(on, kropLacks(name, on.Host))
 	return nil
 }
 
 // addHosts adds what krop's user lacks on the first host on which it lacks anything. Hosts that can't be used now are left to checkHosts.
-func (d *denials) addHosts(ctx context.Context, rights Rights) error {
+func (d *denials) addHosts(ctx context.Context, rights plane.Rights) error {
 	before := len(d.causes)
 	for _, host := range d.program.HostKeys() {
-		on, needed := rights, neededRights(d.program, v1alpha1.TargetHost)
-		if set, ok := rights.(*plane.Set); ok {
-			confined, err := set.On(host).HostNamespaces(ctx)
-			if isHostError(err) {
-				continue
-			}
-			on, needed = set.On(host), confine(d.program, needed, confined)
+		on := rights.RightsOn(host)
+		confined, err := on.HostNamespaces(ctx)
+		if isHostError(err) {
+			continue
 		}
+		needed := confine(d.program, neededRights(d.program, v1alpha1.TargetHost), confined)
 		if err := d.addKrops(ctx, on, registry.MissingRights{Target: v1alpha1.TargetHost, Host: host}, needed); err != nil || len(d.causes) > before {
 			return err
 		}
@@ -138,7 +117,7 @@ func (d *denials) add(missing registry.MissingRights, say sentence) {
 }
 
 // addAuthors adds what the author of the blueprint lacks in the provider's workspace.
-func (d *denials) addAuthors(ctx context.Context, rights Rights) error {
+func (d *denials) addAuthors(ctx context.Context, rights plane.Rights) error {
 	author, needed := registry.AuthorFrom(ctx), neededRights(d.program, v1alpha1.TargetProvider)
 	if author == nil || len(needed) == 0 {
 		return nil

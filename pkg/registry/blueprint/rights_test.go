@@ -49,6 +49,10 @@ func (*rights) User(_ context.Context, target v1alpha1.Target, _ v1alpha1.Export
 	return "krop-on-" + string(target), nil
 }
 
+func (*rights) HostNamespaces(context.Context) ([]string, error) { return nil, nil }
+
+func (r *rights) RightsOn(v1alpha1.HostKey) plane.Rights { return r }
+
 func node(target v1alpha1.Target, resource string, external bool) engine.Node {
 	return engine.Node{
 		ID: v1alpha1.NodeID(string(target) + resource), Target: target, External: external,

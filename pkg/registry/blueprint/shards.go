@@ -11,7 +11,7 @@ import (
 
 // storeShards sets or removes the condition ShardsServing.
 func (r *Reconciler) storeShards(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) error {
-	problems := r.adapted.ShardProblems(exportOf(blueprint))
+	problems := r.Routing.ShardProblems(exportOf(blueprint))
 	if problems == nil && meta.FindStatusCondition(blueprint.Status.Conditions, v1alpha1.ConditionShardsServing) == nil {
 		return nil
 	}

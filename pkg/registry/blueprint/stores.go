@@ -25,7 +25,6 @@ import (
 type stores struct {
 	Config
 	records *registry.Records
-	adapted adapted
 }
 
 func (s *stores) get(ctx context.Context, key v1alpha1.InstanceKey) (*v1alpha1.ResourceGraphDefinition, error) {

@@ -12,7 +12,6 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -36,7 +35,7 @@ func (b *busyQuotas) Unaccepted(_ v1alpha1.ExportKey, _ logicalcluster.Name, cla
 	return slices.DeleteFunc(slices.Clone(claims), func(claim v1alpha1.PermissionClaim) bool { return slices.Contains(b.seen, claim.Resource) }), true
 }
 
-func (b *busyQuotas) List(context.Context, schema.GroupVersionResource, string, labels.Selector, int) ([]*unstructured.Unstructured, error) {
+func (b *busyQuotas) List(context.Context, schema.GroupVersionResource, string, plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	if b.lists++; b.lists <= b.failures {
 		return nil, b.failure
 	}
@@ -50,6 +49,8 @@ func (b *busyQuotas) count(t *testing.T) (count int, err error) {
 	})
 	return count, err
 }
+
+func (b *busyQuotas) OnHost(v1alpha1.HostKey) plane.Planes { return b }
 
 var errQuotasDenied = plane.Denial{Verb: "list", Resource: v1alpha1.QuotaClaim.GroupResource()}
 

@@ -29,8 +29,7 @@ func TestOrphaningAndDeletionAreStoredAtOnce(t *testing.T) {
 	s.create(t, "one")
 	events := make(chan string, 16)
 	go func() {
-		//lint:ignore SA1019 the shortest way to see each stored version
-		_ = s.records.Watch(t.Context(), func(_ watch.EventType, object *unstructured.Unstructured) {
+		_ = s.watch(t.Context(), func(_ watch.EventType, object *unstructured.Unstructured) {
 			switch {
 			case object == nil:
 				events <- "listed"

@@ -43,6 +43,8 @@ func (a *answers) Find(ctx context.Context, object plane.Object) (*unstructured.
 	return found, object, err
 }
 
+func (a *answers) OnHost(v1alpha1.HostKey) plane.Planes { return a }
+
 func TestAHiddenNamespaceIsNeitherMissingNorEnding(t *testing.T) {
 	hidden := func() instance.Namespaces {
 		absent := apierrors.NewNotFound(schema.GroupResource{Resource: "namespaces"}, "team")

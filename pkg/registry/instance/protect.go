@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/internal/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -104,8 +103,6 @@ func warnOfSwitches(ctx context.Context, instance *unstructured.Unstructured) {
 // markTimeout bounds how long an update of annotations waits for planes before it is stored.
 const markTimeout = 5 * time.Second
 
-type marker = optional.Marker[compose.Request]
-
 // changesMarks says whether the children have to note an update at once. The end of a pause needs no note: a restore to before it only
 // pauses the instance again.
 func changesMarks(old, updated *unstructured.Unstructured) bool {
@@ -115,13 +112,13 @@ func changesMarks(old, updated *unstructured.Unstructured) bool {
 
 // countMarks counts a new pause, protection or data policy as a change. It doesn't if that could hide a restore, which the controller then finds.
 func (w *write) countMarks(ctx context.Context, instance, old *unstructured.Unstructured) error {
-	if w.marker == nil || !w.newMarks {
+	if !w.newMarks {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, markTimeout)
 	defer cancel()
 	request := w.request
-	if request.Instance = old; !w.marker.IsCurrent(ctx, request) {
+	if request.Instance = old; !w.config.Composer.IsCurrent(ctx, request) {
 		return nil
 	}
 	return deletion.SetCounter(instance, deletion.CounterOf(old)+1)
@@ -129,13 +126,13 @@ func (w *write) countMarks(ctx context.Context, instance, old *unstructured.Unst
 
 // markChildren passes a new pause, protection or data policy on to the children before the answer: the binding may be deleted next.
 func (w *write) markChildren(ctx context.Context, stored *unstructured.Unstructured) {
-	if w.marker == nil || !w.newMarks {
+	if !w.newMarks {
 		return
 	}
 	marking, cancel := w.within(ctx, w.config.Timeout)
 	defer cancel()
 	w.request.Instance = stored
-	if err := w.marker.Mark(marking, w.request); err != nil {
+	if err := w.config.Composer.Mark(marking, w.request); err != nil {
 		addWarnings(ctx, fmt.Sprintf("stored, but not all children could be written yet; krop will retry: %v", err))
 	}
 }

@@ -17,7 +17,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -121,7 +120,7 @@ func (q *PlaneQuotas) read(ctx context.Context, export v1alpha1.ExportKey, consu
 	if err != nil {
 		return nil, err
 	}
-	objects, err := at.List(ctx, corev1.SchemeGroupVersion.WithResource("resourcequotas"), namespace, claimscope.TrustingWatch{Selector: labels.Everything()}, maxQuotas)
+	objects, err := at.List(ctx, corev1.SchemeGroupVersion.WithResource("resourcequotas"), namespace, plane.ListOptions{Labels: labels.Everything(), Limit: maxQuotas, TrustsWatch: true})
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/internal/admission/bindwait"
@@ -34,11 +33,13 @@ func (s *slowQuotas) Unaccepted(v1alpha1.ExportKey, logicalcluster.Name, []v1alp
 	return nil, true
 }
 
-func (s *slowQuotas) List(context.Context, schema.GroupVersionResource, string, labels.Selector, int) ([]*unstructured.Unstructured, error) {
+func (s *slowQuotas) List(context.Context, schema.GroupVersionResource, string, plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	s.lists.Add(1)
 	time.Sleep(10 * time.Second)
 	return []*unstructured.Unstructured{{Object: map[string]any{}}}, nil
 }
+
+func (s *slowQuotas) OnHost(v1alpha1.HostKey) plane.Planes { return s }
 
 // pendingQuotas is a workspace in which kcp never applies the claim.
 type pendingQuotas struct{ slowQuotas }
@@ -47,13 +48,15 @@ func (p *pendingQuotas) For(context.Context, v1alpha1.Target, v1alpha1.ExportKey
 	return p, nil
 }
 
-func (*pendingQuotas) List(ctx context.Context, _ schema.GroupVersionResource, _ string, _ labels.Selector, _ int) ([]*unstructured.Unstructured, error) {
+func (*pendingQuotas) List(ctx context.Context, _ schema.GroupVersionResource, _ string, _ plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	if ctx.Err() == nil {
 		bindwait.Note(ctx)
 	}
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
+
+func (p *pendingQuotas) OnHost(v1alpha1.HostKey) plane.Planes { return p }
 
 func TestAllCreatesLearnThatTheClaimOnQuotasIsPending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

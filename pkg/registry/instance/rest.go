@@ -11,10 +11,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/internal/api/optional"
 	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/internal/clients/podlog"
 	"go.opendefense.cloud/krop/internal/storage/fence"
@@ -37,17 +37,22 @@ type REST struct {
 	programs *registry.Programs
 	records  *registry.Records
 	gate     *registry.Gate
-	// marker is nil if the Composer is none: then only the controller passes a protection on.
-	marker marker
 }
-
-// Every write gives its records to the composer, which needs this to notice that the replica is outdated.
-var _ optional.InstanceReader = REST{}.records
 
 // Composer is what a write needs of pkg/compose.
 type Composer interface {
 	Preflight(ctx context.Context, request compose.Request) (*compose.Result, error)
 	Apply(ctx context.Context, request compose.Request, statuses compose.StatusWriter) (*compose.Result, error)
+	// IsCurrent and Mark pass a protection on to children without planning.
+	IsCurrent(ctx context.Context, request compose.Request) bool
+	Mark(ctx context.Context, request compose.Request) error
+}
+
+// Bindings is what a write needs of kcp.Bindings.
+type Bindings interface {
+	// LastingAmong says of each consumer that has a binding whether one of them is not being deleted. unknown are those whose shard
+	// doesn't answer. doubtful were not found, but may be on a shard that could not be asked.
+	LastingAmong(ctx context.Context, export v1alpha1.ExportKey, consumers sets.Set[logicalcluster.Name]) (holders map[logicalcluster.Name]bool, unknown, doubtful sets.Set[logicalcluster.Name])
 }
 
 // Builder makes the storage of composed kinds. Safe for concurrent use; its fields must not be changed once it is used.
@@ -72,7 +77,7 @@ type Builder struct {
 	// Orphans returns a consumer's children that no inventory lists. They count against its limits. May be nil.
 	Orphans func(export v1alpha1.ExportKey, consumer logicalcluster.Name) []v1alpha1.OrphanSpec
 	// Bindings tell whether a default instance is still wanted. May be nil: then each binding lasts.
-	Bindings optional.ShardedBindings
+	Bindings Bindings
 	// Owners follows owner references. May be nil.
 	Owners Owners
 	// Logs reads those of Pods. May be nil: then instances have no subresource log.
@@ -110,7 +115,7 @@ func (b *Builder) Build(ctx context.Context, programs *registry.Programs, presen
 	}
 	main := &REST{
 		Store: store.Main, kind: k, config: b, programs: programs, gate: registry.NewGate(),
-		records: registry.NewRecords(program.Export, store, b.Locks), marker: optional.Or[marker](b.Composer, nil),
+		records: registry.NewRecords(program.Export, store, b.Locks),
 	}
 	return main.served(), nil
 }

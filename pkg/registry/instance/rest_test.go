@@ -19,6 +19,7 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/utils/ptr"
 
+	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
@@ -296,6 +297,10 @@ func (c *scripted) word(word string) string {
 	return word
 }
 
+func (*scripted) IsCurrent(context.Context, compose.Request) bool { return true }
+
+func (*scripted) Mark(context.Context, compose.Request) error { return nil }
+
 type anyNamespace struct{}
 
 func (anyNamespace) IsEnding(context.Context, v1alpha1.InstanceKey) bool { return false }
@@ -453,6 +458,19 @@ func definition() *apiextensionsv1.CustomResourceDefinition {
 	}
 }
 
+// watch follows the records as the controller does.
+func (s *setup) watch(ctx context.Context, handle eventFunc) error {
+	return informer.Reflect(ctx, s.records.ListerWatcher(), handle)
+}
+
+type eventFunc func(watch.EventType, *unstructured.Unstructured)
+
+func (f eventFunc) Added(object *unstructured.Unstructured)    { f(watch.Added, object) }
+func (f eventFunc) Modified(object *unstructured.Unstructured) { f(watch.Modified, object) }
+func (f eventFunc) Deleted(last *unstructured.Unstructured)    { f(watch.Deleted, last) }
+func (f eventFunc) Interrupted()                               { f(watch.Error, nil) }
+func (f eventFunc) Listed()                                    { f(watch.Bookmark, nil) }
+
 func TestWatchHandsOutWhatIsStoredThenEveryChange(t *testing.T) {
 	s := start(t)
 	s.create(t, "one")
@@ -460,8 +478,7 @@ func TestWatchHandsOutWhatIsStoredThenEveryChange(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() {
-		//lint:ignore SA1019 it has to keep working
-		ended <- s.records.Watch(ctx, func(event watch.EventType, object *unstructured.Unstructured) {
+		ended <- s.watch(ctx, func(event watch.EventType, object *unstructured.Unstructured) {
 			if object == nil {
 				events <- string(event)
 				return
@@ -493,8 +510,7 @@ func TestACutOfTheWatchIsTold(t *testing.T) {
 	s := start(t)
 	events := make(chan string, 16)
 	go func() {
-		//lint:ignore SA1019 it has to keep working
-		_ = s.records.Watch(t.Context(), func(event watch.EventType, _ *unstructured.Unstructured) { events <- string(event) })
+		_ = s.watch(t.Context(), func(event watch.EventType, _ *unstructured.Unstructured) { events <- string(event) })
 	}()
 	wantEvent(t, events, "BOOKMARK")
 	s.main.Destroy()

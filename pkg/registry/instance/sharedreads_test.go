@@ -42,6 +42,8 @@ func (s *slowNamespace) Get(ctx context.Context, _ plane.Object) (*unstructured.
 	return &unstructured.Unstructured{}, nil
 }
 
+func (s *slowNamespace) OnHost(v1alpha1.HostKey) plane.Planes { return s }
+
 func TestFiftyCreatesShareTheReadOfTheirNamespace(t *testing.T) {
 	denied := apierrors.NewForbidden(schema.GroupResource{Resource: "namespaces"}, "team", errors.New("no claim"))
 	succeeds := func(err error) bool { return err == nil }

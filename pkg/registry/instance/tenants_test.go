@@ -6,7 +6,6 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -35,10 +34,12 @@ func (o ownObjects) Get(context.Context, plane.Object) (*unstructured.Unstructur
 	return object, nil
 }
 
-func (o ownObjects) List(ctx context.Context, _ schema.GroupVersionResource, _ string, _ labels.Selector, _ int) ([]*unstructured.Unstructured, error) {
+func (o ownObjects) List(ctx context.Context, _ schema.GroupVersionResource, _ string, _ plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	object, err := o.Get(ctx, plane.Object{})
 	return []*unstructured.Unstructured{object}, err
 }
+
+func (o ownObjects) OnHost(v1alpha1.HostKey) plane.Planes { return o }
 
 func TestNamespacesAndQuotasAreRememberedForEachConsumer(t *testing.T) {
 	namespaces, quotas := instance.NewPlaneNamespaces(ownObjects{}), instance.NewPlaneQuotas(ownObjects{}, ownObjects{})

@@ -213,18 +213,3 @@ func (k *Kind) Adopt(stored *unstructured.Unstructured) (*unstructured.Unstructu
 	k.all.stored().schema.Default(adopted)
 	return adopted, nil
 }
-
-// UnknownFields are the fields of an object's spec that a definition of its kind doesn't have. There are none if the definition is of
-// another version: then the object is converted.
-//
-// Deprecated: The condition FieldsIgnored names these fields, and those that a rollback or a conversion hides.
-func UnknownFields(crd *apiextensionsv1.CustomResourceDefinition, object *unstructured.Unstructured) ([]string, error) {
-	k, err := New(crd)
-	if err != nil {
-		return nil, err
-	}
-	if k.all.named(object.GroupVersionKind().Version) == nil {
-		return nil, nil
-	}
-	return k.schema.prune(map[string]any{"spec": object.DeepCopy().Object["spec"]}, coercion{reportUnknown: true})
-}

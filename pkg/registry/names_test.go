@@ -31,7 +31,7 @@ kind: Widget
 metadata: {name: first, annotations: {kcp.io/cluster: consumer}}
 status: {composition: {resources: [{target: host, apiVersion: v1, resource: secrets, name: taken}]}}`
 
-func TestTheDeprecatedTakenNamesLooksAtTheAdministratorsHost(t *testing.T) {
+func TestTakenNamesLooksAtTheAdministratorsHost(t *testing.T) {
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -69,7 +69,7 @@ func TestTheDeprecatedTakenNamesLooksAtTheAdministratorsHost(t *testing.T) {
 	child := func(name string) v1alpha1.ObjectKey {
 		return v1alpha1.ObjectKey{Target: node.Target, GroupResource: node.GVR.GroupResource(), Name: name}
 	}
-	taken, err := catalog.TakenNames(t.Context(), v1alpha1.InstanceKey{Export: export, Cluster: "other"}, sets.New(child("taken"), child("free")))
+	taken, err := catalog.TakenNamesOn(t.Context(), v1alpha1.InstanceKey{Export: export, Cluster: "other"}, "", sets.New(child("taken"), child("free")))
 	if err != nil || !taken.Equal(sets.New(child("taken"))) {
 		t.Errorf("got %v, %v", taken, err)
 	}
