@@ -8,7 +8,6 @@ import (
 
 	"go.opendefense.cloud/krop/internal/server"
 	"go.opendefense.cloud/krop/internal/storage/storageformat"
-	"go.opendefense.cloud/krop/internal/storage/storageid"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -21,10 +20,6 @@ func TestOlderDataIsMarkedAndNewerDataRefused(t *testing.T) {
 	putKey(t, raw, storageformat.Key, since.Format(time.RFC3339Nano))
 	if got := openedStorage(t, options).Since; !got.Equal(since) {
 		t.Errorf("the storage is used since %s", got)
-	}
-	//lint:ignore SA1019 it has to keep working
-	if got, err := storageid.Since(t.Context(), raw.Client().Client, "/krop/since"); err != nil || !got.Equal(since) {
-		t.Errorf("StorageSince: %s, %v", got, err)
 	}
 	_, err := time.Parse(time.RFC3339Nano, keyOf(t, raw, storageformat.Key)) // as the binaries of formats 1 and 2 do
 	failsWith(t, err, "restore a backup")

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -97,14 +96,10 @@ func (i *installer) migrate(ctx context.Context, installed, next *apiextensionsv
 	return i.migration.err
 }
 
-// trimStoredVersions does nothing with the role of an earlier krop connect. See withStoredVersions.
 func (i *installer) trimStoredVersions(ctx context.Context, installed *apiextensionsv1.CustomResourceDefinition) error {
 	trimmed, err := i.patch(ctx, installed.Generation, []patchOperation{set("/status/storedVersions", []string{versionIn(installed)})}, "status")
 	if err == nil {
 		*installed = *trimmed
-	}
-	if apierrors.IsForbidden(err) {
-		return nil
 	}
 	return err
 }

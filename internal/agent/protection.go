@@ -25,9 +25,7 @@ const (
 func (c *controller) ensureProtection(ctx context.Context, other *admissionregistrationv1.ValidatingWebhook) error {
 	configurations := c.typed.AdmissionregistrationV1().ValidatingWebhookConfigurations()
 	live, err := configurations.Get(ctx, protectionWebhook, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
-		return nil // the chart is that of an earlier release
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	address, err := addressOf(other.ClientConfig)

@@ -92,17 +92,6 @@ func (c *Controller[R]) Get(key Key) (R, bool) {
 	return m.reconciler, known
 }
 
-// Wake asks for a pass of each loop whose key matches. matches must not call the controller.
-func (c *Controller[R]) Wake(matches func(Key) bool) {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	for key, m := range c.members {
-		if matches(key) {
-			m.loop.Wake()
-		}
-	}
-}
-
 // Follow wakes the loop of a key, or starts one. It returns false if there is none, and the controller is not open.
 func (c *Controller[R]) Follow(key Key) (R, bool) {
 	c.mutex.Lock()

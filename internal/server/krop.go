@@ -196,7 +196,7 @@ func (k *krop) dependencies() apiserver.Dependencies {
 		ProviderReviewer: apiserver.NewReviewer(k.providerConfig),
 		Policies:         k.policies,
 		Deletions:        k.owners,
-		Tickets:          tickets.New(k.storage.Client().Client, k.storage.Prefix(), (*leases.Leases)(k.leases), clock.RealClock{}),
+		Tickets:          tickets.New(k.storage.Client().Client, k.storage.Prefix(), clock.RealClock{}),
 		Seats:            k.kcp.seats,
 		Storage:          k.storage.Members().WhileReachable,
 		Asked:            k.kcp.bindings.Observe,

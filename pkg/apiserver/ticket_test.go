@@ -17,7 +17,6 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
-	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -64,7 +63,7 @@ func (r *replicas) start(t *testing.T, redirect string, change ...func(*apiserve
 		r.shared.storeWidget(t, "first")
 	}
 	b, client, prefix := *r.shared, r.storage.Client().Client, r.storage.Prefix()
-	b.tickets = tickets.New(client, prefix, leases.New(client, prefix+"/leases", b.address), clock.RealClock{})
+	b.tickets = tickets.New(client, prefix, clock.RealClock{})
 	b.run(t, config)
 	b.waitUntil(t, "/readyz")
 	return &b

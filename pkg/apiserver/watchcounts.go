@@ -1,7 +1,6 @@
 package apiserver
 
 import (
-	"maps"
 	"net/http"
 	"sync"
 
@@ -23,10 +22,6 @@ type watchCounts struct {
 }
 
 func newWatchCounts(limits budget.Limits, shards *seats.Budget) *watchCounts {
-	if total := 2 * limits[budget.WatchesPerConsumer]; limits[budget.DirectWatches] == 0 && total > budget.DirectWatches.Default {
-		limits = maps.Clone(limits)
-		limits[budget.DirectWatches] = total // one workspace gets half, and earlier releases had no total
-	}
 	return &watchCounts{limits: limits, seats: shards, direct: map[logicalcluster.Name]int{}}
 }
 
@@ -48,15 +43,11 @@ func (c *watchCounts) acquire(r *http.Request) (release func(), err error) {
 }
 
 func (c *watchCounts) acquireDirect(cluster logicalcluster.Name) (release func(), err error) {
-	perConsumer := budget.DirectWatchesPerConsumer
-	if c.limits[perConsumer] == 0 && c.limits[budget.WatchesPerConsumer] > 0 { // earlier releases had only this flag
-		perConsumer = budget.WatchesPerConsumer
-	}
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	switch own := c.direct[cluster]; {
-	case own >= c.limits.Of(perConsumer):
-		return nil, c.limits.More(perConsumer)
+	case own >= c.limits.Of(budget.DirectWatchesPerConsumer):
+		return nil, c.limits.More(budget.DirectWatchesPerConsumer)
 	case own >= c.limits.Of(budget.DirectWatches)-c.allDirect:
 		return nil, c.limits.Exceeded(budget.DirectWatches, "the last ones are kept for workspaces that have fewer watches")
 	}

@@ -13,9 +13,10 @@ func TestDirectWatchesHaveTheirOwnBounds(t *testing.T) {
 		want   int
 		bound  *budget.Bound
 	}{
-		{budget.Limits{budget.WatchesPerConsumer: 8000}, 8000, budget.WatchesPerConsumer},
+		{budget.Limits{budget.WatchesPerConsumer: 8000}, 1000, budget.DirectWatchesPerConsumer},
 		{nil, 1000, budget.DirectWatchesPerConsumer},
-		{budget.Limits{budget.WatchesPerConsumer: 3}, 3, budget.WatchesPerConsumer},
+		{budget.Limits{budget.WatchesPerConsumer: 3}, 1000, budget.DirectWatchesPerConsumer},
+		{budget.Limits{budget.DirectWatchesPerConsumer: 3}, 3, budget.DirectWatchesPerConsumer},
 		{budget.Limits{budget.WatchesPerConsumer: 3, budget.DirectWatchesPerConsumer: 9000}, 5000, budget.DirectWatches},
 	} {
 		counts := newWatchCounts(test.limits, nil)

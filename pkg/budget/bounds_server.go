@@ -28,7 +28,7 @@ var (
 		Why:    "a shard of kcp v0.32 serves 600 requests at once, including these watches. A workspace gets another watch only while it has fewer than are left"})
 	DirectWatchesPerConsumer = define(Bound{Name: "max-direct-watches-per-consumer", Of: "the number of the workspace's redirected and direct watches", Default: 1000, Answer: Busy,
 		advice: "Close some watches",
-		Why:    "they cost the shard nothing, but take memory as forwarded watches do. If only --max-watches-per-consumer is set, that limit applies"})
+		Why:    "they cost the shard nothing, but take memory as forwarded watches do"})
 	DirectWatches = define(Bound{Name: "max-direct-watches", Of: "the number of redirected and direct watches on one replica", Default: 10_000, Answer: Busy,
 		advice: "Close some watches",
 		Why:    "they take about 500 MiB. A workspace gets another watch only while it has fewer than are left"})

@@ -8,22 +8,12 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// retired are the flags of bounds that no longer exist, each with what has replaced it.
-var retired = map[string]string{
-	"max-dependencies":      "--max-resources also limits the dependencies",
-	"max-compiles-inflight": "blueprints wait for a CPU slot, as other work does",
-}
-
-// AddFlags adds a flag for each bound that can be set. Flags of former bounds are accepted with a warning.
+// AddFlags adds a flag for each bound that can be set.
 func (l Limits) AddFlags(flags *pflag.FlagSet) {
 	for _, bound := range declared {
 		if !bound.Fixed {
 			flags.Var(value{limits: l, bound: bound}, bound.Name, bound.usage())
 		}
-	}
-	for name, instead := range retired {
-		flags.Int(name, 0, "Ignored.")
-		_ = flags.MarkDeprecated(name, "and is ignored: "+instead) // fails only for a flag that isn't defined
 	}
 }
 

@@ -23,7 +23,7 @@ type importOptions struct {
 	examples, produces []string
 	functions          functionAddresses
 	packages           *xpkgs
-	composites, legacy bool
+	composites         bool
 	isolate            bool
 	crd                crdOptions
 }
@@ -84,8 +84,6 @@ If a blueprint has errors, it is still printed, and the exit code is 1.`,
 	own.BoolVar(&options.composites, "composites", false, "For a definition with claimNames, also print a blueprint for the composite kind. "+
 		"The default is to do so only if a Composition or an example has that kind.")
 	own.BoolVar(&options.isolate, "isolate", false, "Keep the selectors and Secrets that a claim names within its consumer: set spec.pipeline.composite.isolate.")
-	own.BoolVar(&options.legacy, "legacy", false, "Print what krop a99e00fc printed for a Composition: a blueprint without spec.pipeline.composite. "+
-		"Use it to update such a blueprint while it has instances.")
 	options.functions.addTo(own, "NAME=HOST:PORT of a function that runs without TLS. The examples are run to find kinds.")
 	options.packages.addTo(own)
 	options.crd.addTo(own)
@@ -98,12 +96,6 @@ func (o importOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 	if !slices.Contains([]v1alpha1.Target{"", v1alpha1.TargetConsumer, v1alpha1.TargetHost}, v1alpha1.Target(o.target)) {
 		return fmt.Errorf("--target: %q is neither consumer nor host", o.target)
 	}
-	if o.legacy && o.composites {
-		return errors.New("--legacy and --composites exclude each other: --legacy prints only the composite kind")
-	}
-	if o.legacy && o.isolate {
-		return errors.New("--legacy and --isolate exclude each other: --legacy prints no spec.pipeline.composite")
-	}
 	in, err := o.packages.readInputs(ctx, o.files, o.schemas, stdin)
 	if err != nil {
 		return err
@@ -112,18 +104,14 @@ func (o importOptions) run(ctx context.Context, stdin io.Reader, out, stderr io.
 	if len(in.documents) == 0 && len(o.packages.functions) > 0 {
 		return o.packages.printFunctions(out)
 	}
-	converts := crossplane.Converts
-	if o.legacy {
-		converts = crossplane.LegacyConverts
-	}
 	has := func(is func(*document) bool) bool { return slices.ContainsFunc(in.documents, is) }
-	hasOthers := has(func(d *document) bool { return converts(d.Object) || isBlueprint(d.Object) })
+	hasOthers := has(func(d *document) bool { return crossplane.Converts(d.Object) || isBlueprint(d.Object) })
 	switch {
 	case !hasOthers && has(func(d *document) bool { return crdimport.Converts(d.Object) }):
 		return o.fromCRD(in, stdin, out, stderr)
 	case o.crd.givenFlag() != "":
 		return fmt.Errorf("--%s is for a CustomResourceDefinition: give one by -f, without blueprints and Compositions", o.crd.givenFlag())
-	case has(func(d *document) bool { return converts(d.Object) }) && !has(func(d *document) bool { return d.fromKro }):
+	case has(func(d *document) bool { return crossplane.Converts(d.Object) }) && !has(func(d *document) bool { return d.fromKro }):
 		examples, warnings, err := readAll(o.examples, stdin)
 		if err != nil {
 			return err

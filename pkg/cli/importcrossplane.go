@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -26,45 +25,15 @@ const maxExampleRuns = 20
 
 // crossplaneImport is krop import for the files of Crossplane.
 type crossplaneImport struct {
-	conversion conversion
-	in         *inputs
-	examples   []*document
-	apis       []importedAPI
-	options    crossplane.Options
-	packages   *xpkgs
+	in       *inputs
+	examples []*document
+	options  crossplane.Options
+	packages *xpkgs
 	// composites asks for the composite kind of each claim.
 	composites bool
 	// produces are the kinds of --produces.
 	produces []schema.GroupVersionKind
 }
-
-// conversion has the steps that --legacy changes.
-type conversion interface {
-	// read and addComposites set the APIs of the import.
-	read() []crossplane.Note
-	addComposites()
-	operations() ([]string, []crossplane.Note, error)
-	// builtInFunctions get no Function in the output.
-	builtInFunctions() []string
-	unused() []problem
-	decisions(result *draft) []problem
-}
-
-// importedAPI is a crossplane.API or a crossplane.LegacyAPI.
-type importedAPI interface {
-	GVK() schema.GroupVersionKind
-	Blueprint(options crossplane.Options) (string, []crossplane.Note, error)
-	StandIns(options crossplane.Options) []*apiextensionsv1.CustomResourceDefinition
-	Instance(composite *unstructured.Unstructured) *unstructured.Unstructured
-	Produces(gvk schema.GroupVersionKind, namespace, key string)
-	Requires(function string, gvk schema.GroupVersionKind)
-	Returned(example *unstructured.Unstructured, key string, returned *unstructured.Unstructured)
-	Reports(status map[string]any)
-	Ran()
-}
-
-// currentConversion makes blueprints that run by Crossplane's rules.
-type currentConversion struct{ *crossplaneImport }
 
 // draft is the blueprints, from all that is known so far.
 type draft struct {
@@ -83,15 +52,11 @@ func objectsOf(documents []*document) (objects []*unstructured.Unstructured) {
 
 func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples []*document, out, stderr io.Writer) error {
 	c := &crossplaneImport{in: in, examples: examples, packages: o.packages, composites: o.composites}
-	c.conversion = currentConversion{c}
-	if o.legacy {
-		c.conversion = legacyConversion{c}
-	}
 	c.options = crossplane.Options{Target: v1alpha1.Target(o.target), Kinds: in.kinds, Composites: sets.New[schema.GroupKind](), Isolate: o.isolate}
 	for _, b := range in.blueprints {
 		c.options.Composites.Insert(b.defines())
 	}
-	notes := c.conversion.read()
+	notes := c.read()
 	if err := c.learnKinds(o.produces); err != nil {
 		return err
 	}
@@ -99,7 +64,7 @@ func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples 
 	if err != nil {
 		return err
 	}
-	problems = slices.Concat(in.ignored(), c.problemsOf(append(notes, result.notes...)), problems, c.conversion.unused(), c.packages.notes())
+	problems = slices.Concat(in.ignored(), c.problemsOf(append(notes, result.notes...)), problems, c.unused(), c.packages.notes())
 	stubs, missing, err := c.functionsOf(ctx, result)
 	if err != nil {
 		return err
@@ -107,7 +72,7 @@ func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples 
 	if _, err := io.WriteString(out, result.text+stubs); err != nil {
 		return err
 	}
-	problems = slices.Concat(problems, c.conversion.decisions(result), missing)
+	problems = slices.Concat(problems, c.decisions(result), missing)
 	report(stderr, problems)
 	if result.text == "" {
 		return cmp.Or(errorsIn(problems), errNothingToImport)
@@ -124,26 +89,26 @@ func (c *crossplaneImport) learnKinds(produces []string) error {
 			return fmt.Errorf("--produces: expected APIVERSION/KIND, such as apps/v1/Deployment or v1/Secret, found %q", named)
 		}
 		c.produces = append(c.produces, version.WithKind(named[cut+1:]))
-		for _, api := range c.apis {
+		for _, api := range c.options.APIs {
 			api.Produces(version.WithKind(named[cut+1:]), "", "")
 		}
 	}
 	for _, d := range c.examples {
-		if key := d.Object.GetAnnotations()[v1alpha1.AnnotationProducedKey]; key != "" && len(c.apis) == 1 {
-			c.apis[0].Produces(d.Object.GroupVersionKind(), d.Object.GetNamespace(), key)
+		if key := d.Object.GetAnnotations()[v1alpha1.AnnotationProducedKey]; key != "" && len(c.options.APIs) == 1 {
+			c.options.APIs[0].Produces(d.Object.GroupVersionKind(), d.Object.GetNamespace(), key)
 		}
 	}
 	return nil
 }
 
-func (c currentConversion) read() []crossplane.Note {
+func (c *crossplaneImport) read() []crossplane.Note {
 	apis, notes := crossplane.Read(objectsOf(c.in.documents), objectsOf(slices.Concat(c.examples, c.in.documents)))
 	c.setAPIs(apis)
 	return notes
 }
 
 // addComposites is repeated, since an example can show that a function returns a composite.
-func (c currentConversion) addComposites() {
+func (c *crossplaneImport) addComposites() {
 	c.setAPIs(crossplane.WithComposites(c.options.APIs, func(kind schema.GroupKind) bool {
 		return c.composites || slices.ContainsFunc(slices.Concat(c.examples, c.in.documents), func(d *document) bool {
 			return d.Object.GroupVersionKind().GroupKind() == kind
@@ -151,33 +116,26 @@ func (c currentConversion) addComposites() {
 	}))
 }
 
-func (c currentConversion) setAPIs(apis []*crossplane.API) {
-	c.options.APIs, c.apis = apis, nil
+func (c *crossplaneImport) setAPIs(apis []*crossplane.API) {
+	c.options.APIs = apis
 	for _, api := range apis {
-		c.addAPI(api)
+		c.options.Composites.Insert(api.GVK().GroupKind())
 	}
 }
 
-func (c *crossplaneImport) addAPI(api importedAPI) {
-	c.apis = append(c.apis, api)
-	c.options.Composites.Insert(api.GVK().GroupKind())
-}
-
-func (c currentConversion) operations() ([]string, []crossplane.Note, error) {
+func (c *crossplaneImport) operations() ([]string, []crossplane.Note, error) {
 	return crossplane.Operations(objectsOf(c.in.documents), crossplane.OperationOptions{Options: c.options, Produces: c.produces})
 }
 
-func (currentConversion) builtInFunctions() []string { return []string{v1alpha1.FunctionAutoReady} }
-
 func (c *crossplaneImport) draft() (*draft, error) {
-	c.conversion.addComposites()
+	c.addComposites()
 	var texts []string
 	result := &draft{compiled: &inputs{}}
 	known, err := kinds.New()
 	if err != nil {
 		return nil, err
 	}
-	for _, api := range c.apis {
+	for _, api := range c.options.APIs {
 		text, notes, err := api.Blueprint(c.options)
 		if err != nil {
 			return nil, err
@@ -187,7 +145,7 @@ func (c *crossplaneImport) draft() (*draft, error) {
 			_ = known.Add(standIn) // the compiler says what is wrong with such a kind
 		}
 	}
-	operations, notes, err := c.conversion.operations()
+	operations, notes, err := c.operations()
 	if err != nil {
 		return nil, err
 	}
@@ -222,7 +180,7 @@ func (c *crossplaneImport) runExamples(ctx context.Context, addresses functionAd
 			return result, problems, err
 		}
 		last, problems = result.text, nil
-		for _, api := range c.apis {
+		for _, api := range c.options.APIs {
 			for _, d := range slices.Concat(c.examples, c.in.documents) {
 				if b := result.compiled.blueprintFor(api.GVK()); b != nil && b.program != nil && isInstanceOf(api, d) {
 					problems = append(problems, c.runExample(ctx, example{d, api, b}, functions)...)
@@ -232,14 +190,14 @@ func (c *crossplaneImport) runExamples(ctx context.Context, addresses functionAd
 	}
 }
 
-func isInstanceOf(api importedAPI, d *document) bool {
+func isInstanceOf(api *crossplane.API, d *document) bool {
 	return d.Object.GroupVersionKind().GroupKind() == api.GVK().GroupKind() && d.Object.GetAnnotations()[v1alpha1.AnnotationProducedKey] == ""
 }
 
 // example is a composite resource with its API and the blueprint of that.
 type example struct {
 	*document
-	api       importedAPI
+	api       *crossplane.API
 	blueprint *blueprint
 }
 
@@ -297,7 +255,7 @@ func (c *crossplaneImport) problemsOf(notes []crossplane.Note) (problems []probl
 }
 
 // unused warns of the objects that are neither converted nor examples.
-func (c currentConversion) unused() (warnings []problem) {
+func (c *crossplaneImport) unused() (warnings []problem) {
 	for _, d := range c.in.documents {
 		if !crossplane.Converts(d.Object) && !d.definesKind() && !c.options.Composites.Has(d.Object.GroupVersionKind().GroupKind()) {
 			advice := cmp.Or(crossplane.Advice(d.Object), "krop import does not know this kind. Check its spelling, or apply it where your Compositions need it")
@@ -308,7 +266,7 @@ func (c currentConversion) unused() (warnings []problem) {
 }
 
 // decisions are the errors of the blueprints, and the kinds that are left to define or to bind.
-func (c currentConversion) decisions(result *draft) (problems []problem) {
+func (c *crossplaneImport) decisions(result *draft) (problems []problem) {
 	guessed := sets.New[schema.GroupVersionKind]()
 	for _, d := range result.compiled.documents {
 		if isOperation(d.Object) {
@@ -334,7 +292,7 @@ func (c currentConversion) decisions(result *draft) (problems []problem) {
 
 // functionsOf returns the Functions that the blueprints call, and a warning for each that is only a comment.
 func (c *crossplaneImport) functionsOf(ctx context.Context, result *draft) (text string, warnings []problem, err error) {
-	seen := sets.New(c.conversion.builtInFunctions()...)
+	seen := sets.New([]string{v1alpha1.FunctionAutoReady}...)
 	for _, d := range result.compiled.documents {
 		at := "spec.pipeline.steps"
 		if isOperation(d.Object) {

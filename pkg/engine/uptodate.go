@@ -1,38 +1,10 @@
 package engine
 
 import (
-	"maps"
 	"reflect"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 )
-
-// metadataSets are lists that several parties add to: each of the desired elements must be there.
-var metadataSets = []string{"ownerReferences", "finalizers"}
-
-func metadataHolds(desired, live map[string]any) bool {
-	desired = maps.Clone(desired)
-	for _, field := range metadataSets {
-		wanted, _ := desired[field].([]any)
-		present, _ := live[field].([]any)
-		delete(desired, field)
-		for _, element := range wanted {
-			if !contains(present, element) {
-				return false
-			}
-		}
-	}
-	return mapHolds(desired, live, false)
-}
-
-func contains(list []any, element any) bool {
-	for _, candidate := range list {
-		if holds(element, candidate, false) {
-			return true
-		}
-	}
-	return false
-}
 
 // quantityFields hold resource quantities, which API servers rewrite: "1000m" becomes "1".
 var quantityFields = map[string]bool{

@@ -122,7 +122,7 @@ func (g *Graph) cause() *Node {
 // awaitedByStatus is the node that lacks a value for the instance's status; nil if there is none.
 func (g *Graph) awaitedByStatus() *Node {
 	if g.Instance.statusWaitingFor == "" {
-		return g.earlierAwaitedByStatus()
+		return nil
 	}
 	resource, path := reading(g.Instance.statusWaitingFor)
 	nodes := slices.DeleteFunc(slices.Clone(g.Nodes), func(node Node) bool { return node.ResourceID != resource })
@@ -317,4 +317,17 @@ func (i Instance) reference() string {
 		return "rgd/" + i.Name
 	}
 	return strings.ToLower(i.Kind) + "/" + i.Name
+}
+
+// diagnosis is why a node is in its state.
+type diagnosis struct {
+	reason string
+	v1alpha1.RowDetails
+}
+
+func (n Node) diagnosis() diagnosis {
+	if n.details == nil {
+		return diagnosis{reason: n.Reason}
+	}
+	return diagnosis{n.Reason, *n.details}
 }

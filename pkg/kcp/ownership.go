@@ -92,15 +92,6 @@ func (b *Ownership) ReadHolders(ctx context.Context, export v1alpha1.ExportKey) 
 	return sets.KeySet(lasting), err
 }
 
-// Lasting is Holders, and says of each workspace whether one of its bindings is not being deleted.
-func (b *Ownership) Lasting(ctx context.Context, export v1alpha1.ExportKey) (holders map[logicalcluster.Name]bool, known bool) {
-	holders, err := b.readLasting(ctx, export)
-	if err != nil {
-		return nil, false
-	}
-	return holders, true
-}
-
 func (b *Ownership) readLasting(ctx context.Context, export v1alpha1.ExportKey) (map[logicalcluster.Name]bool, error) {
 	if _, err := b.of(export); err != nil {
 		return nil, err

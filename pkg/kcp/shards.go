@@ -95,13 +95,6 @@ func (c *Client) Shards(ctx context.Context) ([]Shard, error) {
 // ShardsChanged is closed when a shard comes, goes, fails or recovers after the call. That is noticed while a Bindings tracks exports.
 func (c *Client) ShardsChanged() <-chan struct{} { return c.shards.changed.Changed() }
 
-// HasOneShard says whether kcp's Shard objects were read, and there is exactly one. The answer may be a few seconds old.
-func (c *Client) HasOneShard(ctx context.Context) bool {
-	err := c.CheckShards(ctx)
-	shards, _ := c.shards.current()
-	return err == nil && len(shards) == 1
-}
-
 // ProvesAbsence says whether a binding that BindingsTo doesn't find in a workspace is absent: all shards are known, up and distinct, and the one
 // on which the workspace was last seen is among them.
 func (c *Client) ProvesAbsence(ctx context.Context, cluster logicalcluster.Name) bool {

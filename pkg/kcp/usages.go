@@ -9,7 +9,6 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -45,20 +44,6 @@ const usagesPerRead = 100
 
 // usagesTimeout bounds all pages. Nothing can stand in for this read, so a busy kcp gets more time than for a confirmation.
 const usagesTimeout = 10 * time.Second
-
-// Usages reads what the users of a workspace have declared about an instance there. home is krop's own workspace. They are read from kcp
-// itself, so that one that was just created counts. Workspaces that haven't bound the kind cost no read.
-func (b *UsageReader) Usages(ctx context.Context, home logicalcluster.Name, used *unstructured.Unstructured) (usages []v1alpha1.Usage, _ error) {
-	err := b.EachUsage(ctx, home, logicalcluster.From(used), func(usage v1alpha1.Usage) {
-		if usage.Spec.Of.Names(used) {
-			usages = append(usages, usage)
-		}
-	})
-	if err != nil {
-		return nil, err
-	}
-	return usages, nil
-}
 
 // EachUsage reads all Usages of a workspace in the same way. If it fails, it may have left some out.
 func (b *UsageReader) EachUsage(ctx context.Context, home, cluster logicalcluster.Name, visit func(v1alpha1.Usage)) error {

@@ -190,11 +190,6 @@ func (c *Catalog) Settings(key v1alpha1.ExportKey) Settings {
 // IsPaused says whether the export's blueprint is paused.
 func (c *Catalog) IsPaused(key v1alpha1.ExportKey) bool { return c.Settings(key).Paused }
 
-// StepTimeout is how long a step of a rollout of the export's blueprint may take; zero if the export is not known.
-func (c *Catalog) StepTimeout(key v1alpha1.ExportKey) time.Duration {
-	return c.Settings(key).StepTimeout
-}
-
 func (c *Catalog) set(key v1alpha1.ExportKey, to catalogEntry) {
 	if c.exports == nil {
 		c.exports = map[v1alpha1.ExportKey]catalogEntry{}

@@ -40,12 +40,7 @@ func (r *Records) ListIn(ctx context.Context, cluster logicalcluster.Name) ([]un
 // uidsPerRead is how many objects UIDs reads at a time: thousands of large ones would take too much memory at once.
 const uidsPerRead = 500
 
-// UIDs are those of all stored objects of all clusters, read from etcd itself: no cache can hide one.
-func (r *Records) UIDs(ctx context.Context) (sets.Set[types.UID], error) {
-	return r.uids(inCluster(ctx, etcd.Wildcard, ""))
-}
-
-// UIDsIn is UIDs for one cluster. Nothing is stored under a name that is no cluster's id.
+// UIDsIn returns those of a cluster's stored objects, read from etcd itself: no cache can hide one. Nothing is stored under a name that is no cluster's id.
 func (r *Records) UIDsIn(ctx context.Context, cluster logicalcluster.Name) (sets.Set[types.UID], error) {
 	if isID := etcd.ValidateCluster(cluster) == nil; !isID {
 		return sets.New[types.UID](), nil

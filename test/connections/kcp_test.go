@@ -20,7 +20,7 @@ func TestNothingIsAbsentWhileAShardCannotBeAsked(t *testing.T) {
 	proofs := func() string {
 		client, err := kcp.New(kcp.Config{REST: config})
 		must(t, err)
-		return fmt.Sprint(client.HasOneShard(t.Context()), client.HasLeft(t.Context(), "deleted"))
+		return fmt.Sprint(client.ProvesAbsence(t.Context(), "deleted"), client.HasLeft(t.Context(), "deleted"))
 	}
 	await(t, "true true", proofs)
 

@@ -15,17 +15,6 @@ func TestPromisedCommandsAndFlags(t *testing.T) {
 	wantNone(t, brokenCommands(t, checkoutOf(t, latest), checkout))
 }
 
-func TestFlagsOfTheOldestVersionAreAccepted(t *testing.T) {
-	t.Parallel()
-	wantNone(t, brokenCommands(t, checkoutOf(t, oldest), checkout))
-	for _, flag := range []string{"--max-dependencies", "--max-compiles-inflight"} {
-		output, err := exec.Command(kropIn(checkout), "serve", flag+"=2", "--help").CombinedOutput()
-		if err != nil || !strings.Contains(string(output), flag+" has been deprecated, and is ignored") {
-			t.Errorf("no warning about %s: %v: %s", flag, err, output)
-		}
-	}
-}
-
 // The baseline lacks two flags of the oldest version, and has many more commands.
 func TestBrokenCommandsAndFlagsAreNoticed(t *testing.T) {
 	t.Parallel()

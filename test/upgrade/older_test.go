@@ -151,7 +151,7 @@ func must(t *testing.T, err error) {
 }
 
 // removed are the names of the last release that users gain from losing.
-var removed = []string{"--endpoint-slices", "endpointSlices", "same-origin-unchecked", "blueprintendpointslices"}
+var removed = []string{"--endpoint-slices", "endpointSlices", "same-origin-unchecked", "blueprintendpointslices", "--legacy"}
 
 func TestPromisedStepsForWhatWasRemoved(t *testing.T) {
 	changelog, err := os.ReadFile(filepath.Join(checkout, "CHANGELOG.md"))

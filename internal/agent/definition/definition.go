@@ -35,8 +35,8 @@ type cached struct {
 	crd     *apiextensionsv1.CustomResourceDefinition
 }
 
-// Read returns a definition with all versions. The first is the current one, and is stored. An earlier release of krop publishes no
-// conversions: then it has only the installed version, while the workspace serves that.
+// Read returns a definition with all versions. The first is the current one, and is stored. If a cluster can serve only one
+// version of the API, it has only the installed version, while the workspace serves that.
 //
 // The caller must not change the result. If krop doesn't serve the API, the error is an api.Problem.
 func (r *Reader) Read(ctx context.Context, workspace rest.Interface, installed string) (*apiextensionsv1.CustomResourceDefinition, error) {

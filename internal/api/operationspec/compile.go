@@ -38,12 +38,6 @@ type Compiled struct {
 	Instances      labels.Selector
 }
 
-// Validate checks all of an Operation that needs no server.
-func Validate(op *v1alpha1.Operation, limits budget.Limits) field.ErrorList {
-	_, errs := Compile(op, limits)
-	return errs
-}
-
 // compilation collects the errors of a spec.
 type compilation struct {
 	*v1alpha1.Operation

@@ -10,24 +10,14 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// What a replica understands, beyond what all releases do.
-const (
-	knowsShards, knowsTickets, knowsSecrets = "shards", "tickets", "secrets"
-	// registration is the value that a replica registers with.
-	registration = knowsShards + "," + knowsTickets + "," + knowsSecrets
-)
+// knowsSecrets is what a replica understands beyond the previous release.
+const knowsSecrets = "secrets"
 
-// AllKnowTickets says that no replica runs which would reject a redirected watch.
-func (l *Leases) AllKnowTickets(ctx context.Context) (bool, error) {
-	return l.allKnow(ctx, knowsTickets)
-}
+// registration is the value that a replica registers with. A replica of the previous release looks for the first two words in it.
+const registration = "shards,tickets," + knowsSecrets
 
 // AllKnowSecrets says that no replica runs which answers 404 at an address with a secret.
 func (l *Leases) AllKnowSecrets(ctx context.Context) (bool, error) {
-	return l.allKnow(ctx, knowsSecrets)
-}
-
-func (l *Leases) allKnow(ctx context.Context, feature string) (bool, error) {
 	if l == nil {
 		return true, nil
 	}
@@ -36,6 +26,6 @@ func (l *Leases) allKnow(ctx context.Context, feature string) (bool, error) {
 		return false, fmt.Errorf("reading the replicas: %w", err)
 	}
 	return !slices.ContainsFunc(members.Kvs, func(member *mvccpb.KeyValue) bool {
-		return !slices.Contains(strings.Split(string(member.Value), ","), feature)
+		return !slices.Contains(strings.Split(string(member.Value), ","), knowsSecrets)
 	}), nil
 }

@@ -1,33 +1,16 @@
-// Package storageid reads the identity and the age of krop's storage. They tell its children from those of another or a lost storage.
+// Package storageid reads the identity of krop's storage. That tells its children from those of another or a lost storage.
 package storageid
 
 import (
 	"context"
 	"fmt"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/apimachinery/pkg/util/uuid"
-
-	"go.opendefense.cloud/krop/internal/storage/storageformat"
 )
 
 // Key is where etcd has the identity of the storage, below the prefix.
 const Key = "/installation"
-
-// Since is when the storage of instances was used for the first time, by this replica or another. It is stored in
-// etcd under key, and is lost with the instances.
-func Since(ctx context.Context, client *clientv3.Client, key string) (time.Time, error) {
-	stored, err := readOrCreate(ctx, client, key, time.Now().UTC().Format(time.RFC3339Nano))
-	if err != nil {
-		return time.Time{}, fmt.Errorf("reading the age of the storage: %w", err)
-	}
-	marker, err := storageformat.Parse(stored)
-	if err != nil {
-		return time.Time{}, fmt.Errorf("age of the storage, in %s: %w", key, err)
-	}
-	return marker.Since, nil
-}
 
 // Installation identifies the storage of instances, and with it the krop whose children are on a host that others
 // share. It is stored like Since, under a key of its own: children with another identity are never deleted by this krop.

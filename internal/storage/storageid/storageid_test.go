@@ -2,7 +2,6 @@ package storageid
 
 import (
 	"testing"
-	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -22,26 +21,6 @@ func TestInstallationIsThatOfTheStorage(t *testing.T) {
 	}
 	if ids[0] == "" || ids[0] != ids[1] || ids[0] == ids[2] || len(validation.IsValidLabelValue(ids[0])) > 0 {
 		t.Errorf("identities: %q", ids)
-	}
-}
-
-func TestStorageKeepsTheTimeOfItsFirstUse(t *testing.T) {
-	t.Parallel()
-	etcd := etcdtest.Run(t)
-	before := time.Now().Add(-time.Second)
-	first, err := Since(t.Context(), etcdtest.Client(t, etcd), "/krop-since")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if first.Before(before) || first.After(time.Now()) {
-		t.Errorf("storage that was just made is from %s", first)
-	}
-	again, err := Since(t.Context(), etcdtest.Client(t, etcd), "/krop-since")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !again.Equal(first) {
-		t.Errorf("the second time it is from %s, before from %s", again, first)
 	}
 }
 

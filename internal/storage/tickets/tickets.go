@@ -36,8 +36,6 @@ const (
 // ErrInvalid is returned for a ticket that is unknown, spent or expired, or was issued for another Use.
 var ErrInvalid = errors.New("the ticket is not valid")
 
-var errEarlierReplica = errors.New("a replica of an earlier release is running")
-
 // Ticket is a secret. It needs no escaping in a URL.
 type Ticket string
 
@@ -49,18 +47,11 @@ type Use struct {
 	User string
 }
 
-// Replicas are those that may be shown a ticket.
-type Replicas interface {
-	// AllKnowTickets says that none of them would reject and log one.
-	AllKnowTickets(ctx context.Context) (bool, error)
-}
-
 // Store issues and spends tickets. Safe for concurrent use, also by several replicas.
 type Store struct {
-	client   *clientv3.Client
-	prefix   string
-	replicas Replicas
-	clock    clock.PassiveClock
+	client *clientv3.Client
+	prefix string
+	clock  clock.PassiveClock
 
 	mutex sync.Mutex
 	batch batch
@@ -80,8 +71,8 @@ type record struct {
 }
 
 // New makes a store below the prefix of krop's keys. It does not call etcd.
-func New(client *clientv3.Client, prefix string, replicas Replicas, clock clock.PassiveClock) *Store {
-	return &Store{client: client, prefix: prefix + folder, replicas: replicas, clock: clock}
+func New(client *clientv3.Client, prefix string, clock clock.PassiveClock) *Store {
+	return &Store{client: client, prefix: prefix + folder, clock: clock}
 }
 
 // Issue returns a new ticket. After a failure, which it logs, it fails at once for a while.
@@ -151,13 +142,6 @@ func (s *Store) lease(ctx context.Context) (clientv3.LeaseID, error) {
 }
 
 func (s *Store) grant(ctx context.Context) (clientv3.LeaseID, error) {
-	known, err := s.replicas.AllKnowTickets(ctx)
-	if err != nil {
-		return clientv3.NoLease, err
-	}
-	if !known {
-		return clientv3.NoLease, errEarlierReplica
-	}
 	granted, err := s.client.Grant(ctx, leaseSeconds)
 	if err != nil {
 		return clientv3.NoLease, fmt.Errorf("asking for a lease: %w", err)

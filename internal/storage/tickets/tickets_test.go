@@ -14,7 +14,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	clocktesting "k8s.io/utils/clock/testing"
 
-	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/registry/etcd"
 )
@@ -23,9 +22,8 @@ var use = tickets.Use{Request: "watch widgets", User: "alice"}
 
 type bed struct {
 	*tickets.Store
-	client   *clientv3.Client
-	replicas *leases.Leases
-	clock    *clocktesting.FakeClock
+	client *clientv3.Client
+	clock  *clocktesting.FakeClock
 }
 
 func start(t *testing.T) bed {
@@ -38,8 +36,7 @@ func start(t *testing.T) bed {
 	want(t, err, nil)
 	t.Cleanup(backend.Close)
 	b := bed{client: backend.Client().Client, clock: clocktesting.NewFakeClock(time.Now())}
-	b.replicas = leases.New(b.client, "/krop/leases", "replica")
-	b.Store = tickets.New(b.client, "/krop", b.replicas, b.clock)
+	b.Store = tickets.New(b.client, "/krop", b.clock)
 	return b
 }
 
@@ -115,7 +112,7 @@ func TestTicketsExpireWithASharedLease(t *testing.T) {
 func TestClocksMayDifferButARestoreRevivesNoOldTicket(t *testing.T) {
 	b := start(t)
 	for _, difference := range []time.Duration{-30 * time.Second, 30 * time.Second} {
-		other := tickets.New(b.client, "/krop", b.replicas, clocktesting.NewFakeClock(b.clock.Now().Add(difference)))
+		other := tickets.New(b.client, "/krop", clocktesting.NewFakeClock(b.clock.Now().Add(difference)))
 		want(t, other.Spend(t.Context(), b.issue(t), use), nil)
 	}
 	ticket := b.issue(t)
@@ -144,25 +141,4 @@ func TestFullEtcdAcceptsTicketsButIssuesNone(t *testing.T) {
 	want(t, err, rpctypes.ErrNoSpace) // etcd is left alone for a while
 	b.clock.Step(10 * time.Second)
 	want(t, b.Spend(t.Context(), b.issue(t), use), nil)
-}
-
-func TestTicketsAreIssuedOnceEarlierReplicasHaveLeft(t *testing.T) {
-	b := start(t)
-	var running sync.WaitGroup
-	t.Cleanup(running.Wait)
-	joined := b.replicas.Changed()
-	running.Go(func() { b.replicas.Run(t.Context()) })
-	<-joined
-	const earlier = "/krop/leases/members/earlier"
-	for _, registration := range []string{"", "shards"} {
-		_, err := b.client.Put(t.Context(), earlier, registration)
-		want(t, err, nil)
-		if _, err := b.Issue(t.Context(), use); err == nil {
-			t.Errorf("issued beside a replica that registers with %q", registration)
-		}
-		b.clock.Step(10 * time.Second)
-	}
-	_, err := b.client.Delete(t.Context(), earlier)
-	want(t, err, nil)
-	b.issue(t)
 }

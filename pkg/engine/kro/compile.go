@@ -56,11 +56,6 @@ func (c *compilation) outline() *engine.Program {
 }
 
 // ResolveKinds asks for all kinds that Compile will ask for. Compiling takes a core, and this may take long.
-func ResolveKinds(blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas, limits Limits) {
-	Submitted.ResolveKinds(blueprint, schemas, limits)
-}
-
-// ResolveKinds is the function ResolveKinds for a blueprint at this stage.
 func (s Stage) ResolveKinds(blueprint *v1alpha1.ResourceGraphDefinition, schemas Schemas, limits Limits) {
 	defer func() { _ = recover() }() // Compile says what there is to say
 	c := newCompilation(blueprint, schemas, limits)

@@ -63,7 +63,7 @@ func (w *write) checkCompatible(ctx context.Context, old, object *unstructured.U
 	case renaming != nil && use.instances > 0: // the annotation may be left from an edit of the schema, and is no consent to lose data
 		renaming.Detail += fmt.Sprintf(" (%s): undo this change, or publish it as a new blueprint with another group or kind", use)
 		if composite.Of(&before.Spec) == nil {
-			renaming.Detail += ". If it comes from krop import, run that with --legacy"
+			renaming.Detail += ". A blueprint without this field keeps running: edit it by hand, and do not import it again"
 		}
 		return invalid(before.Name, field.ErrorList{renaming})
 	case consentToBreak(after) != "":

@@ -11,7 +11,7 @@ func TestAddingACompositeOverInstancesIsRejectedWithTheFlagOfImport(t *testing.T
 	withComposite := strings.Replace(piped, "  pipeline:\n", "  pipeline:\n    composite: {}\n", 1)
 	for name, c := range map[string]struct {
 		before, after string
-		namesFlag     bool
+		advisesEdit   bool
 	}{
 		"added":   {piped, withComposite, true},
 		"removed": {withComposite, piped, false},
@@ -27,8 +27,8 @@ func TestAddingACompositeOverInstancesIsRejectedWithTheFlagOfImport(t *testing.T
 			if !apierrors.IsInvalid(err) || len(found) != 1 || found[0].Field != "spec.pipeline.composite" {
 				t.Fatalf("%v, want Invalid for the composite", err)
 			}
-			if strings.Contains(found[0].Message, "--legacy") != c.namesFlag {
-				t.Errorf("%s, want it to name --legacy: %t", found[0].Message, c.namesFlag)
+			if strings.Contains(found[0].Message, "edit it by hand") != c.advisesEdit {
+				t.Errorf("%s, want it to advise an edit by hand: %t", found[0].Message, c.advisesEdit)
 			}
 		})
 	}
