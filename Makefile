@@ -270,10 +270,10 @@ verify-lint: ## Run golangci-lint on the Go files that were added after the base
 verify-scripts: ## Run shellcheck on the scripts that were added after the baseline
 	@hack/lint.sh shell
 
-verify-ui: ui/node_modules ## Run eslint on the page's new files and tsc on all, build the bundle and compare it with pkg/ui/dist
+verify-ui: ui/node_modules ## Run eslint on the page's new files and tsc on all, build the bundle and compare it with internal/ui/dist
 	@hack/lint.sh typescript
 	@cd ui && npm run --silent build -- --logLevel=warn --outDir=../bin/ui
-	@diff -rq pkg/ui/dist bin/ui || { echo "the bundle is not what its sources build: make ui"; exit 1; }
+	@diff -rq internal/ui/dist bin/ui || { echo "the bundle is not what its sources build: make ui"; exit 1; }
 
 verify-links: hack/site/node_modules ## Check only the links, anchors and code blocks of all Markdown, in seconds
 	@cd hack/site && npm run --silent check

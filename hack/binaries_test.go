@@ -65,8 +65,8 @@ func TestOnlyResultsThatDependOnNoProgramComeFromTheCache(t *testing.T) {
 		folder, ci string
 		isCached   bool
 	}{
-		{"./internal/testing/poll", "", true},
-		{"./internal/testing/poll", "true", false},
+		{"./test/poll", "", true},
+		{"./test/poll", "true", false},
 		{"./test/testbed/process", "", false},
 		{"./test/internal/mainjob", "", false}, // only through other packages
 	} {

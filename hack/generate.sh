@@ -8,8 +8,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 types=pkg/apis/krop/v1alpha1
 crds=manifests/crd
-kinds=pkg/cli/kinds/kubernetes.json.gz
-agent_types=internal/agent/api/v1alpha1
+kinds=internal/manifest/builtin/kubernetes.json.gz
+agent_types=pkg/apis/agent/v1alpha1
 agent_crds=charts/krop-agent/crds
 schema=schemas/blueprint.json
 

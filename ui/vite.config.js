@@ -12,14 +12,14 @@ const sources = {
   },
 }
 
-// The bundle's files have fixed names, since pkg/ui serves them, and writes them into exported pages.
+// The bundle's files have fixed names, since internal/ui serves them, and writes them into exported pages.
 export default defineConfig({
   base: './',
   plugins: [sources],
   resolve: { alias: { react: 'preact/compat', 'markdown-to-jsx/react': '/src/plaintext.ts' } },
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   build: {
-    outDir: '../pkg/ui/dist',
+    outDir: '../internal/ui/dist',
     emptyOutDir: true,
     target: 'es2022',
     modulePreload: false,

@@ -11,7 +11,7 @@ import (
 	logsapi "k8s.io/component-base/logs/api/v1"
 
 	"go.opendefense.cloud/krop/internal/agent"
-	agentapi "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	agentapi "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 func newAgentCommand() *cobra.Command {

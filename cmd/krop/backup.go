@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"go.opendefense.cloud/krop/internal/cli"
 	"go.opendefense.cloud/krop/internal/server"
-	"go.opendefense.cloud/krop/internal/storage/backup"
-	"go.opendefense.cloud/krop/internal/storage/storageformat"
 	"go.opendefense.cloud/krop/pkg/apiserver"
-	"go.opendefense.cloud/krop/pkg/cli"
+	"go.opendefense.cloud/krop/pkg/storage/backup"
+	"go.opendefense.cloud/krop/pkg/storage/storageformat"
 )
 
 // standardStream stands for standard input or output in place of a file.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"go.opendefense.cloud/krop/pkg/cli"
+	"go.opendefense.cloud/krop/internal/cli"
 )
 
 func TestABackupIsNotWrittenToATerminal(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/cli-runtime/pkg/printers"
 
-	"go.opendefense.cloud/krop/internal/storage/backup"
+	"go.opendefense.cloud/krop/pkg/storage/backup"
 )
 
 const kibibyte = 1 << 10

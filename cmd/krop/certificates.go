@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"go.opendefense.cloud/krop/internal/commands/install"
+	"go.opendefense.cloud/krop/internal/install"
 )
 
 func newCertificatesCommand() *cobra.Command {

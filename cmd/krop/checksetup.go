@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"go.opendefense.cloud/krop/internal/commands/setupcheck"
+	"go.opendefense.cloud/krop/internal/check/setupcheck"
 	"go.opendefense.cloud/krop/internal/server"
 )
 

@@ -7,8 +7,8 @@ import (
 	"os/signal"
 	"syscall"
 
-	"go.opendefense.cloud/krop/internal/commands/trial"
-	"go.opendefense.cloud/krop/internal/progress"
+	"go.opendefense.cloud/krop/internal/check/trial"
+	"go.opendefense.cloud/krop/pkg/message/progress"
 )
 
 func (o checkOptions) runTrial(ctx context.Context, out, errOut io.Writer) error {

@@ -18,10 +18,10 @@ import (
 	"k8s.io/klog/v2/ktesting"
 
 	"go.opendefense.cloud/krop/internal/server"
-	"go.opendefense.cloud/krop/internal/storage/encryption"
-	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apiserver"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/storage/encryption"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
+	"go.opendefense.cloud/krop/test/poll"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/component-base/cli"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
-	commands "go.opendefense.cloud/krop/pkg/cli"
+	commands "go.opendefense.cloud/krop/internal/cli"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
 )
 
 func main() {

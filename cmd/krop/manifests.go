@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"go.opendefense.cloud/krop/internal/commands/install"
+	"go.opendefense.cloud/krop/internal/install"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"go.opendefense.cloud/krop/internal/commands/migrate"
+	"go.opendefense.cloud/krop/internal/migrate"
 )
 
 const fromController, fromCrossplane, fromSyncAgent = "krop-controller", "crossplane", "api-syncagent"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"go.opendefense.cloud/krop/internal/commands/offer"
+	"go.opendefense.cloud/krop/internal/install/offer"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"go.opendefense.cloud/krop/internal/progress"
+	"go.opendefense.cloud/krop/pkg/message/progress"
 )
 
 // longCommands are those that show progress, with what they show outside of a named step.

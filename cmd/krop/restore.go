@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"go.opendefense.cloud/krop/internal/server"
-	"go.opendefense.cloud/krop/internal/storage/backup"
 	"go.opendefense.cloud/krop/pkg/apiserver"
+	"go.opendefense.cloud/krop/pkg/storage/backup"
 )
 
 func newRestoreCommand() *cobra.Command {

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 	utilerrors "k8s.io/apimachinery/pkg/util/errors"
 
-	"go.opendefense.cloud/krop/pkg/cli"
+	"go.opendefense.cloud/krop/internal/cli"
 )
 
 func newRootCommand() *cobra.Command {

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"go.opendefense.cloud/krop/internal/server"
-	"go.opendefense.cloud/krop/internal/storage/storageformat"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/storage/storageformat"
 	"go.opendefense.cloud/krop/test/testbed/etcdtest"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"go.opendefense.cloud/krop/pkg/cli"
+	"go.opendefense.cloud/krop/internal/cli"
 )
 
 // render runs krop render with the blueprint, the function, and objects on standard input.

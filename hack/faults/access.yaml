@@ -1,9 +1,9 @@
 - name: access-rejection-ends
   breaks: 'docs/consumers/bind-an-api.md: a rejected claim stays rejected until --accept names it'
-  file: internal/clients/offerings/rejections.go
+  file: internal/client/offerings/rejections.go
   replace: 'return earlier.Has(resource)'
   with: 'return false'
-  package: internal/clients/offerings
+  package: internal/client/offerings
   test: TestARejectedClaimStaysRejectedUntilItIsNamed
 - name: access-no-default-selector
   breaks: 'docs/admin/bind-by-default.md: with defaultClaims Own, a WorkspaceType grants only the objects that the API creates'

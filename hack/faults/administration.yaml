@@ -1,17 +1,17 @@
 - name: administration-backups-of-another-storage
   breaks: 'docs/admin/back-up-and-restore.md: krop never deletes a backup of another storage'
-  file: internal/storage/backup/schedule.go
+  file: pkg/storage/backup/schedule.go
   replace: 'file.Storage != s.Storage || '
   with: ''
-  package: internal/storage/backup
+  package: pkg/storage/backup
   test: TestBackupsOfALostVolumeStayAndDoNotCount
 
 - name: administration-backup-fails
   breaks: 'docs/admin/back-up-and-restore.md: old backups go only after a complete one'
-  file: internal/storage/backup/schedule.go
+  file: pkg/storage/backup/schedule.go
   replace: 'return errors.Join(err, notRemoved)'
   with: 'notRemoved = err'
-  package: internal/storage/backup
+  package: pkg/storage/backup
   test: TestAFailedBackupDeletesNothingAndIsTriedAgain
 
 - name: administration-audit-user

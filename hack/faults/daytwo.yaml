@@ -1,6 +1,6 @@
 - name: daytwo-size-replaces
   breaks: 'docs/providers/day-two.md: the StatefulSet is not replaced for a size'
-  file: internal/composing/volumes/set.go
+  file: pkg/workload/volumes/set.go
   replace: 'if !hasClaims || !isResized {'
   with: 'if !hasClaims || !isResized || true {'
   package: pkg/compose
@@ -8,7 +8,7 @@
 
 - name: daytwo-larger-claim-is-lowered
   breaks: 'docs/providers/day-two.md: a claim that somebody has made larger stays so'
-  file: internal/composing/volumes/resize.go
+  file: pkg/workload/volumes/resize.go
   replace: 'mayLower := claim.isKropsRequest() && '
   with: 'mayLower := '
   package: pkg/compose
@@ -24,7 +24,7 @@
 
 - name: daytwo-external-field-is-removed
   breaks: 'docs/providers/day-two.md: krop never removes externalFields'
-  file: internal/clients/managedfields/additions.go
+  file: pkg/plane/managedfields/additions.go
   replace: 'if spared != nil {'
   with: 'if spared != nil && false {'
   package: pkg/compose
@@ -40,8 +40,8 @@
 
 - name: release-of-other-tenant
   breaks: 'docs/providers/offer-a-helm-chart.md: krop leaves out objects in the isolated namespaces of other tenants'
-  file: internal/clients/release/release.go
+  file: pkg/workload/release/release.go
   replace: 'return engine.IsIsolatedNamespace(namespace) && !own.Has(namespace)'
   with: 'return engine.IsIsolatedNamespace(namespace) && own.Has(namespace)'
-  package: internal/clients/release
+  package: pkg/workload/release
   test: TestAReleaseHasNothingOfOtherTenants

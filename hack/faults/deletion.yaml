@@ -1,17 +1,17 @@
 - name: deletion-protected-instance
   breaks: 'docs/deletion.md: nothing is deleted if the user deletes a protected instance'
-  file: internal/deletion/protection/obstacles.go
+  file: pkg/deletion/protection/obstacles.go
   replace: ', Protected: v1alpha1.IsProtected(p.Instance)}'
   with: '}'
-  package: internal/deletion/protection
+  package: pkg/deletion/protection
   test: TestAProtectedInstanceIsNotDeletedByItselfOrWithItsParent
 
 - name: deletion-absence-deletes-data
   breaks: 'docs/deletion.md: data is deleted only on request'
-  file: internal/deletion/rule.go
+  file: pkg/deletion/rule.go
   replace: 'case f.Data != v1alpha1.DataNone:'
   with: 'case f.Data != v1alpha1.DataNone && !f.Expired:'
-  package: internal/deletion
+  package: pkg/deletion
   test: TestEachCauseHasItsRowOfTheTable
 
 - name: deletion-reverse-order
@@ -24,7 +24,7 @@
 
 - name: deletion-held-instance
   breaks: 'docs/deletion.md: deleting an instance that is held after a restore keeps its data'
-  file: internal/deletion/ending.go
+  file: pkg/deletion/ending.go
   replace: 'e.Outdated = isHeld || isOfEarlierNamespace'
   with: 'e.Outdated = isHeld && false || isOfEarlierNamespace'
   package: pkg/compose
@@ -33,7 +33,7 @@
 # One line guards the next three.
 - name: deletion-unsaved-failed-step
   breaks: 'docs/deletion.md: data stays if a last step fails'
-  file: internal/deletion/rule.go
+  file: pkg/deletion/rule.go
   replace: 'case f.Unsaved && f.isWorthSaving():'
   with: 'case f.Unsaved && f.isWorthSaving() && false:'
   package: pkg/compose
@@ -41,7 +41,7 @@
 
 - name: deletion-unsaved-orphan
   breaks: 'docs/deletion.md: an orphan that no last step reads stays'
-  file: internal/deletion/rule.go
+  file: pkg/deletion/rule.go
   replace: 'case f.Unsaved && f.isWorthSaving():'
   with: 'case f.Unsaved && f.isWorthSaving() && false:'
   package: pkg/compose
@@ -49,7 +49,7 @@
 
 - name: deletion-unsaved-unlisted
   breaks: 'docs/deletion.md: unlisted data that no last step reads stays'
-  file: internal/deletion/rule.go
+  file: pkg/deletion/rule.go
   replace: 'case f.Unsaved && f.isWorthSaving():'
   with: 'case f.Unsaved && f.isWorthSaving() && false:'
   package: pkg/gc
@@ -89,7 +89,7 @@
 
 - name: deletion-secret-of-orphan
   breaks: 'docs/deletion.md: an orphan with data keeps the Secrets that it reads'
-  file: internal/deletion/rule.go
+  file: pkg/deletion/rule.go
   replace: 'case f.Needed:'
   with: 'case false:'
   package: pkg/gc
@@ -97,7 +97,7 @@
 
 - name: deletion-secret-of-released-data
   breaks: 'docs/deletion.md: released data keeps the Secrets that it reads'
-  file: internal/deletion/needs.go
+  file: pkg/deletion/needs.go
   replace: 'fate.Release(child, policy)'
   with: '_ = policy'
   package: pkg/compose
@@ -161,10 +161,10 @@
 
 - name: deletion-second-owner
   breaks: 'docs/reference/differences.md: an object with a second owner stays'
-  file: internal/controllers/owners/claimed.go
+  file: pkg/controllers/owners/claimed.go
   replace: 'case len(others) > 0, p.policy'
   with: 'case p.policy'
-  package: internal/controllers/owners
+  package: pkg/controllers/owners
   test: TestAnOwnedObjectOnlyGoesUnchangedAndWithItsLastOwner
 
 - name: deletion-absent-owner
@@ -201,10 +201,10 @@
 
 - name: deletion-side-effect
   breaks: 'docs/deletion.md: data stays if the user switches off another resource that the child reads'
-  file: internal/deletion/rule.go
+  file: pkg/deletion/rule.go
   replace: 'f.Data != v1alpha1.DataNone && !f.Policy.Keeps()'
   with: 'f.Cause == v1alpha1.CauseRevisionChanged && f.Data != v1alpha1.DataNone && !f.Policy.Keeps()'
-  package: internal/deletion
+  package: pkg/deletion
   test: TestEachCauseHasItsRowOfTheTable
 
 - name: deletion-wrong-host
@@ -241,18 +241,18 @@
 
 - name: deletion-wait-is-request
   breaks: "docs/deletion.md: waiting is no request"
-  file: internal/deletion/fate/intent.go
+  file: pkg/engine/fate/intent.go
   replace: "case [2]Demand{Wanted, Dropped}:"
   with: "case [2]Demand{Wanted, Dropped}, [2]Demand{Wanted, Undecided}:"
-  package: internal/deletion/fate
+  package: pkg/engine/fate
   test: TestARequestNeedsTwoDecidedPlans
 
 - name: deletion-sibling-ends-presumption
   breaks: "docs/deletion.md: Retain keeps an undeclared custom resource, whatever its siblings are"
-  file: internal/deletion/fate/class.go
+  file: pkg/engine/fate/class.go
   replace: "hasData && knownkinds"
   with: "hasData || knownkinds"
-  package: internal/deletion/fate
+  package: pkg/engine/fate
   test: TestClasses
 
 - name: deletion-members-namespace-is-taken
@@ -265,10 +265,10 @@
 
 - name: deletion-ending-workspace-is-furnished
   breaks: 'docs/reference/bindings.md: a workspace that is being deleted gets no default instance'
-  file: internal/controllers/defaultinstances/controller.go
+  file: pkg/controllers/defaultinstances/controller.go
   replace: 'if isDeleting {'
   with: 'if isDeleting && err != nil {'
-  package: internal/controllers/defaultinstances
+  package: pkg/controllers/defaultinstances
   test: TestAWorkspaceThatIsBeingDeletedGetsNoInstance
 
 - name: deletion-unread-workspace-counts-as-living

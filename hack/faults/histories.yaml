@@ -1,6 +1,6 @@
 - name: histories-instances-share-data
   breaks: "test/README.md, rule 6: the outside name of data belongs to one instance, also within a consumer"
-  file: internal/composing/nameguard/unique.go
+  file: pkg/compose/nameguard/unique.go
   replace: "Exclusive: rule.OfData && !g.node.Shared"
   with: "Exclusive: false"
   package: pkg/gc
@@ -8,7 +8,7 @@
 
 - name: histories-name-changes-silently
   breaks: "test/README.md, rule 1: an outside name only changes on request, and the old one stays with its consumer"
-  file: internal/admission/reservation/change.go
+  file: pkg/compose/reservation/change.go
   replace: 'return Change{"name", e.Name, next.Name}, true'
   with: "return Change{}, false"
   package: pkg/gc
@@ -16,7 +16,7 @@
 
 - name: histories-retained-name-is-free
   breaks: "test/README.md, rule 6: the next consumer does not get a database that the operator has retained"
-  file: internal/admission/reservation/names.go
+  file: pkg/compose/reservation/names.go
   replace: "case rule.KeptWhen.Holds(object):\n\t\treturn true"
   with: "case rule.KeptWhen.Holds(object):\n\t\treturn false"
   package: pkg/gc
@@ -24,7 +24,7 @@
 
 - name: histories-waiting-blocks-rollback
   breaks: "test/README.md, rule 7: an instance that waits on an earlier revision blocks no harmless rollback"
-  file: internal/deletion/dataloss/dataloss.go
+  file: pkg/deletion/dataloss/dataloss.go
   replace: "if plan.DemandFor(InEdit(edited, row)) == fate.Wanted || plan.AwaitsPipeline(id, row) {"
   with: "if (plan.Wants(row.Key()) && plan.DemandFor(InEdit(edited, row)) == fate.Wanted) || plan.AwaitsPipeline(id, row) {"
   package: pkg/registry/blueprint

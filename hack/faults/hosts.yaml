@@ -8,10 +8,10 @@
 
 - name: hosts-move-loses-password
   breaks: "1f9dd670: a move treats a function's Secret as data, which stays on the old host"
-  file: internal/kinds/moves/survey.go
+  file: internal/kinds/hosts/moves/survey.go
   replace: "MayKeepValues: c.mayKeepValues()"
   with: "MayKeepValues: false"
-  package: internal/kinds/moves
+  package: internal/kinds/hosts/moves
   test: TestDataWithoutAMarkStaysOnTheOldHost
 
 - name: hosts-move-never-finishes
@@ -24,8 +24,8 @@
 
 - name: hosts-move-onto-newer-data
   breaks: "docs/admin/back-up-and-restore.md: an instance from a backup changes no child that is newer"
-  file: internal/kinds/moves/mover.go
+  file: internal/kinds/hosts/moves/mover.go
   replace: "case deletion.IsHeld(checked.Instance):"
   with: "case deletion.IsHeld(a.instance):"
-  package: internal/kinds/moves
+  package: internal/kinds/hosts/moves
   test: TestARestoredInstanceDoesNotMoveOntoItsNewerData

@@ -1,6 +1,6 @@
 - name: steps-side-effect-skips
   breaks: "docs/deletion.md: a last step that is left out as a side effect has failed, if the instance has data"
-  file: internal/deletion/fate/steps.go
+  file: pkg/engine/fate/steps.go
   replace: "if namesData && !hadData {"
   with: "if namesData || !hadData {"
   package: pkg/engine/kro

@@ -24,7 +24,7 @@
 
 - name: rollouts-refusal-is-ready
   breaks: "docs/reference/rollouts.md: a refused spec stops a rollout"
-  file: internal/api/stability/stability.go
+  file: pkg/engine/rollout/stability/stability.go
   replace: "next.Refused = seen.Refused"
   with: "_ = seen.Refused"
   package: pkg/engine/rollout

@@ -32,7 +32,7 @@
 
 - name: security-selector-reads-other-tenants
   breaks: "docs/reference/isolation.md: a selector on the shared host leaves out what is in other consumers' isolated namespaces"
-  file: internal/api/visibility/visibility.go
+  file: pkg/engine/visibility/visibility.go
   replace: '&& !own.Has(namespace) && !isMarked'
   with: '&& !own.Has(namespace) && !isMarked && false'
   package: pkg/compose
@@ -48,18 +48,18 @@
 
 - name: security-allowed-addresses
   breaks: 'docs/security.md: krop calls only the allowed addresses for a provider'
-  file: internal/clients/dialer/dialer.go
+  file: pkg/transport/dialer/dialer.go
   replace: 'err != nil || !c.allow(to.Addr())'
   with: 'err != nil && !c.allow(to.Addr())'
-  package: internal/clients/dialer
+  package: pkg/transport/dialer
   test: TestClientsStayWithinTheListAndTheirBound
 
 - name: security-logs
   breaks: "docs/security.md: the Pods of exposed logs are found from the UIDs in the instance's status"
-  file: internal/clients/podlog/sources.go
+  file: pkg/workload/podlog/sources.go
   replace: 'child.GetUID() != row.UID || !engine'
   with: '!engine'
-  package: internal/clients/podlog
+  package: pkg/workload/podlog
   test: TestOnlyTheInstancesOwnContainersAreRead
 
 - name: security-connection-details
@@ -80,15 +80,15 @@
 
 - name: security-page-writes
   breaks: "docs/security.md: a write of krop ui must be JSON from the page's own origin"
-  file: pkg/ui/requests.go
+  file: internal/ui/requests.go
   replace: 'r.Host || r.Header.Get("Content-Type")'
   with: 'r.Host && r.Header.Get("Content-Type")'
-  package: pkg/ui
+  package: internal/ui
   test: TestOnlyThePageMayWrite
 
 - name: security-leftover-secret
   breaks: 'bfc58128: a leftover Secret is only for the instance that it names'
-  file: internal/admission/reservation/leftover.go
+  file: pkg/compose/reservation/leftover.go
   replace: 'return &user{Seen: e.live.GetUID()}'
   with: 'return nil'
   package: pkg/compose
@@ -96,23 +96,23 @@
 
 - name: security-narrow-claim
   breaks: 'docs/security.md: krop bind limits a claim to the Secrets of the blueprint'
-  file: internal/clients/offerings/scope.go
+  file: internal/client/offerings/scope.go
   replace: '(wasOwn || before == nil && isOnSecrets(claim))'
   with: 'wasOwn'
-  package: internal/clients/offerings
+  package: internal/client/offerings
   test: TestBindChoosesTheObjectsOfAClaim
 
 - name: security-forged-need
   breaks: 'docs/security.md: krop bind binds a needed export only if it serves the claimed kind with the claimed identity'
-  file: internal/clients/offerings/needs.go
+  file: internal/client/offerings/needs.go
   replace: '!slices.Contains(read.serves, api)'
   with: 'len(read.serves) == 0'
-  package: internal/clients/offerings
+  package: internal/client/offerings
   test: TestANeedIsBoundOnlyIfAClaimProvesIt
 
 - name: security-encryption
   breaks: 'docs/security.md: encryption at rest covers instances and blueprints, also in backups'
-  file: pkg/registry/etcd/encryption.go
+  file: pkg/storage/etcd/encryption.go
   replace: 'return b.encryption.TransformerForResource(resource)'
   with: 'return identity.NewEncryptCheckTransformer()'
   package: cmd/krop
@@ -128,7 +128,7 @@
 
 - name: security-lent-rights
   breaks: 'docs/security.md: a child refers only to exports and workspace types that its provider may use'
-  file: internal/admission/lending/provider.go
+  file: pkg/plane/lending/provider.go
   replace: 'review(ctx, confined, r)'
   with: 'review(ctx, []*rest.Config{p.krop, confined}[0], r)'
   package: pkg/kcp
@@ -144,7 +144,7 @@
 
 - name: security-successor-without-grant
   breaks: 'docs/providers/refer-to-other-workspaces.md: krop deletes no child to replace it if the grant is missing'
-  file: internal/admission/lending/errors.go
+  file: pkg/plane/lending/errors.go
   replace: 'name), obstacle}'
   with: 'name), nil}'
   package: pkg/compose

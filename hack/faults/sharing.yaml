@@ -1,9 +1,9 @@
 - name: sharing-earlier-list
   breaks: 'docs/reference/isolation.md: a name that an object had before the order is refused'
-  file: internal/admission/reservation/indexes.go
+  file: pkg/compose/reservation/indexes.go
   replace: 's.lists.after(ctx, key, earlier, '
   with: 's.lists.after(ctx, key, nil, '
-  package: internal/admission/reservation
+  package: pkg/compose/reservation
   test: TestAnOrderOfASmallKindWaitsForNoOtherList
 - name: sharing-schemas-are-free
   breaks: 'docs/reference/capacity.md: schemas count for the budget of their provider'

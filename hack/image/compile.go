@@ -13,7 +13,7 @@ import (
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
-	"go.opendefense.cloud/krop/internal/progress"
+	"go.opendefense.cloud/krop/pkg/message/progress"
 	"go.opendefense.cloud/krop/pkg/version"
 )
 

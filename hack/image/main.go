@@ -11,7 +11,7 @@ import (
 	"os"
 	"os/signal"
 
-	"go.opendefense.cloud/krop/internal/progress"
+	"go.opendefense.cloud/krop/pkg/message/progress"
 )
 
 type options struct {

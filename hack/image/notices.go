@@ -64,7 +64,7 @@ func joinNotices(intro string, files map[string]string) ([]byte, error) {
 // noticesBesideModules reads Go's licence from golang.org/x/sys, which has the same one. Linux distributions remove it from GOROOT.
 func (b binary) noticesBesideModules(ctx context.Context) (map[string]string, error) {
 	dir, err := b.runGo(ctx, "list", "-m", "-f", "{{.Dir}}", "golang.org/x/sys")
-	return map[string]string{"Go's standard library": filepath.Join(dir, "LICENSE"), "The page of krop ui": "pkg/ui/dist/LICENSES.md"}, err
+	return map[string]string{"Go's standard library": filepath.Join(dir, "LICENSE"), "The page of krop ui": "internal/ui/dist/LICENSES.md"}, err
 }
 
 // noticesOf looks from a package's folder up to the root of its module, since copied code has licences of its own.

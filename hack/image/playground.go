@@ -10,7 +10,7 @@ import (
 	"runtime"
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/progress"
+	"go.opendefense.cloud/krop/pkg/message/progress"
 )
 
 // playgroundName is that of the program, of its archive, and of the only folder at the top of that.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/progress"
+	"go.opendefense.cloud/krop/pkg/message/progress"
 	"go.opendefense.cloud/krop/pkg/version"
 )
 

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/poll"
 )
 
 // TestLongThePlaygroundArchiveNeedsNothingElse types only what the playground and krop init print.

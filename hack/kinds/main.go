@@ -1,4 +1,4 @@
-// Command kinds collects the kinds of Kubernetes for pkg/cli/kinds: their names and schemas, without descriptions. It reads the
+// Command kinds collects the kinds of Kubernetes for internal/manifest/builtin: their names and schemas, without descriptions. It reads the
 // OpenAPI documents that the module k8s.io/kubernetes has.
 package main
 

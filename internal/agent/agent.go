@@ -22,9 +22,9 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/record"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
-	"go.opendefense.cloud/krop/internal/concurrent"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent"
 )
 
 // Config is what the agent is run with.

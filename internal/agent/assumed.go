@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 // clockSkew is how far the clock of krop connect may be ahead of the cluster's.

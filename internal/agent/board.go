@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"go.opendefense.cloud/krop/internal/concurrent"
+	"go.opendefense.cloud/krop/pkg/concurrent"
 )
 
 // board is where goroutines publish their states by name. Each change is broadcast.

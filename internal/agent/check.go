@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
-	"go.opendefense.cloud/krop/internal/concurrent"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent"
 )
 
 // Connections and APIs are checked now and then, since an open watch notices neither revoked credentials nor a server that hangs.

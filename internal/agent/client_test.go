@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 func TestAWriteIsOnlyRepeatedOnRequest(t *testing.T) {

@@ -10,11 +10,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/klog/v2"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
-	"go.opendefense.cloud/krop/internal/clients/remote"
-	"go.opendefense.cloud/krop/internal/concurrent"
-	"go.opendefense.cloud/krop/internal/concurrent/keyed"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent"
+	"go.opendefense.cloud/krop/pkg/concurrent/keyed"
+	"go.opendefense.cloud/krop/pkg/transport/remote"
 )
 
 // connections has a goroutine for each Connection, which checks its workspace.

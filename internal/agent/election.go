@@ -12,7 +12,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 // These are the values of Kubernetes' own controllers.

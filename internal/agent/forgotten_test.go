@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 func TestTheListOfForgottenInstancesIsBoundedAndSteady(t *testing.T) {

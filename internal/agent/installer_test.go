@@ -8,7 +8,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 // withVersions stores the first.

@@ -15,10 +15,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
-	"go.opendefense.cloud/krop/internal/concurrent"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent"
 )
 
 // idleAgent manages these APIs for the Connection "shop". Its caches are not started, so they have what the test adds.

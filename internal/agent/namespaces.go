@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/klog/v2"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
-	"go.opendefense.cloud/krop/internal/concurrent"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent"
 )
 
 // watchNamespace opens the sources in the namespace of a Binding. The namespace's own administrators can take the agent's rights there

@@ -12,10 +12,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/klog/v2"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/conversion"
 	"go.opendefense.cloud/krop/internal/agent/definition"
 	"go.opendefense.cloud/krop/internal/agent/instance"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 // The garbage collector and the deletion of namespaces list an API in its newest version. If the API server can't convert the stored

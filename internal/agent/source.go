@@ -12,7 +12,7 @@ import (
 	"k8s.io/client-go/metadata"
 
 	"go.opendefense.cloud/krop/internal/agent/instance"
-	"go.opendefense.cloud/krop/internal/concurrent"
+	"go.opendefense.cloud/krop/pkg/concurrent"
 )
 
 const (

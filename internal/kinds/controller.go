@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/pkg/concurrent/informer"
 )
 
 // Reconciler looks after the object of one key, also if that is deleted and created again. Its methods are called from one goroutine, on

@@ -17,10 +17,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/internal/kinds"
-	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
+	"go.opendefense.cloud/krop/test/poll"
 )
 
 const workspace logicalcluster.Name = "provider"

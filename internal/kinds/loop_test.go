@@ -12,8 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/component-base/metrics/legacyregistry"
 
-	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/pkg/storage/leases"
 )
 
 // scripted counts its passes, and keeps what the last one has learned of the provider.

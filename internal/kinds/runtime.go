@@ -14,9 +14,9 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 
-	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/events"
+	"go.opendefense.cloud/krop/pkg/storage/leases"
 )
 
 // Runtime is what all kinds of one server share. Its fields don't change once it is used. Safe for concurrent use.

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/concurrent"
+	"go.opendefense.cloud/krop/pkg/concurrent"
 )
 
 // providerPeriod is how often the owner of a workspace asks kcp whether its provider is still there, and how long kcp has to answer.

@@ -7,9 +7,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/storage/follow"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp/addresses"
+	"go.opendefense.cloud/krop/pkg/storage/follow"
 )
 
 // followAddresses tells the gate what other replicas open and close, until ctx ends.

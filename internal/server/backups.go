@@ -3,7 +3,7 @@ package server
 import (
 	"context"
 
-	"go.opendefense.cloud/krop/internal/storage/backup"
+	"go.opendefense.cloud/krop/pkg/storage/backup"
 )
 
 // takeBackups runs until ctx ends, if the flags ask for scheduled backups.

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"go.opendefense.cloud/krop/internal/clients/dialer"
+	"go.opendefense.cloud/krop/internal/check"
 	"go.opendefense.cloud/krop/pkg/apiserver"
-	"go.opendefense.cloud/krop/pkg/check"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
+	"go.opendefense.cloud/krop/pkg/transport/dialer"
 )
 
 // Check compares what the server with these options has stored with what exists. See check.Run for patience.

@@ -19,15 +19,15 @@ import (
 	cliflag "k8s.io/component-base/cli/flag"
 	"sigs.k8s.io/yaml"
 
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
-	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/internal/check"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/budget"
-	"go.opendefense.cloud/krop/pkg/check"
+	"go.opendefense.cloud/krop/pkg/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/test/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

@@ -13,40 +13,40 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
-	"go.opendefense.cloud/krop/internal/admission/footprint"
-	"go.opendefense.cloud/krop/internal/admission/policy"
-	"go.opendefense.cloud/krop/internal/admission/reservation"
-	"go.opendefense.cloud/krop/internal/api/functionspec"
-	"go.opendefense.cloud/krop/internal/clients/dialer"
-	"go.opendefense.cloud/krop/internal/clients/function"
-	"go.opendefense.cloud/krop/internal/clients/hostaccess"
-	"go.opendefense.cloud/krop/internal/clients/podlog"
-	"go.opendefense.cloud/krop/internal/composing/respite"
-	"go.opendefense.cloud/krop/internal/concurrent/leases"
-	"go.opendefense.cloud/krop/internal/controllers/blueprintloop"
-	"go.opendefense.cloud/krop/internal/controllers/defaultinstances"
-	"go.opendefense.cloud/krop/internal/controllers/owners"
-	"go.opendefense.cloud/krop/internal/controllers/usages"
-	"go.opendefense.cloud/krop/internal/deletion/orphan"
-	"go.opendefense.cloud/krop/internal/deletion/protection"
 	"go.opendefense.cloud/krop/internal/kinds"
-	"go.opendefense.cloud/krop/internal/kinds/functionimage"
 	"go.opendefense.cloud/krop/internal/kinds/functions"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionimage"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionspec"
 	"go.opendefense.cloud/krop/internal/kinds/hosts"
-	"go.opendefense.cloud/krop/internal/kinds/moves"
-	"go.opendefense.cloud/krop/internal/storage/fence"
-	"go.opendefense.cloud/krop/internal/storage/tickets"
+	"go.opendefense.cloud/krop/internal/kinds/hosts/hostaccess"
+	"go.opendefense.cloud/krop/internal/kinds/hosts/moves"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 	"go.opendefense.cloud/krop/pkg/compose"
+	"go.opendefense.cloud/krop/pkg/compose/reservation"
+	"go.opendefense.cloud/krop/pkg/compose/respite"
+	"go.opendefense.cloud/krop/pkg/controllers/blueprintloop"
+	"go.opendefense.cloud/krop/pkg/controllers/defaultinstances"
+	"go.opendefense.cloud/krop/pkg/controllers/owners"
+	"go.opendefense.cloud/krop/pkg/controllers/usages"
+	"go.opendefense.cloud/krop/pkg/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/gc"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/registry/footprint"
 	"go.opendefense.cloud/krop/pkg/registry/instance"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/registry/orphan"
+	"go.opendefense.cloud/krop/pkg/registry/policy"
+	"go.opendefense.cloud/krop/pkg/storage/fence"
+	"go.opendefense.cloud/krop/pkg/storage/leases"
+	"go.opendefense.cloud/krop/pkg/storage/tickets"
+	"go.opendefense.cloud/krop/pkg/transport/dialer"
+	"go.opendefense.cloud/krop/pkg/workload/podlog"
 )
 
 // krop is the parts of a server that exist before kcp answers. No field changes after assemble.
@@ -69,7 +69,7 @@ type krop struct {
 	runtime       *kinds.Runtime
 	hosts         *hosts.Controller
 	functions     *functions.Controller
-	pipelines     *function.Runner
+	pipelines     *functionclient.Runner
 	blueprints    *blueprintloop.Queue
 	instances     *gc.InstanceController
 	builder       *instance.Builder
@@ -110,7 +110,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 		Runtime: runtime, Planes: planes, Allowed: allowed, AllowedPlaintext: allowedPlaintext,
 		Images: &functionimage.Runner{Planes: planes, Namespace: options.FunctionNamespace, Allowed: allowed, Policy: functionPolicy, Hosts: providerHosts},
 	})
-	pipelines := &function.Runner{Functions: functions, Limits: options.Limits, Cache: function.NewCache(options.Limits)}
+	pipelines := &functionclient.Runner{Functions: functions, Limits: options.Limits, Cache: functionclient.NewCache(options.Limits)}
 	index := protection.NewIndex(storage.Backend)
 	catalog, locks, orphans := &registry.Catalog{Index: index}, &registry.Locks{}, orphan.NewLedger()
 	blueprints := blueprintloop.NewQueue(catalog)

@@ -3,19 +3,19 @@ package server
 import (
 	"context"
 
-	"go.opendefense.cloud/krop/internal/controllers/blueprintloop"
-	"go.opendefense.cloud/krop/internal/deletion/orphan"
-	"go.opendefense.cloud/krop/internal/deletion/protection"
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/internal/kinds/functions"
 	"go.opendefense.cloud/krop/internal/kinds/hosts"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
+	"go.opendefense.cloud/krop/pkg/controllers/blueprintloop"
+	"go.opendefense.cloud/krop/pkg/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/gc"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/blueprint"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/registry/orphan"
 )
 
 // schemasFolder is where etcd has the schemas of the kinds that revisions were compiled against.

@@ -7,11 +7,11 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/internal/clients/dialer"
 	"go.opendefense.cloud/krop/internal/kinds/packages"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/transport/dialer"
 )
 
 // openPackages needs the storages of the kinds that packages install, so its row comes after theirs.

@@ -13,12 +13,12 @@ import (
 
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/storage/datadir"
-	"go.opendefense.cloud/krop/internal/storage/encryption"
-	"go.opendefense.cloud/krop/internal/storage/storageformat"
-	"go.opendefense.cloud/krop/internal/storage/storageid"
 	"go.opendefense.cloud/krop/pkg/apiserver"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/storage/datadir"
+	"go.opendefense.cloud/krop/pkg/storage/encryption"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
+	"go.opendefense.cloud/krop/pkg/storage/storageformat"
+	"go.opendefense.cloud/krop/pkg/storage/storageid"
 )
 
 // Storage is etcd: krop's own, or a cluster.

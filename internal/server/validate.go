@@ -1,7 +1,7 @@
 package server
 
 import (
-	"go.opendefense.cloud/krop/internal/api/functionspec"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionspec"
 	"go.opendefense.cloud/krop/pkg/apiserver"
 )
 

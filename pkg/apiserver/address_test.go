@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
-	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/pkg/apiserver"
+	"go.opendefense.cloud/krop/test/poll"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 

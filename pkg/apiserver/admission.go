@@ -8,9 +8,9 @@ import (
 	"k8s.io/apiserver/pkg/authorization/authorizer"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/admission/policy"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/registry/policy"
 )
 
 // admission returns the provider's policies and webhooks for a request; nil if there are none.

@@ -7,8 +7,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apiserver/pkg/endpoints/request"
 
-	"go.opendefense.cloud/krop/internal/admission/policy"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/registry/policy"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 

@@ -3,8 +3,8 @@ package apiserver
 import (
 	"net/http"
 
-	"go.opendefense.cloud/krop/internal/clients/certexpiry"
 	"go.opendefense.cloud/krop/pkg/kcp"
+	"go.opendefense.cloud/krop/pkg/transport/certexpiry"
 )
 
 // certificates are all that the flags name. docs/admin/monitor.md lists them.

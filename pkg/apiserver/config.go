@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/component-base/tracing"
 
-	credentials "go.opendefense.cloud/krop/internal/clients/kubeconfig"
+	credentials "go.opendefense.cloud/krop/pkg/transport/kubeconfig"
 )
 
 // requestTimeout is below the 60 s after which kcp's proxy gives up, so that the answer is krop's.

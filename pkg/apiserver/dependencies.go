@@ -7,13 +7,13 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	"k8s.io/apiserver/pkg/server/healthz"
 
-	"go.opendefense.cloud/krop/internal/admission/policy"
-	"go.opendefense.cloud/krop/internal/admission/seats"
-	"go.opendefense.cloud/krop/internal/storage/tickets"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget/seats"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/registry/policy"
+	"go.opendefense.cloud/krop/pkg/storage/tickets"
 )
 
 // Bindings has the logical clusters that have bound an export.

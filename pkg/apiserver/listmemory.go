@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"go.opendefense.cloud/krop/internal/storage/watchcache"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/storage/watchcache"
 )
 
 const (

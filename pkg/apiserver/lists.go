@@ -18,7 +18,7 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/handlers/responsewriters"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/internal/storage/watchcache"
+	"go.opendefense.cloud/krop/pkg/storage/watchcache"
 )
 
 func listHandler(storage rest.Lister, scope *handlers.RequestScope, _ admission.Interface) http.HandlerFunc {

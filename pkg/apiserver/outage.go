@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apiserver/pkg/endpoints/request"
 
-	"go.opendefense.cloud/krop/internal/storage/members"
+	"go.opendefense.cloud/krop/pkg/storage/members"
 )
 
 // withStorage sends requests for objects away while this replica can't reach etcd, and ends its watches, which would stay silent.

@@ -10,8 +10,8 @@ import (
 
 	netutils "k8s.io/utils/net"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
-	"go.opendefense.cloud/krop/internal/storage/tickets"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
+	"go.opendefense.cloud/krop/pkg/storage/tickets"
 )
 
 // redirector sends watches around the shard that has authorized them. A shard counts each watch that it forwards as a running request.

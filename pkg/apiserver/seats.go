@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apiserver/pkg/endpoints/request"
 
-	"go.opendefense.cloud/krop/internal/admission/seats"
+	"go.opendefense.cloud/krop/pkg/budget/seats"
 )
 
 // holdsSeat says whether a request occupies its shard until krop has answered. kcp exempts those for all clusters.

@@ -11,8 +11,8 @@ import (
 
 	"k8s.io/component-base/metrics/legacyregistry"
 
-	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/budget/seats"
 )
 
 func startWithSeats(t *testing.T, size int) *bed {

@@ -11,9 +11,9 @@ import (
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/apiserver/pkg/server/healthz"
 
-	"go.opendefense.cloud/krop/internal/admission/seats"
-	"go.opendefense.cloud/krop/internal/clients/certexpiry"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget/seats"
+	"go.opendefense.cloud/krop/pkg/transport/certexpiry"
 )
 
 // New makes the server and its health checks.

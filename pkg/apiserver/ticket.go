@@ -16,7 +16,7 @@ import (
 	"k8s.io/apiserver/pkg/authentication/authenticator"
 	"k8s.io/apiserver/pkg/authentication/user"
 
-	"go.opendefense.cloud/krop/internal/storage/tickets"
+	"go.opendefense.cloud/krop/pkg/storage/tickets"
 )
 
 const (

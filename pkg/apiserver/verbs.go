@@ -10,7 +10,7 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/handlers"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/internal/api/defaulted"
+	"go.opendefense.cloud/krop/pkg/registry/defaulted"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 

@@ -7,8 +7,8 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apiserver/pkg/endpoints/request"
 
-	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/budget/seats"
 )
 
 // watchCounts bounds open watches. Those that a shard forwards hold a seat there. Direct ones only take memory. Safe for concurrent use.

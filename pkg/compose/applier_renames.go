@@ -3,10 +3,10 @@ package compose
 import (
 	"fmt"
 
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/nameguard"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/nameguard"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/events"
 )
 
@@ -23,7 +23,7 @@ func (ap *applier) limitConsents(next []attempt) {
 			// The consumer has not asked for it, and so has got no warning.
 			ap.scope.composer.record(ap.scope.request, events.Event{
 				Warning: true, Reason: v1alpha1.ReasonDataNameChanged,
-				Message: fmt.Sprintf("%s: the provider's revision changes %s. %s", composing.Describe(a.node, a.child.Key), rename, rename.Consequence()),
+				Message: fmt.Sprintf("%s: the provider's revision changes %s. %s", pass.Describe(a.node, a.child.Key), rename, rename.Consequence()),
 			})
 		}
 	}

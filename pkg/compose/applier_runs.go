@@ -9,9 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -39,7 +39,7 @@ func (ap *applier) endRuns(ctx context.Context, inventory []v1alpha1.ComposedRes
 		live := ap.inventory.observed[row.Key()]
 		return live == nil || !isHeld(live) || row.RunHash != "" && row.RunResult == "" && !isTerminating(live)
 	})
-	return cmp.Or(composing.InParallel(ctx, ended, func(ctx context.Context, row v1alpha1.ComposedResource) error {
+	return cmp.Or(pass.InParallel(ctx, ended, func(ctx context.Context, row v1alpha1.ComposedResource) error {
 		at, err := ap.scope.plane(ctx, row.Target)
 		if err == nil {
 			_, err = EndRun(ctx, at, ap.scope.request.version(row), ap.inventory.observed[row.Key()])

@@ -9,12 +9,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/clients/workload"
-	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
+	"go.opendefense.cloud/krop/pkg/workload"
 )
 
 // Apply writes the children of a stored instance, one level of dependencies after the other, and then the instance's status. Errors
@@ -93,7 +93,7 @@ func (c *Composer) Apply(ctx context.Context, request Request, statuses StatusWr
 		}
 		// A StatefulSet that returns to its claims has lost nothing.
 		ap.forgetKeptVolumes(ctx, next)
-		for _, done := range composing.InParallel(ctx, next, w.writer.writeChild) {
+		for _, done := range pass.InParallel(ctx, next, w.writer.writeChild) {
 			w.recordAttempt(plan, done)
 		}
 		// The answers have the values that the next level reads.

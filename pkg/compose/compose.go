@@ -3,7 +3,7 @@
 // instance no longer needs. Teardown deletes all children of an instance that is being deleted.
 //
 // To follow a pass, read Apply, Preflight and planner.plan. A work has one type for each stage, and docs/architecture.md shows their
-// order. They call the packages below internal/composing for subjects with their own state.
+// order. They call the packages below pkg/compose/pass for subjects with their own state.
 //
 // The stored inventory lists a child before the child is created, and until the child is known to be gone. So no child is lost. An
 // object belongs to the instance if it has the UID that the inventory records, or if the inventory records no UID yet and the
@@ -27,21 +27,21 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/utils/lru"
 
-	"go.opendefense.cloud/krop/internal/admission/reservation"
-	"go.opendefense.cloud/krop/internal/clients/childcache"
-	"go.opendefense.cloud/krop/internal/clients/workload"
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/contest"
-	"go.opendefense.cloud/krop/internal/composing/nameguard"
-	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
-	"go.opendefense.cloud/krop/internal/composing/respite"
-	"go.opendefense.cloud/krop/internal/composing/volumes"
-	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/contest"
+	"go.opendefense.cloud/krop/pkg/compose/nameguard"
+	"go.opendefense.cloud/krop/pkg/compose/namespacesetup"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
+	"go.opendefense.cloud/krop/pkg/compose/reservation"
+	"go.opendefense.cloud/krop/pkg/compose/respite"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/plane/childcache"
+	"go.opendefense.cloud/krop/pkg/workload"
+	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
 const (
@@ -120,9 +120,9 @@ type Request struct {
 	isUnordered func() bool
 }
 
-// subject is what the packages of internal/composing know of a request. It is outdated once a plan chooses a Host.
-func (r Request) subject() composing.Instance {
-	return composing.Instance{Program: r.Program, Consumer: r.Consumer, Object: r.Instance, ChosenHost: r.host, SetupAge: r.SetupAge}
+// subject is what the packages of pkg/compose/pass know of a request. It is outdated once a plan chooses a Host.
+func (r Request) subject() pass.Instance {
+	return pass.Instance{Program: r.Program, Consumer: r.Consumer, Object: r.Instance, ChosenHost: r.host, SetupAge: r.SetupAge}
 }
 
 func (r Request) instanceKey() v1alpha1.InstanceKey { return r.subject().Key() }

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"go.opendefense.cloud/krop/internal/composing/nameguard"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/nameguard"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/deletion"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // A container is a child that takes others along when it is deleted, as a namespace does.

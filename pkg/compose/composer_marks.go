@@ -8,9 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/util/retry"
 
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -42,7 +42,7 @@ func (c *Composer) markAll(ctx context.Context, request Request, rows, inventory
 }
 
 func (c *Composer) editAll(ctx context.Context, request Request, rows []v1alpha1.ComposedResource, edit childEdit) error {
-	return cmp.Or(composing.InParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) error {
+	return cmp.Or(pass.InParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) error {
 		err := retry.RetryOnConflict(retry.DefaultRetry, func() error { return c.mark(ctx, request, row, edit) })
 		if err == nil || plane.IsGone(err) {
 			return nil
@@ -94,7 +94,7 @@ func (c *Composer) IsCurrent(ctx context.Context, request Request) bool {
 	composition, err := engine.CompositionOf(request.Instance)
 	r := remover{composer: c, request: request}
 	return err == nil && composition.Hold == "" &&
-		!slices.Contains(composing.InParallel(ctx, named(composition.Resources), func(ctx context.Context, row v1alpha1.ComposedResource) bool {
+		!slices.Contains(pass.InParallel(ctx, named(composition.Resources), func(ctx context.Context, row v1alpha1.ComposedResource) bool {
 			found, err := r.find(ctx, row)
 			return err == nil && (found.live == nil || !request.isOlderThan(found.live))
 		}), false)

@@ -3,7 +3,7 @@ package compose_test
 import (
 	"testing"
 
-	"go.opendefense.cloud/krop/internal/deletion"
+	"go.opendefense.cloud/krop/pkg/deletion"
 )
 
 func TestARevisionThatWritesNoChildIsCountedOnce(t *testing.T) {

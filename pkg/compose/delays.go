@@ -7,10 +7,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"go.opendefense.cloud/krop/internal/api/workspaceend"
-	"go.opendefense.cloud/krop/internal/composing/respite"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/respite"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/claimscope/workspaceend"
 )
 
 // namespacePoll is how often a pass looks at a Namespace that a child waits for. One that a member creates has no labels of krop's, so

@@ -9,10 +9,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"go.opendefense.cloud/krop/internal/clients/quote"
-	"go.opendefense.cloud/krop/internal/clients/workload"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/message/quote"
+	"go.opendefense.cloud/krop/pkg/workload"
 )
 
 const servedByPods = `

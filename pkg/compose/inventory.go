@@ -5,11 +5,11 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/stability"
-	"go.opendefense.cloud/krop/internal/clients/managedfields"
-	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
+	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
 // inventory is what a call knows of the children: their rows, and the objects as they were read or written. It asks no plane, and only

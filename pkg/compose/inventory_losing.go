@@ -5,10 +5,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/volumes"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
 // isBeingLost says whether a child's data is only kept by another controller's finalizer. There is still time to save it then.
@@ -28,12 +28,12 @@ func (inv *inventory) awaitsRescue(node *engine.NodePlan, key v1alpha1.ObjectKey
 }
 
 // explainLoss extends what is said of the deletion of a child that is being lost.
-func explainLoss(going string, live *unstructured.Unstructured) composing.Explanation {
+func explainLoss(going string, live *unstructured.Unstructured) pass.Explanation {
 	message := going + engine.CreatedAgain + " without its data"
 	if isClaimInUse(live) {
 		message += ". To keep that, set the persistentVolumeReclaimPolicy of its PersistentVolume to Retain. Then delete the Pods"
 	}
-	return composing.Explanation{Reason: v1alpha1.ReasonDataBeingDeleted, Message: message}
+	return pass.Explanation{Reason: v1alpha1.ReasonDataBeingDeleted, Message: message}
 }
 
 // isClaimInUse is for an object that is being deleted. Kubernetes removes the finalizer from a volume claim once no Pod uses it.

@@ -13,16 +13,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/clients/workload"
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/deletionwait"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/compose/deletionwait"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/workload"
 )
 
 // lastSteps creates the resources with beforeDeletion, and finds out how they have ended. Each runs once, since its row is stored before
@@ -58,7 +58,7 @@ func (s *lastSteps) check(ctx context.Context, of *work, living *engine.Plan) (f
 	maps.Copy(w.inventory.observed, of.inventory.observed)
 	maps.Copy(w.reader.references, of.reader.references)
 	plan := s.plan(ctx)
-	for _, done := range composing.InParallel(ctx, s.unwritten(plan), func(ctx context.Context, a attempt) attempt { return w.writer.check(ctx, living, a) }) {
+	for _, done := range pass.InParallel(ctx, s.unwritten(plan), func(ctx context.Context, a attempt) attempt { return w.writer.check(ctx, living, a) }) {
 		// After a restore, a living instance may find the object that its step had created.
 		if done.err != nil && !isSkipped(done.err) && !apierrors.IsAlreadyExists(done.err) {
 			w.inventory.child(done.child.Key).err = w.reader.redactedError(done)
@@ -136,7 +136,7 @@ func (s *lastSteps) run(ctx context.Context, statuses StatusWriter) (*Result, er
 		if stored, err := s.store(ctx, statuses, nil); err != nil || !s.composition.BeforeDeletion.IsOpen() {
 			return stored, err
 		}
-		for _, done := range composing.InParallel(ctx, next, w.writer.writeChild) {
+		for _, done := range pass.InParallel(ctx, next, w.writer.writeChild) {
 			s.record(done)
 		}
 		plan = s.plan(ctx)
@@ -166,7 +166,7 @@ func (s *lastSteps) read(ctx context.Context) error {
 	rows := slices.DeleteFunc(named(w.inventory.rows), func(row v1alpha1.ComposedResource) bool {
 		return row.Target == v1alpha1.TargetConsumer || fate.IsLeaving(row)
 	})
-	for _, r := range composing.InParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
+	for _, r := range pass.InParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
 		return w.reader.readChild(ctx, row, 0)
 	}) {
 		switch {

@@ -1,7 +1,7 @@
 package compose
 
 import (
-	"go.opendefense.cloud/krop/internal/composing/placement"
+	"go.opendefense.cloud/krop/pkg/compose/placement"
 )
 
 // purpose is what a work is begun for.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 
-	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 )
 
 // Names keeps requests from creating the same object at the same time: preflight could find the name free for both, so that one of two

@@ -6,13 +6,13 @@ import (
 	"maps"
 	"strings"
 
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/nameguard"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/compose/nameguard"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // planner makes plans whose children can be written as they are. It calls functions, guards names, and notes causes in the inventory.
@@ -86,7 +86,7 @@ func (p *planner) readAndPlan(ctx context.Context) *engine.Plan {
 		if p.scope.request.Reads != nil {
 			p.scope.request.Reads(references)
 		}
-		for _, done := range composing.InParallel(ctx, unread, p.reader.readReference) {
+		for _, done := range pass.InParallel(ctx, unread, p.reader.readReference) {
 			p.reader.recordReference(ctx, done)
 		}
 	}

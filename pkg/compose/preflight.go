@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"go.opendefense.cloud/krop/internal/admission/reservation"
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/placement"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/placement"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
+	"go.opendefense.cloud/krop/pkg/compose/reservation"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -191,7 +191,7 @@ func (p *preflight) admitted(ctx context.Context, plan *engine.Plan, warnings []
 			row := &rows[i]
 			if row.Name != "" && p.inventory.isToBeWritten(*row) && (row.State == v1alpha1.StateApplied || row.State == v1alpha1.StateReady) {
 				row.State, row.WaitingFor = v1alpha1.StatePending, ""
-				composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + " " + engine.NotWrittenYet}.PutInto(row)
+				pass.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + " " + engine.NotWrittenYet}.PutInto(row)
 			}
 		}
 		next = p.report.intended(plan, rows)
@@ -229,7 +229,7 @@ func (p *preflight) skippedWarnings(plan *engine.Plan) []string {
 	for i := range plan.Nodes {
 		for _, child := range plan.Nodes[i].Children {
 			if why := p.inventory.child(child.Key).skipped; why != nil {
-				children = append(children, fmt.Sprintf("%s: %v", composing.Describe(&plan.Nodes[i], child.Key), why))
+				children = append(children, fmt.Sprintf("%s: %v", pass.Describe(&plan.Nodes[i], child.Key), why))
 			}
 		}
 	}

@@ -3,8 +3,8 @@ package compose
 import (
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -28,7 +28,7 @@ func asUnwritten(rows []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
 	for i := range rows {
 		if row := &rows[i]; row.Name != "" {
 			row.State, row.WaitingFor = v1alpha1.StatePending, ""
-			composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + " " + engine.NotWrittenYet}.PutInto(row)
+			pass.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + " " + engine.NotWrittenYet}.PutInto(row)
 		}
 	}
 	return rows

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"sync"
 
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/nameguard"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/nameguard"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // A child that only names its data gets other data with another name. Apply writes that only if its row has a request.
@@ -29,7 +29,7 @@ func (p *preflight) checkRenames(ctx context.Context, plan *engine.Plan) (findin
 			if err := p.attributeRename(node, child, earlier); err != nil {
 				findings = append(findings, rejection.Finding{Node: node, Key: child.Key, Err: err})
 			} else if p.planner.unrequestedRename(node, child) == nil && !state.replaces {
-				warnings = append(warnings, fmt.Sprintf("%s: this changes %s. %s: undo the change to return to it", composing.Describe(node, child.Key), rename, rename.Consequence()))
+				warnings = append(warnings, fmt.Sprintf("%s: this changes %s. %s: undo the change to return to it", pass.Describe(node, child.Key), rename, rename.Consequence()))
 			}
 		}
 	}

@@ -5,12 +5,12 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/advisory"
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
-	"go.opendefense.cloud/krop/internal/composing/volumes"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/advisory"
+	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
 // checkResizes dry-runs the growth of volume claims. It only rejects what changes a size: a claim that can't grow must not keep its
@@ -58,8 +58,8 @@ func (p *preflight) judgeResize(ctx context.Context, set statefulSet, live volum
 func (p *preflight) describeReplacement(ctx context.Context, node *engine.NodePlan, key v1alpha1.ObjectKey, live *unstructured.Unstructured) string {
 	if set, hasClaims := volumes.Of(key, live); hasClaims {
 		if at, err := p.scope.plane(ctx, key.Target); err == nil && set.Outlive(ctx, at, live.GetUID()) {
-			return composing.Describe(node, key) + " is replaced, which ends its Pods. Its volume claims stay"
+			return pass.Describe(node, key) + " is replaced, which ends its Pods. Its volume claims stay"
 		}
 	}
-	return composing.Describe(node, key) + " is replaced, which deletes its data"
+	return pass.Describe(node, key) + " is replaced, which deletes its data"
 }

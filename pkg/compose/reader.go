@@ -5,12 +5,12 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"go.opendefense.cloud/krop/internal/api/readiness"
-	"go.opendefense.cloud/krop/internal/api/redact"
-	"go.opendefense.cloud/krop/internal/clients/childcache"
-	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
+	"go.opendefense.cloud/krop/pkg/message/redact"
+	"go.opendefense.cloud/krop/pkg/plane/childcache"
 )
 
 // reader reads children into the inventory, and the objects that the instance refers to. It knows which of them are from the cache.
@@ -46,7 +46,7 @@ func (rd *reader) observe(ctx context.Context, since childcache.Moment) {
 			unread = append(unread, row)
 		}
 	}
-	read := composing.InParallel(ctx, unread, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
+	read := pass.InParallel(ctx, unread, func(ctx context.Context, row v1alpha1.ComposedResource) reading {
 		return rd.readChild(ctx, row, since)
 	})
 	rd.inventory.recordReads(rd.withRenamed(ctx, append(seen, read...)))

@@ -7,11 +7,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/clients/childcache"
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/nameguard"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane/childcache"
 )
 
 // Cached children may be late, and together they may show a state that never existed. That is good enough for a status, which their next
@@ -93,7 +93,7 @@ func (rd *reader) confirmChildren(ctx context.Context, objects sets.Set[v1alpha1
 			asked = append(asked, &rd.inventory.readings[i])
 		}
 	}
-	for i, now := range composing.InParallel(ctx, asked, func(ctx context.Context, r *reading) reading { return rd.readChild(ctx, r.row, 0) }) {
+	for i, now := range pass.InParallel(ctx, asked, func(ctx context.Context, r *reading) reading { return rd.readChild(ctx, r.row, 0) }) {
 		if now.err != nil || !isSameVersion(now.object, asked[i].object) {
 			late++
 			rd.inventory.recordRead(now)
@@ -112,7 +112,7 @@ func (rd *reader) confirmReferences(ctx context.Context, objects sets.Set[v1alph
 			rd.caching.readsReferences = false
 		}
 	}
-	for _, now := range composing.InParallel(ctx, asked, rd.readReference) {
+	for _, now := range pass.InParallel(ctx, asked, rd.readReference) {
 		cached := rd.caching.references[now.node.Reference.Key()]
 		if now.err != nil || !slices.EqualFunc(now.objects, cached.objects, isSameVersion) {
 			late++

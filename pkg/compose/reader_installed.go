@@ -3,9 +3,9 @@ package compose
 import (
 	"context"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
-	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
 // readInstalled finds the workloads of the children that are releases, once for each.

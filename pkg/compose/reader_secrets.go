@@ -5,9 +5,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"go.opendefense.cloud/krop/internal/api/redact"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/message/redact"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 

@@ -14,13 +14,13 @@ import (
 	"k8s.io/component-base/tracing"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/clients/managedfields"
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/diagnosis"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/diagnosis"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
+	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
 // action is what krop has done to a child.
@@ -40,7 +40,7 @@ const blockedAfter = 10 * time.Second
 
 // wrote logs and counts a successful write. It records an event if users may not expect the write.
 func (c *Composer) wrote(ctx context.Context, request Request, a attempt, live *unstructured.Unstructured) {
-	about := composing.Describe(a.node, a.child.Key)
+	about := pass.Describe(a.node, a.child.Key)
 	switch {
 	case live == nil:
 		c.changed(ctx, request, a.node, a.child.Key, created)
@@ -79,9 +79,9 @@ func (c *Composer) recordRemovedEdits(ctx context.Context, request Request, a at
 		return
 	}
 	fields := engine.Truncated(strings.Join(removed, ", "))
-	logger(ctx, request).Info("fields of kubectl removed", "child", composing.ChildName(a.child.Key), "fields", fields)
+	logger(ctx, request).Info("fields of kubectl removed", "child", pass.ChildName(a.child.Key), "fields", fields)
 	c.record(request, events.Event{Warning: true, Reason: reasonEditRemoved, Message: fmt.Sprintf(
-		"%s: removed what was set with kubectl and does not fit the blueprint: %s", composing.Describe(a.node, a.child.Key), fields)})
+		"%s: removed what was set with kubectl and does not fit the blueprint: %s", pass.Describe(a.node, a.child.Key), fields)})
 }
 
 const reasonEditRemoved = "EditRemoved"
@@ -111,7 +111,7 @@ func existedBefore(instance *unstructured.Unstructured, a attempt) bool {
 func (c *Composer) changed(ctx context.Context, request Request, node *engine.NodePlan, key v1alpha1.ObjectKey, did action, more ...any) {
 	changedChildren.WithLabelValues(string(key.Target), string(did)).Inc()
 	logger(ctx, request).Info("child "+string(did), append([]any{
-		"node", node.ID, "target", key.Target, "child", composing.ChildName(key),
+		"node", node.ID, "target", key.Target, "child", pass.ChildName(key),
 	}, more...)...)
 }
 
@@ -136,14 +136,14 @@ func (c *Composer) recordBlocked(request Request, row v1alpha1.ComposedResource,
 		return
 	}
 	c.record(request, events.Event{
-		Warning: true, Reason: v1alpha1.ReasonDeletionBlocked, Message: composing.Describe(nodeOf(row), row.Key()) + " " + message,
+		Warning: true, Reason: v1alpha1.ReasonDeletionBlocked, Message: pass.Describe(nodeOf(row), row.Key()) + " " + message,
 	})
 }
 
 // childSpan is a span for all that is done to one child in a phase.
 func childSpan(ctx context.Context, id v1alpha1.NodeID, key v1alpha1.ObjectKey) (context.Context, func()) {
 	ctx, span := tracing.Start(ctx, "child",
-		attribute.String("node", string(id)), attribute.String("target", string(key.Target)), attribute.String("child", composing.ChildName(key)))
+		attribute.String("node", string(id)), attribute.String("target", string(key.Target)), attribute.String("child", pass.ChildName(key)))
 	return ctx, func() { span.End(slowPhase) }
 }
 

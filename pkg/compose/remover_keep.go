@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/events"
 )
 
@@ -31,7 +31,7 @@ func (r remover) keep(ctx context.Context, inventory, orphans []v1alpha1.Compose
 	var existing []v1alpha1.ComposedResource
 	var gone []removal
 	present := r.composer.bindingsFor(ctx, r.request, orphans)
-	for _, checked := range composing.InParallel(ctx, orphans, func(ctx context.Context, row v1alpha1.ComposedResource) removal {
+	for _, checked := range pass.InParallel(ctx, orphans, func(ctx context.Context, row v1alpha1.ComposedResource) removal {
 		found, err := r.find(ctx, row)
 		if found.live != nil {
 			if row.UID = found.live.GetUID(); r.request.remarkedAndReowned(row, inventory, found.live, present) != nil {
@@ -60,13 +60,13 @@ func decided(row v1alpha1.ComposedResource, facts deletion.Facts) v1alpha1.Compo
 	switch {
 	case deletion.Decide(facts).Kept == deletion.KeptNeeded:
 		row.State, row.WaitingFor = v1alpha1.StateOrphaned, ""
-		composing.Explanation{Message: "is no longer part of the instance, and is kept for the data that reads it"}.PutInto(&row)
+		pass.Explanation{Message: "is no longer part of the instance, and is kept for the data that reads it"}.PutInto(&row)
 	case !deletion.Decide(facts).Removes():
 		row.State, row.WaitingFor = v1alpha1.StateOrphaned, ""
-		composing.Explanation{Message: "is no longer part of the instance, and is kept since nobody has asked to delete its data"}.PutInto(&row)
+		pass.Explanation{Message: "is no longer part of the instance, and is kept since nobody has asked to delete its data"}.PutInto(&row)
 	case row.State != v1alpha1.StateDeleting:
 		row.State, row.WaitingFor = v1alpha1.StateDeleting, ""
-		composing.Explanation{Reason: v1alpha1.ReasonDeleting}.PutInto(&row)
+		pass.Explanation{Reason: v1alpha1.ReasonDeleting}.PutInto(&row)
 	}
 	return row
 }
@@ -76,7 +76,7 @@ func (r remover) holdAtTeardown(ctx context.Context, rows []v1alpha1.ComposedRes
 	if !slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return row.HoldsData != v1alpha1.DataNone }) {
 		return ""
 	}
-	newest := slices.Max(composing.InParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) int64 {
+	newest := slices.Max(pass.InParallel(ctx, rows, func(ctx context.Context, row v1alpha1.ComposedResource) int64 {
 		if r.request.Version != nil && r.request.Version(row.UID) != "" {
 			return 0
 		}

@@ -8,11 +8,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/admission/reservation"
-	"go.opendefense.cloud/krop/internal/composing/nameguard"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/nameguard"
+	"go.opendefense.cloud/krop/pkg/compose/reservation"
+	"go.opendefense.cloud/krop/pkg/deletion"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // mayNameData says whether the row's child has to be read before it is deleted, for its outside names. The program may lack its node.

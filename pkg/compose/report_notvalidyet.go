@@ -9,11 +9,11 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"go.opendefense.cloud/krop/internal/api/composite"
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/composite"
 )
 
 // Compositions return all objects at once, also those that need a value from a sibling. Such a child waits although its API rejects it. It
@@ -132,10 +132,10 @@ func (r *report) describeNotValidYet(plan *engine.Plan, rows []v1alpha1.Composed
 		switch row := &rows[i]; {
 		case waiting[row.Key()] != "":
 			row.State = v1alpha1.StatePending
-			composing.Explanation{Reason: v1alpha1.ReasonNotValidYet, Message: waiting[row.Key()]}.PutInto(row)
+			pass.Explanation{Reason: v1alpha1.ReasonNotValidYet, Message: waiting[row.Key()]}.PutInto(row)
 		case row.Nested && r.isRejectedBelow(plan.Node(v1alpha1.NodeID(row.ID)), *row) && isUnfinished():
 			row.State = v1alpha1.StateApplied
-			composing.Explanation{Reason: v1alpha1.ReasonNotValidYet, Message: engine.Describe(*row) + waitsForSiblings + row.Message}.PutInto(row)
+			pass.Explanation{Reason: v1alpha1.ReasonNotValidYet, Message: engine.Describe(*row) + waitsForSiblings + row.Message}.PutInto(row)
 		}
 	}
 }

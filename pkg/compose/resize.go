@@ -8,12 +8,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/advisory"
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
-	"go.opendefense.cloud/krop/internal/composing/volumes"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/advisory"
+	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
 // resize is what an instance's status says of volume claims that have yet to grow. With the zero value, none has.
@@ -99,7 +99,7 @@ func (s statefulSet) finding(err error) rejection.Finding {
 }
 
 func (s statefulSet) growing(progress volumes.Progress) resize {
-	about := composing.Describe(s.node, s.key)
+	about := pass.Describe(s.node, s.key)
 	switch {
 	case progress.Failure != "":
 		return resize{s.node.ID, v1alpha1.ReasonResizeFailed, fmt.Sprintf("%s: its volumes have not grown to %s: the host's storage reports %s",

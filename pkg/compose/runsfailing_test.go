@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"go.opendefense.cloud/krop/internal/clients/workload"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/workload"
 )
 
 const scheduled = `

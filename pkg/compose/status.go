@@ -13,15 +13,15 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"go.opendefense.cloud/krop/internal/api/advisory"
-	"go.opendefense.cloud/krop/internal/api/readiness"
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/advisory"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
 // status is what an instance's status is made from.
@@ -143,7 +143,7 @@ func (r *report) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) 
 	case errors.Is(state.err, context.Canceled): // nothing is wrong with the child: there was no time for it
 	case errors.Is(state.err, rejection.ErrOvertaken):
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""
-		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + ": " + rejection.ErrOvertaken.Error()}.PutInto(row)
+		pass.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: engine.Describe(*row) + ": " + rejection.ErrOvertaken.Error()}.PutInto(row)
 	case state.err != nil:
 		row.State, row.WaitingFor = v1alpha1.StateFailed, ""
 		if r.scope.awaitsClaim(key.Target, state.err) {
@@ -152,7 +152,7 @@ func (r *report) describeRow(plan *engine.Plan, row *v1alpha1.ComposedResource) 
 		rejection.Classify(r.scope.request.subject(), rejection.Finding{Node: nodeOf(*row), Key: key, Err: state.err}).PutInto(row)
 	case state.skipped != nil:
 		row.State = v1alpha1.StateUnverified
-		composing.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: state.skipped.Error()}.PutInto(row)
+		pass.Explanation{Reason: v1alpha1.ReasonNotWritten, Message: state.skipped.Error()}.PutInto(row)
 	case state.delay != nil:
 		row.State, row.WaitingFor = v1alpha1.StatePending, ""
 		explainDelay(*row, state.delay).PutInto(row)
@@ -201,7 +201,7 @@ func await(row *v1alpha1.ComposedResource, reason, message string) {
 	if engine.IsPipelineReason(row.Reason) {
 		reason = row.Reason
 	}
-	composing.Explanation{Reason: reason, Message: message}.PutInto(row)
+	pass.Explanation{Reason: reason, Message: message}.PutInto(row)
 }
 
 // numbers in an answer change from one attempt to the next: what a quota has used, ports, times.

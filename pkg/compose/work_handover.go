@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/composing/handover"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/handover"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 

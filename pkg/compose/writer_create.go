@@ -6,12 +6,12 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/claimscope"
-	"go.opendefense.cloud/krop/internal/composing/namespacesetup"
-	"go.opendefense.cloud/krop/internal/composing/rejection"
-	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/namespacesetup"
+	"go.opendefense.cloud/krop/pkg/compose/rejection"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 

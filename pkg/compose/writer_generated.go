@@ -9,8 +9,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/composing"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -55,7 +55,7 @@ func (w *writer) withMovedValues(ctx context.Context, a attempt) attempt {
 	case w.scope.move.Resources[i].HoldsData == v1alpha1.DataNone:
 		return w.withGenerated(a, nil)
 	}
-	logger(ctx, w.scope.request).Info("generated values can't be read on the previous host", "host", w.scope.move.From, "child", composing.ChildName(a.child.Key), "err", err)
+	logger(ctx, w.scope.request).Info("generated values can't be read on the previous host", "host", w.scope.move.From, "child", pass.ChildName(a.child.Key), "err", err)
 	a.err = fmt.Errorf("the generated values can't be read on the previous host: %w", plane.ErrNotReachable)
 	return a
 }

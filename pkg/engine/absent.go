@@ -3,8 +3,8 @@ package engine
 import (
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
 // lacksOptional says whether a node waits for an object that may be absent. It is Pending, so that its children stay, but the instance

@@ -15,10 +15,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
-	"go.opendefense.cloud/krop/internal/api/composite"
-	"go.opendefense.cloud/krop/internal/api/readiness"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/composite"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
 // Pipeline is a blueprint's compiled pipeline. Immutable.

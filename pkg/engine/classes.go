@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // DataFound says whether the node's children hold data in this instance.

@@ -3,11 +3,11 @@ package engine
 import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
-// internal/deletion/fate has the rules about data. This file asks it about nodes, classes.go about plans, and datapolicy.go about rows.
+// pkg/engine/fate has the rules about data. This file asks it about nodes, classes.go about plans, and datapolicy.go about rows.
 
 // Declared is what the blueprint says about the fate of a node's children. It is nil for a nil node.
 func (n *Node) Declared() *fate.Resource {

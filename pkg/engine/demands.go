@@ -3,8 +3,8 @@ package engine
 import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // DemandFor says whether the plan has a row's child. Unlike Demands, it also decides about a node that waits, if its includeWhen, its

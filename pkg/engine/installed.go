@@ -3,8 +3,8 @@ package engine
 import (
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
 // maxListedWorkloads bounds what one release adds to its instance. The others count for readiness all the same.

@@ -3,9 +3,9 @@ package engine
 import (
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // maxMessage is how many bytes of a message are stored: enough to act on, and small against etcd's

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 )
 
 // openQuestions returns at most one warning, with all that neither the author nor the table of known kinds says about custom kinds.

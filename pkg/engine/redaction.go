@@ -1,6 +1,6 @@
 package engine
 
-import "go.opendefense.cloud/krop/internal/api/redact"
+import "go.opendefense.cloud/krop/pkg/message/redact"
 
 // redactorOf knows the Secrets that a plan is made from.
 func redactorOf(observed Observed, read ReadResults) *redact.Redactor {

@@ -7,9 +7,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/api/readiness"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
 // Running Pods go on using a ConfigMap or a Service by its old name. So if a child gets another name, the old one stays until the

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // stepOmission decides whether a step that does not run is skipped, which lets the data go, or has failed, which keeps it.

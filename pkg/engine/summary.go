@@ -10,9 +10,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/readiness"
-	"go.opendefense.cloud/krop/internal/api/reasons"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
+	"go.opendefense.cloud/krop/pkg/message/reasons"
 )
 
 // Health is the summary of an instance and krop's own conditions, in the order Ready, Progressing, Synced.

@@ -9,15 +9,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/clients/release"
-	"go.opendefense.cloud/krop/internal/clients/workload"
-	"go.opendefense.cloud/krop/internal/composing/volumes"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
-	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry/orphan"
+	"go.opendefense.cloud/krop/pkg/workload"
+	"go.opendefense.cloud/krop/pkg/workload/release"
+	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
 // A StatefulSet's volume claims outlive it unless it owns them. They have no marks, so only their Orphans know whose they are. The

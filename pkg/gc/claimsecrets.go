@@ -6,10 +6,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/deletion"
+	"go.opendefense.cloud/krop/pkg/registry/orphan"
 )
 
 // The claims that a StatefulSet leaves keep the Secrets that it has read: a database on an old volume refuses a new password.
@@ -27,7 +27,7 @@ func (n *neighbours) SetsWithLeftClaims(ctx context.Context, beside deletion.Chi
 	staying := sets.New[v1alpha1.ObjectKey]()
 	for name, keys := range byNamespace {
 		namespace := beside
-		namespace.ObjectKey = v1alpha1.ObjectKey{Target: beside.Target, GroupResource: composing.Namespaces, Name: name}
+		namespace.ObjectKey = v1alpha1.ObjectKey{Target: beside.Target, GroupResource: pass.Namespaces, Name: name}
 		goes, err := n.isAboutToGo(ctx, namespace.Place())
 		if err != nil {
 			return nil, err

@@ -9,13 +9,13 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"go.opendefense.cloud/krop/internal/clients/release"
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/workload/release"
 )
 
 // What krop has stored of a container's contents may be incomplete. After a restore or a crash, the sweep may not have written their
@@ -91,7 +91,7 @@ func isSearched(node *engine.Node) bool {
 
 // namespaceInside is that of the contents; empty unless the container is a Namespace.
 func namespaceInside(container deletion.Child) string {
-	if container.GroupResource == composing.Namespaces {
+	if container.GroupResource == pass.Namespaces {
 		return container.Name
 	}
 	return ""

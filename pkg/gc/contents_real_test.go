@@ -9,11 +9,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/composing"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/pass"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/gc"
+	"go.opendefense.cloud/krop/pkg/registry/orphan"
 )
 
 func TestANamespaceAndADefinitionAreSearchedForDataWithoutAnInstance(t *testing.T) {
@@ -52,7 +52,7 @@ func TestANamespaceIsSearchedForReleasedDataOnEachPlane(t *testing.T) {
 			idle := gc.NewInstanceController(gc.InstanceConfig{Composer: w.composer, Planes: w.planes})
 			idle.Serve(export, w.served.Programs, w.served.Records)
 			at := must(w.planes.For(t.Context(), target, export, consumer))(t)
-			space := deletion.Child{ObjectKey: v1alpha1.ObjectKey{Target: target, GroupResource: composing.Namespaces, Name: w.namespace}, Instance: w.key("owner")}
+			space := deletion.Child{ObjectKey: v1alpha1.ObjectKey{Target: target, GroupResource: pass.Namespaces, Name: w.namespace}, Instance: w.key("owner")}
 			for _, releasedBy := range []string{"", w.key("earlier").String()} {
 				server := &unstructured.Unstructured{}
 				server.SetGroupVersionKind(servers.GroupVersion().WithKind("Server"))

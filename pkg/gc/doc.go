@@ -4,7 +4,7 @@
 //
 // One reconciliation of one instance is called a pass. For each kind that krop serves, the controller watches the stored instances
 // (servedkind.go), their children, and the objects that they refer to (watches.go). When an object changes, an index finds the
-// instances that it concerns (index.go). Their keys go into a queue that shares the workers fairly among tenants (internal/concurrent/fairqueue). A
+// instances that it concerns (index.go). Their keys go into a queue that shares the workers fairly among tenants (pkg/concurrent/fairqueue). A
 // worker takes a key and reconciles the instance under its lock: start reading at (*reconciler).reconcile. It reads the current
 // state itself, so events may be lost, repeated or out of order.
 //
@@ -13,7 +13,7 @@
 //
 // # Deletion needs intent
 //
-// The controller finds out why something is no longer wanted, and internal/deletion decides what happens to it. A pass does so for
+// The controller finds out why something is no longer wanted, and pkg/deletion decides what happens to it. A pass does so for
 // an instance whose provider, binding or namespace is deleted or absent (absence.go). The sweep does so for children that no plan
 // wants (orphans.go). A missed event, the age of an object or a failed read proves nothing.
 package gc

@@ -17,11 +17,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/watch"
 
-	"go.opendefense.cloud/krop/internal/concurrent/leases"
-	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/storage/leases"
+	"go.opendefense.cloud/krop/test/poll"
 )
 
 // bed is a controller over fakes. Its resync is at an hour: whatever happens, happens by event.

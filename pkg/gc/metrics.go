@@ -8,7 +8,7 @@ import (
 	"k8s.io/component-base/metrics"
 	"k8s.io/component-base/metrics/legacyregistry"
 
-	"go.opendefense.cloud/krop/internal/concurrent/fairqueue"
+	"go.opendefense.cloud/krop/pkg/concurrent/fairqueue"
 )
 
 // result is how a pass ended; it is the only label, so that metrics don't grow with tenants.

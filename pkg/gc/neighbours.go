@@ -14,13 +14,13 @@ import (
 	"k8s.io/client-go/util/retry"
 	"k8s.io/utils/lru"
 
-	"go.opendefense.cloud/krop/internal/composing/deletionwait"
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
-	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/deletionwait"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/registry/orphan"
 )
 
 // neighbours implements deletion.Neighbours for the instances of all kinds. Its index only says which instances to read.

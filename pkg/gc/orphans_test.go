@@ -5,9 +5,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/watch"
 
-	"go.opendefense.cloud/krop/internal/concurrent/leases"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/storage/leases"
 )
 
 func TestAnOrphanWhoseVersionWasDroppedIsDeletedInAnother(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/admission/reservation"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/reservation"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 )

@@ -6,9 +6,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/admission/reservation"
-	"go.opendefense.cloud/krop/internal/composing/nameguard"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/compose/nameguard"
+	"go.opendefense.cloud/krop/pkg/compose/reservation"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 

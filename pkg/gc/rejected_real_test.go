@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"go.opendefense.cloud/krop/internal/client/graph"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/gc"
-	"go.opendefense.cloud/krop/pkg/graph"
 )
 
 func TestAChildWhoseNameTurnsOutInvalidIsExplainedWithItsField(t *testing.T) {

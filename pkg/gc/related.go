@@ -6,8 +6,8 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/deletion/protection"
 )
 
 // kindsIn returns the kinds that were seen to have instances in a workspace; all kinds if there is no index. It may miss a new one.

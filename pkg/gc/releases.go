@@ -7,12 +7,12 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/readiness"
-	"go.opendefense.cloud/krop/internal/clients/release"
-	"go.opendefense.cloud/krop/internal/composing/volumes"
-	"go.opendefense.cloud/krop/internal/deletion"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/deletion"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/workload/release"
+	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
 // workloadPause lets one pass cover the changes of a release's workloads, which come in bursts.

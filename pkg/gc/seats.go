@@ -3,8 +3,8 @@ package gc
 import (
 	"context"
 
-	"go.opendefense.cloud/krop/internal/admission/seats"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/budget/seats"
 )
 
 // withSeats makes the calls of a pass count for its consumer in the shards' budget, in which bulk passes have a fixed share.

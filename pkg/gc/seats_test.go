@@ -3,7 +3,7 @@ package gc
 import (
 	"testing"
 
-	"go.opendefense.cloud/krop/internal/admission/seats"
+	"go.opendefense.cloud/krop/pkg/budget/seats"
 )
 
 func TestOnlyPassesThatNobodyWaitsForArePaced(t *testing.T) {

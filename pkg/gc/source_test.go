@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
 
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/pkg/concurrent/informer"
 )
 
 // ListerWatcher lets the controller follow the instances as it follows registry.Records.

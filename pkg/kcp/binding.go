@@ -17,8 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
 
-	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 
-	"go.opendefense.cloud/krop/internal/api/claimscope"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 )
 
 // A WorkspaceType accepts each claim with its defaultSelector, or else for all objects. Under Maintain, kcp v0.32 also rewrites the

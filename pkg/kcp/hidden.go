@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/claimscope"
+	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"go.opendefense.cloud/krop/internal/api/advice"
+	"go.opendefense.cloud/krop/pkg/message/advice"
 )
 
 // setImpersonatedUser names krop's user in the rule by which it may impersonate itself, if the role has one.

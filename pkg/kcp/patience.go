@@ -13,9 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/endpoints/request"
 
-	"go.opendefense.cloud/krop/internal/admission/bindwait"
-	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent"
+	"go.opendefense.cloud/krop/pkg/kcp/bindwait"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 

@@ -18,7 +18,7 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/client-go/tools/cache"
 
-	"go.opendefense.cloud/krop/internal/admission/bindwait"
+	"go.opendefense.cloud/krop/pkg/kcp/bindwait"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 

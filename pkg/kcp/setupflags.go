@@ -1,7 +1,7 @@
 package kcp
 
 import (
-	"go.opendefense.cloud/krop/internal/api/advice"
+	"go.opendefense.cloud/krop/pkg/message/advice"
 )
 
 // learnUser takes the name of krop's user from a refusal, and ignores other errors. Advice about rights follows a refusal, so the name

@@ -19,10 +19,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/api/advice"
-	"go.opendefense.cloud/krop/internal/concurrent"
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/manifests"
+	"go.opendefense.cloud/krop/pkg/concurrent"
+	"go.opendefense.cloud/krop/pkg/concurrent/informer"
+	"go.opendefense.cloud/krop/pkg/message/advice"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 

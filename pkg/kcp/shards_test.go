@@ -21,8 +21,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/rest"
 
-	testpoll "go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/pkg/plane"
+	testpoll "go.opendefense.cloud/krop/test/poll"
 )
 
 func TestWhereShardsAreReached(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"k8s.io/component-base/metrics/legacyregistry"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/concurrent"
-	"go.opendefense.cloud/krop/internal/concurrent/keyed"
+	"go.opendefense.cloud/krop/pkg/concurrent"
+	"go.opendefense.cloud/krop/pkg/concurrent/keyed"
 )
 
 var (

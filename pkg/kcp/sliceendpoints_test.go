@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
 )
 
 func TestEachShardFindsOneAddress(t *testing.T) {

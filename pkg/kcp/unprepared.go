@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/advice"
 	"go.opendefense.cloud/krop/manifests"
+	"go.opendefense.cloud/krop/pkg/message/advice"
 )
 
 // unprepared says that a workspace lacks what publishing needs: a right of krop's user, or an object of the provider's manifest. It

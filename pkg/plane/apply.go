@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/csaupgrade"
 
-	"go.opendefense.cloud/krop/internal/clients/managedfields"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
 // Apply implements Plane, by server-side apply with force under live's resourceVersion and UID.

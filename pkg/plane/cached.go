@@ -16,7 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
-	"go.opendefense.cloud/krop/internal/clients/childcache"
+	"go.opendefense.cloud/krop/pkg/plane/childcache"
 )
 
 // cachedPlane tells the cache of children what its calls have found or done. It only reads the cache for a childcache.Read.

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
-	"go.opendefense.cloud/krop/internal/clients/managedfields"
+	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
 // dryRunApply asks what Apply would do.

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/clients/managedfields"
+	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
 // withEmptied is for an apply that was refused for an object which desired has without any field, such as spec: {}. Server-side apply

@@ -8,8 +8,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/concurrent/keyed"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent/keyed"
 )
 
 // consumerConfig reaches a consumer's workspace on its shard.

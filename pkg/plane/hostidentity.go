@@ -15,9 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/api/advice"
-	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/message/advice"
+	"go.opendefense.cloud/krop/pkg/plane/childcache"
 )
 
 var (

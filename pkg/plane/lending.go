@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/admission/lending"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/plane/lending"
 )
 
 // workspacePlane is a server in kcp, in which krop writes for a provider. It writes no new reference to an APIExport or a WorkspaceType

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"go.opendefense.cloud/krop/internal/clients/managedfields"
+	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
 // misfits are the ways in which API servers say that an object doesn't fit the schema of its kind. They answer 400 or 500, and name the

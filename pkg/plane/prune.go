@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/clients/managedfields"
+	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
 // dryRunDrop completes the answer to a dry run of an apply. It removes the fields that the real one would remove after ownByApply,

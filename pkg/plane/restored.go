@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
-	"go.opendefense.cloud/krop/internal/clients/managedfields"
+	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
 // An apply removes the fields that its manager no longer sets, but Kubernetes puts some back without a word. That is harmless for an

@@ -1,7 +1,7 @@
 package plane
 
 import (
-	"go.opendefense.cloud/krop/internal/concurrent/sizedcache"
+	"go.opendefense.cloud/krop/pkg/concurrent/sizedcache"
 )
 
 // maxCachedFields is how many fields the cached schemas may have together, over all planes: at about a kilobyte each,

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
 )
 
 // maxErrorBytes is far more than a Status takes.

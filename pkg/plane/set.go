@@ -11,10 +11,10 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/lru"
 
-	"go.opendefense.cloud/krop/internal/admission/seats"
-	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/budget/seats"
+	"go.opendefense.cloud/krop/pkg/plane/childcache"
 )
 
 // maxPlanes is how many planes keep their client between requests. A client is cheap to make anew

@@ -11,10 +11,10 @@ import (
 	genericregistry "k8s.io/apiserver/pkg/registry/generic/registry"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/internal/admission/footprint"
-	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/registry/footprint"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 var (

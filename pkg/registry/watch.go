@@ -16,11 +16,11 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/client-go/tools/cache"
 
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
-	"go.opendefense.cloud/krop/internal/storage/watchcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
+	"go.opendefense.cloud/krop/pkg/storage/watchcache"
 )
 
 // List returns the stored objects of all clusters.

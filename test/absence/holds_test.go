@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"go.opendefense.cloud/krop/internal/check"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/check"
 )
 
 func (s scene) awaitHeld(name string) (token string) {

@@ -12,7 +12,7 @@ import (
 
 	admissionv1 "k8s.io/api/admission/v1"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 // slowWebhook lets each write of an instance in the side's namespace wait for a function. It returns once the API server calls it.

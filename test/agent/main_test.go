@@ -12,8 +12,8 @@ import (
 
 	"k8s.io/client-go/dynamic"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/internal/fixture"
+	"go.opendefense.cloud/krop/test/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"go.opendefense.cloud/krop/internal/agent"
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/instance"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

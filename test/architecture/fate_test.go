@@ -19,22 +19,22 @@ var fateFields = map[string][]string{
 
 // writesOtherFields are the files and folders that write such a field, or one of the same name, each with the reason why they may.
 var writesOtherFields = map[string]string{
-	"internal/deletion/fate":              "it derives them",
-	"pkg/gc/absence.go":                   "the facts about an instance",
-	"pkg/gc/orphanedchild.go":             "it copies a policy into an Orphan",
-	"pkg/engine/classes.go":               "it copies a class into the released NodePlan",
-	"pkg/engine/kro/hosts.go":             "a node of a blueprint",
-	"pkg/engine/kro/deletionpolicy.go":    "a resource of a blueprint",
-	"pkg/engine/kro/beforedeletion.go":    "a resource of a blueprint",
-	"internal/commands/crossplane":        "resources of a blueprint",
-	"internal/deletion/orphan/ledger.go":  "an Orphan, and the facts about an instance",
-	"internal/deletion/orphan/names.go":   "the Orphan of a name",
-	"internal/kinds/provider.go":          "the facts about krop's own kinds",
-	"pkg/registry/blueprint/departure.go": "the facts about a blueprint",
-	"internal/kinds/packages":             "the cause of a package's revision",
-	"internal/kinds/functionimage":        "the cause of an error",
-	"internal/kinds/functions":            "the cause of an error",
-	"internal/clients/function":           "the cause of an error",
+	"pkg/engine/fate":                         "it derives them",
+	"pkg/gc/absence.go":                       "the facts about an instance",
+	"pkg/gc/orphanedchild.go":                 "it copies a policy into an Orphan",
+	"pkg/engine/classes.go":                   "it copies a class into the released NodePlan",
+	"pkg/engine/kro/hosts.go":                 "a node of a blueprint",
+	"pkg/engine/kro/deletionpolicy.go":        "a resource of a blueprint",
+	"pkg/engine/kro/beforedeletion.go":        "a resource of a blueprint",
+	"internal/migrate/crossplane":             "resources of a blueprint",
+	"pkg/registry/orphan/ledger.go":           "an Orphan, and the facts about an instance",
+	"pkg/registry/orphan/names.go":            "the Orphan of a name",
+	"internal/kinds/provider.go":              "the facts about krop's own kinds",
+	"pkg/registry/blueprint/departure.go":     "the facts about a blueprint",
+	"internal/kinds/packages":                 "the cause of a package's revision",
+	"internal/kinds/functions/functionimage":  "the cause of an error",
+	"internal/kinds/functions":                "the cause of an error",
+	"internal/kinds/functions/functionclient": "the cause of an error",
 }
 
 func TestOnlyOnePackageDecidesAChildsFate(t *testing.T) {
@@ -49,7 +49,7 @@ func TestOnlyOnePackageDecidesAChildsFate(t *testing.T) {
 			for _, field := range writtenFateFields(t, name, nil) {
 				needed[folder], needed[file] = true, true
 				if writesOtherFields[folder]+writesOtherFields[file] == "" {
-					t.Errorf("%s writes %s: derive it in internal/deletion/fate", file, field)
+					t.Errorf("%s writes %s: derive it in pkg/engine/fate", file, field)
 				}
 			}
 		}

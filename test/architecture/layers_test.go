@@ -35,22 +35,22 @@ var layers = map[string]placement{
 
 	"pkg": {public, "it serves, composes and reconciles instances"},
 
-	"internal/api":        {below, "server, agent and commands must read an object alike"},
-	"internal/admission":  {below, "a write asks it before anything is stored"},
-	"internal/deletion":   {below, "everything that deletes asks the same rule"},
-	"internal/composing":  {below, "each subject of a pass gets what it needs from pkg/compose, and cannot reach the rest"},
-	"internal/storage":    {below, "it keeps bytes, whatever they mean"},
-	"internal/concurrent": {below, "everybody waits and queues"},
-	"internal/clients":    {below, "they reach other servers, whoever asks"},
-	"internal/progress":   {below, "any long task may report its steps"},
-	"internal/testing":    {below, "the tests of every layer wait in one way"},
+	"internal/api":         {below, "server, agent and commands must read an object alike"},
+	"internal/admission":   {below, "a write asks it before anything is stored"},
+	"pkg/deletion":         {below, "everything that deletes asks the same rule"},
+	"pkg/compose/pass":     {below, "each subject of a pass gets what it needs from pkg/compose, and cannot reach the rest"},
+	"internal/storage":     {below, "it keeps bytes, whatever they mean"},
+	"pkg/concurrent":       {below, "everybody waits and queues"},
+	"internal/clients":     {below, "they reach other servers, whoever asks"},
+	"pkg/message/progress": {below, "any long task may report its steps"},
+	"internal/testing":     {below, "the tests of every layer wait in one way"},
 
 	// The foundations have released paths, and so stay in pkg/.
-	"pkg/apis":          {below, "everybody needs the API's types"},
-	"pkg/budget":        {below, "everybody keeps bounds"},
-	"pkg/engine":        {below, "it is pure"},
-	"pkg/plane":         {below, "it is a client of other servers"},
-	"pkg/registry/etcd": {below, "it keeps bytes, whatever they mean"},
+	"pkg/apis":         {below, "everybody needs the API's types"},
+	"pkg/budget":       {below, "everybody keeps bounds"},
+	"pkg/engine":       {below, "it is pure"},
+	"pkg/plane":        {below, "it is a client of other servers"},
+	"pkg/storage/etcd": {below, "it keeps bytes, whatever they mean"},
 }
 
 // upward are the imports that go against the layers. from is a file or a folder, and to are packages.
@@ -60,19 +60,19 @@ var upward = []struct {
 	reason string
 }{
 	{
-		"pkg/cli", []string{"internal/commands/crdimport", "internal/commands/crossplane", "internal/commands/manifest", "internal/commands/testcase", "internal/agent/connect", "internal/agent/api/v1alpha1"},
+		"internal/cli", []string{"internal/migrate/crdimport", "internal/migrate/crossplane", "internal/manifest", "internal/cli/testcase", "internal/agent/connect", "pkg/apis/agent/v1alpha1"},
 		"it belongs with the commands, but its path is released",
 	},
 	{
-		"pkg/gc/forwarded.go", []string{"internal/controllers/blueprintloop", "internal/controllers/kindwatch"},
+		"pkg/gc/forwarded.go", []string{"pkg/controllers/blueprintloop", "pkg/controllers/kindwatch"},
 		"its deprecated names are released, and have to keep working",
 	},
 	{
-		"internal/admission/policy", []string{"pkg/registry", "pkg/registry/instance", "pkg/registry/kind"},
+		"pkg/registry/policy", []string{"pkg/registry", "pkg/registry/instance", "pkg/registry/kind"},
 		"it works on served kinds, but released configurations in pkg/ have its types",
 	},
 	{
-		"internal/deletion/orphan", []string{"pkg/registry", "pkg/registry/kind"},
+		"pkg/registry/orphan", []string{"pkg/registry", "pkg/registry/kind"},
 		"it stores a kind, but released configurations in pkg/ have its ledger",
 	},
 }

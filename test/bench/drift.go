@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/pager"
 
-	"go.opendefense.cloud/krop/internal/composing/contest"
+	"go.opendefense.cloud/krop/pkg/compose/contest"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

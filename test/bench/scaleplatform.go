@@ -11,8 +11,8 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/gc"
+	"go.opendefense.cloud/krop/pkg/plane/childcache"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

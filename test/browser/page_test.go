@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"go.opendefense.cloud/krop/internal/client/graph"
+	"go.opendefense.cloud/krop/internal/ui"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/graph"
-	"go.opendefense.cloud/krop/pkg/ui"
 	"go.opendefense.cloud/krop/test/browser"
 )
 

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 
-	agent "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	agent "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

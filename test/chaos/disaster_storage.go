@@ -14,7 +14,7 @@ import (
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.uber.org/zap"
 
-	"go.opendefense.cloud/krop/internal/storage/backup"
+	"go.opendefense.cloud/krop/pkg/storage/backup"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/poll"
 )
 
 // expectCheapEvent changes a child until its pass takes at most one request. The first rounds warm the cache, and periodic checks of the

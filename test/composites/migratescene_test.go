@@ -14,7 +14,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/commands/migrate"
+	"go.opendefense.cloud/krop/internal/migrate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/test/testbed"

@@ -13,9 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/internal/cli"
+	"go.opendefense.cloud/krop/internal/manifest/builtin"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/cli"
-	"go.opendefense.cloud/krop/pkg/cli/kinds"
 	"go.opendefense.cloud/krop/test/manual"
 	"go.opendefense.cloud/krop/test/testbed"
 )
@@ -186,7 +186,7 @@ func definitionsFor(t *testing.T, text string) string {
 		if strings.Contains(gvk.Group, ".m.") {
 			scope = "Namespaced"
 		}
-		if !kinds.IsBuiltIn(gvk) {
+		if !builtin.IsBuiltIn(gvk) {
 			fmt.Fprintf(&out, definition, gvk.Group, gvk.Version, gvk.Kind, strings.ToLower(gvk.Kind)+"s", scope)
 		}
 	}

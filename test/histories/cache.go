@@ -20,9 +20,9 @@ import (
 	restfake "k8s.io/client-go/rest/fake"
 	"k8s.io/client-go/tools/cache"
 
-	"go.opendefense.cloud/krop/internal/clients/childcache"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/plane/childcache"
 )
 
 // watched is a resource on a plane whose children are in the cache.

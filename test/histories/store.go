@@ -16,8 +16,8 @@ import (
 	"k8s.io/apiserver/pkg/storage"
 
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
 // epoch is when every history begins.

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	agentapi "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	agentapi "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

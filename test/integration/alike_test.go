@@ -22,7 +22,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
 
-	agentapi "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	agentapi "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

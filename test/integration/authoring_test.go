@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/manual"
+	"go.opendefense.cloud/krop/test/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

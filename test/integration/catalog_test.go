@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
-	"go.opendefense.cloud/krop/internal/clients/offerings"
-	"go.opendefense.cloud/krop/internal/commands/offer"
+	"go.opendefense.cloud/krop/internal/client/offerings"
+	"go.opendefense.cloud/krop/internal/install/offer"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
 )
 
 const (

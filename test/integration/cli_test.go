@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"go.opendefense.cloud/krop/internal/client/graph"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/graph"
 )
 
 // sees is the graph that krop tree shows of an instance.

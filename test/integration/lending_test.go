@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/poll"
 )
 
 const (

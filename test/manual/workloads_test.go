@@ -23,7 +23,7 @@ var (
 
 // Readers copy these workloads, and simulated nodes would not show what they lack.
 func TestWorkloadsThatReadersCopyHaveProbesAndRequests(t *testing.T) {
-	for _, folder := range []string{"examples", "docs", "pkg/cli/starter"} {
+	for _, folder := range []string{"examples", "docs", "internal/cli/starter"} {
 		checked := 0
 		err := fs.WalkDir(os.DirFS("../.."), folder, func(file string, _ fs.DirEntry, err error) error {
 			for _, text := range manifestsIn(t, file) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/poll"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/poll"
 )
 
 const idle = "command: [sleep, 1d]"

@@ -13,7 +13,7 @@ import (
 
 	"k8s.io/client-go/util/cert"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

@@ -10,7 +10,7 @@ import (
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
 )
 
 func volumeOf(t *testing.T, pod corev1.PodSpec, mount corev1.VolumeMount) corev1.Volume {

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
 	"go.opendefense.cloud/krop/test/internal/fixture"
+	"go.opendefense.cloud/krop/test/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 )
 
 const knownKindsIntroduction = `# Known kinds

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"go.opendefense.cloud/krop/pkg/cli"
+	"go.opendefense.cloud/krop/internal/cli"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

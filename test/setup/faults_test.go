@@ -18,7 +18,7 @@ import (
 
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
-	"go.opendefense.cloud/krop/internal/commands/setupcheck"
+	"go.opendefense.cloud/krop/internal/check/setupcheck"
 	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )

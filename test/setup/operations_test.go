@@ -17,7 +17,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/test/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )

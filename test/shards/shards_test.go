@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"go.opendefense.cloud/krop/pkg/check"
+	"go.opendefense.cloud/krop/internal/check"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

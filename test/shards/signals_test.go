@@ -9,7 +9,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/pkg/check"
+	"go.opendefense.cloud/krop/internal/check"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"go.opendefense.cloud/krop/pkg/check"
+	"go.opendefense.cloud/krop/internal/check"
 )
 
 // settleTime is how long krop may take, on a busy machine, for what it has still to do when a test ends. It includes its

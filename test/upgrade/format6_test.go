@@ -5,8 +5,8 @@ import (
 	"os"
 	"strings"
 
-	"go.opendefense.cloud/krop/internal/testing/poll"
-	"go.opendefense.cloud/krop/pkg/check"
+	"go.opendefense.cloud/krop/internal/check"
+	"go.opendefense.cloud/krop/test/poll"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 

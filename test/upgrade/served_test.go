@@ -175,7 +175,7 @@ func (o *observer) readProbes() {
 	o.get("/readyz/exports") // not in the list of checks
 }
 
-// Older releases only show pacedCalls if the calls of two workspaces happen to overlap. So internal/admission/seats compares it.
+// Older releases only show pacedCalls if the calls of two workspaces happen to overlap. So pkg/budget/seats compares it.
 const pacedCalls = "krop_shard_paced_calls_total"
 
 func (o *observer) readMetrics() {

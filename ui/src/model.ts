@@ -1,4 +1,4 @@
-// What the server sends. pkg/graph has the first half, pkg/ui the second.
+// What the server sends. internal/client/graph has the first half, internal/ui the second.
 
 export type Health = 'healthy' | 'progressing' | 'unhealthy' | 'ignored'
 export type Plane = 'consumer' | 'provider' | 'host'

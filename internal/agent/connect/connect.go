@@ -24,9 +24,9 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"k8s.io/client-go/util/retry"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
 	"go.opendefense.cloud/krop/internal/agent/definition"
-	"go.opendefense.cloud/krop/internal/clients/remote"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/transport/remote"
 )
 
 // Options say what is connected. The workspace stores them from one Request to the next.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 // notesOn says what a repeated call keeps and changes, and what is left to the user.

@@ -9,7 +9,7 @@ import (
 
 	"k8s.io/utils/ptr"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 // Request is one call of krop connect, whose flags describe the fields. What is nil or empty stays as it was.

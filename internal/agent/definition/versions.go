@@ -9,8 +9,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"go.opendefense.cloud/krop/internal/agent/conversion"
-	"go.opendefense.cloud/krop/internal/api/presentation"
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/presentation"
 )
 
 // addVersions adds the earlier versions to a definition of the current one. If they need a webhook, its address is left open.

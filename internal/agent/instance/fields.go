@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 	"sigs.k8s.io/structured-merge-diff/v6/value"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 // An apply only removes fields that no other manager has. So the agent takes over what others have written in the workspace. Defaults and

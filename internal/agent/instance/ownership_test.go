@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 )
 
 func TestATakenNameIsOfferedAnotherNameFirst(t *testing.T) {

@@ -1,6 +1,6 @@
 package instance
 
-import api "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+import api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 
 // checkConverted keeps a spec from being sent that has defaults in the place of the user's values.
 func (p *pass) checkConverted() error {

@@ -17,12 +17,12 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/internal/api/functionspec"
-	"go.opendefense.cloud/krop/internal/api/ownkind"
-	"go.opendefense.cloud/krop/internal/clients/dialer"
-	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/registry/ownkind"
+	"go.opendefense.cloud/krop/pkg/transport/dialer"
 )
 
 func specPath(name string) *field.Path { return field.NewPath("spec", name) }
@@ -134,11 +134,11 @@ func (a admission) admitAddress(ctx context.Context, w *kinds.Write[v1alpha1.Fun
 	if guarded, flag := a.dialerFor(f); errors.Is(guarded.Check(ctx, f.Spec.Address), dialer.ErrNotAllowed) {
 		return invalid(f, field.Forbidden(specPath("address"), fmt.Sprintf("krop's administrator has not allowed this address (%s)", flag)))
 	}
-	problem := function.ProblemOf(a.try(ctx, f))
+	problem := functionclient.ProblemOf(a.try(ctx, f))
 	if from := f.Spec.TLSSecretRef; problem != nil && problem.Reason == v1alpha1.ReasonCertificateRejected {
 		return invalid(f, field.Invalid(specPath("tlsSecretRef"), from.Namespace+"/"+from.Name, problem.Message))
 	} else if problem != nil {
-		warning.AddWarning(ctx, "", "the Function is not ready: "+function.ForProvider(problem))
+		warning.AddWarning(ctx, "", "the Function is not ready: "+functionclient.ForProvider(problem))
 	}
 	setStatus(f, problem)
 	return kinds.CopyStatus(w.Raw, f)

@@ -9,22 +9,22 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 
-	"go.opendefense.cloud/krop/internal/clients/dialer"
-	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/transport/dialer"
 )
 
-// Images runs the Functions that have an image. Except for Admit, an error should be a *function.Problem in words for the provider.
+// Images runs the Functions that have an image. Except for Admit, an error should be a *functionclient.Problem in words for the provider.
 type Images interface {
 	// Admit checks a new or changed Function. The error is a Status.
 	Admit(ctx context.Context, f *v1alpha1.Function) error
 	// Ensure creates, repairs and renews what the function needs. One replica calls it every few seconds.
 	Ensure(ctx context.Context, f *v1alpha1.Function) error
 	// Endpoint says how to reach the function. All replicas call it every few seconds.
-	Endpoint(ctx context.Context, f *v1alpha1.Function) (function.Endpoint, error)
+	Endpoint(ctx context.Context, f *v1alpha1.Function) (functionclient.Endpoint, error)
 	// Remove deletes what Ensure has created, and returns nil once that is gone.
 	Remove(ctx context.Context, f *v1alpha1.Function) error
 }
@@ -40,7 +40,7 @@ type Config struct {
 	Images Images
 }
 
-// Controller implements function.Connections. Safe for concurrent use.
+// Controller implements functionclient.Connections. Safe for concurrent use.
 type Controller struct {
 	Config
 	// objects and users are set before anything runs.
@@ -50,11 +50,11 @@ type Controller struct {
 	loops *kinds.Controller[*reconciler]
 }
 
-var _ function.Connections = &Controller{}
+var _ functionclient.Connections = &Controller{}
 
 // New makes a controller that knows no Function before Open.
 func New(config Config) *Controller {
-	function.RegisterMetrics()
+	functionclient.RegisterMetrics()
 	c := &Controller{Config: config}
 	c.loops = kinds.NewController(config.Runtime, kinds.Options{Kind: "Function", Timeout: passTimeout}, c.newReconciler)
 	return c
@@ -73,12 +73,12 @@ func (c *Controller) Run(ctx context.Context) error {
 }
 
 var (
-	errMissing = &function.Problem{Reason: v1alpha1.ReasonFunctionUnreachable, Message: "the provider's workspace has no such Function"}
-	errUnread  = &function.Problem{Reason: v1alpha1.ReasonFunctionUnreachable, Message: "krop can't read the Function now"}
+	errMissing = &functionclient.Problem{Reason: v1alpha1.ReasonFunctionUnreachable, Message: "the provider's workspace has no such Function"}
+	errUnread  = &functionclient.Problem{Reason: v1alpha1.ReasonFunctionUnreachable, Message: "krop can't read the Function now"}
 )
 
-// Connection implements function.Connections. It only waits until the Function's endpoint has been read once.
-func (c *Controller) Connection(ctx context.Context, key v1alpha1.FunctionKey) (*function.Connection, error) {
+// Connection implements functionclient.Connections. It only waits until the Function's endpoint has been read once.
+func (c *Controller) Connection(ctx context.Context, key v1alpha1.FunctionKey) (*functionclient.Connection, error) {
 	if connect := assumed(ctx, key); connect != nil {
 		return connect()
 	}

@@ -9,15 +9,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"go.opendefense.cloud/krop/internal/api/ownkind"
-	"go.opendefense.cloud/krop/internal/clients/dialer"
-	"go.opendefense.cloud/krop/internal/clients/function"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry/ownkind"
+	"go.opendefense.cloud/krop/pkg/transport/dialer"
 )
 
-var errNoImages = &function.Problem{Reason: v1alpha1.ReasonFunctionUnreachable, Message: "this krop runs no images: run the function yourself, and set spec.address"}
+var errNoImages = &functionclient.Problem{Reason: v1alpha1.ReasonFunctionUnreachable, Message: "this krop runs no images: run the function yourself, and set spec.address"}
 
 // errWithdrawn marks a Secret that is certainly gone. After other errors, the last certificate stays in use.
 var errWithdrawn = errors.New("the certificate is withdrawn")
@@ -31,7 +31,7 @@ func (c *Controller) dialerFor(f *v1alpha1.Function) (_ dialer.Dialer, flag stri
 }
 
 // endpointOf is for a stored Function. The errors of its calls become its events, which only the provider sees.
-func (c *Controller) endpointOf(ctx context.Context, f *v1alpha1.Function) (function.Endpoint, error) {
+func (c *Controller) endpointOf(ctx context.Context, f *v1alpha1.Function) (functionclient.Endpoint, error) {
 	endpoint, err := c.locate(ctx, f)
 	about := f.ObjectMeta.DeepCopy()
 	endpoint.Report = func(message string) {
@@ -41,15 +41,15 @@ func (c *Controller) endpointOf(ctx context.Context, f *v1alpha1.Function) (func
 }
 
 // locate says how to reach a function now.
-func (c *Controller) locate(ctx context.Context, f *v1alpha1.Function) (function.Endpoint, error) {
+func (c *Controller) locate(ctx context.Context, f *v1alpha1.Function) (functionclient.Endpoint, error) {
 	if f.Spec.Image != "" {
 		if c.Images == nil {
-			return function.Endpoint{}, errNoImages
+			return functionclient.Endpoint{}, errNoImages
 		}
 		return c.Images.Endpoint(ctx, f)
 	}
 	guarded, _ := c.dialerFor(f)
-	endpoint := function.Endpoint{Address: f.Spec.Address, Plaintext: f.Spec.Plaintext, Dial: guarded.DialContext}
+	endpoint := functionclient.Endpoint{Address: f.Spec.Address, Plaintext: f.Spec.Plaintext, Dial: guarded.DialContext}
 	if f.Spec.TLSSecretRef == nil {
 		return endpoint, nil
 	}
@@ -62,17 +62,17 @@ func (c *Controller) locate(ctx context.Context, f *v1alpha1.Function) (function
 }
 
 // connect returns a connection that the caller closes.
-func (c *Controller) connect(ctx context.Context, f *v1alpha1.Function) (*function.Connection, error) {
+func (c *Controller) connect(ctx context.Context, f *v1alpha1.Function) (*functionclient.Connection, error) {
 	endpoint, err := c.locate(ctx, f)
 	if err != nil {
 		return nil, err
 	}
-	return function.Connect(endpoint, c.Limits)
+	return functionclient.Connect(endpoint, c.Limits)
 }
 
-func secretProblem(from v1alpha1.SecretReference, err error) *function.Problem {
+func secretProblem(from v1alpha1.SecretReference, err error) *functionclient.Problem {
 	name := from.Namespace + "/" + from.Name
-	problem := &function.Problem{Reason: v1alpha1.ReasonSecretUnavailable, Message: fmt.Sprintf("the Secret %s can't be read now", name), Cause: err}
+	problem := &functionclient.Problem{Reason: v1alpha1.ReasonSecretUnavailable, Message: fmt.Sprintf("the Secret %s can't be read now", name), Cause: err}
 	switch {
 	case plane.IsGone(err):
 		problem.Message, problem.Cause = fmt.Sprintf("the Secret %s does not exist", name), errWithdrawn

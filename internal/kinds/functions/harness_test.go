@@ -23,17 +23,17 @@ import (
 	"k8s.io/apiserver/pkg/warning"
 	"sigs.k8s.io/yaml"
 
-	"go.opendefense.cloud/krop/internal/clients/dialer"
-	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/kinds"
-	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
+	"go.opendefense.cloud/krop/pkg/transport/dialer"
+	"go.opendefense.cloud/krop/test/poll"
 )
 
 const provider logicalcluster.Name = "provider"
@@ -141,16 +141,16 @@ func (s *setup) Ensure(_ context.Context, f *v1alpha1.Function) error {
 	return nil
 }
 
-func (s *setup) Endpoint(context.Context, *v1alpha1.Function) (function.Endpoint, error) {
-	return function.Endpoint{Address: s.address, Plaintext: true}, nil
+func (s *setup) Endpoint(context.Context, *v1alpha1.Function) (functionclient.Endpoint, error) {
+	return functionclient.Endpoint{Address: s.address, Plaintext: true}, nil
 }
 
 func (s *setup) Remove(_ context.Context, f *v1alpha1.Function) error {
 	if s.hostDown.Load() {
-		return &function.Problem{Reason: v1alpha1.ReasonHostUnreachable, Message: "the host is down"}
+		return &functionclient.Problem{Reason: v1alpha1.ReasonHostUnreachable, Message: "the host is down"}
 	}
 	if s.podsEnding.Load() {
-		return &function.Problem{Reason: v1alpha1.ReasonPodsNotReady, Message: "its pods are ending"}
+		return &functionclient.Problem{Reason: v1alpha1.ReasonPodsNotReady, Message: "its pods are ending"}
 	}
 	s.running.Delete(f.Name)
 	return nil

@@ -11,8 +11,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 )
@@ -35,13 +35,13 @@ type reconciler struct {
 
 	// Only the loop uses the rest.
 	uid      types.UID
-	endpoint function.Endpoint // of the connection
-	logged   string            // the last message of the condition Ready
+	endpoint functionclient.Endpoint // of the connection
+	logged   string                  // the last message of the condition Ready
 }
 
 // state has either a connection, or the reason that consumers get for its absence.
 type state struct {
-	connection *function.Connection
+	connection *functionclient.Connection
 	problem    error
 }
 
@@ -108,19 +108,19 @@ func (f *reconciler) connect(ctx context.Context, stored *v1alpha1.Function) err
 	switch {
 	case isConnected && err == nil && endpoint.Equal(f.endpoint):
 		return nil
-	case isConnected && err != nil && !errors.Is(function.ProblemOf(err).Cause, errWithdrawn):
+	case isConnected && err != nil && !errors.Is(functionclient.ProblemOf(err).Cause, errWithdrawn):
 		return err
 	case err == nil:
-		var connection *function.Connection
-		if connection, err = function.Connect(endpoint, f.Limits); err == nil {
+		var connection *functionclient.Connection
+		if connection, err = functionclient.Connect(endpoint, f.Limits); err == nil {
 			f.endpoint = endpoint
 			f.set(state{connection: connection})
 			return nil
 		}
 	}
 	// The message may name Secrets and hosts of the provider.
-	reason := function.ProblemOf(err).Reason
-	f.set(state{problem: &function.Problem{Reason: reason, Message: fmt.Sprintf("the Function is not ready (%s)", reason)}})
+	reason := functionclient.ProblemOf(err).Reason
+	f.set(state{problem: &functionclient.Problem{Reason: reason, Message: fmt.Sprintf("the Function is not ready (%s)", reason)}})
 	return err
 }
 

@@ -7,8 +7,8 @@ import (
 
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
@@ -48,7 +48,7 @@ func (f *reconciler) removeImage(ctx context.Context, stored *v1alpha1.Function,
 	}
 	err := f.Images.Remove(ctx, stored)
 	switch {
-	case err != nil && mayGiveUp && function.ProblemOf(err).Reason != v1alpha1.ReasonPodsNotReady:
+	case err != nil && mayGiveUp && functionclient.ProblemOf(err).Reason != v1alpha1.ReasonPodsNotReady:
 		klog.FromContext(ctx).Info("objects of a deleted function may remain on its host", "err", err)
 		return nil
 	case err != nil:

@@ -6,14 +6,14 @@ import (
 
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // setStatus takes the result of a probe. problem is nil if that has succeeded.
-func setStatus(f *v1alpha1.Function, problem *function.Problem) {
+func setStatus(f *v1alpha1.Function, problem *functionclient.Problem) {
 	state, reason, message := kinds.Ready, v1alpha1.ReasonConnected, "the function answers"
 	if problem != nil {
 		state, reason, message = kinds.Reconciling, problem.Reason, engine.Truncated(problem.Message)
@@ -24,7 +24,7 @@ func setStatus(f *v1alpha1.Function, problem *function.Problem) {
 
 // report logs and stores the result of a probe, and asks for a backoff if that has failed.
 func (f *reconciler) report(ctx context.Context, probed *v1alpha1.Function, failure error) error {
-	problem := function.ProblemOf(failure)
+	problem := functionclient.ProblemOf(failure)
 	setStatus(probed, problem)
 	ready := kinds.ReadyOf(probed.Status.Conditions)
 	if ready.Message != f.logged && problem != nil {

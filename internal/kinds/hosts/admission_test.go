@@ -12,7 +12,7 @@ import (
 	"k8s.io/apiserver/pkg/authentication/user"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/clients/hostaccess"
+	"go.opendefense.cloud/krop/internal/kinds/hosts/hostaccess"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )

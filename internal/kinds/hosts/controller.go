@@ -9,15 +9,15 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"go.opendefense.cloud/krop/internal/clients/hostaccess"
-	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/internal/kinds"
-	"go.opendefense.cloud/krop/internal/kinds/moves"
+	"go.opendefense.cloud/krop/internal/kinds/hosts/hostaccess"
+	"go.opendefense.cloud/krop/internal/kinds/hosts/moves"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/concurrent"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
 // Config is what a Controller is made from.

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/metadata"
 
-	"go.opendefense.cloud/krop/internal/clients/hostaccess"
+	"go.opendefense.cloud/krop/internal/kinds/hosts/hostaccess"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
 )

@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 
-	"go.opendefense.cloud/krop/internal/clients/dialer"
-	"go.opendefense.cloud/krop/internal/clients/hostaccess"
+	"go.opendefense.cloud/krop/internal/kinds/hosts/hostaccess"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/transport/dialer"
 )
 
 func TestAHostCannotUseAnAddressThatIsAllowedForAnotherProvider(t *testing.T) {

@@ -13,11 +13,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/flowcontrol"
 
-	"go.opendefense.cloud/krop/internal/api/operationplan"
-	"go.opendefense.cloud/krop/internal/api/redact"
-	"go.opendefense.cloud/krop/internal/clients/function"
-	"go.opendefense.cloud/krop/internal/concurrent"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
+	"go.opendefense.cloud/krop/internal/kinds/operations/operationplan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent"
+	"go.opendefense.cloud/krop/pkg/message/redact"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -83,7 +83,7 @@ func (e *executor) work(ctx context.Context, run *storedRun, enter func(phase)) 
 				return err
 			}
 		}
-		a := &attempt{executor: e, run: run, secrets: redact.Redactor{Marker: function.OperationMarker}}
+		a := &attempt{executor: e, run: run, secrets: redact.Redactor{Marker: functionclient.OperationMarker}}
 		failure := recovering(ctx, func() error {
 			if err := a.tryInTurn(ctx); err != nil {
 				return err

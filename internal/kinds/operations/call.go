@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"go.opendefense.cloud/krop/internal/api/operationspec"
-	"go.opendefense.cloud/krop/internal/clients/function"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
+	"go.opendefense.cloud/krop/internal/kinds/operations/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
@@ -44,7 +44,7 @@ func (a *attempt) answer(ctx context.Context) (objects []*unstructured.Unstructu
 }
 
 // call runs the pipeline, and puts its outputs and results into the run.
-func (a *attempt) call(ctx context.Context) (outcome function.Outcome, _ error) {
+func (a *attempt) call(ctx context.Context) (outcome functionclient.Outcome, _ error) {
 	call, err := a.plan.Call(ctx)
 	if err != nil {
 		return outcome, err
@@ -66,7 +66,7 @@ func (a *attempt) call(ctx context.Context) (outcome function.Outcome, _ error) 
 }
 
 // note replaces the run's results and outputs. An output that is too large is no reason to repeat what the function has done.
-func (a *attempt) note(outcome function.Outcome) {
+func (a *attempt) note(outcome functionclient.Outcome) {
 	status := &a.run.Status
 	status.Results, status.Outputs = nil, nil
 	for _, result := range outcome.Results {

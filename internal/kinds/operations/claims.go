@@ -9,9 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"go.opendefense.cloud/krop/internal/api/operationspec"
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
+	"go.opendefense.cloud/krop/internal/kinds/operations/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 

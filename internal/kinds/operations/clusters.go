@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
-	agent "go.opendefense.cloud/krop/internal/agent/api/v1alpha1"
+	agent "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

@@ -15,22 +15,22 @@ import (
 	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/utils/clock"
 
-	"go.opendefense.cloud/krop/internal/clients/function"
-	"go.opendefense.cloud/krop/internal/concurrent"
-	"go.opendefense.cloud/krop/internal/concurrent/informer"
 	"go.opendefense.cloud/krop/internal/kinds"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/concurrent"
+	"go.opendefense.cloud/krop/pkg/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
 const kindName = "Operation"
 
 // Functions knows the Functions of providers. *functions.Controller is one.
 type Functions interface {
-	function.Connections
+	functionclient.Connections
 	// Exists is false for a Function that is being deleted.
 	Exists(ctx context.Context, key v1alpha1.FunctionKey) (bool, error)
 }
@@ -62,7 +62,7 @@ type Controller struct {
 	operations *kinds.Objects[v1alpha1.Operation]
 	runs       runStore
 	// runner is not that of instances, whose requests would have to wait for its slots.
-	runner   *function.Runner
+	runner   *functionclient.Runner
 	calls    concurrent.Slots[logicalcluster.Name]
 	resolved *cache.LRUExpireCache
 }
@@ -73,7 +73,7 @@ func New(config Config) *Controller {
 	return &Controller{
 		Config: config, operations: kinds.NewObjects[v1alpha1.Operation](config.Runtime, config.Operations, v1alpha1.ReasonPending),
 		runs:     runStore{store: config.Runs, records: registry.NewRecords(config.Export, config.Runs, &registry.Locks{})},
-		runner:   &function.Runner{Functions: config.Functions, Limits: config.Limits},
+		runner:   &functionclient.Runner{Functions: config.Functions, Limits: config.Limits},
 		resolved: cache.NewLRUExpireCache(maxKinds),
 	}
 }

@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/clients/function"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
@@ -85,7 +85,7 @@ func (a *attempt) conclude(ctx context.Context, failure error) error {
 // withoutAddresses is the text of an error for a provider. Why one of krop's servers can't be reached goes to the log.
 func withoutAddresses(ctx context.Context, failure error) string {
 	if _, isHost := errors.AsType[*plane.HostError](failure); isHost || !errors.Is(failure, plane.ErrNotReachable) {
-		return function.ForProvider(failure)
+		return functionclient.ForProvider(failure)
 	}
 	klog.FromContext(ctx).V(1).Info("an operation can't reach a plane", "err", failure)
 	before, _, _ := strings.Cut(failure.Error(), plane.ErrNotReachable.Error())

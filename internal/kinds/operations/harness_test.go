@@ -33,12 +33,9 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/yaml"
 
-	"go.opendefense.cloud/krop/internal/api/operationspec"
-	"go.opendefense.cloud/krop/internal/api/ownkind"
-	"go.opendefense.cloud/krop/internal/clients/function"
 	"go.opendefense.cloud/krop/internal/kinds"
-	"go.opendefense.cloud/krop/internal/storage/encryption"
-	"go.opendefense.cloud/krop/internal/testing/poll"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
+	"go.opendefense.cloud/krop/internal/kinds/operations/operationspec"
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -46,8 +43,11 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/planetest"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/registry/ownkind"
+	"go.opendefense.cloud/krop/pkg/storage/encryption"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
+	"go.opendefense.cloud/krop/test/poll"
 	"go.opendefense.cloud/krop/test/testbed/etcdtest"
 )
 
@@ -100,7 +100,7 @@ type setup struct {
 	proxy      *planetest.Workspaces
 	client     dynamic.Interface
 	clock      *clocktesting.FakePassiveClock
-	connection *function.Connection
+	connection *functionclient.Connection
 
 	ending, left atomic.Bool
 	// answer gives the function's answer as YAML.
@@ -172,7 +172,7 @@ func (s *setup) serveFunction(limits budget.Limits) {
 	fnv1.RegisterFunctionRunnerServiceServer(serving, s)
 	go func() { _ = serving.Serve(listener) }()
 	s.Cleanup(serving.Stop)
-	s.connection, err = function.Connect(function.Endpoint{Address: listener.Addr().String(), Plaintext: true}, limits)
+	s.connection, err = functionclient.Connect(functionclient.Endpoint{Address: listener.Addr().String(), Plaintext: true}, limits)
 	s.must(err)
 	s.Cleanup(s.connection.Close)
 }
@@ -229,7 +229,7 @@ func (s *setup) Exists(_ context.Context, key v1alpha1.FunctionKey) (bool, error
 	return key.Name == "f", nil
 }
 
-func (s *setup) Connection(context.Context, v1alpha1.FunctionKey) (*function.Connection, error) {
+func (s *setup) Connection(context.Context, v1alpha1.FunctionKey) (*functionclient.Connection, error) {
 	return s.connection, nil
 }
 

@@ -8,7 +8,7 @@ import (
 	"errors"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"go.opendefense.cloud/krop/internal/api/operationplan"
+	"go.opendefense.cloud/krop/internal/kinds/operations/operationplan"
 )
 
 func TestAllReplicasGetOneSecretThatIsEncryptedAtRest(t *testing.T) {

@@ -19,11 +19,11 @@ import (
 	"k8s.io/apiserver/pkg/storage"
 	storageerrors "k8s.io/apiserver/pkg/storage/errors"
 
-	"go.opendefense.cloud/krop/internal/api/ownkind"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/registry/ownkind"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
 // storedRun is a run together with what it was read from. It belongs to one goroutine.

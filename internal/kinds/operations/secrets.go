@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
-	"go.opendefense.cloud/krop/internal/api/redact"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/message/redact"
 )
 
 // Whoever may read runs need not be allowed to read Secrets. This file keeps their values out of runs.

@@ -9,12 +9,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"go.opendefense.cloud/krop/internal/api/redact"
-	"go.opendefense.cloud/krop/internal/clients/function"
+	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
+	"go.opendefense.cloud/krop/pkg/message/redact"
 )
 
 func TestASecretIsHiddenPlainAndEncodedAtAnyDepth(t *testing.T) {
-	hidden := &redact.Redactor{Marker: function.OperationMarker}
+	hidden := &redact.Redactor{Marker: functionclient.OperationMarker}
 	hidden.AddSecrets(&unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "v1", "kind": "Secret", "stringData": map[string]any{"short": "hunter2", "long": "hunter2-more"},
 	}})

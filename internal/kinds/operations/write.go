@@ -13,12 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"go.opendefense.cloud/krop/internal/admission/lending"
-	"go.opendefense.cloud/krop/internal/api/operationplan"
-	"go.opendefense.cloud/krop/internal/api/operationspec"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
+	"go.opendefense.cloud/krop/internal/kinds/operations/operationplan"
+	"go.opendefense.cloud/krop/internal/kinds/operations/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/plane/lending"
 )
 
 const managerPrefix = lending.OperationManagerPrefix

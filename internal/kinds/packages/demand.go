@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"go.opendefense.cloud/krop/internal/clients/artifact"
-	"go.opendefense.cloud/krop/internal/clients/artifact/resolve"
+	"go.opendefense.cloud/krop/internal/kinds/packages/artifact"
+	"go.opendefense.cloud/krop/internal/kinds/packages/artifact/resolve"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 

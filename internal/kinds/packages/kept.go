@@ -6,9 +6,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"go.opendefense.cloud/krop/internal/api/ownkind"
-	"go.opendefense.cloud/krop/internal/api/rollback"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/rollout/rollback"
+	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 // rollsBack says whether an item takes an installed blueprint back: by a rollback, or by a lower version. That is how GitOps rolls back,

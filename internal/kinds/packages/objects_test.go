@@ -15,7 +15,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
 func TestAnAdoptedBlueprintKeepsItsSettingsAndOutlastsThePackage(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	apiservercel "k8s.io/apiserver/pkg/cel"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 )
 
 // passTaken writes an expression for each taken field into the template, so that all checks of templates see them.

@@ -7,10 +7,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 )
 
 // openNamespaces warns of the fields about namespaces that krop passes on as consumers write them, such as targetNamespace. The

@@ -1,10 +1,10 @@
 package kro
 
 import (
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
-	"go.opendefense.cloud/krop/internal/api/readiness"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
 // OnlyCheck implements engine.Evaluation.

@@ -10,10 +10,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
-	"go.opendefense.cloud/krop/internal/deletion/fate"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 )
 
 // outsideNames warns of names that two consumers can make equal. For a kind without a row, that becomes part of the open questions.

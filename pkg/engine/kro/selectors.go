@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 )
 
 // writtenSelector is a field whose name ends in "selector", with the strings in it.

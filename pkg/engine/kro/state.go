@@ -7,7 +7,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"go.opendefense.cloud/krop/internal/api/readiness"
+	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
 // stateSchema describes status.state. It is a string whoever sets it, since instances of all revisions share one schema.

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/kube-openapi/pkg/validation/spec"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 )
 
 const (

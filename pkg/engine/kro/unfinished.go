@@ -8,9 +8,9 @@ import (
 
 	"github.com/kubernetes-sigs/kro/pkg/graph/fieldpath"
 
-	"go.opendefense.cloud/krop/internal/api/variables"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/variables"
 )
 
 // templateText is a string in a template. Many programs have templates of their own, and a false warning can't be switched off. So only

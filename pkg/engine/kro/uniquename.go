@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"go.opendefense.cloud/krop/internal/api/variables"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/variables"
 )
 
 const (

@@ -3,8 +3,8 @@ package rollout
 import (
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/api/stability"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // maxRestarting is how many instances may restart at a time with the default steps, like a Deployment's default maxUnavailable.

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"go.opendefense.cloud/krop/internal/api/stability"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
+	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // settleScaled plays an hour, in which only the instances that are awake have Pods, and can be broken. Each revision changes their workload.

@@ -9,9 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"go.opendefense.cloud/krop/internal/api/stability"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
+	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // behaviour says whether a workload reports that it is ready, so many seconds after it was changed.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"go.opendefense.cloud/krop/internal/api/stability"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // This file says whether a step has failed, and what it waits for.

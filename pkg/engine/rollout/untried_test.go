@@ -6,9 +6,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"go.opendefense.cloud/krop/internal/api/stability"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
+	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 func TestInstancesThatWereAllSkippedReturnInSteps(t *testing.T) {

@@ -3,8 +3,8 @@ package rollout
 import (
 	"slices"
 
-	"go.opendefense.cloud/krop/internal/api/stability"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // lacksChildren says whether children of an instance wait for an optional object that its consumer has named. It may be ready, but

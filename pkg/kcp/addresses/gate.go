@@ -14,9 +14,9 @@ import (
 
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
-	"go.opendefense.cloud/krop/internal/concurrent"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
+	"go.opendefense.cloud/krop/pkg/concurrent"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
 )
 
 var export = v1alpha1.ExportKey{Cluster: "provider1", Name: "widgets.example.org"}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 
-	"go.opendefense.cloud/krop/internal/api/wire"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/wire"
 )
 
 // Folder is where etcd has the records.

@@ -6,13 +6,13 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"go.opendefense.cloud/krop/internal/api/defaultinstance"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/defaultinstance"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
-// defaultInstances creates the instances of spec.defaultInstance. internal/controllers/defaultinstances implements it.
+// defaultInstances creates the instances of spec.defaultInstance. pkg/controllers/defaultinstances implements it.
 type defaultInstances interface {
 	// Follow returns the blueprint's condition, without a type if there is to be none. If it is not known, the stored one stays.
 	Follow(blueprint *v1alpha1.ResourceGraphDefinition) (_ metav1.Condition, isKnown bool)

@@ -9,10 +9,10 @@ import (
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/klog/v2"
 
-	"go.opendefense.cloud/krop/internal/deletion"
-	"go.opendefense.cloud/krop/internal/deletion/orphan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/registry/orphan"
 )
 
 // followWorkspace deletes a blueprint whose workspace is being deleted, and makes one an orphan whose workspace is absent. Both

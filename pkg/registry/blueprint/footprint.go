@@ -3,9 +3,9 @@ package blueprint
 import (
 	"context"
 
-	"go.opendefense.cloud/krop/internal/api/rollback"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/rollout/rollback"
 )
 
 // Program implements footprint.Blueprint.

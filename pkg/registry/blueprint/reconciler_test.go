@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"go.opendefense.cloud/krop/internal/controllers/blueprintloop"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/controllers/blueprintloop"
 	"go.opendefense.cloud/krop/pkg/registry/blueprint"
 )
 

@@ -8,13 +8,13 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/internal/api/knownkinds"
-	"go.opendefense.cloud/krop/internal/api/ownkind"
-	"go.opendefense.cloud/krop/internal/clients/release"
-	"go.opendefense.cloud/krop/internal/composing/volumes"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/registry/ownkind"
+	"go.opendefense.cloud/krop/pkg/workload/release"
+	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
 // warnOfReleases names the rights that krop lacks to see what releases install, on the first host that lacks any. It rejects nothing:

@@ -19,13 +19,13 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/internal/api/crdschema"
-	"go.opendefense.cloud/krop/internal/api/sibling"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/engine/sibling"
+	"go.opendefense.cloud/krop/pkg/plane/crdschema"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
 // siblingSchemas adds to the consumers' plane the kinds that other blueprints of the workspace publish. A kind that the workspace

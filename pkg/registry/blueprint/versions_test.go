@@ -12,7 +12,7 @@ import (
 	genericapirequest "k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/apiserver/pkg/registry/rest"
 
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
 // Widgets move from v1alpha1, whose size is a number, to v1beta1, whose size is an object.

@@ -11,9 +11,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"go.opendefense.cloud/krop/internal/api/sibling"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
+	"go.opendefense.cloud/krop/pkg/engine/sibling"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 

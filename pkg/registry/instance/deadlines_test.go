@@ -14,7 +14,7 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/internal/admission/bindwait"
+	"go.opendefense.cloud/krop/pkg/kcp/bindwait"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 

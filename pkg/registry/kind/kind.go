@@ -32,7 +32,7 @@ import (
 	"k8s.io/kube-openapi/pkg/spec3"
 
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
 // Kind is a served kind in one of its versions. Immutable, safe for concurrent use.

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/apiserver/pkg/storage"
 
-	"go.opendefense.cloud/krop/pkg/registry/etcd"
+	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
 // storeCostly stores a widget with so many small maps, of 350 bytes each, and with more labels than the cache keeps.

@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+	"k8s.io/cli-runtime/pkg/printers"
+	"k8s.io/client-go/dynamic"
+
+	"go.opendefense.cloud/krop/internal/client/offerings"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+)
+
+// bindOutput prints the bindings of a plan as they are stored, and adds their roles.
+type bindOutput struct {
+	bindOptions
+	clusterRoles dynamic.ResourceInterface
+	out, notes   io.Writer
+	printer      printers.ResourcePrinter // of show
+}
+
+func (b *bindOutput) apply(ctx context.Context, client *offerings.Client, plan *offerings.Plan) error {
+	ofNeeds := *b
+	if *b.print.OutputFormat != "" { // scripts expect only the binding that they have named
+		ofNeeds.out, ofNeeds.print = b.notes, genericclioptions.NewPrintFlags("")
+	}
+	for _, step := range plan.Steps {
+		if step.NeedsConfirmation && b.asks() {
+			continue // listed with the question
+		}
+		if err := listClaims(ofNeeds.out, b.notes, step); err != nil {
+			return err
+		}
+	}
+	err := client.Apply(ctx, plan, func(step offerings.Step, stored offerings.Stored) error {
+		to := b
+		if step.NeededBy != "" {
+			to = &ofNeeds
+		}
+		if err := to.show(stored.Binding, stored.Outcome); err != nil || !b.roles {
+			return err
+		}
+		return to.createRoles(ctx, stored.Binding, step.Name())
+	})
+	for _, warning := range plan.Warnings {
+		fmt.Fprintln(b.notes, "Warning:", warning)
+	}
+	return err
+}
+
+// listClaims shows the claims, and the answer to each. Scripts read the table, so the objects that they cover are no column of it.
+func listClaims(out, notes io.Writer, step offerings.Step) error {
+	switch {
+	case step.NeedsConfirmation:
+		fmt.Fprintf(out, "%s needs %s, of another provider.\n", step.NeededBy, step.Export)
+	case step.NeededBy != "":
+		fmt.Fprintf(out, "%s needs %s.\n", step.NeededBy, step.Export)
+	}
+	if len(step.Claims) == 0 {
+		return nil
+	}
+	fmt.Fprintf(out, "%s may do this in your workspace:\n\n", step.Export)
+	table := printers.GetNewTabWriter(out)
+	fmt.Fprintln(table, "RESOURCE\tVERBS\tANSWER")
+	for _, claim := range step.Claims {
+		answer := "Accepted"
+		if claim.Rejected {
+			answer = "Rejected"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\n", plainLine(claim.Resource), plainLine(strings.ReplaceAll(strings.Join(claim.Verbs, ", "), "*", "all")), answer)
+	}
+	if err := table.Flush(); err != nil {
+		return err
+	}
+	// Of every API: the provider can add functions to a blueprint without asking again.
+	if schema.ParseGroupResource(step.Name().Name).Group != v1alpha1.GroupVersion.Group {
+		fmt.Fprintln(out, "\nThe provider, and any functions that it calls, can see your instances, their children, and what they read.")
+	}
+	announceDefault(out, step)
+	_, err := fmt.Fprintln(out)
+	if scopes := step.Scopes(); scopes != "" {
+		fmt.Fprintln(notes, scopes)
+	}
+	return err
+}
+
+// announceDefault tells of the instance that uses the claims without an order.
+func announceDefault(out io.Writer, step offerings.Step) {
+	if step.DefaultInstance == "" {
+		return
+	}
+	fmt.Fprintf(out, "krop creates %s in your workspace by itself, within these claims. You can edit it, but it only goes with the binding.\n", plainLine(step.DefaultInstance))
+	if slices.ContainsFunc(step.Claims, func(claim offerings.Claim) bool {
+		return !claim.Rejected && strings.HasSuffix(claim.Resource, "rolebindings.rbac.authorization.k8s.io")
+	}) {
+		fmt.Fprintln(out, "With the claim on role bindings, it can grant anybody any right there.")
+	}
+}
+
+// show prints an object, or its name and what was done.
+func (b *bindOutput) show(object runtime.Object, done string) (err error) {
+	if b.dryRun != "none" {
+		done += " (" + b.dryRun + " dry run)"
+	}
+	if b.printer == nil || *b.print.OutputFormat == "" { // one printer separates the documents of YAML
+		b.print.NamePrintFlags.Operation = done
+		if b.printer, err = b.print.ToPrinter(); err != nil {
+			return err
+		}
+	}
+	return b.printer.PrintObj(object, b.out)
+}
+
+// createRoles creates the ClusterRoles for users of the API, as far as they are absent. Those that are for this API alone go with the binding.
+func (b *bindOutput) createRoles(ctx context.Context, binding *unstructured.Unstructured, export offerings.Name) error {
+	api := schema.ParseGroupResource(export.Name) // krop names exports so
+	users := v1alpha1.UserRoles(api)
+	for _, role := range users {
+		for i, rule := range role.Rules { // the API may get a scale later
+			role.Rules[i].Resources = append(slices.Clone(rule.Resources), api.Resource+"/scale")
+		}
+		role.Rules = append(role.Rules, logRule(api))
+		if b.dryRun == "none" {
+			role.OwnerReferences = []metav1.OwnerReference{{
+				APIVersion: binding.GetAPIVersion(), Kind: binding.GetKind(), Name: binding.GetName(), UID: binding.GetUID(),
+			}}
+		}
+	}
+	for _, role := range append(v1alpha1.AggregatingRoles(), users...) {
+		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(role)
+		if err != nil {
+			return err
+		}
+		if role.Rules == nil {
+			delete(content, "rules") // kcp fills them in
+		}
+		object, done := &unstructured.Unstructured{Object: content}, "created"
+		if b.dryRun != "client" {
+			_, err = b.clusterRoles.Create(ctx, object, metav1.CreateOptions{DryRun: dryRunOption(b.dryRun)})
+		}
+		if apierrors.IsAlreadyExists(err) {
+			done, err = "unchanged", nil
+		}
+		if err != nil {
+			return err
+		}
+		if err := b.show(object, done); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+// Package volumes follows the volume claims that a StatefulSet makes from its templates. They are no children: they have no marks and no
+// rows of their own, and nothing watches them.
+package volumes
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/deletion"
+)
+
+// Set is what a StatefulSet says about its claims.
+type Set struct {
+	object *unstructured.Unstructured
+	// sizes are by the name of the claim template. That of a template without a valid size is zero.
+	sizes map[string]resource.Quantity
+}
+
+// Of is false unless a child is a StatefulSet with claim templates, on a plane that runs it. The object may be planned, live or nil.
+func Of(key v1alpha1.ObjectKey, object *unstructured.Unstructured) (Set, bool) {
+	if object == nil || key.GroupResource != deletion.StatefulSets || key.Target != v1alpha1.TargetHost {
+		return Set{}, false
+	}
+	s := Set{object: object, sizes: map[string]resource.Quantity{}}
+	for _, template := range templatesOf(object) {
+		s.sizes[template.GetName()] = sizeOf(template)
+	}
+	return s, len(s.sizes) > 0
+}
+
+// templatesOf shares its values with the object.
+func templatesOf(object *unstructured.Unstructured) (templates []*unstructured.Unstructured) {
+	value, _, _ := unstructured.NestedFieldNoCopy(object.Object, "spec", "volumeClaimTemplates")
+	list, _ := value.([]any)
+	for _, element := range list {
+		if fields, isObject := element.(map[string]any); isObject {
+			templates = append(templates, &unstructured.Unstructured{Object: fields})
+		}
+	}
+	return templates
+}
+
+// requestField is the same in a claim and in its template.
+var requestField = []string{"spec", "resources", "requests", "storage"}
+
+// plausibleSize keeps large exponents from resource.ParseQuantity, which takes unbounded time for them.
+var plausibleSize = regexp.MustCompile(`^\+?[0-9.]{1,32}([A-Za-z]{0,2}|[eE][+-]?[0-9]{1,2})$`)
+
+func sizeOf(template *unstructured.Unstructured) resource.Quantity {
+	value, _, _ := unstructured.NestedFieldNoCopy(template.Object, requestField...)
+	text := strings.TrimSpace(fmt.Sprint(value))
+	if !plausibleSize.MatchString(text) {
+		return resource.Quantity{}
+	}
+	size, _ := resource.ParseQuantity(text) // it is zero after an error
+	return size
+}
+
+// WithLiveSizes is a planned child as krop applies it. Kubernetes lets no size in a claim template change, and a new StatefulSet would
+// lose what others have set, such as its replicas. A size that is not valid stays, for the API server to reject.
+func WithLiveSizes(key v1alpha1.ObjectKey, planned, live *unstructured.Unstructured) *unstructured.Unstructured {
+	wanted, hasClaims := Of(key, planned)
+	present, _ := Of(key, live)
+	isResized := wanted.Exceeds(present) || present.Exceeds(wanted)
+	if !hasClaims || !isResized {
+		return planned
+	}
+	out := planned.DeepCopy()
+	for _, template := range templatesOf(out) {
+		size, liveSize := wanted.sizes[template.GetName()], present.sizes[template.GetName()]
+		if !size.IsZero() && !liveSize.IsZero() {
+			_ = unstructured.SetNestedField(template.Object, liveSize.String(), requestField...) // sizeOf has found the field
+		}
+	}
+	return out
+}
+
+// Exceeds says whether one of the templates that both have is larger in this one.
+func (s Set) Exceeds(other Set) bool {
+	for template := range s.sizes {
+		if s.compare(template, other) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// compare is 0 unless both have a valid size for the template.
+func (s Set) compare(template string, other Set) int {
+	size, others := s.sizes[template], other.sizes[template]
+	if size.IsZero() || others.IsZero() {
+		return 0
+	}
+	return size.Cmp(others)
+}
+
+// ordinals are those of the replicas that are to run.
+func (s Set) ordinals() (first, end int64) {
+	first, _, _ = unstructured.NestedInt64(s.object.Object, "spec", "ordinals", "start")
+	replicas, isSet, _ := unstructured.NestedInt64(s.object.Object, "spec", "replicas")
+	if !isSet {
+		replicas = 1
+	}
+	return first, first + replicas
+}
+
+// ordinalsWithData is ordinals, but a StatefulSet that is scaled to zero still has its data in the claims of the first replica.
+func (s Set) ordinalsWithData() (first, end int64) {
+	first, end = s.ordinals()
+	whenScaled, _, _ := unstructured.NestedString(s.object.Object, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled")
+	if whenScaled == string(appsv1.DeletePersistentVolumeClaimRetentionPolicyType) {
+		return first, end
+	}
+	return first, max(end, first+1)
+}
