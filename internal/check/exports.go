@@ -13,7 +13,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/claimscope/workspaceend"
+	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/kcp/addresses"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -208,7 +208,7 @@ func (l *look) checkClaims(b *blueprint, export kcp.PublishedExport) {
 	}
 	// An export works without this one, and only its compiled program says whether it asks for it.
 	if b.Spec.Schema != nil && b.Spec.Schema.Scope == v1alpha1.ScopeCluster {
-		needed = append(needed, workspaceend.Claim)
+		needed = append(needed, claimscope.WorkspaceEndClaim)
 	}
 	for _, claim := range export.Claims {
 		if !slices.ContainsFunc(needed, func(need v1alpha1.PermissionClaim) bool { return need.GroupResource() == claim.GroupResource() }) {

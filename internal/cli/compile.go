@@ -16,7 +16,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/defaultinstance"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -87,7 +86,7 @@ func (b *blueprint) compile(set *builtin.Set) {
 	}
 	b.program, b.kind = program, of
 	b.errs, _ = kind.CheckRoundTrips(context.Background(), typed.Spec.Schema, program, nil)
-	b.errs = append(b.errs, defaultinstance.Check(context.Background(), program, of)...)
+	b.errs = append(b.errs, engine.CheckDefaultInstance(context.Background(), program, of)...)
 }
 
 var kindOfBlueprints = sync.OnceValues(func() (*kind.Kind, error) {

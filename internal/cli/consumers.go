@@ -24,7 +24,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/notready"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
 	"go.opendefense.cloud/krop/pkg/kcp"
 )
 
@@ -148,8 +148,8 @@ func (c *consumer) add(instance *unstructured.Unstructured) {
 	c.Revisions[strconv.FormatInt(engine.RevisionOf(instance), 10)]++
 	c.States[string(readiness.StateOf(instance))]++
 	c.Versions[writtenVersion(instance)]++
-	c.Warnings = append(c.Warnings, notready.NoticesOf(instance)...)
-	if found := notready.Of(instance); found != nil {
+	c.Warnings = append(c.Warnings, rollout.NoticesOf(instance)...)
+	if found := rollout.NotReadyOf(instance); found != nil {
 		c.NotReady = append(c.NotReady, *found)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"k8s.io/cli-runtime/pkg/printers"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/notready"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
 )
 
 // notReadyIn returns the consumers' instances that are not ready, the worst first.
@@ -20,13 +20,13 @@ func notReadyIn(consumers []*consumer) (all []v1alpha1.NotReadyInstance) {
 	for _, each := range consumers {
 		all = append(all, each.NotReady...)
 	}
-	slices.SortFunc(all, notready.Compare)
+	slices.SortFunc(all, rollout.CompareNotReady)
 	return all
 }
 
 // noteNotReady adds a few of those instances to the table of workspaces. Scripts read that table, so this is for standard error.
 func noteNotReady(stderr io.Writer, consumers []*consumer) error {
-	summary := notready.Summarize(notReadyIn(consumers))
+	summary := rollout.SummarizeNotReady(notReadyIn(consumers))
 	if summary == nil {
 		return nil
 	}
@@ -43,10 +43,10 @@ func noteWarnings(stderr io.Writer, consumers []*consumer, listsAll bool) error 
 	if len(all) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(all, notready.Compare)
+	slices.SortStableFunc(all, rollout.CompareNotReady)
 	listed := all
 	if !listsAll {
-		listed = notready.Summarize(all).Instances
+		listed = rollout.SummarizeNotReady(all).Instances
 	}
 	fmt.Fprintf(stderr, "\nWarnings%s:\n", share(len(listed), len(all)))
 	return printNotReady(stderr, consumers, listed)

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/notready"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
 )
 
 func TestProvidersSeeTheOutdatedStatusOfAReadyInstance(t *testing.T) {
@@ -31,7 +31,7 @@ func TestProvidersSeeTheOutdatedStatusOfAReadyInstance(t *testing.T) {
 			t.Errorf("got %q and %q (%v), want %q only on standard error", &out, &stderr, err, want)
 		}
 	}
-	if reason, message := notready.WithoutFailures(team.Warnings); reason != v1alpha1.ReasonOverBudget || !strings.HasSuffix(message, want) {
+	if reason, message := rollout.WithoutFailures(team.Warnings); reason != v1alpha1.ReasonOverBudget || !strings.HasSuffix(message, want) {
 		t.Errorf("the blueprint says %s: %s", reason, message)
 	}
 }

@@ -24,7 +24,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/withdrawal"
 )
 
 // The exit codes of krop plan, as kubectl diff has them.
@@ -169,7 +168,7 @@ func (o planOptions) plan(ctx context.Context, info *resource.Info) (*planned, e
 	if err != nil {
 		return nil, err
 	}
-	if withdrawal.IgnoresEdits(live) {
+	if engine.IgnoresEdits(live) {
 		return nil, fmt.Errorf("%s is being deleted, so that applying it would not change its children", info.ObjectName())
 	}
 	request, err := o.request(info, live)

@@ -25,7 +25,7 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/withdrawal"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
@@ -196,7 +196,7 @@ func printRollout(out io.Writer, blueprint *v1alpha1.ResourceGraphDefinition, be
 
 // checkTakesEdits fails for a blueprint that will never roll anything out again.
 func checkTakesEdits(blueprint *v1alpha1.ResourceGraphDefinition) error {
-	if withdrawal.IsFinal(blueprint, blueprint.Status.Conditions) {
+	if engine.IsWithdrawalFinal(blueprint, blueprint.Status.Conditions) {
 		return fmt.Errorf("rgd/%s is being deleted for good, and rolls out nothing any more", blueprint.Name)
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/sibling"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // postponed explains the rejected dry run of a blueprint that only lacks kinds which other objects of the same files define: a real
@@ -24,7 +24,7 @@ func postponed(rejection error, object *unstructured.Unstructured, others []*uns
 	if err != nil {
 		return ""
 	}
-	used := sibling.Used(typed)
+	used := engine.KindsUsedBy(typed)
 	for _, cause := range status.ErrStatus.Details.Causes {
 		gvk, isKind := used[cause.Field]
 		at := slices.IndexFunc(others, func(other *unstructured.Unstructured) bool { return isKind && wouldServe(other, gvk) })
@@ -38,7 +38,7 @@ func postponed(rejection error, object *unstructured.Unstructured, others []*uns
 
 func wouldServe(object *unstructured.Unstructured, gvk schema.GroupVersionKind) bool {
 	typed, err := asBlueprint(object)
-	if err != nil || !isBlueprint(object) || sibling.Defined(typed) != gvk.GroupKind() {
+	if err != nil || !isBlueprint(object) || engine.DefinedKind(typed) != gvk.GroupKind() {
 		return false
 	}
 	return typed.Spec.Schema.APIVersion == gvk.Version ||

@@ -12,7 +12,7 @@ import (
 	"go.opendefense.cloud/krop/internal/cli/testcase"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose/nameguard"
-	"go.opendefense.cloud/krop/pkg/deletion/dataloss"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
@@ -37,9 +37,9 @@ func (c *caseRun) checkEdit(ctx context.Context) error {
 	if was, is := c.earlier.name(), c.current.name(); was != is {
 		return fmt.Errorf("earlierBlueprint is named %q, and the blueprint %q: an edit cannot change the name", was, is)
 	}
-	before := dataloss.Blueprint{Program: c.earlier.program, Hosts: c.earlier.typed.Spec.Hosts}
-	after := dataloss.Blueprint{Program: c.current.program, Hosts: c.current.typed.Spec.Hosts}
-	if err := dataloss.CheckIsolation(before, after); err != nil {
+	before := deletion.IsolatedBlueprint{Program: c.earlier.program, Hosts: c.earlier.typed.Spec.Hosts}
+	after := deletion.IsolatedBlueprint{Program: c.current.program, Hosts: c.current.typed.Spec.Hosts}
+	if err := deletion.CheckIsolation(before, after); err != nil {
 		return err
 	}
 	edited := *c.current.program
@@ -139,14 +139,14 @@ func (e *editCheck) lossOf(plan *engine.Plan, row v1alpha1.ComposedResource) str
 	if rename := nameguard.RenameIn(e.edited, plan, row.Key(), e.before.observed[row.Key()]); rename != nil {
 		return fmt.Sprintf("resource %q: the edit changes %s", row.ID, rename)
 	}
-	if dataloss.Keeps(e.edited, plan, row, risk) {
+	if deletion.EditKeeps(e.edited, plan, row, risk) {
 		return ""
 	}
 	verb := "delete"
 	if row.DeletionPolicy.Keeps() {
 		verb = "release"
 	}
-	if plan.DemandFor(dataloss.InEdit(e.edited, row)) == fate.Undecided {
+	if plan.DemandFor(deletion.RowInEdit(e.edited, row)) == fate.Undecided {
 		verb = "may " + verb
 	} else {
 		verb += "s"

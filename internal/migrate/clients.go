@@ -15,7 +15,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/visibility"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -112,7 +111,7 @@ func (c *clients) list(ctx context.Context, of v1alpha1.InstanceKey, at location
 func (c *clients) selected(ctx context.Context, of v1alpha1.InstanceKey, reference *engine.Reference) ([]*unstructured.Unstructured, error) {
 	at := location{Target: reference.Target, Resource: reference.GVR, Namespace: reference.Namespace}
 	objects, err := c.list(ctx, of, at, reference.Selector.String())
-	list := visibility.List{Reader: of, Target: reference.Target, Host: reference.Host, Resource: reference.GVR.GroupResource()}
+	list := engine.VisibleList{Reader: of, Target: reference.Target, Host: reference.Host, Resource: reference.GVR.GroupResource()}
 	return slices.DeleteFunc(objects, func(object *unstructured.Unstructured) bool { return list.Hides(object) }), err
 }
 

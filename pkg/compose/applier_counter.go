@@ -10,7 +10,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
 	"go.opendefense.cloud/krop/pkg/events"
 )
 
@@ -31,7 +31,7 @@ func (ap *applier) recordRevisionChange(ctx context.Context, next []attempt, sto
 func (ap *applier) revisionChangesWorkload(next []attempt) bool {
 	// Children that wait for others get the revision in a later pass.
 	isMoving := ap.scope.movesRevision() || !engine.IsReady(ap.scope.request.Instance)
-	return isMoving && stability.CanBegin(ap.scope.request.Previous) && slices.ContainsFunc(next, attempt.changesWorkload)
+	return isMoving && rollout.CanBeginStability(ap.scope.request.Previous) && slices.ContainsFunc(next, attempt.changesWorkload)
 }
 
 // recordCounter also ends a hold.

@@ -10,7 +10,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose/respite"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/claimscope/workspaceend"
+	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 )
 
 // namespacePoll is how often a pass looks at a Namespace that a child waits for. One that a member creates has no labels of krop's, so
@@ -37,7 +37,7 @@ func forRespite(until time.Time) *delay {
 	return &delay{
 		reason: v1alpha1.ReasonRecreationDelayed, until: until, polls: true,
 		words: "was deleted, and is not created again before " + until.UTC().Format(time.RFC3339) + ", in case the workspace is being deleted. " +
-			"To end the wait, accept the claim on " + workspaceend.Claim.Resource,
+			"To end the wait, accept the claim on " + claimscope.WorkspaceEndClaim.Resource,
 	}
 }
 
@@ -147,7 +147,7 @@ func (d *delays) nextPass(again time.Duration) time.Duration {
 
 // holdsUpWorkspace is false for a namespaced instance, which goes with its namespace before the bindings do.
 func (d *delays) holdsUpWorkspace(node *engine.NodePlan) bool {
-	return d.scope.request.Instance.GetNamespace() == "" && workspaceend.IsHeldUpBy(node.Node)
+	return d.scope.request.Instance.GetNamespace() == "" && claimscope.HoldsUpWorkspaceEnd(node.Node)
 }
 
 func (d *delays) isClaimMissing() bool {

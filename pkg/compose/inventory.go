@@ -8,7 +8,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
 	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
@@ -182,7 +182,7 @@ func (inv *inventory) counterOfRevision() int64 {
 // previous is what the status says about the instance's move to its revision.
 func (inv *inventory) previous() *v1alpha1.PreviousRevision {
 	if inv.workloadChanged {
-		return stability.Begin(inv.scope.request.Previous)
+		return rollout.BeginStability(inv.scope.request.Previous)
 	}
 	return inv.scope.request.Previous
 }

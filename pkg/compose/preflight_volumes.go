@@ -9,7 +9,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/advisory"
 	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
@@ -38,7 +37,7 @@ func (p *preflight) checkResizes(ctx context.Context, plan *engine.Plan) (findin
 
 func (p *preflight) judgeResize(ctx context.Context, set statefulSet, live volumes.Set, progress volumes.Progress) error {
 	if !p.scope.mode.isUpdate { // another revision is checked, and nothing says what the present one wants
-		isKnown := advisory.Resize(p.scope.request.Instance) != nil
+		isKnown := engine.ResizeCondition(p.scope.request.Instance) != nil
 		if isKnown || !set.wanted.Exceeds(live) {
 			return nil
 		}

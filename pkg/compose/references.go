@@ -11,7 +11,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/visibility"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/childcache"
 )
@@ -91,7 +90,7 @@ func (rd *reader) readUnfiltered(ctx context.Context, l lookup) lookup {
 	}
 	if reference.Selector != nil {
 		request := rd.scope.request
-		list := visibility.List{Reader: request.instanceKey(), Target: reference.Target, Host: request.hostKey().Name, Resource: reference.GVR.GroupResource()}
+		list := engine.VisibleList{Reader: request.instanceKey(), Target: reference.Target, Host: request.hostKey().Name, Resource: reference.GVR.GroupResource()}
 		limit := request.Program.Limits.Of(budget.SelectedObjects)
 		l.objects, l.err = at.List(ctx, reference.GVR, reference.Namespace, plane.ListOptions{Labels: reference.Selector, Limit: limit, Hides: list.Filter()})
 		return l

@@ -12,7 +12,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/advisory"
 	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
 
@@ -25,7 +24,7 @@ type resize struct {
 // storedResize is that of the last Apply. Only Apply reads claims.
 func storedResize(instance *unstructured.Unstructured, plan *engine.Plan) resize {
 	for statefulSet := range statefulSetsOf(plan) {
-		if condition := advisory.Resize(instance); condition != nil {
+		if condition := engine.ResizeCondition(instance); condition != nil {
 			return resize{node: statefulSet.node.ID, reason: condition.Reason, message: condition.Message}
 		}
 		break

@@ -19,7 +19,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/rejection"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/advisory"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
@@ -335,7 +334,7 @@ func mergeConditions(instance *unstructured.Unstructured, s status) ([]metav1.Co
 	had := storedKstatus(known)
 	var others []metav1.Condition
 	for _, old := range known {
-		renewal, isAdvisory := advisory.RenewalOf(old)
+		renewal, isAdvisory := engine.RenewalOf(old)
 		switch {
 		case isGiven(old.Type), old.Type == had.Type:
 		case isAdvisory && s.renews(renewal): // it has ended, since it is not given again
@@ -363,11 +362,11 @@ func mergeConditions(instance *unstructured.Unstructured, s status) ([]metav1.Co
 }
 
 // renews says whether the status has all advisory conditions of this sort that apply.
-func (s status) renews(renewal advisory.Renewal) bool {
+func (s status) renews(renewal engine.Renewal) bool {
 	switch renewal {
-	case advisory.WithConditions:
+	case engine.WithConditions:
 		return s.evaluated
-	case advisory.WithFields:
+	case engine.WithFields:
 		return s.plan != nil
 	default:
 		return true

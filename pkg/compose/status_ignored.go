@@ -7,12 +7,11 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/ignored"
 )
 
 // fieldsIgnored is that condition, if it holds and the author has none of its type.
 func fieldsIgnored(request Request, authors []engine.Condition) []engine.Condition {
-	message := ignored.Describe(request.Program, request.Instance)
+	message := engine.DescribeIgnoredFields(request.Program, request.Instance)
 	if message == "" || slices.ContainsFunc(authors, func(c engine.Condition) bool { return c.Type == v1alpha1.ConditionFieldsIgnored }) {
 		return nil
 	}

@@ -9,17 +9,17 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
 )
 
 // observeStability records whether the instance stays ready, if a rollout may ask that. growing is a node whose volumes are too small.
 func (s *status) observeStability(plan *engine.Plan, stored *unstructured.Unstructured, growing v1alpha1.NodeID) {
-	if stability.Of(s.composition.Previous) == nil {
+	if rollout.StabilityOf(s.composition.Previous) == nil {
 		return
 	}
 	before, _ := engine.CompositionOf(stored) // begin has read it
-	s.composition.Previous = stability.Observe(s.composition, stability.Observation{
-		Ready: s.health.Summary == v1alpha1.SummaryActive, Time: time.Now(), WasScaledToZero: stability.IsScaledToZero(before.Resources),
+	s.composition.Previous = rollout.ObserveStability(s.composition, rollout.StabilityObservation{
+		Ready: s.health.Summary == v1alpha1.SummaryActive, Time: time.Now(), WasScaledToZero: rollout.IsScaledToZero(before.Resources),
 		RollingOut: string(cmp.Or(firstWith(plan, readiness.IsRollingOut), growing)), Refused: cmp.Or(string(firstWith(plan, isRefused)), firstFailedRun(s.composition.Resources)),
 	})
 }

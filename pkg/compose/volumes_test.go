@@ -23,7 +23,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/advisory"
 )
 
 const withClaims = `
@@ -118,7 +117,7 @@ func (d disks) expectRequest(name, want string) {
 // expectResize takes an empty reason for no condition.
 func (d disks) expectResize(reason, part string) {
 	d.Helper()
-	got := cmp.Or(advisory.Resize(d.store.get()), &metav1.Condition{})
+	got := cmp.Or(engine.ResizeCondition(d.store.get()), &metav1.Condition{})
 	if got.Reason != reason || !strings.Contains(got.Message, part) {
 		d.Errorf("the resize is %q: %s; want %q with %q", got.Reason, got.Message, reason, part)
 	}

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/defaultinstance"
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
 // What a last step has not saved is no sign of a restore: its instance has had a teardown. The next order takes it back like a released
@@ -47,11 +47,11 @@ func (s Stored) IsUnordered(ctx context.Context, instance metav1.Object, root st
 	export, rest, _ := strings.Cut(root, "|")
 	cluster, name, hasNoNamespace := strings.Cut(rest, "|/")
 	if s == nil || !hasNoNamespace { // like any default instance
-		return defaultinstance.WasCreatedByKrop(instance)
+		return engine.WasCreatedByKrop(instance)
 	}
 	_, kind, _ := strings.Cut(export, "/")
 	resource, group, _ := strings.Cut(kind, ".")
 	row := v1alpha1.ComposedResource{Target: v1alpha1.TargetConsumer, APIVersion: group + "/", Resource: resource, Name: name}
 	_, outermost, err := s(ctx, v1alpha1.InstanceKey{Cluster: logicalcluster.Name(cluster)}, row)
-	return err != nil || (outermost != nil && defaultinstance.WasCreatedByKrop(outermost))
+	return err != nil || (outermost != nil && engine.WasCreatedByKrop(outermost))
 }

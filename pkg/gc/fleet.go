@@ -13,7 +13,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/notready"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
 )
 
 const (
@@ -59,7 +59,7 @@ type fleet struct {
 
 // waitsSince is in Unix seconds. It is 0 if an instance is ready, or if nobody expects it to become so.
 func waitsSince(instance *unstructured.Unstructured) int64 {
-	found := notready.Of(instance)
+	found := rollout.NotReadyOf(instance)
 	if found == nil || found.Since.IsZero() || v1alpha1.PausedBy(instance) != "" || engine.IsOrphaned(instance) {
 		return 0
 	}

@@ -16,7 +16,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/visibility"
 )
 
 // index finds the instances of one kind that an object concerns: those that it is a child of, and those that refer to it. It also
@@ -358,7 +357,7 @@ func (x *index) referring(to location, changed metav1.Object, had []labels.Label
 	}
 	for uid := range x.referrers[location{planeResource: to.planeResource, consumer: to.consumer}] {
 		i := x.instances[uid]
-		list := visibility.List{Reader: i.key, Target: to.target, Host: to.host, Resource: to.gvr.GroupResource()}
+		list := engine.VisibleList{Reader: i.key, Target: to.target, Host: to.host, Resource: to.gvr.GroupResource()}
 		_, added := found[i.key]
 		switch {
 		case added, !i.selects(to, had):

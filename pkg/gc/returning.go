@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
 )
 
 // A skipped instance does not get an untried revision by itself. The rollout has to learn that it has returned, and give it a step.
@@ -15,7 +15,7 @@ import (
 // outage, during which the earlier rejection stands.
 func (r *reconciler) renewRejection(ctx context.Context, instance *unstructured.Unstructured) (retry error) {
 	newest := r.programs.Current()
-	if r.Rejected == nil || r.Rejected.Revision != newest.Revision || !stability.AwaitsReturn(r.programs.Rollout()) {
+	if r.Rejected == nil || r.Rejected.Revision != newest.Revision || !rollout.AwaitsReturn(r.programs.Rollout()) {
 		return nil
 	}
 	trying, cancel := context.WithTimeout(ctx, tryTimeout)

@@ -13,7 +13,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/claimscope/workspaceend"
+	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
@@ -82,8 +82,8 @@ func standardVerbs(program *engine.Program) map[schema.GroupResource][]string {
 		wanted[namespaces] = namespaceVerbs
 		wanted[v1alpha1.QuotaClaim.GroupResource()] = v1alpha1.QuotaClaim.Verbs
 	}
-	if workspaceend.IsClaimedBy(program) {
-		wanted[workspaceend.Claim.GroupResource()] = workspaceend.Claim.Verbs
+	if claimscope.ClaimsWorkspaceEnd(program) {
+		wanted[claimscope.WorkspaceEndClaim.GroupResource()] = claimscope.WorkspaceEndClaim.Verbs
 	}
 	return wanted
 }

@@ -15,7 +15,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/concurrent"
-	"go.opendefense.cloud/krop/pkg/kcp/bindwait"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -116,7 +115,7 @@ func (c *completeReads) untilComplete(ctx context.Context, resource schema.Group
 			return err
 		case errors.Is(err, errWatchBehind) || errors.Is(err, errNewBinding) || !c.isApplied(resource):
 			c.bindings.hurry(c.export)
-			bindwait.Note(ctx)
+			NoteBindingWait(ctx)
 			lastPending = time.Now()
 		case time.Since(lastPending) > labelPatience:
 			return err

@@ -18,7 +18,6 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/client-go/tools/cache"
 
-	"go.opendefense.cloud/krop/pkg/kcp/bindwait"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -69,7 +68,7 @@ func firstRequest(t *testing.T, serves, applies time.Duration) (err error) {
 		if bound, known := b.Bound(ctx, testExport, "consumer1"); !bound || !known {
 			t.Fatalf("bound %t, known %t", bound, known)
 		}
-		ctx, hasWaited := bindwait.Track(ctx)
+		ctx, hasWaited := TrackBindingWait(ctx)
 		_, err = b.Complete(slow, testExport, "consumer1").List(ctx, configMapsV1, "", plane.ListOptions{Labels: labels.Everything(), Limit: 1})
 		if want := applies > serves; hasWaited() != want {
 			t.Errorf("the write is told that it has waited: %t, want %t", hasWaited(), want)

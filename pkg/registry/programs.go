@@ -14,11 +14,9 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/advisory"
 	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 	"go.opendefense.cloud/krop/pkg/engine/composite"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // Programs are the compiled revisions of one blueprint: the current one, which never changes, and earlier ones that instances
@@ -176,11 +174,11 @@ func (p *Programs) For(ctx context.Context, instance *unstructured.Unstructured,
 	}
 	state := p.Rollout()
 	if move {
-		composition.Previous = stability.Advance(state, composition, time.Now())
+		composition.Previous = rollout.AdvanceStability(state, composition, time.Now())
 	}
 	if composition.GraphRevision < state.Revision {
 		conditions, _ := engine.StatusConditions(instance) // krop has written them
-		state = stability.RolloutFor(state, composition, conditions)
+		state = rollout.StatusFor(state, composition, conditions)
 	}
 	wanted, _ := rollout.ChoiceOf(instance.GetAnnotations()) // an invalid one is as good as none
 	kept := Choice{Program: own, Previous: composition.Previous}
@@ -201,7 +199,7 @@ func (p *Programs) For(ctx context.Context, instance *unstructured.Unstructured,
 	goal := rollout.Goal(state, logicalcluster.From(instance), instance.GetUID(), wanted, own.Revision)
 	// No step opens an untried revision to an instance that lacks a claim. Its consumer must still learn which claim that is.
 	if goal == own.Revision && state.Untried {
-		goal, move = rollout.Goal(stability.OnceTried(state), logicalcluster.From(instance), instance.GetUID(), wanted, own.Revision), false
+		goal, move = rollout.Goal(rollout.OnceTried(state), logicalcluster.From(instance), instance.GetUID(), wanted, own.Revision), false
 	}
 	next, err := p.of(ctx, goal)
 	if err != nil || next == nil || next.Revision == own.Revision {
@@ -217,7 +215,7 @@ func (p *Programs) For(ctx context.Context, instance *unstructured.Unstructured,
 
 // canVouch says whether the next revision would be to blame for a trouble of the instance. It is not for volumes that are too small already.
 func canVouch(instance *unstructured.Unstructured) bool {
-	return engine.IsReady(instance) && advisory.Resize(instance) == nil
+	return engine.IsReady(instance) && engine.ResizeCondition(instance) == nil
 }
 
 func (p *Programs) unaccepted(consumer logicalcluster.Name, claims []v1alpha1.PermissionClaim) (missing []v1alpha1.PermissionClaim, known bool) {

@@ -13,7 +13,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/defaultinstance"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
 	"go.opendefense.cloud/krop/pkg/message/reasons"
 )
@@ -99,7 +98,7 @@ func describe(instance *unstructured.Unstructured, resource string, status *stat
 		out.isRevisionUnproven = previous.Ready && previous.Stability != nil
 	}
 	out.isMoving = status.Composition.Move != nil
-	out.isDefault = defaultinstance.WasCreatedByKrop(instance)
+	out.isDefault = engine.WasCreatedByKrop(instance)
 	out.hasLastSteps = status.Composition.BeforeDeletion != nil
 	out.isDeleted = out.State == v1alpha1.SummaryDeleting || instance.GetDeletionTimestamp() != nil
 	out.hasKropsFinalizer = slices.Contains(instance.GetFinalizers(), v1alpha1.Finalizer)

@@ -19,7 +19,7 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds/operations/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
-	"go.opendefense.cloud/krop/pkg/engine/withdrawal"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
@@ -144,7 +144,7 @@ func (r *dryRun) callableSpec() *v1alpha1.FunctionSpec {
 func (in *installation) dryRunItem(ctx context.Context, run *dryRun) error {
 	live := run.live
 	run.change = v1alpha1.ObjectChange{Kind: run.kind, Name: run.name, Action: v1alpha1.ActionCreate}
-	if withdrawal.IgnoresEdits(live) {
+	if engine.IgnoresEdits(live) {
 		run.postpone("it is checked once the one that is being deleted is gone")
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/withdrawal"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -44,7 +44,7 @@ func (in *installation) examine(ctx context.Context, it *item, earlier []v1alpha
 		return blocked(it, &problem{reason: v1alpha1.ReasonNotInstallable, message: err.Error()}), false
 	}
 	switch right := in.rightToWrite(it); {
-	case withdrawal.IgnoresEdits(live), it.isWritten(live) && live.GetDeletionTimestamp() != nil:
+	case engine.IgnoresEdits(live), it.isWritten(live) && live.GetDeletionTimestamp() != nil:
 		return it.row(v1alpha1.ObjectPending, "it is being deleted, and will be created again"), false
 	case it.isWritten(live):
 		return in.rowOfWritten(it), false

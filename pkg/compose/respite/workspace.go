@@ -9,7 +9,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/claimscope"
-	"go.opendefense.cloud/krop/pkg/engine/claimscope/workspaceend"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -18,7 +17,7 @@ var ErrUnreadable = errors.New("krop can't read whether the workspace is being d
 
 var errBindingsUnknown = errors.New("its bindings are not known yet")
 
-var logicalCluster = plane.Object{GVR: workspaceend.Claim.GroupResource().WithVersion("v1alpha1"), Name: "cluster"}
+var logicalCluster = plane.Object{GVR: claimscope.WorkspaceEndClaim.GroupResource().WithVersion("v1alpha1"), Name: "cluster"}
 
 // Claims knows what consumers have accepted. kcp.Bindings implements it.
 type Claims interface {
@@ -42,7 +41,7 @@ func (w Workspaces) claim(export v1alpha1.ExportKey, consumer logicalcluster.Nam
 	if w.Claims == nil {
 		return true, true
 	}
-	missing, isKnown := w.Claims.Unaccepted(export, consumer, []v1alpha1.PermissionClaim{claimscope.Wide(workspaceend.Claim)})
+	missing, isKnown := w.Claims.Unaccepted(export, consumer, []v1alpha1.PermissionClaim{claimscope.Wide(claimscope.WorkspaceEndClaim)})
 	return len(missing) > 0, isKnown
 }
 

@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/defaultinstance"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -30,7 +30,7 @@ type Served struct {
 // Wanted implements Instances.
 func (s Served) Wanted(export v1alpha1.ExportKey) *unstructured.Unstructured {
 	if served, ok := s.Catalog.Lookup(export); ok && served.Program != nil {
-		return defaultinstance.Of(served.Program)
+		return engine.DefaultInstanceOf(served.Program)
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ var elementStep = regexp.MustCompile(`\[[^]]*\]`)
 
 func withoutElements(path string) []string { return pathWords(elementStep.ReplaceAllString(path, "")) }
 
-// ChangedInputs implements the interface of that name in internal/api/optional.
+// ChangedInputs implements engine.Evaluation.
 func (ev *evaluation) ChangedInputs(id v1alpha1.NodeID, desired, live *unstructured.Unstructured) (inputs []v1alpha1.NodeID) {
 	n := ev.graph.nodes[id]
 	wanted, present := engine.Authored(desired), engine.Authored(live)

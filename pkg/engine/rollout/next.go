@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // Instance is what a rollout has to know of a stored instance.
@@ -155,7 +154,7 @@ func begin(stored *v1alpha1.RolloutStatus, in Situation) *v1alpha1.RolloutStatus
 	next.Strategy = settings.strategy
 	isOwed := stored.State == v1alpha1.RolloutComplete && stored.CompletedRevision < stored.Revision && next.Strategy != v1alpha1.RolloutManual
 	switch {
-	case in.Newest == stored.Revision && stability.AwaitsReturn(stored): // it is complete again at once unless an instance has returned
+	case in.Newest == stored.Revision && AwaitsReturn(stored): // it is complete again at once unless an instance has returned
 		next.State, next.StartTime = v1alpha1.RolloutProgressing, &metav1.Time{Time: in.Now}
 	case in.Newest > stored.Revision, isOwed:
 		next.Untried, next.Paced = true, false

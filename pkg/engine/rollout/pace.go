@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // maxRestarting is how many instances may restart at a time with the default steps, like a Deployment's default maxUnavailable.
@@ -22,7 +21,7 @@ func pacedPosition(next *v1alpha1.RolloutStatus, queue []Instance, spec *v1alpha
 	room, open := maxRestarting.of(len(queue)), reached(next, queue)
 	for at, i := range queue {
 		isAboutTo := awaitsMove(next, i) && (i.Health == Ready || isHeldBack(next, i))
-		mayYet := restartsLate && !hasRelapsed(next, i) && stability.IsAwaited(next, i.Composition)
+		mayYet := restartsLate && !hasRelapsed(next, i) && IsStabilityAwaited(next, i.Composition)
 		if isAboutTo || isBroken(next, i) || mayYet {
 			room--
 		}

@@ -17,7 +17,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // positions is the number of positions. An instance's is from 0 to positions-1.
@@ -129,16 +128,16 @@ func Previous(status *v1alpha1.RolloutStatus, composition v1alpha1.Composition, 
 		previous = composition.Previous.DeepCopy()
 		previous.Stability = nil
 	}
-	previous.Refusals = stability.RefusalsBeforeMove(status, composition)
+	previous.Refusals = RefusalsBeforeMove(status, composition)
 	// The next revision may leave this instance's workloads as they are, and still bring their change to all other instances.
 	isUntried := composition.GraphRevision > status.CompletedRevision || !ready
-	if stability.Of(composition.Previous) != nil && isUntried {
-		return stability.Begin(previous)
+	if StabilityOf(composition.Previous) != nil && isUntried {
+		return BeginStability(previous)
 	}
 	// Nothing says whether an unfinished revision has changed the workloads of an instance that did not have to stay ready with it.
 	wasUnwatched := composition.Previous == nil || !composition.Previous.Ready
-	if wasUnwatched && stability.HasUnfinishedRevision(status, composition) && slices.ContainsFunc(composition.Resources, isWorkload) {
-		return stability.Begin(previous)
+	if wasUnwatched && HasUnfinishedRevision(status, composition) && slices.ContainsFunc(composition.Resources, isWorkload) {
+		return BeginStability(previous)
 	}
 	return previous
 }
@@ -173,5 +172,5 @@ func wasReady(status *v1alpha1.RolloutStatus, composition v1alpha1.Composition, 
 	if ready || previous == nil || !previous.Ready {
 		return ready
 	}
-	return previous.Stability != nil || stability.HasUnfinishedRevision(status, composition)
+	return previous.Stability != nil || HasUnfinishedRevision(status, composition)
 }

@@ -7,7 +7,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // settleScaled plays an hour, in which only the instances that are awake have Pods, and can be broken. Each revision changes their workload.
@@ -17,7 +16,7 @@ func (f *fleet) settleScaled(awake ...int) (steps []int) {
 		for at := range f.instances {
 			i := &f.instances[at]
 			had := &i.Composition
-			seen := stability.Observation{Time: f.now, WasScaledToZero: stability.IsScaledToZero(had.Resources)}
+			seen := rollout.StabilityObservation{Time: f.now, WasScaledToZero: rollout.IsScaledToZero(had.Resources)}
 			had.Resources, i.Health = []v1alpha1.ComposedResource{{Reason: v1alpha1.ReasonScaledToZero}}, rollout.Ready
 			if slices.Contains(awake, at) {
 				had.Resources = nil
@@ -26,13 +25,13 @@ func (f *fleet) settleScaled(awake ...int) (steps []int) {
 				}
 			}
 			if hasMoved[at] {
-				had.Previous = stability.Begin(had.Previous)
+				had.Previous = rollout.BeginStability(had.Previous)
 			}
 			if f.state != nil {
-				had.Previous = stability.Advance(f.state, *had, f.now)
+				had.Previous = rollout.AdvanceStability(f.state, *had, f.now)
 			}
 			seen.Ready = i.Health == rollout.Ready
-			had.Previous = stability.Observe(*had, seen)
+			had.Previous = rollout.ObserveStability(*had, seen)
 		}
 		before := slices.Clone(f.instances)
 		if changed := f.step(); changed > 0 {

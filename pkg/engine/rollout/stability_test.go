@@ -11,7 +11,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // behaviour says whether a workload reports that it is ready, so many seconds after it was changed.
@@ -65,16 +64,16 @@ func (r *running) run(seconds int) {
 
 func (r *running) pass(i *rollout.Instance, w *workload) {
 	has := &i.Composition
-	has.Previous = stability.Advance(r.state, *has, r.now)
+	has.Previous = rollout.AdvanceStability(r.state, *has, r.now)
 	w.age++
-	if goal := rollout.Goal(stability.RolloutFor(r.state, *has, w.conditions), i.Consumer, i.UID, i.Choice, has.GraphRevision); goal != has.GraphRevision {
+	if goal := rollout.Goal(rollout.StatusFor(r.state, *has, w.conditions), i.Consumer, i.UID, i.Choice, has.GraphRevision); goal != has.GraphRevision {
 		has.Previous = rollout.Previous(r.state, *has, i.Health == rollout.Ready)
 		has.GraphRevision, has.Previous.Until = goal, &metav1.Time{Time: r.now}
 		for r.behaviours[goal] == nil {
 			goal--
 		}
 		if goal != w.revision {
-			w.revision, w.age, has.Previous = goal, 0, stability.Begin(has.Previous)
+			w.revision, w.age, has.Previous = goal, 0, rollout.BeginStability(has.Previous)
 		}
 	}
 	health, state, status := rollout.NotReady, v1alpha1.StateApplied, metav1.ConditionFalse
@@ -83,12 +82,12 @@ func (r *running) pass(i *rollout.Instance, w *workload) {
 	}
 	i.Health, has.Resources = health, []v1alpha1.ComposedResource{{State: state}}
 	meta.SetStatusCondition(&w.conditions, metav1.Condition{Type: v1alpha1.ConditionReady, Status: status, LastTransitionTime: metav1.NewTime(r.now)})
-	seen := stability.Observation{Ready: health == rollout.Ready, Time: r.now}
+	seen := rollout.StabilityObservation{Ready: health == rollout.Ready, Time: r.now}
 	if r.refuses != nil && r.refuses(w) {
 		seen.Refused = "web"
 		has.Resources[0] = v1alpha1.ComposedResource{ID: "web", State: state, Reason: v1alpha1.ReasonNotSynced, Message: "reports Synced=False"}
 	}
-	has.Previous = stability.Observe(*has, seen)
+	has.Previous = rollout.ObserveStability(*has, seen)
 }
 
 // after runs for some seconds, and then expects that so many instances have the newest revision.
@@ -203,7 +202,7 @@ func TestAReadyInstanceWhoseWorkloadNeverFinishesStopsTheRollout(t *testing.T) {
 	r.publish(works)
 	r.run(1)
 	i := r.canary()
-	i.Health, i.Composition.Previous = rollout.Ready, stability.Observe(i.Composition, stability.Observation{Ready: true, RollingOut: "web"})
+	i.Health, i.Composition.Previous = rollout.Ready, rollout.ObserveStability(i.Composition, rollout.StabilityObservation{Ready: true, RollingOut: "web"})
 	r.now = r.now.Add(10 * time.Minute)
 	r.count()
 	r.expect(t, v1alpha1.RolloutStopped, `resource "web" has not finished its own rollout`)
@@ -265,7 +264,7 @@ func TestARolloutGoesOnAfterAnOutageOfTheHostDuringItsWait(t *testing.T) {
 	r.run(10)
 	i := r.canary()
 	i.Health, i.Composition.Resources = rollout.Failing, []v1alpha1.ComposedResource{{State: v1alpha1.StateFailed, Reason: v1alpha1.ReasonPlaneUnavailable}}
-	i.Composition.Previous = stability.Observe(i.Composition, stability.Observation{Time: r.now})
+	i.Composition.Previous = rollout.ObserveStability(i.Composition, rollout.StabilityObservation{Time: r.now})
 	r.now = r.now.Add(time.Hour)
 	r.count()
 	r.expect(t, v1alpha1.RolloutStopped, "when this outage is over")

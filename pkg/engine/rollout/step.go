@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // This file says whether a step has failed, and what it waits for.
@@ -48,7 +47,7 @@ func movedAt(next *v1alpha1.RolloutStatus, i Instance) time.Time {
 // so that the time for which it had to stay ready doesn't count. One that keeps relapsing gets no more time.
 func relapsedAt(next *v1alpha1.RolloutStatus, i Instance) time.Time {
 	record := stabilityOf(next, i)
-	if record == nil || record.LastTransitionTime == nil || stability.IsFlapping(record) {
+	if record == nil || record.LastTransitionTime == nil || IsFlapping(record) {
 		return time.Time{}
 	}
 	return record.LastTransitionTime.Time
@@ -67,7 +66,7 @@ func isInOutage(next *v1alpha1.RolloutStatus, i Instance) bool {
 	if isHeldBack(next, i) {
 		return i.Composition.Rejected.Temporary
 	}
-	return isBroken(next, i) && i.Health != Unhealthy && stability.HasOutage(i.Composition)
+	return isBroken(next, i) && i.Health != Unhealthy && HasOutage(i.Composition)
 }
 
 func hasOutage(next *v1alpha1.RolloutStatus, instances []Instance) bool {
@@ -79,7 +78,7 @@ func problemOf(next *v1alpha1.RolloutStatus, i Instance, timeout time.Duration, 
 	switch {
 	case isHeldBack(next, i) && (isLate || !i.Composition.Rejected.Temporary):
 		return fmt.Sprintf("%s can't get revision %d: %s", i.Name, next.Revision, i.Composition.Rejected.Message)
-	case next.MinReadySeconds > 0 && stability.IsFlapping(stabilityOf(next, i)):
+	case next.MinReadySeconds > 0 && IsFlapping(stabilityOf(next, i)):
 		return fmt.Sprintf("%s does not stay ready with revision %d: %s", i.Name, next.Revision, reasonOf(i))
 	case !isBroken(next, i):
 		return ""
@@ -126,7 +125,7 @@ func waitingFor(next *v1alpha1.RolloutStatus, reached []Instance) string {
 func waitingToStayReady(next *v1alpha1.RolloutStatus, reached []Instance) string {
 	var names []string
 	for _, i := range reached {
-		if stability.IsAwaited(next, i.Composition) {
+		if IsStabilityAwaited(next, i.Composition) {
 			names = append(names, i.Name)
 		}
 	}
@@ -142,7 +141,7 @@ func isStatefulSet(composition v1alpha1.Composition, id string) bool {
 
 // reasonOf says what is wrong with an instance that is broken or keeps relapsing.
 func reasonOf(i Instance) string {
-	switch record := stability.Of(i.Composition.Previous); {
+	switch record := StabilityOf(i.Composition.Previous); {
 	case i.Health != Ready, record == nil:
 		return i.Reason
 	case record.Refused != "":

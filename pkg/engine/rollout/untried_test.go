@@ -8,7 +8,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 func TestInstancesThatWereAllSkippedReturnInSteps(t *testing.T) {
@@ -51,7 +50,7 @@ func TestUnreadyInstancesGetAnUntriedRevisionInGrowingSteps(t *testing.T) {
 func TestAHeldInstanceMayGetAnUntriedRevisionThatItsChildrenHave(t *testing.T) {
 	state := &v1alpha1.RolloutStatus{State: v1alpha1.RolloutComplete, Untried: true, Revision: 2, CompletedRevision: 1}
 	for hold, want := range map[string]int64{"": 1, "held": 2} {
-		own := stability.RolloutFor(state, v1alpha1.Composition{GraphRevision: 1, Hold: hold}, nil)
+		own := rollout.StatusFor(state, v1alpha1.Composition{GraphRevision: 1, Hold: hold}, nil)
 		if got := rollout.Goal(own, "", "a", rollout.Choice{}, 1); got != want {
 			t.Errorf("with the hold %q, the goal is %d, want %d", hold, got, want)
 		}

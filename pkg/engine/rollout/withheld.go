@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // lacksChildren says whether children of an instance wait for an optional object that its consumer has named. It may be ready, but
@@ -19,5 +18,5 @@ func lacksChildren(composition v1alpha1.Composition) bool {
 // Unlike withheld children, that does not excuse a failure.
 func lacksPods(next *v1alpha1.RolloutStatus, i Instance) bool {
 	isUnaffected := mustBeReady(next, i) && stabilityOf(next, i) == nil
-	return !isUnaffected && stability.IsScaledToZero(i.Composition.Resources)
+	return !isUnaffected && IsScaledToZero(i.Composition.Resources)
 }

@@ -9,7 +9,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 )
 
 // content is the workload of a revision.
@@ -103,7 +102,7 @@ func (w *world) settle() {
 func (w *world) passes() (hasNews bool) {
 	for i := range w.members {
 		if m := &w.members[i]; !m.isGone && !m.Paused {
-			m.Composition.Previous = stability.Advance(w.state, m.Composition, w.now)
+			m.Composition.Previous = rollout.AdvanceStability(w.state, m.Composition, w.now)
 			hasNews = w.move(m) || hasNews
 			w.observe(m)
 		}
@@ -117,7 +116,7 @@ func (w *world) move(m *member) (hasNews bool) {
 	if isReady {
 		ready.Status = metav1.ConditionTrue
 	}
-	goal := rollout.Goal(stability.RolloutFor(w.state, *has, []metav1.Condition{ready}), m.Consumer, m.UID, m.Choice, has.GraphRevision)
+	goal := rollout.Goal(rollout.StatusFor(w.state, *has, []metav1.Condition{ready}), m.Consumer, m.UID, m.Choice, has.GraphRevision)
 	switch {
 	case goal == has.GraphRevision, m.isSkipped && m.reason == byClaim:
 		return false
@@ -129,7 +128,7 @@ func (w *world) move(m *member) (hasNews bool) {
 	previous := rollout.Previous(w.state, *has, isReady)
 	previous.Until = &metav1.Time{Time: w.now}
 	if w.contentOf(goal) != w.contentOf(has.GraphRevision) {
-		previous, m.isStarting = stability.Begin(previous), true
+		previous, m.isStarting = rollout.BeginStability(previous), true
 		if isReady && w.contentOf(goal) == bad {
 			m.brokenBy = goal
 		}
@@ -147,5 +146,5 @@ func (w *world) observe(m *member) {
 	if health != m.Health || m.Composition.Resources == nil {
 		m.Health, m.changed, m.Composition.Resources = health, w.now, []v1alpha1.ComposedResource{{APIVersion: "v1", Kind: "Pod", Name: "web", State: state}}
 	}
-	m.Composition.Previous = stability.Observe(m.Composition, stability.Observation{Ready: health == rollout.Ready, Time: w.now})
+	m.Composition.Previous = rollout.ObserveStability(m.Composition, rollout.StabilityObservation{Ready: health == rollout.Ready, Time: w.now})
 }

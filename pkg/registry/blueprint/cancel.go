@@ -10,7 +10,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/withdrawal"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -48,7 +47,7 @@ func (w *write) reportDeletion(ctx context.Context, stored *unstructured.Unstruc
 	}
 	blueprint, err := decode(stored)
 	switch {
-	case err != nil, withdrawal.IgnoresEdits(stored):
+	case err != nil, engine.IgnoresEdits(stored):
 		warning.AddWarning(ctx, "", deletionIsFinal)
 	case !w.cancels:
 		warning.AddWarning(ctx, "", "the blueprint is being deleted, and takes no new instances"+howToCancel(blueprint))
@@ -65,7 +64,7 @@ func (w *write) reportDeletion(ctx context.Context, stored *unstructured.Unstruc
 // howToCancel ends a message about a deletion. It is empty if there is no way.
 func howToCancel(blueprint *v1alpha1.ResourceGraphDefinition) string {
 	switch {
-	case isForced(blueprint), withdrawal.IsFinal(blueprint, blueprint.Status.Conditions):
+	case isForced(blueprint), engine.IsWithdrawalFinal(blueprint, blueprint.Status.Conditions):
 		return ""
 	case v1alpha1.WaitsForOthers(blueprint):
 		return ". To cancel the deletion, remove the annotation " + v1alpha1.AnnotationWaitForOthers

@@ -8,7 +8,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/defaultinstance"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
@@ -26,7 +25,7 @@ func checkDefaultInstance(ctx context.Context, program *engine.Program) error {
 	if err != nil {
 		return err
 	}
-	if errs := defaultinstance.Check(ctx, program, of); len(errs) > 0 {
+	if errs := engine.CheckDefaultInstance(ctx, program, of); len(errs) > 0 {
 		return invalid(program.Blueprint, errs)
 	}
 	return nil

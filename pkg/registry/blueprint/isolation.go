@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/deletion/dataloss"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -21,7 +21,7 @@ func (h history) checkIsolation(served, edited *engine.Program, spec v1alpha1.Re
 	if isRollback || i < 0 {
 		return nil
 	}
-	return dataloss.CheckIsolation(dataloss.Blueprint{Program: served, Hosts: h[i].Spec.Graph.Hosts}, dataloss.Blueprint{Program: edited, Hosts: spec.Hosts})
+	return deletion.CheckIsolation(deletion.IsolatedBlueprint{Program: served, Hosts: h[i].Spec.Graph.Hosts}, deletion.IsolatedBlueprint{Program: edited, Hosts: spec.Hosts})
 }
 
 // forbidsIsolation says whether the author wrote AsWritten. That rules out the default isolation, but is no part of the spec's hash.

@@ -19,7 +19,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/compose/nameguard"
-	"go.opendefense.cloud/krop/pkg/deletion/dataloss"
+	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -107,7 +107,7 @@ func (p *preview) candidate(ctx context.Context, instance *unstructured.Unstruct
 // losing names the resources of those rows that don't stay with the edit.
 func (p *preview) losing(plan *engine.Plan, from origin, rows []v1alpha1.ComposedResource) []string {
 	return resourcesOf(slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool {
-		return dataloss.Keeps(p.edited, plan, row, from.risk(row))
+		return deletion.EditKeeps(p.edited, plan, row, from.risk(row))
 	}))
 }
 

@@ -17,7 +17,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/notready"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -126,9 +125,9 @@ func needsOf(instances []*instanceSummary) needs {
 // setHealthy puts into the status how many instances there are, which are not ready, and whether they have failed.
 func (u needs) setHealthy(blueprint *v1alpha1.ResourceGraphDefinition) {
 	blueprint.Status.Instances, blueprint.Status.Consumers = int64(u.instances), int64(len(u.consumers))
-	blueprint.Status.NotReady = notready.Summarize(u.notReady)
+	blueprint.Status.NotReady = rollout.SummarizeNotReady(u.notReady)
 	if u.failed == 0 {
-		reason, message := notready.WithoutFailures(u.notices)
+		reason, message := rollout.WithoutFailures(u.notices)
 		set(blueprint, v1alpha1.ConditionInstancesHealthy, metav1.ConditionTrue, reason, message)
 		return
 	}

@@ -29,7 +29,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
-	"go.opendefense.cloud/krop/pkg/engine/withdrawal"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/footprint"
 	"go.opendefense.cloud/krop/pkg/registry/ownkind"
@@ -116,7 +115,7 @@ func (r *REST) Update(ctx context.Context, name string, info rest.UpdatedObjectI
 // a create. If mutate fails, nothing is written.
 func (w *write) mutate(ctx context.Context, object, old *unstructured.Unstructured) error {
 	w.cancels, w.compiled = false, nil // an earlier attempt of this write may have set them
-	if withdrawal.IgnoresEdits(old) {
+	if engine.IgnoresEdits(old) {
 		return nil
 	}
 	blueprint, err := decode(object)
@@ -206,7 +205,7 @@ func (w *write) finish(ctx context.Context, stored *unstructured.Unstructured) (
 	if w.dryRun {
 		return w.withChanges(ctx, stored)
 	}
-	if withdrawal.IgnoresEdits(stored) {
+	if engine.IgnoresEdits(stored) {
 		return stored, nil
 	}
 	if w.compiled == nil {

@@ -14,7 +14,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -104,7 +103,7 @@ func (r *Reconciler) candidates(newest *engine.Program, revisions []*v1alpha1.Gr
 	}
 	var awaitsReturn bool // then a claim counts as missing until it is known, or each start of krop would begin the rollout again
 	if served, ok := r.Catalog.Lookup(newest.Export); ok {
-		awaitsReturn = stability.AwaitsReturn(served.Programs.Rollout())
+		awaitsReturn = rollout.AwaitsReturn(served.Programs.Rollout())
 		for _, program := range served.Programs.Loaded() { // only a program says for which objects it needs a claim
 			claims[program.Revision] = registry.AddedClaims(claimscope.Needs(program), claimscope.Needs(newest))
 		}

@@ -23,7 +23,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
-	"go.opendefense.cloud/krop/pkg/engine/sibling"
 	"go.opendefense.cloud/krop/pkg/plane/crdschema"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
@@ -51,7 +50,7 @@ func (s *stores) withSiblings(ctx context.Context, planes Schemas, workspace log
 // Resolve implements kro.Schemas.
 func (s *siblingSchemas) Resolve(target v1alpha1.Target, gvk schema.GroupVersionKind) (kro.Kind, error) {
 	kind, err := s.Schemas.Resolve(target, gvk)
-	if !errors.As(err, new(*kro.KindNotFoundError)) || target == v1alpha1.TargetHost || !sibling.MayDefine(s.blueprint, gvk.GroupKind()) {
+	if !errors.As(err, new(*kro.KindNotFoundError)) || target == v1alpha1.TargetHost || !engine.MayDefine(s.blueprint, gvk.GroupKind()) {
 		return kind, err
 	}
 	stored, err := s.stored()
@@ -132,7 +131,7 @@ func kindIn(crd *apiextensionsv1.CustomResourceDefinition, gvk schema.GroupVersi
 // siblingExport is the export of the sibling that publishes a kind; zero if there is none.
 func siblingExport(schemas Schemas, kind schema.GroupKind) (v1alpha1.ExportKey, error) {
 	siblings, has := schemas.(*siblingSchemas)
-	if !has || !sibling.MayDefine(siblings.blueprint, kind) {
+	if !has || !engine.MayDefine(siblings.blueprint, kind) {
 		return v1alpha1.ExportKey{}, nil
 	}
 	stored, err := siblings.stored()
@@ -144,7 +143,7 @@ func siblingExport(schemas Schemas, kind schema.GroupKind) (v1alpha1.ExportKey, 
 
 func publisherOf(kind schema.GroupKind, stored []*v1alpha1.ResourceGraphDefinition) *v1alpha1.ResourceGraphDefinition {
 	for _, each := range stored {
-		if wasPublished(each) && sibling.Defined(each) == kind {
+		if wasPublished(each) && engine.DefinedKind(each) == kind {
 			return each
 		}
 	}
@@ -210,7 +209,7 @@ func (s *stores) publishedDefinition(ctx context.Context, blueprint *v1alpha1.Re
 func (w *write) warnOfUsers(ctx context.Context) {
 	stored, _ := w.stores.blueprintsIn(ctx, w.key.Cluster) // the deletion doesn't depend on it
 	for _, user := range stored {
-		if user.DeletionTimestamp == nil && slices.ContainsFunc(slices.Collect(maps.Values(sibling.Used(user))), func(gvk schema.GroupVersionKind) bool {
+		if user.DeletionTimestamp == nil && slices.ContainsFunc(slices.Collect(maps.Values(engine.KindsUsedBy(user))), func(gvk schema.GroupVersionKind) bool {
 			publisher := publisherOf(gvk.GroupKind(), stored)
 			return publisher != nil && publisher.Name == w.key.Name
 		}) {

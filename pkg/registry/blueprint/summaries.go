@@ -11,7 +11,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/rollout"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/notready"
 )
 
 // instanceSummary is what a blueprint's status needs of one version of an instance. It is never changed.
@@ -32,7 +31,7 @@ func summaryOf(instance *unstructured.Unstructured) *instanceSummary {
 			Health: healthOf(instance, composition), Reason: readyMessage(instance),
 			Paused: v1alpha1.PausedBy(instance) != "" || engine.IsOrphaned(instance) || deletion.IsHeld(instance),
 		},
-		resourceVersion: instance.GetResourceVersion(), notReady: notready.Of(instance), notices: notready.NoticesOf(instance),
+		resourceVersion: instance.GetResourceVersion(), notReady: rollout.NotReadyOf(instance), notices: rollout.NoticesOf(instance),
 		hasFailed: engine.HasFailed(instance), isDeleted: instance.GetDeletionTimestamp() != nil,
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/kro"
-	"go.opendefense.cloud/krop/pkg/engine/sibling"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 )
 
@@ -30,7 +30,7 @@ func isWaiting(blueprint *v1alpha1.ResourceGraphDefinition) bool {
 
 // lacksOnlySiblings says whether each error is about an unknown kind that a sibling may yet publish.
 func lacksOnlySiblings(blueprint *v1alpha1.ResourceGraphDefinition, kinds *usedKinds, errs field.ErrorList) bool {
-	used := sibling.Used(blueprint)
+	used := engine.KindsUsedBy(blueprint)
 	return !slices.ContainsFunc(errs, func(err *field.Error) bool {
 		gvk, isKind := used[err.Field]
 		return !isKind || !isNotServed(kinds.known[kindKey{v1alpha1.TargetConsumer, gvk}].err)

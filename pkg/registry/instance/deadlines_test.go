@@ -14,7 +14,7 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/apiserver/pkg/warning"
 
-	"go.opendefense.cloud/krop/pkg/kcp/bindwait"
+	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -91,7 +91,7 @@ func TestAWriteWhoseTimeWentIntoANewBindingIsToldToTryAgain(t *testing.T) {
 			s := startWith(t, time.Second)
 			s.composer.slow = func(ctx context.Context) error {
 				if test.waits {
-					bindwait.Note(ctx)
+					kcp.NoteBindingWait(ctx)
 				}
 				<-ctx.Done()
 				return test.failure

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/defaultinstance"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -17,7 +17,7 @@ var errDefaultInstance = errors.New("it can't be deleted: the provider gives eac
 
 // keepDefaultMark lets no update remove the mark, as kubectl replace would.
 func keepDefaultMark(instance, old *unstructured.Unstructured) {
-	if old != nil && defaultinstance.WasCreatedByKrop(old) {
+	if old != nil && engine.WasCreatedByKrop(old) {
 		v1alpha1.Annotate(instance, v1alpha1.AnnotationDefaultInstance, "true")
 	}
 }
@@ -25,7 +25,7 @@ func keepDefaultMark(instance, old *unstructured.Unstructured) {
 // checkNotDefault rejects the deletion of an instance that krop would create again, without its data. That ends with the field, with
 // the binding, and when the blueprint is being deleted.
 func (r *REST) checkNotDefault(ctx context.Context, key v1alpha1.InstanceKey, instance *unstructured.Unstructured) error {
-	if key.Name != r.programs.Current().DefaultInstance || !defaultinstance.WasCreatedByKrop(instance) || instance.GetDeletionTimestamp() != nil {
+	if key.Name != r.programs.Current().DefaultInstance || !engine.WasCreatedByKrop(instance) || instance.GetDeletionTimestamp() != nil {
 		return nil
 	}
 	leave, err := r.gate.Enter()

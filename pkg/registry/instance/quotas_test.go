@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/kcp/bindwait"
+	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry/instance"
 )
@@ -50,7 +50,7 @@ func (p *pendingQuotas) For(context.Context, v1alpha1.Target, v1alpha1.ExportKey
 
 func (*pendingQuotas) List(ctx context.Context, _ schema.GroupVersionResource, _ string, _ plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	if ctx.Err() == nil {
-		bindwait.Note(ctx)
+		kcp.NoteBindingWait(ctx)
 	}
 	<-ctx.Done()
 	return nil, ctx.Err()
@@ -67,7 +67,7 @@ func TestAllCreatesLearnThatTheClaimOnQuotasIsPending(t *testing.T) {
 			creates.Go(func() {
 				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 				defer cancel()
-				ctx, hasWaited := bindwait.Track(ctx)
+				ctx, hasWaited := kcp.TrackBindingWait(ctx)
 				if _, err := quotas.In(ctx, export, consumer, "one"); err == nil || !hasWaited() {
 					t.Errorf("got %v, and has waited: %t", err, hasWaited())
 				}

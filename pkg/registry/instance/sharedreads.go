@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/kcp/bindwait"
+	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -38,7 +38,7 @@ type sharedRead[T namespaceFact] struct {
 
 // do calls read, or waits for the call that is running. If ctx ends first, it tells the client to try again, with the message unread.
 func (s *sharedReads[T]) do(ctx context.Context, key v1alpha1.InstanceKey, unread string, read func(context.Context) (T, error)) (T, error) {
-	tracked, waitedForBinding := bindwait.Track(ctx)
+	tracked, waitedForBinding := kcp.TrackBindingWait(ctx)
 	own := &sharedRead[T]{waitedForBinding: waitedForBinding, done: make(chan struct{}), abandoned: true}
 	for mayBeOlder := true; ; mayBeOlder = false {
 		found, isRunning := s.running.LoadOrStore(key, own)
@@ -80,7 +80,7 @@ func (r *sharedRead[T]) await(ctx context.Context) bool {
 
 func (r *sharedRead[T]) noteWait(ctx context.Context) {
 	if r.waitedForBinding() {
-		bindwait.Note(ctx)
+		kcp.NoteBindingWait(ctx)
 	}
 }
 

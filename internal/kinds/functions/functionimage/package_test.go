@@ -17,7 +17,7 @@ func TestEndToEndThePodFitsTheDefaultsOfCrossplanesFunctions(t *testing.T) {
 		t.Errorf("the container is %+v", container)
 	}
 	for _, program := range []testbed.FunctionProgram{testbed.GoTemplating, testbed.PatchAndTransform} {
-		help, err := exec.CommandContext(t.Context(), "../../../bin/"+string(program), "--help").Output()
+		help, err := exec.CommandContext(t.Context(), "../../../../bin/"+string(program), "--help").Output()
 		must(t, err)
 		for _, want := range []string{fmt.Sprintf(`--address=":%d"`, container.Ports[0].ContainerPort), `--network="tcp"`, "($" + container.Env[0].Name + ")"} {
 			if !strings.Contains(string(help), want) {

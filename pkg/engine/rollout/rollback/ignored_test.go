@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/ignored"
 	"go.opendefense.cloud/krop/pkg/engine/rollout/rollback"
 )
 
@@ -32,7 +31,7 @@ func TestARollbackAndAnEarlierRevisionIgnoreTheSameFields(t *testing.T) {
 			for program, want := range map[*engine.Program]string{
 				first.ForInstancesOf(second.Program): c.want, third.Program: c.want, second.Program: "", second.ForInstancesOf(third.Program): "",
 			} {
-				if got := strings.Join(ignored.Fields(program, instance), " "); got != want {
+				if got := strings.Join(engine.IgnoredFields(program, instance), " "); got != want {
 					t.Errorf("revision %d ignores %q, want %q", program.Revision, got, want)
 				}
 			}

@@ -1,5 +1,4 @@
-// Package sibling finds the kinds that a blueprint can take from its siblings: the other blueprints of its workspace.
-package sibling
+package engine
 
 import (
 	"cmp"
@@ -10,36 +9,37 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
-// Defined is the kind of a blueprint's instances.
-func Defined(blueprint *v1alpha1.ResourceGraphDefinition) schema.GroupKind {
+// This file finds the kinds that a blueprint can take from its siblings: the other blueprints of its workspace.
+
+// DefinedKind is the kind of a blueprint's instances.
+func DefinedKind(blueprint *v1alpha1.ResourceGraphDefinition) schema.GroupKind {
 	if blueprint.Spec.Schema == nil {
 		return schema.GroupKind{}
 	}
-	return schema.GroupKind{Group: cmp.Or(blueprint.Spec.Schema.Group, engine.DefaultGroup), Kind: blueprint.Spec.Schema.Kind}
+	return schema.GroupKind{Group: cmp.Or(blueprint.Spec.Schema.Group, DefaultGroup), Kind: blueprint.Spec.Schema.Kind}
 }
 
 // MayDefine says whether a sibling of the blueprint could define a kind.
 func MayDefine(blueprint *v1alpha1.ResourceGraphDefinition, kind schema.GroupKind) bool {
-	return kind != Defined(blueprint) && fate.IsCustom(kind.Group)
+	return kind != DefinedKind(blueprint) && fate.IsCustom(kind.Group)
 }
 
-// Used returns the kinds that a sibling could provide, by the field that names them, such as spec.resources[0].template.kind. Only
+// KindsUsedBy returns the kinds that a sibling could provide, by the field that names them, such as spec.resources[0].template.kind. Only
 // resources in consumers' workspaces count: on another plane, no object can exist unless the plane serves its kind.
-func Used(blueprint *v1alpha1.ResourceGraphDefinition) map[string]schema.GroupVersionKind {
+func KindsUsedBy(blueprint *v1alpha1.ResourceGraphDefinition) map[string]schema.GroupVersionKind {
 	used := map[string]schema.GroupVersionKind{}
-	for i, resource := range engine.Defaulted(blueprint.Spec).Resources {
-		if body, gvk := kindOf(resource); resource.Target == v1alpha1.TargetConsumer && MayDefine(blueprint, gvk.GroupKind()) {
+	for i, resource := range Defaulted(blueprint.Spec).Resources {
+		if body, gvk := kindOfResource(resource); resource.Target == v1alpha1.TargetConsumer && MayDefine(blueprint, gvk.GroupKind()) {
 			used[field.NewPath("spec", "resources").Index(i).Child(body, "kind").String()] = gvk
 		}
 	}
 	return used
 }
 
-func kindOf(resource v1alpha1.Resource) (body string, gvk schema.GroupVersionKind) {
+func kindOfResource(resource v1alpha1.Resource) (body string, gvk schema.GroupVersionKind) {
 	switch {
 	case resource.ExternalRef != nil:
 		return "externalRef", schema.FromAPIVersionAndKind(resource.ExternalRef.APIVersion, resource.ExternalRef.Kind)

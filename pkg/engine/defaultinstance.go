@@ -1,5 +1,4 @@
-// Package defaultinstance has what server and commands must read alike of spec.defaultInstance.
-package defaultinstance
+package engine
 
 import (
 	"context"
@@ -10,11 +9,12 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// Of returns the instance that each workspace gets, without the schema's defaults; nil if the program has none.
-func Of(program *engine.Program) *unstructured.Unstructured {
+// This file has what server and commands must read alike of spec.defaultInstance.
+
+// DefaultInstanceOf returns the instance that each workspace gets, without the schema's defaults; nil if the program has none.
+func DefaultInstanceOf(program *Program) *unstructured.Unstructured {
 	if program.DefaultInstance == "" {
 		return nil
 	}
@@ -26,26 +26,26 @@ func Of(program *engine.Program) *unstructured.Unstructured {
 	return instance
 }
 
-// WasCreatedByKrop says whether an instance has the mark of Of.
+// WasCreatedByKrop says whether an instance has the mark of DefaultInstanceOf.
 func WasCreatedByKrop(instance metav1.Object) bool {
 	return instance.GetAnnotations()[v1alpha1.AnnotationDefaultInstance] == "true"
 }
 
-// Schema fills in the defaults of an instance, and validates it. A kind.Kind is one.
-type Schema interface {
+// InstanceSchema fills in the defaults of an instance, and validates it. A kind.Kind is one.
+type InstanceSchema interface {
 	Normalize(ctx context.Context, object, old *unstructured.Unstructured) field.ErrorList
 }
 
-// Check rejects a program whose default instance its own schema would reject.
-func Check(ctx context.Context, program *engine.Program, of Schema) field.ErrorList {
-	instance := Of(program)
+// CheckDefaultInstance rejects a program whose default instance its own schema would reject.
+func CheckDefaultInstance(ctx context.Context, program *Program, of InstanceSchema) field.ErrorList {
+	instance := DefaultInstanceOf(program)
 	if instance == nil {
 		return nil
 	}
 	instance.SetAnnotations(nil)
 	if errs := of.Normalize(ctx, instance, nil); len(errs) > 0 {
 		return field.ErrorList{field.Forbidden(field.NewPath("spec", "defaultInstance"),
-			"an instance with an empty spec must be valid, so give its fields defaults: "+engine.Truncated(errs.ToAggregate().Error()))}
+			"an instance with an empty spec must be valid, so give its fields defaults: "+Truncated(errs.ToAggregate().Error()))}
 	}
 	return nil
 }

@@ -1,11 +1,11 @@
-package stability
+package rollout
 
 import "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 
 // RefusalsBeforeMove counts the children of an instance whose refusal is not the fault of its next revision. If an unfinished revision
 // has caused one, the next has to end it.
 func RefusalsBeforeMove(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition) int32 {
-	if Of(composition.Previous) != nil && composition.GraphRevision > rollout.CompletedRevision {
+	if StabilityOf(composition.Previous) != nil && composition.GraphRevision > rollout.CompletedRevision {
 		return min(refusals(composition), composition.Previous.Refusals)
 	}
 	return refusals(composition)

@@ -1,4 +1,4 @@
-package dataloss
+package deletion
 
 import (
 	"testing"
@@ -9,7 +9,7 @@ import (
 
 func TestAnEditConfinesASelectorOnlyOnRequest(t *testing.T) {
 	nodes := []engine.Node{{Target: v1alpha1.TargetHost, External: true, Selects: true, Namespaced: true}}
-	before, after := Blueprint{Program: &engine.Program{Nodes: nodes}}, Blueprint{Program: &engine.Program{Nodes: nodes, Isolates: true}}
+	before, after := IsolatedBlueprint{Program: &engine.Program{Nodes: nodes}}, IsolatedBlueprint{Program: &engine.Program{Nodes: nodes, Isolates: true}}
 	if CheckIsolation(before, after) == nil {
 		t.Error("isolation begins unasked")
 	}

@@ -1,4 +1,4 @@
-package stability
+package rollout
 
 import (
 	"math"
@@ -10,14 +10,14 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// RolloutFor is the state of a rollout as it applies to one instance. If its present revision has broken the instance, it waits for
+// StatusFor is the state of a rollout as it applies to one instance. If its present revision has broken the instance, it waits for
 // no step: the new revision may be the repair.
-func RolloutFor(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition, conditions []metav1.Condition) *v1alpha1.RolloutStatus {
+func StatusFor(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition, conditions []metav1.Condition) *v1alpha1.RolloutStatus {
 	// The children of a held instance may have the revision already. If its hold ended with the earlier one, that would turn them back.
 	if AwaitsReturn(rollout) && composition.Hold != "" {
 		return OnceTried(rollout)
 	}
-	if rollout.State != v1alpha1.RolloutProgressing || !isBroken(rollout, composition, conditions) {
+	if rollout.State != v1alpha1.RolloutProgressing || !isBrokenByRevision(rollout, composition, conditions) {
 		return rollout
 	}
 	open := *rollout
@@ -30,7 +30,7 @@ func HasUnfinishedRevision(rollout *v1alpha1.RolloutStatus, composition v1alpha1
 	return rollout.Strategy != v1alpha1.RolloutManual && composition.GraphRevision > rollout.CompletedRevision
 }
 
-func isBroken(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition, conditions []metav1.Condition) bool {
+func isBrokenByRevision(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition, conditions []metav1.Condition) bool {
 	previous, ready := composition.Previous, meta.FindStatusCondition(conditions, v1alpha1.ConditionReady)
 	switch {
 	case previous == nil, !previous.Ready, ready == nil, HasOutage(composition):

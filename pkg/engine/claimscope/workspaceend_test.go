@@ -1,4 +1,4 @@
-package workspaceend_test
+package claimscope_test
 
 import (
 	"testing"
@@ -7,7 +7,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/claimscope/workspaceend"
+	"go.opendefense.cloud/krop/pkg/engine/claimscope"
 )
 
 func TestOnlyAPIsThatCouldHoldUpADeletionAskForTheClaim(t *testing.T) {
@@ -27,7 +27,7 @@ func TestOnlyAPIsThatCouldHoldUpADeletionAskForTheClaim(t *testing.T) {
 		program := &engine.Program{CRD: &apiextensionsv1.CustomResourceDefinition{}, Nodes: []engine.Node{{Target: v1alpha1.TargetConsumer}}}
 		program.CRD.Spec.Scope = apiextensionsv1.ClusterScoped
 		test.change(program, &program.Nodes[0])
-		if got := workspaceend.IsClaimedBy(program); got != test.asks {
+		if got := claimscope.ClaimsWorkspaceEnd(program); got != test.asks {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}

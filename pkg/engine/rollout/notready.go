@@ -1,5 +1,4 @@
-// Package notready says which instances are not ready and why, alike for a blueprint's status and for krop consumers.
-package notready
+package rollout
 
 import (
 	"cmp"
@@ -16,14 +15,16 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
 )
 
+// This file says which instances are not ready and why, alike for a blueprint's status and for krop consumers.
+
 // With these bounds, a summary adds about 10 KB to a blueprint at most.
 const (
 	maxListed       = 10
 	maxMessageBytes = 512
 )
 
-// Of describes an instance that is not ready, by nothing but what its status tells its consumer. It returns nil for a ready one.
-func Of(instance *unstructured.Unstructured) *v1alpha1.NotReadyInstance {
+// NotReadyOf describes an instance that is not ready, by nothing but what its status tells its consumer. It returns nil for a ready one.
+func NotReadyOf(instance *unstructured.Unstructured) *v1alpha1.NotReadyInstance {
 	conditions, _ := engine.StatusConditions(instance) // krop has written them
 	ready := meta.FindStatusCondition(conditions, v1alpha1.ConditionReady)
 	if ready == nil {
@@ -38,9 +39,9 @@ func Of(instance *unstructured.Unstructured) *v1alpha1.NotReadyInstance {
 	}
 }
 
-// Compare puts failed instances first, and then those that have waited longest. The order is total, so that all replicas store the
+// CompareNotReady puts failed instances first, and then those that have waited longest. The order is total, so that all replicas store the
 // same list.
-func Compare(a, b v1alpha1.NotReadyInstance) int {
+func CompareNotReady(a, b v1alpha1.NotReadyInstance) int {
 	rank := func(of v1alpha1.NotReadyInstance) int {
 		if of.State == v1alpha1.SummaryError {
 			return 0
@@ -51,20 +52,20 @@ func Compare(a, b v1alpha1.NotReadyInstance) int {
 		cmp.Compare(a.Workspace, b.Workspace), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 }
 
-// Summarize counts the results of Of, and lists a few; nil if there are none. Consumers take turns, so that one with many broken
+// SummarizeNotReady counts the results of NotReadyOf, and lists a few; nil if there are none. Consumers take turns, so that one with many broken
 // instances hides no other.
-func Summarize(all []v1alpha1.NotReadyInstance) *v1alpha1.NotReadyInstances {
+func SummarizeNotReady(all []v1alpha1.NotReadyInstance) *v1alpha1.NotReadyInstances {
 	if len(all) == 0 {
 		return nil
 	}
 	turns, taken := make([][]v1alpha1.NotReadyInstance, maxListed), map[string]int{}
-	for _, each := range slices.SortedFunc(slices.Values(all), Compare) {
+	for _, each := range slices.SortedFunc(slices.Values(all), CompareNotReady) {
 		if turn := taken[each.Workspace]; turn < maxListed {
 			turns[turn] = append(turns[turn], each)
 			taken[each.Workspace]++
 		}
 	}
-	listed := slices.SortedFunc(slices.Values(slices.Concat(turns...)[:min(len(all), maxListed)]), Compare)
+	listed := slices.SortedFunc(slices.Values(slices.Concat(turns...)[:min(len(all), maxListed)]), CompareNotReady)
 	for i := range listed {
 		listed[i].Reason, listed[i].Message = cut(listed[i].Reason), cut(listed[i].Message)
 	}

@@ -1,4 +1,4 @@
-package stability
+package rollout
 
 import "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 

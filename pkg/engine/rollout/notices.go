@@ -1,4 +1,4 @@
-package notready
+package rollout
 
 import (
 	"fmt"
@@ -36,7 +36,7 @@ func WithoutFailures(notices []v1alpha1.NotReadyInstance) (reason, message strin
 	if len(notices) == 0 {
 		return v1alpha1.ReasonComplete, noFailure
 	}
-	first := slices.MinFunc(notices, Compare)
+	first := slices.MinFunc(notices, CompareNotReady)
 	return first.Reason, fmt.Sprintf("%s, but instances have %s, for example %s in workspace %s: %s",
 		noFailure, v1alpha1.Count(len(notices), "warning"), path.Join(first.Namespace, first.Name), first.Workspace, first.Message)
 }

@@ -1,4 +1,4 @@
-package sibling
+package engine
 
 import (
 	"testing"

@@ -1,9 +1,4 @@
-// Package stability follows whether an instance stays ready after a revision has changed its workloads or custom resources. Many
-// failures take a while to show, and many operators don't say which spec their status describes.
-//
-// The passes of an instance keep the record, in its status. So it survives a restart, and time only counts once a pass has seen the
-// children at its end. All functions are pure, and change no argument.
-package stability
+package rollout
 
 import (
 	"slices"
@@ -14,6 +9,12 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
+// This file follows whether an instance stays ready after a revision has changed its workloads or custom resources. Many
+// failures take a while to show, and many operators don't say which spec their status describes.
+//
+// The passes of an instance keep the record, in its status. So it survives a restart, and time only counts once a pass has seen the
+// children at its end. All functions are pure, and change no argument.
+
 const (
 	// maxRelapses allows for one: an operator keeps its old status for a moment, and then restarts its Pods.
 	maxRelapses = 2
@@ -23,35 +24,35 @@ const (
 	precision = time.Second
 )
 
-// Of returns the record of an instance; nil if it has none.
-func Of(previous *v1alpha1.PreviousRevision) *v1alpha1.Stability {
+// StabilityOf returns the record of an instance; nil if it has none.
+func StabilityOf(previous *v1alpha1.PreviousRevision) *v1alpha1.Stability {
 	if previous == nil {
 		return nil
 	}
 	return previous.Stability
 }
 
-// CanBegin says whether an instance has no record yet, and its revision would be to blame for a failure.
-func CanBegin(previous *v1alpha1.PreviousRevision) bool {
+// CanBeginStability says whether an instance has no record yet, and its revision would be to blame for a failure.
+func CanBeginStability(previous *v1alpha1.PreviousRevision) bool {
 	return previous != nil && previous.Ready && previous.Stability == nil
 }
 
-// Begin adds an empty record, if CanBegin.
-func Begin(previous *v1alpha1.PreviousRevision) *v1alpha1.PreviousRevision {
-	if !CanBegin(previous) {
+// BeginStability adds an empty record, if CanBeginStability.
+func BeginStability(previous *v1alpha1.PreviousRevision) *v1alpha1.PreviousRevision {
+	if !CanBeginStability(previous) {
 		return previous
 	}
-	return with(previous, &v1alpha1.Stability{})
+	return withStability(previous, &v1alpha1.Stability{})
 }
 
-func with(previous *v1alpha1.PreviousRevision, record *v1alpha1.Stability) *v1alpha1.PreviousRevision {
+func withStability(previous *v1alpha1.PreviousRevision, record *v1alpha1.Stability) *v1alpha1.PreviousRevision {
 	next := *previous
 	next.Stability = record
 	return &next
 }
 
-// Observation is what a pass has found.
-type Observation struct {
+// StabilityObservation is what a pass has found.
+type StabilityObservation struct {
 	// Ready is the instance's readiness.
 	Ready bool
 	// RollingOut is the id of a resource whose workload has not finished its own rollout.
@@ -63,9 +64,9 @@ type Observation struct {
 	Time            time.Time
 }
 
-// Observe adds an observation to the record. The composition has the rows of the same pass.
-func Observe(composition v1alpha1.Composition, seen Observation) *v1alpha1.PreviousRevision {
-	before := Of(composition.Previous)
+// ObserveStability adds an observation to the record. The composition has the rows of the same pass.
+func ObserveStability(composition v1alpha1.Composition, seen StabilityObservation) *v1alpha1.PreviousRevision {
+	before := StabilityOf(composition.Previous)
 	if before == nil {
 		return composition.Previous
 	}
@@ -85,7 +86,7 @@ func Observe(composition v1alpha1.Composition, seen Observation) *v1alpha1.Previ
 	if before.Ready && !works && !isExcused {
 		next.Relapses = min(next.Relapses+1, maxRelapses)
 	}
-	return with(composition.Previous, &next)
+	return withStability(composition.Previous, &next)
 }
 
 // HasOutage says whether a plane or a function does not answer for an instance.
@@ -107,16 +108,16 @@ func IsFlapping(record *v1alpha1.Stability) bool {
 	return record != nil && record.Relapses >= maxRelapses
 }
 
-// IsAwaited says whether the present step of a rollout waits until an instance has stayed ready.
-func IsAwaited(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition) bool {
-	record := Of(composition.Previous)
+// IsStabilityAwaited says whether the present step of a rollout waits until an instance has stayed ready.
+func IsStabilityAwaited(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition) bool {
+	record := StabilityOf(composition.Previous)
 	return record != nil && composition.GraphRevision >= rollout.Revision && record.ReadySeconds < rollout.MinReadySeconds
 }
 
-// Due is when a pass can confirm that an instance has stayed ready; false if it is not ready, or nothing waits for that.
-func Due(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition) (time.Time, bool) {
-	since, isReady := readySince(Of(composition.Previous))
-	return since.Add(time.Duration(rollout.MinReadySeconds)*time.Second + precision), isReady && IsAwaited(rollout, composition)
+// StabilityDue is when a pass can confirm that an instance has stayed ready; false if it is not ready, or nothing waits for that.
+func StabilityDue(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition) (time.Time, bool) {
+	since, isReady := readySince(StabilityOf(composition.Previous))
+	return since.Add(time.Duration(rollout.MinReadySeconds)*time.Second + precision), isReady && IsStabilityAwaited(rollout, composition)
 }
 
 func readySince(record *v1alpha1.Stability) (time.Time, bool) {
@@ -126,20 +127,20 @@ func readySince(record *v1alpha1.Stability) (time.Time, bool) {
 	return record.LastTransitionTime.Time, true
 }
 
-// Advance adds the time that has passed, at the beginning of a pass. Observe takes that back if the instance is no longer ready.
-func Advance(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition, now time.Time) *v1alpha1.PreviousRevision {
+// AdvanceStability adds the time that has passed, at the beginning of a pass. ObserveStability takes that back if the instance is no longer ready.
+func AdvanceStability(rollout *v1alpha1.RolloutStatus, composition v1alpha1.Composition, now time.Time) *v1alpha1.PreviousRevision {
 	previous := composition.Previous
-	if due, ok := Due(rollout, composition); ok && !now.Before(due) {
+	if due, ok := StabilityDue(rollout, composition); ok && !now.Before(due) {
 		confirmed := *previous.Stability
 		confirmed.ReadySeconds = rollout.MinReadySeconds
-		return with(previous, &confirmed)
+		return withStability(previous, &confirmed)
 	}
 	isRolledOut := rollout.State == v1alpha1.RolloutComplete || composition.GraphRevision <= rollout.CompletedRevision
 	awaitsPods := composition.GraphRevision > rollout.CompletedRevision && IsScaledToZero(composition.Resources)
-	since, isReady := readySince(Of(previous))
+	since, isReady := readySince(StabilityOf(previous))
 	hasLongBeenReady := isReady && now.Sub(since) >= keptFor
 	if hasLongBeenReady && isRolledOut && !awaitsPods {
-		return with(previous, nil)
+		return withStability(previous, nil)
 	}
 	return previous
 }

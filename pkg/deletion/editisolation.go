@@ -1,4 +1,4 @@
-package dataloss
+package deletion
 
 import (
 	"slices"
@@ -9,17 +9,17 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// Blueprint is a program with the spec.hosts that its author wrote.
-type Blueprint struct {
+// IsolatedBlueprint is a program with the spec.hosts that its author wrote.
+type IsolatedBlueprint struct {
 	Program *engine.Program
 	Hosts   *v1alpha1.Hosts
 }
 
-func (b Blueprint) statesNamespaces() bool { return b.Hosts != nil && b.Hosts.Namespaces != "" }
+func (b IsolatedBlueprint) statesNamespaces() bool { return b.Hosts != nil && b.Hosts.Namespaces != "" }
 
 // CheckIsolation rejects an edit that changes the mode of namespaces as a side effect. Children would move, and selectors would read
 // other objects.
-func CheckIsolation(before, after Blueprint) *field.Error {
+func CheckIsolation(before, after IsolatedBlueprint) *field.Error {
 	at := field.NewPath("spec", "hosts", "namespaces")
 	isOnHost := func(node engine.Node) bool { return node.Target == v1alpha1.TargetHost }
 	readsAll := func(node engine.Node) bool {

@@ -1,4 +1,4 @@
-package visibility_test
+package engine_test
 
 import (
 	"testing"
@@ -8,12 +8,11 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/visibility"
 )
 
 var (
 	reader  = v1alpha1.InstanceKey{Export: v1alpha1.ExportKey{Cluster: "ours", Name: "apps"}, Cluster: "team", Namespace: "default", Name: "shop"}
-	secrets = visibility.List{Reader: reader, Target: v1alpha1.TargetHost, Resource: corev1.Resource("secrets")}
+	secrets = engine.VisibleList{Reader: reader, Target: v1alpha1.TargetHost, Resource: corev1.Resource("secrets")}
 
 	own       = engine.Isolation{Provider: "ours", Consumer: "team"}
 	neighbour = engine.Isolation{Provider: "ours", Consumer: "neighbour"}
@@ -68,7 +67,7 @@ func TestTheIsolatedNamespacesOfOtherProvidersAreHiddenThemselves(t *testing.T) 
 
 func TestOnlyTheSharedHostHidesObjects(t *testing.T) {
 	login := &metav1.ObjectMeta{Namespace: neighbour.Namespace("default"), Name: "login"}
-	for _, list := range []visibility.List{
+	for _, list := range []engine.VisibleList{
 		{Reader: reader, Target: v1alpha1.TargetHost, Host: "eu"},
 		{Reader: reader, Target: v1alpha1.TargetProvider},
 		{Reader: reader, Target: v1alpha1.TargetConsumer},

@@ -1,5 +1,4 @@
-// Package withdrawal says whether a deleted blueprint still takes edits, so that the server, Packages and krop plan agree.
-package withdrawal
+package engine
 
 import (
 	"slices"
@@ -9,11 +8,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// IsFinal says whether a blueprint is being deleted, and krop may have removed a part of it.
-func IsFinal(blueprint metav1.Object, conditions []metav1.Condition) bool {
+// This file says whether a deleted blueprint still takes edits, so that the server, Packages and krop plan agree.
+
+// IsWithdrawalFinal says whether a blueprint is being deleted, and krop may have removed a part of it.
+func IsWithdrawalFinal(blueprint metav1.Object, conditions []metav1.Condition) bool {
 	if blueprint.GetDeletionTimestamp() == nil {
 		return false
 	}
@@ -26,6 +26,6 @@ func IgnoresEdits(object *unstructured.Unstructured) bool {
 	if object == nil || object.GetDeletionTimestamp() == nil {
 		return false
 	}
-	conditions, _ := engine.StatusConditions(object) // krop has written those of a blueprint
-	return object.GroupVersionKind() != v1alpha1.GroupVersion.WithKind("ResourceGraphDefinition") || IsFinal(object, conditions)
+	conditions, _ := StatusConditions(object) // krop has written those of a blueprint
+	return object.GroupVersionKind() != v1alpha1.GroupVersion.WithKind("ResourceGraphDefinition") || IsWithdrawalFinal(object, conditions)
 }

@@ -1,4 +1,4 @@
-package stability_test
+package rollout_test
 
 import (
 	"testing"
@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/stability"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
 )
 
 // The tests of pkg/engine/rollout play whole rollouts with this package.
@@ -24,20 +24,20 @@ func wasReady(reason string) v1alpha1.Composition {
 }
 
 func TestAnOutageIsNoRelapseAndBreaksNoInstance(t *testing.T) {
-	rollout := &v1alpha1.RolloutStatus{State: v1alpha1.RolloutProgressing, Revision: 3, CompletedRevision: 1}
+	status := &v1alpha1.RolloutStatus{State: v1alpha1.RolloutProgressing, Revision: 3, CompletedRevision: 1}
 	notReady := []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, LastTransitionTime: metav1.NewTime(start)}}
 	for child, counts := range map[string]bool{
 		v1alpha1.ReasonPlaneUnavailable: false, v1alpha1.ReasonFunctionUnavailable: false, v1alpha1.ReasonNotReady: true, v1alpha1.ReasonReferenceMissing: true,
 	} {
 		composition := wasReady(child)
-		got := stability.Observe(composition, stability.Observation{Time: start.Add(time.Hour)}).Stability
+		got := rollout.ObserveStability(composition, rollout.StabilityObservation{Time: start.Add(time.Hour)}).Stability
 		if got.Ready || got.ReadySeconds != 0 || (got.Relapses == 1) != counts {
 			t.Errorf("%s: got %+v", child, got)
 		}
 		if !composition.Previous.Stability.Ready {
 			t.Errorf("%s: the argument was changed", child)
 		}
-		if skips := stability.RolloutFor(rollout, composition, notReady).Position > 0; skips != counts {
+		if skips := rollout.StatusFor(status, composition, notReady).Position > 0; skips != counts {
 			t.Errorf("%s: it skips the queue: %t", child, skips)
 		}
 	}
@@ -53,15 +53,15 @@ func TestTheRecordGoesWhenAnInstanceHasLongBeenReadyAfterItsRollout(t *testing.T
 		{v1alpha1.RolloutComplete, 10 * time.Minute, false},
 		{v1alpha1.RolloutStopped, time.Hour, true},
 	} {
-		rollout := &v1alpha1.RolloutStatus{State: test.state, Revision: 2, CompletedRevision: 1}
-		if got := stability.Advance(rollout, wasReady(""), start.Add(test.after)); (got.Stability != nil) != test.kept || !got.Ready {
+		status := &v1alpha1.RolloutStatus{State: test.state, Revision: 2, CompletedRevision: 1}
+		if got := rollout.AdvanceStability(status, wasReady(""), start.Add(test.after)); (got.Stability != nil) != test.kept || !got.Ready {
 			t.Errorf("%+v: got %+v", test, got)
 		}
 	}
 }
 
 func TestTheStartOfAFirstPodIsNoRelapse(t *testing.T) {
-	got := stability.Observe(wasReady(v1alpha1.ReasonNotReady), stability.Observation{Time: start.Add(time.Hour), WasScaledToZero: true}).Stability
+	got := rollout.ObserveStability(wasReady(v1alpha1.ReasonNotReady), rollout.StabilityObservation{Time: start.Add(time.Hour), WasScaledToZero: true}).Stability
 	if got.Ready || got.ReadySeconds != 0 || got.Relapses != 0 {
 		t.Errorf("got %+v", got)
 	}

@@ -1,4 +1,4 @@
-package notready_test
+package rollout_test
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine/rollout/notready"
+	"go.opendefense.cloud/krop/pkg/engine/rollout"
 )
 
 func TestASummaryIsBoundedAndNoConsumerHidesAnother(t *testing.T) {
@@ -24,7 +24,7 @@ func TestASummaryIsBoundedAndNoConsumerHidesAnother(t *testing.T) {
 			Workspace: "noisy", Name: fmt.Sprintf("%02d", i), State: v1alpha1.SummaryError, Message: strings.Repeat("€", 1000), Since: new(metav1.Unix(3, 0)),
 		})
 	}
-	got := notready.Summarize(all)
+	got := rollout.SummarizeNotReady(all)
 	var names []string
 	for _, each := range got.Instances {
 		names = append(names, each.Name)
@@ -36,7 +36,7 @@ func TestASummaryIsBoundedAndNoConsumerHidesAnother(t *testing.T) {
 		t.Errorf("%v of %d, want %s of 52", names, got.Count, want)
 	}
 	slices.Reverse(all)
-	if again := notready.Summarize(all); !reflect.DeepEqual(again, got) {
+	if again := rollout.SummarizeNotReady(all); !reflect.DeepEqual(again, got) {
 		t.Errorf("the summary depends on the order of the instances: %+v", again)
 	}
 }

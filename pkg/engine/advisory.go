@@ -1,6 +1,4 @@
-// Package advisory lists the conditions that krop gives an instance only while they apply, and that leave Ready as it is. The server
-// removes them by this list.
-package advisory
+package engine
 
 import (
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -8,8 +6,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/engine"
 )
+
+// This file lists the conditions that krop gives an instance only while they apply, and that leave Ready as it is. The server
+// removes them by this list.
 
 // Renewal says which writes of a status decide anew about a condition. Other writes keep it as it is.
 type Renewal int
@@ -23,10 +23,10 @@ const (
 	WithFields
 )
 
-// identity has the reason too, since an author may have a condition of the same type.
-type identity struct{ conditionType, reason string }
+// advisoryKey has the reason too, since an author may have a condition of the same type.
+type advisoryKey struct{ conditionType, reason string }
 
-var renewals = map[identity]Renewal{
+var renewals = map[advisoryKey]Renewal{
 	{v1alpha1.ConditionChildrenWithheld, v1alpha1.ReasonNamedObjectMissing}: WithConditions,
 	{v1alpha1.ConditionDataRecreated, v1alpha1.ReasonRecreated}:             WithConditions,
 	{v1alpha1.ConditionExternalShared, v1alpha1.ReasonSameExternalName}:     WithConditions,
@@ -42,13 +42,13 @@ var renewals = map[identity]Renewal{
 
 // RenewalOf is false unless a stored condition is one of krop's advisory ones.
 func RenewalOf(condition metav1.Condition) (Renewal, bool) {
-	renewal, isListed := renewals[identity{condition.Type, condition.Reason}]
+	renewal, isListed := renewals[advisoryKey{condition.Type, condition.Reason}]
 	return renewal, isListed
 }
 
-// Resize returns krop's condition VolumesResizing of an instance; nil if it has none.
-func Resize(instance *unstructured.Unstructured) *metav1.Condition {
-	conditions, _ := engine.StatusConditions(instance) // krop has written them
+// ResizeCondition returns krop's condition VolumesResizing of an instance; nil if it has none.
+func ResizeCondition(instance *unstructured.Unstructured) *metav1.Condition {
+	conditions, _ := StatusConditions(instance) // krop has written them
 	condition := meta.FindStatusCondition(conditions, v1alpha1.ConditionVolumesResizing)
 	if condition == nil {
 		return nil
