@@ -3,9 +3,9 @@ package main
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
 
+	"go.opendefense.cloud/krop/pkg/message/advice"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -27,9 +27,9 @@ func banner(options testbed.Options, with extras) string {
 		text = "\nThe workspace root:host stands for the host cluster. That is enough for a first API, but it has no Deployments or Jobs.\n" +
 			wayToACluster(options) + "\n"
 	}
-	text += fmt.Sprintf(nextSteps, forShell(options.Checkout), forShell(filepath.Join(options.Dir, "provider.kubeconfig")), with.otherUsers(), firstTutorial)
+	text += fmt.Sprintf(nextSteps, advice.ShellWord(options.Checkout), advice.ShellWord(filepath.Join(options.Dir, "provider.kubeconfig")), with.otherUsers(), firstTutorial)
 	if options.Dir != filepath.Join(options.Checkout, defaultDir) {
-		text += fmt.Sprintf("Where the manual says %s, use %s.\n", defaultDir, forShell(options.Dir))
+		text += fmt.Sprintf("Where the manual says %s, use %s.\n", defaultDir, advice.ShellWord(options.Dir))
 	}
 	if flags := leftOut(options, with); len(flags) > 0 {
 		text += fmt.Sprintf("Parts of an earlier start are not running. To get them back, start again and add %s.\n", strings.Join(flags, " "))
@@ -60,14 +60,4 @@ func (e extras) otherUsers() string {
 		users += clusterName + ", "
 	}
 	return users + "host and admin"
-}
-
-var plainWord = regexp.MustCompile(`^[\w./-]+$`)
-
-// forShell quotes a path if a shell would not read it as it is.
-func forShell(path string) string {
-	if plainWord.MatchString(path) {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 
+	"go.opendefense.cloud/krop/pkg/message/advice"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -26,5 +27,5 @@ func wayToACluster(options testbed.Options) string {
 	}
 	return fmt.Sprintf("A folder keeps its host. To get a cluster, delete the playground's data while it is stopped:\n    %s clean --dir %s\n"+
 		"%s To keep the data, use another folder instead (--dir, or PLAYGROUND_DIR with make).",
-		forShell(inBin(options, "krop-playground")), forShell(options.Dir), start)
+		advice.ShellWord(inBin(options, "krop-playground")), advice.ShellWord(options.Dir), start)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"go.opendefense.cloud/krop/pkg/message/advice"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -47,7 +48,7 @@ func TestAFolderKeepsItsHost(t *testing.T) {
 func TestOperatorsOnAWorkspaceAreRejectedWithTheWayOut(t *testing.T) {
 	dir := folderWith(t, "data", "kcp-etcd")
 	_, err := withHost(testbed.Options{Dir: dir, Checkout: folderWith(t, "bin", kubernetes), Operators: true})
-	if err == nil || !strings.Contains(err.Error(), "krop-playground clean --dir "+forShell(dir)) {
+	if err == nil || !strings.Contains(err.Error(), "krop-playground clean --dir "+advice.ShellWord(dir)) {
 		t.Error(err)
 	}
 }

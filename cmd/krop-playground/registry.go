@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"go.opendefense.cloud/krop/pkg/message/advice"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -35,6 +36,6 @@ func addRegistry(ctx context.Context, bed *testbed.Bed, basePort int) (*testbed.
 	if err := bed.ShowExports(ctx, secondProvider, testbed.Consumer); err != nil {
 		return nil, err
 	}
-	fmt.Printf(registryUsage, registry.Address(), forShell(registry.EnvFile()), secondProvider, packageGuide)
+	fmt.Printf(registryUsage, registry.Address(), advice.ShellWord(registry.EnvFile()), secondProvider, packageGuide)
 	return registry.Server, nil
 }

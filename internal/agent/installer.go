@@ -21,6 +21,7 @@ import (
 	"go.opendefense.cloud/krop/internal/agent/definition"
 	"go.opendefense.cloud/krop/internal/agent/instance"
 	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // establishPoll is small beside what an API server takes to serve a new kind: up to five seconds with several replicas.
@@ -51,8 +52,8 @@ func (i *installer) read(ctx context.Context) (*apiextensionsv1.CustomResourceDe
 	if err != nil {
 		return nil, err
 	}
-	crd := &apiextensionsv1.CustomResourceDefinition{}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, crd); err != nil {
+	crd, err := v1alpha1.Decode[apiextensionsv1.CustomResourceDefinition](object)
+	if err != nil {
 		return nil, err
 	}
 	if crd.Annotations[api.AnnotationConnection] == "" {
@@ -177,8 +178,7 @@ func (i *installer) patch(ctx context.Context, generation int64, steps []patchOp
 	if err != nil {
 		return nil, err
 	}
-	crd := &apiextensionsv1.CustomResourceDefinition{}
-	return crd, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, crd)
+	return v1alpha1.Decode[apiextensionsv1.CustomResourceDefinition](object)
 }
 
 // await returns the definition once the cluster serves it. known spares the first read.

@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -172,14 +171,12 @@ func (s *session) remoteChanged(remote instance.Key, changed metav1.Object) {
 	}
 }
 
-// childChanged reads the child's mark: <provider>/<export>|<consumer>|<namespace>/<name>. An export has the name of its API.
+// childChanged reads the child's mark. An export has the name of its API.
 func (s *session) childChanged(child metav1.Object) {
 	s.queue.addParent(types.UID(child.GetLabels()[krop.LabelInstanceUID]), child)
-	parts := strings.Split(child.GetAnnotations()[krop.AnnotationInstance], "|")
-	_, export, _ := strings.Cut(parts[0], "/")
-	namespace, name, _ := strings.Cut(parts[len(parts)-1], "/")
-	if schema.ParseGroupResource(export) == s.kind.Resource.GroupResource() {
-		s.remoteChanged(instance.Key{Namespace: namespace, Name: name}, child)
+	key := krop.ParseInstanceKey(child.GetAnnotations()[krop.AnnotationInstance])
+	if schema.ParseGroupResource(key.Export.Name) == s.kind.Resource.GroupResource() {
+		s.remoteChanged(instance.Key{Namespace: key.Namespace, Name: key.Name}, child)
 	}
 }
 

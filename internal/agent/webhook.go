@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -25,6 +24,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/agent/instance"
 	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 const (
@@ -79,7 +79,8 @@ func (a *agent) answer(ctx context.Context, request *admissionv1.AdmissionReques
 		result = "rejected"
 	case unchecked != nil:
 		result = "unchecked"
-		response.Warnings = append(response.Warnings, printable("accepted, but not checked by the provider: "+unchecked.Error()))
+		// An API server drops a warning that has control characters.
+		response.Warnings = append(response.Warnings, quote.Printable("accepted, but not checked by the provider: "+unchecked.Error()))
 	}
 	admissions.WithLabelValues(result).Inc()
 	return response
@@ -132,14 +133,4 @@ func decode(raw runtime.RawExtension) (*unstructured.Unstructured, error) {
 	}
 	object := &unstructured.Unstructured{}
 	return object, object.UnmarshalJSON(raw.Raw)
-}
-
-// printable replaces control characters: an API server drops a warning that has any.
-func printable(text string) string {
-	return strings.Map(func(letter rune) rune {
-		if unicode.IsControl(letter) {
-			return ' '
-		}
-		return letter
-	}, text)
 }

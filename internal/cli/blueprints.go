@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/resource"
 
@@ -45,8 +44,7 @@ func onlyBlueprint(found []*resource.Info) (*v1alpha1.ResourceGraphDefinition, e
 }
 
 func asBlueprint(object *unstructured.Unstructured) (*v1alpha1.ResourceGraphDefinition, error) {
-	blueprint := &v1alpha1.ResourceGraphDefinition{}
-	return blueprint, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, blueprint)
+	return v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](object)
 }
 
 func completeBlueprints(kubectl *genericclioptions.ConfigFlags) cobra.CompletionFunc {

@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -111,8 +110,8 @@ func decodeBlueprint(sent *unstructured.Unstructured) (*v1alpha1.ResourceGraphDe
 		addFieldHints(errs)
 		return nil, errs
 	}
-	typed := &v1alpha1.ResourceGraphDefinition{}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, typed); err != nil {
+	typed, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](object)
+	if err != nil {
 		return nil, invalidAt(field.NewPath("spec"), err)
 	}
 	return typed, nil

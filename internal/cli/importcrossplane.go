@@ -83,14 +83,14 @@ func (o importOptions) fromCrossplane(ctx context.Context, in *inputs, examples 
 // learnKinds takes kinds from --produces, and from objects that a Composition has produced.
 func (c *crossplaneImport) learnKinds(produces []string) error {
 	for _, named := range produces {
-		cut := strings.LastIndex(named, "/")
-		version, err := schema.ParseGroupVersion(named[:max(cut, 0)])
-		if err != nil || version.Version == "" || cut == len(named)-1 {
+		apiVersion, kind, _ := strings.CutLast(named, "/")
+		version, err := schema.ParseGroupVersion(apiVersion)
+		if err != nil || version.Version == "" || kind == "" {
 			return fmt.Errorf("--produces: expected APIVERSION/KIND, such as apps/v1/Deployment or v1/Secret, found %q", named)
 		}
-		c.produces = append(c.produces, version.WithKind(named[cut+1:]))
+		c.produces = append(c.produces, version.WithKind(kind))
 		for _, api := range c.options.APIs {
-			api.Produces(version.WithKind(named[cut+1:]), "", "")
+			api.Produces(version.WithKind(kind), "", "")
 		}
 	}
 	for _, d := range c.examples {

@@ -19,6 +19,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/client/graph"
 	"go.opendefense.cloud/krop/pkg/apis/wire"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 func newLogsCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
@@ -104,7 +105,7 @@ func printLog(ctx context.Context, out io.Writer, of *resource.Info, options wir
 	if err != nil {
 		return fmt.Errorf("reading the log: %w", err)
 	}
-	_, err = io.WriteString(out, wire.Printable(string(text))) // also into a pipe, which mostly ends at a terminal
+	_, err = io.WriteString(out, quote.Printable(string(text), '\n', '\t')) // also into a pipe, which mostly ends at a terminal
 	return err
 }
 

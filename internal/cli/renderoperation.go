@@ -19,7 +19,6 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds/operations/operationspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 // operations are those with a name, or all if that is empty.
@@ -63,7 +62,7 @@ func (r *runRenderer) print(ctx context.Context, out io.Writer, operations []*do
 
 // addOperation adds a run for each instance and watched object.
 func (r *runRenderer) addOperation(ctx context.Context, d *document) error {
-	op, err := ownkind.Decode[v1alpha1.Operation](d.Object)
+	op, err := v1alpha1.Decode[v1alpha1.Operation](d.Object)
 	if err != nil {
 		return err
 	}

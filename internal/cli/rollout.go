@@ -26,7 +26,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 func newRolloutCommand(kubectl *genericclioptions.ConfigFlags) *cobra.Command {
@@ -147,7 +146,7 @@ func (s rolloutStatus[T]) follow(ctx context.Context, out io.Writer, kubectl *ge
 		if !ok || event.Type == watch.Deleted {
 			return true, fmt.Errorf("%s %s was deleted", s.noun, s.name)
 		}
-		typed, err := ownkind.Decode[T](object)
+		typed, err := v1alpha1.Decode[T](object)
 		if err != nil {
 			return true, err
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/pflag"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/dynamic"
@@ -144,6 +143,5 @@ func requestRun(ctx context.Context, client dynamic.Interface, name, request str
 	if err != nil {
 		return nil, fmt.Errorf("start operation/%s: %w", name, err)
 	}
-	operation := &v1alpha1.Operation{}
-	return operation, runtime.DefaultUnstructuredConverter.FromUnstructured(patched.Object, operation)
+	return v1alpha1.Decode[v1alpha1.Operation](patched)
 }

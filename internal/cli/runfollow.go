@@ -97,6 +97,5 @@ func asOperationRun(object runtime.Object) (*v1alpha1.OperationRun, error) {
 	if !is {
 		return nil, fmt.Errorf("the server has sent a %T", object)
 	}
-	run := &v1alpha1.OperationRun{}
-	return run, runtime.DefaultUnstructuredConverter.FromUnstructured(content.Object, run)
+	return v1alpha1.Decode[v1alpha1.OperationRun](content)
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"go.opendefense.cloud/krop/internal/kinds/operations/operationspec"
 	"go.opendefense.cloud/krop/manifests"
@@ -32,8 +31,8 @@ func (in *inputs) checkOperation(d *document) []problem {
 	if len(errs) > 0 {
 		return d.problems(errs)
 	}
-	op := &v1alpha1.Operation{}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, op); err != nil {
+	op, err := v1alpha1.Decode[v1alpha1.Operation](object)
+	if err != nil {
 		return []problem{d.problem("spec", err.Error())}
 	}
 	parsed, errs := operationspec.Compile(op, budget.Limits{})

@@ -16,7 +16,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 // Key names an object. krop's own kinds have no namespaces.
@@ -59,7 +58,7 @@ func (o *Objects[T]) Get(ctx context.Context, key Key) (*T, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ownkind.Decode[T](stored)
+	return v1alpha1.Decode[T](stored)
 }
 
 func (o *Objects[T]) read(ctx context.Context, key Key) (*unstructured.Unstructured, error) {
@@ -78,7 +77,7 @@ func (o *Objects[T]) In(ctx context.Context, cluster logicalcluster.Name) ([]*T,
 	}
 	objects := make([]*T, len(stored))
 	for i := range stored {
-		if objects[i], err = ownkind.Decode[T](&stored[i]); err != nil {
+		if objects[i], err = v1alpha1.Decode[T](&stored[i]); err != nil {
 			return nil, err
 		}
 	}

@@ -13,9 +13,9 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 	"k8s.io/apiserver/pkg/util/dryrun"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 var _ rest.StandardStorage = &REST[metav1.PartialObjectMetadata]{}
@@ -73,7 +73,7 @@ func (r *REST[T]) write(ctx context.Context, dryRun []string, store func(*regist
 }
 
 func (r *REST[T]) request(object *unstructured.Unstructured, dryRun []string) (Request[T], error) {
-	typed, err := ownkind.Decode[T](object)
+	typed, err := v1alpha1.Decode[T](object)
 	if err != nil {
 		return Request[T]{}, apierrors.NewBadRequest(err.Error())
 	}

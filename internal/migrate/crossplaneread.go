@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -149,13 +149,12 @@ func checkNotOthers(object *unstructured.Unstructured, key v1alpha1.InstanceKey)
 }
 
 // describeKey puts an instance's key into words. It quotes a text that is none.
-func describeKey(key string) string {
-	parts := strings.Split(key, "|")
-	if len(parts) != 3 {
-		return fmt.Sprintf("%q", key)
+func describeKey(text string) string {
+	key := v1alpha1.ParseInstanceKey(text)
+	if key.Name == "" {
+		return fmt.Sprintf("%q", text)
 	}
-	_, export, _ := strings.Cut(parts[0], "/")
-	return fmt.Sprintf("%s of %s in workspace %s", strings.TrimPrefix(parts[2], "/"), export, parts[1])
+	return fmt.Sprintf("%s of %s in workspace %s", path.Join(key.Namespace, key.Name), key.Export.Name, key.Cluster)
 }
 
 func checkNamesOnly(object *unstructured.Unstructured, key v1alpha1.InstanceKey, annotation string) error {

@@ -12,7 +12,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -131,8 +130,8 @@ func (m *migration) surveyAPI(ctx context.Context, a *api, records []*unstructur
 
 // compile compiles a blueprint as krop will. There is no program if the blueprint blocks the migration.
 func (m *migration) compile(ctx context.Context, a *api) (*engine.Program, error) {
-	typed := &v1alpha1.ResourceGraphDefinition{}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(creatable(a.Blueprint).Object, typed); err != nil {
+	typed, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](creatable(a.Blueprint))
+	if err != nil {
 		return nil, err
 	}
 	if m.Host == nil && slices.ContainsFunc(typed.Spec.Resources, func(r v1alpha1.Resource) bool { return r.Target == v1alpha1.TargetHost }) {

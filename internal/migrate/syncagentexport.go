@@ -57,8 +57,8 @@ type oldKind struct {
 // readExport needs no export once the file knows it: the provider may delete it when all consumers have left.
 func (m *agentRun) readExport(ctx context.Context) error {
 	key, isKnown := m.saved.Export, m.saved.ExportUID != ""
-	if i := strings.LastIndex(m.Export, ":"); i >= 0 {
-		key = v1alpha1.ExportKey{Cluster: logicalcluster.Name(m.Export[:i]), Name: m.Export[i+1:]}
+	if workspace, name, found := strings.CutLast(m.Export, ":"); found {
+		key = v1alpha1.ExportKey{Cluster: logicalcluster.Name(workspace), Name: name}
 	} else if m.Export != "" {
 		key = v1alpha1.ExportKey{Cluster: m.cluster, Name: m.Export}
 	}

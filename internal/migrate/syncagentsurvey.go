@@ -122,7 +122,7 @@ func (s *agentSurvey) listRunning(ctx context.Context, of *offer) error {
 	for _, object := range objects {
 		labels, marks := object.GetLabels(), object.GetAnnotations()
 		key := cmp.Or(marks[v1alpha1.AnnotationInstance], marks[v1alpha1.AnnotationReleasedBy])
-		consumer := logicalcluster.Name(cmp.Or(labels[agentCluster], labels[v1alpha1.LabelConsumerCluster], consumerIn(key)))
+		consumer := logicalcluster.Name(cmp.Or(labels[agentCluster], labels[v1alpha1.LabelConsumerCluster], v1alpha1.ParseInstanceKey(key).Cluster.String()))
 		if consumer == "" {
 			continue
 		}
@@ -135,14 +135,6 @@ func (s *agentSurvey) listRunning(ctx context.Context, of *offer) error {
 		}
 	}
 	return err
-}
-
-// consumerIn is empty if the text is no key of an instance.
-func consumerIn(key string) string {
-	if parts := strings.Split(key, "|"); len(parts) == 3 {
-		return parts[1]
-	}
-	return ""
 }
 
 func (s *agentSurvey) surveyKind(ctx context.Context, kind oldKind) error {
@@ -230,7 +222,7 @@ func (s *agentSurvey) reviewSaved(ctx context.Context) error {
 			switch {
 			case engine.Marked(left.live), len(s.blockers) > 0:
 			case marks[v1alpha1.AnnotationReleasedBy] != "":
-				s.unsaved.add("%s in workspace %s, for %s", qualified(marks[agentNamespace], marks[agentObjectName]), s.saved.nameOf(logicalcluster.Name(consumerIn(key))), left)
+				s.unsaved.add("%s in workspace %s, for %s", qualified(marks[agentNamespace], marks[agentObjectName]), s.saved.nameOf(logicalcluster.Name(v1alpha1.ParseInstanceKey(key).Cluster.String())), left)
 			default:
 				s.notes.add("%s on the host stays as it is: no consumer's object was found for it.", left)
 			}

@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
 	"go.opendefense.cloud/krop/internal/client/graph"
@@ -91,7 +90,7 @@ func (s *Server) blueprints(_ *http.Request, f *follower) (func(context.Context)
 		found, problem := followed.objects(ctx)
 		out := blueprintList{Blueprints: []blueprintSummary{}}
 		for _, object := range found {
-			known, err := convert[v1alpha1.ResourceGraphDefinition](object)
+			known, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](object)
 			if err != nil {
 				return nil, err
 			}
@@ -100,14 +99,6 @@ func (s *Server) blueprints(_ *http.Request, f *follower) (func(context.Context)
 		slices.SortFunc(out.Blueprints, func(a, b blueprintSummary) int { return cmp.Compare(a.Name, b.Name) })
 		return out, problem
 	}, nil
-}
-
-func convert[T any](object *unstructured.Unstructured) (*T, error) {
-	out := new(T)
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, out); err != nil {
-		return nil, fmt.Errorf("%s %s: %w", object.GetKind(), object.GetName(), err)
-	}
-	return out, nil
 }
 
 func summarize(blueprint *v1alpha1.ResourceGraphDefinition) blueprintSummary {
@@ -225,7 +216,7 @@ func count(ctx context.Context, instances *followed) map[int64]int {
 func describeRevisions(blueprint string, stored []*unstructured.Unstructured, instances map[int64]int) []revision {
 	out := []revision{}
 	for _, object := range stored {
-		known, err := convert[v1alpha1.GraphRevision](object)
+		known, err := v1alpha1.Decode[v1alpha1.GraphRevision](object)
 		if err != nil || known.Spec.Blueprint != blueprint {
 			continue
 		}

@@ -50,7 +50,7 @@ func (s *Server) operations(_ *http.Request, f *follower) (func(context.Context)
 		found, problem := followed.objects(ctx)
 		out := operationList{Operations: []operationSummary{}}
 		for _, object := range found {
-			operation, err := convert[v1alpha1.Operation](object)
+			operation, err := v1alpha1.Decode[v1alpha1.Operation](object)
 			if err != nil {
 				return nil, err
 			}
@@ -92,7 +92,7 @@ func only[T any](ctx context.Context, objects *followed, kind, name string) (*T,
 	if len(found) == 0 {
 		return nil, cmp.Or(problem, fmt.Errorf("%s %q does not exist", kind, name))
 	}
-	object, err := convert[T](found[0])
+	object, err := v1alpha1.Decode[T](found[0])
 	return object, cmp.Or(err, problem)
 }
 

@@ -103,7 +103,7 @@ func summarizeRuns(ctx context.Context, runs *followed) ([]runSummary, error) {
 	found, problem := runs.objects(ctx)
 	out := make([]runSummary, 0, len(found))
 	for _, object := range found {
-		run, err := convert[v1alpha1.OperationRun](object)
+		run, err := v1alpha1.Decode[v1alpha1.OperationRun](object)
 		if err != nil {
 			return out, err
 		}

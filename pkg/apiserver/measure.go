@@ -1,6 +1,10 @@
 package apiserver
 
-import "bytes"
+import (
+	"bytes"
+
+	"go.opendefense.cloud/krop/pkg/registry/footprint"
+)
 
 // measured is how large an object is.
 type measured struct {
@@ -23,7 +27,7 @@ func measure(text []byte) (m measured) {
 		case ' ', '\t', '\n', '\r':
 			continue
 		case '"':
-			end := endOfString(text, i)
+			end := footprint.EndOfString(text, i)
 			last = text[i+1 : end]
 			if skipped == 0 {
 				m.size += end - i
@@ -59,19 +63,6 @@ func measure(text []byte) (m measured) {
 		m.size = 0
 	}
 	return m
-}
-
-// endOfString is where the string ends that begins at start.
-func endOfString(text []byte, start int) int {
-	for i := start + 1; i < len(text); i++ {
-		switch text[i] {
-		case '\\':
-			i++
-		case '"':
-			return i
-		}
-	}
-	return len(text)
 }
 
 // sentBack says whether a field is one that clients only send back.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/kcp-dev/logicalcluster/v3"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -44,14 +43,12 @@ func WriterOfUnsaved(object, instance metav1.Object, key v1alpha1.InstanceKey) t
 // IsUnordered says whether an instance is a default instance, or is part of one. root is the key of the outermost instance as a mark
 // has it; empty unless the instance is nested. It is true if that can't be read.
 func (s Stored) IsUnordered(ctx context.Context, instance metav1.Object, root string) bool {
-	export, rest, _ := strings.Cut(root, "|")
-	cluster, name, hasNoNamespace := strings.Cut(rest, "|/")
-	if s == nil || !hasNoNamespace { // like any default instance
+	key := v1alpha1.ParseInstanceKey(root)
+	if s == nil || key.Name == "" || key.Namespace != "" { // no default instance has a namespace
 		return engine.WasCreatedByKrop(instance)
 	}
-	_, kind, _ := strings.Cut(export, "/")
-	resource, group, _ := strings.Cut(kind, ".")
-	row := v1alpha1.ComposedResource{Target: v1alpha1.TargetConsumer, APIVersion: group + "/", Resource: resource, Name: name}
-	_, outermost, err := s(ctx, v1alpha1.InstanceKey{Cluster: logicalcluster.Name(cluster)}, row)
+	resource, group, _ := strings.Cut(key.Export.Name, ".")
+	row := v1alpha1.ComposedResource{Target: v1alpha1.TargetConsumer, APIVersion: group + "/", Resource: resource, Name: key.Name}
+	_, outermost, err := s(ctx, v1alpha1.InstanceKey{Cluster: key.Cluster}, row)
 	return err != nil || (outermost != nil && engine.WasCreatedByKrop(outermost))
 }

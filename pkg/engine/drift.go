@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 	"sigs.k8s.io/structured-merge-diff/v6/value"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // Drift is where an object differs from what krop applies. With the zero value, a server-side apply would change no value.
@@ -70,11 +72,8 @@ func ownershipOf(live *unstructured.Unstructured, manager string) ownership {
 
 // fieldsOf is empty for an entry that can't be read, as it is for API servers.
 func fieldsOf(entry metav1.ManagedFieldsEntry) *fieldpath.Set {
-	var fields fieldpath.Set
-	if entry.FieldsV1 == nil || fields.FromJSON(entry.FieldsV1.GetRawReader()) != nil {
-		return &fieldpath.Set{}
-	}
-	return &fields
+	fields, _ := v1alpha1.OwnedFields(entry) // an entry that can't be read owns nothing
+	return fields
 }
 
 func (o ownership) field(name string) ownership {

@@ -92,12 +92,10 @@ func (n *Node) OwnedExternal(child, live *unstructured.Unstructured) *fieldpath.
 	}
 	owned := fieldpath.NewSet()
 	for _, entry := range live.GetManagedFields() {
-		var fields fieldpath.Set
-		if v1alpha1.InstanceOfManager(entry.Manager) == "" || entry.Subresource != "" || entry.FieldsV1 == nil ||
-			fields.FromJSON(entry.FieldsV1.GetRawReader()) != nil {
+		if v1alpha1.InstanceOfManager(entry.Manager) == "" || entry.Subresource != "" {
 			continue
 		}
-		for path := range fields.All() {
+		for path := range fieldsOf(entry).All() {
 			if slices.ContainsFunc(n.ExternalFields, func(external FieldPath) bool { return external.covers(path, child.Object) }) {
 				owned.Insert(path.Copy())
 			}

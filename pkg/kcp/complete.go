@@ -13,7 +13,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -196,8 +195,8 @@ func (c *completeReads) syncedBy(ctx context.Context, resource schema.GroupResou
 		return "", fmt.Errorf("reading the binding to %s: %w", c.export, err)
 	}
 	for _, object := range list {
-		binding := &apisv1alpha2.APIBinding{}
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, binding); err != nil {
+		binding, err := v1alpha1.Decode[apisv1alpha2.APIBinding](object)
+		if err != nil {
 			return "", fmt.Errorf("reading the binding to %s: %w", c.export, err)
 		}
 		if isVisible(binding, resource) && c.bindings.isConfirmed(c.export, binding, resource) {

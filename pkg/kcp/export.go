@@ -11,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -120,8 +119,7 @@ func typedExport(object *unstructured.Unstructured, err error) (*apisv1alpha2.AP
 	if err != nil {
 		return nil, err
 	}
-	export := &apisv1alpha2.APIExport{}
-	return export, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, export)
+	return v1alpha1.Decode[apisv1alpha2.APIExport](object)
 }
 
 // offered is what the export should offer and claim.

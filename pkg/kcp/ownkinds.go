@@ -69,8 +69,8 @@ func addOwnKinds(object *unstructured.Unstructured, kinds []OwnKind) (err error)
 	if name := object.GetName(); name != serverRole && name != usageBindersRole {
 		return nil
 	}
-	var role rbacv1.ClusterRole
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &role); err != nil {
+	role, err := v1alpha1.Decode[rbacv1.ClusterRole](object)
+	if err != nil {
 		return err
 	}
 	for i := range role.Rules {

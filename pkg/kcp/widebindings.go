@@ -8,7 +8,6 @@ import (
 
 	apisv1alpha2 "github.com/kcp-dev/sdk/apis/apis/v1alpha2"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -71,8 +70,8 @@ func WideBindingsOf(ctx context.Context, user *rest.Config, blueprint *v1alpha1.
 func (c *exportContent) ownBindings(ctx context.Context) (bindings []ConsumerBinding, failed error) {
 	objects, failed := c.stored(ctx)
 	for _, object := range objects {
-		binding := &apisv1alpha2.APIBinding{}
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, binding); err != nil {
+		binding, err := v1alpha1.Decode[apisv1alpha2.APIBinding](&object)
+		if err != nil {
 			return nil, fmt.Errorf("reading the APIBinding %s: %w", object.GetName(), err)
 		}
 		to := binding.Spec.Reference.Export

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane/managedfields"
 )
 
@@ -88,11 +89,11 @@ func setNull(patch map[string]any, path fieldpath.Path, others *fieldpath.Set) b
 // drops says whether the manager owns a field of the object by Update that desired doesn't have. If that is unclear, it says so too.
 func drops(live, desired *unstructured.Unstructured, manager string) bool {
 	for _, entry := range live.GetManagedFields() {
-		if entry.Manager != manager || entry.Subresource != "" || entry.Operation != metav1.ManagedFieldsOperationUpdate || entry.FieldsV1 == nil {
+		if entry.Manager != manager || entry.Subresource != "" || entry.Operation != metav1.ManagedFieldsOperationUpdate {
 			continue
 		}
-		var owned fieldpath.Set
-		if err := owned.FromJSON(entry.FieldsV1.GetRawReader()); err != nil {
+		owned, err := v1alpha1.OwnedFields(entry)
+		if err != nil {
 			return true
 		}
 		dropped := false

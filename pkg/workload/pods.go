@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -144,8 +145,8 @@ func selectorOf(object *unstructured.Unstructured) labels.Selector {
 // eachCandidate visits the Pods that may be the child's.
 func (c Child) eachCandidate(ctx context.Context, at Reader, visit func(*corev1.Pod) error) error {
 	decode := func(object *unstructured.Unstructured) error {
-		pod := &corev1.Pod{}
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, pod); err != nil {
+		pod, err := v1alpha1.Decode[corev1.Pod](object)
+		if err != nil {
 			return fmt.Errorf("decoding Pod %s: %w", object.GetName(), err)
 		}
 		return visit(pod)

@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 )
 
@@ -106,8 +107,7 @@ func readEvent(ctx context.Context, from dynamic.Interface, key Key) (*corev1.Ev
 	if err != nil {
 		return nil, err
 	}
-	event := &corev1.Event{}
-	return event, runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, event)
+	return v1alpha1.Decode[corev1.Event](object)
 }
 
 func (k *Kind) createEvent(ctx context.Context, event *corev1.Event) error {

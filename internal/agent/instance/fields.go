@@ -2,7 +2,6 @@ package instance
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/value"
 
 	api "go.opendefense.cloud/krop/pkg/apis/agent/v1alpha1"
+	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // An apply only removes fields that no other manager has. So the agent takes over what others have written in the workspace. Defaults and
@@ -125,12 +125,9 @@ func sentFields(remote *unstructured.Unstructured) (*fieldpath.Set, error) {
 func fieldsOf(entries ...metav1.ManagedFieldsEntry) (*fieldpath.Set, error) {
 	all := fieldpath.NewSet()
 	for _, entry := range entries {
-		if entry.FieldsV1 == nil {
-			continue
-		}
-		fields := fieldpath.NewSet()
-		if err := fields.FromJSON(entry.FieldsV1.GetRawReader()); err != nil {
-			return nil, fmt.Errorf("reading the fields of the manager %q: %w", entry.Manager, err)
+		fields, err := krop.OwnedFields(entry)
+		if err != nil {
+			return nil, err
 		}
 		all = all.Union(fields)
 	}

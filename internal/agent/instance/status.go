@@ -16,6 +16,7 @@ import (
 	krop "go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 // report writes the conflict annotation and the status of the local instance, as far as they differ. A new problem is also an event.
@@ -136,7 +137,7 @@ func (p *pass) overlay(local *unstructured.Unstructured, problem api.Problem) er
 }
 
 func (p *pass) summaryOf(problem api.Problem) (summary, error) {
-	out := summary{State: krop.SummaryInProgress, BlockedBy: shortened(messageOf(problem))}
+	out := summary{State: krop.SummaryInProgress, BlockedBy: quote.Shorten(messageOf(problem), blockedByLength)}
 	forHelm := krop.ConditionReconciling
 	if problem.Reason == api.ReasonRejected || problem.Reason == api.ReasonNeedsConfirmation || isConflict(problem.Reason) {
 		out.State, forHelm = krop.SummaryError, krop.ConditionStalled
@@ -165,13 +166,6 @@ func (p *pass) summaryOf(problem api.Problem) (summary, error) {
 }
 
 func messageOf(problem api.Problem) string { return api.NotSynced + engine.Truncated(problem.Message) }
-
-func shortened(message string) string {
-	if letters := []rune(message); len(letters) > blockedByLength {
-		return string(letters[:blockedByLength-1]) + "…"
-	}
-	return message
-}
 
 func conditionsOf(instance *unstructured.Unstructured) ([]metav1.Condition, error) {
 	var status api.Status

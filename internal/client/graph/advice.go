@@ -3,11 +3,11 @@ package graph
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/message/advice"
 	"go.opendefense.cloud/krop/pkg/message/reasons"
 )
 
@@ -88,7 +88,7 @@ func adviseHold(instance Instance) *Advice {
 	}
 	return &Advice{
 		Text:    text,
-		Command: fmt.Sprintf("kubectl annotate --overwrite %s%s %s=%s", word(instance.reference()), in(instance.Namespace), v1alpha1.AnnotationConfirmRestore, word(instance.Hold)),
+		Command: fmt.Sprintf("kubectl annotate --overwrite %s%s %s=%s", advice.ShellWord(instance.reference()), in(instance.Namespace), v1alpha1.AnnotationConfirmRestore, advice.ShellWord(instance.Hold)),
 	}
 }
 
@@ -97,7 +97,7 @@ func adviseResume(instance Instance) *Advice {
 	if instance.pausedBy == "" {
 		return &Advice{Text: "This is up to the provider. If it takes too long, ask them."}
 	}
-	return &Advice{Text: "Remove the annotation, and krop catches up:", Command: fmt.Sprintf("kubectl annotate %s%s %s-", word(instance.reference()), in(instance.Namespace), instance.pausedBy)}
+	return &Advice{Text: "Remove the annotation, and krop catches up:", Command: fmt.Sprintf("kubectl annotate %s%s %s-", advice.ShellWord(instance.reference()), in(instance.Namespace), instance.pausedBy)}
 }
 
 func (c Commands) acceptClaims(owner Instance) *Advice {
@@ -105,7 +105,7 @@ func (c Commands) acceptClaims(owner Instance) *Advice {
 	if export == "" {
 		return &Advice{Text: "Accept the permission claim in the APIBinding:", Command: "kubectl edit apibindings"}
 	}
-	return &Advice{Text: "Accept what the API asks for. If you have rejected a claim, also name it with --accept:", Command: c.Krop + " bind " + word(export)}
+	return &Advice{Text: "Accept what the API asks for. If you have rejected a claim, also name it with --accept:", Command: c.Krop + " bind " + advice.ShellWord(export)}
 }
 
 // adviseInstance is for causes that are of no child.
@@ -158,24 +158,16 @@ func (n Node) inspect(text, verb, output string) *Advice {
 	if n.Plane != v1alpha1.TargetConsumer || n.Name == "" {
 		return &Advice{Text: strings.TrimRight(text, ":.") + "."}
 	}
-	return &Advice{Text: text, Command: fmt.Sprintf("kubectl %s %s%s%s", verb, word(n.Object()), in(n.Namespace), output)}
+	return &Advice{Text: text, Command: fmt.Sprintf("kubectl %s %s%s%s", verb, advice.ShellWord(n.Object()), in(n.Namespace), output)}
 }
 
-func (i Instance) edit() string { return "kubectl edit " + word(i.reference()) + in(i.Namespace) }
+func (i Instance) edit() string {
+	return "kubectl edit " + advice.ShellWord(i.reference()) + in(i.Namespace)
+}
 
 func in(namespace string) string {
 	if namespace == "" {
 		return ""
 	}
-	return " -n " + word(namespace)
-}
-
-var plainWord = regexp.MustCompile(`^[\w.:/@-]+$`)
-
-// word is a name as shells read it. Names of Roles may have spaces and semicolons, and readers copy the command.
-func word(name string) string {
-	if plainWord.MatchString(name) {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+	return " -n " + advice.ShellWord(namespace)
 }

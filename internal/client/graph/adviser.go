@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/message/advice"
 	"go.opendefense.cloud/krop/pkg/message/reasons"
 )
 
@@ -102,5 +103,5 @@ func (a adviser) repairPod(repair string) *Advice {
 }
 
 func (c Commands) withLogs(text string, owner Instance) *Advice {
-	return &Advice{Text: text + "\nThe logs may say more:", Command: c.Krop + " logs " + word(owner.reference()) + in(owner.Namespace)}
+	return &Advice{Text: text + "\nThe logs may say more:", Command: c.Krop + " logs " + advice.ShellWord(owner.reference()) + in(owner.Namespace)}
 }

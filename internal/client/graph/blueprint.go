@@ -12,6 +12,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/message/advice"
 	"go.opendefense.cloud/krop/pkg/message/reasons"
 )
 
@@ -104,7 +105,7 @@ func (g *Graph) explainBlueprint(commands Commands) *Explanation {
 	case g.Instance.unready > 0:
 		out.Advice = &Advice{
 			Text:    "krop last counted " + v1alpha1.Count(g.Instance.unready, "instance") + " as not ready or waiting for a permission claim. See in which workspaces:",
-			Command: commands.Krop + " consumers " + word(g.Instance.reference()),
+			Command: commands.Krop + " consumers " + advice.ShellWord(g.Instance.reference()),
 		}
 	}
 	return out
@@ -139,7 +140,9 @@ func needsAttention(condition metav1.Condition) bool {
 }
 
 func (c Commands) adviseBlueprint(blueprint Instance, cause metav1.Condition) *Advice {
-	krop := func(command string) string { return c.Krop + " " + command + " " + word(blueprint.reference()) }
+	krop := func(command string) string {
+		return c.Krop + " " + command + " " + advice.ShellWord(blueprint.reference())
+	}
 	if cause.Reason == v1alpha1.ReasonFunctionUnavailable {
 		return &Advice{Text: "Instances wait for a function. krop tries again by itself. See which one does not answer:", Command: "kubectl get functions -o wide"}
 	}

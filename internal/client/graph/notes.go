@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/message/advice"
 	"go.opendefense.cloud/krop/pkg/message/reasons"
 )
 
@@ -54,7 +55,7 @@ func (n Node) adviseNotSynced() *Advice {
 	resource := schema.GroupResource{Group: schema.FromAPIVersionAndKind(n.APIVersion, n.Kind).Group, Resource: n.Resource}
 	return &Advice{
 		Text:    n.await().Text + "\nThe provider can read the whole error " + where + ":",
-		Command: "kubectl describe " + word(resource.String()+"/"+n.Name) + in(n.Namespace),
+		Command: "kubectl describe " + advice.ShellWord(resource.String()+"/"+n.Name) + in(n.Namespace),
 	}
 }
 

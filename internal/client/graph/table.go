@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 // Table shows graphs as trees, one line for each node.
@@ -166,10 +167,10 @@ func (t *Table) message(node Node) string {
 		text = node.short()
 	}
 	text, _, _ = strings.Cut(text, "\n")
-	if t.Wide || utf8.RuneCountInString(text) <= maxMessage {
+	if t.Wide {
 		return text
 	}
-	return string([]rune(text)[:maxMessage-1]) + "…"
+	return quote.Shorten(text, maxMessage)
 }
 
 func (n Node) short() string {

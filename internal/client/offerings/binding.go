@@ -29,12 +29,12 @@ type Name struct {
 
 // ParseName reads WORKSPACE:EXPORT, or EXPORT.
 func ParseName(text string) (Name, error) {
-	end := strings.LastIndex(text, ":")
-	export := Name{Name: text[end+1:]}
-	if end >= 0 {
-		export.Path = text[:end]
+	path, name, hasPath := strings.CutLast(text, ":")
+	export := Name{Path: path, Name: name}
+	if !hasPath {
+		export = Name{Name: text}
 	}
-	if export.Name == "" || end == 0 {
+	if export.Name == "" || path == "" {
 		return export, fmt.Errorf("%q is not the name of an APIExport: expected the path of its workspace and its name, such as root:provider:databases.db.example.org", text)
 	}
 	return export, nil

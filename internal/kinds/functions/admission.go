@@ -21,7 +21,6 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds/functions/functionclient"
 	"go.opendefense.cloud/krop/internal/kinds/functions/functionspec"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 	"go.opendefense.cloud/krop/pkg/transport/dialer"
 )
 
@@ -110,7 +109,7 @@ func isHostAndPort(address string) bool {
 
 // checkUnchanged keeps a new version from reaching all instances at once.
 func checkUnchanged(f *v1alpha1.Function, old *unstructured.Unstructured) error {
-	before, err := ownkind.Decode[v1alpha1.Function](old)
+	before, err := v1alpha1.Decode[v1alpha1.Function](old)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 	"go.opendefense.cloud/krop/pkg/transport/dialer"
 )
 
@@ -217,7 +216,7 @@ func TestTheFunctionsOfAnAbsentProviderStayForTheGracePeriod(t *testing.T) {
 
 func TestAnAssumedFunctionIsOnlyThereForItsContextAndWorkspace(t *testing.T) {
 	s := start(t, func(*Config) {})
-	f, err := ownkind.Decode[v1alpha1.Function](s.object("Function", "new", plaintext))
+	f, err := v1alpha1.Decode[v1alpha1.Function](s.object("Function", "new", plaintext))
 	s.must(err)
 	ctx := s.controller.Assume(s.controller.Assume(s.ctx, keyNamed("new"), &f.Spec), keyNamed("stopped"), nil)
 	connection, err := s.controller.Connection(ctx, keyNamed("new"))

@@ -8,7 +8,6 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 // Users finds what still needs a Function.
@@ -47,7 +46,7 @@ func naming[T any](ctx context.Context, records *registry.Records, key kinds.Key
 		return nil, err
 	}
 	for i := range stored {
-		typed, err := ownkind.Decode[T](&stored[i])
+		typed, err := v1alpha1.Decode[T](&stored[i])
 		if err != nil {
 			return nil, err
 		}

@@ -36,10 +36,10 @@ func (a *attempt) checkLasts(ctx context.Context, write v1alpha1.RunWrite, objec
 func revertedFields(object, live, after *unstructured.Unstructured) (names []string, _ error) {
 	sent := fieldpath.NewSet()
 	for _, entry := range live.GetManagedFields() {
-		if entry.Manager == agent.Name && entry.FieldsV1 != nil {
-			fields := fieldpath.NewSet()
-			if err := fields.FromJSON(entry.FieldsV1.GetRawReader()); err != nil {
-				return nil, fmt.Errorf("reading the agent's fields: %w", err)
+		if entry.Manager == agent.Name {
+			fields, err := v1alpha1.OwnedFields(entry)
+			if err != nil {
+				return nil, err
 			}
 			sent = sent.Union(fields)
 		}

@@ -44,7 +44,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane/planetest"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 	"go.opendefense.cloud/krop/pkg/storage/encryption"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
 	"go.opendefense.cloud/krop/test/poll"
@@ -441,7 +440,7 @@ func (s *setup) operation() *v1alpha1.Operation {
 		return nil
 	}
 	s.must(err)
-	op, err := ownkind.Decode[v1alpha1.Operation](stored)
+	op, err := v1alpha1.Decode[v1alpha1.Operation](stored)
 	s.must(err)
 	return op
 }

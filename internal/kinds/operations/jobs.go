@@ -16,7 +16,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/concurrent"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 const (
@@ -95,7 +94,7 @@ func (a *attempt) hasCompleted(ctx context.Context, write v1alpha1.RunWrite) (bo
 	case err != nil:
 		return false, err
 	}
-	job, err := ownkind.Decode[batchv1.Job](live)
+	job, err := v1alpha1.Decode[batchv1.Job](live)
 	for _, condition := range job.Status.Conditions {
 		switch {
 		case condition.Status != corev1.ConditionTrue:

@@ -13,7 +13,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 // This file finds what would make runs fail. That keeps no trigger from starting one: it may be over before the run's last attempt.
@@ -132,7 +131,7 @@ func (p *pass) whyUnready(ctx context.Context, records *registry.Records, kind, 
 	} else if err != nil {
 		return "", err
 	}
-	object, err := ownkind.Decode[withConditions](stored)
+	object, err := v1alpha1.Decode[withConditions](stored)
 	if err != nil {
 		return "", err
 	}

@@ -19,7 +19,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 // NewREST serves the Operations of a controller.
@@ -36,7 +35,7 @@ func (r requests) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Operation])
 	if w.AddFinalizer(); w.Old == nil { // it may be a copy, with the annotation of a request that is long done
 		return r.admit(ctx, op)
 	}
-	old, err := ownkind.Decode[v1alpha1.Operation](w.Old)
+	old, err := v1alpha1.Decode[v1alpha1.Operation](w.Old)
 	if err != nil {
 		return err
 	}

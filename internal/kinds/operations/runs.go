@@ -22,7 +22,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
@@ -76,7 +75,7 @@ func inWorkspace(ctx context.Context, of logicalcluster.Object) context.Context 
 }
 
 func runOf(object *unstructured.Unstructured) (*storedRun, error) {
-	run, err := ownkind.Decode[v1alpha1.OperationRun](object)
+	run, err := v1alpha1.Decode[v1alpha1.OperationRun](object)
 	return &storedRun{OperationRun: run, object: object}, err
 }
 

@@ -12,7 +12,6 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 var (
@@ -58,7 +57,7 @@ func needsConsent(rejection error) bool { return slices.ContainsFunc(causesOf(re
 
 // isPublished says whether a blueprint's spec is stored as a revision, which then has what allow-data-loss has named.
 func isPublished(live *unstructured.Unstructured) bool {
-	blueprint, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](live)
+	blueprint, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](live)
 	return err == nil && blueprint.Status.ObservedSpecHash == engine.SpecHash(blueprint.Spec)
 }
 

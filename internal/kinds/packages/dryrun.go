@@ -21,7 +21,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 const (
@@ -133,7 +132,7 @@ func (r *dryRun) callableSpec() *v1alpha1.FunctionSpec {
 	if r.answer == nil {
 		return nil
 	}
-	f, err := ownkind.Decode[v1alpha1.Function](r.answer)
+	f, err := v1alpha1.Decode[v1alpha1.Function](r.answer)
 	if err != nil || !meta.IsStatusConditionTrue(f.Status.Conditions, v1alpha1.ConditionReady) {
 		return nil
 	}
@@ -178,7 +177,7 @@ func (in *installation) dryRunItem(ctx context.Context, run *dryRun) error {
 	}
 	run.answer = answer
 	if found, has, _ := unstructured.NestedMap(answer.Object, "status", v1alpha1.FieldChanges); has && live != nil {
-		run.change.Instances, err = ownkind.Decode[v1alpha1.BlueprintChanges](&unstructured.Unstructured{Object: found})
+		run.change.Instances, err = v1alpha1.Decode[v1alpha1.BlueprintChanges](&unstructured.Unstructured{Object: found})
 	}
 	return err
 }
@@ -217,7 +216,7 @@ func (in *installation) isInvalidOperation(it *item) bool {
 	if it.kind != kindOperation {
 		return false
 	}
-	op, err := ownkind.Decode[v1alpha1.Operation](it.object)
+	op, err := v1alpha1.Decode[v1alpha1.Operation](it.object)
 	if err != nil {
 		return true
 	}

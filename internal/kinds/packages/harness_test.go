@@ -39,7 +39,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
 	"go.opendefense.cloud/krop/pkg/transport/dialer"
 	"go.opendefense.cloud/krop/test/poll"
@@ -185,7 +184,7 @@ func (a *admitting) mutation(dryRun []string) *registry.Mutation {
 		}
 		status := map[string]any{"observedGeneration": object.GetGeneration(), "conditions": []any{map[string]any{"type": "Ready", "status": "True"}}}
 		if object.GetKind() == kindBlueprint {
-			typed, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](object)
+			typed, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](object)
 			if err != nil {
 				return err
 			}
@@ -374,7 +373,7 @@ func (s *setup) stored(name string) *v1alpha1.Package {
 		return nil
 	}
 	s.must(err)
-	p, err := ownkind.Decode[v1alpha1.Package](stored)
+	p, err := v1alpha1.Decode[v1alpha1.Package](stored)
 	s.must(err)
 	return p
 }

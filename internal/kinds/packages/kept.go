@@ -8,7 +8,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine/rollout/rollback"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 // rollsBack says whether an item takes an installed blueprint back: by a rollback, or by a lower version. That is how GitOps rolls back,
@@ -27,11 +26,11 @@ func (in *installation) rollsBack(it *item) bool {
 
 // keepAddedFields gives a blueprint's item the fields that only the live one has. Its mark still describes the package's content.
 func (in *installation) keepAddedFields(it *item) error {
-	live, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](in.live[it.objectKey])
+	live, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](in.live[it.objectKey])
 	if err != nil {
 		return err
 	}
-	target, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](it.object)
+	target, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](it.object)
 	if err != nil {
 		return err
 	}

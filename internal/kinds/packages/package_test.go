@@ -22,7 +22,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
 	"go.opendefense.cloud/krop/pkg/transport/dialer"
 )
@@ -261,7 +260,7 @@ func TestADryRunSaysWhatWouldChangeAndStoresNothing(t *testing.T) {
 	answer, err := s.write(s.rest, s.manifest("db"), []string{metav1.DryRunAll}, set("version", "^2"))
 	s.must(err)
 	found, _, _ := unstructured.NestedMap(answer.Object, "status", v1alpha1.FieldChanges)
-	changes, err := ownkind.Decode[v1alpha1.PackageChanges](&unstructured.Unstructured{Object: found})
+	changes, err := v1alpha1.Decode[v1alpha1.PackageChanges](&unstructured.Unstructured{Object: found})
 	s.must(err)
 	got := fmt.Sprint(changes.Packages, changes.Objects[0].Instances.Instances, len(changes.Objects[0].Fields))
 	for _, change := range changes.Objects {

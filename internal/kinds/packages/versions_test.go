@@ -13,7 +13,6 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/registry"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 // plan returns the changes of a dry run.
@@ -24,7 +23,7 @@ func (s *setup) plan(name string, edits ...edit) string {
 	answer, err := s.write(s.rest, s.manifest(name), []string{metav1.DryRunAll}, edits...)
 	s.must(err)
 	found, _, _ := unstructured.NestedMap(answer.Object, "status", v1alpha1.FieldChanges)
-	changes, err := ownkind.Decode[v1alpha1.PackageChanges](&unstructured.Unstructured{Object: found})
+	changes, err := v1alpha1.Decode[v1alpha1.PackageChanges](&unstructured.Unstructured{Object: found})
 	s.must(err)
 	text := fmt.Sprintf("others %v, waits for %v", changes.Others, changes.WaitsFor)
 	for _, change := range changes.Packages {

@@ -25,18 +25,3 @@ func TestBadParametersAreNamed(t *testing.T) {
 		}
 	}
 }
-
-func TestControlCharactersAreSpelledOut(t *testing.T) {
-	for text, want := range map[string]string{
-		"größe\t日本 \\n\r\n":      "größe\t日本 \\n\n",
-		"\x1b[1;31mred\x1b[0m":   "red",
-		"\x1b\x1b[0m[2J":         `\x1b[2J`,
-		"\x1b]0;title\a\r\b\x00": `\x1b]0;title\a\r\b\x00`,
-		"\u009b\u202e\x7f":       `\u009b\u202e\x7f`,
-		"\x9b":                   "\ufffd",
-	} {
-		if got := Printable(text); got != want || Printable(got) != got {
-			t.Errorf("%q: got %q, want %q", text, got, want)
-		}
-	}
-}

@@ -144,7 +144,7 @@ func (g childGuard) requestFor(rule knownkinds.Rule, external reservation.Extern
 		Consumer: g.Instance.Consumer, Instance: g.Instance.Key().String(), Blueprint: g.Instance.Program.Blueprint,
 		IsIsolated: g.isOwnNamespace(g.child.Key.Namespace),
 	}
-	if root := reservation.ParseInstance(g.Root).Cluster; root != request.Consumer {
+	if root := v1alpha1.ParseInstanceKey(g.Root).Cluster; root != request.Consumer {
 		request.Root = root
 	}
 	if as != nil {

@@ -190,7 +190,7 @@ func ownerOf(object *unstructured.Unstructured) logicalcluster.Name {
 	if consumer := consumerOf(object); consumer != "" {
 		return consumer
 	}
-	return ParseInstance(instanceOf(object)).Cluster
+	return v1alpha1.ParseInstanceKey(instanceOf(object)).Cluster
 }
 
 // instanceOf returns the key of the instance that an object belongs to, or was released by.

@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -153,21 +152,11 @@ func (u *user) orphan(key string, external *externalOn) v1alpha1.OrphanSpec {
 
 // shownAs is the user's instance. Root only counts in the provider's own workspace, since anybody else could charge a neighbour with it.
 func (u *user) shownAs() v1alpha1.InstanceKey {
-	key := ParseInstance(u.Instance)
+	key := v1alpha1.ParseInstanceKey(u.Instance)
 	key.Cluster = u.Consumer
 	if u.Consumer == key.Export.Cluster {
 		key.Cluster = cmp.Or(u.Root, u.Consumer)
 	}
-	return key
-}
-
-// ParseInstance reverses InstanceKey.String. What the text lacks stays empty.
-func ParseInstance(text string) (key v1alpha1.InstanceKey) {
-	export, rest, _ := strings.Cut(text, "|")
-	consumer, name, _ := strings.Cut(rest, "|")
-	provider, exported, _ := strings.Cut(export, "/")
-	key.Export, key.Cluster = v1alpha1.ExportKey{Cluster: logicalcluster.Name(provider), Name: exported}, logicalcluster.Name(consumer)
-	key.Namespace, key.Name, _ = strings.Cut(name, "/")
 	return key
 }
 

@@ -7,7 +7,6 @@ import (
 	"io"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -17,6 +16,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/deletion"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 // causes and keptBecause are the API's values in words. Values of a newer krop are shown as they are.
@@ -76,18 +76,18 @@ func Sort(orphans []v1alpha1.Orphan) {
 func Extent(spec v1alpha1.OrphanSpec) string {
 	switch {
 	case spec.Name != nil:
-		return printable(fmt.Sprintf("the reservation of %s. The data is not deleted: whoever orders the name next gets what is left", outsideName(spec.Name)))
+		return quote.Printable(fmt.Sprintf("the reservation of %s. The data is not deleted: whoever orders the name next gets what is left", outsideName(spec.Name)))
 	case spec.Child != nil:
 		child := strings.TrimSpace(childName(spec.Child) + " " + places[spec.Child.Target] + " " + spec.Child.Host)
 		if policy := spec.Child.DeletionPolicy; policy.Keeps() {
-			return printable(fmt.Sprintf("only the record of %s. The object is released and stays, since its policy is %s", child, policy))
+			return quote.Printable(fmt.Sprintf("only the record of %s. The object is released and stays, since its policy is %s", child, policy))
 		}
-		return printable(child)
+		return quote.Printable(child)
 	case spec.Instance != nil:
-		return printable(fmt.Sprintf("instance %s of blueprint %s in workspace %s, with its children%s",
+		return quote.Printable(fmt.Sprintf("instance %s of blueprint %s in workspace %s, with its children%s",
 			path.Join(spec.Instance.Namespace, spec.Instance.Name), spec.Blueprint, spec.Instance.Cluster, reach[spec.Cause]))
 	default:
-		return printable(fmt.Sprintf("blueprint %s in workspace %s, once its instances are gone", spec.Blueprint, spec.Export.Cluster))
+		return quote.Printable(fmt.Sprintf("blueprint %s in workspace %s, once its instances are gone", spec.Blueprint, spec.Export.Cluster))
 	}
 }
 
@@ -161,7 +161,7 @@ func (t Table) writeRow(table io.Writer, cells []string) {
 		cells = cells[1:]
 	}
 	for i, cell := range cells {
-		cells[i] = cmp.Or(printable(cell), "-")
+		cells[i] = cmp.Or(quote.Printable(cell), "-")
 	}
 	_, _ = fmt.Fprintln(table, strings.Join(cells, "\t")) // Flush returns the error
 }
@@ -213,14 +213,4 @@ func outsideName(name *v1alpha1.OrphanName) string {
 
 func childName(child *v1alpha1.OrphanChild) string {
 	return cmp.Or(child.Kind, child.Resource) + " " + path.Join(child.Namespace, child.Name)
-}
-
-// printable escapes control characters. Consumers can write the marks that names are read from, and could forge lines with them.
-func printable(text string) string {
-	parts := strings.Split(text, `"`) // quotes forge nothing, and messages are full of them
-	for i, part := range parts {
-		quoted := strconv.QuoteToGraphic(part)
-		parts[i] = quoted[1 : len(quoted)-1]
-	}
-	return strings.Join(parts, `"`)
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 // keywords are those that can be compared without looking at others, with a function that says how a change breaks something.
@@ -129,7 +131,7 @@ func moreRules(_ string, before, after any) string {
 		switch {
 		case slices.ContainsFunc(rules(before), func(was validation) bool { return was.rule == is.rule }):
 		case is.message != "":
-			added = append(added, fmt.Sprintf("validation with the message %q is added or changed", shortened(is.message)))
+			added = append(added, fmt.Sprintf("validation with the message %q is added or changed", quote.Shorten(is.message, ruleLength)))
 		default:
 			added = append(added, fmt.Sprintf("validation %q is added", is.rule))
 		}
@@ -137,14 +139,8 @@ func moreRules(_ string, before, after any) string {
 	return strings.Join(added, "; ")
 }
 
-// shortened keeps enough of a message to find its rule.
-func shortened(message string) string {
-	const most = 60
-	if letters := []rune(message); len(letters) > most {
-		return strings.TrimSpace(string(letters[:most])) + "..."
-	}
-	return message
-}
+// ruleLength is enough of a message to find its rule.
+const ruleLength = 60
 
 type validation struct{ rule, message string }
 

@@ -37,11 +37,11 @@ func WithInheritedFields(live *unstructured.Unstructured) (*unstructured.Unstruc
 			entries = append(entries, entry)
 			continue
 		}
-		var owned, left fieldpath.Set
-		err := owned.FromJSON(entry.FieldsV1.GetRawReader())
+		owned, err := v1alpha1.OwnedFields(entry)
 		if err != nil {
-			return nil, fmt.Errorf("fields of %s: %w", entry.Manager, err)
+			return nil, err
 		}
+		var left fieldpath.Set
 		owned.Iterate(func(path fieldpath.Path) {
 			if isInherited(entry.Manager, path) {
 				inherited.Insert(path)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -140,29 +139,6 @@ spec:
 	}
 	if status["copy"].Type != "integer" || version.Subresources == nil || version.Subresources.Status == nil {
 		t.Errorf("got %s, %v", status["copy"].Type, version.Subresources)
-	}
-}
-
-// TestCompositionSchemaHasAllFields compares the schema with the Go types that are stored under it.
-func TestCompositionSchemaHasAllFields(t *testing.T) {
-	composition := compositionSchema()
-	rows := composition.Properties["resources"].Items.Schema
-	for name, test := range map[string]struct {
-		goType reflect.Type
-		schema map[string]apiextensionsv1.JSONSchemaProps
-	}{
-		"composition": {reflect.TypeFor[v1alpha1.Composition](), composition.Properties},
-		"row":         {reflect.TypeFor[v1alpha1.ComposedResource](), rows.Properties},
-		"reference":   {reflect.TypeFor[v1alpha1.ComposedReference](), composition.Properties["references"].Items.Schema.Properties},
-	} {
-		var want []string
-		for i := range test.goType.NumField() {
-			want = append(want, strings.Split(test.goType.Field(i).Tag.Get("json"), ",")[0])
-		}
-		slices.Sort(want)
-		if diff := cmp.Diff(want, slices.Sorted(maps.Keys(test.schema))); diff != "" {
-			t.Errorf("%s: -type +schema:\n%s", name, diff)
-		}
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-var plainWord = regexp.MustCompile(`^[-\w.:@,]+$`)
+var plainWord = regexp.MustCompile(`^[-\w.:@,/]+$`)
 
 // ShellWord returns what a shell reads as one argument with this text. It has quotes only if it needs them.
 func ShellWord(text string) string {

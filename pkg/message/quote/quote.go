@@ -22,11 +22,8 @@ func Text(said string, secrets ...string) string {
 	for _, secret := range slices.SortedFunc(slices.Values(secrets), func(a, b string) int { return cmp.Compare(len(b), len(a)) }) {
 		said = without(said, secret)
 	}
-	line := []rune(strings.Join(strings.FieldsFunc(said, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " "))
-	if len(line) > MaxLength {
-		line = append(line[:MaxLength-1], '…')
-	}
-	return string(line)
+	words := strings.FieldsFunc(said, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
+	return Shorten(strings.Join(words, " "), MaxLength)
 }
 
 func without(said, secret string) string {

@@ -57,10 +57,6 @@ func isKrop(entry metav1.ManagedFieldsEntry) bool {
 }
 
 func ownsReference(entry metav1.ManagedFieldsEntry) bool {
-	if entry.FieldsV1 == nil {
-		return false
-	}
-	var owned fieldpath.Set
-	err := owned.FromJSON(entry.FieldsV1.GetRawReader())
+	owned, err := v1alpha1.OwnedFields(entry)
 	return err == nil && owned.Has(fieldpath.MakePathOrDie("spec", "reference", "export", "name"))
 }

@@ -9,23 +9,22 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 	"sigs.k8s.io/structured-merge-diff/v6/value"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // Split returns the fields that the manager owns, and those that others own.
 func Split(entries []metav1.ManagedFieldsEntry, manager string) (own, others *fieldpath.Set, _ error) {
 	own, others = fieldpath.NewSet(), fieldpath.NewSet()
 	for _, entry := range entries {
-		if entry.FieldsV1 == nil {
-			continue
-		}
-		var fields fieldpath.Set
-		if err := fields.FromJSON(entry.FieldsV1.GetRawReader()); err != nil {
-			return nil, nil, fmt.Errorf("fields of %s: %w", entry.Manager, err)
+		fields, err := v1alpha1.OwnedFields(entry)
+		if err != nil {
+			return nil, nil, err
 		}
 		if entry.Manager == manager && entry.Subresource == "" {
-			own = own.Union(&fields)
+			own = own.Union(fields)
 		} else {
-			others = others.Union(&fields)
+			others = others.Union(fields)
 		}
 	}
 	return own, others, nil
@@ -107,9 +106,9 @@ func Disown(entry *metav1.ManagedFieldsEntry, disowned *fieldpath.Set) error {
 	if disowned == nil || entry.FieldsV1 == nil {
 		return nil
 	}
-	var owned fieldpath.Set
-	if err := owned.FromJSON(entry.FieldsV1.GetRawReader()); err != nil {
-		return fmt.Errorf("fields of %s: %w", entry.Manager, err)
+	owned, err := v1alpha1.OwnedFields(*entry)
+	if err != nil {
+		return err
 	}
 	left, err := owned.Difference(disowned).ToJSON()
 	if err != nil {

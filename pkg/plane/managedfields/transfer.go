@@ -1,12 +1,13 @@
 package managedfields
 
 import (
-	"fmt"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
+
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 // Managers selects entries of managed fields.
@@ -40,15 +41,15 @@ func (t Transfer) In(live, desired *unstructured.Unstructured) (*unstructured.Un
 			entries = append(entries, entry)
 			continue
 		}
-		var owned fieldpath.Set
-		if err := owned.FromJSON(entry.FieldsV1.GetRawReader()); err != nil {
-			return nil, fmt.Errorf("fields of %s: %w", entry.Manager, err)
+		owned, err := v1alpha1.OwnedFields(entry)
+		if err != nil {
+			return nil, err
 		}
-		taken := t.among(&owned)
+		taken := t.among(owned)
 		if err := Disown(&entry, taken); err != nil {
 			return nil, err
 		}
-		if all = all.Union(taken); !taken.Equals(&owned) {
+		if all = all.Union(taken); !taken.Equals(owned) {
 			entries = append(entries, entry)
 		}
 	}

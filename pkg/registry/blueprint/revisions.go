@@ -58,8 +58,8 @@ func (r *Revisions) List(ctx context.Context, blueprint v1alpha1.InstanceKey) ([
 		if name, _, _ := unstructured.NestedString(stored[i].Object, "spec", "blueprint"); name != blueprint.Name {
 			continue
 		}
-		revision := &v1alpha1.GraphRevision{}
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(stored[i].Object, revision); err != nil {
+		revision, err := v1alpha1.Decode[v1alpha1.GraphRevision](&stored[i])
+		if err != nil {
 			return nil, fmt.Errorf("revision %s: %w", stored[i].GetName(), err)
 		}
 		revisions = append(revisions, revision)

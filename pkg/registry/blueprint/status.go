@@ -17,11 +17,12 @@ import (
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 func decode(object *unstructured.Unstructured) (*v1alpha1.ResourceGraphDefinition, error) {
-	blueprint := &v1alpha1.ResourceGraphDefinition{}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, blueprint); err != nil {
+	blueprint, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](object)
+	if err != nil {
 		return nil, fmt.Errorf("blueprint %q: %w", object.GetName(), err)
 	}
 	return blueprint, nil
@@ -209,9 +210,7 @@ const maxMessage = 32768
 
 // set sets a condition of the blueprint's present generation.
 func set(blueprint *v1alpha1.ResourceGraphDefinition, condition string, status metav1.ConditionStatus, reason, message string) {
-	if runes := []rune(message); len(runes) > maxMessage {
-		message = string(runes[:maxMessage-1]) + "…"
-	}
+	message = quote.Shorten(message, maxMessage)
 	meta.SetStatusCondition(&blueprint.Status.Conditions, metav1.Condition{
 		Type: condition, Status: status, Reason: reason, Message: message, ObservedGeneration: blueprint.Generation,
 	})

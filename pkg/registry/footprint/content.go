@@ -12,7 +12,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 // settings are the fields in the spec of krop's own kinds that pause, limit or protect something.
@@ -35,7 +34,7 @@ func hasRevisions(object *unstructured.Unstructured) bool {
 
 // graphHashes are those of a blueprint with and without its data policy. They are empty if it can't be decoded, and gets no revision.
 func graphHashes(object *unstructured.Unstructured) (whole, content string) {
-	blueprint, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](object)
+	blueprint, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](object)
 	if err != nil {
 		return "", ""
 	}

@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 func TestRevisionsAreContentAndSettingsAreNot(t *testing.T) {
@@ -49,7 +48,7 @@ func TestARepairNeedsNoRoomUpToSomeRevisions(t *testing.T) {
 		}
 		return object
 	}
-	large, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](withResources(50, "a"))
+	large, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](withResources(50, "a"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ func estimate(text []byte) int64 {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '"':
-			end := endOfString(text, i)
+			end := EndOfString(text, i)
 			isKey := end+1 < len(text) && text[end+1] == ':'
 			total += stringCost(end-i-1, isKey)
 			i = end
@@ -58,7 +58,8 @@ func estimate(text []byte) int64 {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-func endOfString(text []byte, start int) int {
+// EndOfString is where the JSON string ends that begins at start.
+func EndOfString(text []byte, start int) int {
 	for i := start + 1; i < len(text); i++ {
 		switch text[i] {
 		case '\\':

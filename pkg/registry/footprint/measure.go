@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/compose/reservation"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
@@ -60,11 +59,11 @@ func measure(key etcd.ObjectKey, text []byte) measured {
 // nestingOf only believes in a parent that can have a child there: one in the same workspace, or of an API that this workspace
 // publishes. Otherwise anybody could charge a stranger.
 func nestingOf(key etcd.ObjectKey, marks map[string]string) *nesting {
-	parent := reservation.ParseInstance(marks[v1alpha1.AnnotationInstance])
+	parent := v1alpha1.ParseInstanceKey(marks[v1alpha1.AnnotationInstance])
 	if parent.Cluster != key.Cluster && parent.Export.Cluster != key.Cluster {
 		return nil
 	}
-	root := reservation.ParseInstance(marks[v1alpha1.AnnotationRootInstance])
+	root := v1alpha1.ParseInstanceKey(marks[v1alpha1.AnnotationRootInstance])
 	return &nesting{root: cmp.Or(root.Cluster, parent.Cluster), parent: etcd.ObjectKey{
 		ExportCluster: parent.Export.Cluster, Resource: schema.ParseGroupResource(parent.Export.Name),
 		Cluster: parent.Cluster, Namespace: parent.Namespace, Name: parent.Name,

@@ -11,7 +11,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 )
 
 const (
@@ -59,8 +58,8 @@ func changeOfBlueprint(ctx context.Context, object, old *unstructured.Unstructur
 		edit.growth += policyRevisionBytes
 	}
 	write := blueprintIn(ctx)
-	before, errBefore := ownkind.Decode[v1alpha1.ResourceGraphDefinition](old)
-	after, errAfter := ownkind.Decode[v1alpha1.ResourceGraphDefinition](object)
+	before, errBefore := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](old)
+	after, errAfter := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](object)
 	if write == nil || errBefore != nil || errAfter != nil {
 		edit.addsContent = edit.addsContent || content != oldContent
 		return edit, nil

@@ -13,7 +13,6 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/registry/ownkind"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 
@@ -35,7 +34,7 @@ func blueprintOf(t *testing.T, spec string) (*unstructured.Unstructured, v1alpha
 	if err := object.UnmarshalJSON([]byte(`{"apiVersion":"krop.opendefense.cloud/v1alpha1","kind":"ResourceGraphDefinition","spec":{` + spec + `}}`)); err != nil {
 		t.Fatal(err)
 	}
-	decoded, err := ownkind.Decode[v1alpha1.ResourceGraphDefinition](object)
+	decoded, err := v1alpha1.Decode[v1alpha1.ResourceGraphDefinition](object)
 	if err != nil {
 		t.Fatal(err)
 	}

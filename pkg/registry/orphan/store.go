@@ -74,8 +74,7 @@ func (f follower) Gone(last *v1alpha1.Orphan) {
 func (f follower) Synced() { close(f.listed) }
 
 func decode(object runtime.Object) (*v1alpha1.Orphan, error) {
-	record := &v1alpha1.Orphan{}
-	return record, runtime.DefaultUnstructuredConverter.FromUnstructured(registry.AsObject(object).Object, record)
+	return v1alpha1.Decode[v1alpha1.Orphan](registry.AsObject(object))
 }
 
 // stored keeps each record in etcd, under its provider's workspace.

@@ -27,5 +27,5 @@ func ReadSecret(ctx context.Context, planes plane.Planes, provider logicalcluste
 	if err != nil {
 		return nil, err
 	}
-	return Decode[corev1.Secret](secret)
+	return v1alpha1.Decode[corev1.Secret](secret)
 }

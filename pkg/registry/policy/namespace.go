@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/admission"
 	"k8s.io/client-go/kubernetes"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
@@ -59,8 +58,7 @@ func (s *step) readNamespace(name string) (*corev1.Namespace, error) {
 	if err != nil {
 		return nil, err
 	}
-	namespace := &corev1.Namespace{}
-	return namespace, runtime.DefaultUnstructuredConverter.FromUnstructured(found.Object, namespace)
+	return v1alpha1.Decode[corev1.Namespace](found)
 }
 
 // noNamespaces makes the plugins ask their client.

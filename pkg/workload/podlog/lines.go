@@ -11,6 +11,7 @@ import (
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/wire"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
@@ -79,7 +80,7 @@ func lastLines(text, prefix string, count, room int) (_ string, isCut bool) {
 	var lines []string
 	for text != "" && len(lines) < count && !isCut {
 		start := strings.LastIndexByte(strings.TrimSuffix(text, "\n"), '\n') + 1
-		line := strings.TrimSuffix(wire.Printable(text[start:]), "\n") + "\n"
+		line := strings.TrimSuffix(quote.Printable(text[start:], '\n', '\t'), "\n") + "\n"
 		text, room = text[:start], room-len(prefix)
 		if isCut = len(line) > room; isCut {
 			line = strings.ToValidUTF8(line[len(line)-max(room, 0):], "")

@@ -71,11 +71,10 @@ func (s *site) read(ctx context.Context, of kind) (*unstructured.Unstructured, e
 
 // as converts what was read or written. An absent object becomes the zero value.
 func as[T any](live *unstructured.Unstructured, err error) (*T, error) {
-	typed := new(T)
 	if live == nil || err != nil {
-		return typed, err
+		return new(T), err
 	}
-	return typed, runtime.DefaultUnstructuredConverter.FromUnstructured(live.Object, typed)
+	return v1alpha1.Decode[T](live)
 }
 
 func (s *site) ensure(ctx context.Context, of kind, wanted object) (*unstructured.Unstructured, error) {

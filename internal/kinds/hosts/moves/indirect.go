@@ -10,10 +10,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/utils/ptr"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/apis/wire"
 	"go.opendefense.cloud/krop/pkg/compose/reservation"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -29,8 +29,8 @@ var secrets = corev1.SchemeGroupVersion.WithResource("secrets")
 // withClaims adds the volume claims that a StatefulSet has on the old host. They are no children, but they have its data. If there
 // are none, the step stays as it is.
 func (a *attempt) withClaims(ctx context.Context, step wire.MoveStep, old *unstructured.Unstructured) ([]wire.MoveStep, error) {
-	var set appsv1.StatefulSet
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(old.Object, &set); err != nil {
+	set, err := v1alpha1.Decode[appsv1.StatefulSet](old)
+	if err != nil {
 		return nil, err
 	}
 	steps, first := []wire.MoveStep{step}, ptr.Deref(set.Spec.Ordinals, appsv1.StatefulSetOrdinals{}).Start

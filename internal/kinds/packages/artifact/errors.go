@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"unicode"
 
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 
@@ -43,15 +42,8 @@ const maxQuoted = 256
 
 func damaged(how string) error { return fmt.Errorf("%w: %s", ErrDamaged, how) }
 
-// printable makes text of a package fit for a message.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return '?'
-	}, fmt.Sprintf("%.*s", maxQuoted, text))
-}
+// quoted makes text of a package fit for a message.
+func quoted(text string) string { return quote.Shorten(quote.Printable(text), maxQuoted) }
 
 // connectError says which server was refused or can't be reached.
 type connectError struct{ error }
@@ -93,7 +85,7 @@ func explain(err error) error {
 	case errors.As(err, &answer):
 		return explainAnswer(answer)
 	case errors.As(err, &certificate):
-		return fmt.Errorf("%w: %s", ErrUntrusted, printable(certificate.Err.Error()))
+		return fmt.Errorf("%w: %s", ErrUntrusted, quoted(certificate.Err.Error()))
 	case errors.As(err, &tls.RecordHeaderError{}), errors.Is(err, http.ErrSchemeMismatch):
 		return ErrPlaintext
 	case errors.Is(err, context.DeadlineExceeded):

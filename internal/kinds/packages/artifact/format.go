@@ -146,7 +146,7 @@ func open(manifest, layer []byte) (*Package, error) {
 	}
 	header, errs := HeaderOf(first)
 	if len(errs) > 0 {
-		return nil, fmt.Errorf("the package's header is not valid: %s", printable(errs[0].Error()))
+		return nil, fmt.Errorf("the package's header is not valid: %s", quoted(errs[0].Error()))
 	}
 	return &Package{Header: header, Digest: hashOf(manifest).String(), Manifest: manifest, Layer: layer}, nil
 }

@@ -81,7 +81,7 @@ func fieldsOf(value any, path *field.Path, errs *field.ErrorList, known ...strin
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(known, key) {
-			*errs = append(*errs, field.Forbidden(path.Child(printable(key)), "there is no such field"))
+			*errs = append(*errs, field.Forbidden(path.Child(quoted(key)), "there is no such field"))
 		}
 	}
 	return fields{values, path, errs}

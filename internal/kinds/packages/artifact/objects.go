@@ -44,7 +44,7 @@ func arranged(objects []*unstructured.Unstructured) ([]*unstructured.Unstructure
 	for _, object := range objects {
 		bare, err := bareOf(object)
 		if err != nil {
-			return nil, fmt.Errorf("%s %q: %w", printable(object.GetKind()), printable(object.GetName()), err)
+			return nil, fmt.Errorf("%s %q: %w", quoted(object.GetKind()), quoted(object.GetName()), err)
 		}
 		all = append(all, bare)
 	}

@@ -151,7 +151,7 @@ func (r *repository) tags(ctx context.Context) (tags []string, err error) {
 // manifest takes a tag or a digest.
 func (r *repository) manifest(ctx context.Context, reference string) ([]byte, error) {
 	if !resolve.IsDigest(reference) && !tagPattern.MatchString(reference) {
-		return nil, fmt.Errorf("%q is neither a tag nor a SHA-256 digest", printable(reference))
+		return nil, fmt.Errorf("%q is neither a tag nor a SHA-256 digest", quoted(reference))
 	}
 	content, _, err := r.get(ctx, r.url("manifests/"+reference), maxManifestBytes)
 	if err == nil && resolve.IsDigest(reference) && hashOf(content).String() != reference {

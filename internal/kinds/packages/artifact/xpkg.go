@@ -201,7 +201,7 @@ func (c *Client) pin(ctx context.Context, source, version string) (r *repository
 
 // manifestWithin also returns the tag or digest that it has chosen.
 func (r *repository) manifestWithin(ctx context.Context, version string) ([]byte, string, error) {
-	missing := fmt.Errorf("no version matches %q", printable(cmp.Or(version, "*")))
+	missing := fmt.Errorf("no version matches %q", quoted(cmp.Or(version, "*")))
 	if resolve.IsDigest(version) || tagPattern.MatchString(version) {
 		if manifest, err := r.manifest(ctx, version); !errors.Is(err, resolve.ErrNotFound) {
 			return manifest, version, err

@@ -50,11 +50,11 @@ const (
 // BeforeDeletionStatus is stored before each of its phases has an effect.
 type BeforeDeletionStatus struct {
 	// phase is Pending, Running, Succeeded, Skipped or Failed.
-	Phase BeforeDeletionPhase `json:"phase"`
+	Phase BeforeDeletionPhase `json:"phase" description:"Pending, Running, Succeeded, Skipped or Failed."`
 	// startedAt is when the timeouts began.
-	StartedAt *metav1.Time `json:"startedAt,omitempty"`
+	StartedAt *metav1.Time `json:"startedAt,omitempty" description:"When their timeouts began."`
 	// message says what has failed.
-	Message string `json:"message,omitempty"`
+	Message string `json:"message,omitempty" description:"What has failed."`
 }
 
 // IsOpen says whether the other children have to wait. The status may be nil.

@@ -74,36 +74,36 @@ type Composite struct {
 // CompositeIdentity has the values from which functions make names.
 type CompositeIdentity struct {
 	// name of the composite.
-	Name string `json:"name"`
+	Name string `json:"name" description:"Its name."`
 
 	// namespace of the composite, if it is namespaced.
 	//
 	// +optional
-	Namespace string `json:"namespace,omitempty"`
+	Namespace string `json:"namespace,omitempty" description:"Its namespace, if it is namespaced."`
 
 	// uid of the composite.
 	//
 	// +optional
-	UID types.UID `json:"uid,omitempty"`
+	UID types.UID `json:"uid,omitempty" description:"Its uid."`
 
 	// root is the name of the outermost composite, for the label crossplane.io/composite.
 	//
 	// +optional
-	Root string `json:"root,omitempty"`
+	Root string `json:"root,omitempty" description:"The name of the outermost composite."`
 
 	// claimName is the name of the outermost composite's claim, if it has one.
 	//
 	// +optional
-	ClaimName string `json:"claimName,omitempty"`
+	ClaimName string `json:"claimName,omitempty" description:"The name of that composite's claim."`
 
 	// claimNamespace is the namespace of that claim.
 	//
 	// +optional
-	ClaimNamespace string `json:"claimNamespace,omitempty"`
+	ClaimNamespace string `json:"claimNamespace,omitempty" description:"The namespace of that claim."`
 
 	// children has the names that objects on the host keep, by the first id of their resources. It is only set if templates have
 	// taken them over. name, namespace and uid are then those of the operator's object.
 	//
 	// +optional
-	Children *map[string]string `json:"children,omitempty"` // a pointer keeps the type comparable
+	Children *map[string]string `json:"children,omitempty" description:"The names that the children of templates keep on the host, by the first id of their resources."` // a pointer keeps the type comparable
 }

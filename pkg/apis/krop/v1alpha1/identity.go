@@ -1,6 +1,8 @@
 package v1alpha1
 
 import (
+	"strings"
+
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
@@ -29,6 +31,17 @@ type InstanceKey struct {
 // String is "export cluster/export|cluster|namespace/name".
 func (k InstanceKey) String() string {
 	return k.Export.String() + "|" + k.Cluster.String() + "|" + k.Namespace + "/" + k.Name
+}
+
+// ParseInstanceKey reverses InstanceKey.String. What the text lacks stays empty.
+func ParseInstanceKey(text string) (key InstanceKey) {
+	export, rest, _ := strings.Cut(text, "|")
+	consumer, name, _ := strings.Cut(rest, "|")
+	provider, exported, _ := strings.Cut(export, "/")
+	key.Export = ExportKey{Cluster: logicalcluster.Name(provider), Name: exported}
+	key.Cluster = logicalcluster.Name(consumer)
+	key.Namespace, key.Name, _ = strings.Cut(name, "/")
+	return key
 }
 
 // ObjectKey identifies an object on a plane, independently of its version. It is comparable.

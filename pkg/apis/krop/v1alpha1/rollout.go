@@ -217,65 +217,65 @@ type RevisionInstances struct {
 // PreviousRevision says what an instance was before it got its revision.
 type PreviousRevision struct {
 	// revision that it had.
-	Revision int64 `json:"revision"`
+	Revision int64 `json:"revision" description:"The revision that it had."`
 
 	// ready says that it was ready, so that it has to be ready with its present revision. If its spec is changed while it is, the
 	// revision has passed, and this is false.
-	Ready bool `json:"ready,omitempty"`
+	Ready bool `json:"ready,omitempty" description:"Whether it was ready."`
 
 	// refusals counts the children whose operators refused their spec already.
 	//
 	// +optional
-	Refusals int32 `json:"refusals,omitempty"`
+	Refusals int32 `json:"refusals,omitempty" description:"How many children had a spec that their operator refused."`
 
 	// until is when a rollout has moved it, if one has.
 	//
 	// +optional
-	Until *metav1.Time `json:"until,omitempty"`
+	Until *metav1.Time `json:"until,omitempty" description:"When the rollout has moved it."`
 
 	// stability is set if the present revision has changed a workload or a custom resource.
 	//
 	// +optional
-	Stability *Stability `json:"stability,omitempty"`
+	Stability *Stability `json:"stability,omitempty" description:"Whether it stays ready. Set if this revision has changed a workload or a custom resource."`
 }
 
 // Stability says whether an instance stays ready with its revision.
 type Stability struct {
 	// ready says that the instance is ready, and that its workloads have finished their own rollouts.
-	Ready bool `json:"ready,omitempty"`
+	Ready bool `json:"ready,omitempty" description:"Whether it is ready, and its workloads have finished their own rollouts."`
 
 	// lastTransitionTime is when ready last changed.
-	LastTransitionTime *metav1.Time `json:"lastTransitionTime,omitempty"`
+	LastTransitionTime *metav1.Time `json:"lastTransitionTime,omitempty" description:"When ready last changed."`
 
 	// readySeconds is how long the instance is confirmed to have stayed ready since then.
-	ReadySeconds int32 `json:"readySeconds,omitempty"`
+	ReadySeconds int32 `json:"readySeconds,omitempty" description:"How long it is confirmed to have stayed ready since then."`
 
 	// relapses counts how often a child has stopped being ready, up to 2.
-	Relapses int32 `json:"relapses,omitempty"`
+	Relapses int32 `json:"relapses,omitempty" description:"How often a child has stopped being ready, up to 2."`
 
 	// rollingOut is the id of a resource whose workload has not finished its own rollout.
-	RollingOut string `json:"rollingOut,omitempty"`
+	RollingOut string `json:"rollingOut,omitempty" description:"The id of a resource whose workload has not finished its own rollout."`
 
 	// refused is the id of a resource whose operator refuses the new spec. ready is false meanwhile.
-	Refused string `json:"refused,omitempty"`
+	Refused string `json:"refused,omitempty" description:"The id of a resource whose operator refuses the new spec."`
 }
 
 // RejectedRevision is a revision that an instance could not get.
 type RejectedRevision struct {
 	// revision that was rejected.
-	Revision int64 `json:"revision"`
+	Revision int64 `json:"revision" description:"The revision that was rejected."`
 
 	// message says why.
-	Message string `json:"message"`
+	Message string `json:"message" description:"Why it was rejected."`
 
 	// local says that only something in the consumer's workspace is in the way, such as a quota or an existing object. The rollout
 	// continues without the instance.
 	//
 	// +optional
-	Local bool `json:"local,omitempty"`
+	Local bool `json:"local,omitempty" description:"Whether only something in the instance's workspace is in the way, such as a quota or an existing object."`
 
 	// temporary says that the reason may go away, such as a server that can't be reached. krop tries again.
 	//
 	// +optional
-	Temporary bool `json:"temporary,omitempty"`
+	Temporary bool `json:"temporary,omitempty" description:"Whether the reason may go away, so that krop tries again."`
 }

@@ -83,21 +83,21 @@ const (
 // RowDetails has the values that a row's message names, for programs.
 type RowDetails struct {
 	// expression is the one that has failed.
-	Expression string `json:"expression,omitempty"`
+	Expression string `json:"expression,omitempty" description:"The expression that has failed."`
 	// fields are those of the instance that it reads.
 	//
 	// +listType=atomic
-	Fields []string `json:"fields,omitempty"`
+	Fields []string `json:"fields,omitempty" description:"The fields of the instance that the expression reads."`
 	// claim is the resource whose permission claim is not accepted.
-	Claim string `json:"claim,omitempty"`
+	Claim string `json:"claim,omitempty" description:"The resource whose permission claim is not accepted."`
 	// conflict says what has taken the name: Exists, Hidden, Releasable or Reserved.
-	Conflict NameConflict `json:"conflict,omitempty"`
+	Conflict NameConflict `json:"conflict,omitempty" description:"What has taken the name: Exists, Hidden, Releasable or Reserved."`
 	// logReference finds the server's answer in krop's log, if the message leaves that out.
-	LogReference string `json:"logReference,omitempty"`
+	LogReference string `json:"logReference,omitempty" description:"Finds the server's answer in krop's log."`
 	// cause says what is wrong with a Pod of the child, in words from a fixed list.
-	Cause string `json:"cause,omitempty"`
+	Cause string `json:"cause,omitempty" description:"What is wrong with a Pod of the child, in words from a fixed list."`
 	// hasLogs says that the resource exposes logs, and that they may say more about the cause.
-	HasLogs bool `json:"hasLogs,omitempty"`
+	HasLogs bool `json:"hasLogs,omitempty" description:"The resource exposes logs, and they may say more about the cause."`
 }
 
 // ConditionRunsFailing is true while a row has ReasonRunFailed, which is also its reason. Otherwise there is no such condition.
