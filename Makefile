@@ -105,7 +105,7 @@ $(compiling): export GOGC = off
 $(compiling): export GOMEMLIMIT = 2GiB
 
 # hack/site has no Go of ours, but its node_modules have some.
-SOURCES := cmd examples $(filter-out hack/site hack/goflags %.md %.sh %.mod %.sum,$(wildcard hack/*)) internal manifests pkg schemas test
+SOURCES := cmd examples $(filter-out hack/site hack/goflags %.md %.sh %.mod %.sum %.txt,$(wildcard hack/*)) internal manifests pkg schemas test
 
 # The tests of test/upgrade that make verify runs, and that make test-e2e therefore leaves out.
 PROMISES := ^TestPromised

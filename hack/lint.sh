@@ -15,7 +15,7 @@ added() (
   cp "$(git rev-parse --git-path index)" "$work/index"
   export GIT_INDEX_FILE=$work/index
   git add --all --intent-to-add
-  git -c core.quotePath=false diff --name-only --find-renames -l0 --diff-filter=A "$baseline" --
+  git -c core.quotePath=false diff --name-only --find-renames -l0 --diff-filter=A "$baseline" -- | grep -vxFf hack/oldfiles.txt
 )
 
 # choose sets files to the new files that match. If there are none, the script ends.

@@ -178,7 +178,7 @@
 - name: deletion-orphaned-child-owned-again
   breaks: 'e661a840: a child is never given back to a binding that has orphaned it'
   file: pkg/compose/composer_bindings.go
-  replace: 'return c.owners.ConfirmOwners(ctx, request.Program.Export, request.Consumer, wanted)'
+  replace: 'return c.consumers.ConfirmOwners(ctx, request.Program.Export, request.Consumer, wanted)'
   with: 'return nil'
   package: pkg/compose
   test: TestABindingThatHasOrphanedAChildDoesNotOwnItAgain

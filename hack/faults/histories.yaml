@@ -24,9 +24,9 @@
 
 - name: histories-waiting-blocks-rollback
   breaks: "test/README.md, rule 7: an instance that waits on an earlier revision blocks no harmless rollback"
-  file: pkg/deletion/dataloss/dataloss.go
-  replace: "if plan.DemandFor(InEdit(edited, row)) == fate.Wanted || plan.AwaitsPipeline(id, row) {"
-  with: "if (plan.Wants(row.Key()) && plan.DemandFor(InEdit(edited, row)) == fate.Wanted) || plan.AwaitsPipeline(id, row) {"
+  file: pkg/deletion/edit.go
+  replace: "if plan.DemandFor(RowInEdit(edited, row)) == fate.Wanted || plan.AwaitsPipeline(id, row) {"
+  with: "if (plan.Node(id) != nil && len(plan.Node(id).Children) > 0 && plan.DemandFor(RowInEdit(edited, row)) == fate.Wanted) || plan.AwaitsPipeline(id, row) {"
   package: pkg/registry/blueprint
   test: TestDataThatWaitsIsKeptIfItsNameStays
 

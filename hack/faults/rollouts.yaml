@@ -1,7 +1,7 @@
 - name: rollouts-one-sample-of-ready
   breaks: "docs/providers/roll-out-a-change.md: an instance must stay ready before the next step begins"
   file: pkg/engine/rollout/step.go
-  replace: "if stability.IsAwaited(next, i.Composition) {"
+  replace: "if IsStabilityAwaited(next, i.Composition) {"
   with: "if false {"
   package: pkg/engine/rollout
   test: TestAFailureThatShowsLateBreaksOneOfFiveInstances
@@ -24,7 +24,7 @@
 
 - name: rollouts-refusal-is-ready
   breaks: "docs/reference/rollouts.md: a refused spec stops a rollout"
-  file: pkg/engine/rollout/stability/stability.go
+  file: pkg/engine/rollout/stability.go
   replace: "next.Refused = seen.Refused"
   with: "_ = seen.Refused"
   package: pkg/engine/rollout

@@ -32,7 +32,7 @@
 
 - name: security-selector-reads-other-tenants
   breaks: "docs/reference/isolation.md: a selector on the shared host leaves out what is in other consumers' isolated namespaces"
-  file: pkg/engine/visibility/visibility.go
+  file: pkg/engine/visibility.go
   replace: '&& !own.Has(namespace) && !isMarked'
   with: '&& !own.Has(namespace) && !isMarked && false'
   package: pkg/compose
@@ -41,8 +41,8 @@
 - name: security-hidden-objects-count
   breaks: "docs/reference/isolation.md: what a selector leaves out counts towards no limit"
   file: pkg/plane/listhidden.go
-  replace: 'if !f.selector.Hides(&object) {'
-  with: 'if f.room -= len(item); !f.selector.Hides(&object) {'
+  replace: 'if !f.hides(&object) {'
+  with: 'if f.room -= len(item); !f.hides(&object) {'
   package: pkg/plane
   test: TestHiddenObjectsCountTowardsNoBound
 

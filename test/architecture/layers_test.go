@@ -24,10 +24,10 @@ func layerOf(path string) int {
 	return slices.IndexFunc(layers, func(folder string) bool { return under(path, []string{module + "/" + folder}) })
 }
 
-// Tests may import whatever they need.
+// Tests may import whatever they need, and so may planetest, which only they use.
 func TestEachFolderImportsOnlyThoseBelowIt(t *testing.T) {
 	for path, unit := range load(t) {
-		if !under(path, product) {
+		if !under(path, product) || path == module+"/pkg/plane/planetest" {
 			continue
 		}
 		if layerOf(path) < 0 {

@@ -53,9 +53,7 @@ var textReaders = map[string]string{
 	"pkg/deletion/orphantext:why": "shows each in its own words",
 
 	// What earlier releases have stored. Their words can't change any more.
-	"pkg/engine:storedReason":                      "their rows have no reason",
-	"internal/client/graph:earlierDiagnosis":       "their rows have no reason",
-	"internal/client/graph:earlierAwaitedByStatus": "their compositions have no statusWaitingFor",
+	"pkg/engine:storedReason": "their rows have no reason",
 
 	// These only change how a text is shown.
 	"internal/kinds/operations:withoutAddresses": "leaves out krop's addresses",

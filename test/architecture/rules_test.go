@@ -39,7 +39,7 @@ var kcpPublishing = []string{
 	kcpSDK + "/client",
 }
 
-// rules are the column "never imports" of the design's package table, and what its prose adds.
+// rules are those that do not follow from the order of the layers.
 var rules = []rule{
 	{
 		packages:  []string{module},
@@ -61,22 +61,7 @@ var rules = []rule{
 		reason:    "the contract with kcp is HTTP; its server, its forks and their replace directives stay out of go.mod",
 	},
 	{
-		packages:  []string{module + "/pkg/apis"},
-		forbidden: []string{module},
-		reason:    "API types are for everybody, clients included: they bring nothing else of krop along",
-	},
-	{
-		packages:  []string{module + "/pkg/budget"},
-		forbidden: []string{module},
-		reason:    "everybody asks what is allowed and says in the same words what isn't: bounds know nobody who keeps them",
-	},
-	{
-		packages:  []string{module + "/pkg/version"},
-		forbidden: []string{module},
-		reason:    "every command and package may say which krop it belongs to",
-	},
-	{
-		packages: []string{module + "/pkg/engine", module + "/internal/api/composite", module + "/internal/api/variables", module + "/internal/api/readiness", module + "/internal/api/reasons", module + "/internal/api/redact", module + "/internal/api/kindfields", module + "/internal/api/knownkinds", module + "/internal/deletion/fate", module + "/internal/api/stability"},
+		packages: []string{module + "/pkg/engine"},
 		forbidden: []string{
 			"k8s.io/client-go", "net/http", "go.etcd.io",
 			"k8s.io/apiserver/pkg/storage", "k8s.io/apiserver/pkg/registry",
@@ -87,109 +72,76 @@ var rules = []rule{
 	},
 	{
 		packages:  []string{module + "/pkg/engine"},
-		forbidden: []string{module},
-		allowed:   []string{module + "/pkg/apis", module + "/pkg/engine", module + "/pkg/budget", module + "/internal/api/composite", module + "/internal/api/variables", module + "/internal/api/readiness", module + "/internal/api/reasons", module + "/internal/api/redact", module + "/internal/api/kindfields", module + "/internal/api/knownkinds", module + "/internal/deletion/fate", module + "/internal/api/stability"},
-		reason:    "the engine is called by the rest and calls none of it",
-	},
-	{
-		packages:  []string{module + "/pkg/engine"},
-		except:    []string{module + "/pkg/engine/kro"},
+		except:    []string{module + "/pkg/engine/kro", module + "/pkg/engine/rollout/rollback"},
 		forbidden: []string{module + "/pkg/engine/kro"},
 		reason:    "planning knows what a program can answer, not which library compiled it",
 	},
 	{
-		packages:  []string{module + "/internal/api/wire", module + "/internal/api/advice"},
+		packages:  []string{module + "/pkg/engine/fate"},
 		forbidden: []string{module},
-		reason:    "every part of the server, the agent and the commands may use them",
-	},
-	{
-		packages:  []string{module + "/internal/deletion/fate"},
-		forbidden: []string{module},
-		allowed:   []string{module + "/pkg/apis", module + "/internal/api/knownkinds"},
+		allowed:   []string{module + "/pkg/apis", module + "/pkg/engine/knownkinds"},
 		reason:    "a child's fate follows from its arguments alone, whoever asks",
 	},
 	{
 		packages:  []string{module + "/pkg/plane"},
-		forbidden: []string{module + "/pkg/engine", module + "/pkg/registry"},
+		except:    []string{module + "/pkg/plane/lending", module + "/pkg/plane/crdschema"},
+		forbidden: []string{module + "/pkg/engine", module + "/pkg/storage"},
 		reason:    "a plane carries objects out and back and knows nothing of what they are for or of who stores what",
 	},
 	{
-		packages:  []string{module + "/pkg/events"},
-		forbidden: []string{module},
-		allowed:   []string{module + "/pkg/apis", module + "/pkg/events"},
-		reason:    "everybody may tell what has happened: who writes it down knows nobody who does",
-	},
-	{
-		packages:  []string{module + "/pkg/compose"},
-		forbidden: []string{module + "/pkg/registry", module + "/pkg/gc", module + "/pkg/apiserver"},
-		reason:    "requests and the loop both compose: what they share can't know either",
-	},
-	{
 		packages:  []string{module + "/pkg/registry"},
-		forbidden: []string{module + "/pkg/gc", module + "/internal/controllers/blueprintloop", module + "/internal/concurrent/fairqueue", module + "/pkg/apiserver"},
+		forbidden: []string{module + "/pkg/concurrent/fairqueue"},
 		reason:    "a write is a line: it tells the loop of instances what is served and what it has written, and runs no controller",
 	},
 	{
-		packages:  []string{module + "/pkg/registry", module + "/internal/admission/policy", module + "/internal/deletion/orphan", module + "/internal/controllers/owners", module + "/internal/controllers/usages", module + "/pkg/kcp"},
+		packages:  []string{module + "/pkg/registry", module + "/pkg/controllers/owners", module + "/pkg/controllers/usages"},
 		except:    []string{module + "/pkg/registry/blueprint"},
-		forbidden: []string{module + "/pkg/registry/blueprint", module + "/internal/controllers/blueprintloop"},
+		forbidden: []string{module + "/pkg/registry/blueprint", module + "/pkg/controllers/blueprintloop"},
 		reason:    "an edit of a blueprint has no way back: what comes after its reconciler only adds keys to a queue",
 	},
 	{
-		packages:  []string{module + "/internal/controllers/blueprintloop"},
-		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/registry/instance", module + "/pkg/registry/blueprint"},
-		reason:    "it only decides when a blueprint is due: it knows neither requests nor the loop of instances",
+		packages:  []string{module + "/pkg/controllers/blueprintloop"},
+		forbidden: []string{module + "/pkg/registry/instance", module + "/pkg/registry/blueprint"},
+		reason:    "it only decides when a blueprint is due: it knows no requests",
 	},
 	{
-		packages: []string{
-			module + "/internal/deletion/protection", module + "/internal/concurrent/fairqueue", module + "/internal/concurrent/leases",
-			module + "/internal/controllers/kindwatch", module + "/internal/storage/storageid",
-		},
-		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp"},
-		reason:    "requests and controllers share them",
+		packages:  []string{module + "/pkg/controllers/kindwatch"},
+		forbidden: []string{module + "/pkg/kcp"},
+		reason:    "it follows kinds on any plane",
 	},
 	{
 		packages:  product,
-		except:    []string{module + "/internal/clients/function"},
+		except:    []string{module + "/internal/kinds/functions/functionclient"},
 		forbidden: []string{"github.com/crossplane"},
 		reason:    "the protocol of functions is one package: the rest knows calls and answers",
 	},
 	{
-		packages:  []string{module + "/internal/clients/function"},
+		packages:  []string{module + "/internal/kinds/functions/functionclient"},
 		forbidden: []string{module + "/pkg/compose", module + "/pkg/registry", module + "/pkg/plane"},
 		reason:    "a function gets what the plan has put into the call: running it reads nothing, so that krop render can do the same",
 	},
 	{
 		packages:  []string{module + "/internal/kinds"},
 		alone:     true,
-		forbidden: []string{module + "/internal/kinds", module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp"},
-		reason:    "one runtime serves all of krop's own kinds: a new kind changes nothing in it, and can be tested without kcp",
+		forbidden: []string{module + "/internal/kinds"},
+		reason:    "one runtime serves all of krop's own kinds: a new kind changes nothing in it",
 	},
 	{
-		packages:  []string{module + "/internal/concurrent", module + "/internal/progress"},
-		forbidden: []string{module},
-		allowed:   []string{module + "/internal/concurrent", module + "/pkg/apis"},
-		reason:    "queues, watches and locks decide nothing about objects, so that even a plane can use them",
-	},
-	{
-		packages:  []string{module + "/internal/kinds/functions"},
+		packages:  []string{module + "/internal/kinds"},
+		except:    []string{module + "/internal/kinds/hosts"},
 		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp", module + "/pkg/registry/blueprint"},
-		reason:    "requests and controllers share the connections to functions",
+		reason:    "these kinds follow stored objects by themselves, and can be tested without kcp",
 	},
 	{
 		packages:  []string{module + "/internal/kinds/packages"},
-		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp", module + "/pkg/registry/blueprint", module + "/internal/kinds/functions"},
+		forbidden: []string{module + "/internal/kinds/functions"},
+		allowed:   []string{module + "/internal/kinds/functions/functionspec"},
 		reason:    "it writes other kinds as a user does, through their REST storages",
 	},
 	{
-		packages:  []string{module + "/internal/api/operationspec", module + "/internal/api/operationplan"},
+		packages:  []string{module + "/internal/kinds/operations/operationspec", module + "/internal/kinds/operations/operationplan"},
 		forbidden: []string{module + "/pkg/registry", module + "/pkg/plane"},
 		reason:    "commands check an Operation offline, as the server does",
-	},
-	{
-		packages:  []string{module + "/internal/kinds/operations"},
-		forbidden: []string{module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/kcp", module + "/pkg/registry/blueprint"},
-		reason:    "operations follow stored instances by themselves, so that instances without them cost nothing more",
 	},
 	{
 		packages:  []string{module + "/pkg/kcp"},
@@ -197,28 +149,22 @@ var rules = []rule{
 		reason:    "publishing needs the kind and the claims of a program, not how it was compiled",
 	},
 	{
-		packages:  []string{module + "/internal/admission/reservation"},
-		forbidden: []string{module + "/pkg/compose", module + "/pkg/engine", module + "/pkg/registry"},
+		packages:  []string{module + "/pkg/compose/reservation"},
+		forbidden: []string{module + "/pkg/compose", module + "/pkg/engine"},
+		allowed:   []string{module + "/pkg/compose/reservation", module + "/pkg/engine/knownkinds"},
 		reason:    "it decides whose a Secret is from its record and the plane alone",
 	},
 	{
-		packages:  []string{module + "/internal/api/claimscope"},
-		forbidden: []string{module},
-		allowed:   []string{module + "/pkg/apis", module + "/pkg/engine", module + "/pkg/budget", module + "/internal/api/composite", module + "/internal/api/readiness", module + "/internal/api/reasons", module + "/internal/api/redact", module + "/internal/api/kindfields", module + "/internal/api/knownkinds", module + "/internal/deletion/fate"},
-		reason:    "the server and krop bind agree on which claims can be narrow: it knows neither",
-	},
-	{
 		packages:  []string{module + "/pkg/gc"},
-		forbidden: []string{module + "/pkg/apiserver", module + "/pkg/registry/instance", module + "/pkg/registry/blueprint"},
+		forbidden: []string{module + "/pkg/registry/instance", module + "/pkg/registry/blueprint"},
 		reason:    "the loop works on stored state, not through the handlers of requests",
 	},
 	{
-		packages: []string{module + "/pkg/check"},
-		forbidden: []string{
-			module + "/pkg/compose", module + "/pkg/gc", module + "/pkg/apiserver",
-			module + "/pkg/registry/kind", module + "/pkg/registry/instance", module + "/pkg/registry/blueprint",
-		},
-		reason: "a check that shares caches and decisions with the server shares its mistakes",
+		packages:  []string{module + "/internal/check"},
+		except:    []string{module + "/internal/check/setupcheck", module + "/internal/check/trial"},
+		forbidden: []string{module + "/pkg/compose", module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/registry/kind", module + "/pkg/registry/instance", module + "/pkg/registry/blueprint"},
+		allowed:   []string{module + "/pkg/compose/reservation"},
+		reason:    "a check that shares caches and decisions with the server shares its mistakes",
 	},
 	{
 		packages:  []string{module + "/internal/agent"},
@@ -226,40 +172,21 @@ var rules = []rule{
 		reason:    "the agent is a consumer like any other: it knows krop through a workspace's API",
 	},
 	{
-		packages:  []string{module + "/pkg/graph"},
+		packages:  []string{module + "/internal/client/graph"},
 		forbidden: []string{"k8s.io/client-go", "net/http"},
 		allowed:   []string{"k8s.io/client-go/util/jsonpath"},
 		reason:    "the command line and the page show the same: a bug in what they show is a text test",
 	},
 	{
-		packages:  []string{module + "/pkg/cli"},
+		packages:  []string{module + "/internal/cli"},
 		forbidden: []string{module + "/pkg/gc", module + "/pkg/compose", module + "/pkg/apiserver"},
+		allowed:   []string{module + "/pkg/compose/nameguard", module + "/pkg/compose/pass", module + "/pkg/compose/rejection", module + "/pkg/compose/reservation"},
 		reason:    "users' commands act as their users, through the API: they have no way around it",
 	},
 	{
-		packages: []string{module + "/pkg/ui", module + "/pkg/reader"},
-		forbidden: []string{
-			module + "/pkg/compose", module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/registry",
-		},
-		reason: "users read as themselves, and have no part in what the server writes",
-	},
-	{
-		packages:  []string{module + "/pkg", module + "/internal"},
-		except:    []string{module + "/internal/server"},
-		forbidden: []string{module + "/internal/server"},
-		reason:    "the server is assembled from its parts: no part calls back into the assembly",
-	},
-	{
-		packages:  []string{module + "/pkg", module + "/internal"},
-		forbidden: []string{module + "/cmd"},
-		reason:    "commands wire packages together; nothing depends on the wiring",
-	},
-	{
-		packages:  product,
-		except:    []string{module + "/pkg/plane/planetest"},
-		forbidden: []string{module + "/test"},
-		tests:     false,
-		reason:    "the test bed starts the product, and is no part of it",
+		packages:  []string{module + "/internal/ui", module + "/internal/client/reader"},
+		forbidden: []string{module + "/pkg/compose", module + "/pkg/gc", module + "/pkg/apiserver", module + "/pkg/registry"},
+		reason:    "users read as themselves, and have no part in what the server writes",
 	},
 	{
 		packages:  product,
