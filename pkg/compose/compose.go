@@ -120,7 +120,7 @@ type Request struct {
 	isUnordered func() bool
 }
 
-// subject is what the packages of pkg/compose/pass know of a request. It is outdated once a plan chooses a Host.
+// subject is what the packages below this one know of a request. It is outdated once a plan chooses a Host.
 func (r Request) subject() pass.Instance {
 	return pass.Instance{Program: r.Program, Consumer: r.Consumer, Object: r.Instance, ChosenHost: r.host, SetupAge: r.SetupAge}
 }

@@ -16,4 +16,13 @@
 // The controller finds out why something is no longer wanted, and pkg/deletion decides what happens to it. A pass does so for
 // an instance whose provider, binding or namespace is deleted or absent (absence.go). The sweep does so for children that no plan
 // wants (orphans.go). A missed event, the age of an object or a failed read proves nothing.
+//
+// # The resync
+//
+// When a watch has listed children, instances with a missing one get a pass. In case an event was lost, each instance gets a pass once per
+// --resync. That pass reads the children live, and checks the labels and objects of isolated namespaces. A pass for a changed child does
+// not. Up to 50 instances of a namespace have their turn together, and share these checks.
+//
+// If an API has 64 or more instances, only every sixth pass reads live. Instead, a list checks its watches once per period, while their
+// events go on. A watch that has missed a change is replaced.
 package gc

@@ -1,7 +1,3 @@
-// Package workload finds the Pods of an instance's children, and says why they fail.
-//
-// A Pod counts only if a chain of controller references leads from it to the child's UID. Labels just narrow the search: in a shared
-// namespace, the Pods of two consumers may have the same.
 package workload
 
 import (

@@ -22,7 +22,7 @@ var writesOtherFields = map[string]string{
 	"pkg/engine/fate":                         "it derives them",
 	"pkg/gc/absence.go":                       "the facts about an instance",
 	"pkg/gc/orphanedchild.go":                 "it copies a policy into an Orphan",
-	"pkg/engine/classes.go":                   "it copies a class into the released NodePlan",
+	"pkg/engine/classes.go":                   "it copies a class into a NodePlan",
 	"pkg/engine/kro/hosts.go":                 "a node of a blueprint",
 	"pkg/engine/kro/deletionpolicy.go":        "a resource of a blueprint",
 	"pkg/engine/kro/beforedeletion.go":        "a resource of a blueprint",

@@ -1,4 +1,4 @@
-// Package pass has the terms that pkg/compose shares with the packages below this one. Each of those has one subject of a pass.
+// Package pass has the terms that pkg/compose shares with the packages below it. Each of those has one subject of a pass.
 // It gets the values that it needs, and returns an answer. Only pkg/compose knows the order of the steps, and the state of the children.
 package pass
 
@@ -18,7 +18,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/plane"
 )
 
-// Instance is the instance that a pass composes. The packages of this group do not change it.
+// Instance is the instance that a pass composes. The packages below pkg/compose do not change it.
 type Instance struct {
 	Program  *engine.Program
 	Consumer logicalcluster.Name

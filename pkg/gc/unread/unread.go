@@ -1,6 +1,3 @@
-// Package unread recognises changes of a child's status that can't change the result of a pass. What it doesn't know counts as read.
-//
-// Code that makes a pass read more of a child's status, or its generation, has to add that to isJudgedAlike.
 package unread
 
 import (

@@ -1,6 +1,3 @@
-// Package childcache keeps the children that watches deliver, and those that krop has just read or written.
-//
-// A hit is never older than an earlier hit or answer, nor than the moment that the reader names. A miss says nothing about the object.
 package childcache
 
 import (

@@ -1,4 +1,3 @@
-// Package managedfields reads and changes who owns which fields of an object. It makes no call.
 package managedfields
 
 import (

@@ -1,8 +1,3 @@
-// Package footprint bounds the memory that the stored objects of a workspace take, and rejects growth while krop is short of memory.
-//
-// Everything in etcd counts, whoever wrote it, and so do the expressions and schemas of compiled blueprints. A nested instance counts for
-// the workspace that has ordered it. Creates and updates through the API ask for room, and so do the author's fields of a status. Nothing
-// here can hold up readiness, a deletion or krop's own records.
 package footprint
 
 import (

@@ -1,8 +1,3 @@
-// Package watchcache bounds the memory of Kubernetes' watch cache.
-//
-// That cache keeps between 100 and 102,400 old versions of a kind, whatever their size, and copies objects for each new watch. So it
-// only gets small entries that refer to the objects. Old versions of all kinds share one History of a fixed size. A version that no
-// longer fits is read from etcd when a list or a watch needs it.
 package watchcache
 
 import (

@@ -1,6 +1,3 @@
-// Package release finds the objects that a child such as a HelmRelease has installed on a host. It only reads them.
-//
-// They are found by the labels of the release's controller. Its inventory would come too late: only after an install has succeeded.
 package release
 
 import (

@@ -1,5 +1,3 @@
-// Package volumes follows the volume claims that a StatefulSet makes from its templates. They are no children: they have no marks and no
-// rows of their own, and nothing watches them.
 package volumes
 
 import (
