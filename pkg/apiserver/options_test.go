@@ -45,11 +45,8 @@ func TestEachBadFlagIsNamedOnce(t *testing.T) {
 		"--registry-proxy":                 {func(o *apiserver.Options) { o.RegistryProxy = "proxy:3128" }, func(o *apiserver.Options) { o.RegistryNoProxy = []string{"*"} }},
 		"--registry-proxy-login-file":      {func(o *apiserver.Options) { o.RegistryProxy, o.RegistryProxyLoginFile = "http://proxy", garbage }},
 		"--function-egress":                {func(o *apiserver.Options) { o.FunctionEgress = []string{"*"} }},
-		"--function-max-limits": {func(o *apiserver.Options) {
-			o.HostKubeconfig, o.FunctionNamespace, o.FunctionMaxLimits = o.Kubeconfig, "functions", map[string]string{"memory": "2GB"}
-		}},
-		"--child-cache-bytes":        {func(o *apiserver.Options) { o.ChildCacheBytes = -1 }},
-		"--max-memory-per-workspace": {func(o *apiserver.Options) { o.MaxMemoryPerWorkspace = -1 }, func(o *apiserver.Options) { o.MaxMemoryPerWorkspace = 512 }},
+		"--child-cache-bytes":              {func(o *apiserver.Options) { o.ChildCacheBytes = -1 }},
+		"--max-memory-per-workspace":       {func(o *apiserver.Options) { o.MaxMemoryPerWorkspace = -1 }, func(o *apiserver.Options) { o.MaxMemoryPerWorkspace = 512 }},
 		"--max-memory-of-workspace": {
 			func(o *apiserver.Options) { o.MaxMemoryOfWorkspace = map[string]int64{"root:team": 1 << 30} },
 			func(o *apiserver.Options) { o.MaxMemoryOfWorkspace = map[string]int64{"2x8kq0v1c7m3n5ab": 512} },

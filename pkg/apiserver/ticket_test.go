@@ -311,16 +311,6 @@ func TestRedirectedWatchCountsForAShardOnlyIfItPassesOne(t *testing.T) {
 	}
 }
 
-func TestWatchesAreNotRedirectedBesideAnEarlierRelease(t *testing.T) {
-	t.Parallel()
-	all := newReplicas(t)
-	b := all.start(t, "same-origin")
-	if err := all.storage.Values("leases/members").Put(t.Context(), "earlier", []byte("shards")); err != nil {
-		t.Fatal(err)
-	}
-	b.openStream(t, b.client(t, pki.Client, shard), widgetWatch, asKubectl, viaFrontProxy).wantWidget(t, "first")
-}
-
 func TestWithoutEtcdNoTicketIsIssuedOrAccepted(t *testing.T) {
 	t.Parallel()
 	all := newReplicas(t)

@@ -26,7 +26,7 @@ func DescribeIgnoredFields(program *Program, instance *unstructured.Unstructured
 // IgnoredFields returns sorted paths. It leaves out defaults, which every instance has, and which no consumer can remove.
 func IgnoredFields(program *Program, instance *unstructured.Unstructured) []string {
 	graph := program.Graph
-	if program.TeardownOnly {
+	if graph == nil { // it only tears down
 		return nil
 	}
 	served := graph.NewerAPI()

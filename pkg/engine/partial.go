@@ -7,7 +7,7 @@ import (
 
 // servedAs lets the graph of an earlier revision know the API that its instances have now.
 func (p *Program) servedAs(current *Program) *Program {
-	if p.TeardownOnly || p.Revision == current.Revision || current.TeardownOnly {
+	if p.Graph == nil || p.Revision == current.Revision || current.TeardownOnly {
 		return p
 	}
 	earlier := *p

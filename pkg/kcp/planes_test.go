@@ -195,8 +195,10 @@ func wildcard(t *testing.T, set *plane.Set, p plane.Plane, export v1alpha1.Expor
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = set.Watch(ctx, v1alpha1.TargetConsumer, export, "planes", configMaps, func(_ watch.EventType, object metav1.Object) {
-			events <- object
+		_ = set.Watch(ctx, v1alpha1.TargetConsumer, export, "planes", configMaps, func(event watch.EventType, object metav1.Object) {
+			if event != watch.Bookmark {
+				events <- object
+			}
 		})
 	}()
 	child := configMap("default", "w", nil)

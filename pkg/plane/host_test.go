@@ -80,6 +80,9 @@ func TestWatchOfTheHostLeavesOutOtherProviders(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() {
 		ended <- set.Watch(ctx, v1alpha1.TargetHost, export, ns, configMaps, func(kind watch.EventType, object metav1.Object) {
+			if kind == watch.Bookmark {
+				return
+			}
 			events <- event{kind, object.GetName(), object.GetLabels()[v1alpha1.LabelInstanceUID]}
 		})
 	}()

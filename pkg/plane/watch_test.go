@@ -73,6 +73,9 @@ func TestWatchAnnouncesChildrenOfTheBlueprintAndResumesAfterCuts(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() {
 		ended <- set.Watch(ctx, v1alpha1.TargetConsumer, export, ns, configMaps, func(kind watch.EventType, object metav1.Object) {
+			if kind == watch.Bookmark {
+				return
+			}
 			if _, isMetadata := object.(*metav1.PartialObjectMetadata); !isMetadata {
 				t.Errorf("content travelled: %v", object)
 			}
@@ -155,6 +158,9 @@ func TestWatchStartsOnceTheKindIsServed(t *testing.T) {
 	events := make(chan event, 10)
 	go func() {
 		_ = set.Watch(t.Context(), v1alpha1.TargetProvider, export, ns, gvr, func(kind watch.EventType, object metav1.Object) {
+			if kind == watch.Bookmark {
+				return
+			}
 			events <- event{kind, object.GetName(), object.GetLabels()[v1alpha1.LabelInstanceUID]}
 		})
 	}()
@@ -222,6 +228,9 @@ func TestBlueprintsShareAWatchOfAProvidersWorkspace(t *testing.T) {
 		go func() {
 			defer close(ended)
 			_ = set.Watch(ctx, v1alpha1.TargetProvider, export, blueprint, configMaps, func(kind watch.EventType, object metav1.Object) {
+				if kind == watch.Bookmark {
+					return
+				}
 				events <- event{kind, object.GetName(), object.GetLabels()[v1alpha1.LabelInstanceUID]}
 			})
 		}()

@@ -37,7 +37,7 @@ func (c *cluster) For(context.Context, v1alpha1.Target, v1alpha1.ExportKey, logi
 	return c, nil
 }
 
-func (c *cluster) List(_ context.Context, gvr schema.GroupVersionResource, _ string, _ plane.ListOptions) ([]*unstructured.Unstructured, error) {
+func (c *cluster) List(_ context.Context, gvr schema.GroupVersionResource, _ string, options plane.ListOptions) ([]*unstructured.Unstructured, error) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	if c.calls++; c.err != nil {
@@ -46,7 +46,8 @@ func (c *cluster) List(_ context.Context, gvr schema.GroupVersionResource, _ str
 	if gvr.Resource == c.denied {
 		return nil, apierrors.NewForbidden(gvr.GroupResource(), "", errors.New("no"))
 	}
-	return slices.DeleteFunc(slices.Clone(c.objects), func(o *unstructured.Unstructured) bool { return strings.ToLower(o.GetKind())+"s" != gvr.Resource }), nil
+	isOther := func(o *unstructured.Unstructured) bool { return strings.ToLower(o.GetKind())+"s" != gvr.Resource }
+	return options.Deliver(slices.DeleteFunc(slices.Clone(c.objects), isOther)), nil
 }
 
 func (c *cluster) Get(_ context.Context, object plane.Object) (*unstructured.Unstructured, error) {

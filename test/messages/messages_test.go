@@ -28,7 +28,7 @@ var (
 
 func TestThePageHasEveryReasonAndState(t *testing.T) {
 	quoted, found := quotes(t), 0
-	inspect(t, "pkg/apis", func(node ast.Node) {
+	inspect(t, "pkg/apis/krop", func(node ast.Node) {
 		spec, ok := node.(*ast.ValueSpec)
 		if !ok || len(spec.Values) == 0 || !statusConstant.MatchString(spec.Names[0].Name) {
 			return

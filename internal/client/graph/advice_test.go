@@ -25,25 +25,29 @@ func wantExplained(t *testing.T, g *graph.Graph, want string) {
 }
 
 func TestAdviceNamesWhereABadValueComesFrom(t *testing.T) {
-	for message, want := range map[string]string{
-		`expression "int(net.status.range)": bad`:                              "reads status.range of Net one. Correct that object: kubectl edit net/one",
-		`expression "1 +\nint(net.status.range)": bad`:                         "kubectl edit net/one",
-		`expression "int(far.data.net)": bad`:                                  "reads data.net of the provider's ConfigMap x. Only the provider",
-		`expression "int(schema.spec.net)": bad (reads spec.net)`:              "Correct spec.net: kubectl edit app/web",
-		`expression "net.spec.size / schema.spec.part": bad (reads spec.part)`: "reads spec.size of Net one. If that is right, correct spec.part",
-		`expression "int(item)": bad`:                                          "of Net one and data.net of the provider's ConfigMap x.",
-		`expression "int(map.data.n) > 0": bad`:                                `reads ConfigMap of resource "map". Look at the value.`,
-		`metadata.name: Invalid value`:                                         "from the instance, or from spec.size, status.range of Net one",
+	for _, test := range []struct{ expression, field, want string }{
+		{"int(net.status.range)", "", "reads status.range of Net one. Correct that object: kubectl edit net/one"},
+		{"1 +\nint(net.status.range)", "", "kubectl edit net/one"},
+		{"int(far.data.net)", "", "reads data.net of the provider's ConfigMap x. Only the provider"},
+		{"int(schema.spec.net)", "spec.net", "Correct spec.net: kubectl edit app/web"},
+		{"net.spec.size / schema.spec.part", "spec.part", "reads spec.size of Net one. If that is right, correct spec.part"},
+		{"int(item)", "", "of Net one and data.net of the provider's ConfigMap x."},
+		{"int(map.data.n) > 0", "", `reads ConfigMap of resource "map". Look at the value.`},
+		{"", "", "from the instance, or from spec.size, status.range of Net one"},
 	} {
+		failed := graph.Node{ID: "map", ResourceID: "map", Plane: v1alpha1.TargetConsumer, Kind: "ConfigMap", State: v1alpha1.StateFailed, Health: graph.Unhealthy, Message: "bad"}
+		if test.expression != "" {
+			failed = failed.WithDetails(v1alpha1.ReasonExpressionFailed, v1alpha1.RowDetails{Expression: test.expression, Fields: strings.Fields(test.field)})
+		}
 		wantExplained(t, &graph.Graph{
 			Instance: graph.Instance{Kind: "App", Name: "web", Ready: metav1.ConditionFalse},
 			Nodes: []graph.Node{
 				{ID: "net", ResourceID: "net", Plane: v1alpha1.TargetConsumer, Kind: "Net", Name: "one", External: true, Health: graph.Healthy},
 				{ID: "far", ResourceID: "far", Plane: v1alpha1.TargetProvider, Kind: "ConfigMap", Name: "x", Health: graph.Healthy},
-				{ID: "map", ResourceID: "map", Plane: v1alpha1.TargetConsumer, Kind: "ConfigMap", State: v1alpha1.StateFailed, Health: graph.Unhealthy, Message: message},
+				failed,
 			},
 			Edges: []graph.Edge{{From: "net", To: "map", Label: "spec.size, status.range"}, {From: "far", To: "map", Label: "data.net"}},
-		}, want)
+		}, test.want)
 	}
 }
 

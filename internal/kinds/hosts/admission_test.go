@@ -30,7 +30,7 @@ func TestAHostUsesNoSecretUnlessItsAuthorIsKnownToHaveTheRight(t *testing.T) {
 			fmt.Fprint(w, `{"apiVersion": "authorization.k8s.io/v1", "kind": "SubjectAccessReview", "status": {"allowed": false}}`)
 		}))
 		t.Cleanup(workspace.Close)
-		planes, err := plane.New(plane.Config{Kcp: &rest.Config{Host: workspace.URL}, Consumers: struct{ plane.Consumers }{}})
+		planes, err := plane.New(plane.Config{Kcp: &rest.Config{Host: workspace.URL}, Consumers: reachable{}})
 		s.must(err)
 		s.Connector = &hostaccess.Connector{Planes: planes}
 		s.rejects(s.update(func(host *unstructured.Unstructured) {

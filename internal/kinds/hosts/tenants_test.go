@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/kcp-dev/logicalcluster/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
@@ -29,7 +30,7 @@ func TestAHostCannotUseAnAddressThatIsAllowedForAnotherProvider(t *testing.T) {
 		fmt.Fprintf(w, `{"apiVersion": "v1", "kind": "Secret", "data": {"kubeconfig": %q}}`, base64.StdEncoding.EncodeToString(kubeconfig))
 	}))
 	t.Cleanup(workspace.Close)
-	planes, err := plane.New(plane.Config{Kcp: &rest.Config{Host: workspace.URL}, Consumers: struct{ plane.Consumers }{}})
+	planes, err := plane.New(plane.Config{Kcp: &rest.Config{Host: workspace.URL}, Consumers: reachable{}})
 	s.must(err)
 	editAllowing := func(provider string) error {
 		allowed, err := dialer.Parse([]string{provider + "=" + cluster.Listener.Addr().String()})
@@ -42,3 +43,8 @@ func TestAHostCannotUseAnAddressThatIsAllowedForAnotherProvider(t *testing.T) {
 	s.rejects(editAllowing("other"), apierrors.IsInvalid, dialer.ErrNotAllowed.Error())
 	s.must(editAllowing(providerCluster.String()))
 }
+
+// reachable has no shard that is down, and no consumer.
+type reachable struct{ plane.Consumers }
+
+func (reachable) CheckReachable(logicalcluster.Name) error { return nil }

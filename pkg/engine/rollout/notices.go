@@ -11,7 +11,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
-	"go.opendefense.cloud/krop/pkg/message/quote"
 	"go.opendefense.cloud/krop/pkg/message/reasons"
 )
 
@@ -24,7 +23,7 @@ func NoticesOf(instance *unstructured.Unstructured) (notices []v1alpha1.NotReady
 		}
 		notices = append(notices, v1alpha1.NotReadyInstance{
 			Workspace: logicalcluster.From(instance).String(), Namespace: instance.GetNamespace(), Name: instance.GetName(),
-			State: readiness.StateOf(instance), Reason: condition.Reason, Message: quote.Shorten(condition.Type+": "+condition.Message, maxMessageLength),
+			State: readiness.StateOf(instance), Reason: condition.Reason, Message: withinBytes(condition.Type + ": " + condition.Message),
 			Since: &condition.LastTransitionTime,
 		})
 	}

@@ -3,6 +3,7 @@ package rollout
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -12,15 +13,14 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/readiness"
-	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 // This file says which instances are not ready and why, alike for a blueprint's status and for krop consumers.
 
 // With these bounds, a summary adds about 10 KB to a blueprint at most.
 const (
-	maxListed        = 10
-	maxMessageLength = 512
+	maxListed       = 10
+	maxMessageBytes = 512
 )
 
 // NotReadyOf describes an instance that is not ready, by nothing but what its status tells its consumer. It returns nil for a ready one.
@@ -67,7 +67,15 @@ func SummarizeNotReady(all []v1alpha1.NotReadyInstance) *v1alpha1.NotReadyInstan
 	}
 	listed := slices.SortedFunc(slices.Values(slices.Concat(turns...)[:min(len(all), maxListed)]), CompareNotReady)
 	for i := range listed {
-		listed[i].Reason, listed[i].Message = quote.Shorten(listed[i].Reason, maxMessageLength), quote.Shorten(listed[i].Message, maxMessageLength)
+		listed[i].Reason, listed[i].Message = withinBytes(listed[i].Reason), withinBytes(listed[i].Message)
 	}
 	return &v1alpha1.NotReadyInstances{Count: int64(len(all)), Instances: listed}
+}
+
+// withinBytes bounds what a blueprint's status stores. quote.Shorten counts characters, which may take four bytes each.
+func withinBytes(text string) string {
+	if len(text) <= maxMessageBytes {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxMessageBytes], "") + "…"
 }

@@ -128,7 +128,7 @@ func TestWhatIsNoPackageIsRefused(t *testing.T) {
 	for stream, want := range map[string]string{
 		line:                             "doesn't begin with a header",
 		headerLine + separator + "a: &b": "document 2 can't be read",
-		headerLine + separator + `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"\u001b"}}`: `Secret "?": a package holds only`,
+		headerLine + separator + `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"\u001b"}}`: `Secret "\x1b": a package holds only`,
 		headerLine + separator + line + separator + line:                                            "twice",
 	} {
 		if _, err := readStream(stream); err == nil || !strings.Contains(err.Error(), want) {

@@ -13,6 +13,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 const blueprintKind = "ResourceGraphDefinition"
@@ -44,7 +45,7 @@ func arranged(objects []*unstructured.Unstructured) ([]*unstructured.Unstructure
 	for _, object := range objects {
 		bare, err := bareOf(object)
 		if err != nil {
-			return nil, fmt.Errorf("%s %q: %w", quoted(object.GetKind()), quoted(object.GetName()), err)
+			return nil, fmt.Errorf("%s %q: %w", quoted(object.GetKind()), quote.Shorten(object.GetName(), maxQuoted), err)
 		}
 		all = append(all, bare)
 	}

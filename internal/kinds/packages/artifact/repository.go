@@ -19,6 +19,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/kinds/packages/artifact/resolve"
 	"go.opendefense.cloud/krop/pkg/budget"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 const (
@@ -151,7 +152,7 @@ func (r *repository) tags(ctx context.Context) (tags []string, err error) {
 // manifest takes a tag or a digest.
 func (r *repository) manifest(ctx context.Context, reference string) ([]byte, error) {
 	if !resolve.IsDigest(reference) && !tagPattern.MatchString(reference) {
-		return nil, fmt.Errorf("%q is neither a tag nor a SHA-256 digest", quoted(reference))
+		return nil, fmt.Errorf("%q is neither a tag nor a SHA-256 digest", quote.Shorten(reference, maxQuoted))
 	}
 	content, _, err := r.get(ctx, r.url("manifests/"+reference), maxManifestBytes)
 	if err == nil && resolve.IsDigest(reference) && hashOf(content).String() != reference {

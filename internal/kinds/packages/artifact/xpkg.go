@@ -22,6 +22,7 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds/packages/artifact/resolve"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/message/progress"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 const (
@@ -201,7 +202,7 @@ func (c *Client) pin(ctx context.Context, source, version string) (r *repository
 
 // manifestWithin also returns the tag or digest that it has chosen.
 func (r *repository) manifestWithin(ctx context.Context, version string) ([]byte, string, error) {
-	missing := fmt.Errorf("no version matches %q", quoted(cmp.Or(version, "*")))
+	missing := fmt.Errorf("no version matches %q", quote.Shorten(cmp.Or(version, "*"), maxQuoted))
 	if resolve.IsDigest(version) || tagPattern.MatchString(version) {
 		if manifest, err := r.manifest(ctx, version); !errors.Is(err, resolve.ErrNotFound) {
 			return manifest, version, err
