@@ -74,7 +74,7 @@ func (o *ownership) checkNamespace(a attempt) error {
 	request, marks, key := o.scope.request, a.foreign.GetAnnotations(), a.child.Key
 	isInside := key.Target == v1alpha1.TargetConsumer && key.Namespace == request.Instance.GetNamespace()
 	isOfKey := request.isNamedBy(a.foreign) || marks[v1alpha1.AnnotationReleasedBy] == request.instanceKey().String()
-	if !isOfKey || isInside || a.node.Isolated && fate.IsContainer(key.GroupResource) {
+	if !isOfKey || isInside || (a.node.Isolated && fate.IsContainer(key.GroupResource)) {
 		return nil
 	}
 	return deletion.CheckNamespace(request.Instance, types.UID(marks[v1alpha1.AnnotationNamespaceUID]), deletion.NamespaceOf(request.Instance))

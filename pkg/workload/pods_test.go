@@ -38,16 +38,22 @@ func (c *cluster) For(context.Context, v1alpha1.Target, v1alpha1.ExportKey, logi
 }
 
 func (c *cluster) List(_ context.Context, gvr schema.GroupVersionResource, _ string, options plane.ListOptions) ([]*unstructured.Unstructured, error) {
+	objects, err := c.ofResource(gvr)
+	return options.Deliver(objects), err // a visitor may list again
+}
+
+func (c *cluster) ofResource(gvr schema.GroupVersionResource) ([]*unstructured.Unstructured, error) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	if c.calls++; c.err != nil {
+	c.calls++
+	if c.err != nil {
 		return nil, c.err
 	}
 	if gvr.Resource == c.denied {
 		return nil, apierrors.NewForbidden(gvr.GroupResource(), "", errors.New("no"))
 	}
 	isOther := func(o *unstructured.Unstructured) bool { return strings.ToLower(o.GetKind())+"s" != gvr.Resource }
-	return options.Deliver(slices.DeleteFunc(slices.Clone(c.objects), isOther)), nil
+	return slices.DeleteFunc(slices.Clone(c.objects), isOther), nil
 }
 
 func (c *cluster) Get(_ context.Context, object plane.Object) (*unstructured.Unstructured, error) {

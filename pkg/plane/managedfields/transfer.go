@@ -49,7 +49,8 @@ func (t Transfer) In(live, desired *unstructured.Unstructured) (*unstructured.Un
 		if err := Disown(&entry, taken); err != nil {
 			return nil, err
 		}
-		if all = all.Union(taken); !taken.Equals(owned) {
+		all = all.Union(taken)
+		if !taken.Equals(owned) {
 			entries = append(entries, entry)
 		}
 	}

@@ -118,7 +118,8 @@ func (w *write) countMarks(ctx context.Context, instance, old *unstructured.Unst
 	ctx, cancel := context.WithTimeout(ctx, markTimeout)
 	defer cancel()
 	request := w.request
-	if request.Instance = old; !w.config.Composer.IsCurrent(ctx, request) {
+	request.Instance = old
+	if !w.config.Composer.IsCurrent(ctx, request) {
 		return nil
 	}
 	return deletion.SetCounter(instance, deletion.CounterOf(old)+1)
