@@ -2,7 +2,7 @@ import { type Link, type Page, parse, startPage } from './page.ts'
 import { entriesOf, type Files, resolve } from './repository.ts'
 
 // The bundle has others' licences. Test data names pages of earlier releases, or made-up ones.
-const unchecked = /^pkg\/ui\/dist\/|\/testdata\/|^hack\/site\/.*\.test\.ts$/
+const unchecked = /^internal\/ui\/dist\/|\/testdata\/|^hack\/site\/.*\.test\.ts$/
 
 // A page of the manual in code or charts, unless it is the end of a URL.
 const mention = /(?<![\w/.-])(?:\.\.?\/)*(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g
