@@ -264,6 +264,7 @@ func TestExternalObjectIsSharedWithAConditionByThoseWhoHadItBefore(t *testing.T)
 
 func TestExternalObjectIsLeftToAManagedResourceOfNoInstance(t *testing.T) {
 	v, first, _ := newVaults(t, "{forProvider", "{deletionPolicy: Delete, forProvider")
+	first.manages("")
 	v.create("running", "tls")
 	first.manages("")
 	name := first.vault()
@@ -277,11 +278,12 @@ func TestExternalObjectIsLeftToAManagedResourceOfNoInstance(t *testing.T) {
 	}
 }
 
-func TestExternalNameOfACompositeIsTaken(t *testing.T) {
+func TestExternalNameOfNoInstanceIsTaken(t *testing.T) {
 	v, first, _ := newVaults(t)
 	v.create("running", "tls")
 	other := v1alpha1.InstanceKey{Export: exportKey, Cluster: first.cluster, Name: "other"}
 	for _, metadata := range []string{
+		`"ownerReferences": null`,
 		`"ownerReferences": [{"apiVersion": "example.org/v1", "kind": "XVault", "name": "x", "uid": "1", "controller": true}]`,
 		fmt.Sprintf(`"ownerReferences": null, "labels": {%q: "x"}, "annotations": {%q: %q}`, v1alpha1.LabelComposite, v1alpha1.AnnotationReleasedBy, other),
 	} {

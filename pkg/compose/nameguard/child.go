@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
@@ -67,6 +69,16 @@ func (g childGuard) isPrivate(secret reservation.Secret) bool {
 
 func (g childGuard) isOwnNamespace(namespace string) bool {
 	return g.site.Target == v1alpha1.TargetHost && engine.Isolation{Provider: g.site.Provider, Consumer: g.Instance.Consumer}.Has(namespace)
+}
+
+// isOwn says whether an object without marks is in one of the consumer's isolated namespaces, as what a chart installs, or is being adopted.
+func (g childGuard) isOwn(resource schema.GroupResource, object types.NamespacedName) bool {
+	key := v1alpha1.ObjectKey{Target: g.child.Key.Target, GroupResource: resource, Namespace: object.Namespace, Name: object.Name}
+	isIt := func(child engine.Child) bool { return child.Key == key }
+	// An object under the child's own name is adopted too, or fails the child with a more helpful error.
+	return g.isOwnNamespace(object.Namespace) || isIt(g.child) || slices.ContainsFunc(g.Plan.Nodes, func(node engine.NodePlan) bool {
+		return node.ConflictPolicy == v1alpha1.ConflictAdopt && slices.ContainsFunc(node.Children, isIt)
+	})
 }
 
 func (g childGuard) checkConnectionSecret(ctx context.Context) error {

@@ -94,7 +94,7 @@ func (e *nameError) Error() string {
 		advice += " in the instance's " + strings.Join(e.inputs, " or ")
 	}
 	switch {
-	case errors.Is(e.cause, reservation.ErrComposed):
+	case errors.Is(e.cause, reservation.ErrNoChild):
 		return fmt.Sprintf("%s is in use by a running resource: %s, or ask the provider to move that to this instance", taken, advice)
 	case errors.Is(e.cause, reservation.ErrOtherInstance):
 		return fmt.Sprintf("%s is in use by another instance, or by a child that one has left, and both would have the same data: %s", taken, advice)

@@ -142,7 +142,7 @@ func (g childGuard) requestFor(rule knownkinds.Rule, external reservation.Extern
 	request := reservation.ExternalRequest{
 		Site: g.site, External: external, Rule: rule, Child: g.naming(nil), DryRun: g.DryRun, Exclusive: rule.OfData && !g.node.Shared,
 		Consumer: g.Instance.Consumer, Instance: g.Instance.Key().String(), Blueprint: g.Instance.Program.Blueprint,
-		IsIsolated: g.isOwnNamespace(g.child.Key.Namespace),
+		IsIsolated: g.isOwnNamespace(g.child.Key.Namespace), IsOwn: g.isOwn,
 	}
 	if root := v1alpha1.ParseInstanceKey(g.Root).Cluster; root != request.Consumer {
 		request.Root = root

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/kcp-dev/logicalcluster/v3"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"go.opendefense.cloud/krop/pkg/engine/knownkinds"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -16,8 +18,8 @@ import (
 
 // These are kinds of ErrTaken.
 var (
-	// ErrComposed is for an external object of a composite that the instance does not continue.
-	ErrComposed = fmt.Errorf("%w, or for a composite", ErrTaken)
+	// ErrNoChild is for the name of an object that is no instance's child, and that this instance does not take over.
+	ErrNoChild = fmt.Errorf("%w, or for an object of no instance", ErrTaken)
 	// ErrKept is for a name that no child has, and that the provider can free.
 	ErrKept = fmt.Errorf("%w, whose data may still exist", ErrTaken)
 	// ErrOtherInstance is for a name of data in the same workspace.
@@ -51,6 +53,8 @@ type ExternalRequest struct {
 	Child Child
 	// IsIsolated says that the child is in one of the consumer's isolated namespaces.
 	IsIsolated bool
+	// IsOwn says whether an object without marks is the requester's all the same, so that it takes no name from it. May be nil.
+	IsOwn func(schema.GroupResource, types.NamespacedName) bool
 	// Holders finds consumers without a record. It is nil for a name that krop has made unique.
 	Holders *Holders
 	// DryRun says that no record is written.
@@ -208,7 +212,7 @@ func (r ExternalRequest) checkOthers(ctx context.Context, store Store, at plane.
 	if err := r.checkRecent(ctx, store, at); err != nil {
 		return err
 	}
-	of := search{at: at, child: r.Child.Object, rule: r.Rule, external: r.External, trusts: true}
+	of := search{at: at, child: r.Child.Object, rule: r.Rule, external: r.External, trusts: true, isOwn: r.IsOwn}
 	if !r.External.reading().isManaged { // composites have such names too, and no records
 		of.absences = absences{recentOf(store), r.Site.keyOf(), r.IsIsolated}
 	}
@@ -229,7 +233,7 @@ func (r ExternalRequest) checkHolders(ctx context.Context, store Store, of searc
 		}
 	}
 	if slices.ContainsFunc(found, r.isKeptFrom) {
-		return ErrComposed
+		return ErrNoChild
 	}
 	if err != nil || !r.Exclusive {
 		return err
@@ -257,6 +261,8 @@ func (r ExternalRequest) checkHolder(ctx context.Context, store Store, other hol
 	return err
 }
 
+// isKeptFrom leaves out a wider wildcard, or the administrator's fallback for a domain would leave no name in it free.
 func (r ExternalRequest) isKeptFrom(other holder) bool {
-	return other.isComposed || other.handedTo != "" && other.handedTo != r.Instance
+	isHandedOn := other.handedTo != "" && other.handedTo != r.Instance
+	return other.isComposed || isHandedOn || (other.isUnowned && r.External.covers(other.Name))
 }

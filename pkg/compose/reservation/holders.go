@@ -46,11 +46,14 @@ type holder struct {
 	External
 	consumer logicalcluster.Name
 	uid      types.UID
+	object   types.NamespacedName
 	// instance is empty if the object doesn't say it.
 	instance  string
 	isLeaving bool
 	// isComposed says that it is a managed resource of no instance, and has a controller.
 	isComposed bool
+	// isUnowned says that it has neither an instance nor a controller, as the administrator's own objects.
+	isUnowned bool
 	// handedTo is the key of the instance that a composite's resource is released to.
 	handedTo string
 }
@@ -59,12 +62,14 @@ func holderOf(object *unstructured.Unstructured, external External) holder {
 	consumer := logicalcluster.Name(strings.Clone(ownerOf(object).String())) // or an index would keep the whole annotation
 	h := holder{
 		External: external, consumer: consumer, uid: object.GetUID(), instance: instanceOf(object),
+		object:    types.NamespacedName{Namespace: object.GetNamespace(), Name: object.GetName()},
 		isLeaving: object.GetDeletionTimestamp() != nil || IsGivenUp(object),
+		isUnowned: consumer == "" && metav1.GetControllerOf(object) == nil,
 	}
 	if !external.reading().isManaged {
 		return h // an operator may repeat a consumer's name in an object of its own, as for an ACME challenge
 	}
-	h.isComposed = h.consumer == "" && metav1.GetControllerOf(object) != nil
+	h.isComposed = h.consumer == "" && !h.isUnowned
 	if object.GetLabels()[v1alpha1.LabelComposite] != "" {
 		h.handedTo = object.GetAnnotations()[v1alpha1.AnnotationReleasedBy]
 	}
@@ -98,6 +103,8 @@ type search struct {
 	// trusts says that the result may lack the latest changes, as far as a watch lags.
 	trusts   bool
 	absences absences
+	// isOwn is that of ExternalRequest.
+	isOwn func(schema.GroupResource, types.NamespacedName) bool
 }
 
 func (h *Holders) find(ctx context.Context, of search) (found []holder, _ error) {
@@ -115,7 +122,11 @@ func (h *Holders) find(ctx context.Context, of search) (found []holder, _ error)
 			}
 			h.byKind[key] = all
 		}
-		found = append(found, h.byKind[key].index.overlapping(of.external)...)
+		for _, other := range h.byKind[key].index.overlapping(of.external) {
+			if !other.isUnowned || of.isOwn == nil || !of.isOwn(key.resource, other.object) {
+				found = append(found, other)
+			}
+		}
 	}
 	return found, nil
 }

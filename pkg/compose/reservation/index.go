@@ -11,7 +11,7 @@ import (
 const (
 	// entryBytes is for an entry and its slots in both maps, and partBytes for a part of its location, each without texts. A test compares
 	// them with the real heap.
-	entryBytes, partBytes = 440, 80
+	entryBytes, partBytes = 472, 80
 	// anyName is the key of all wildcards, since they can overlap with any name.
 	anyName = "*"
 )
