@@ -158,7 +158,7 @@ bootstrap:
   enabled: false
   # A Secret with the key "kubeconfig" of an administrator of kcp. Required with enabled.
   kubeconfigSecret: ""
-  # Groups whose members may become providers. If empty, they stay as they are: system:authenticated in a new installation.
+  # Groups whose members may become providers, besides kcp's administrators. If empty, all groups but system:authenticated stay.
   bindGroups: []
 
 service:

@@ -70,7 +70,7 @@ It also lets krop's user list kcp's shards in the workspace root, and warns if y
 	flags := command.Flags()
 	options.addFlags(flags)
 	flags.StringVar(&config.ExternalURL, "external-url", "", "https://host:port at which kcp's shards reach krop (required). On kcp v0.32 it begins with their --shard-virtual-workspace-url")
-	flags.StringSliceVar(&config.BindGroups, "bind-group", []string{"system:authenticated"}, "groups whose members may bind krop's kinds, and so become providers. Without the flag, a later run keeps the groups")
+	flags.StringSliceVar(&config.BindGroups, "bind-group", nil, "groups whose members may become providers, besides kcp's administrators. Without the flag, a later run keeps all groups but system:authenticated")
 	_ = command.MarkFlagRequired("external-url") // fails only for a flag that isn't defined
 	return command
 }

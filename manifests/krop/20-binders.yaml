@@ -1,5 +1,5 @@
-# Who may bind the blueprint kind, and so become a provider. `krop bootstrap --bind-group` changes the groups. Everybody may bind the
-# kind Usage, by which consumers protect instances.
+# Who may bind the blueprint kind, and so become a provider: only kcp's administrators, until `krop bootstrap --bind-group` names groups.
+# Everybody may bind the kind Usage, by which consumers protect instances.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -18,10 +18,7 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: krop-binder
-subjects:
-- apiGroup: rbac.authorization.k8s.io
-  kind: Group
-  name: system:authenticated
+subjects: []
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

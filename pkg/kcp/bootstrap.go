@@ -29,7 +29,7 @@ type BootstrapConfig struct {
 	ExternalURL string
 	// BindGroups are the groups whose members may bind the blueprint kind.
 	BindGroups []string
-	// KeepBinders uses BindGroups only in the first bootstrap. Later ones do not change who may bind.
+	// KeepBinders takes the place of BindGroups: those who may bind stay, except for the group of all users.
 	KeepBinders bool
 	// Kinds are krop's own kinds, the blueprint kind first. Empty means ResourceGraphDefinition, GraphRevision, Orphan and Usage.
 	Kinds []OwnKind
@@ -164,9 +164,7 @@ func (b *bootstrap) prepare(ctx context.Context, _ v1alpha1.ExportKey) error {
 	}
 	return b.own.each(ctx, []string{manifests.ServerRights, manifests.Binders}, func(ctx context.Context, object *unstructured.Unstructured) (string, error) {
 		if b.keepBinders && object.GetKind() == "ClusterRoleBinding" && object.GetName() == bindersRole {
-			if _, err := b.own.dynamic.Resource(resourceOf(object)).Get(ctx, bindersRole, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
-				return outcomeUnchanged, err
-			}
+			return b.closeBinders(ctx, object)
 		}
 		return applyObject(ctx, b.own.workspace, object)
 	})

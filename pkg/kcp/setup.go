@@ -63,7 +63,9 @@ func Prepare(ctx context.Context, config SetupConfig) error {
 	if err := s.createAbsent(ctx, manifests.ChildKinds); err != nil {
 		return err
 	}
-	if err := s.bind(ctx); err != nil {
+	if err := s.bind(ctx); apierrors.IsForbidden(err) {
+		return fmt.Errorf("%w; ask an administrator of kcp to prepare this workspace, or to name one of your groups with krop bootstrap --bind-group", err)
+	} else if err != nil {
 		return err
 	}
 	s.checkRoute(ctx)

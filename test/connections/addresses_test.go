@@ -73,7 +73,7 @@ func TestAProviderRenewsAnAddressWithoutAFailedRequest(t *testing.T) {
 	contains(t, statusAt(t, before, "vaults")(), "403")
 	log, err := os.ReadFile(bed.Krop.LogFile())
 	must(t, err)
-	printed := string(log) + awaitCheck(t, "Checked:") + krop(t, testbed.Admin, "check", "--setup") + krop(t, testbed.Admin, "bootstrap", "--external-url="+bed.KropURL())
+	printed := string(log) + awaitCheck(t, "Checked:") + krop(t, testbed.Admin, "check", "--setup") + krop(t, testbed.Admin, "bootstrap", "--external-url="+bed.KropURL(), testbed.AllMayProvide)
 	if wire.SecretIn(printed) != wire.NoSecret {
 		t.Errorf("krop prints a secret:\n%s", printed)
 	}

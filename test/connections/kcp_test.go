@@ -36,7 +36,7 @@ kind: Shard
 metadata: {name: beta, annotations: {experimental.core.kcp.io/unschedulable: "true"}}
 spec: {baseURL: "https://`+bed.KCP.Address()+`", virtualWorkspaceURL: "`+bed.KropURL()+`"}`))
 	defer kubectl(t, testbed.Admin, "delete", "shard", "beta")
-	krop(t, testbed.Admin, "bootstrap", "--external-url="+bed.KropURL())
+	krop(t, testbed.Admin, "bootstrap", "--external-url="+bed.KropURL(), testbed.AllMayProvide)
 	awaitCheck(t, "NotRouted")
 	contains(t, proofs(), "false false")
 }
@@ -45,7 +45,7 @@ func TestKropRunsInAWorkspaceOfItsAdminsChoice(t *testing.T) {
 	const owner testbed.User = "platform"
 	workspace, dataDir := "--workspace=root:platform:composer", "--data-dir="+t.TempDir()
 	must(t, bed.AddUser(t.Context(), owner))
-	contains(t, krop(t, owner, "bootstrap", workspace, "--external-url="+bed.KropURL()), "Warning: you may not let krop list kcp's shards")
+	contains(t, krop(t, owner, "bootstrap", workspace, "--external-url="+bed.KropURL(), testbed.AllMayProvide), "Warning: you may not let krop list kcp's shards")
 	restart(t, workspace, dataDir)
 	defer restart(t)
 	krop(t, owner, "prepare", workspace)

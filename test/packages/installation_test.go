@@ -65,6 +65,10 @@ func testInstallation(t *testing.T, krop string) {
 	m.awaitReady(kcp, m.kcpURL())
 	m.run("krop bootstrap --external-url=" + m.kropURL() + asAdmin)
 	m.awaitReady(m.startKrop(), m.kropURL())
+	binders := "kubectl get clusterrolebinding krop-binder -o jsonpath={.subjects} --server=" + m.kcpURL() + "/clusters/root:krop"
+	if subjects := m.run(binders + asAdmin); subjects != "" {
+		t.Errorf("%s may become providers, want only kcp's administrators", subjects)
+	}
 
 	m.addWorkspace("provider")
 	m.run("krop prepare --kubeconfig=provider")

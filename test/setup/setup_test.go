@@ -123,10 +123,36 @@ func (i installation) testHome(t *testing.T) {
 	i.fails(t, "bootstrap", "Usage")
 	i.repair(t, "bootstrap", "--external-url="+i.KropURL())
 
-	for _, group := range []string{"providers", "system:authenticated"} {
-		if got, code := i.krop(t, "bootstrap", "--external-url="+i.KropURL(), "--bind-group="+group); code != 0 {
+	i.testWhoMayProvide(t)
+}
+
+func (i installation) testWhoMayProvide(t *testing.T) {
+	const newcomer testbed.User = "newcomer"
+	bootstrap := func(flags ...string) (warnings string) {
+		t.Helper()
+		got, code := i.krop(t, "bootstrap", append(flags, "--external-url="+i.KropURL())...)
+		if code != 0 {
 			t.Fatalf("krop bootstrap: %+v", got)
 		}
+		return got.Stderr
+	}
+	bootstrap("--bind-group=team,system:authenticated")
+	for _, wantsWarning := range []bool{true, false} {
+		if warnings := bootstrap(); strings.Contains(warnings, "may no longer become providers") != wantsWarning {
+			t.Errorf("got %q, want a warning: %t", warnings, wantsWarning)
+		}
+	}
+	if groups := i.kubectl(t, "root:krop", "get", "clusterrolebinding", "krop-binder", "-o=jsonpath={.subjects[*].name}"); groups != "team" {
+		t.Errorf("%q may become providers, want only the team", groups)
+	}
+	must(t, i.AddUser(t.Context(), newcomer))
+	if got, code := i.krop(t, "prepare", "--kubeconfig="+i.Kubeconfig(newcomer)); code != 1 || !strings.Contains(got.Stderr, "--bind-group") {
+		t.Errorf("a user of no such group: exit code %d with %+v", code, got)
+	}
+	i.repair(t, "prepare", "--kubeconfig="+i.Kubeconfig(testbed.Provider))
+
+	for _, group := range []string{"providers", "system:authenticated"} {
+		bootstrap("--bind-group=" + group)
 		if warns := strings.Contains(i.passes(t, nil, withProvider).String(), "Everybody may become"); warns == (group == "providers") {
 			t.Errorf("with the group %s, the check warns: %t", group, warns)
 		}

@@ -32,7 +32,7 @@ func TestLongChecksExplainMissingBlueprints(t *testing.T) {
 	i.kubectl(t, "root", "delete", "workspace", "krop", "--timeout="+patience.String())
 	i.Krop.Kill()
 	eventually(t, "krop bootstrap succeeds", func() bool { // kcp's index may still have the deleted workspace
-		got, code := i.krop(t, "bootstrap", "--external-url="+i.KropURL())
+		got, code := i.krop(t, "bootstrap", "--external-url="+i.KropURL(), testbed.AllMayProvide)
 		t.Log(got)
 		return code == 0
 	})

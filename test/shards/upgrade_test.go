@@ -35,7 +35,7 @@ func TestBlueprintsKeepTheirAddressWhileAnEarlierReplicaRuns(t *testing.T) {
 	plain := strings.ReplaceAll(addresses(), wire.SecretIn(addresses()).After(""), "")
 	bed.Krop.Kill()
 	s.inKropsWorkspace("patch", resource.Resource, name, "--subresource=status", "--type=merge", `-p={"status":{"endpoints":`+plain+`}}`)
-	s.kubectl(testbed.Admin, "krop", "bootstrap", "--external-url="+bed.Shard(root).VirtualWorkspaceURL())
+	s.kubectl(testbed.Admin, "krop", "bootstrap", "--external-url="+bed.Shard(root).VirtualWorkspaceURL(), testbed.AllMayProvide)
 	s.restartKrop()
 	for end := time.Now().Add(5 * time.Second); time.Now().Before(end); time.Sleep(250 * time.Millisecond) {
 		if got := addresses(); strings.Contains(got, withSecret) {

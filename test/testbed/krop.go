@@ -28,6 +28,9 @@ func (b *Bed) describeKrop() error {
 	return err
 }
 
+// AllMayProvide is the flag of krop bootstrap that lets any user of a bed prepare its workspace. A later run has to repeat it.
+const AllMayProvide = "--bind-group=system:authenticated"
+
 // bootstrapKrop sets up krop's own workspace, as the administrator of kcp does once.
 func (b *Bed) bootstrapKrop(ctx context.Context) error {
 	if b.options.WithoutKrop {
@@ -40,7 +43,7 @@ func (b *Bed) bootstrapKrop(ctx context.Context) error {
 		}
 	}
 	command := exec.CommandContext(ctx, b.options.binary(kropBinary), "bootstrap",
-		"--kubeconfig="+b.Kubeconfig(Admin), "--krop-user="+kropUser, "--external-url="+b.virtualWorkspacesURL())
+		"--kubeconfig="+b.Kubeconfig(Admin), "--krop-user="+kropUser, "--external-url="+b.virtualWorkspacesURL(), AllMayProvide)
 	output, err := command.CombinedOutput()
 	if logErr := os.WriteFile(b.layout.log("krop-bootstrap"), output, 0o600); logErr != nil {
 		return fmt.Errorf("keep the output of krop bootstrap: %w", logErr)

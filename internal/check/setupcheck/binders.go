@@ -62,7 +62,7 @@ func (b binders) openBindings(ctx context.Context) (names []string, _ error) {
 		return nil, err
 	}
 	for _, binding := range bindings.Items {
-		if !slices.ContainsFunc(binding.Subjects, isEverybody) {
+		if !slices.ContainsFunc(binding.Subjects, kcp.IsEverybody) {
 			continue
 		}
 		grants, err := b.grantsBind(ctx, binding.RoleRef.Name)
@@ -82,10 +82,6 @@ func (b binders) grantsBind(ctx context.Context, roleName string) (bool, error) 
 		return roleName == "cluster-admin", nil // kcp has that role outside the workspace
 	}
 	return slices.ContainsFunc(role.Rules, allowsBind), err
-}
-
-func isEverybody(subject rbacv1.Subject) bool {
-	return subject.Kind == rbacv1.GroupKind && subject.Name == user.AllAuthenticated
 }
 
 func allowsBind(rule rbacv1.PolicyRule) bool {
