@@ -124,8 +124,6 @@ host:
   kubeconfigSecret: ""
   # Accepts another cluster as the host than the one that krop has used so far: the UID of its namespace kube-system.
   identity: ""
-  # Lets blueprints adopt only those objects there whose annotation krop.opendefense.cloud/adoptable-by names their API.
-  requireAdoptionConsent: false
   # An existing namespace in which krop runs the images of all providers' Functions. With inCluster, the chart grants the rights there.
   functionNamespace: ""
   # What Functions there may connect to, if they ask for egress: "10.8.0.0/16:443", or "*:443" for all public addresses.

@@ -121,7 +121,6 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	records, followRecords := reservationsOf(storage)
 	names := reservation.NewKeeper(records, planes, orphans)
 	composer.Reservations = names
-	composer.RequireAdoptionConsent = options.HostRequireAdoptionConsent
 	composer.Cache = to.children
 	composer.Fleet = fleet{providerHosts, catalog}
 	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})

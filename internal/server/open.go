@@ -26,7 +26,6 @@ func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error
 	changes := followKinds(planes)
 	previews := compose.New(plane.ForPreview(planes), bindings)
 	previews.Functions, previews.Reservations = h.pipelines, h.storage.Values(reservationsFolder)
-	previews.RequireAdoptionConsent = options.HostRequireAdoptionConsent
 	storage, reconciler := blueprint.New(blueprint.Config{
 		Export: h.export, Blueprints: store, Locks: h.locks, Catalog: h.catalog,
 		Revisions: blueprint.NewRevisions(h.records(h.stores["GraphRevision"]), h.storage.Values(schemasFolder)),

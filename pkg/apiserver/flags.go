@@ -93,8 +93,6 @@ func (o *Options) addClients(flags *pflag.FlagSet) {
 		"Accept another cluster as the host: the UID of its namespace kube-system. Without it, any cluster but the first one counts as unreachable.")
 	flags.StringSliceVar(&o.HostNamespaces, "host-namespaces", o.HostNamespaces,
 		"Confine krop to these namespaces of the host, so that it needs no rights in others. By default, it uses all.")
-	flags.BoolVar(&o.HostRequireAdoptionConsent, "host-require-adoption-consent", o.HostRequireAdoptionConsent,
-		"Reject the adoption of an object on the host unless its annotation krop.opendefense.cloud/adoptable-by names the API. By default, krop adopts it, but neither deletes it nor shows its logs.")
 	flags.StringVar(&o.FunctionNamespace, "function-namespace", o.FunctionNamespace,
 		"Existing namespace of the host in which krop runs the images of all providers' Functions. krop has to reach its Services. If you change it, delete the old one. By default, no image runs there.")
 	flags.StringSliceVar(&o.FunctionEgress, "function-egress", o.FunctionEgress,

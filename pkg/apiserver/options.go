@@ -81,8 +81,6 @@ type Options struct {
 	HostInCluster  bool
 	// HostIdentity accepts the cluster with this identity as the host, in place of the pinned one.
 	HostIdentity string
-	// HostRequireAdoptionConsent rejects the adoption of objects on the host that have not consented.
-	HostRequireAdoptionConsent bool
 	// HostNamespaces confines krop to these namespaces of the host.
 	HostNamespaces []string
 	// FunctionNamespace is the namespace of the host in which the images of Functions run. If it is empty, none runs there.

@@ -38,6 +38,10 @@ var exactPlacements = []string{"target: consumer", "target: provider\n    naming
 
 var compositeController = []metav1.OwnerReference{{APIVersion: "example.org/v1", Kind: "Library", Name: "old", UID: "old", Controller: new(true)}}
 
+func consenting() map[string]string {
+	return map[string]string{v1alpha1.AnnotationAdoptableBy: exportKey.String()}
+}
+
 func (f *fixture) createBooks(metadata metav1.ObjectMeta) *corev1.ConfigMap {
 	f.Helper()
 	metadata.Name = "books"
@@ -53,7 +57,7 @@ func TestAnObjectWithAForeignControllerIsNotAdopted(t *testing.T) {
 	for _, blueprint := range []string{adoptingTemplate, adoptingPipeline} {
 		for _, placement := range exactPlacements {
 			f, _ := newPipeline(t, fmt.Sprintf(blueprint, placement), "books")
-			books := f.createBooks(metav1.ObjectMeta{OwnerReferences: compositeController})
+			books := f.createBooks(metav1.ObjectMeta{OwnerReferences: compositeController, Annotations: consenting()})
 			if got := f.refused(); got.Code != http.StatusConflict || !strings.Contains(got.Message, "Library/old") {
 				t.Errorf("%s: got %d %s, want 409 with the controller", placement, got.Code, got.Message)
 			}
@@ -89,7 +93,7 @@ func TestAnAdoptedObjectLosesOnlyWhatItsTemplateDrops(t *testing.T) {
 	for _, placement := range exactPlacements {
 		blueprint := fmt.Sprintf(adoptingTemplate, placement)
 		f := newFixture(t, blueprint, nil)
-		f.createBooks(metav1.ObjectMeta{})
+		f.createBooks(metav1.ObjectMeta{Annotations: consenting()})
 		f.write()
 		f.program = f.compile(strings.Replace(blueprint, `, data: {size: "1", allow: all}`, "", 1))
 		f.write()

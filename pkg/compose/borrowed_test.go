@@ -17,11 +17,25 @@ const (
 	consentToAPI = v1alpha1.AnnotationAdoptableBy + "=provider1/" + export
 )
 
-// newBorrower has an object on the shared host, and an instance that is about to adopt it.
-func newBorrower(t *testing.T, more string) *fixture {
+// newAdopter has an object on the shared host, and an instance that is about to adopt it.
+func newAdopter(t *testing.T, more string) *fixture {
 	t.Helper()
 	f := newFixture(t, fmt.Sprintf(adoptingTemplate, onSharedHost+"\n    "+more), nil)
 	f.createBooks(metav1.ObjectMeta{})
+	return f
+}
+
+// newBorrower has a child as earlier releases have left it, which adopted objects without their consent.
+func newBorrower(t *testing.T, more string) *fixture {
+	t.Helper()
+	f := newAdopter(t, more)
+	f.editBooks(giveConsent)
+	f.write()
+	f.editBooks(func(books *corev1.ConfigMap) {
+		delete(books.Annotations, v1alpha1.AnnotationAdoptableBy)
+		books.Annotations[v1alpha1.AnnotationBorrowed] = "true"
+	})
+	f.settle()
 	return f
 }
 
@@ -53,12 +67,6 @@ func (f *fixture) expectBorrowed(want bool, after string) {
 
 func TestAnObjectStaysBorrowedUntilItConsents(t *testing.T) {
 	f := newBorrower(t, "deletionPolicy: Orphan")
-	if warned := strings.Join(f.admit().Warnings, "\n"); !strings.Contains(warned, consentToAPI) {
-		t.Errorf("the create warns of %q", warned)
-	}
-	f.apply()
-	f.expectBorrowed(true, "the adoption")
-
 	f.editBooks(func(books *corev1.ConfigMap) { books.Data["size"] = "2" })
 	if warned := f.userWrites(nil); warned != "" {
 		t.Errorf("an update warns of %q", warned)
@@ -73,11 +81,6 @@ func TestAnObjectStaysBorrowedUntilItConsents(t *testing.T) {
 	f.write()
 	f.expectBorrowed(true, "lost storage")
 
-	f.teardown()
-	f.replaceInstance()
-	f.write()
-	f.expectBorrowed(true, "a release and another adoption")
-
 	f.restoreChild("store")
 	f.settle()
 	f.expectBorrowed(true, "a restore of the host")
@@ -89,7 +92,6 @@ func TestAnObjectStaysBorrowedUntilItConsents(t *testing.T) {
 
 func TestABorrowedObjectSurvivesItsInstance(t *testing.T) {
 	f := newBorrower(t, "")
-	f.write()
 	if !f.teardown() {
 		t.Error("the deletion waits")
 	}
@@ -98,7 +100,6 @@ func TestABorrowedObjectSurvivesItsInstance(t *testing.T) {
 
 func TestAnObjectThatHasConsentedLaterGoesWithItsInstance(t *testing.T) {
 	f := newBorrower(t, "")
-	f.write()
 	f.editBooks(giveConsent)
 	f.settle()
 	f.teardown()
@@ -109,14 +110,11 @@ func TestNeitherTemplatesNorFunctionsGiveConsent(t *testing.T) {
 	computed := fmt.Sprintf(`name: books, annotations: '${{%q: %q, %q: "false"}}',`, v1alpha1.AnnotationAdoptableBy, exportKey, v1alpha1.AnnotationBorrowed)
 	f := newFixture(t, fmt.Sprintf(strings.Replace(adoptingTemplate, "name: books,", computed, 1), onSharedHost), nil)
 	f.createBooks(metav1.ObjectMeta{})
-	f.write()
-	f.settle()
-	f.expectBorrowed(true, "the template's own consent")
+	f.expectConflictAbout(consentToAPI)
 
 	f, fn := newPipeline(t, fmt.Sprintf(adoptingPipeline, onSharedHost), "books")
 	f.createBooks(metav1.ObjectMeta{})
-	f.write()
-	f.expectBorrowed(true, "a function's adoption")
+	f.expectConflictAbout(consentToAPI)
 	fn.edit(func(_ *engine.Call, answer *engine.Answer) {
 		v1alpha1.Annotate(answer.Objects["books"].Object, v1alpha1.AnnotationAdoptableBy, exportKey.String())
 	})
@@ -125,19 +123,16 @@ func TestNeitherTemplatesNorFunctionsGiveConsent(t *testing.T) {
 	}
 }
 
-func TestTheAdministratorCanRequireConsent(t *testing.T) {
-	f := newBorrower(t, "")
-	f.composer.RequireAdoptionConsent = true
+func TestAdoptionOnTheSharedHostNeedsConsent(t *testing.T) {
+	f := newAdopter(t, "")
 	f.expectConflictAbout(consentToAPI)
 	f.editBooks(giveConsent)
 	f.write()
 	f.expectBorrowed(false, "an adoption with consent")
 }
 
-func TestRequiredConsentSparesWhatIsBorrowedUntilItIsReleased(t *testing.T) {
+func TestABorrowedObjectNeedsConsentOnceItIsReleased(t *testing.T) {
 	f := newBorrower(t, "deletionPolicy: Orphan")
-	f.write()
-	f.composer.RequireAdoptionConsent = true
 	f.replaceInstance()
 	f.expectTakenBack("store", f.books())
 	f.teardown()

@@ -228,8 +228,6 @@ type Composer struct {
 	Fleet fleet
 	// Cache is that of the planes. If it is nil, all children are read live. It must not be changed once the composer is used.
 	Cache *childcache.Cache
-	// RequireAdoptionConsent rejects adoptions on the shared host that would only borrow. It must not be changed once the composer is used.
-	RequireAdoptionConsent bool
 
 	planes    plane.Planes
 	consumers Consumers

@@ -1,16 +1,13 @@
 package compose
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // ownership decides whether the instance may take an object that is in the place of a child. It asks no plane.
@@ -21,7 +18,7 @@ type ownership struct {
 
 // adoptable says whether the instance may adopt an existing object.
 func (o *ownership) adoptable(a attempt) bool {
-	return o.isAvailable(a) && o.foreignController(a) == nil && !o.lacksRequiredConsent(a)
+	return o.isAvailable(a) && o.foreignController(a) == nil && !o.lacksConsent(a)
 }
 
 // foreignController returns the controller with which an adopted object would be deleted; nil if there is none. One that the template names
@@ -74,25 +71,9 @@ func (o *ownership) isWrittenForOther(object *unstructured.Unstructured) bool {
 	})
 }
 
-// lacksRequiredConsent says whether the administrator forbids the adoption. To take back a child after a restore is none.
-func (o *ownership) lacksRequiredConsent(a attempt) bool {
-	return o.scope.composer.RequireAdoptionConsent && !engine.Marked(a.foreign) && o.scope.request.borrows(a, a.foreign)
-}
-
-// borrowingWarnings is one warning about the objects that the dry runs have begun to borrow, if there are any.
-func (o *ownership) borrowingWarnings(rows []v1alpha1.ComposedResource) []string {
-	var children []string
-	for _, row := range named(rows) {
-		live := o.inventory.child(row.Key()).live
-		if live != nil && !engine.Marked(live) && fate.IsBorrowed(o.inventory.observed[row.Key()]) {
-			children = append(children, engine.Describe(row))
-		}
-	}
-	if len(children) == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("adopted on the shared host without consent: %s. krop neither deletes such an object nor shows its logs "+
-		"until the host's administrator annotates it with %s", engine.Truncated(strings.Join(children, ", ")), o.scope.request.consent())}
+// lacksConsent says whether an object on the shared host has not consented to its adoption. To take back a child after a restore is none.
+func (o *ownership) lacksConsent(a attempt) bool {
+	return !engine.Marked(a.foreign) && o.scope.request.borrows(a, a.foreign)
 }
 
 // forgetReplacedUIDs clears the rows whose attempts adopt an object.

@@ -50,7 +50,7 @@ func (o *ownership) inTheWay(a attempt) error {
 			engine.Truncated(controller.Kind+"/"+controller.Name))
 		return exists
 	}
-	if o.lacksRequiredConsent(a) && o.isAvailable(a) {
+	if o.lacksConsent(a) && o.isAvailable(a) {
 		exists.Public = true
 		exists.Remedy = "it already exists, and adoption on the shared host needs consent: ask the host's administrator to annotate it with " + o.scope.request.consent()
 		return exists

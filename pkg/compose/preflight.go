@@ -179,7 +179,7 @@ func (p *preflight) admitted(ctx context.Context, plan *engine.Plan, warnings []
 		return p.admitHeld(result, rows, held)
 	}
 	p.inventory.counter = max(p.inventory.counter, p.inventory.newestCounter()) + 1
-	result.Warnings = slices.Concat(result.Warnings, p.sideEffects(rows), p.ownership.borrowingWarnings(rows), p.scope.takeover.Warnings(plan))
+	result.Warnings = slices.Concat(result.Warnings, p.sideEffects(rows), p.scope.takeover.Warnings(plan))
 	var next status
 	if p.scope.mode.isPreview {
 		next, result.Warnings = p.report.status(plan, rows), append(result.Warnings, pipelineWarnings(plan)...)

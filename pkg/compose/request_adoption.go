@@ -8,7 +8,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
-// An object on the shared host may be the administrator's. An instance that adopts it without its consent only borrows it.
+// An object on the shared host may be the administrator's, so its adoption needs its consent. Stored instances can have children that
+// were adopted without one. They only borrow those.
 
 func (r Request) hasConsentOf(object *unstructured.Unstructured) bool {
 	return object.GetAnnotations()[v1alpha1.AnnotationAdoptableBy] == r.Program.Export.String()

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -39,6 +40,12 @@ func TestWhatOthersOwnStaysTheirs(t *testing.T) {
 	host.kubectl("create", "configmap", "legacy", "--from-literal=level=9")
 	first, second := newOwner(t, "owner-a"), newOwner(t, "owner-b")
 
+	_, err := first.in(owneds).Create(t.Context(), owned("same", "legacy"), metav1.CreateOptions{})
+	consent := v1alpha1.AnnotationAdoptableBy + "=" + provider.cluster() + "/owneds.owned.example.org"
+	if !apierrors.IsConflict(err) || !strings.Contains(err.Error(), consent) {
+		t.Fatalf("without consent: got %v, want a Conflict that names %s", err, consent)
+	}
+	host.kubectl("annotate", "configmap", "legacy", consent)
 	created, err := first.in(owneds).Create(t.Context(), owned("same", "legacy"), metav1.CreateOptions{})
 	must(t, err)
 	must(t, host.has(configMaps, "legacy", "hello", "data", "text"))

@@ -12,7 +12,7 @@ import (
 func withOptions(t *testing.T) values {
 	t.Helper()
 	return with(t, "one-replica", values{
-		"kcp.workspace": "root:platform:krop", "storage.prefix": "/second", "storage.encryptionSecret": "keys", "host.requireAdoptionConsent": true,
+		"kcp.workspace": "root:platform:krop", "storage.prefix": "/second", "storage.encryptionSecret": "keys",
 		"host.kubeconfigSecret": "host", "host.identity": "4f1c", "host.functionNamespace": "functions", "orphanGracePeriod": "72h", "providerGracePeriod": "1h30m",
 		"allowedPlaintextAddresses": []any{"*.functions.svc:9443"},
 		"allowedAddresses":          []any{"*.example.org:443", "10.8.0.0/16"},
@@ -29,7 +29,7 @@ func TestValuesBecomeFlags(t *testing.T) {
 	pods := podsOf(t, chart)
 	for i, flags := range [][]string{
 		{"serve", workspace, "--etcd-prefix=/second", "--host-identity=4f1c", "--function-namespace=functions", "--orphan-grace-period=72h", "--provider-grace-period=1h30m", "--allowed-plaintext-addresses=*.functions.svc:9443", "--allowed-addresses=*.example.org:443,10.8.0.0/16",
-			"--registry-proxy=http://proxy:3128", "--registry-no-proxy=10.8.0.0/16", "--host-require-adoption-consent",
+			"--registry-proxy=http://proxy:3128", "--registry-no-proxy=10.8.0.0/16",
 			"--backup-interval=1h30m", "--backup-keep=7",
 			"--function-egress=*:443", "--function-max-requests=cpu=0.5", "--function-max-limits=cpu=4", "--function-max-limits=memory=4Gi"},
 		{"bootstrap", workspace},

@@ -151,7 +151,10 @@ func must(t *testing.T, err error) {
 }
 
 // removed are the names of the last release that users gain from losing.
-var removed = []string{"--endpoint-slices", "endpointSlices", "same-origin-unchecked", "blueprintendpointslices", "--legacy"}
+var removed = []string{
+	"--endpoint-slices", "endpointSlices", "same-origin-unchecked", "blueprintendpointslices", "--legacy",
+	"--host-require-adoption-consent", "host.requireAdoptionConsent",
+}
 
 func TestPromisedStepsForWhatWasRemoved(t *testing.T) {
 	changelog, err := os.ReadFile(filepath.Join(checkout, "CHANGELOG.md"))

@@ -163,9 +163,6 @@ spec:
             {{- with ($v.registryProxy).noProxy }}
             - {{ printf "--registry-no-proxy=%s" (join "," .) | quote }}
             {{- end }}
-            {{- if $v.host.requireAdoptionConsent }}
-            - --host-require-adoption-consent
-            {{- end }}
             {{- with $v.host.identity }}
             - --host-identity={{ . }}
             {{- end }}
