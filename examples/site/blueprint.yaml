@@ -14,7 +14,6 @@ spec:
       subdomain: string | pattern="^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$" description="The name below apps.example.org. Without it, the site gets a unique one."
     status:
       url: ${address.data.url}
-  defaultClaims: Own
   # No template names a namespace, so each consumer gets its own on the host.
   defaultTarget: host
   resources:

@@ -13,7 +13,6 @@ spec:
     spec:
       databaseSize: string | default="1Gi" pattern="^[1-9][0-9]{0,3}[MGT]i$"
   defaultInstance: {name: default}
-  defaultClaims: Own
   variables:
     workspace: ${schema.metadata.annotations["krop.opendefense.cloud/consumer-cluster"]}
     granted: ${"%x".format([hash.fnv64a(access.subjects.map(subject, subject.name).join(","))])}

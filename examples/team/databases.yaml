@@ -11,7 +11,6 @@ spec:
     description: A PostgreSQL database. Its address and password arrive in a Secret.
     spec:
       size: string | default="1Gi" pattern="^[1-9][0-9]{0,3}[MGT]i$"
-  defaultClaims: Own
   hosts: {namespaces: Isolated}
   resources:
   - id: cluster

@@ -6,7 +6,7 @@
   package: internal/client/offerings
   test: TestARejectedClaimStaysRejectedUntilItIsNamed
 - name: access-no-default-selector
-  breaks: 'docs/admin/bind-by-default.md: with defaultClaims Own, a WorkspaceType grants only the objects that the API creates'
+  breaks: 'docs/admin/bind-by-default.md: a WorkspaceType grants only the objects that the API creates'
   file: pkg/kcp/export.go
   replace: 'p.defaultSelector(claim, published)'
   with: 'nil'

@@ -76,7 +76,7 @@ another provider, it asks. Without a terminal, it leaves that API out and warns,
 	own.StringVar(&options.name, "name", "", "Name of the APIBinding. The default is the name of the existing binding, or else the first part of the export's name.")
 	own.StringSliceVar(&options.reject, "reject", nil, "Claims to reject, by resource, such as secrets or deployments.apps, or * for all.")
 	own.StringSliceVar(&options.accept, "accept", nil, "Rejected claims to accept, by resource, or * for all.")
-	own.StringVar(&options.claims, "claims", "", `"all" or "own": grant access to all objects of the claimed kinds, or only to the API's own where that is enough. By default, new claims get "own" for Secrets and where the API proposes it, and otherwise "all".`)
+	own.StringVar(&options.claims, "claims", "", `"all" or "own": grant access to all objects of the claimed kinds, or only to the API's own where that is enough. By default, new claims get "own", and the others stay.`)
 	own.BoolVar(&options.roles, "roles", false, "Also create ClusterRoles, so that whoever has the role view, edit or admin in your workspace can use the API accordingly.")
 	own.BoolVar(&options.needs, "needs", true, "Also bind the APIs that this one needs. Their existing bindings are never changed.")
 	own.BoolVarP(&options.yes, "yes", "y", false, "Accept the claims of other providers' APIs that this one needs, without asking.")

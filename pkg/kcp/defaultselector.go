@@ -27,10 +27,10 @@ func (p *publication) isNarrow(claim v1alpha1.PermissionClaim, published []apisv
 	switch wasNarrow, found := hasOwnDefault(claim, published); {
 	case found && !isCurrent: // the current revision can't say what earlier ones need
 		return wasNarrow
-	case wasNarrow: // removing the selector widens maintained bindings, so it must be no side effect of an edit or a rollback
-		return p.defaultClaims != v1alpha1.DefaultClaimsAll
-	default:
-		return p.defaultClaims == v1alpha1.DefaultClaimsOwn && slices.Contains(p.offer.Resources, claim.GroupResource().String())
+	case p.defaultClaims == v1alpha1.DefaultClaimsAll:
+		return false
+	default: // removing the selector widens maintained bindings, so it must be no side effect of an edit or a rollback
+		return wasNarrow || slices.Contains(p.offer.Resources, claim.GroupResource().String())
 	}
 }
 

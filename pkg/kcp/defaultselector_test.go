@@ -31,8 +31,9 @@ func TestADefaultSelectorChangesOnlyWithAWarning(t *testing.T) {
 		reads, isUnused, wantNarrow bool
 		warning                     string
 	}{
-		"without the field":     {before: wide},
-		"a new claim":           {field: "Own", wantNarrow: true},
+		"without the field":     {before: wide, wantNarrow: true, warning: "PermissionClaimsValid"},
+		"all stays":             {before: wide, field: "All"},
+		"a new claim":           {wantNarrow: true},
 		"unchanged":             {before: narrow, field: "Own", wantNarrow: true},
 		"the field is set":      {before: wide, field: "Own", wantNarrow: true, warning: "PermissionClaimsValid"},
 		"the field is removed":  {before: narrow, wantNarrow: true},
@@ -69,7 +70,7 @@ func TestABindingIsWideIfBindWouldGrantLess(t *testing.T) {
 		"all Secrets":           {coreClaim("secrets", nil), "secrets", selectsAll, 1},
 		"its own Secrets":       {coreClaim("secrets", nil), "secrets", selectsOwn, 0},
 		"Secrets that are read": {coreClaim("secrets", nil), "", selectsAll, 0},
-		"another kind":          {coreClaim("configmaps", nil), "configmaps", selectsAll, 0},
+		"another kind":          {coreClaim("configmaps", nil), "configmaps", selectsAll, 1},
 		"more than the default": {coreClaim("configmaps", &selectsOwn), "configmaps", selectsAll, 1},
 	} {
 		export := &apisv1alpha2.APIExport{}

@@ -19,8 +19,7 @@ func narrowResources(export *apisv1alpha2.APIExport) (narrow []string) {
 	offer := claimscope.OfferIn(export.Annotations)
 	for _, claim := range export.Spec.PermissionClaims {
 		resource := kropClaim(claim).GroupResource().String()
-		isPreferred := resource == "secrets" || claim.DefaultSelector != nil
-		if isPreferred && slices.Contains(offer.Resources, resource) {
+		if slices.Contains(offer.Resources, resource) {
 			narrow = append(narrow, resource)
 		}
 	}

@@ -39,8 +39,6 @@ func TestBindingsWidenOnlyOnRequest(t *testing.T) {
 	t.Parallel()
 	s, admin := newLoginScene(t, "by-default"), as(t, testbed.Admin)
 	s.consumer.appliesBinding(fmt.Sprintf(loginBindingV1alpha1, s.provider.user.Workspace()))
-	own := strings.Replace(loginBlueprint, "spec:\n", "spec:\n  defaultClaims: Own\n", 1)
-	s.provider.submits(own, true, "PermissionClaimsValid=False")
 
 	// The binding of v1alpha1 works, although it differs from the default.
 	s.awaitOutput(s.consumer, "selector differs", "get", "apibinding/logins", "-o=jsonpath={.status.conditions}")
@@ -77,10 +75,10 @@ func TestBindingsWidenOnlyOnRequest(t *testing.T) {
 	s.providerSees("app")
 
 	// kcp widens a maintained binding as soon as the default selector goes.
-	reads := own + "  - {id: given, externalRef: {apiVersion: v1, kind: Secret, metadata: {name: private}}}\n"
+	reads := loginBlueprint + "  - {id: given, externalRef: {apiVersion: v1, kind: Secret, metadata: {name: private}}}\n"
 	s.provider.submits(reads, true, "needs all secrets")
 	s.awaitOutput(admin, "needs permission claims: accept secrets", "get", "login/app", "-o=json", "-n=work", inTeam)
 	s.providerSees("app")
-	s.provider.submits(strings.Replace(reads, "Own", "All", 1), true, "will grant all secrets")
+	s.provider.submits(strings.Replace(reads, "spec:\n", "spec:\n  defaultClaims: All\n", 1), true, "will grant all secrets")
 	s.providerSees("app", "private")
 }

@@ -80,11 +80,13 @@ func (s claimSelector) describe() string {
 // selector chooses the objects of a claim. before is nil if the binding has no answer to it yet.
 func (e exportClaims) selector(claim v1alpha1.PermissionClaim, before *claimSelector, scope string) claimSelector {
 	wasOwn := before != nil && claimscope.IsOwn(before.LabelSelector)
-	wantsOwn := scope == ClaimsOwn || scope == "" && (wasOwn || before == nil && isOnSecrets(claim))
+	wantsOwn := scope == ClaimsOwn
+	if scope == "" {
+		wantsOwn = wasOwn || before == nil
+	}
 	byDefault, hasDefault := e.defaults[claim.GroupResource().String()]
-	isUndecided := scope == "" && before == nil
 	switch {
-	case hasDefault && wantsOwn, hasDefault && isUndecided:
+	case hasDefault && wantsOwn:
 		return byDefault
 	case wantsOwn && e.hasOffer() && slices.Contains(e.offer.Resources, claim.GroupResource().String()):
 		return claimSelector{LabelSelector: claimscope.Own(e.provider, e.offer.Blueprint)}

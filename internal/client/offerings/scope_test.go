@@ -20,7 +20,7 @@ func TestBindChoosesTheObjectsOfAClaim(t *testing.T) {
 		before, want           *claimSelector
 	}{
 		"new Secrets":                  {"secrets", both, "", nil, own},
-		"another new kind":             {"configmaps", both, "", nil, all},
+		"another new kind":             {"configmaps", both, "", nil, own},
 		"own for all kinds":            {"configmaps", both, ClaimsOwn, all, own},
 		"own is not enough":            {"secrets", neither, ClaimsOwn, nil, all},
 		"all on request":               {"secrets", both, ClaimsAll, own, all},

@@ -12,8 +12,6 @@ import (
 )
 
 // Annotation has the Offer of an APIExport. kcp copies annotations with this prefix to the bindings on the export's shard.
-//
-// Only blueprints that ask for it also get a defaultSelector: kcp sets PermissionClaimsValid to False on each binding that has another selector.
 const Annotation = "extra.apis.kcp.io/krop-own-claims"
 
 // alwaysWide are the resources that krop itself uses in consumers' workspaces.
