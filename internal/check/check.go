@@ -120,7 +120,7 @@ func once(ctx context.Context, config Config, kinds []kcp.OwnKind) (*Report, err
 	defer l.hosts.close()
 	for _, step := range []func(context.Context) error{
 		l.readStorage, l.readPublished, l.connectHosts, l.readLabelled, l.findAbsentOwners, l.findUnusedNamespaces, l.checkConnections,
-		l.findMissingGrants,
+		l.findMissingGrants, l.findLeaks,
 	} {
 		if err := step(ctx); err != nil {
 			return nil, err

@@ -12,6 +12,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/deletion/orphantext"
 	"go.opendefense.cloud/krop/pkg/engine/claimscope"
+	"go.opendefense.cloud/krop/pkg/message/quote"
 )
 
 // Problem is a kind of difference.
@@ -104,6 +105,8 @@ type Report struct {
 	MissingGrants []missingGrant `json:"missingGrants,omitempty"`
 	// WideSelectors are no differences: they may need none of the objects that they do not find.
 	WideSelectors []wideSelector `json:"wideSelectors,omitempty"`
+	// Leaks are no differences: only their providers can repair them.
+	Leaks []leak `json:"leaks,omitempty"`
 }
 
 // drop removes the differences of one object.
@@ -162,6 +165,9 @@ func (r *Report) String() string {
 	}
 	for _, wide := range r.WideSelectors {
 		fmt.Fprintln(&out, wide)
+	}
+	for _, each := range r.Leaks {
+		fmt.Fprintln(&out, quote.Printable(each.String()))
 	}
 	for _, u := range r.NotChecked {
 		fmt.Fprintf(&out, "not checked: %s: %s\n", u.What, u.Reason)

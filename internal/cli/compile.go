@@ -131,7 +131,9 @@ func (in *inputs) problemsOf(b *blueprint) []problem {
 		return problems
 	}
 	for _, about := range b.program.AllWarnings() {
-		problems = append(problems, b.warning(about.Field, about.Message))
+		found := b.problem(about.Field, about.Message)
+		found.Warning = about.Fault == nil
+		problems = append(problems, found)
 	}
 	if first := in.blueprintFor(b.kind.GVK()); first != b { // no error: the files may be for different workspaces
 		problems = append(problems, b.warning("spec.schema.kind", fmt.Sprintf(

@@ -25,6 +25,7 @@ type importOptions struct {
 	packages           *xpkgs
 	composites         bool
 	isolate            bool
+	hasIsolateFlag     bool
 	crd                crdOptions
 }
 
@@ -60,7 +61,7 @@ If a blueprint has errors, it is still printed, and the exit code is 1.`,
   krop import -f crd.yaml --fields instances,storage.size,imageName --secret '{metadata.name}-app' --output-dir postgres
 
   # From Crossplane
-  krop import -f xrd.yaml -f composition.yaml --isolate
+  krop import -f xrd.yaml -f composition.yaml
 
   # A Configuration package
   krop import -f platform.xpkg
@@ -70,6 +71,7 @@ If a blueprint has errors, it is still printed, and the exit code is 1.`,
   krop import -f xrd.yaml -f composition.yaml --example xr.yaml --function function-python=localhost:9443`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
+			options.hasIsolateFlag = command.Flags().Changed("isolate")
 			return options.run(command.Context(), command.InOrStdin(), command.OutOrStdout(), command.ErrOrStderr())
 		},
 	}
@@ -83,7 +85,7 @@ If a blueprint has errors, it is still printed, and the exit code is 1.`,
 	own.StringSliceVar(&options.produces, "produces", nil, "More kinds that the functions of a Composition return, such as apps/v1/Deployment.")
 	own.BoolVar(&options.composites, "composites", false, "For a definition with claimNames, also print a blueprint for the composite kind. "+
 		"The default is to do so only if a Composition or an example has that kind.")
-	own.BoolVar(&options.isolate, "isolate", false, "Keep the selectors and Secrets that a claim names within its consumer: set spec.pipeline.composite.isolate.")
+	own.BoolVar(&options.isolate, "isolate", true, "For a Composition, keep the selectors and Secrets that a claim names within its consumer: set spec.pipeline.composite.isolate.")
 	options.functions.addTo(own, "NAME=HOST:PORT of a function that runs without TLS. The examples are run to find kinds.")
 	options.packages.addTo(own)
 	options.crd.addTo(own)
@@ -132,7 +134,7 @@ func (o importOptions) fromKro(in *inputs, out, stderr io.Writer) (err error) {
 	if o.composites {
 		return errors.New("--composites is for Compositions: import those without blueprints of kro")
 	}
-	if o.isolate {
+	if o.hasIsolateFlag {
 		return errors.New("--isolate is for Compositions: for blueprints of kro, use --target host")
 	}
 	var problems []problem

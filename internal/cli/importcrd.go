@@ -61,7 +61,7 @@ func splitPaths(values []string) []string {
 
 func (o importOptions) fromCRD(in *inputs, stdin io.Reader, out, stderr io.Writer) error {
 	switch {
-	case o.composites, o.isolate, len(o.produces)+len(o.functions) > 0:
+	case o.composites, o.hasIsolateFlag, len(o.produces)+len(o.functions) > 0:
 		return errors.New("--composites, --function, --isolate and --produces are for Compositions, and the files have none")
 	case v1alpha1.Target(o.target) == v1alpha1.TargetConsumer:
 		return errors.New("--target: the objects of a CRD go to the host, where its operator runs")

@@ -45,7 +45,7 @@ func (in *inputs) checkOperation(d *document) []problem {
 			fmt.Sprintf("no blueprint here is named %q, so the fields of its instances are not checked", op.Spec.For.Blueprint)))
 	}
 	if program := in.blueprints[named].program; program != nil {
-		errs = append(errs, operationspec.CheckAgainst(program, op, parsed)...)
+		errs = slices.Concat(errs, operationspec.CheckAgainst(program, op, parsed), operationspec.CheckWhen(program, op, parsed))
 	}
 	return d.problems(errs)
 }

@@ -151,6 +151,8 @@ type Result struct {
 	Seen map[v1alpha1.ObjectKey]*unstructured.Unstructured
 	// Cached are those of Seen that Preflight has taken from the cache.
 	Cached sets.Set[v1alpha1.ObjectKey]
+	// TakesOver says that an object on a shared plane was this instance's child before, or is handed to it. Only Preflight sets it.
+	TakesOver bool
 	// Changes is what applying the instance would do to its children; nil unless the request asks for it.
 	Changes *v1alpha1.Changes
 	// Warnings are for the Warning header: failures after the instance was stored, and skipped dry runs.

@@ -84,3 +84,15 @@ func (o *ownership) forgetReplacedUIDs(next []attempt) {
 		}
 	}
 }
+
+// takesOverShared is Result.TakesOver. Objects in the consumer's workspace do not count, since consumers can write their marks.
+func (o *ownership) takesOverShared(rows []v1alpha1.ComposedResource) bool {
+	request := o.scope.request
+	return slices.ContainsFunc(named(rows), func(row v1alpha1.ComposedResource) bool {
+		live := o.inventory.child(row.Key()).live
+		if live == nil || row.Target == v1alpha1.TargetConsumer {
+			return false
+		}
+		return request.isNamedBy(live) || live.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == request.instanceKey().String()
+	})
+}

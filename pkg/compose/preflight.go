@@ -169,7 +169,7 @@ func (p *preflight) admitted(ctx context.Context, plan *engine.Plan, warnings []
 	}
 	rows := p.report.describeRows(plan)
 	result := &Result{
-		Instance: instance, Plan: plan, Seen: p.inventory.seen(), Cached: p.inventory.cached(),
+		Instance: instance, Plan: plan, Seen: p.inventory.seen(), Cached: p.inventory.cached(), TakesOver: p.ownership.takesOverShared(rows),
 		Warnings: slices.Concat(warnings, p.skippedWarnings(plan), notValidWarnings(rows), describeWithheld(plan)),
 	}
 	if held := p.restore.findHold(ctx, plan); held != nil {

@@ -80,8 +80,12 @@ type Program struct {
 	Limits budget.Limits
 }
 
-// Warning is about a field of a blueprint that is valid, but probably not meant so.
-type Warning struct{ Field, Message string }
+// Warning is about a field of a blueprint that compiles, but is probably not meant so.
+type Warning struct {
+	Field, Message string
+	// Fault is nil for a guess.
+	Fault *Fault
+}
 
 // Node is one resource of a blueprint.
 type Node struct {

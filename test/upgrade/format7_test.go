@@ -47,8 +47,31 @@ func format7Holds(s shell) {
 	s.run(testbed.Provider, `kubectl patch rgd/mailboxes --type=merge --patch='{"spec":{"rollout":{"minReadySeconds":0}}}'`)
 	s.await(testbed.Consumer, mailboxStates, "fast fast")
 	s.await(testbed.Consumer, "kubectl get mailbox/front -o jsonpath={.spec.note}", "kept")
+	leakBlocksOnlyNewOrders(s)
 	s.run(testbed.Consumer, "kubectl delete mailboxes --all --timeout=60s")
 	if left := s.run(testbed.Host, "kubectl get configmap front-plate back-plate --ignore-not-found -o name"); left != "configmap/front-plate" {
 		s.t.Errorf("%q is left, want only the borrowed child", left)
 	}
+}
+
+// leakBlocksOnlyNewOrders has the Mailboxes' blueprint, by which a consumer chooses the name of what is adopted.
+func leakBlocksOnlyNewOrders(s shell) {
+	s.t.Helper()
+	const order, condition = "krop create mailbox side --set address=three --dry-run=server", `kubectl get rgd/mailboxes -o jsonpath='<{.status.conditions[?(@.type=="AcceptsOrders")].status}>'`
+	patch := func(operation string) string {
+		return "kubectl patch rgd/mailboxes --type=json --patch='[" + operation + "]'"
+	}
+	s.await(testbed.Provider, condition, "<False>")
+	report, err := s.bed.Check(s.t.Context(), "--wait=0")
+	if report == nil || !strings.Contains(report.String(), "takes no new instances: spec.resources[1].template.metadata.name") {
+		s.t.Errorf("krop check: %v, %v", report, err)
+	}
+	s.wantRejection(testbed.Consumer2, order, "takes no new instances")
+	s.run(testbed.Consumer, `kubectl patch mailbox/back --type=merge --patch='{"spec":{"note":"edited"}}'`)
+
+	s.wantRejection(testbed.Provider, patch(`{"op": "replace", "path": "/spec/resources/1/template/metadata/namespace", "value": "${schema.metadata.namespace}"}`), "consumers choose this namespace")
+	s.run(testbed.Provider, patch(`{"op": "add", "path": "/spec/resources/1/template/data/repaired", "value": "urgently"}`))
+	s.run(testbed.Provider, patch(`{"op": "add", "path": "/spec/resources/1/shared", "value": true}`)+"; krop rollout status rgd/mailboxes")
+	s.await(testbed.Provider, condition, "<>")
+	s.run(testbed.Consumer2, order)
 }

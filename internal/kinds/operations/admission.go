@@ -28,7 +28,8 @@ type admission struct {
 	denial error
 }
 
-func (c *Controller) admit(ctx context.Context, op *v1alpha1.Operation) error {
+// admit takes the stored Operation too; nil for a create.
+func (c *Controller) admit(ctx context.Context, op, old *v1alpha1.Operation) error {
 	parsed, errs := compile(op, c.Limits)
 	if len(errs) > 0 {
 		return invalid(op, errs...)
@@ -38,6 +39,10 @@ func (c *Controller) admit(ctx context.Context, op *v1alpha1.Operation) error {
 		if err := check(ctx); err != nil {
 			return err
 		}
+	}
+	hasNewCondition := old == nil || old.Spec.When != op.Spec.When
+	if a.served != nil && hasNewCondition {
+		a.errs = append(a.errs, operationspec.CheckWhen(a.served.Program, op, parsed.Compiled)...)
 	}
 	if len(a.errs) > 0 {
 		return invalid(op, a.errs...)

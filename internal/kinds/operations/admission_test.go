@@ -39,6 +39,8 @@ func TestAdmissionNamesTheField(t *testing.T) {
 		forAll + `onChange: "${schema.spec.version}"`:                                               "the only variable is object",
 		forAll + `onChange: "${object.spec.verison}"`:                                               "no field spec.verison",
 		forAll + `when: "${1 + 1}"`:                                                                 "expected bool",
+		forAll + `when: "${!object.spec.ready}"`:                                                    "has(object.spec.ready)",
+		forAll + `when: "${object.spec.version != 1}"`:                                              "skips each instance without spec.version",
 		`for: {blueprint: caches}`:                                                                  "spec.for.blueprint",
 		`for: {blueprint: databases, maxFailures: few}`:                                             "spec.for.maxFailures",
 		`for: {blueprint: databases, selector: {matchLabels: {"a b": c}}}`:                          "spec.for.selector",

@@ -107,7 +107,7 @@ func TestWhenHidesNoInstanceThatIsLeftAloneInTheStateError(t *testing.T) {
 func TestWhenCanTestForAMissingField(t *testing.T) {
 	s := start(t)
 	s.instance("alpha/db", "", "")
-	s.create(onRequest + forAll + `when: "${!object.spec.ready}"`)
+	s.create(onRequest + forAll + `when: "${object.spec.ready}"`)
 	s.contains(s.run(anyRun).Status.Message, errWhenIsFalse.Error())
 	s.set("${!has(object.spec.ready) || !object.spec.ready}", "spec", "when")
 	s.equal(s.messageOf(v1alpha1.ConditionOverdue), "")

@@ -33,7 +33,7 @@ type requests struct{ *Controller }
 func (r requests) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Operation]) error {
 	op := w.Object
 	if w.AddFinalizer(); w.Old == nil { // it may be a copy, with the annotation of a request that is long done
-		return r.admit(ctx, op)
+		return r.admit(ctx, op, nil)
 	}
 	old, err := v1alpha1.Decode[v1alpha1.Operation](w.Old)
 	if err != nil {
@@ -41,7 +41,7 @@ func (r requests) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Operation])
 	}
 	// It must be possible to suspend an Operation whose blueprint is gone.
 	if old.Spec.Suspend = op.Spec.Suspend; !equality.Semantic.DeepEqual(op.Spec, old.Spec) {
-		if err := r.admit(ctx, op); err != nil {
+		if err := r.admit(ctx, op, old); err != nil {
 			return err
 		}
 	}

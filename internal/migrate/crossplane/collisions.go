@@ -20,7 +20,7 @@ type collision struct {
 
 const useIdentity = ": build it from the composite's metadata.name"
 
-const useIsolate = ". Or import with --isolate, which sets spec.pipeline.composite.isolate"
+const useIsolate = ". Or import without --isolate=false"
 
 var collisions = []collision{
 	{"the name of %s %s, so only one consumer can have it" + useIdentity, (*builder).sharedNames},

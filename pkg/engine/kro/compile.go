@@ -200,7 +200,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 	}
 	choosers{checker: checker, graph: graph, instanceSpec: visible, known: map[*expression]chooser{}}.noteReserved()
 	c.noteStatusReads(nodes)
-	ofSecrets := append(checker.guardReferences(graph, visible, nodes), checker.seededSecrets(graph)...)
+	ofSecrets := append(checker.guardReferences(graph, visible, nodes), checker.seededSecrets(graph, visible)...)
 	ofSharing := checker.checkSeparation(graph, visible)
 	graph.complete(nodes)
 	ofDefaults := fixedInDefaultInstance(c.spec.DefaultInstance, &c.fields, crd)
@@ -215,7 +215,7 @@ func (c *compilation) compile(export v1alpha1.ExportKey) *engine.Program {
 		Isolates:  graph.isolates,
 		Graph:     c.inReadVersion(graph, crd, conversion),
 		Limits:    c.limits,
-		Warnings:  slices.Concat(checker.autoscaled(graph), c.openToAdoption(), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.ownNamespaceTemplates(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes), ofSharing, ofSteps, ofDefaults, checker.slips.warnings),
+		Warnings:  slices.Concat(checker.autoscaled(graph), c.expressionsInKeys(), unclaimableName(crd), c.omittedOwners(), c.repeatedRuns(), c.unusedHosts(), c.ownNamespaceTemplates(), c.creatorsRights(), ofSecrets, c.leftClaims(), c.guardedReads(graph, nodes), ofSharing, ofSteps, ofDefaults, checker.slips.warnings),
 
 		FirstIDs:      engine.FirstIDs{}.With(c.spec.Resources),
 		DataPolicy:    c.spec.DataPolicy,

@@ -128,7 +128,7 @@ func (x *checker) autoscaled(graph *compiledGraph) []engine.Warning {
 		for _, r := range x.resources {
 			external := slices.ContainsFunc(r.ExternalFields, func(text string) bool { return slices.Equal(parseFieldPath(text), replicas) })
 			if !external && scaler.scales(r) && x.alwaysSetsReplicas(graph.nodes[v1alpha1.NodeID(r.ID)]) {
-				warnings = append(warnings, engine.Warning{Field: r.body().Child("spec", "replicas").String(), Message: x.about(r, "", fmt.Sprintf(
+				warnings = append(warnings, engine.Warning{Field: r.body().Child("spec", "replicas").String(), Fault: r.fault("replicas"), Message: x.about(r, "", fmt.Sprintf(
 					"the autoscaler of resource %q changes this field, and krop reverts that: add externalFields: [spec.replicas], "+
 						"or leave it out while the autoscaler is on, as in '${AUTOSCALED ? omit() : REPLICAS}'", scaler.ID))})
 			}

@@ -109,8 +109,8 @@ func (s *separation) chosenNamespaces() (warnings []engine.Warning) {
 		if taken != nil && !taken.isolates {
 			remedy = "set spec.schema.from.namespaces: Isolated"
 		}
-		warnings = append(warnings, engine.Warning{Field: below(c.body(), open[0].at).String(), Message: s.about(c.resource, "", fmt.Sprintf(
-			"consumers choose the namespace in %s, and so can refer to objects of yours or of another consumer: %s", listOfFields(open), remedy))})
+		warnings = append(warnings, engine.Warning{Field: below(c.body(), open[0].at).String(), Fault: c.leak("namespace", pathsOfFields(open)...), Message: s.about(c.resource, "", fmt.Sprintf(
+			"consumers choose the namespace in %s, and so can refer to objects of yours or of another consumer: %s%s", listOfFields(open), remedy, orShare))})
 	}
 	return warnings
 }

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/google/cel-go/cel"
+	celast "github.com/google/cel-go/common/ast"
 	"github.com/kubernetes-sigs/kro/pkg/graph/parser"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
@@ -109,14 +111,26 @@ func overlaps(a, b []string) bool {
 	return slices.Equal(a[:common], b[:common])
 }
 
-// seededSecrets returns a warning for each value of a Secret that only looks random.
-func (x *checker) seededSecrets(graph *compiledGraph) (warnings []engine.Warning) {
+// seededSecrets returns a warning for each value of a Secret that only looks random. It is a fault if two consumers can have the same seed.
+func (x *checker) seededSecrets(graph *compiledGraph, spec *apiextensionsv1.JSONSchemaProps) (warnings []engine.Warning) {
+	seeds := choosers{x, graph, spec, map[*expression]chooser{}}
 	for _, r := range x.resources {
-		for _, f := range graph.nodeOf(r).template.fields {
-			if r.isSecret() && f.segments[0].Name != "metadata" && len(callsOf(x.syntax[f.expression], "", "random.seededString")) > 0 {
-				warnings = append(warnings, engine.Warning{Field: below(r.body(), f.segments).String(), Message: x.about(r, "",
-					"whoever knows the seed can compute random.seededString: move the key to generate, which keeps existing values")})
+		n := graph.nodeOf(r)
+		for _, f := range n.template.fields {
+			if !r.isSecret() || f.segments[0].Name == "metadata" {
+				continue
 			}
+			calls := callsOf(x.syntax[f.expression], "", "random.seededString")
+			if len(calls) == 0 {
+				continue
+			}
+			warning := engine.Warning{Field: below(r.body(), f.segments).String(), Message: x.about(r, "",
+				"whoever knows the seed can compute random.seededString: move the key to generate, which keeps existing values")}
+			isCommon := func(call celast.CallExpr) bool { return !seeds.ofSyntax(n, call.Args()[1]).mayDiffer() }
+			if !r.Shared && slices.ContainsFunc(calls, isCommon) {
+				warning.Fault = r.fault("seed", f.path)
+			}
+			warnings = append(warnings, warning)
 		}
 	}
 	return warnings

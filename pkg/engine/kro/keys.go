@@ -23,7 +23,7 @@ func (c *compilation) expressionsInKeys() []engine.Warning {
 			return
 		}
 		if found, _, err := parser.ParseSchemalessResource(map[string]any{"v": key}); err == nil && len(found) > 0 {
-			warnings = append(warnings, engine.Warning{Field: path.String(), Message: fmt.Sprintf(
+			warnings = append(warnings, engine.Warning{Field: path.String(), Fault: &engine.Fault{Subjects: []string{"key " + key}}, Message: fmt.Sprintf(
 				"the key %q is not evaluated: build the whole map in one expression, such as '${{%s: VALUE}}'",
 				key, strings.ReplaceAll(found[0].Expression.Original, "'", "''"))})
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -32,29 +31,33 @@ func (c *compilation) checkNaming(r *resource) {
 	}
 }
 
-// openToAdoption returns a warning for each resource on a shared plane whose name consumers can choose, if krop may adopt an object of
-// that name: they could take any object that no instance owns. Nobody can choose the id of their workspace.
-func (c *compilation) openToAdoption() []engine.Warning {
-	var warnings []engine.Warning
-	for _, r := range c.resources {
-		name, _, _ := unstructured.NestedString(r.object, "metadata", "name")
-		if c.isComposed(r) && r.Target != v1alpha1.TargetConsumer && !r.isolated && r.ConflictPolicy == v1alpha1.ConflictAdopt {
-			warnings = append(warnings, engine.Warning{Field: r.path.Child("conflictPolicy").String(), Message: c.about(r, "", fmt.Sprintf(
-				"if a function takes names from the instance's spec, consumers can adopt any %s there that no instance owns", r.gvk().Kind))})
+// openToAdoption finds the resources on a shared plane whose names consumers can choose, if krop may adopt an object of that name: they
+// could take any object that no instance owns.
+func (s *separation) openToAdoption() (warnings []engine.Warning) {
+	for _, c := range s.children {
+		if c.ConflictPolicy != v1alpha1.ConflictAdopt || c.isolated || c.Shared {
 			continue
 		}
-		if r.Naming == nil || !r.Naming.Exact || r.ConflictPolicy != v1alpha1.ConflictAdopt {
-			continue
+		r, kind := c.resource, c.gvk().Kind
+		isChosen := s.ofField(s.graph.nodeOf(r), pathWords(namePath)) == byConsumer && !c.hasOwnNamespace
+		switch name := c.writtenName().name; {
+		case s.isComposed(r):
+			warnings = append(warnings, engine.Warning{Field: r.path.Child("conflictPolicy").String(), Message: s.about(r, "", fmt.Sprintf(
+				"if a function takes names from the instance's spec, consumers can adopt any %s there that no instance owns", kind))})
+		case r.Naming == nil || !r.Naming.Exact:
+		case r.Produced != nil:
+			warnings = append(warnings, engine.Warning{Field: r.path.Child("naming", "exact").String(), Message: s.about(r, "", fmt.Sprintf(
+				"if a function takes names from the instance, consumers can adopt any %s there that no instance owns", kind))})
+		case isChosen:
+			warnings = append(warnings, s.adoptionWarning(r, r.leak("adoption")))
+		case strings.Contains(name, "schema.") && !strings.Contains(name, v1alpha1.AnnotationConsumerCluster): // nobody can choose that id
+			warnings = append(warnings, s.adoptionWarning(r, nil))
 		}
-		if r.Produced != nil {
-			warnings = append(warnings, engine.Warning{Field: r.path.Child("naming", "exact").String(), Message: c.about(r, "", fmt.Sprintf(
-				"if a function takes names from the instance, consumers can adopt any %s there that no instance owns", r.gvk().Kind))})
-		}
-		if !strings.Contains(name, "schema.") || strings.Contains(name, v1alpha1.AnnotationConsumerCluster) {
-			continue
-		}
-		warnings = append(warnings, engine.Warning{Field: r.body().Child("metadata", "name").String(), Message: c.about(r, "", fmt.Sprintf(
-			"consumers can choose this name, and so adopt any %s there that no instance owns: add the id of their workspace to the name", r.gvk().Kind))})
 	}
 	return warnings
+}
+
+func (s *separation) adoptionWarning(r *resource, fault *engine.Fault) engine.Warning {
+	return engine.Warning{Field: r.body().Child("metadata", "name").String(), Fault: fault, Message: s.about(r, "", fmt.Sprintf(
+		"consumers can choose this name, and so adopt any %s there that no instance owns: add the id of their workspace to the name%s", r.gvk().Kind, orShare))}
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/google/cel-go/cel"
+	celast "github.com/google/cel-go/common/ast"
+	"github.com/google/cel-go/common/operators"
 	"github.com/kcp-dev/logicalcluster/v3"
 	"github.com/kubernetes-sigs/kro/pkg/cel/sentinels"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -18,6 +20,7 @@ const objectVariable = "object"
 type ObjectExpression struct {
 	compiled *expression
 	limits   Limits
+	negated  []path
 }
 
 // CompileObjectExpression compiles one expression in ${}. If isCondition is set, it rejects one that can't give a boolean.
@@ -44,12 +47,39 @@ func CompileObjectExpression(text string, isCondition bool, limits Limits) (*Obj
 	if compiled.program, err = newProgram(checked); err != nil {
 		return nil, err
 	}
-	return &ObjectExpression{compiled: compiled, limits: limits}, nil
+	return &ObjectExpression{compiled: compiled, limits: limits, negated: negatedReads(checked.NativeRep().Expr())}, nil
 }
 
 // Fields are the paths that the expression reads of the object.
-func (e *ObjectExpression) Fields() (fields [][]string) {
-	for _, chain := range e.compiled.paths {
+func (e *ObjectExpression) Fields() [][]string { return fieldsOfObject(e.compiled.paths) }
+
+// NegatedFields are those without which the expression reads as if it held, as in !object.spec.skip. It does not hold then.
+func (e *ObjectExpression) NegatedFields() [][]string { return fieldsOfObject(e.negated) }
+
+// negatedReads returns none if the expression tests for any field, since its author has thought of absent ones then.
+func negatedReads(expr celast.Expr) (negated []path) {
+	testsPresence := false
+	celast.PreOrderVisit(expr, celast.NewExprVisitor(func(part celast.Expr) {
+		switch call := part.AsCall(); call.FunctionName() {
+		case operators.In, operators.OptSelect, operators.OptIndex:
+			testsPresence = true
+		case operators.LogicalNot, operators.NotEquals:
+			for _, operand := range call.Args() {
+				if operand.Kind() == celast.SelectKind {
+					negated = append(negated, paths(operand)...)
+				}
+			}
+		}
+		testsPresence = testsPresence || part.AsSelect().IsTestOnly()
+	}))
+	if testsPresence {
+		return nil
+	}
+	return negated
+}
+
+func fieldsOfObject(chains []path) (fields [][]string) {
+	for _, chain := range chains {
 		if chain.root == objectVariable {
 			fields = append(fields, chain.fields())
 		}

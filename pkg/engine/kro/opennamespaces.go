@@ -45,8 +45,8 @@ func (o openNamespaces) warningsOf(c *sharedChild) (warnings []engine.Warning) {
 				fields = append(fields, other.textField)
 			}
 		}
-		warnings = append(warnings, engine.Warning{Field: first.place, Message: o.about(c.resource, "", fmt.Sprintf(
-			"consumers choose %s, and so can reach a namespace of yours or of another consumer: %s", listOfFields(fields), first.remedy))})
+		warnings = append(warnings, engine.Warning{Field: first.place, Fault: c.leak("namespace", pathsOfFields(fields)...), Message: o.about(c.resource, "", fmt.Sprintf(
+			"consumers choose %s, and so can reach a namespace of yours or of another consumer: %s%s", listOfFields(fields), first.remedy, orShare))})
 	}
 	return warnings
 }

@@ -27,9 +27,9 @@ func (s releaseNames) warnings() (warnings []engine.Warning) {
 		if slices.ContainsFunc(parts, func(f textField) bool { return f.by.mayDiffer() || reserved.Has(f.source()) }) {
 			continue
 		}
-		warnings = append(warnings, engine.Warning{Field: c.body().Child(name.Field.String()).String(), Message: s.about(c.resource, "", fmt.Sprintf(
+		warnings = append(warnings, engine.Warning{Field: c.body().Child(name.Field.String()).String(), Fault: c.fault("release"), Message: s.about(c.resource, "", fmt.Sprintf(
 			"two consumers can have the same release name, so one can take over the cluster-wide objects of the other's chart: set this field to ${uniqueName}. "+
-				"That would uninstall releases that run already: if there are any, %s instead, and look for those that share a name", name.Repair))})
+				"That would uninstall releases that run already: if there are any, %s instead, and look for those that share a name%s", name.Repair, orShare))})
 	}
 	return warnings
 }

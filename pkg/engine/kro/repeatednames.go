@@ -38,9 +38,9 @@ func (s *separation) repeatedNames() (warnings []engine.Warning) {
 				objects = append(objects, fmt.Sprintf("the %s of resource %q", other.gvk().Kind, other.ID))
 				repairs = append(repairs, other.finalName())
 			}
-			warning := engine.Warning{Field: below(c.body(), f.at).String(), Message: s.about(c.resource, "", fmt.Sprintf(
+			warning := engine.Warning{Field: below(c.body(), f.at).String(), Fault: c.fault("repeated name", f.path()), Message: s.about(c.resource, "", fmt.Sprintf(
 				"this misses %s, whose name gets a hash: write %s%s", strings.Join(objects, " or "), strings.Join(repairs, " or "), orIsolate(missed[0])))}
-			warnings = slices.Compact(append(warnings, warning))
+			warnings = slices.CompactFunc(append(warnings, warning), func(a, b engine.Warning) bool { return a.Field == b.Field && a.Message == b.Message })
 			if len(warnings) == maxNameWarnings {
 				return warnings
 			}

@@ -70,7 +70,9 @@ func (s *separation) sharedSelectors() (warnings []engine.Warning) {
 		count := 0
 		for _, selector := range c.unconfinedSelectors() {
 			if problem := s.selectorProblem(c, selector, labels); problem != "" && count < maxNameWarnings {
-				warnings = append(warnings, engine.Warning{Field: selector.at, Message: s.about(c.resource, "", problem)})
+				warnings = append(warnings, engine.Warning{
+					Field: selector.at, Fault: c.leak("selector", knownkinds.Path(selector.steps).String()), Message: s.about(c.resource, "", problem+orShare),
+				})
 				count++
 			}
 		}
@@ -107,7 +109,7 @@ func (s *separation) selectorProblem(c *sharedChild, selector writtenSelector, l
 		return ""
 	}
 	if c.hasOwnNamespace || !c.kind.Namespaced || selector.selectsNamespaces() {
-		return "this reaches beyond the namespace, and can select another consumer's objects: use ${uniqueName} here and in their labels, or set shared: true on this resource"
+		return "this reaches beyond the namespace, and can select another consumer's objects: use ${uniqueName} here and in their labels"
 	}
 	if place != onPods && c.gvk().Kind != serviceKind {
 		return "consumers share the namespace, so this can select another consumer's objects: use ${uniqueName} here and in their labels" + orIsolate(c.resource)

@@ -39,19 +39,17 @@ type sharedChild struct {
 
 // checkSeparation returns the warnings, and gives the nodes of unknown kinds their open question.
 func (x *checker) checkSeparation(graph *compiledGraph, spec *apiextensionsv1.JSONSchemaProps) []engine.Warning {
-	if x.stage == Revision {
-		return nil // only the write of a blueprint shows warnings
-	}
 	s := &separation{choosers: choosers{x, graph, spec, map[*expression]chooser{}}, byName: map[string][]*resource{}}
 	for _, r := range x.resources {
 		if r.Target != v1alpha1.TargetConsumer {
 			s.add(r)
 		}
 	}
+	warnings := append(s.chosenPlaces(), s.openToAdoption()...)
 	if s.size > maxCheckedSize {
-		return []engine.Warning{{Field: "spec.resources", Message: "the templates are too large to check whether consumers can share names or selectors: check that yourself"}}
+		return append(warnings, engine.Warning{Field: "spec.resources", Message: "the templates are too large to check whether consumers can share names or selectors: check that yourself"})
 	}
-	return slices.Concat(s.sharedSelectors(), s.repeatedNames(), s.chosenNamespaces(), openNamespaces{s}.warnings(), releaseNames{s}.warnings(), s.outsideNames())
+	return slices.Concat(warnings, s.sharedSelectors(), s.repeatedNames(), s.chosenNamespaces(), openNamespaces{s}.warnings(), releaseNames{s}.warnings(), s.outsideNames())
 }
 
 func (s *separation) add(r *resource) {

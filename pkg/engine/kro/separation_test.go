@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"go.opendefense.cloud/krop/pkg/engine"
 )
 
-// separationWarnings compiles resources on the host. META is the metadata, NAME the instance's name, and TEXT a consumer's text.
-func separationWarnings(t *testing.T, isolated bool, resources ...string) string {
+// separated compiles resources on the host. META is the metadata, NAME the instance's name, and TEXT a consumer's text.
+func separated(t *testing.T, isolated bool, resources ...string) *engine.Program {
 	t.Helper()
 	kinds := maps.Clone(kindsForTest(t))
 	for _, name := range []string{"Queue.v1.a.io", "Broker.v1.a.io", "Exchange.v1.rabbitmq.com", "KafkaTopic.v1.kafka.strimzi.io", "Ingress.v1.networking.k8s.io"} {
@@ -34,8 +36,13 @@ spec:
 	if len(errs) > 0 {
 		t.Fatal(errs.ToAggregate())
 	}
+	return program
+}
+
+func separationWarnings(t *testing.T, isolated bool, resources ...string) string {
+	t.Helper()
 	var said []string
-	for _, warning := range program.AllWarnings() {
+	for _, warning := range separated(t, isolated, resources...).AllWarnings() {
 		said = append(said, warning.Field+": "+warning.Message)
 	}
 	return strings.Join(said, "\n")

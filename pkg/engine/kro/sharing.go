@@ -82,7 +82,7 @@ func (x *checker) guardReferences(compiled *compiledGraph, spec *apiextensionsv1
 		by := names.ofField(compiled.nodeOf(r), []string{"metadata"})
 		n.Guarded = r.isSecret() && !n.Selects && (by == byConsumer || by == byController)
 		if by == byConsumer {
-			warnings = append(warnings, engine.Warning{Field: r.body().Child("metadata").String(), Message: x.about(r, "", fmt.Sprintf(
+			warnings = append(warnings, engine.Warning{Field: r.body().Child("metadata").String(), Fault: r.leak("reference"), Message: x.about(r, "", fmt.Sprintf(
 				"consumers choose which %s this reads on the %s plane, so one can read another's: build the name from %s, or set shared: true on this resource",
 				n.GVK.Kind, n.Target, uniquePart(n, nodes)))})
 		}

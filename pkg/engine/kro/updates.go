@@ -29,7 +29,7 @@ func (c *compilation) repeatedRuns() (warnings []engine.Warning) {
 	for _, r := range c.resources {
 		ttl, _, _ := unstructured.NestedFieldNoCopy(r.object, "spec", "ttlSecondsAfterFinished")
 		if ttl != nil && r.UpdatePolicy != v1alpha1.UpdateRunOnce {
-			warnings = append(warnings, engine.Warning{Field: r.body().Child("spec", "ttlSecondsAfterFinished").String(), Message: c.about(r, "",
+			warnings = append(warnings, engine.Warning{Field: r.body().Child("spec", "ttlSecondsAfterFinished").String(), Fault: r.fault("repeated run"), Message: c.about(r, "",
 				"it runs again each time that it is cleaned up: set updatePolicy: RunOnce")})
 		}
 	}

@@ -3,6 +3,7 @@ package blueprint
 import (
 	"context"
 	"errors"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -10,15 +11,13 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
-// followDependencies stores the conditions AdmissionEnforced, HostsReady and DefaultInstancesCreated. Like followRouting, it does so in
-// every state of the blueprint, and returns the error that decides when to try again.
+// followDependencies stores the conditions AdmissionEnforced, HostsReady, DefaultInstancesCreated and AcceptsOrders. Like followRouting, it
+// does so in every state of the blueprint, and returns the error that decides when to try again.
 func (r *Reconciler) followDependencies(ctx context.Context, key v1alpha1.InstanceKey, ensured error) error {
-	if r.Policies == nil && r.Hosts == nil && r.DefaultInstances == nil {
-		return ensured
-	}
 	stored, err := r.get(ctx, key) // without what a failed advance has left in the status
 	if err == nil {
-		if rules, hosts, defaults := r.setAdmission(stored), r.setHostsReady(ctx, stored), r.setDefaultInstances(stored); rules || hosts || defaults {
+		changes := []bool{r.setAdmission(stored), r.setHostsReady(ctx, stored), r.setDefaultInstances(stored), r.setAcceptsOrders(stored)}
+		if slices.Contains(changes, true) {
 			err = r.updateStatus(ctx, stored)
 		}
 	}

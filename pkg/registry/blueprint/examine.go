@@ -70,7 +70,7 @@ func (w *write) examine(ctx context.Context, object, old *unstructured.Unstructu
 		found = append(found, w.checkCompatible(ctx, old, object, blueprint, w.writtenFields(blueprint)), w.checkCycle(program, at))
 	} else {
 		found = append(found, w.checkCompatible(ctx, old, object, blueprint, fieldsOf(program.CRD)), w.checkCycle(program, at), w.checkPublishing(ctx, program),
-			w.checkRoundTrips(ctx, old, blueprint, program), checkDefaultInstance(ctx, program))
+			w.checkRoundTrips(ctx, old, blueprint, program), checkDefaultInstance(ctx, program), w.checkFaults(ctx, old, blueprint, program))
 		w.warnOfSetup(ctx, program)
 		warnOfReleases(ctx, w.Rights, program, at)
 	}

@@ -12,13 +12,8 @@ import (
 
 // checkIsolation compares an edit with the served revision. A rollback passes, since it asks for an earlier revision.
 func (h history) checkIsolation(served, edited *engine.Program, spec v1alpha1.ResourceGraphDefinitionSpec) *field.Error {
-	isRollback := slices.ContainsFunc(h, func(revision *v1alpha1.GraphRevision) bool {
-		restored := engine.WithGraph(spec, revision.Spec.Graph)
-		restored.Schema = spec.Schema // a rollback keeps added fields
-		return engine.SpecHash(restored) == edited.SpecHash
-	})
 	i := slices.IndexFunc(h, func(revision *v1alpha1.GraphRevision) bool { return revision.Spec.Revision == served.Revision })
-	if isRollback || i < 0 {
+	if h.isRollback(spec, edited) || i < 0 {
 		return nil
 	}
 	return deletion.CheckIsolation(deletion.IsolatedBlueprint{Program: served, Hosts: h[i].Spec.Graph.Hosts}, deletion.IsolatedBlueprint{Program: edited, Hosts: spec.Hosts})

@@ -58,7 +58,7 @@ func awaited(errs field.ErrorList) error {
 func (r *Reconciler) endWaiting(ctx context.Context, blueprint *v1alpha1.ResourceGraphDefinition) (*Compiled, error) {
 	compiled, err := r.Compiler.compileAt(ctx, kro.Submitted, logicalcluster.From(blueprint), blueprint)
 	if err == nil {
-		err = cmp.Or(r.checkExportIsFree(compiled.Program), checkDefaultInstance(ctx, compiled.Program))
+		err = cmp.Or(r.checkExportIsFree(compiled.Program), checkDefaultInstance(ctx, compiled.Program), rejectFaults(compiled.Program, nil))
 		if errs, _ := kind.CheckRoundTrips(ctx, blueprint.Spec.Schema, compiled.Program, nil); len(errs) > 0 {
 			err = invalid(blueprint.Name, errs)
 		}

@@ -24,6 +24,7 @@ spec:
         level: ${schema.spec.level}
   - id: server
     target: host
+    shared: true
     conflictPolicy: Adopt
     deletionPolicy: Orphan
     naming: {exact: true}

@@ -1,6 +1,7 @@
 package operationspec
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -29,6 +30,34 @@ func CheckAgainst(blueprint *engine.Program, op *v1alpha1.Operation, parsed Comp
 		}
 	}
 	return errs
+}
+
+// CheckWhen rejects a condition that skips the instances without an optional field, although it reads as if it chose them. It is for a
+// new condition: one that is stored keeps running.
+func CheckWhen(blueprint *engine.Program, op *v1alpha1.Operation, parsed Compiled) (errs field.ErrorList) {
+	if op.Spec.Watch != nil || parsed.When == nil {
+		return nil
+	}
+	spec := blueprint.CRD.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"]
+	for _, fields := range parsed.When.NegatedFields() {
+		if len(fields) > 0 && fields[0] == "spec" && isOptional(spec, fields[1:]) {
+			errs = append(errs, field.Invalid(specPath.Child("when"), op.Spec.When, fmt.Sprintf(
+				"this skips each instance without %s: give the field a default in the blueprint, or test for it with has(object.%[1]s)", strings.Join(fields, "."))))
+		}
+	}
+	return errs
+}
+
+// isOptional says whether the schema has a field that an object may lack.
+func isOptional(of apiextensionsv1.JSONSchemaProps, fields []string) bool {
+	for _, name := range fields {
+		next, has := of.Properties[name]
+		if has && next.Default == nil && !slices.Contains(of.Required, name) {
+			return true
+		}
+		of = next
+	}
+	return false
 }
 
 // checkFields rejects an expression that reads what no instance can have. Its value would never change.

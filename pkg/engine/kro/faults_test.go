@@ -1,0 +1,100 @@
+package kro
+
+import (
+	"strings"
+	"testing"
+
+	"go.opendefense.cloud/krop/pkg/engine"
+)
+
+const (
+	noFault = "nothing"
+	guess   = "a guess"
+	mistake = "a mistake"
+	leaking = "a leak"
+)
+
+func worstOf(program *engine.Program) string {
+	switch {
+	case len(program.Leaks()) > 0:
+		return leaking
+	case len(program.NewFaults(nil)) > 0:
+		return mistake
+	case len(program.AllWarnings()) > 0:
+		return guess
+	default:
+		return noFault
+	}
+}
+
+func configMapIn(namespace, name, more string) string {
+	return `{id: notes, ` + more + ` template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: "` + namespace + `", name: "` + name + `"}}}`
+}
+
+func TestOnlyWhatIsCertainIsAFault(t *testing.T) {
+	const (
+		ownNamespace = "${schema.metadata.namespace}"
+		adopts       = "conflictPolicy: Adopt, naming: {exact: true},"
+		namespace    = `{id: space, NAMING template: {apiVersion: v1, kind: Namespace, metadata: {name: "TEXT"}}}, `
+		service      = `{id: web, MORE template: {apiVersion: v1, kind: Service, META, spec: {selector: {app: "NAME"}}}}`
+	)
+	spaced := func(naming, in string) string {
+		return strings.Replace(namespace, "NAMING", naming, 1) + configMapIn(in, "a", "")
+	}
+	seeded := func(seed string) string {
+		return `{id: login, template: {apiVersion: v1, kind: Secret, META, stringData: {a: "${random.seededString(8, ` + seed + `)}"}}}`
+	}
+	for _, c := range []struct{ resources, shared, isolated string }{
+		{configMapIn(ownNamespace, "a", ""), leaking, noFault},
+		{configMapIn("team-TEXT", "a", ""), leaking, noFault},
+		{configMapIn(ownNamespace, "a", "target: provider,"), leaking, leaking},
+		{configMapIn(ownNamespace, "a", "shared: true,"), noFault, noFault},
+		{configMapIn("${schema.spec.tier}", "a", ""), noFault, noFault},
+		{configMapIn("${uniqueName}", "a", "target: provider,"), noFault, noFault},
+		{spaced("", "${space.metadata.name}"), noFault, noFault},
+		{spaced("naming: {exact: true},", "TEXT"), noFault, noFault},
+		{spaced("", "TEXT"), leaking, noFault},
+		{configMapIn("ns", "NAME", adopts), leaking, leaking},
+		{configMapIn("ns", "NAME", adopts+"shared: true,"), noFault, noFault},
+		{configMapIn("ns", "${schema.metadata.uid}", adopts), guess, guess},
+		{strings.Replace(service, "MORE", "", 1), leaking, noFault},
+		{strings.Replace(service, "MORE", "shared: true,", 1), noFault, noFault},
+		{`{id: theme, externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: ns, name: "TEXT"}}}`, leaking, leaking},
+		{seeded("schema.metadata.name"), mistake, mistake},
+		{seeded("'constant'"), mistake, mistake},
+		{seeded("schema.metadata.uid"), guess, guess},
+		{operated("a.io", "Queue", "", uniquelyNamed+`queueName: "NAME"`), mistake, mistake},
+		{operated("a.io", "Queue", "unique: [],", uniquelyNamed+`queueName: "NAME"`), noFault, noFault},
+		{operated("a.io", "Queue", "", uniquelyNamed+`anything: "TEXT"`), guess, guess},
+		{operated("a.io", "Queue", "", uniquelyNamed+`targetNamespace: "TEXT"`), leaking, leaking},
+		{operated("a.io", "Queue", "", uniquelyNamed+`ttlSecondsAfterFinished: 3`), mistake, mistake},
+		{`{id: notes, template: {apiVersion: v1, kind: ConfigMap, META, data: {"TEXT": a}}}`, mistake, mistake},
+	} {
+		for isIsolated, want := range map[bool]string{false: c.shared, true: c.isolated} {
+			if program := separated(t, isIsolated, c.resources); worstOf(program) != want {
+				t.Errorf("%s, isolated %t: got %s, want %s: %v", c.resources, isIsolated, worstOf(program), want, program.AllWarnings())
+			}
+		}
+	}
+}
+
+func TestAnEditIsRejectedOnlyForAFaultThatTheStoredBlueprintLacks(t *testing.T) {
+	queue := func(more, spec string) string { return operated("a.io", "Queue", more, uniquelyNamed+spec) }
+	const two = `a: {namespace: "TEXT", name: a}, b: {namespace: "TEXT", name: b}`
+	stored := separated(t, false, queue("", two))
+	renamed := strings.NewReplacer("id: queue", "id: jobs", "${queue.", "${jobs.")
+	for edit, want := range map[string]int{
+		queue("", two+", size: 2"):                           0,
+		queue("", `b: {namespace: "TEXT", name: b}`):         0,
+		configMapIn("ns", "a", "") + ", " + queue("", two):   0,
+		renamed.Replace(queue("previousId: queue,", two)):    0,
+		renamed.Replace(queue("", two)):                      1,
+		queue("", two+`, c: {namespace: "TEXT", name: c}`):   1,
+		configMapIn("TEXT", "a", "") + ", " + queue("", two): 1,
+		queue("", two+", ttlSecondsAfterFinished: 3"):        1,
+	} {
+		if got := separated(t, false, edit).NewFaults(stored); len(got) != want {
+			t.Errorf("%s: got %v, want %d", edit, got, want)
+		}
+	}
+}
