@@ -101,9 +101,8 @@ spec:
                 x-kubernetes-map-type: atomic
               defaultClaims:
                 description: |-
-                  defaultClaims says what a binding grants if a WorkspaceType creates it. With Own, it grants what krop bind does: only the
-                  blueprint's own objects, wherever that is enough. With All, it grants all objects of each claimed resource. Without the field, a
-                  new claim grants all objects, and a narrow one stays narrow.
+                  defaultClaims says what a binding grants if a WorkspaceType creates it. With Own, the default, it grants what krop bind does:
+                  only the blueprint's own objects, wherever that is enough. With All, it grants all objects of each claimed resource.
                 enum:
                 - All
                 - Own
