@@ -10,8 +10,10 @@ spec:
     status: {selected: "${size(selected)}", named: "${named.metadata.name}"}
   resources:
   - id: selected
+    shared: true
     target: host
     externalRef: {apiVersion: v1, kind: Secret, metadata: {namespace: default, selector: {matchLabels: {vault: "${schema.metadata.name}"}}}}
   - id: named
+    shared: true
     target: host
     externalRef: {apiVersion: v1, kind: Secret, metadata: {namespace: default, name: "${schema.spec.text}"}}

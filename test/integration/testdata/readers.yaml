@@ -29,13 +29,16 @@ spec:
         namespace: ${schema.metadata.namespace}
         selector: {matchLabels: {tier: "${schema.spec.tier}"}}
   - id: prices
+    shared: true
     target: provider
     externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.spec.prices}", namespace: default}}
   - id: goods
+    shared: true
     target: provider
     externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {selector: {matchExpressions: [{key: shelf, operator: In, values: ["${schema.spec.shelf}"]}]}}}
     readyWhen: ["${each.data.state == 'sold'}"]
   - id: image
+    shared: true
     target: host
     includeWhen: ["${schema.spec.image != 'none'}"]
     externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.spec.image}", namespace: default}}
