@@ -95,10 +95,10 @@
   test: TestALeftoverSecretWithoutAReservationIsOnlyForTheInstanceThatItNames
 
 - name: security-narrow-claim
-  breaks: 'docs/security.md: krop bind limits a claim to the Secrets of the blueprint'
+  breaks: 'docs/security.md: krop bind limits a claim to the objects of the blueprint'
   file: internal/client/offerings/scope.go
-  replace: '(wasOwn || before == nil && isOnSecrets(claim))'
-  with: 'wasOwn'
+  replace: 'wantsOwn = wasOwn || before == nil'
+  with: 'wantsOwn = wasOwn'
   package: internal/client/offerings
   test: TestBindChoosesTheObjectsOfAClaim
 

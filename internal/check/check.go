@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
+	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/message/progress"
 	"go.opendefense.cloud/krop/pkg/plane"
@@ -42,6 +43,8 @@ type Config struct {
 	Planes *plane.Set
 	// SchemasFolder is where etcd has the schemas that revisions were compiled against, below the prefix.
 	SchemasFolder string
+	// Leaks compiles a revision as this version's server does, and returns what makes it take no new instances.
+	Leaks func(ctx context.Context, provider logicalcluster.Name, revision *v1alpha1.GraphRevision) ([]engine.Warning, error)
 	// Installation identifies this krop's children on a host that others share.
 	Installation string
 	// Allowed has the addresses at which the Hosts of providers may be. If it is nil, there are none.

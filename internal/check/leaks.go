@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-
-	blueprints "go.opendefense.cloud/krop/pkg/registry/blueprint"
 )
 
 // leak is a place in a blueprint's newest revision by which one consumer can reach another's objects.
@@ -22,14 +20,13 @@ func (l leak) String() string {
 	return fmt.Sprintf("warning: blueprint %q of provider %s takes no new instances: %s: %s", l.Blueprint, l.Provider, l.Field, l.Message)
 }
 
-// findLeaks compiles the revisions itself, so that it tells before an upgrade what the new server is going to find.
+// findLeaks tells before an upgrade what the new server is going to find.
 func (l *look) findLeaks(ctx context.Context) error {
-	revisions := blueprints.NewRevisions(nil, l.config.Storage.Values(l.config.SchemasFolder))
 	for _, b := range l.blueprints {
 		if len(b.revisions) == 0 {
 			continue
 		}
-		found, err := revisions.Leaks(ctx, b.at.cluster, &b.revisions[len(b.revisions)-1].GraphRevision)
+		found, err := l.config.Leaks(ctx, b.at.cluster, &b.revisions[len(b.revisions)-1].GraphRevision)
 		if err != nil {
 			l.report.NotChecked = append(l.report.NotChecked, Unchecked{What: fmt.Sprintf("whether blueprint %q keeps consumers apart", b.Name), Reason: err.Error()})
 		}

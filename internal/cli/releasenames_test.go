@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestValidateWarnsOfAReleaseNameThatTwoConsumersCanHave(t *testing.T) {
+func TestValidateRejectsAReleaseNameThatTwoConsumersCanHave(t *testing.T) {
 	example, err := os.ReadFile("../../examples/helm/blueprint.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -33,8 +33,8 @@ func TestValidateWarnsOfAReleaseNameThatTwoConsumersCanHave(t *testing.T) {
 		}
 		output := run("validate", "-f", file, "--schemas", "../../examples/helm/tests/kinds.yaml")
 		isValid := strings.Contains(output, "is valid")
-		if !isValid || strings.Count(output, "two consumers can have the same") != c.want || strings.Count(output, "disableTakeOwnership to true") != c.want {
-			t.Errorf("%s: want %d warnings, got %s", name, c.want, output)
+		if isValid != (c.want == 0) || strings.Count(output, "two consumers can have the same") != c.want || strings.Count(output, "disableTakeOwnership to true") != c.want {
+			t.Errorf("%s: want %d errors, got %s", name, c.want, output)
 		}
 	}
 }

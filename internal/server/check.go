@@ -7,6 +7,7 @@ import (
 
 	"go.opendefense.cloud/krop/internal/check"
 	"go.opendefense.cloud/krop/pkg/apiserver"
+	"go.opendefense.cloud/krop/pkg/registry/blueprint"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
 	"go.opendefense.cloud/krop/pkg/transport/dialer"
 )
@@ -49,6 +50,7 @@ func checkConfig(ctx context.Context, options *apiserver.Options, storage *etcd.
 		return check.Config{}, err
 	}
 	config := check.Config{Storage: storage, Published: kcp.publisher, Planes: kcp.planes, SchemasFolder: schemasFolder, Allowed: &allowed}
+	config.Leaks = blueprint.NewRevisions(nil, storage.Values(schemasFolder)).Leaks
 	if len(answer.Kvs) > 0 {
 		config.Installation = string(answer.Kvs[0].Value)
 	}

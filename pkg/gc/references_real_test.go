@@ -24,6 +24,7 @@ const readingNodes = serverNode + `
       kind: ConfigMap
       metadata: {namespace: NAMESPACE, selector: {matchLabels: {key-of: "${schema.metadata.name}"}}}
   - id: image
+    shared: true
     target: host
     externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {name: "image-${schema.metadata.name}", namespace: NAMESPACE}}
   - id: valued

@@ -50,9 +50,9 @@ func TestOnlyWhatIsCertainIsAFault(t *testing.T) {
 		{configMapIn(ownNamespace, "a", "target: provider,"), leaking, leaking},
 		{configMapIn(ownNamespace, "a", "shared: true,"), noFault, noFault},
 		{configMapIn("${schema.spec.tier}", "a", ""), noFault, noFault},
-		{configMapIn("${uniqueName}", "a", "target: provider,"), noFault, noFault},
+		{configMapIn("${uniqueName}", "a", ""), noFault, noFault},
 		{spaced("", "${space.metadata.name}"), noFault, noFault},
-		{spaced("naming: {exact: true},", "TEXT"), noFault, noFault},
+		{spaced("naming: {exact: true},", "TEXT"), noFault, ""},
 		{spaced("", "TEXT"), leaking, noFault},
 		{configMapIn("ns", "NAME", adopts), leaking, leaking},
 		{configMapIn("ns", "NAME", adopts+"shared: true,"), noFault, noFault},
@@ -71,6 +71,9 @@ func TestOnlyWhatIsCertainIsAFault(t *testing.T) {
 		{`{id: notes, template: {apiVersion: v1, kind: ConfigMap, META, data: {"TEXT": a}}}`, mistake, mistake},
 	} {
 		for isIsolated, want := range map[bool]string{false: c.shared, true: c.isolated} {
+			if want == "" { // it doesn't compile in this mode
+				continue
+			}
 			if program := separated(t, isIsolated, c.resources); worstOf(program) != want {
 				t.Errorf("%s, isolated %t: got %s, want %s: %v", c.resources, isIsolated, worstOf(program), want, program.AllWarnings())
 			}

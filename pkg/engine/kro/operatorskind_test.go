@@ -264,7 +264,7 @@ func TestARepeatedPatternCountsLessThanDifferentOnes(t *testing.T) {
 
 func TestTheWarningOfSharedNamesBeginsWithTheLikelyOnesAndCountsTheRest(t *testing.T) {
 	warnings := fmt.Sprint(newStore(t, withBanners(20, func(int) string { return "{type: string}" }, "hostname")...).program.AllWarnings())
-	if !strings.Contains(warnings, "(store) in spec.hostname, ") || !strings.Contains(warnings, " more. ") || strings.Contains(warnings, "unique: [spec") {
+	if !strings.Contains(warnings, "value in spec.hostname, ") || !strings.Contains(warnings, " more, ") || strings.Contains(warnings, "unique: [spec") {
 		t.Errorf("the warnings are %s", warnings)
 	}
 }

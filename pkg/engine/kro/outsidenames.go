@@ -23,30 +23,28 @@ func (s *separation) outsideNames() (warnings []engine.Warning) {
 			continue
 		}
 		open := s.openNames(c)
-		fault := c.certainNames(open)
+		certain := slices.DeleteFunc(slices.Clone(open), c.isGuess)
 		switch {
 		case c.isUnknown() && c.Produced != nil:
 			s.graph.nodeOf(c.resource).openNames = "what its function returns (unique: [spec." + unknownKey + "])"
 		case len(open) == 0:
-		case c.isUnknown() && fault == nil:
+		case c.isUnknown() && len(certain) == 0:
 			s.graph.nodeOf(c.resource).openNames = c.describe(open)
 		default:
-			warnings = append(warnings, engine.Warning{Field: below(c.body(), open[0].at).String(), Fault: fault, Message: s.about(c.resource, "", fmt.Sprintf(
+			warning := engine.Warning{Field: below(c.body(), open[0].at).String(), Message: s.about(c.resource, "", fmt.Sprintf(
 				"two consumers can have the same value in %s, and so share what it names: use ${uniqueName} in it, or reserve it. If equal values do no harm, set %s",
-				c.describe(open), uniqueLine(c.fieldsToKeep())))})
+				c.describe(open), uniqueLine(c.fieldsToKeep())))}
+			if len(certain) > 0 {
+				warning.Field, warning.Fault = below(c.body(), certain[0].at).String(), c.fault("outside name", pathsOfFields(certain)...)
+			}
+			warnings = append(warnings, warning)
 		}
 	}
 	return warnings
 }
 
-// certainNames is nil unless consumers choose the text in a field that is called like a name outside the namespace.
-func (c *sharedChild) certainNames(open []textField) *engine.Fault {
-	certain := slices.DeleteFunc(slices.Clone(open), func(f textField) bool { return f.by != byConsumer || c.doubtOf(f) > 0 })
-	if len(certain) == 0 {
-		return nil
-	}
-	return c.fault("outside name", pathsOfFields(certain)...)
-}
+// isGuess is false if consumers choose the text in a field that is called like a name outside the namespace.
+func (c *sharedChild) isGuess(f textField) bool { return f.by != byConsumer || c.doubtOf(f) > 0 }
 
 // describe lists fields, with the line that reserves them. To reserve a constant would admit only one consumer.
 func (c *sharedChild) describe(open []textField) string {

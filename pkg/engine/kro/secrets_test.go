@@ -112,8 +112,8 @@ func TestGeneratedSecretHoldsDataAndFollowsWhatRenewOnReads(t *testing.T) {
 
 func TestSeededStringWarnsInTheValuesOfASecret(t *testing.T) {
 	program := programOfResources(t, strings.ReplaceAll(`
-  - {id: a, template: {apiVersion: v1, kind: Secret, metadata: {name: "${SEEDED}"}, stringData: {url: "db://${SEEDED}"}}}
-  - {id: b, template: {apiVersion: v1, kind: ConfigMap, metadata: {name: b}, data: {id: "${SEEDED}"}}}`, "SEEDED", "random.seededString(8, schema.metadata.uid)"))
+  - {id: a, template: {apiVersion: v1, kind: Secret, metadata: {namespace: ns, name: "${SEEDED}"}, stringData: {url: "db://${SEEDED}"}}}
+  - {id: b, template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: ns, name: b}, data: {id: "${SEEDED}"}}}`, "SEEDED", "random.seededString(8, schema.metadata.uid)"))
 	if got := program.Warnings; len(got) != 1 || got[0].Field != "spec.resources[0].template.stringData.url" {
 		t.Errorf("got %v", got)
 	}
@@ -145,6 +145,7 @@ func TestReferencesThatConsumersChooseWarn(t *testing.T) {
 	} {
 		program := programOfResources(t, `
   - id: cert
+    shared: true
     template: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.metadata.name}"}, data: {plain: "${schema.metadata.name}", hashed: "${cert.metadata.name}-tls"}}
   - id: issued
     externalRef: {apiVersion: v1, kind: Secret, metadata: {`+test.metadata+"}}\n"+test.more)

@@ -10,9 +10,9 @@ import (
 
 func TestGuardsSeeThroughVariables(t *testing.T) {
 	const resources = `
-  - {id: extra, includeWhen: ["${has(schema.spec.text)}"], template: {apiVersion: v1, kind: ConfigMap, metadata: {name: extra}}}
+  - {id: extra, includeWhen: ["${has(schema.spec.text)}"], template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: ns, name: extra}}}
   - {id: login, externalRef: {apiVersion: v1, kind: Secret, metadata: {name: "NAME"}}}
-  - {id: copy, template: {apiVersion: v1, kind: Secret, metadata: {name: copy}, stringData: {a: "KEY", b: "SEEDED", c: "GUARDED"}}}
+  - {id: copy, template: {apiVersion: v1, kind: Secret, metadata: {namespace: ns, name: copy}, stringData: {a: "KEY", b: "SEEDED", c: "GUARDED"}}}
 `
 	values := strings.NewReplacer("NAME", "${schema.metadata.labels.team}-tls", "KEY", "${string(login.data.key)}",
 		"SEEDED", "${random.seededString(8, 'a')}", "GUARDED", "${extra.?data.a}")
