@@ -115,3 +115,25 @@ func TestAdoptedElementsOfListsGoWithTheTemplate(t *testing.T) {
 		t.Errorf("got %v, want only the port 81, and the arguments", got)
 	}
 }
+
+func TestOnlyAFormerChildOnASharedPlaneIsTakenOver(t *testing.T) {
+	for _, placement := range exactPlacements {
+		f := newFixture(t, fmt.Sprintf(adoptingTemplate, placement+"\n    deletionPolicy: Orphan"), nil)
+		f.createBooks(metav1.ObjectMeta{Annotations: consenting()})
+		if f.admit().TakesOver {
+			t.Errorf("%s: an adoption counts", placement)
+		}
+		f.apply()
+		isShared := placement != exactPlacements[0]
+		f.replaceInstance()
+		if got := f.admit().TakesOver; got != isShared {
+			t.Errorf("%s, after lost storage: got %t", placement, got)
+		}
+		f.apply()
+		f.teardown()
+		f.replaceInstance()
+		if got := f.admit().TakesOver; got != isShared {
+			t.Errorf("%s, after a release: got %t", placement, got)
+		}
+	}
+}

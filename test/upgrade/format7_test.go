@@ -74,4 +74,6 @@ func leakBlocksOnlyNewOrders(s shell) {
 	s.run(testbed.Provider, patch(`{"op": "add", "path": "/spec/resources/1/shared", "value": true}`)+"; krop rollout status rgd/mailboxes")
 	s.await(testbed.Provider, condition, "<>")
 	s.run(testbed.Consumer2, order)
+	s.run(testbed.Provider, "krop rollback rgd/mailboxes")
+	s.await(testbed.Provider, condition, "<False>")
 }

@@ -241,7 +241,7 @@ func TestDeleteCollectionMarksEach(t *testing.T) {
 // scripted composes nothing: it forces outcomes and records what it is asked.
 type scripted struct {
 	refuse, failApply   error
-	steady              bool
+	steady, takesOver   bool
 	preflights, applies int
 	lastName            string
 	storedAtApply       *unstructured.Unstructured
@@ -270,7 +270,7 @@ func (c *scripted) Preflight(ctx context.Context, request compose.Request) (*com
 	object := request.Instance.DeepCopy()
 	object.SetFinalizers([]string{v1alpha1.Finalizer})
 	_ = unstructured.SetNestedField(object.Object, c.word("preflighted"), "status", "state")
-	return &compose.Result{Instance: object}, nil
+	return &compose.Result{Instance: object, TakesOver: c.takesOver}, nil
 }
 
 func (c *scripted) Apply(ctx context.Context, request compose.Request, statuses compose.StatusWriter) (*compose.Result, error) {
