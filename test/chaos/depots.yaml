@@ -71,12 +71,11 @@ spec:
       apiVersion: cert-manager.io/v1
       kind: Certificate
       metadata: {namespace: default, name: cert}
-      spec:
-        # With plainName, both consumers name the same Secret.
-        secretName: '${schema.spec.plainName ? schema.metadata.name : cert.metadata.name}-tls'
-        dnsNames: [depot.example.org]
-        privateKey: {algorithm: ECDSA}
-        issuerRef: {kind: ClusterIssuer, name: example-ca}
+      # With plainName, both consumers name the same Secret. krop cannot tell that from one expression for the whole spec.
+      spec: >-
+        ${{"secretName": dyn((schema.spec.plainName ? schema.metadata.name : cert.metadata.name) + "-tls"),
+        "dnsNames": dyn(["depot.example.org"]), "privateKey": dyn({"algorithm": "ECDSA"}),
+        "issuerRef": dyn({"kind": "ClusterIssuer", "name": "example-ca"})}}
   - id: issued
     externalRef: {apiVersion: v1, kind: Secret, metadata: {namespace: default, name: "${cert.spec.secretName}"}}
   - id: connection

@@ -72,7 +72,7 @@ func TestANamespaceStaysWhileAnotherInstanceKeepsSomethingInIt(t *testing.T) {
 	const room = `{id: near, template: {apiVersion: v1, kind: Namespace, metadata: {name: "${schema.spec.place}"}}},
     {id: far, target: host, naming: {exact: true}, template: {apiVersion: v1, kind: Namespace, metadata: {name: "${schema.spec.place}"}}}`
 	p.offer("Room", room)
-	p.offer("Ledger", `{id: book, target: host, template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: "${schema.spec.place}", name: book}}}`)
+	p.offer("Ledger", `{id: book, target: host, shared: true, template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: "${schema.spec.place}", name: book}}}`)
 	must(t, p.order("Room", "default", "room-sales", ""))
 	must(t, p.order("Ledger", "room-sales", "room-sales", v1alpha1.AnnotationProtected+": 'true'"))
 	if _, err := p.edit("Room", strings.ReplaceAll(room, "${", "team-${")); err == nil || !strings.Contains(err.Error(), v1alpha1.AnnotationAllowDataLoss) {
@@ -93,7 +93,7 @@ func TestANamespaceStaysWhileAnotherInstanceKeepsSomethingInIt(t *testing.T) {
 func TestAParentKeepsTheNamespaceInWhichANestedInstanceHasRetainedData(t *testing.T) {
 	t.Parallel()
 	p := newPlainly(t, "cellars")
-	p.offer("Jar", `{id: jam, target: host, deletionPolicy: Retain, template: {apiVersion: v1, kind: Secret, metadata: {namespace: "${schema.spec.place}", name: jam}}}`)
+	p.offer("Jar", `{id: jam, target: host, shared: true, deletionPolicy: Retain, template: {apiVersion: v1, kind: Secret, metadata: {namespace: "${schema.spec.place}", name: jam}}}`)
 	must(t, bindLayer(t.Context(), p.provider.user, p.layer("Jar")))
 	p.offer("Cellar", `{id: space, target: host, naming: {exact: true}, template: {apiVersion: v1, kind: Namespace, metadata: {name: cellar}}},
     {id: jar, template: {apiVersion: `+bundles.GroupVersion().String()+`, kind: Jar, metadata: {name: a}, spec: {place: "${space.metadata.name}"}}}`)
