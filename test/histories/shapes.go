@@ -40,6 +40,8 @@ var roles = map[string]judge.Role{
 	"login":    {},
 }
 
+var inParentsNamespace = strings.NewReplacer("namespace: default", "namespace: '${schema.spec.name}'", "target: host", "target: host\n    shared: true")
+
 var shapes = []shape{
 	{name: "declared", fixed: profile + application, data: child("v1", "ConfigMap", "optional-NAME") + ifWanted + "\n    holdsData: true"},
 	{name: "detected", fixed: profile + application, risksStaleReads: true, data: child(operatorAPI, "Cluster", "optional-NAME") + ifWanted},
@@ -60,7 +62,7 @@ var shapes = []shape{
 	{name: "last-job", fixed: profile + application, hasLastStep: true, data: claim("saved-NAME") + ifWanted + lastJob},
 	{name: "last-backup", fixed: profile + application, hasLastStep: true, data: claim("saved-NAME") + ifWanted + lastBackup},
 	{name: "last-inputs", fixed: profile + application, hasLastStep: true, data: servedData},
-	{name: "last-nested", fixed: profile + house, hasLastStep: true, nested: application + strings.ReplaceAll(claim("housed-old")+lastJob, "namespace: default", "namespace: '${schema.spec.name}'")},
+	{name: "last-nested", fixed: profile + house, hasLastStep: true, nested: application + inParentsNamespace.Replace(claim("housed-old")+lastJob)},
 	{name: "day-two", fixed: profile + application + reader, data: child("apps/v1", "StatefulSet", "optional-NAME") + withVolume + ifWanted},
 }
 
