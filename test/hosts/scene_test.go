@@ -135,12 +135,17 @@ spec:
   defaultTarget: host
   resources:
   - id: note
+    shared: %t
     template:
       apiVersion: v1
       kind: ConfigMap
       metadata: {namespace: %q, name: "${schema.metadata.name}", labels: {note: "${schema.metadata.name}"}}
       data: {text: wanted, namespace: "${schema.metadata.namespace}"}
-`, a.plural(), a.kind, a.hosts, a.namespace)
+`, a.plural(), a.kind, a.hosts, a.letsConsumersChoose(), a.namespace)
+}
+
+func (a api) letsConsumersChoose() bool {
+	return strings.Contains(a.namespace, "${") && !strings.Contains(a.hosts, "Isolated")
 }
 
 // offer publishes the API, and has consumers bind it.

@@ -63,7 +63,7 @@ spec:
       metadata: {namespace: default, name: "${schema.metadata.name}"}
       spec:
         schedule: '${has(schema.spec.schedule) ? dyn(schema.spec.schedule) : null}'
-        settings: {mode: drip, timer: null, "${zone}": a}
+        settings: {mode: drip, timer: null}
   - id: report
     template:
       apiVersion: v1
@@ -82,7 +82,7 @@ func TestAuthoringOfPluralAndNull(t *testing.T) {
 	})
 	must(t, bindOfferings(t.Context(), consumer.user, "prickles"))
 	edited := func(from, to string) string { return strings.ReplaceAll(cactusBlueprint, from, to) }
-	provider.submits(edited("{zone}", "{area}"), true, "is not evaluated")
+	provider.submits(edited("timer: null", `"${zone}": a`), false, "is not evaluated")
 	provider.submits(edited("plural: prickles", "plural: spines"), false, "plural is immutable")
 	provider.submits(edited("plural: prickles", ""), false, "plural is immutable")
 	provider.submits(edited("prickles", "spines"), false, `"prickles" publishes this kind`)

@@ -44,6 +44,7 @@ spec:
 	packChild = `
   - id: c%[1]d
     target: %[2]s
+    shared: %[4]t
     readyWhen: ['${c%[1]d.data.?seen.orValue("") != "broken"}']
     template:
       apiVersion: v1
@@ -117,9 +118,10 @@ func (s *packScene) publish(edition string) {
 
 func (s *packScene) publishEditions(edition, ofOthers string) {
 	s.t.Helper()
-	blueprint := packBlueprint + fmt.Sprintf(packChild, 0, s.target, edition)
+	isShared := s.target != "consumer"
+	blueprint := packBlueprint + fmt.Sprintf(packChild, 0, s.target, edition, isShared)
 	for i := 1; i < 5; i++ {
-		blueprint += fmt.Sprintf(packChild, i, s.target, ofOthers)
+		blueprint += fmt.Sprintf(packChild, i, s.target, ofOthers, isShared)
 	}
 	s.provider.applies(blueprint)
 }

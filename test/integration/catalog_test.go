@@ -81,7 +81,7 @@ func TestAnOfferCoversAllBlueprintsAndNothingElse(t *testing.T) {
 		}
 	}
 
-	want := "NAME KIND BOUND CLAIMS DESCRIPTION " + buns + " Bun false configmaps A warm bun. " + jams + " Jam false secrets(own) A pot of jam."
+	want := "NAME KIND BOUND CLAIMS DESCRIPTION " + buns + " Bun false configmaps(own) A warm bun. " + jams + " Jam false secrets(own) A pot of jam."
 	if got := consumer.kubectl("krop", "catalog", "root:market"); strings.Join(strings.Fields(got), " ") != want {
 		t.Errorf("the catalogue is\n%s", got)
 	}

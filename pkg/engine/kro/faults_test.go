@@ -59,6 +59,7 @@ func TestOnlyWhatIsCertainIsAFault(t *testing.T) {
 		{configMapIn("ns", "${schema.metadata.uid}", adopts), guess, guess},
 		{strings.Replace(service, "MORE", "", 1), leaking, noFault},
 		{strings.Replace(service, "MORE", "shared: true,", 1), noFault, noFault},
+		{operated("a.io", "Queue", "unique: [],", `selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}}}`), guess, noFault},
 		{`{id: theme, externalRef: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: ns, name: "TEXT"}}}`, leaking, leaking},
 		{seeded("schema.metadata.name"), mistake, mistake},
 		{seeded("'constant'"), mistake, mistake},

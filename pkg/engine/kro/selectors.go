@@ -70,9 +70,11 @@ func (s *separation) sharedSelectors() (warnings []engine.Warning) {
 		count := 0
 		for _, selector := range c.unconfinedSelectors() {
 			if problem := s.selectorProblem(c, selector, labels); problem != "" && count < maxNameWarnings {
-				warnings = append(warnings, engine.Warning{
-					Field: selector.at, Fault: c.leak("selector", knownkinds.Path(selector.steps).String()), Message: s.about(c.resource, "", problem+orShare),
-				})
+				warning := engine.Warning{Field: selector.at, Message: s.about(c.resource, "", problem+orShare)}
+				if !c.selectsOwnPods(selector) { // a workload's controller leaves the Pods of another owner alone
+					warning.Fault = c.leak("selector", knownkinds.Path(selector.steps).String())
+				}
+				warnings = append(warnings, warning)
 				count++
 			}
 		}
@@ -163,10 +165,9 @@ func (s *separation) writtenLabels() map[writtenLabel]labelPlace {
 	return labels
 }
 
-// selectedBy returns the child whose labels are written like a selector; nil if there is none. A workload selects its own Pods.
+// selectedBy returns the child whose labels are written like a selector; nil if there is none.
 func (s *separation) selectedBy(c *sharedChild, selector writtenSelector, labels map[writtenLabel]labelPlace) (owner *sharedChild, best labelPlace) {
-	isInTemplate := func(f textField) bool { return overlaps(f.steps, []string{"spec", "template"}) }
-	if slices.Equal(selector.steps, []string{"spec", "selector"}) && slices.ContainsFunc(c.fields, isInTemplate) {
+	if c.selectsOwnPods(selector) {
 		return c, onPods
 	}
 	for _, other := range s.children {
@@ -179,4 +180,10 @@ func (s *separation) selectedBy(c *sharedChild, selector writtenSelector, labels
 		}
 	}
 	return owner, best
+}
+
+// selectsOwnPods says whether it is the selector of a workload.
+func (c *sharedChild) selectsOwnPods(selector writtenSelector) bool {
+	isInTemplate := func(f textField) bool { return overlaps(f.steps, []string{"spec", "template"}) }
+	return slices.Equal(selector.steps, []string{"spec", "selector"}) && slices.ContainsFunc(c.fields, isInTemplate)
 }
