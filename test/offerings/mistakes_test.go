@@ -79,12 +79,22 @@ func (s scene) keptAsData(d database) error {
 	return err
 }
 
+const (
+	certificateSpec = `      spec:
+        # The Certificate's own name has a hash, so each consumer gets another Secret.
+        secretName: ${cert.metadata.name}-tls
+        dnsNames: ["${schema.spec.domain}"]
+        issuerRef: {kind: ClusterIssuer, name: example-ca}`
+	// opaqueCertificateSpec lets consumers choose the Secret's name. The compiler cannot show that, since another field has the hash.
+	opaqueCertificateSpec = `      spec: >-
+        ${{"secretName": dyn(schema.metadata.name + "-tls"), "dnsNames": dyn([schema.spec.domain]),
+        "secretTemplate": dyn({"annotations": {"of": cert.metadata.name}}), "issuerRef": dyn({"kind": "ClusterIssuer", "name": "example-ca"})}}`
+)
+
 func TestASecondConsumerCannotNameTheSecretOfTheFirst(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "shared")
-	if warnings := s.offer(certificate, "${cert.metadata.name}-tls", "${schema.metadata.name}-tls"); !strings.Contains(warnings, "shared: true") {
-		t.Errorf("the provider is not warned of the shared name: %q", warnings)
-	}
+	s.offer(certificate, certificateSpec, opaqueCertificateSpec)
 	first, second := s.of(testbed.Consumer, certificate), s.of(testbed.Consumer2, certificate)
 	must(t, first.create())
 	first.await(ready)

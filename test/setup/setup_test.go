@@ -36,6 +36,7 @@ func TestCheckNamesTheFirstThingToRepair(t *testing.T) {
 }
 
 func (i installation) testGood(t *testing.T) {
+	i.repair(t, "bootstrap", "--external-url="+i.KropURL()) // with the default, which the test bed lacks
 	i.passes(t, []string{"provider"})
 	page, err := manual.Read("docs/admin/check-an-installation.md")
 	must(t, err)
