@@ -113,8 +113,9 @@ func TestAnObjectOfAPISyncAgentMovesWithItsCopies(t *testing.T) {
 		}
 	}
 	migrate("kubectl delete apibinding mq")
+	migrate("--name inboxes.mq.example.org --claims=all") // a narrow claim would hide the copies
 	s.run(consumer, "delete apibinding mq")
-	must(t, bed.Bind(t.Context(), consumer, provider, "inboxes.mq.example.org"))
+	must(t, bed.Bind(t.Context(), consumer, provider, "inboxes.mq.example.org", "--claims=all"))
 	migrate("The migration is complete")
 	s.run(consumer, "wait --for=condition=Ready inbox/jobs --timeout="+patience.String())
 	if after := s.run(testbed.Host, onHost); after != before {
