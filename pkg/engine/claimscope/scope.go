@@ -13,7 +13,7 @@ import (
 )
 
 // ErrHidden says that an object exists outside of the selector of a claim that kcp has applied.
-var ErrHidden = errors.New("the name is taken by an object that the APIBinding hides from this API")
+var ErrHidden = errors.New("it already exists, and the APIBinding hides it from this API")
 
 // Own selects the objects that krop creates for a blueprint. blueprint is the value of its label.
 func Own(provider, blueprint string) metav1.LabelSelector {
