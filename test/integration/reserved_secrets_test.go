@@ -1,6 +1,9 @@
 package integration
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // keypairs has a child that tells an operator which Secret to write, under a name that consumers choose.
 const keypairs = `
@@ -24,7 +27,10 @@ spec:
 func TestSecondConsumerDoesNotGetTheSecretOfTheFirst(t *testing.T) {
 	t.Parallel()
 	provider, first, second := theOffers(t), newUser(t, "keyholder"), newUser(t, "namesake-of-keyholder")
-	provider.submits(keypairs, true, "${order.metadata.name}", "shared: true")
+	provider.submits(keypairs, false, "${order.metadata.name}", "shared: true")
+	// The compiler cannot show who chooses a field of a map that has a hash elsewhere.
+	provider.submits(strings.Replace(keypairs, `{secretName: "${schema.metadata.name}-keypair"}`,
+		`'${{"secretName": schema.metadata.name + "-keypair", "of": uniqueName}}'`, 1), true)
 	must(t, bindOfferings(t.Context(), first.user, "keypairs"))
 	must(t, bindOfferings(t.Context(), second.user, "keypairs"))
 	const web = "apiVersion: " + authoringGroup + "/v1alpha1\nkind: Keypair\nmetadata: {name: web}\nspec: {}"
