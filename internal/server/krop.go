@@ -180,7 +180,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 
 func runtimeOf(options *apiserver.Options, to *connections, replicas *leases.Leases, recorder *events.Recorder) *kinds.Runtime {
 	return &kinds.Runtime{
-		Providers: to.publisher, GracePeriod: options.ProviderGracePeriod, Leases: (*leases.Leases)(replicas), Events: recorder, Limits: options.Limits,
+		Providers: to.publisher, GracePeriod: options.ProviderGracePeriod, Leases: replicas, Events: recorder, Limits: options.Limits,
 	}
 }
 

@@ -45,7 +45,7 @@ spec:
 				t.Fatal(errs.ToAggregate())
 			}
 			if len(program.Warnings) != test.want {
-				t.Errorf("got %q, want %d warnings", program.Warnings, test.want)
+				t.Errorf("got %v, want %d warnings", program.Warnings, test.want)
 			}
 		})
 	}
