@@ -55,8 +55,8 @@ func (p *publication) selectorWarnings(published []apisv1alpha2.PermissionClaim)
 		case wasNarrow && !isNarrow:
 			warnings = append(warnings, fmt.Sprintf("spec.defaultClaims: new and maintained bindings of a WorkspaceType will grant all %s", resource))
 		case isNarrow && !slices.Contains(p.offer.Resources, resource):
-			warnings = append(warnings, fmt.Sprintf("spec.defaultClaims: the blueprint needs all %s, but a WorkspaceType still grants only its own: "+
-				"set All, or ask consumers to run krop bind, whose bindings then work with PermissionClaimsValid=False", resource))
+			warnings = append(warnings, fmt.Sprintf("spec.defaultClaims: the blueprint needs all %s, so consumers with a narrow claim have to run krop bind again. "+
+				"If a WorkspaceType binds the API, set All: its bindings grant only the API's own", resource))
 		}
 	}
 	return warnings

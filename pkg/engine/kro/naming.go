@@ -59,5 +59,6 @@ func (s *separation) openToAdoption() (warnings []engine.Warning) {
 
 func (s *separation) adoptionWarning(r *resource, fault *engine.Fault) engine.Warning {
 	return engine.Warning{Field: r.body().Child("metadata", "name").String(), Fault: fault, Message: s.about(r, "", fmt.Sprintf(
-		"consumers can choose this name, and so adopt any %s there that no instance owns: add the id of their workspace to the name%s", r.gvk().Kind, orShare))}
+		"consumers can choose this name, and so adopt any %s there that no instance owns: add the id of their workspace to the name, as ${schema.metadata.annotations[%q]}%s",
+		r.gvk().Kind, v1alpha1.AnnotationConsumerCluster, orShare))}
 }
