@@ -25,9 +25,12 @@ func TestPromisedChartValues(t *testing.T) {
 	t.Parallel()
 	before := copyOf(t, chartIn(sourcesOf(t, latest)))
 	must(t, os.CopyFS(before+"/examples", os.DirFS("testdata/chart")))
-	for _, gone := range []string{"|^same-origin-unchecked$", `"endpointSlices": {"enum": ["", "auto", "apiexport", "krop", "kcp"]},`} { // see removed
+	for _, gone := range []string{ // see removed
+		"|^same-origin-unchecked$", `"endpointSlices": {"enum": ["", "auto", "apiexport", "krop", "kcp"]},`, `"requireAdoptionConsent": {"type": "boolean"},`,
+	} {
 		edit(t, before+"/values.schema.json", gone, "")
 	}
+	edit(t, before+"/values.yaml", "requireAdoptionConsent: false", "")
 	wantNone(t, brokenValues(t, before, chartIn(checkout)))
 }
 
