@@ -75,7 +75,7 @@ func (s site) kropPods() string   { return "pods -l app.kubernetes.io/name=krop 
 // install follows docs/admin/install.md and docs/admin/connect-a-host.md.
 func (s site) install(krop version, flags string) {
 	s.helm(krop, "--install --create-namespace --set image.repository=node.test/krop --set kcp.release=kcp",
-		"--set watchRedirect=same-origin --set host.inCluster=true", flags)
+		"--set watchRedirect=same-origin --set host.inCluster=true --set 'bootstrap.bindGroups={providers}'", flags)
 	if s.kubectl("get deployment/kcp --ignore-not-found -o jsonpath={.spec.replicas}") != "1" {
 		s.installKCP(krop)
 	}

@@ -15,6 +15,7 @@ kind: Certificate
 metadata: {name: provider}
 spec:
   commonName: provider
+  subject: {organizations: [providers]}
   secretName: provider
   issuerRef: {name: kcp-front-proxy-client-issuer}
   usages: [client auth]
