@@ -194,6 +194,7 @@ func (c *completeReads) syncedBy(ctx context.Context, resource schema.GroupResou
 	if err != nil {
 		return "", fmt.Errorf("reading the binding to %s: %w", c.export, err)
 	}
+	var behind error
 	for _, object := range list {
 		binding, err := v1alpha1.Decode[apisv1alpha2.APIBinding](object)
 		if err != nil {
@@ -203,10 +204,10 @@ func (c *completeReads) syncedBy(ctx context.Context, resource schema.GroupResou
 			return fmt.Sprintf("%s/%d", binding.UID, binding.Generation), nil
 		}
 		if c.bindings.isBehind(c.export, binding) {
-			err = errWatchBehind
+			behind = errWatchBehind
 		}
 	}
-	return "", err
+	return "", behind
 }
 
 // shows says whether kcp says that the binding's export sees all objects of the resource.

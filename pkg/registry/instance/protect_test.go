@@ -90,7 +90,7 @@ func startReplica(t *testing.T, etcdURL string, configure func(*instance.Builder
 	g := &guarded{marks: marking{scripted: &scripted{}}, namespaceUID: "first"}
 	builder := &instance.Builder{
 		NewStore: func(k *kind.Kind, export v1alpha1.ExportKey) (*kind.Store, error) {
-			allowed := []string{v1alpha1.AnnotationProtected, v1alpha1.AnnotationDataPolicy, v1alpha1.AnnotationTakeBack}
+			allowed := []string{v1alpha1.AnnotationProtected, v1alpha1.AnnotationDataPolicy, v1alpha1.AnnotationTakeBack, v1alpha1.AnnotationInstance, v1alpha1.LabelInstanceUID}
 			return kind.NewStore(k, kind.StoreOptions{Backend: backend, ExportCluster: export.Cluster, Allowed: allowed})
 		},
 		NamespaceUID: func(context.Context, v1alpha1.InstanceKey) (types.UID, error) { return g.namespaceUID, nil },
