@@ -24,13 +24,28 @@ spec:
     - {name: Image, type: string, jsonPath: .spec.image}
     - {name: Available, type: integer, jsonPath: .status.availableReplicas}
     - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
+  hosts:
+    namespaces: Isolated
+    namespaceObjects:
+    # Keeps the Pods of other consumers out. Those of no consumer get in, such as an operator's or a gateway's.
+    - apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      metadata: {name: tenant}
+      spec:
+        podSelector: {}
+        ingress:
+        - from:
+          - podSelector: {}
+          - namespaceSelector:
+              matchExpressions:
+              - {key: krop.opendefense.cloud/isolated-consumer, operator: DoesNotExist}
   resources:
   - id: secret
     target: host
     template:
       apiVersion: v1
       kind: Secret
-      metadata: {namespace: default, name: "${schema.metadata.name}"}
+      metadata: {name: "${schema.metadata.name}-app"}
       stringData:
         DATABASE_URL: ${schema.spec.databaseURL}
 
@@ -42,7 +57,7 @@ spec:
     template:
       apiVersion: batch/v1
       kind: Job
-      metadata: {namespace: default, name: "${schema.metadata.name}-migration"}
+      metadata: {name: "${schema.metadata.name}-migration"}
       spec:
         ttlSecondsAfterFinished: ${schema.spec.keepMigrationSeconds}
         template:
@@ -67,15 +82,14 @@ spec:
     template:
       apiVersion: apps/v1
       kind: Deployment
-      metadata: {namespace: default, name: "${schema.metadata.name}"}
+      metadata: {name: "${schema.metadata.name}-app"}
       spec:
         replicas: ${schema.spec.minReplicas}
-        # Two consumers may give their applications the same name. The name of a child on the host is unique.
         selector:
-          matchLabels: {app: "${secret.metadata.name}"}
+          matchLabels: {app: "${schema.metadata.name}"}
         template:
           metadata:
-            labels: {app: "${secret.metadata.name}"}
+            labels: {app: "${schema.metadata.name}"}
           spec:
             automountServiceAccountToken: false
             containers:
@@ -96,9 +110,9 @@ spec:
     template:
       apiVersion: v1
       kind: Service
-      metadata: {namespace: default, name: "${schema.metadata.name}"}
+      metadata: {name: "${schema.metadata.name}-app"}
       spec:
-        selector: {app: "${secret.metadata.name}"}
+        selector: {app: "${schema.metadata.name}"}
         ports:
         - {name: http, port: 80, targetPort: http}
 
@@ -107,7 +121,7 @@ spec:
     template:
       apiVersion: autoscaling/v2
       kind: HorizontalPodAutoscaler
-      metadata: {namespace: default, name: "${schema.metadata.name}"}
+      metadata: {name: "${schema.metadata.name}-app"}
       spec:
         scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: "${deployment.metadata.name}"}
         minReplicas: ${schema.spec.minReplicas}

@@ -14,6 +14,21 @@ spec:
       rotation: string | default="initial" description="Change it to get a new password."
     status:
       secretName: ${connection.metadata.name}
+  hosts:
+    namespaces: Isolated
+    namespaceObjects:
+    # Keeps the Pods of other consumers out. Those of no consumer get in, such as an operator's or a gateway's.
+    - apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      metadata: {name: tenant}
+      spec:
+        podSelector: {}
+        ingress:
+        - from:
+          - podSelector: {}
+          - namespaceSelector:
+              matchExpressions:
+              - {key: krop.opendefense.cloud/isolated-consumer, operator: DoesNotExist}
   defaultTarget: host
   resources:
   - id: credentials
@@ -22,19 +37,19 @@ spec:
     template:
       apiVersion: v1
       kind: Secret
-      metadata: {namespace: default, name: cache}
+      metadata: {name: "${schema.metadata.name}-cache"}
   - id: server
     expose: [messages, logs]
     template:
       apiVersion: apps/v1
       kind: Deployment
-      metadata: {namespace: default, name: cache}
+      metadata: {name: "${schema.metadata.name}-cache"}
       spec:
         selector:
-          matchLabels: {cache: "${server.metadata.name}"}
+          matchLabels: {cache: "${schema.metadata.name}"}
         template:
           metadata:
-            labels: {cache: "${server.metadata.name}"}
+            labels: {cache: "${schema.metadata.name}"}
             # Replaces the pod when the password changes.
             annotations: {rotation: "${schema.spec.rotation}"}
           spec:
@@ -53,9 +68,9 @@ spec:
     template:
       apiVersion: v1
       kind: Service
-      metadata: {namespace: default, name: cache}
+      metadata: {name: "${schema.metadata.name}-cache"}
       spec:
-        selector: {cache: "${server.metadata.name}"}
+        selector: {cache: "${schema.metadata.name}"}
         ports: [{port: 6379}]
   - id: connection
     target: consumer
@@ -64,6 +79,6 @@ spec:
       kind: Secret
       metadata: {name: "${schema.metadata.name}-cache"}
       stringData:
-        host: ${service.metadata.name}.default.svc
+        host: ${service.metadata.name}.${service.metadata.namespace}.svc
       data:
         password: ${credentials.data.password}

@@ -22,7 +22,7 @@ spec:
     template:
       apiVersion: cert-manager.io/v1
       kind: Certificate
-      metadata: {namespace: default, name: "${schema.metadata.name}"}
+      metadata: {namespace: certificates, name: "${schema.metadata.name}"}
       spec:
         # The Certificate's own name has a hash, so each consumer gets another Secret.
         secretName: ${cert.metadata.name}-tls
@@ -33,7 +33,7 @@ spec:
     externalRef:
       apiVersion: v1
       kind: Secret
-      metadata: {namespace: default, name: "${cert.spec.secretName}"}
+      metadata: {namespace: certificates, name: "${cert.spec.secretName}"}
   - id: tls
     template:
       apiVersion: v1

@@ -14,6 +14,13 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: krop-cer
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: User, name: krop}
 ---
+# All consumers share this namespace. Replace root:provider with the path of the provider's workspace.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: certificates
+  annotations: {krop.opendefense.cloud/open-to: "root:provider"}
+---
 # The rest is a private certificate authority: the ClusterIssuer example-ca.
 apiVersion: v1
 kind: Namespace

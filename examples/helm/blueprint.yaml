@@ -14,7 +14,21 @@ spec:
       rotation: string | default="initial" description="Change it to get a new password."
     status:
       secretName: ${connection.metadata.name}
-  hosts: {namespaces: Isolated}
+  hosts:
+    namespaces: Isolated
+    namespaceObjects:
+    # Keeps the Pods of other consumers out. Those of no consumer get in, such as an operator's or a gateway's.
+    - apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      metadata: {name: tenant}
+      spec:
+        podSelector: {}
+        ingress:
+        - from:
+          - podSelector: {}
+          - namespaceSelector:
+              matchExpressions:
+              - {key: krop.opendefense.cloud/isolated-consumer, operator: DoesNotExist}
   defaultTarget: host
   resources:
   - id: repository

@@ -12,9 +12,13 @@ rules:
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, list, watch, create, update, patch, delete]
+# For isolated namespaces, and their NetworkPolicy.
 - apiGroups: [""]
   resources: [namespaces]
-  verbs: [get, create]
+  verbs: [get, create, patch]
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [get, create, patch]
 # To check the workloads of a release, and to record the volumes that it leaves.
 - apiGroups: [apps]
   resources: [daemonsets, deployments, statefulsets]

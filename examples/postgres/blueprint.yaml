@@ -15,6 +15,21 @@ spec:
     status:
       readyInstances: ${cluster.status.readyInstances}
       secretName: ${connection.metadata.name}
+  hosts:
+    namespaces: Isolated
+    namespaceObjects:
+    # Keeps the Pods of other consumers out. Those of no consumer get in, such as an operator's or a gateway's.
+    - apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      metadata: {name: tenant}
+      spec:
+        podSelector: {}
+        ingress:
+        - from:
+          - podSelector: {}
+          - namespaceSelector:
+              matchExpressions:
+              - {key: krop.opendefense.cloud/isolated-consumer, operator: DoesNotExist}
   dataPolicy:
     allowed: [Retain]
   resources:
@@ -24,7 +39,7 @@ spec:
     template:
       apiVersion: postgresql.cnpg.io/v1
       kind: Cluster
-      metadata: {namespace: default, name: postgres}
+      metadata: {name: "${schema.metadata.name}-db"}
       spec:
         instances: ${schema.spec.instances}
         storage: {size: "${schema.spec.size}"}
@@ -34,7 +49,7 @@ spec:
     externalRef:
       apiVersion: v1
       kind: Secret
-      metadata: {namespace: default, name: "${cluster.metadata.name}-app"}
+      metadata: {name: "${cluster.metadata.name}-app"}
   - id: connection
     template:
       apiVersion: v1

@@ -6,6 +6,13 @@ rules:
 - apiGroups: [postgresql.cnpg.io]
   resources: [clusters]
   verbs: [get, list, watch, create, update, patch, delete]
+# For isolated namespaces, and their NetworkPolicy.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get, create, patch]
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [get, create, patch]
 # Optional: lets krop tell consumers why a database does not start.
 - apiGroups: [""]
   resources: [pods, events]

@@ -14,7 +14,21 @@ spec:
       subdomain: string | pattern="^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$" description="The name below apps.example.org. Without it, the site gets a unique one."
     status:
       url: ${address.data.url}
-  # No template names a namespace, so each consumer gets its own on the host.
+  hosts:
+    namespaces: Isolated
+    namespaceObjects:
+    # Keeps the Pods of other consumers out. Those of no consumer get in, such as an operator's or a gateway's.
+    - apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      metadata: {name: tenant}
+      spec:
+        podSelector: {}
+        ingress:
+        - from:
+          - podSelector: {}
+          - namespaceSelector:
+              matchExpressions:
+              - {key: krop.opendefense.cloud/isolated-consumer, operator: DoesNotExist}
   defaultTarget: host
   resources:
   - id: server

@@ -11,7 +11,21 @@ spec:
     description: A PostgreSQL database. Its address and password arrive in a Secret.
     spec:
       size: string | default="1Gi" pattern="^[1-9][0-9]{0,3}[MGT]i$"
-  hosts: {namespaces: Isolated}
+  hosts:
+    namespaces: Isolated
+    namespaceObjects:
+    # Keeps the Pods of other consumers out. Those of no consumer get in, such as an operator's or a gateway's.
+    - apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      metadata: {name: tenant}
+      spec:
+        podSelector: {}
+        ingress:
+        - from:
+          - podSelector: {}
+          - namespaceSelector:
+              matchExpressions:
+              - {key: krop.opendefense.cloud/isolated-consumer, operator: DoesNotExist}
   resources:
   - id: cluster
     target: host

@@ -94,6 +94,7 @@ type look struct {
 	revisions  []*revision // the newest last
 	instances  []*instance
 	functions  []*function
+	operations []*operation
 	packages   packages
 	schemas    map[string]bool              // names of those that are stored
 	unreadable bool                         // some stored objects can't be decoded
@@ -123,7 +124,7 @@ func once(ctx context.Context, config Config, kinds []kcp.OwnKind) (*Report, err
 	defer l.hosts.close()
 	for _, step := range []func(context.Context) error{
 		l.readStorage, l.readPublished, l.connectHosts, l.readLabelled, l.findAbsentOwners, l.findUnusedNamespaces, l.checkConnections,
-		l.findMissingGrants, l.findLeaks,
+		l.findMissingGrants, l.findLeaks, l.findClosedNamespaces,
 	} {
 		if err := step(ctx); err != nil {
 			return nil, err
@@ -132,6 +133,7 @@ func once(ctx context.Context, config Config, kinds []kcp.OwnKind) (*Report, err
 	l.checkBlueprints()
 	l.checkRevisions()
 	l.report.WideSelectors = wideSelectorsIn(l.blueprints, l.instances)
+	l.report.Borrowed = borrowedIn(l.instances)
 	l.checkPackages()
 	l.checkExports()
 	if err := errors.Join(each(ctx, kinds, l.checkOwnKind), l.checkServed(ctx), l.checkInstances(ctx)); err != nil {

@@ -107,6 +107,10 @@ type Report struct {
 	WideSelectors []wideSelector `json:"wideSelectors,omitempty"`
 	// Leaks are no differences: only their providers can repair them.
 	Leaks []leak `json:"leaks,omitempty"`
+	// ClosedNamespaces are no differences: the administrator may want no new instance there.
+	ClosedNamespaces []closedNamespace `json:"closedNamespaces,omitempty"`
+	// Borrowed are no differences: their instances keep them.
+	Borrowed []borrowedChild `json:"borrowed,omitempty"`
 }
 
 // drop removes the differences of one object.
@@ -168,6 +172,12 @@ func (r *Report) String() string {
 	}
 	for _, each := range r.Leaks {
 		fmt.Fprintln(&out, quote.Printable(each.String()))
+	}
+	for _, closed := range r.ClosedNamespaces {
+		fmt.Fprintln(&out, quote.Printable(closed.String()))
+	}
+	for _, child := range r.Borrowed {
+		fmt.Fprintln(&out, quote.Printable(child.String()))
 	}
 	for _, u := range r.NotChecked {
 		fmt.Fprintf(&out, "not checked: %s: %s\n", u.What, u.Reason)

@@ -89,6 +89,9 @@ func (l *look) decode(exportCluster logicalcluster.Name, at location, value []by
 	case at.GroupResource == functionKinds:
 		f := &function{at: at}
 		l.functions, err = append(l.functions, f), json.Unmarshal(value, &f.Function)
+	case at.GroupResource == operationKinds:
+		op := &operation{at: at}
+		l.operations, err = append(l.operations, op), json.Unmarshal(value, &op.Operation)
 	case at.GroupResource == packageKinds:
 		err = l.packages.add(at, value)
 	case at.GroupResource == packageContents:

@@ -13,6 +13,8 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 )
 
 // surveyChildren finds an instance's children, and compares them with what krop will plan.
@@ -43,6 +45,41 @@ func (m *migration) surveyChildren(ctx context.Context, program *engine.Program,
 		}
 	}
 	m.classifyChildren(i, plan, wanted)
+	return m.checkNamespaces(ctx, key, i, plan)
+}
+
+// checkNamespaces blocks if an instance needs a closed namespace of the shared host. It keeps those in which it has a child, but nothing
+// can prove to krop that it has only read in one.
+func (m *migration) checkNamespaces(ctx context.Context, key v1alpha1.InstanceKey, i *instance, plan *engine.Plan) error {
+	needed := sets.New[string]()
+	for _, node := range plan.Nodes {
+		if node.Target != v1alpha1.TargetHost || plan.Host != "" {
+			continue
+		}
+		if node.Reference != nil {
+			needed.Insert(node.Reference.Namespace)
+		}
+		for _, object := range node.Found {
+			needed.Insert(object.GetNamespace())
+		}
+		for _, planned := range node.Children {
+			needed.Insert(planned.Key.Namespace)
+		}
+	}
+	for _, c := range i.Children {
+		if c.Target == v1alpha1.TargetHost {
+			needed.Delete(c.Namespace)
+		}
+	}
+	gate := sharedhost.NewGate(m.planes)
+	for _, namespace := range sets.List(needed) {
+		switch err := gate.Check(ctx, key.Export.Cluster, namespace); {
+		case sharedhost.IsRefusal(err):
+			m.blockers.add("%s uses a namespace in which it has no child, and %v.", i, err)
+		case err != nil && !plane.IsGone(err):
+			return err
+		}
+	}
 	return nil
 }
 

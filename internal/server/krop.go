@@ -36,6 +36,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/gc"
 	"go.opendefense.cloud/krop/pkg/kcp"
 	"go.opendefense.cloud/krop/pkg/kcp/addresses"
+	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/footprint"
 	"go.opendefense.cloud/krop/pkg/registry/instance"
@@ -66,6 +67,7 @@ type krop struct {
 	// followRecords tells names of the writes of all replicas, until its context ends.
 	followRecords func(context.Context)
 	policies      *policy.Enforcer
+	sharedHost    *sharedhost.Gate
 	runtime       *kinds.Runtime
 	hosts         *hosts.Controller
 	functions     *functions.Controller
@@ -121,7 +123,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	records, followRecords := reservationsOf(storage)
 	names := reservation.NewKeeper(records, planes, orphans)
 	composer.Reservations = names
-	composer.Cache = to.children
+	composer.Cache, composer.SharedHost = to.children, sharedhost.NewGate(planes)
 	composer.Fleet = fleet{providerHosts, catalog}
 	collector := owners.New(owners.Config{Catalog: catalog, Planes: planes, Bindings: bindings, Events: recorder, IsOurs: leases.Owns})
 	marker := usages.New(catalog, planes, bindings)
@@ -172,7 +174,7 @@ func assemble(ctx context.Context, config *apiserver.Config, storage *Storage, t
 	}
 	return &krop{
 		config: config, storage: storage, kcp: to, catalog: catalog, index: index, locks: locks, leases: leases, events: recorder,
-		orphans: orphans, names: names, policies: policies, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
+		orphans: orphans, names: names, policies: policies, sharedHost: composer.SharedHost, hosts: providerHosts, blueprints: blueprints, instances: instances, builder: builder,
 		runtime: runtime, functions: functions, pipelines: pipelines, owners: collector, memory: memory, defaults: defaults, followRecords: followRecords,
 		addresses: gate,
 	}, nil

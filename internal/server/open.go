@@ -26,6 +26,7 @@ func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error
 	changes := followKinds(planes)
 	previews := compose.New(plane.ForPreview(planes), bindings)
 	previews.Functions, previews.Reservations = h.pipelines, h.storage.Values(reservationsFolder)
+	previews.SharedHost = h.sharedHost
 	storage, reconciler := blueprint.New(blueprint.Config{
 		Export: h.export, Blueprints: store, Locks: h.locks, Catalog: h.catalog,
 		Revisions: blueprint.NewRevisions(h.records(h.stores["GraphRevision"]), h.storage.Values(schemasFolder)),
@@ -34,7 +35,7 @@ func openBlueprints(_ context.Context, h *home, store *kind.Store) (parts, error
 			Installation: h.storage.Installation, Limits: options.Limits,
 		},
 		Instances: h.builder, Controller: gc.NewExports(h.instances, bindings), Previews: previews,
-		Publisher: publisher, Routes: publisher, Consumers: bindings, Routing: h.kcp.routes, Rights: planes, Hosts: planes, Changes: changes,
+		Publisher: publisher, Routes: publisher, Consumers: bindings, Routing: h.kcp.routes, Rights: planes, Hosts: planes, SharedHost: h.sharedHost, Changes: changes,
 		Orphans: h.orphans, GracePeriod: options.ProviderGracePeriod, Events: h.events, Policies: h.policies, Functions: h.functions,
 		DefaultInstances: h.defaults,
 	})

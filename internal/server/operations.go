@@ -18,7 +18,7 @@ func openOperations(_ context.Context, h *home, store *kind.Store) (parts, error
 		Export: h.export, Operations: store, Runs: h.stores["OperationRun"],
 		StoredFunctions: h.records(h.stores["Function"]), StoredHosts: h.records(h.stores["Host"]),
 		Storage: h.storage.Backend, Changes: h.storage.Values(operationChangesFolder),
-		Catalog: h.catalog, Planes: h.kcp.planes, Claims: h.kcp.bindings, Functions: h.functions,
+		Catalog: h.catalog, Planes: h.kcp.planes, SharedHost: h.sharedHost, Claims: h.kcp.bindings, Functions: h.functions,
 		Runtime: h.runtime, Clock: clock.RealClock{},
 	})
 	h.kcp.publisher.SetOperations(h.operations)

@@ -638,6 +638,25 @@ spec:
                   type: object
                 type: array
                 x-kubernetes-list-type: atomic
+              hostExemptions:
+                description: |-
+                  hostExemptions is what the Operation keeps using on the shared host, although it is not open to the provider. It is absent if an
+                  earlier release has stored the spec, whose namespaces then count.
+                properties:
+                  lists:
+                    description: lists are the resources that it lists in all namespaces,
+                      such as configmaps.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  namespaces:
+                    description: namespaces are those in which it reads and writes.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
               lastRun:
                 description: lastRun is the newest run that is neither a dry run nor
                   part of another.

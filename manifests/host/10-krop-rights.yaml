@@ -8,11 +8,12 @@ rules:
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]
   verbs: [get, list, watch]
-# The UID of one of these identifies the cluster, or the workspace of kcp. krop leaves any other one at this address alone.
+# A Namespace says to which providers it is open. The UID of kube-system identifies the cluster: krop leaves any other one at this address
+# alone.
 - apiGroups: [""]
   resources: [namespaces]
-  resourceNames: [kube-system]
   verbs: [get]
+# The identity of a host that is a workspace of kcp.
 - apiGroups: [core.kcp.io]
   resources: [logicalclusters]
   resourceNames: [cluster]

@@ -1,7 +1,6 @@
 # The kinds that blueprints may compose on this cluster (target: host). It is the limit of what anybody who may
-# write blueprints, in any workspace that has bound krop's export, can reach here through krop, reading included, and in
-# all namespaces: a blueprint can show a Secret that krop may read to a consumer. Among the Secrets of a cluster
-# may be credentials for the cluster itself; leave them out where that matters. Trim the list, or add your own kinds
+# write blueprints, in any workspace that has bound krop's export, can reach here through krop, reading included, in the
+# namespaces that are open to it: a blueprint can show a Secret that krop may read to a consumer. Trim the list, or add your own kinds
 # in a role like this.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -40,6 +40,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/childcache"
+	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/workload"
 	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
@@ -230,6 +231,8 @@ type Composer struct {
 	Fleet fleet
 	// Cache is that of the planes. If it is nil, all children are read live. It must not be changed once the composer is used.
 	Cache *childcache.Cache
+	// SharedHost says which namespaces are open to a provider. If it is nil, all are. It must not be changed once the composer is used.
+	SharedHost *sharedhost.Gate
 
 	planes    plane.Planes
 	consumers Consumers

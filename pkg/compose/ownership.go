@@ -93,6 +93,6 @@ func (o *ownership) takesOverShared(rows []v1alpha1.ComposedResource) bool {
 		if live == nil || row.Target == v1alpha1.TargetConsumer {
 			return false
 		}
-		return request.isNamedBy(live) || live.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == request.instanceKey().String()
+		return request.isFormerOwnerOf(live)
 	})
 }

@@ -73,8 +73,7 @@ func (o *ownership) inTheWay(a attempt) error {
 func (o *ownership) checkNamespace(a attempt) error {
 	request, marks, key := o.scope.request, a.foreign.GetAnnotations(), a.child.Key
 	isInside := key.Target == v1alpha1.TargetConsumer && key.Namespace == request.Instance.GetNamespace()
-	isOfKey := request.isNamedBy(a.foreign) || marks[v1alpha1.AnnotationReleasedBy] == request.instanceKey().String()
-	if !isOfKey || isInside || (a.node.Isolated && fate.IsContainer(key.GroupResource)) {
+	if !request.isFormerOwnerOf(a.foreign) || isInside || (a.node.Isolated && fate.IsContainer(key.GroupResource)) {
 		return nil
 	}
 	return deletion.CheckNamespace(request.Instance, types.UID(marks[v1alpha1.AnnotationNamespaceUID]), deletion.NamespaceOf(request.Instance))
@@ -84,9 +83,8 @@ func (o *ownership) checkNamespace(a attempt) error {
 func (o *ownership) isFormerChild(node *engine.NodePlan, child engine.Child, found *unstructured.Unstructured) bool {
 	a := attempt{node: node, child: child, foreign: found}
 	isLeftByMove := engine.Marked(found) && hashOf(found) == ""
-	isOfKey := o.scope.request.isNamedBy(found) || found.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == o.scope.request.instanceKey().String()
 	isRetained := found.GetAnnotations()[v1alpha1.AnnotationRetained] != ""
-	if !isOfKey || isLeftByMove || isTerminating(found) {
+	if !o.scope.request.isFormerOwnerOf(found) || isLeftByMove || isTerminating(found) {
 		return false
 	}
 	return isRetained || o.isAvailable(a)

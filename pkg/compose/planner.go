@@ -160,6 +160,7 @@ func (p *planner) setMarks(plan *engine.Plan) {
 			}
 			delete(annotations, v1alpha1.AnnotationProtectedByUsage)
 			delete(annotations, v1alpha1.AnnotationAdoptableBy)
+			delete(annotations, v1alpha1.AnnotationOpenTo)
 			delete(annotations, v1alpha1.AnnotationInstanceKept)
 			row := v1alpha1.ComposedResource{Target: node.Target, APIVersion: node.GVK.GroupVersion().String(), Resource: node.GVR.Resource, Name: child.Key.Name}
 			class.ForObject(child.Observed, false).PutInto(&row)

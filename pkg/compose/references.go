@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -13,6 +14,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/childcache"
+	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 )
 
 // lookup is what an external node refers to, and what was read of it.
@@ -88,15 +90,20 @@ func (rd *reader) readUnfiltered(ctx context.Context, l lookup) lookup {
 		l.err = err
 		return l
 	}
+	guarded := rd.scope.guarded(at, reference.Target)
 	if reference.Selector != nil {
 		request := rd.scope.request
 		list := engine.VisibleList{Reader: request.instanceKey(), Target: reference.Target, Host: request.hostKey().Name, Resource: reference.GVR.GroupResource()}
 		limit := request.Program.Limits.Of(budget.SelectedObjects)
-		l.objects, l.err = at.List(ctx, reference.GVR, reference.Namespace, plane.ListOptions{Labels: reference.Selector, Limit: limit, Hides: list.Filter()})
+		l.objects, l.err = guarded.List(ctx, reference.GVR, reference.Namespace, plane.ListOptions{Labels: reference.Selector, Limit: limit, Hides: list.Filter()})
 		return l
 	}
 	cached := &childcache.Read{Reader: rd.scope.request.Program.Export, Since: rd.referenceSince(l.node)}
-	object, err := at.Get(childcache.WithRead(ctx, cached), plane.Object{GVR: reference.GVR, Namespace: reference.Namespace, Name: reference.Name})
+	ctx, named := childcache.WithRead(ctx, cached), plane.Object{GVR: reference.GVR, Namespace: reference.Namespace, Name: reference.Name}
+	object, err := guarded.Get(ctx, named)
+	if l.node.IsConnection && sharedhost.IsRefusal(err) {
+		object, err = rd.readControlled(ctx, at, named, err)
+	}
 	switch {
 	case err == nil:
 		l.objects, l.isCached = []*unstructured.Unstructured{object}, cached.Hit
@@ -104,6 +111,21 @@ func (rd *reader) readUnfiltered(ctx context.Context, l lookup) lookup {
 		l.err = err
 	}
 	return l
+}
+
+// readControlled reads a connection Secret that a child's controller has written into a closed namespace. That namespace often has the
+// controller's own credentials, so nobody should have to open it. Any other object there is refused.
+func (rd *reader) readControlled(ctx context.Context, host plane.Plane, named plane.Object, refusal error) (*unstructured.Unstructured, error) {
+	secret, err := host.Get(ctx, named)
+	if err != nil {
+		return nil, err
+	}
+	for key, child := range rd.inventory.observed {
+		if key.Target == v1alpha1.TargetHost && child != nil && child.GetUID() != "" && metav1.IsControlledBy(secret, child) {
+			return secret, nil
+		}
+	}
+	return nil, refusal
 }
 
 // isAbsent says whether an object that the instance refers to by name doesn't exist. An object whose kind isn't served doesn't

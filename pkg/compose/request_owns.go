@@ -34,6 +34,11 @@ func (r Request) isNamedBy(object *unstructured.Unstructured) bool {
 		object.GetLabels()[v1alpha1.LabelConsumerCluster] == r.Consumer.String()
 }
 
+// isFormerOwnerOf says whether an object is the child of an instance with the key of this one, or was released or handed to that key.
+func (r Request) isFormerOwnerOf(object *unstructured.Unstructured) bool {
+	return r.isNamedBy(object) || object.GetAnnotations()[v1alpha1.AnnotationReleasedBy] == r.instanceKey().String()
+}
+
 // isOtherCreation says whether krop has created the object at another time than the row's child. A copy of that child is none.
 func isOtherCreation(row v1alpha1.ComposedResource, object *unstructured.Unstructured) bool {
 	creation := object.GetAnnotations()[v1alpha1.AnnotationCreation]

@@ -31,12 +31,17 @@ type scope struct {
 	// move is set while the instance has children on its previous host.
 	move *v1alpha1.Move
 	// bindings are only read for an instance that has or wants children in the consumer's workspace.
-	bindings presentBindings
-	takeover handover.Takeover
+	bindings   presentBindings
+	takeover   handover.Takeover
+	exemptions *exemptions
 }
 
 func (s *scope) plane(ctx context.Context, target v1alpha1.Target) (plane.Plane, error) {
-	return s.composer.plane(ctx, s.request, target)
+	at, err := s.composer.plane(ctx, s.request, target)
+	if err != nil {
+		return nil, err
+	}
+	return s.guarded(at, target), nil
 }
 
 func (s *scope) writeOptions() plane.WriteOptions {

@@ -50,11 +50,18 @@ func (r *report) status(plan *engine.Plan, rows []v1alpha1.ComposedResource) sta
 	s := r.scope.composer.evaluated(r.scope.request, plan, r.composition(plan, rows))
 	s.plan, s.stalled = plan, s.stalled || s.health.Summary == v1alpha1.SummaryError && r.isStalled(plan, rows)
 	s.declaresState = readiness.DeclaresState(r.scope.request.Program.CRD)
-	s.partial = len(r.reader.unreadable) > 0 || plan.StatusError != nil || plan.PipelineError != nil
-	for _, state := range r.inventory.children {
-		s.partial = s.partial || state.err != nil
-	}
+	s.partial = plan.StatusError != nil || !r.isComplete(plan)
 	return s
+}
+
+// isComplete says whether nothing has failed that the plan rests on.
+func (r *report) isComplete(plan *engine.Plan) bool {
+	for _, state := range r.inventory.children {
+		if state.err != nil {
+			return false
+		}
+	}
+	return len(r.reader.unreadable) == 0 && plan.PipelineError == nil
 }
 
 // intended is the status of an instance whose children are about to be written. The author's fields stay as they are.
@@ -72,7 +79,7 @@ func (r *report) composition(plan *engine.Plan, rows []v1alpha1.ComposedResource
 		GraphRevision: r.scope.request.Program.Revision, Previous: r.inventory.previous(), Rejected: r.scope.request.Rejected, Host: plan.Host, Move: r.scope.move,
 		Counter: r.inventory.counter, NamespaceUID: deletion.NamespaceOf(r.scope.request.Instance), Composite: r.scope.takeover.Identity,
 		ObservedGeneration: r.scope.request.Instance.GetGeneration(), Resources: rows, References: r.describeReferences(plan),
-		BeforeDeletion: pendingSteps(r.scope.request.Program),
+		BeforeDeletion: pendingSteps(r.scope.request.Program), HostExemptions: r.scope.exemptions.toStore(plan, r.isComplete(plan)),
 	}
 }
 

@@ -164,7 +164,7 @@ func (r *production) connectionNode(key string, child *unstructured.Unstructured
 	if observed := r.input.Observed[at]; observed != nil {
 		reference.after = observed.GetResourceVersion()
 	}
-	r.plan.Connections = append(r.plan.Connections, NodePlan{Node: node, Reference: reference})
+	r.plan.Connections = append(r.plan.Connections, NodePlan{Node: node, Reference: reference, IsConnection: true})
 	return &r.plan.Connections[len(r.plan.Connections)-1]
 }
 

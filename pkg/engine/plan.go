@@ -86,6 +86,8 @@ type NodePlan struct {
 	// Reference is what an External node reads. It is also set if the object doesn't exist, but not while the reference can't be
 	// rendered.
 	Reference *Reference
+	// IsConnection says that the node is one of Plan.Connections.
+	IsConnection bool
 	// GuardedSecrets are what a Guarded node reads, and what it is going to read once the planned children are written.
 	GuardedSecrets []v1alpha1.ObjectKey
 	// SharesSecret is set by whoever acts on the plan, if another consumer has one of these too.

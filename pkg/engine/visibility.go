@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/kcp-dev/logicalcluster/v3"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -45,6 +46,11 @@ func (l VisibleList) Hides(object metav1.Object) bool {
 
 // namesProvider says whether an object has the marks of any provider: to a reader without a workspace, each is another one.
 func namesProvider(object metav1.Object) bool { return IsOfOtherProvider(object, "") }
+
+// IsOfProvider says whether an object has the marks of this provider, and of no other.
+func IsOfProvider(object metav1.Object, own logicalcluster.Name) bool {
+	return namesProvider(object) && !IsOfOtherProvider(object, own)
+}
 
 // Filter is Hides, or nil if nothing can be hidden. A plane's VisibleList applies it while it reads, so that hidden objects count towards no limit.
 func (l VisibleList) Filter() func(metav1.Object) bool {

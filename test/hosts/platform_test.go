@@ -3,6 +3,7 @@ package hosts
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -44,7 +45,7 @@ func site(name string) string {
 	return fmt.Sprintf("{apiVersion: services.example.org/v1alpha1, kind: Site, metadata: {name: %[1]s}, spec: {image: nginx, subdomain: %[1]s}}", name)
 }
 
-// offerSites adds objects for the namespace to examples/site, and a status that shows a change of the Ingress.
+// offerSites offers examples/site without objects for the namespace, and with a further one and a status that shows a change of the Ingress.
 func (p platform) offerSites() {
 	var others strings.Builder
 	for i := range 110 {
@@ -54,10 +55,10 @@ func (p platform) offerSites() {
 	must(p.T, err)
 	example, err := os.ReadFile("../../examples/site/blueprint.yaml")
 	must(p.T, err)
-	p.offer("sites", string(example), testbed.Consumer)
+	p.offer("sites", regexp.MustCompile(`(?s)  hosts:\n.*?(  defaultTarget:)`).ReplaceAllString(string(example), "$1"), testbed.Consumer)
 	fenced := strings.NewReplacer("name: sites", "name: shops", "kind: Site", "kind: Shop",
 		"      url: ${address", "      at: ${ingress.?status.?loadBalancer.?ingress.orValue([]).size()}\n      url: ${address",
-		"  resources:\n  - id", "  hosts: {namespaces: Isolated, namespaceObjects: ["+houseRules("a: b")+"]}\n  resources:\n  - id")
+		"    namespaceObjects:\n", "    namespaceObjects:\n    - "+houseRules("a: b")+"\n")
 	p.offer("shops", fenced.Replace(string(example)), testbed.Consumer2)
 	p.consumer.apply(p.T, "---\n"+site("first"))
 	p.neighbour.apply(p.T, "---\n"+strings.Replace(site("shop"), "Site", "Shop", 1))

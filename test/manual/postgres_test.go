@@ -11,8 +11,8 @@ import (
 	"go.opendefense.cloud/krop/test/manual"
 )
 
-// Only the example runs with the real operator. It keeps its shared namespace, since isolation would replace its users' databases.
-func TestTheTutorialWritesThePostgresExampleWithIsolatedNamespaces(t *testing.T) {
+// Only the example runs with the real operator.
+func TestTheTutorialWritesThePostgresExampleWithoutItsNetworkPolicy(t *testing.T) {
 	tutorial, tutorialErr := manual.Read("docs/tutorials/offer-postgresql.md")
 	example, exampleErr := manual.Read("examples/postgres/blueprint.yaml")
 	if err := errors.Join(tutorialErr, exampleErr); err != nil {
@@ -25,8 +25,8 @@ func TestTheTutorialWritesThePostgresExampleWithIsolatedNamespaces(t *testing.T)
 		}
 	}
 	withoutComments := regexp.MustCompile(`(?m)^ *#.*\n`).ReplaceAllString(example.Text, "")
-	isolated := strings.NewReplacer("namespace: default, ", "", "name: postgres}", `name: "${schema.metadata.name}-db"}`).Replace(withoutComments)
-	if diff := cmp.Diff(isolated, written.String()); diff != "" {
+	plain := regexp.MustCompile(`(?m)^  hosts:\n(    .*\n)+`).ReplaceAllString(withoutComments, "")
+	if diff := cmp.Diff(plain, written.String()); diff != "" {
 		t.Errorf("the example (-) and the tutorial (+):\n%s", diff)
 	}
 }

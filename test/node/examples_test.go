@@ -47,7 +47,7 @@ func TestPostgresConnectsAtTheFirstTryAndKeepsARow(t *testing.T) {
 	b.order("examples/postgres/shop.yaml", "shop")
 	b.awaitRouteToDatabase("shop-postgres")
 	b.consumer.run(writeRow("shop"))
-	cluster := hostClusters + "/" + b.clusterOf("shop")
+	cluster := b.inNamespaceOf("shop") + " " + hostClusters + "/shop-db"
 
 	// Fencing stops PostgreSQL, and leaves its Pod.
 	b.host.run("kubectl annotate", cluster, `cnpg.io/fencedInstances='["*"]'`)
@@ -64,10 +64,10 @@ func TestPostgresConnectsAtTheFirstTryAndKeepsARow(t *testing.T) {
 	b.expectRow("shop")
 }
 
-const hostClusters = "-n default clusters.postgresql.cnpg.io"
+const hostClusters = "clusters.postgresql.cnpg.io"
 
-func (b tenants) clusterOf(database string) string {
-	return b.consumer.get("postgrescluster/"+database, `{.status.composition.resources[?(@.id=="cluster")].name}`)
+func (b tenants) inNamespaceOf(database string) string {
+	return "-n " + b.consumer.get("postgrescluster/"+database, `{.status.composition.resources[?(@.id=="cluster")].namespace}`)
 }
 
 func TestAFunctionRunsFromItsImage(t *testing.T) {

@@ -19,6 +19,7 @@ func TestBootstrapWaitsForKCPWithoutARestart(t *testing.T) {
 
 func TestTheAdviceAboutRightsWorksAsPrinted(t *testing.T) {
 	b := sharedSite(t).newTenants()
+	b.openDefault()
 	blueprint := read(t, testdata+"locks.yaml")
 	refusal := b.provider.with(blueprint).outputs("kubectl apply -f -")
 	advice := regexp.MustCompile("run there: `(kubectl [^`]+)`").FindStringSubmatch(refusal)

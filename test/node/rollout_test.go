@@ -61,10 +61,10 @@ func TestAMissingImageBreaksOneOfTwoDatabases(t *testing.T) {
 	b.expectRow(map[string]string{"blog": "shop", "shop": "blog"}[broken])
 
 	b.provider.run("krop rollback rgd/postgresclusters")
-	cluster := b.clusterOf(broken)
-	b.host.run("kubectl wait --for=jsonpath={.spec.imageName}=node.test/postgres:17", hostClusters, cluster, timeout)
+	in, cluster := b.inNamespaceOf(broken), broken+"-db"
+	b.host.run("kubectl wait --for=jsonpath={.spec.imageName}=node.test/postgres:17", in, hostClusters, cluster, timeout)
 	// CloudNativePG does not replace a Pod that has never started.
-	b.host.run("kubectl -n default delete pods --field-selector=status.phase=Pending -l cnpg.io/cluster="+cluster, timeout)
+	b.host.run("kubectl", in, "delete pods --field-selector=status.phase=Pending -l cnpg.io/cluster="+cluster, timeout)
 	t.Log(b.provider.run("krop rollout status rgd/postgresclusters", timeout))
 	b.consumer.awaitReady("postgresclusters --all")
 	b.awaitRouteToDatabase(broken + "-postgres")

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"strings"
+	"sync"
 )
 
 const kubeconfig = `
@@ -82,7 +83,7 @@ func (b tenants) offer(blueprint, api string) {
 	b.consumer.run("krop bind", b.providerPath+":"+api, timeout)
 	b.t.Cleanup(func() { b.consumer.run("kubectl delete --all", api, timeout) })
 	b.consumer.showOnFailure("for instance in $(kubectl get -o name", api+"); do krop why $instance || true; done")
-	b.host.showOnFailure("kubectl -n default get pods")
+	b.host.showOnFailure("kubectl get pods -A")
 }
 
 // order creates copies of an example's instance "shop", and returns as soon as kubectl wait does.
@@ -95,3 +96,14 @@ func (b tenants) order(file string, names ...string) {
 	b.consumer.apply(manifests)
 	b.consumer.with(manifests).awaitReady("-f -")
 }
+
+// openDefault adds the provider to those that may use the host's namespace default.
+func (b tenants) openDefault() {
+	openingDefault.Lock()
+	defer openingDefault.Unlock()
+	const key = "krop.opendefense.cloud/open-to"
+	others := b.host.get("namespace/default", "{.metadata.annotations."+strings.ReplaceAll(key, ".", `\.`)+"}")
+	b.host.run("kubectl annotate --overwrite namespace default", key+"="+strings.TrimPrefix(others+","+b.providerPath, ","))
+}
+
+var openingDefault sync.Mutex

@@ -45,6 +45,7 @@ func (b tenants) upgradeWithACache() {
 	b.kubectl("wait --for=delete", strings.Join(oldPods, " "), timeout)
 	b.consumer.retry("kubectl get", caches)
 	b.provider.run("krop prepare", timeout)
+	b.openDefault() // the release's examples share it
 
 	b.order(release.sources+"examples/cache/shop.yaml", "blog")
 	b.consumer.retry(writeKey("blog"))

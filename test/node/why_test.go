@@ -69,6 +69,7 @@ func TestWhyNamesTheStageAtWhichAPodIsStuck(t *testing.T) {
 		blueprint += fmt.Sprintf(failureResource, failure.name, image, memory, failure.container, failure.pod)
 		instances += fmt.Sprintf(failureInstance, failure.name)
 	}
+	b.openDefault()
 	b.offer(blueprint, "failures.example.org")
 	b.consumer.apply(instances)
 	for _, failure := range failures {

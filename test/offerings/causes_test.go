@@ -46,11 +46,18 @@ func (o order) awaitCause(reason, words string) (found v1alpha1.ComposedResource
 	return found
 }
 
+func (o order) namespaceOnHost() string {
+	o.Helper()
+	secrets, err := o.core(testbed.Host).Secrets("").List(o.Context(), o.children())
+	must(o.T, err)
+	return secrets.Items[0].Namespace
+}
+
 // reportContainer plays the kubelet for the Pod of a cache whose container is not ready.
 func (o order) reportContainer(server, state string) {
 	o.Helper()
-	pods := o.core(testbed.Host).Pods("default")
-	running, err := pods.List(o.Context(), metav1.ListOptions{LabelSelector: "cache=" + server, FieldSelector: "status.phase=" + string(corev1.PodRunning)})
+	pods := o.core(testbed.Host).Pods(o.namespaceOnHost())
+	running, err := pods.List(o.Context(), metav1.ListOptions{LabelSelector: "cache=" + strings.TrimSuffix(server, "-cache"), FieldSelector: "status.phase=" + string(corev1.PodRunning)})
 	must(o.T, err)
 	status := `{"status": {"conditions": [{"type": "Ready", "status": "False"}], "containerStatuses": [{"name": "valkey", "ready": false, ` + state + `}]}}`
 	for _, pod := range running.Items {

@@ -119,7 +119,7 @@ func (s served) verify() {
 	for _, user := range consumers {
 		s.wantDatabase(s.databases[user])
 		o := s.of(user, cache)
-		onHost, err := s.core(testbed.Host).Secrets("default").List(s.Context(), o.children())
+		onHost, err := s.core(testbed.Host).Secrets("").List(s.Context(), o.children())
 		must(s.T, err)
 		if len(onHost.Items) != 1 || string(onHost.Items[0].Data[o.key]) != s.credentials[o] {
 			s.Fatalf("%s has another password than its server", o)
@@ -129,7 +129,7 @@ func (s served) verify() {
 
 // editBlueprints changes the children that hold or make credentials.
 func (s served) editBlueprints() {
-	for e, name := range map[example]string{postgres: "name: postgres}", certificate: `name: "${schema.metadata.name}"}`, cache: "name: cache}"} {
+	for e, name := range map[example]string{postgres: `name: "${schema.metadata.name}-db"}`, certificate: `name: "${schema.metadata.name}"}`, cache: `name: "${schema.metadata.name}-cache"}`} {
 		_, err := s.publish(e, name, "labels: {tier: standard}, "+name, "\nspec:\n", "\nspec:\n  rollout: {minReadySeconds: 0}\n")
 		must(s.T, err)
 	}
@@ -166,7 +166,7 @@ func (s served) change(user testbed.User) {
 
 // interruptDatabase causes an outage during which the Cluster's condition Ready stays true, and one that the condition reports.
 func (s served) interruptDatabase(user testbed.User) {
-	o, onHost := s.of(user, postgres), s.client(testbed.Host).Resource(clusters).Namespace("default")
+	o, onHost := s.of(user, postgres), s.client(testbed.Host).Resource(clusters).Namespace(s.databases[user].namespace)
 	for _, step := range []struct{ patch, ready string }{
 		{`{"metadata": {"annotations": {"cnpg.io/fencedInstances": "[\"*\"]"}}}`, "False"},
 		{`{"metadata": {"annotations": {"cnpg.io/fencedInstances": null}}}`, "True"},

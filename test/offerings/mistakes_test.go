@@ -24,7 +24,7 @@ func withMetrics(byDefault string) []string {
   - id: queries
     target: host
     includeWhen: ["${schema.spec.metrics}"]
-    template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: default, name: queries}}
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: queries}}
 `,
 	}
 }
@@ -46,7 +46,7 @@ func TestEditsThatWouldDeleteADatabaseAreRejected(t *testing.T) {
 	for name, edits := range map[string][]string{
 		"optional metrics": withMetrics("false"),
 		"another id":       {"id: cluster", "id: database", "${cluster.", "${database."},
-		"another name":     {"name: postgres}", "name: database}"},
+		"another name":     {`-db"}`, `-database"}`},
 	} {
 		if _, err := s.publish(postgres, edits...); err == nil || !strings.Contains(err.Error(), v1alpha1.AnnotationAllowDataLoss) {
 			t.Fatalf("%s: %v, want a rejection that names %s", name, err, v1alpha1.AnnotationAllowDataLoss)

@@ -186,6 +186,7 @@ func (o order) children() metav1.ListOptions {
 
 // database is a Cluster on the host, with the UIDs of its claims.
 type database struct {
+	namespace string
 	name      string
 	uid       types.UID
 	instances int64
@@ -199,16 +200,16 @@ func (o order) database() database {
 	if len(list.Items) != 1 {
 		o.Fatalf("%s has %d Clusters, want 1", o, len(list.Items))
 	}
-	return o.databaseNamed(list.Items[0].GetName())
+	return o.databaseNamed(list.Items[0].GetNamespace(), list.Items[0].GetName())
 }
 
-func (s scene) databaseNamed(name string) database {
+func (s scene) databaseNamed(namespace, name string) database {
 	s.Helper()
-	cluster, err := s.client(testbed.Host).Resource(clusters).Namespace("default").Get(s.Context(), name, metav1.GetOptions{})
+	cluster, err := s.client(testbed.Host).Resource(clusters).Namespace(namespace).Get(s.Context(), name, metav1.GetOptions{})
 	must(s.T, err)
-	claims, err := s.core(testbed.Host).PersistentVolumeClaims("default").List(s.Context(), metav1.ListOptions{LabelSelector: "cnpg.io/cluster=" + name})
+	claims, err := s.core(testbed.Host).PersistentVolumeClaims(namespace).List(s.Context(), metav1.ListOptions{LabelSelector: "cnpg.io/cluster=" + name})
 	must(s.T, err)
-	found := database{name: name, uid: cluster.GetUID()}
+	found := database{namespace: namespace, name: name, uid: cluster.GetUID()}
 	found.instances, _, _ = unstructured.NestedInt64(cluster.Object, "spec", "instances")
 	if cluster.GetDeletionTimestamp() != nil || int64(len(claims.Items)) != found.instances {
 		s.Fatalf("%+v has %d claims, and the deletionTimestamp %v", found, len(claims.Items), cluster.GetDeletionTimestamp())
@@ -221,7 +222,7 @@ func (s scene) databaseNamed(name string) database {
 
 func (s scene) wantDatabase(want database) {
 	s.Helper()
-	if got := s.databaseNamed(want.name); got != want {
+	if got := s.databaseNamed(want.namespace, want.name); got != want {
 		s.Fatalf("the database is %+v, want %+v", got, want)
 	}
 }

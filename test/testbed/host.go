@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"path/filepath"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"go.opendefense.cloud/krop/manifests"
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed/pki"
 )
 
@@ -59,7 +62,16 @@ func (b *Bed) prepareHost(ctx context.Context) error {
 	b.say("preparing the host with %s", manifests.HostFolder)
 	_, err := b.Kubectl(Host).Run(ctx, "apply", "-f", filepath.Join(b.options.Checkout, manifests.HostFolder),
 		fmt.Sprintf("--recursive=%t", b.options.Workloads))
-	return err
+	if err != nil {
+		return err
+	}
+	return b.OpenOnHost(ctx, metav1.NamespaceDefault)
+}
+
+// OpenOnHost creates a namespace of the host if it is absent, and opens it to all providers.
+func (b *Bed) OpenOnHost(ctx context.Context, namespace string) error {
+	manifest := fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %q, annotations: {%s: %q}}}", namespace, v1alpha1.AnnotationOpenTo, v1alpha1.OpenToAll)
+	return b.Apply(ctx, Host, "---\n"+manifest)
 }
 
 // hostTokenKey signs the tokens of the host's ServiceAccounts.

@@ -31,7 +31,7 @@ func TestDataOfTheLatestReleaseOpensWhole(t *testing.T) {
 	fillFormat8(s)
 	fillFormat9(s)
 	plurals := []string{"vaults", "signs", "mailboxes", "lobbies", "ledgers", "feeds", "safes"}
-	opensWhole(s, older, releasedData{release: latest, plurals: plurals, settle: settleFormat8, expect: expectRecountedDisks})
+	opensWhole(s, older, releasedData{release: latest, plurals: plurals, settle: settleFormat8, expect: expectDisksAndTeams})
 	format6Holds(s)
 	format7Holds(s)
 	format8Holds(s)

@@ -11,10 +11,9 @@ rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     verbs: [get, list, watch]
-  # The UID of this namespace is the cluster's identity.
+  # A Namespace says to which providers it is open. The UID of kube-system is the cluster's identity.
   - apiGroups: [""]
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
   # The identity of a host that is a workspace of kcp.
   - apiGroups: [core.kcp.io]

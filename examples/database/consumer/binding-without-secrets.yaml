@@ -1,4 +1,4 @@
-# Takes the API but does not let krop write Secrets: instances are refused, and the answer names the claim.
+# Takes the API but does not let krop write Secrets or ConfigMaps: instances are refused, and the answer names the claims.
 apiVersion: apis.kcp.io/v1alpha2
 kind: APIBinding
 metadata:
@@ -12,7 +12,7 @@ spec:
   - group: ""
     resource: configmaps
     verbs: ["*"]
-    state: Accepted
+    state: Rejected
     selector: {matchAll: true}
   - group: ""
     resource: secrets

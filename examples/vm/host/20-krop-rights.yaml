@@ -8,6 +8,10 @@ rules:
 - apiGroups: [compute.example.org]
   resources: [vms]
   verbs: [get, list, watch, create, update, patch, delete]
+# For isolated namespaces.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get, create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

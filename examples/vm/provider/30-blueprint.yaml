@@ -28,7 +28,7 @@ spec:
       kind: VPC
       metadata:
         name: ${schema.spec.vpc}
-  # The machine, on the host. Consumers of one name can't collide there: krop makes names that are unique.
+  # The machine, on the host. It names no namespace, so each consumer gets its own there.
   - id: vm
     target: host
     holdsData: true # its disk
@@ -37,7 +37,6 @@ spec:
       kind: VM
       metadata:
         name: ${schema.metadata.name}
-        namespace: default
       spec:
         vpcId: ${vpc.status.vpcId}
         cpus: ${schema.spec.cpus}

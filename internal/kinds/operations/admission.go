@@ -136,7 +136,7 @@ func (a *admission) checkUse(ctx context.Context, each use, host string) error {
 	}
 	onHost := each.OperationKind
 	onHost.Host = host
-	found, err := a.scope(a.op.provider, a.served).Locate(ctx, onHost)
+	found, err := a.scope(a.op, a.served).Locate(ctx, onHost)
 	target := found.Target
 	_, isUnknown := errors.AsType[*plane.UnknownKindError](err)
 	_, isHostDown := errors.AsType[*plane.HostError](err)
@@ -164,7 +164,10 @@ func (a *admission) checkUse(ctx context.Context, each use, host string) error {
 		a.checkClaimed(each, right)
 		return nil
 	}
-	return a.checkRight(ctx, each, host, right)
+	if err := a.checkRight(ctx, each, host, right); err != nil || target != v1alpha1.TargetHost || host != "" {
+		return err
+	}
+	return a.checkOpen(ctx, each)
 }
 
 // checkClaimed rejects what consumers are not even asked to accept.

@@ -21,6 +21,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/concurrent"
 	"go.opendefense.cloud/krop/pkg/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
@@ -48,10 +49,12 @@ type Config struct {
 	// Changes has the last change of each instance and watched object that has started a run, and the backlogs.
 	Changes *etcd.Values
 
-	Catalog   *registry.Catalog
-	Planes    *plane.Set
-	Claims    registry.AcceptedClaims
-	Functions Functions
+	Catalog *registry.Catalog
+	Planes  *plane.Set
+	// SharedHost says which namespaces are open to a provider. If it is nil, all are.
+	SharedHost *sharedhost.Gate
+	Claims     registry.AcceptedClaims
+	Functions  Functions
 	// Clock tells the time for schedules.
 	Clock clock.PassiveClock
 }

@@ -206,7 +206,7 @@ func (f *feed) keepUp(ctx context.Context, do func() error) {
 func (f *feed) readOnChange(ctx context.Context, changed *concurrent.Signal) error {
 	for concurrent.Sleep(ctx, minReadPause) == nil {
 		next := changed.Changed()
-		found, err := f.scope(f.op.provider, nil).Read(ctx, v1alpha1.OperationRead{OperationObjects: *f.op.Spec.Watch})
+		found, err := f.scope(f.op, nil).Read(ctx, v1alpha1.OperationRead{OperationObjects: *f.op.Spec.Watch})
 		if err != nil {
 			return fmt.Errorf("spec.watch: %w", err)
 		}
@@ -244,7 +244,7 @@ func (f *feed) watch(ctx context.Context, changed *concurrent.Signal) error {
 			changed.Broadcast()
 		}
 	}
-	at, err := f.scope(f.op.provider, nil).Locate(ctx, watched.OperationKind)
+	at, err := f.scope(f.op, nil).Locate(ctx, watched.OperationKind)
 	if err == nil {
 		err = f.planesOf(at).WatchAllWithOutages(ctx, at.Target, v1alpha1.ExportKey{Cluster: f.op.provider}, at.Resource, signal, changed.Broadcast)
 	}

@@ -14,6 +14,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -25,13 +26,16 @@ const (
 )
 
 // planeSource reads from the planes.
-type planeSource struct{ *Controller }
+type planeSource struct {
+	*Controller
+	exempt sharedhost.Fixed
+}
 
 var _ operationplan.Source = planeSource{}
 
 // scope has no instance. served may be nil.
-func (c *Controller) scope(provider logicalcluster.Name, served *registry.Served) operationplan.Scope {
-	scope := operationplan.Scope{Source: planeSource{c}, Provider: provider}
+func (c *Controller) scope(op *compiled, served *registry.Served) operationplan.Scope {
+	scope := operationplan.Scope{Source: planeSource{c, exemptionsOf(op.Operation)}, Provider: op.provider}
 	if served != nil {
 		scope.Program = served.Program
 	}
@@ -56,7 +60,7 @@ func (s planeSource) Resolve(ctx context.Context, at operationplan.Place) (found
 
 // Get implements operationplan.Source.
 func (s planeSource) Get(ctx context.Context, at operationplan.Place, namespace, name string) (*unstructured.Unstructured, error) {
-	on, err := s.planeOf(ctx, at)
+	on, err := s.guardedPlane(ctx, at, s.exempt)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +73,7 @@ func (s planeSource) Get(ctx context.Context, at operationplan.Place, namespace,
 
 // List implements operationplan.Source.
 func (s planeSource) List(ctx context.Context, at operationplan.Place, selector labels.Selector) ([]*unstructured.Unstructured, error) {
-	on, err := s.planeOf(ctx, at)
+	on, err := s.guardedPlane(ctx, at, s.exempt)
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ type requests struct{ *Controller }
 func (r requests) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Operation]) error {
 	op := w.Object
 	if w.AddFinalizer(); w.Old == nil { // it may be a copy, with the annotation of a request that is long done
-		return r.admit(ctx, op, nil)
+		return r.admitSpec(ctx, w, nil)
 	}
 	old, err := v1alpha1.Decode[v1alpha1.Operation](w.Old)
 	if err != nil {
@@ -41,7 +41,7 @@ func (r requests) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Operation])
 	}
 	// It must be possible to suspend an Operation whose blueprint is gone.
 	if old.Spec.Suspend = op.Spec.Suspend; !equality.Semantic.DeepEqual(op.Spec, old.Spec) {
-		if err := r.admit(ctx, op, old); err != nil {
+		if err := r.admitSpec(ctx, w, old); err != nil {
 			return err
 		}
 	}
@@ -55,6 +55,18 @@ func (r requests) Admit(ctx context.Context, w *kinds.Write[v1alpha1.Operation])
 		return r.request(ctx, op, old, w.DryRun)
 	}
 	return nil
+}
+
+// admitSpec stores the exemptions with the spec, so that no edit adds to them. old is nil for a create.
+func (r requests) admitSpec(ctx context.Context, w *kinds.Write[v1alpha1.Operation], old *v1alpha1.Operation) error {
+	w.Object.Status.HostExemptions = &v1alpha1.HostExemptions{}
+	if old != nil {
+		w.Object.Status.HostExemptions = new(v1alpha1.HostExemptions(exemptionsOf(old)))
+	}
+	if err := r.admit(ctx, w.Object, old); err != nil {
+		return err
+	}
+	return kinds.CopyStatus(w.Raw, w.Object)
 }
 
 // AdmitDeletion implements kinds.Admission. The finalizer holds the Operation until its runs are gone. With the policy Orphan, their

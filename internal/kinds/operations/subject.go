@@ -25,7 +25,7 @@ func (a *attempt) findSubject(ctx context.Context) (err error) {
 		return errPostponed
 	}
 	a.plan = operationplan.Run{
-		Scope: a.scope(a.op.provider, a.served), Operation: a.op.Operation, Limits: a.Limits,
+		Scope: a.scope(a.op, a.served), Operation: a.op.Operation, Limits: a.Limits,
 		Name: a.run.Name, UID: cmp.Or(a.run.parentUID, a.run.UID), Time: a.run.Spec.Time.Time, DryRun: a.run.Spec.DryRun,
 	}
 	if a.run.Spec.Instance != nil {
@@ -66,7 +66,7 @@ func (a *attempt) findWatched(ctx context.Context) (*unstructured.Unstructured, 
 func (e *executor) readWatched(ctx context.Context, wanted v1alpha1.RunObject) (*unstructured.Unstructured, error) {
 	read := v1alpha1.OperationRead{OperationObjects: *e.op.Spec.Watch}
 	read.Namespace, read.Name = wanted.Namespace, wanted.Name
-	found, err := e.scope(e.op.provider, nil).Read(ctx, read)
+	found, err := e.scope(e.op, nil).Read(ctx, read)
 	return cmp.Or(found...), err
 }
 
@@ -135,6 +135,7 @@ func (a *attempt) findInstance(ctx context.Context, wanted v1alpha1.RunObject) e
 	if a.plan.Instance, a.plan.Composition = instance, composition; err != nil {
 		return err
 	}
+	a.plan.Source = planeSource{a.Controller, a.exemptions()}
 	if err := a.checkWhen(instance); err != nil {
 		return err
 	}

@@ -72,7 +72,7 @@ func withoutValues(object *unstructured.Unstructured, err error) error {
 // write can be repeated: an earlier process may have made it without storing that.
 func (a *attempt) write(ctx context.Context, write *v1alpha1.RunWrite, object *unstructured.Unstructured, dryRun bool) (types.UID, error) {
 	at := placeOf(a.run.OperationRun, *write)
-	on, err := a.planeOf(ctx, at)
+	on, err := a.guardedPlane(ctx, at, a.exemptions())
 	if err != nil {
 		return "", err
 	}

@@ -17,6 +17,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/lending"
+	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/storage/members"
 	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
@@ -79,6 +80,7 @@ func problemOf(of pass.Instance, f Finding) *Problem {
 	var exists *ExistsError
 	var over *budget.Over
 	var reference *lending.Error
+	var closed *sharedhost.ClosedError
 	var storage members.Error
 	denial, denied := plane.DeniedBy(f.Err)
 	answer := apierrors.APIStatus(nil)
@@ -110,6 +112,8 @@ func problemOf(of pass.Instance, f Finding) *Problem {
 		return newProblem(http.StatusForbidden, v1alpha1.ReasonChildRejected, engine.Truncated(reference.Status().Message))
 	case isFull && f.Key.Target == v1alpha1.TargetProvider:
 		return newProblem(http.StatusForbidden, v1alpha1.ReasonChildRejected, engine.Truncated(full.Message))
+	case errors.As(f.Err, &closed):
+		return newProblem(http.StatusForbidden, v1alpha1.ReasonNamespaceClosed, closed.Error())
 	case denied && own:
 		p := newProblem(http.StatusForbidden, v1alpha1.ReasonClaimNotAccepted, permission(of, f, denial))
 		p.Details = &v1alpha1.RowDetails{Claim: denial.Resource.String()}

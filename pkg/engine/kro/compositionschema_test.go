@@ -9,7 +9,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 )
 
-// testdata/composition.json is what the last release publishes. Change it only with a new stored field.
+// testdata/composition.json is what the present storage format publishes. Change it only with a new stored field.
 func TestTheSchemaOfACompositionIsThePublishedOne(t *testing.T) {
 	published, err := os.ReadFile("testdata/composition.json")
 	if err != nil {

@@ -44,7 +44,25 @@ func TestOnlyWhatIsCertainIsAFault(t *testing.T) {
 	seeded := func(seed string) string {
 		return `{id: login, template: {apiVersion: v1, kind: Secret, META, stringData: {a: "${random.seededString(8, ` + seed + `)}"}}}`
 	}
+	pod := func(spec string) string {
+		return operated("a.io", "Queue", "unique: [],", `template: {spec: {`+spec+`}}`)
+	}
+	const exactSecret = `{id: login, naming: {exact: true}, template: {apiVersion: v1, kind: Secret, META}}, `
 	for _, c := range []struct{ resources, shared, isolated string }{
+		{pod(`containers: [{name: a, envFrom: [{secretRef: {name: "TEXT"}}]}]`), leaking, noFault},
+		{pod(`containers: [{name: a, env: [{name: A, valueFrom: {configMapKeyRef: {name: "NAME-a", key: a}}}]}]`), leaking, noFault},
+		{pod(`volumes: [{name: a, persistentVolumeClaim: {claimName: "TEXT"}}]`), leaking, noFault},
+		{pod(`volumes: [{name: a, projected: {sources: [{secret: {name: "TEXT"}}]}}]`), leaking, noFault},
+		{pod(`serviceAccountName: "TEXT"`), leaking, noFault},
+		{pod(`imagePullSecrets: [{name: "TEXT"}]`), leaking, noFault},
+		{strings.Replace(pod(`serviceAccountName: "TEXT"`), "unique: []", "shared: true", 1), noFault, noFault},
+		{pod(`serviceAccountName: "${schema.spec.tier}"`), noFault, noFault},
+		{pod(`containers: [{name: "TEXT", env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: "TEXT"}}}]}]`), noFault, noFault},
+		{exactSecret + pod(`volumes: [{name: "TEXT", secret: {secretName: "NAME"}}]`), noFault, ""},
+		{exactSecret + pod(`volumes: [{name: a, secret: {secretName: "${login.metadata.name}-app"}}]`), noFault, ""},
+		{operated("a.io", "Queue", "unique: [spec.passwordSecretRef.name],", `passwordSecretRef: {name: "TEXT"}`), noFault, noFault},
+		{operated("a.io", "Queue", "unique: [],", `passwordSecretRef: {name: "TEXT"}`), leaking, noFault},
+		{operated("a.io", "Queue", "unique: [],", `passwordSecretRef: {name: "TEXT", namespace: vault}`), leaking, leaking},
 		{configMapIn(ownNamespace, "a", ""), leaking, noFault},
 		{configMapIn("team-TEXT", "a", ""), leaking, noFault},
 		{configMapIn(ownNamespace, "a", "target: provider,"), leaking, leaking},

@@ -121,6 +121,7 @@ func (s *separation) openNames(c *sharedChild) (open []textField) {
 		switch {
 		case f.by.mayDiffer(), f.text == "", reserved.Has(f.source()), c.isReleaseName(f):
 		case c.Target == v1alpha1.TargetHost && c.isChosenNamespace(f): // to reserve it would not help
+		case s.isChosenObject(c, f):
 		case openNamespaces{s}.fieldAround(c, f) != nil:
 		case isInside && !f.isReference():
 		case c.mayName(f, isUnknown) && !s.staysWithConsumer(c, f):

@@ -49,7 +49,7 @@ func (x *checker) checkSeparation(graph *compiledGraph, spec *apiextensionsv1.JS
 	if s.size > maxCheckedSize {
 		return append(warnings, engine.Warning{Field: "spec.resources", Message: "the templates are too large to check whether consumers can share names or selectors: check that yourself"})
 	}
-	return slices.Concat(warnings, s.sharedSelectors(), s.repeatedNames(), s.chosenNamespaces(), openNamespaces{s}.warnings(), releaseNames{s}.warnings(), s.outsideNames())
+	return slices.Concat(warnings, s.sharedSelectors(), s.repeatedNames(), s.chosenNamespaces(), s.chosenObjects(), openNamespaces{s}.warnings(), releaseNames{s}.warnings(), s.outsideNames())
 }
 
 func (s *separation) add(r *resource) {

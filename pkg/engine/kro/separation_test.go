@@ -73,7 +73,7 @@ func TestAConsumersTextInAnUnknownKindIsAnOpenQuestionWhoseLineEndsIt(t *testing
 		`anything: "TEXT"`:                                                "spec.anything",
 		`routes: [{match: "Host(TEXT)"}]`:                                 `"spec.routes[*].match"`,
 		`remoteRef: {key: "apps/TEXT"}`:                                   "spec.remoteRef.key",
-		`secretRef: {namespace: common, name: "TEXT"}`:                    "spec.secretRef.name",
+		`brokerRef: {namespace: common, name: "TEXT"}`:                    "spec.brokerRef.name",
 		`hosts: "${schema.spec.list}"`:                                    `"spec.hosts[*]"`,
 		`hosts: "${[uniqueName] + schema.spec.list}"`:                     `"spec.hosts[*]"`,
 		`backup: "${schema.spec.all}"`:                                    "spec.backup.bucket",

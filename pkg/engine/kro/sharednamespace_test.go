@@ -29,6 +29,7 @@ func TestMistakesInASharedNamespaceGetWarningsThatNameTheRepair(t *testing.T) {
 	workload := warning{"[1].template.spec.selector", "${server.metadata.name}"}
 	service := warning{"[2].template.spec.selector", "${server.metadata.name}"}
 	reference := warning{"secretRef.name", "${login.metadata.name}"}
+	chosen := []warning{{"Ref.name", "any such object"}}
 	var most []warning
 	for range maxNameWarnings {
 		most = append(most, reference)
@@ -49,9 +50,9 @@ func TestMistakesInASharedNamespaceGetWarningsThatNameTheRepair(t *testing.T) {
 		"isolated":                  {edits: []string{"LABEL", plain, "SOURCE", repeated, "namespace: ns,", "", "#MORE", "  hosts: {namespaces: Isolated}"}},
 		"a repeated name":           {[]string{"SOURCE", repeated}, []warning{reference}},
 		"many repeated names":       {[]string{"SOURCE", strings.Repeat(repeated+",", maxNameWarnings+1)}, most},
-		"the name of another kind":  {edits: []string{"SOURCE", strings.Replace(repeated, "secretRef", "configMapRef", 1)}},
-		"a name on another plane":   {edits: []string{"SOURCE", repeated, "id: login,", "id: login, target: provider,"}},
-		"a name in other namespace": {edits: []string{"SOURCE", repeated, "Secret, metadata: {namespace: ns", "Secret, metadata: {namespace: other"}},
+		"the name of another kind":  {[]string{"SOURCE", strings.Replace(repeated, "secretRef", "configMapRef", 1)}, chosen},
+		"a name on another plane":   {[]string{"SOURCE", repeated, "id: login,", "id: login, target: provider,"}, chosen},
+		"a name in other namespace": {[]string{"SOURCE", repeated, "Secret, metadata: {namespace: ns", "Secret, metadata: {namespace: other"}, chosen},
 		"a name beside a kind": {
 			[]string{"#MORE", `  - {id: note, template: {apiVersion: v1, kind: ConfigMap, metadata: {namespace: ns, name: note}, data: {kind: Service, name: web}}}`},
 			[]warning{{"data.name", "${service.metadata.name}"}},

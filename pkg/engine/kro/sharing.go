@@ -97,7 +97,7 @@ func uniquePart(reference *engine.Node, nodes []engine.Node) string {
 			return fmt.Sprintf("${%s.metadata.name}, which has a hash", n.ID)
 		}
 	}
-	return "a child's metadata.name on that plane, which has a hash"
+	return "${uniqueName}, or from a child's metadata.name on that plane"
 }
 
 func hasHashedNames(n *engine.Node) bool {

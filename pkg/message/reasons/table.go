@@ -53,6 +53,10 @@ var table = map[string]Entry{
 	},
 	v1alpha1.ReasonPermissionMissing: {Phrase: "krop lacks a right", Class: Specific, Advice: Advice{Action: AskForRight}},
 	v1alpha1.ReasonPlaneUnavailable:  {Phrase: "can't be reached", Class: Specific, Advice: Advice{Action: AwaitPlane}},
+	v1alpha1.ReasonNamespaceClosed: {
+		Phrase: "namespace on the host is closed", Class: Specific,
+		Advice: Advice{Text: "Pass the message on to the provider. The host's administrator has to open the namespace, and krop then tries again by itself."},
+	},
 	v1alpha1.ReasonKindNotServed: {
 		Phrase: "kind is not served", Class: Specific,
 		Advice:    Advice{"krop tries again by itself. If it stays so, bind the API that has this kind. The provider knows its name.", BindKind},

@@ -12,6 +12,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/instance"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -96,7 +97,9 @@ type Config struct {
 	Publisher Publisher
 	Rights    plane.Rights
 	// Hosts reaches the hosts of blueprints. If it is nil, only the kinds and rights of the administrator's host are checked.
-	Hosts      *plane.Set
+	Hosts *plane.Set
+	// SharedHost says which namespaces are open to a provider. May be nil.
+	SharedHost *sharedhost.Gate
 	Controller InstanceController
 	Consumers  Consumers
 	Routing    Routing

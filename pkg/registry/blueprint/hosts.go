@@ -10,12 +10,14 @@ import (
 
 	"github.com/kcp-dev/logicalcluster/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apiserver/pkg/warning"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
+	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
@@ -82,7 +84,26 @@ func (w *write) checkHosts(ctx context.Context, old *unstructured.Unstructured, 
 	if len(errs) > 0 {
 		return invalid(w.key.Name, errs)
 	}
+	w.warnOfClosed(ctx, program, at)
 	return nil
+}
+
+// warnOfClosed tells the provider before its first consumer finds out. It rejects nothing: instances that exist, or that krop migrate is
+// about to move, keep their namespaces.
+func (w *write) warnOfClosed(ctx context.Context, program *engine.Program, at func(v1alpha1.NodeID) *field.Path) {
+	if w.SharedHost == nil || len(program.Hosts) > 0 {
+		return
+	}
+	checked := sets.New[string]()
+	for _, node := range program.Nodes {
+		if node.Target != v1alpha1.TargetHost || node.Isolated || checked.Has(node.Namespace) {
+			continue
+		}
+		checked.Insert(node.Namespace)
+		if err := w.SharedHost.Check(ctx, w.key.Cluster, node.Namespace); sharedhost.IsRefusal(err) {
+			warning.AddWarning(ctx, "", fmt.Sprintf("%s: new instances are rejected, since %v", at(node.ID), err))
+		}
+	}
 }
 
 // hostCheck compares a program with one of its hosts.

@@ -100,7 +100,7 @@ func apart() Chapter {
 		{
 			Says: "The second consumer accepts the claims, and has a database of the same name.",
 			As:   consumer2,
-			Args: []string{"apply", "-f", folder + "consumer/10-binding.yaml"},
+			Args: []string{"krop", "bind", "root:provider:databases.db.example.org", "--accept=*", "--claims=own"},
 		},
 		{
 			As: consumer2,

@@ -3,10 +3,6 @@ package story
 // machines is the folder of the example that reaches the host.
 const machines = "examples/vm/"
 
-// acceptVPCs accepts the one claim whose identity no file can know.
-const acceptVPCs = `[{"op":"add","path":"/spec/permissionClaims/-","value":{"group":"network.example.org","resource":"vpcs",` +
-	`"identityHash":"$identity","verbs":["get","list","watch"],"state":"Accepted","selector":{"matchAll":true}}}]`
-
 // onHost is an offering across three planes: it reads a network of the consumer's and makes a machine on the host.
 func onHost() Chapter {
 	steps := append(offerMachines(), bindMachines()...)
@@ -59,28 +55,12 @@ func bindMachines() []Step {
 		{
 			Says: "The consumer takes both APIs,",
 			As:   consumer,
-			Args: []string{"apply", "-f", machines + "consumer/10-vpc-binding.yaml", "-f", machines + "consumer/20-machine-binding.yaml"},
-		},
-		{
-			As:   consumer,
-			Args: []string{"wait", "--for=condition=Ready", "apibinding/vpcs", "apibinding/machines", "--timeout=60s"},
+			Args: []string{"krop", "bind", "root:provider:vpcs.network.example.org"},
 		},
 		{
 			Says: "and lets krop read its networks, and no more than that.",
 			As:   consumer,
-			Args: []string{"get", "apibinding", "vpcs", "-o", "jsonpath={.status.boundResources[0].schema.identityHash}"},
-			Keep: "identity",
-		},
-		{
-			As:   consumer,
-			Args: []string{"patch", "apibinding", "machines", "--type=json", "-p", acceptVPCs},
-		},
-		{
-			As: consumer,
-			Args: []string{
-				"wait", `--for=jsonpath={.status.appliedPermissionClaims[?(@.resource=="vpcs")].resource}=vpcs`,
-				"apibinding/machines", "--timeout=60s",
-			},
+			Args: []string{"krop", "bind", "root:provider:machines.cloud.example.org"},
 		},
 	}
 }
@@ -104,19 +84,18 @@ func useMachine() []Step {
 		},
 		{
 			As:       host,
-			Args:     []string{"get", "vms"},
-			Mentions: []string{"web-", "vpc-17"},
+			Args:     []string{"get", "vms", "--all-namespaces"},
+			Mentions: []string{"krop-default--", "web", "vpc-17"},
 		},
 		{
-			As:    host,
-			Args:  []string{"get", "vms", "-o", "jsonpath={.items[0].metadata.name}"},
-			Keep:  "vm",
-			Holds: field(host, VMs, "$vm", int64(4), "spec", "cpus"),
+			As:   host,
+			Args: []string{"get", "vms", "--all-namespaces", "-o", "jsonpath={.items[?(@.spec.cpus==4)].metadata.namespace}"},
+			Keep: "namespace",
 		},
 		{
 			Says: "The hypervisor starts the machine, and its address comes all the way back.",
 			As:   host,
-			Args: []string{"patch", "vm", "$vm", "--subresource=status", "--type=merge", "-p", `{"status":{"phase":"Running","address":"10.20.0.5"}}`},
+			Args: []string{"patch", "vm", "web", "-n", "$namespace", "--subresource=status", "--type=merge", "-p", `{"status":{"phase":"Running","address":"10.20.0.5"}}`},
 		},
 		{
 			As:   consumer,

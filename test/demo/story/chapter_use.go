@@ -31,7 +31,7 @@ func binding() []Step {
 		{
 			Says: "takes the API, and accepts what it writes there.",
 			As:   consumer,
-			Args: []string{"apply", "-f", folder + "consumer/10-binding.yaml"},
+			Args: []string{"krop", "bind", "root:provider:databases.db.example.org"},
 		},
 		{
 			As:   consumer,

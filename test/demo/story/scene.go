@@ -83,5 +83,8 @@ func (s *Scene) client(as testbed.User, resource schema.GroupVersionResource) dy
 	if resource == Blueprints || resource == Exports {
 		return s.clients[as].Resource(resource)
 	}
+	if as == host { // each consumer has its own namespace there
+		return s.clients[as].Resource(resource)
+	}
 	return s.clients[as].Resource(resource).Namespace(namespace)
 }

@@ -126,7 +126,7 @@ func (s scene) release() *helm.Release {
 // belongings identifies the database, its volumes and its Secret. The Cluster's generation would show even a passing change.
 func (s scene) belongings() string {
 	const identity = `{.kind} {.metadata.uid} {.metadata.generation} {.metadata.deletionTimestamp} {.data}{"\n"}`
-	return s.kubectl(testbed.Host, "get", "clusters.postgresql.cnpg.io,persistentvolumeclaims", "--namespace=default", "--output=jsonpath={range .items[*]}"+identity+"{end}") +
+	return s.kubectl(testbed.Host, "get", "clusters.postgresql.cnpg.io,persistentvolumeclaims", "--all-namespaces", "--output=jsonpath={range .items[*]}"+identity+"{end}") +
 		s.kubectl(admin, "get", "secret", "shop-postgres", "--output=jsonpath="+identity)
 }
 

@@ -78,6 +78,8 @@ type Composition struct {
 
 	// host is the provider's Host that has the instance's children with target host. Empty means the administrator's host.
 	Host string `json:"host,omitempty" description:"The provider's Host that has the children with target host; absent for the administrator's host."`
+	// hostExemptions is absent without resources on a host, and until this release has composed the instance.
+	HostExemptions *HostExemptions `json:"hostExemptions,omitempty" description:"What the instance keeps using on the shared host, although it is not open to the provider."`
 	// move is set until the instance has left its previous host.
 	Move *Move `json:"move,omitempty" description:"Set until the instance has left its previous host."`
 	// counter grows with each change of spec, revision, pause, protection or data policy. A child with a higher one shows a restore.

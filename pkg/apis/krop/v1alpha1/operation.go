@@ -388,6 +388,12 @@ type OperationStatus struct {
 	// +optional
 	TriggerRemoved bool `json:"triggerRemoved,omitempty"`
 
+	// hostExemptions is what the Operation keeps using on the shared host, although it is not open to the provider. It is absent if an
+	// earlier release has stored the spec, whose namespaces then count.
+	//
+	// +optional
+	HostExemptions *HostExemptions `json:"hostExemptions,omitempty"`
+
 	// handled are the periods whose scheduled times start no run any more, even if the clock is set back.
 	//
 	// +optional

@@ -40,6 +40,8 @@ const (
 	ReasonQuotaExceeded = "QuotaExceeded"
 	// ReasonPermissionMissing says that krop's user lacks a right in the provider's workspace or on the host.
 	ReasonPermissionMissing = "PermissionMissing"
+	// ReasonNamespaceClosed says that the administrator has not opened a namespace of the shared host to the provider.
+	ReasonNamespaceClosed = "NamespaceClosed"
 	// ReasonClaimNotSynced says that kcp does not show all objects of the kind yet.
 	ReasonClaimNotSynced = "ClaimNotSynced"
 	// ReasonKindNotServed says that the plane lacks the kind.
