@@ -13,7 +13,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 var operationKinds = v1alpha1.GroupVersion.WithResource("operations").GroupResource()

@@ -109,8 +109,8 @@ type Report struct {
 	Leaks []leak `json:"leaks,omitempty"`
 	// ClosedNamespaces are no differences: the administrator may want no new instance there.
 	ClosedNamespaces []closedNamespace `json:"closedNamespaces,omitempty"`
-	// Borrowed are no differences: their instances keep them.
-	Borrowed []borrowedChild `json:"borrowed,omitempty"`
+	// BorrowedChildren are no differences: their instances keep them.
+	BorrowedChildren []borrowedChild `json:"borrowed,omitempty"`
 }
 
 // drop removes the differences of one object.
@@ -176,7 +176,7 @@ func (r *Report) String() string {
 	for _, closed := range r.ClosedNamespaces {
 		fmt.Fprintln(&out, quote.Printable(closed.String()))
 	}
-	for _, child := range r.Borrowed {
+	for _, child := range r.BorrowedChildren {
 		fmt.Fprintln(&out, quote.Printable(child.String()))
 	}
 	for _, u := range r.NotChecked {

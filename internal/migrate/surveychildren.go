@@ -14,7 +14,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 // surveyChildren finds an instance's children, and compares them with what krop will plan.

@@ -40,7 +40,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/childcache"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 	"go.opendefense.cloud/krop/pkg/workload"
 	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )
@@ -103,6 +103,8 @@ type Request struct {
 	Unlisted []v1alpha1.ObjectKey
 	// Outdated says that the instance is from an earlier namespace of its name. Teardown then leaves its data, as for one that is held.
 	Outdated bool
+	// ProviderLost says that the provider's workspace is being deleted, or is gone.
+	ProviderLost bool
 	// Throttled are the objects whose changes the controller answers late, for the condition Responsive.
 	Throttled []v1alpha1.ObjectKey
 	// Causes say why the Pods of children fail. A child without an entry keeps its stored cause until it is changed.

@@ -93,6 +93,7 @@ func TestDataNameChangesByItsUsersEditAndStaysWithTheConsumer(t *testing.T) {
 		t.Errorf("got %v for a protected instance", err)
 	}
 
+	v1alpha1.Annotate(first.store.instance, v1alpha1.AnnotationProtected, "false")
 	first.leave()
 	v.succeeds(reservation.Sweep(t.Context(), v.composer.Reservations, v.planes))
 	second.isRefused("ask the provider")

@@ -44,7 +44,7 @@ func (rd *reader) withRenamed(ctx context.Context, readings []reading) []reading
 			continue
 		}
 		found, err := rd.newerBeside(ctx, data.row)
-		if plane.IsTransient(err) { // a lasting error must not keep the child from being created again
+		if err != nil && !plane.IsOutOfSight(err) { // a missing right must not keep the child from being created again
 			return asUnreadable(readings, err)
 		}
 		searched.Insert(place(data.key))

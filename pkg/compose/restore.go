@@ -180,7 +180,7 @@ func (rs *restore) findRenamedOfNamesake(ctx context.Context, plan *engine.Plan)
 		}
 		searched.Insert(at)
 		found, err := rs.reader.newerBeside(ctx, row)
-		if plane.IsTransient(err) { // this holds the instance until a search succeeds
+		if err != nil && !plane.IsOutOfSight(err) { // this holds the instance until a search succeeds
 			found = []reading{{key: at, writer: namesake}}
 		}
 		rs.inventory.readings = append(rs.inventory.readings, found...)

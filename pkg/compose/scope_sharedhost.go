@@ -13,7 +13,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 // searchPage keeps a page of large Secrets within the bound on a list.
@@ -108,8 +108,11 @@ func (e *exemptions) hasFormerChild(ctx context.Context, namespace string) (foun
 			continue
 		}
 		listed.Insert(node.GVR.GroupResource())
-		if _, err := host.List(ctx, node.GVR, namespace, options); found || plane.IsTransient(err) {
-			return found, err
+		if _, err := host.List(ctx, node.GVR, namespace, options); err != nil && !plane.IsOutOfSight(err) {
+			return false, err
+		}
+		if found {
+			return true, nil
 		}
 	}
 	return false, nil

@@ -11,7 +11,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 // onHost has a child in the namespace PROVIDER of the host. It copies what a selector finds, and what it reads in a namespace of its spec.

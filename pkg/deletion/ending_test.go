@@ -3,12 +3,17 @@ package deletion
 import (
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 )
 
 func withSteps(phase v1alpha1.BeforeDeletionPhase, hold string) v1alpha1.Composition {
 	return v1alpha1.Composition{Hold: hold, BeforeDeletion: &v1alpha1.BeforeDeletionStatus{Phase: phase}}
 }
+
+// plain is an instance without safeguards.
+var plain = &metav1.ObjectMeta{}
 
 func TestAnEndingSaysWhichListedDataStays(t *testing.T) {
 	data := v1alpha1.ComposedResource{Name: "disk", HoldsData: v1alpha1.DataHeld}
@@ -19,14 +24,14 @@ func TestAnEndingSaysWhichListedDataStays(t *testing.T) {
 		row               v1alpha1.ComposedResource
 		outdated, unsaved bool
 	}{
-		"without steps":               {ending: EndingOf(v1alpha1.Composition{}, false), row: orphan},
-		"held":                        {ending: EndingOf(v1alpha1.Composition{Hold: "k1"}, false), row: data, outdated: true},
-		"from an earlier namespace":   {ending: EndingOf(v1alpha1.Composition{}, true), row: data, outdated: true},
-		"saved":                       {ending: EndingOf(withSteps(v1alpha1.BeforeDeletionSucceeded, ""), false), row: data},
-		"an orphan beside saved data": {ending: EndingOf(withSteps(v1alpha1.BeforeDeletionSucceeded, ""), false), row: orphan, unsaved: true},
-		"failed, with its hold":       {ending: EndingOf(withSteps(v1alpha1.BeforeDeletionFailed, "k1"), false), row: data, unsaved: true},
-		"failed, without a hold":      {ending: EndingOf(withSteps(v1alpha1.BeforeDeletionFailed, ""), false), row: data, unsaved: true},
-		"skipped, since it is held":   {ending: EndingOf(withSteps(v1alpha1.BeforeDeletionSkipped, "k1"), false), row: data, outdated: true},
+		"without steps":               {ending: EndingOf(plain, v1alpha1.Composition{}, false), row: orphan},
+		"held":                        {ending: EndingOf(plain, v1alpha1.Composition{Hold: "k1"}, false), row: data, outdated: true},
+		"from an earlier namespace":   {ending: EndingOf(plain, v1alpha1.Composition{}, true), row: data, outdated: true},
+		"saved":                       {ending: EndingOf(plain, withSteps(v1alpha1.BeforeDeletionSucceeded, ""), false), row: data},
+		"an orphan beside saved data": {ending: EndingOf(plain, withSteps(v1alpha1.BeforeDeletionSucceeded, ""), false), row: orphan, unsaved: true},
+		"failed, with its hold":       {ending: EndingOf(plain, withSteps(v1alpha1.BeforeDeletionFailed, "k1"), false), row: data, unsaved: true},
+		"failed, without a hold":      {ending: EndingOf(plain, withSteps(v1alpha1.BeforeDeletionFailed, ""), false), row: data, unsaved: true},
+		"skipped, since it is held":   {ending: EndingOf(plain, withSteps(v1alpha1.BeforeDeletionSkipped, "k1"), false), row: data, outdated: true},
 	} {
 		facts := c.ending.OfRow(c.row)
 		stays := c.outdated || c.unsaved

@@ -52,6 +52,8 @@ type Facts struct {
 	Outdated bool
 	// Unsaved says that the instance has last steps, and that none has saved the child.
 	Unsaved bool
+	// KeepsData says that the instance goes, and that nobody has asked for its data to go too. See fate.KeepsData.
+	KeepsData bool
 	// UserWritable says that only marks make the object a child, and that a consumer may have written them.
 	UserWritable bool
 }
@@ -168,6 +170,8 @@ func (f Facts) remove() Decision {
 		return keep(KeptNeeded)
 	case f.Policy.Keeps():
 		return Decision{Verdict: Release}
+	case f.KeepsData && f.Data != v1alpha1.DataNone:
+		return keep(v1alpha1.KeptData)
 	case f.SharesData:
 		return keep(v1alpha1.KeptShared)
 	case f.NotEmpty:

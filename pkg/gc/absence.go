@@ -128,7 +128,13 @@ func (r *reconciler) delete(ctx context.Context, instance *unstructured.Unstruct
 	if err := r.confirm(ctx, facts); err != nil {
 		return nil, err
 	}
-	if err := deletion.Run(facts, func() error { return r.instances.DeleteExactly(ctx, r.key, instance.GetUID()) }); err != nil {
+	err := deletion.Run(facts, func() error {
+		if facts.Cause == v1alpha1.CauseOrphanDeleted { // somebody has named this very instance
+			return r.instances.DeleteWithData(ctx, r.key, instance.GetUID())
+		}
+		return r.instances.DeleteExactly(ctx, r.key, instance.GetUID())
+	})
+	if err != nil {
 		return nil, fmt.Errorf("deleting the instance: %w", err)
 	}
 	loggerOf(ctx, r.key).Info("instance deleted", "uid", instance.GetUID(), "reason", facts.Cause)

@@ -64,5 +64,5 @@ func isToBeDeleted(instance *unstructured.Unstructured, row v1alpha1.ComposedRes
 	if instance.GetDeletionTimestamp() == nil {
 		return row.State == v1alpha1.StateDeleting && !row.DeletionPolicy.Keeps()
 	}
-	return deletion.Decide(deletion.EndingOf(composition(instance), false).OfRow(row)).Verdict == deletion.Delete
+	return deletion.Decide(deletion.EndingOf(instance, composition(instance), false).OfRow(row)).Verdict == deletion.Delete
 }

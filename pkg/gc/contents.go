@@ -1,7 +1,6 @@
 package gc
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -32,8 +31,8 @@ func (n *neighbours) ReadContents(ctx context.Context, container deletion.Child,
 	for resource, kinds := range n.dataResourcesIn(container) {
 		read := &contents{of: resource, kinds: kinds}
 		_, err := at.List(ctx, resource.gvr, namespaceInside(container), plane.ListOptions{Labels: labels.Everything(), Limit: contentsPage, Visit: read.visit})
-		if plane.IsTransient(err) || ctx.Err() != nil { // krop need not have the right to list each of them
-			return false, fmt.Errorf("reading the contents: %w", cmp.Or(err, ctx.Err()))
+		if err != nil && !plane.IsOutOfSight(err) { // krop need not have the right to list each of them
+			return false, fmt.Errorf("reading the contents: %w", err)
 		}
 		if read.hasReleased {
 			return true, nil

@@ -1,10 +1,12 @@
 package gc_test
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -13,6 +15,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose/pass"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/gc"
+	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry/orphan"
 )
 
@@ -64,5 +67,26 @@ func TestANamespaceIsSearchedForReleasedDataOnEachPlane(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// failingLists answers each list with an error.
+type failingLists struct {
+	plane.Plane
+	err error
+}
+
+func (f failingLists) List(context.Context, schema.GroupVersionResource, string, plane.ListOptions) ([]*unstructured.Unstructured, error) {
+	return nil, f.err
+}
+
+func TestAFailedSearchOfANamespaceOnlyPassesForAKindOutOfSight(t *testing.T) {
+	idle := gc.NewInstanceController(gc.InstanceConfig{Composer: newWorld(t).composer})
+	space := deletion.Child{ObjectKey: v1alpha1.ObjectKey{Target: v1alpha1.TargetHost, GroupResource: pass.Namespaces, Name: "cellar"}}
+	for code, passes := range map[int]bool{400: false, 401: false, 403: true, 404: true, 410: false, 500: false, 503: false} {
+		answer := apierrors.NewGenericServerResponse(code, "list", schema.GroupResource{}, "", "", 0, true)
+		if _, err := idle.Neighbours().ReadContents(t.Context(), space, failingLists{err: answer}); (err == nil) != passes {
+			t.Errorf("%d: got %v", code, err)
+		}
 	}
 }

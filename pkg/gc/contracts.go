@@ -28,6 +28,8 @@ type Instances interface {
 	// DeleteExactly asks for the deletion of the instance with this UID; Conflict if there is another by now. krop's
 	// finalizer holds it until its children are gone.
 	DeleteExactly(ctx context.Context, key v1alpha1.InstanceKey, uid types.UID) error
+	// DeleteWithData also ends the protection of the instance, so that its data goes with it.
+	DeleteWithData(ctx context.Context, key v1alpha1.InstanceKey, uid types.UID) error
 	// Finalize takes krop's finalizer off; the object goes if it was the last.
 	Finalize(ctx context.Context, instance *unstructured.Unstructured) error
 	// Labelled says whether the watch cache has the instance with the labels that kcp needs to show it to exports that claim its

@@ -23,6 +23,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
@@ -531,3 +532,14 @@ func run(t *testing.T, l *InstanceController) {
 type oneShard struct{ unknownKcp }
 
 func (oneShard) ProvesAbsence(context.Context, logicalcluster.Name) bool { return true }
+
+func (m *memory) DeleteWithData(ctx context.Context, key v1alpha1.InstanceKey, uid types.UID) error {
+	current, err := m.Get(ctx, key)
+	if err == nil && current.GetUID() == uid {
+		current = current.DeepCopy()
+		fate.EndInheritedSafeguards(current)
+		unstructured.RemoveNestedField(current.Object, "metadata", "annotations", v1alpha1.AnnotationProtected)
+		m.write(key, watch.Modified, current)
+	}
+	return m.DeleteExactly(ctx, key, uid)
+}

@@ -88,7 +88,9 @@ func (m *many) RecordIfRoom(ctx context.Context, stored, next *unstructured.Unst
 func (m *many) UIDsIn(context.Context, logicalcluster.Name) (sets.Set[types.UID], error) {
 	return nil, nil
 }
-func (m *many) Delete(context.Context, v1alpha1.InstanceKey) error                   { return nil }
+func (m *many) Delete(context.Context, v1alpha1.InstanceKey) error                    { return nil }
+func (m *many) DeleteWithData(context.Context, v1alpha1.InstanceKey, types.UID) error { return nil }
+
 func (m *many) DeleteExactly(context.Context, v1alpha1.InstanceKey, types.UID) error { return nil }
 func (m *many) Finalize(context.Context, *unstructured.Unstructured) error           { return nil }
 

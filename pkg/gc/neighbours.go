@@ -77,7 +77,7 @@ func containerUseOf(key v1alpha1.InstanceKey, instance *unstructured.Unstructure
 	keepsData := deletion.IsHeld(instance) || isLeftAlive
 	var ending deletion.Ending
 	if !isLiving {
-		ending = deletion.EndingOf(composition(instance), false)
+		ending = deletion.EndingOf(instance, composition(instance), false)
 	}
 	if isProtected {
 		use.keep(childOf(key, instance, v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, Namespace: key.Namespace}))

@@ -51,6 +51,10 @@ func (m innerMemory) Get(ctx context.Context, key v1alpha1.InstanceKey) (*unstru
 	return m.memory.Get(ctx, m.of(key))
 }
 
+func (m innerMemory) DeleteWithData(ctx context.Context, key v1alpha1.InstanceKey, uid types.UID) error {
+	return m.memory.DeleteWithData(ctx, m.of(key), uid)
+}
+
 func (m innerMemory) DeleteExactly(ctx context.Context, key v1alpha1.InstanceKey, uid types.UID) error {
 	return m.memory.DeleteExactly(ctx, m.of(key), uid)
 }

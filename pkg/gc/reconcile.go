@@ -312,8 +312,9 @@ func (r *reconciler) request(instance *unstructured.Unstructured) compose.Reques
 	return compose.Request{
 		Unlisted: unlisted, Outdated: r.isOfEarlierNamespace(instance), Throttled: r.throttled, Cached: r.cached, Causes: r.controller.workloads.Causes(r.key),
 		Program: r.Program, Unaccepted: r.Unaccepted, Previous: r.Previous, Rejected: r.Rejected, Consumer: r.key.Cluster, Instance: instance, Stored: true,
-		SetupAge: r.setupAge,
-		Seen:     r.seen, Version: func(child types.UID) string { return r.controller.observed.versionOf(r.key, child) },
+		ProviderLost: r.providerLost,
+		SetupAge:     r.setupAge,
+		Seen:         r.seen, Version: func(child types.UID) string { return r.controller.observed.versionOf(r.key, child) },
 		Reads: func(references []engine.Reference) {
 			r.kind.index.willRefer(r.key, instance.GetUID(), references)
 		},

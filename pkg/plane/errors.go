@@ -104,6 +104,13 @@ func IsNotServed(err error) bool {
 	return ok && status.Code == http.StatusNotFound && (generic(status) || status.Details == nil || status.Details.Name == "")
 }
 
+// IsOutOfSight says that a read has failed because krop may not see a kind, or the plane does not serve it. A read that guards data may
+// go on without an answer only then. After any other failure, the objects may be there.
+func IsOutOfSight(err error) bool {
+	_, isDenied := DeniedBy(err)
+	return isDenied || apierrors.IsForbidden(err) || IsNotServed(err)
+}
+
 // Denial says which permission krop's user lacks on a plane. In a consumer's workspace, the reason is that a claim isn't accepted
 // for this verb, or that there is no binding.
 type Denial struct {

@@ -12,7 +12,7 @@ import (
 
 // deletesOtherThings are the functions that delete without asking the rule, each with the reason why it need not.
 var deletesOtherThings = map[string]string{
-	"pkg/registry/records.go delete":                          "what DeleteExactly and Delete do; their callers are checked",
+	"pkg/registry/records.go delete":                          "what DeleteExactly, DeleteWithData and Delete do; their callers are checked",
 	"pkg/apiserver/verbs.go var":                              "passes on a user's request",
 	"internal/cli/orphansdelete.go delete":                    "passes on a user's request",
 	"pkg/registry/instance/rest.go Delete":                    "only stores a user's request, which checkDeletable has asked the rule about",
@@ -38,6 +38,7 @@ var deletesOtherThings = map[string]string{
 	"pkg/storage/watchcache/writes.go Delete":                 "passes on a call of a store; its callers are checked",
 	"pkg/apiserver/lists.go DeleteCollection":                 "passes on a user's request",
 	"pkg/apiserver/lists.go collectionDeleteHandler":          "passes on a user's request",
+	"pkg/sharedhost/guarded.go Delete":                        "passes on a call of a plane; its callers are checked",
 	"pkg/plane/cached.go Delete":                              "passes on a call of a plane; its callers are checked",
 	"pkg/kcp/routetrial.go end":                               "a workspace that krop has made for one binding of its own",
 	"pkg/storage/tickets/tickets.go Spend":                    "a record of krop's own",

@@ -13,7 +13,7 @@ var layers = []string{
 	"internal/server", "internal/cli", "internal/ui", "internal/migrate", "internal/check", "internal/install", "internal/client",
 	"internal/manifest", "internal/agent", "internal/kinds",
 	// The core.
-	"pkg/apiserver", "pkg/gc", "pkg/controllers", "pkg/registry", "pkg/compose", "pkg/kcp", "pkg/workload", "pkg/deletion", "pkg/plane",
+	"pkg/apiserver", "pkg/gc", "pkg/controllers", "pkg/registry", "pkg/compose", "pkg/kcp", "pkg/workload", "pkg/deletion", "pkg/sharedhost", "pkg/plane",
 	"pkg/storage", "pkg/engine", "pkg/transport", "pkg/events", "pkg/concurrent", "pkg/message", "pkg/budget", "pkg/version",
 	// Files that are built into the binary, and the types of the API.
 	"manifests", "schemas", "pkg/apis",

@@ -32,6 +32,7 @@ spec:
   - id: vm
     target: host
     holdsData: true # its disk
+    unique: [] # its name only counts within the namespace
     template:
       apiVersion: compute.example.org/v1
       kind: VM

@@ -21,9 +21,9 @@ import (
 	"go.opendefense.cloud/krop/pkg/concurrent"
 	"go.opendefense.cloud/krop/pkg/concurrent/informer"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 	"go.opendefense.cloud/krop/pkg/storage/etcd"
 )
 

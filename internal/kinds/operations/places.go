@@ -14,8 +14,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/budget"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 const (

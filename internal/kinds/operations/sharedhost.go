@@ -9,8 +9,8 @@ import (
 	"go.opendefense.cloud/krop/internal/kinds/operations/operationplan"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 // exemptionsOf are the closed namespaces that a stored Operation keeps. Only an earlier release has stored one without them.

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 const notOpen = "of the shared host is not open to the provider"

@@ -17,7 +17,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/lending"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 	"go.opendefense.cloud/krop/pkg/storage/members"
 	"go.opendefense.cloud/krop/pkg/workload/volumes"
 )

@@ -138,7 +138,11 @@ func (c Child) policy(instance Instance, data v1alpha1.DataMark) v1alpha1.Deleti
 	if data != v1alpha1.DataNone {
 		policy = firstKeeping(policy, instance.DataPolicy)
 	}
-	// Users decide about their own workspace only. On other planes, the child would belong to nobody.
+	// The namespace of the instance waits for the instance, so the instance cannot wait for it.
+	if instance.Namespace != "" && Contains(c.Key, v1alpha1.ObjectKey{Target: v1alpha1.TargetConsumer, Namespace: instance.Namespace}) {
+		policy = firstKeeping(policy, v1alpha1.DeletionOrphan)
+	}
+	// Users decide about their own workspace only. On other planes, the child would belong to nobody, so its data becomes an orphan.
 	if instance.OrphansChildren && c.Key.Target == v1alpha1.TargetConsumer {
 		policy = firstKeeping(policy, v1alpha1.DeletionOrphan)
 	}

@@ -14,6 +14,8 @@ type Instance struct {
 	GuardedByParent bool
 	// OrphansChildren says that it was deleted with --cascade=orphan.
 	OrphansChildren bool
+	// Namespace is the one that the instance is in; empty if it is cluster-scoped.
+	Namespace string
 	// StepFailed says that a resource with beforeDeletion has failed, which may have been the last backup.
 	StepFailed bool
 }
@@ -29,13 +31,37 @@ func InstanceOf(instance metav1.Object, policy v1alpha1.DeletionPolicy) Instance
 		Protected:       IsProtected(instance),
 		DataPolicy:      policy,
 		GuardedByParent: IsGuardedByParent(instance),
-		OrphansChildren: instance.GetDeletionTimestamp() != nil && annotations[v1alpha1.AnnotationOrphanChildren] != "",
+		OrphansChildren: orphansChildren(instance),
+		Namespace:       instance.GetNamespace(),
 	}
+}
+
+func orphansChildren(instance metav1.Object) bool {
+	return instance.GetDeletionTimestamp() != nil && instance.GetAnnotations()[v1alpha1.AnnotationOrphanChildren] != ""
+}
+
+// KeepsData says whether the data of an instance that is being deleted stays. A protected one can only go with its namespace, its
+// blueprint or its provider, and whoever deletes those has not named this data. The same holds for one that its parent's policy keeps.
+func KeepsData(instance metav1.Object) bool {
+	return IsProtected(instance) || IsGuardedByParent(instance) || orphansChildren(instance)
+}
+
+// EndInheritedSafeguards is for an instance whose deletion somebody has asked for by its name, and that nothing has prevented. These marks
+// are then out of date: they follow a parent or a Usage with some delay, or are from a parent that has released the instance.
+func EndInheritedSafeguards(instance metav1.Object) {
+	marks := instance.GetAnnotations()
+	for _, key := range []string{
+		v1alpha1.AnnotationInstanceProtected, v1alpha1.AnnotationProtectedByUsage,
+		v1alpha1.AnnotationDeletionPolicy, v1alpha1.AnnotationReleasedBy, v1alpha1.AnnotationInstanceKept,
+	} {
+		delete(marks, key)
+	}
+	instance.SetAnnotations(marks)
 }
 
 // guardsData says whether the user has shown that the instance has something to lose.
 func (i Instance) guardsData() bool {
-	return i.Protected || i.DataPolicy.Keeps() || i.GuardedByParent || i.StepFailed
+	return i.Protected || i.DataPolicy.Keeps() || i.GuardedByParent || i.OrphansChildren || i.StepFailed
 }
 
 // IsGuardedByParent says whether a policy keeps or has kept a nested instance, or one that it is part of.

@@ -80,6 +80,15 @@ func Release(row *v1alpha1.ComposedResource, policy v1alpha1.DeletionPolicy) {
 	row.DeletionPolicy = firstKeeping(row.DeletionPolicy, policy)
 }
 
+// ReleaseData is Release for all children with data.
+func ReleaseData(rows []v1alpha1.ComposedResource) {
+	for i := range rows {
+		if rows[i].HoldsData != v1alpha1.DataNone {
+			Release(&rows[i], v1alpha1.DeletionOrphan)
+		}
+	}
+}
+
 // KeepAround keeps the containers of a child that leaves the inventory, and has to stay.
 func KeepAround(inventory []v1alpha1.ComposedResource, child v1alpha1.ObjectKey) {
 	for i := range inventory {

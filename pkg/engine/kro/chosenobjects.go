@@ -45,6 +45,8 @@ func (c *sharedChild) namesObject(f textField) bool {
 	switch {
 	case f.noun().EndIn("claim") && isBareName && !f.saysReference(): // a Pod's own name for a resource claim
 		return false
+	case c.gvk().Kind == "ServiceAccount" && f.steps[0] == "secrets": // this list mounts nothing
+		return false
 	case f.noun().EndIn("service") && !isBareName: // the subdomain of a StatefulSet's Pods
 		return false
 	}

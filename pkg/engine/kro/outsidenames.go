@@ -23,7 +23,8 @@ func (s *separation) outsideNames() (warnings []engine.Warning) {
 			continue
 		}
 		open := s.openNames(c)
-		certain := slices.DeleteFunc(slices.Clone(open), c.isGuess)
+		// A value that is read from a sibling is checked there.
+		certain := slices.DeleteFunc(slices.Clone(open), func(f textField) bool { return c.isGuess(f) || s.siblingIn(c.resource, f.text) != nil })
 		switch {
 		case c.isUnknown() && c.Produced != nil:
 			s.graph.nodeOf(c.resource).openNames = "what its function returns (unique: [spec." + unknownKey + "])"
@@ -44,7 +45,18 @@ func (s *separation) outsideNames() (warnings []engine.Warning) {
 }
 
 // isGuess is false if consumers choose the text in a field that is called like a name outside the namespace.
-func (c *sharedChild) isGuess(f textField) bool { return f.by != byConsumer || c.doubtOf(f) > 0 }
+func (c *sharedChild) isGuess(f textField) bool {
+	if f.by != byConsumer || c.doubtOf(f) > 0 {
+		return true
+	}
+	if c.isIdentity(f) {
+		return false
+	}
+	// A database may be inside the consumer's own server, and a destination beside the child.
+	isOwnIdentifier := func(other textField) bool { return other.by == byKrop && other.key(0).EndIn("identifier") }
+	mayBeLocal := c.hasOwnNamespace && f.steps[len(f.steps)-1] == "name"
+	return mayBeLocal || f.key(1).EndIn("option") || slices.ContainsFunc(c.fields, isOwnIdentifier)
+}
 
 // describe lists fields, with the line that reserves them. To reserve a constant would admit only one consumer.
 func (c *sharedChild) describe(open []textField) string {

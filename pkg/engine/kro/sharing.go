@@ -127,6 +127,10 @@ func (c choosers) ofSyntax(n *node, expr celast.Expr) (by chooser) {
 	switch call := expr.AsCall(); call.FunctionName() {
 	case operators.Conditional:
 		return either(c.ofSyntax(n, call.Args()[1]), c.ofSyntax(n, call.Args()[2]))
+	case operators.Index:
+		if table := call.Args()[0]; table.Kind() == celast.MapKind && len(paths(table)) == 0 { // the key only picks one of the author's constants
+			return byAuthor
+		}
 	case "orValue":
 		return either(c.ofSyntax(n, call.Target()), c.ofSyntax(n, call.Args()[0]))
 	case operators.Add:

@@ -12,12 +12,12 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/events"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/instance"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
 	"go.opendefense.cloud/krop/pkg/registry/orphan"
 	"go.opendefense.cloud/krop/pkg/registry/policy"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 // Publisher publishes programs in kcp. pkg/kcp implements it.

@@ -17,8 +17,8 @@ import (
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
-	"go.opendefense.cloud/krop/pkg/plane/sharedhost"
 	"go.opendefense.cloud/krop/pkg/registry"
+	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 func hostsPath() *field.Path { return field.NewPath("spec", "hosts") }

@@ -17,13 +17,15 @@ import (
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/deletion/protection"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/registry"
 )
 
 // checkDeletable rejects the deletion of an instance that is protected or used, or has such a child, and names all reasons. If its
 // namespace is being deleted, nothing in it can be protected or paused: otherwise the namespace would stay for ever. An instance that
-// waits for others can be deleted while instances use it: the controller keeps its children until then.
-func (r *REST) checkDeletable(ctx context.Context, instance *unstructured.Unstructured) error {
+// waits for others can be deleted while instances use it: the controller keeps its children until then. isNamed is false
+// for the deletion of a collection, which is how kcp empties a namespace.
+func (r *REST) checkDeletable(ctx context.Context, instance *unstructured.Unstructured, isNamed bool) error {
 	budget.ReleaseCPUSlot(ctx) // from here on, the request waits for storage and planes
 	key := registry.KeyOf(r.programs.Current().Export, instance)
 	if err := r.checkNotDefault(ctx, key, instance); err != nil {
@@ -35,6 +37,7 @@ func (r *REST) checkDeletable(ctx context.Context, instance *unstructured.Unstru
 	}
 	paused := r.whyPaused(instance)
 	if len(reasons) == 0 && paused == "" {
+		endSafeguards(instance, isNamed)
 		return nil
 	}
 	isEnding, err := protection.IsEnding(ctx, relations{r.config}, key, instance)
@@ -48,7 +51,18 @@ func (r *REST) checkDeletable(ctx context.Context, instance *unstructured.Unstru
 	if paused != "" {
 		addWarnings(ctx, paused+engine.LeftAsItIs)
 	}
-	return r.rejectOrWait(ctx, instance, reasons)
+	if err := r.rejectOrWait(ctx, instance, reasons); err != nil {
+		return err
+	}
+	endSafeguards(instance, isNamed)
+	return nil
+}
+
+// endSafeguards lets the data go with an instance that somebody has named. A second request does not change what the first has decided.
+func endSafeguards(instance *unstructured.Unstructured, isNamed bool) {
+	if isNamed && instance.GetDeletionTimestamp() == nil {
+		fate.EndInheritedSafeguards(instance)
+	}
 }
 
 func (r *REST) rejectOrWait(ctx context.Context, instance *unstructured.Unstructured, reasons []protection.Obstacle) error {

@@ -3,6 +3,7 @@ package instance_test
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"go.opendefense.cloud/krop/pkg/compose"
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 	"go.opendefense.cloud/krop/pkg/registry"
 	"go.opendefense.cloud/krop/pkg/registry/instance"
 	"go.opendefense.cloud/krop/pkg/registry/kind"
@@ -90,7 +92,7 @@ func startReplica(t *testing.T, etcdURL string, configure func(*instance.Builder
 	g := &guarded{marks: marking{scripted: &scripted{}}, namespaceUID: "first"}
 	builder := &instance.Builder{
 		NewStore: func(k *kind.Kind, export v1alpha1.ExportKey) (*kind.Store, error) {
-			allowed := []string{v1alpha1.AnnotationProtected, v1alpha1.AnnotationDataPolicy, v1alpha1.AnnotationTakeBack, v1alpha1.AnnotationInstance, v1alpha1.LabelInstanceUID}
+			allowed := []string{v1alpha1.AnnotationProtected, v1alpha1.AnnotationDataPolicy, v1alpha1.AnnotationTakeBack, v1alpha1.AnnotationInstance, v1alpha1.LabelInstanceUID, v1alpha1.AnnotationInstanceKept}
 			return kind.NewStore(k, kind.StoreOptions{Backend: backend, ExportCluster: export.Cluster, Allowed: allowed})
 		},
 		NamespaceUID: func(context.Context, v1alpha1.InstanceKey) (types.UID, error) { return g.namespaceUID, nil },
@@ -222,5 +224,27 @@ func TestADataPolicyCannotBeTakenBackWhileTheDeletionWaits(t *testing.T) {
 	}
 	if got := g.get(t, "one").GetAnnotations()[v1alpha1.AnnotationDataPolicy]; got != string(v1alpha1.DeletionRetain) {
 		t.Errorf("the policy is %q, want Retain", got)
+	}
+}
+
+func TestOnlyADeletionByNameEndsTheMarksOfAParent(t *testing.T) {
+	g := startGuarded(t)
+	for _, isNamed := range []bool{true, false} {
+		nested := g.create(t, fmt.Sprint("named-", isNamed))
+		nested.SetFinalizers([]string{"example.org/held"})
+		v1alpha1.Annotate(nested, v1alpha1.AnnotationInstanceKept, "true")
+		_, err := g.put(nested)
+		if err == nil && isNamed {
+			_, _, err = g.main.Delete(g.ctx, nested.GetName(), rest.ValidateAllObjectFunc, &metav1.DeleteOptions{})
+		} else if err == nil {
+			_, err = g.main.DeleteCollection(g.ctx, rest.ValidateAllObjectFunc, &metav1.DeleteOptions{}, nil)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored, err := g.main.Get(g.ctx, nested.GetName(), &metav1.GetOptions{})
+		if err != nil || fate.KeepsData(registry.AsObject(stored)) == isNamed {
+			t.Errorf("by name %t: got %v, %v", isNamed, stored, err)
+		}
 	}
 }

@@ -133,21 +133,21 @@ func (r *REST) served() *registry.Served {
 }
 
 // Delete marks the instance as being deleted. krop's finalizer holds it until its children are gone, whatever the propagation
-// policy; with Orphan, the children in the consumer's workspace stay.
+// policy; with Orphan, the children in the consumer's workspace stay, and so does the data on other planes.
 func (r *REST) Delete(ctx context.Context, name string, validate rest.ValidateObjectFunc, options *metav1.DeleteOptions) (runtime.Object, bool, error) {
-	return r.Store.Delete(ctx, name, r.markDeleting(validate, options), options)
+	return r.Store.Delete(ctx, name, r.markDeleting(validate, options, true), options)
 }
 
 // markDeleting gives the instance the status of one that is being deleted, and the annotation of its policy. The store writes
 // the very object that it validates, together with the time of deletion.
-func (r *REST) markDeleting(validate rest.ValidateObjectFunc, options *metav1.DeleteOptions) rest.ValidateObjectFunc {
+func (r *REST) markDeleting(validate rest.ValidateObjectFunc, options *metav1.DeleteOptions, isNamed bool) rest.ValidateObjectFunc {
 	policy := propagationOf(options)
 	return func(ctx context.Context, object runtime.Object) error {
 		if err := validate(ctx, object); err != nil {
 			return err
 		}
 		instance := registry.AsObject(object)
-		if err := r.checkDeletable(ctx, instance); err != nil {
+		if err := r.checkDeletable(ctx, instance, isNamed); err != nil {
 			return err
 		}
 		warnOfCluster(ctx, instance, options)
@@ -169,5 +169,5 @@ func (r *REST) DeleteCollection(ctx context.Context, validate rest.ValidateObjec
 		return nil, err
 	}
 	r.config.Namespaces.Forget(key.Export, key.Cluster, key.Namespace)
-	return r.Store.DeleteCollection(ctx, r.markDeleting(validate, options), options, listOptions)
+	return r.Store.DeleteCollection(ctx, r.markDeleting(validate, options, false), options, listOptions)
 }

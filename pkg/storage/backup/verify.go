@@ -8,8 +8,10 @@ import (
 	"hash"
 	"io"
 
+	"github.com/coreos/go-semver/semver"
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/version"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
@@ -55,6 +57,8 @@ type contents struct {
 	marker        string // the value of storageformat.Key
 	installation  string // the value of storageid.Key
 	authenticates bool
+	// version is that of etcd's storage; nil before v3.6.
+	version *semver.Version
 }
 
 func readContents(file, prefix string) (found contents, err error) {
@@ -74,6 +78,7 @@ func (c *contents) read(tx *bolt.Tx, prefix string) error {
 	if history == nil || auth == nil {
 		return errors.New("it is not a database of etcd")
 	}
+	c.version = schema.ReadStorageVersionFromSnapshot(tx)
 	c.authenticates = bytes.Equal(auth.Get(schema.AuthEnabledKeyName), []byte{1})
 	return history.ForEach(func(revision, encoded []byte) error { // the newest last; a deletion has no value
 		var entry mvccpb.KeyValue
@@ -98,6 +103,11 @@ func (c contents) usableAt(to Target) error {
 	}
 	if c.authenticates && to.Name == "" {
 		return errors.New("the backup is of an etcd with authentication, which the embedded etcd can't use: restore it to a cluster with etcdutl")
+	}
+	embedded := semver.New(version.Version)
+	if c.version != nil && embedded.LessThan(semver.Version{Major: c.version.Major, Minor: c.version.Minor}) {
+		return fmt.Errorf("the backup is of etcd %d.%d, which krop's etcd %s can't open: restore it to a cluster of that version with its etcdutl, "+
+			"or downgrade that cluster with etcdctl and take another backup", c.version.Major, c.version.Minor, embedded)
 	}
 	_, err := storageformat.Parse(c.marker)
 	return err
