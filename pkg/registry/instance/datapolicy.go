@@ -42,12 +42,11 @@ func (w *write) checkDataPolicy(ctx context.Context, instance *unstructured.Unst
 	return nil
 }
 
-// prepareDeleting is for an update of an instance that is being deleted. Only a data policy that keeps more still has an effect: a file
+// prepareDeleting is for an update of an instance that is being deleted. Only a safeguard that keeps more still has an effect: a file
 // that lacks the annotation must not delete what its user has retained.
 func (w *write) prepareDeleting(ctx context.Context, instance, old *unstructured.Unstructured) error {
-	if v1alpha1.IsProtected(instance) && !v1alpha1.IsProtected(old) {
-		addWarnings(ctx, "the instance is already being deleted, and a protection does not stop that. To keep its remaining data, set "+
-			v1alpha1.AnnotationDataPolicy+"=Retain")
+	if err := w.protectDeleting(ctx, instance, old); err != nil {
+		return err
 	}
 	w.newMarks = instance.GetAnnotations()[v1alpha1.AnnotationDataPolicy] != old.GetAnnotations()[v1alpha1.AnnotationDataPolicy]
 	if !w.newMarks {
@@ -77,4 +76,18 @@ func (w *write) prepareDeleting(ctx context.Context, instance, old *unstructured
 		return err
 	}
 	return w.countMarks(ctx, instance, old)
+}
+
+// protectDeleting keeps a protection to the end. Last steps are skipped for protected data, so it would otherwise go unsaved.
+func (w *write) protectDeleting(ctx context.Context, instance, old *unstructured.Unstructured) error {
+	switch {
+	case v1alpha1.IsProtected(old):
+		v1alpha1.Annotate(instance, v1alpha1.AnnotationProtected, "true")
+	case !v1alpha1.IsProtected(instance):
+	case w.unlock == nil: // a teardown that has not seen the protection must end first
+		return errNotLocked
+	default:
+		addWarnings(ctx, "the instance is already being deleted, and a protection does not stop that. Children with data whose deletion has not begun stay as orphans")
+	}
+	return nil
 }

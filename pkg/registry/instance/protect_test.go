@@ -227,6 +227,19 @@ func TestADataPolicyCannotBeTakenBackWhileTheDeletionWaits(t *testing.T) {
 	}
 }
 
+func TestAProtectionCannotBeTakenBackWhileTheDeletionWaits(t *testing.T) {
+	g := startGuarded(t)
+	g.create(t, "one")
+	g.delete(t, "one", metav1.DeletePropagationBackground)
+	for _, value := range []string{"true", "false"} {
+		deleting := g.get(t, "one")
+		v1alpha1.Annotate(deleting, v1alpha1.AnnotationProtected, value)
+		if stored, err := g.put(deleting); err != nil || !v1alpha1.IsProtected(stored) {
+			t.Errorf("after %s: got %v, %v", value, stored, err)
+		}
+	}
+}
+
 func TestOnlyADeletionByNameEndsTheMarksOfAParent(t *testing.T) {
 	g := startGuarded(t)
 	for _, isNamed := range []bool{true, false} {

@@ -76,7 +76,7 @@ func (j Judge) checkSaved(step Step, uid string) Violation {
 		return ""
 	case !exists && !a.saved && !step.After.IsLiving():
 		return DeletedUnsaved
-	case !exists, !hasEnded, !a.saving, a.hadPolicy, step.Unfinished:
+	case !exists, !hasEnded, !a.saving, a.hadPolicy, step.Before.File.Protected, step.Unfinished:
 		return ""
 	case a.saved:
 		return SavedNotGone
