@@ -25,6 +25,7 @@ const (
 	resultDeleted = "deleted"
 	resultOrphan  = "orphan"
 	resultNothing = "nothing is deleted"
+	resultData    = "only the data stays"
 	resultSame    = "same result"
 )
 
@@ -101,7 +102,11 @@ func (s ruleScene) run(c ruleCase, row ruleRow) {
 	}
 	plain, data := row.plain, cmp.Or(c.data, row.data)
 	want := map[*unstructured.Unstructured]string{s.child("ordinary", "plain"): plain, s.child("ordinary", "disk"): data}
-	if protected := cmp.Or(c.protected, row.protected); protected != resultSame {
+	switch protected := cmp.Or(c.protected, row.protected); protected {
+	case resultSame:
+	case resultData:
+		data = resultOrphan
+	default:
 		plain, data = protected, protected
 	}
 	want[s.child("protected", "plain")], want[s.child("protected", "disk")] = plain, data

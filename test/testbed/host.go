@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"go.opendefense.cloud/krop/manifests"
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed/pki"
@@ -54,7 +52,7 @@ func (b *Bed) addHostWorkspace(ctx context.Context) error {
 }
 
 // prepareHost applies manifests/host as the host's operator does: krop's user there has these rights and no others.
-// Its subfolder has the rights on workloads.
+// Its subfolder has the rights on workloads. It also opens the namespace default to all providers.
 func (b *Bed) prepareHost(ctx context.Context) error {
 	if b.options.WithoutKrop {
 		return nil
@@ -65,13 +63,8 @@ func (b *Bed) prepareHost(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return b.OpenOnHost(ctx, metav1.NamespaceDefault)
-}
-
-// OpenOnHost creates a namespace of the host if it is absent, and opens it to all providers.
-func (b *Bed) OpenOnHost(ctx context.Context, namespace string) error {
-	manifest := fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %q, annotations: {%s: %q}}}", namespace, v1alpha1.AnnotationOpenTo, v1alpha1.OpenToAll)
-	return b.Apply(ctx, Host, "---\n"+manifest)
+	_, err = b.Kubectl(Host).Run(ctx, "annotate", "--overwrite", "namespace", "default", v1alpha1.AnnotationOpenTo+"="+v1alpha1.OpenToAll)
+	return err
 }
 
 // hostTokenKey signs the tokens of the host's ServiceAccounts.
