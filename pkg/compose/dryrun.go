@@ -103,7 +103,7 @@ const sampleName = "krop-sample"
 // would be in its own. An error that may come from the other namespace, such as a quota or a policy, proves nothing: then the
 // dry run counts as skipped.
 func (w *writer) checkElsewhere(ctx context.Context, a attempt) (*unstructured.Unstructured, error) {
-	at, err := w.scope.composer.plane(ctx, w.scope.request, a.child.Key.Target) // the other namespace need not be open
+	at, err := w.scope.wholePlane(ctx, a.child.Key.Target) // the other namespace need not be open
 	if err != nil {
 		return nil, err
 	}

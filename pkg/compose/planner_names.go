@@ -28,7 +28,7 @@ func (p *planner) guardNames(ctx context.Context, plan *engine.Plan, dryRun bool
 		}
 	}
 	guard := nameguard.Guard{
-		Store: p.scope.composer.Reservations, PlaneOf: p.scope.plane, Instance: p.scope.request.subject(),
+		Store: p.scope.composer.Reservations, PlaneOf: p.scope.wholePlane, Instance: p.scope.request.subject(),
 		Plan: plan, DryRun: dryRun, Memory: &p.checkedNames, Root: rootOf(p.scope.request.Instance), Writes: !p.scope.mode.checksOnly,
 	}
 	for i := range plan.Nodes {

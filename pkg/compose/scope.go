@@ -37,11 +37,16 @@ type scope struct {
 }
 
 func (s *scope) plane(ctx context.Context, target v1alpha1.Target) (plane.Plane, error) {
-	at, err := s.composer.plane(ctx, s.request, target)
+	at, err := s.wholePlane(ctx, target)
 	if err != nil {
 		return nil, err
 	}
 	return s.guarded(at, target), nil
+}
+
+// wholePlane includes closed namespaces. It is for krop's own checks, which store nothing there and show nobody what they read.
+func (s *scope) wholePlane(ctx context.Context, target v1alpha1.Target) (plane.Plane, error) {
+	return s.composer.plane(ctx, s.request, target)
 }
 
 func (s *scope) writeOptions() plane.WriteOptions {

@@ -95,7 +95,7 @@ func (e *exemptions) Claim(ctx context.Context, namespace string) (bool, error) 
 
 func (e *exemptions) hasFormerChild(ctx context.Context, namespace string) (found bool, _ error) {
 	request := e.scope.request
-	host, err := e.scope.composer.plane(ctx, request, v1alpha1.TargetHost)
+	host, err := e.scope.wholePlane(ctx, v1alpha1.TargetHost)
 	if err != nil {
 		return false, err
 	}

@@ -20,6 +20,7 @@ import (
 	auditv1 "k8s.io/apiserver/pkg/apis/audit/v1"
 	"sigs.k8s.io/yaml"
 
+	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/test/testbed"
 )
 
@@ -53,7 +54,8 @@ func TestAReadyApplicationIsNotWrittenAgain(t *testing.T) {
 	cleaned.awaitPasses(1)
 
 	writes := slices.Concat(kept.writes(), cleaned.writes())
-	kept.host.kubectl("scale", "deployment", kept.child(appDeployments, "deployment").GetName(), "--replicas=3")
+	deployment := kept.child(appDeployments, "deployment")
+	kept.host.kubectl("scale", "deployment", deployment.GetName(), "-n", deployment.GetNamespace(), "--replicas=3")
 	kept.awaitReady(3)
 	versions := func() [2]string {
 		return [2]string{kept.instance().GetResourceVersion(), cleaned.instance().GetResourceVersion()}
@@ -140,7 +142,13 @@ func (a hostedApplication) instance() *unstructured.Unstructured {
 
 func (a hostedApplication) child(resource schema.GroupVersionResource, node string) *unstructured.Unstructured {
 	a.t.Helper()
-	return a.host.child(resource, a.instance(), node)
+	selector := fmt.Sprintf("%s=%s,%s=%s", v1alpha1.LabelInstanceUID, a.instance().GetUID(), v1alpha1.LabelNode, node)
+	found, err := a.host.Resource(resource).List(a.t.Context(), metav1.ListOptions{LabelSelector: selector})
+	must(a.t, err)
+	if len(found.Items) != 1 {
+		a.t.Fatalf("%s has %d children of node %s, want 1", a.name, len(found.Items), node)
+	}
+	return &found.Items[0]
 }
 
 func (a hostedApplication) isReady(replicas int64) error {
@@ -168,7 +176,7 @@ func (a hostedApplication) runs(image string) error {
 func (a hostedApplication) hasNone(resources ...schema.GroupVersionResource) error {
 	var left []error
 	for _, resource := range resources {
-		list, err := a.host.in(resource).List(a.t.Context(), metav1.ListOptions{})
+		list, err := a.host.Resource(resource).List(a.t.Context(), metav1.ListOptions{})
 		must(a.t, err)
 		for _, object := range list.Items {
 			if strings.HasPrefix(object.GetName(), a.name+"-") {

@@ -60,7 +60,7 @@ spec:
   permissionClaims:
   - {group: "", resource: configmaps, verbs: ["*"], state: Accepted, selector: {matchAll: true}}
   - {group: "", resource: namespaces, verbs: [get], state: Accepted, selector: {matchAll: true}}`
-	packNamespace = "apiVersion: v1\nkind: Namespace\nmetadata: {name: " + countedNamespace + "}"
+	packNamespace = "apiVersion: v1\nkind: Namespace\nmetadata: {name: " + countedNamespace + `, annotations: {krop.opendefense.cloud/open-to: "*"}}`
 )
 
 // callCounts are by verb.
