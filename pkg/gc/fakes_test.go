@@ -537,8 +537,7 @@ func (m *memory) DeleteWithData(ctx context.Context, key v1alpha1.InstanceKey, u
 	current, err := m.Get(ctx, key)
 	if err == nil && current.GetUID() == uid {
 		current = current.DeepCopy()
-		fate.EndInheritedSafeguards(current)
-		unstructured.RemoveNestedField(current.Object, "metadata", "annotations", v1alpha1.AnnotationProtected)
+		fate.GoWithData(current)
 		m.write(key, watch.Modified, current)
 	}
 	return m.DeleteExactly(ctx, key, uid)

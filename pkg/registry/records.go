@@ -117,21 +117,18 @@ func (r *Records) DeleteExactly(ctx context.Context, key v1alpha1.InstanceKey, u
 
 // DeleteWithData is DeleteExactly, and ends the safeguards that would keep the instance's data. A data policy still counts.
 func (r *Records) DeleteWithData(ctx context.Context, key v1alpha1.InstanceKey, uid types.UID) error {
-	return r.delete(ctx, key, metav1.NewPreconditionDeleteOptions(string(uid)), func(instance *unstructured.Unstructured) {
-		fate.EndInheritedSafeguards(instance)
-		unstructured.RemoveNestedField(instance.Object, "metadata", "annotations", v1alpha1.AnnotationProtected)
-	})
+	return r.delete(ctx, key, metav1.NewPreconditionDeleteOptions(string(uid)), fate.GoWithData)
 }
 
-func (r *Records) delete(ctx context.Context, key v1alpha1.InstanceKey, options *metav1.DeleteOptions, edits ...func(*unstructured.Unstructured)) error {
+func (r *Records) delete(ctx context.Context, key v1alpha1.InstanceKey, options *metav1.DeleteOptions, edits ...func(metav1.Object)) error {
 	ctx = kind.WithInternal(inCluster(ctx, key.Cluster, key.Namespace))
 	_, _, err := r.store.Main.Delete(ctx, key.Name, func(_ context.Context, stored runtime.Object) error {
 		object := AsObject(stored) // the store writes the very object that it validates
+		v1alpha1.Resume(object)
+		v1alpha1.Annotate(object, v1alpha1.AnnotationForceDelete, "true")
 		for _, edit := range edits {
 			edit(object)
 		}
-		v1alpha1.Resume(object)
-		v1alpha1.Annotate(object, v1alpha1.AnnotationForceDelete, "true")
 		return nil
 	}, options)
 	return err

@@ -11,6 +11,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/deletion"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 // Relations is what the check of a request reads.
@@ -107,25 +108,25 @@ func (p part) obstacles(users []User, going sets.Set[types.UID]) (found []Obstac
 }
 
 // IsEnding says whether no obstacle counts: the instance's namespace is being deleted, or it is part of an instance that goes with
-// its namespace or by force.
-func IsEnding(ctx context.Context, relations Relations, key v1alpha1.InstanceKey, instance *unstructured.Unstructured) (bool, error) {
+// its namespace or by force. withData says that somebody has deleted the Orphan of that instance, and so has named all of its data.
+func IsEnding(ctx context.Context, relations Relations, key v1alpha1.InstanceKey, instance *unstructured.Unstructured) (isEnding, withData bool, _ error) {
 	if relations.IsNamespaceEnding(ctx, key) {
-		return true, nil
+		return true, false, nil
 	}
 	users, err := relations.Users(ctx, key.Export, instance)
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
 	for _, user := range users {
 		if !user.IsParent || user.Instance.GetDeletionTimestamp() == nil {
 			continue
 		}
 		if isForced(user.Instance) {
-			return true, nil
+			return true, fate.GoesWithData(user.Instance), nil
 		}
 		return IsEnding(ctx, relations, user.Key, user.Instance)
 	}
-	return false, nil
+	return false, false, nil
 }
 
 func isForced(instance metav1.Object) bool {

@@ -85,3 +85,20 @@ func IsProtected(object metav1.Object) bool {
 func HasOwnProtection(instance metav1.Object) bool {
 	return v1alpha1.IsProtected(instance) || instance.GetAnnotations()[v1alpha1.AnnotationProtectedByUsage] == "true"
 }
+
+// forcedWithData is the value of the annotation force-delete on an instance whose Orphan somebody has deleted.
+const forcedWithData = "with-data"
+
+// GoWithData ends all that would keep the data of an instance, apart from a data policy. Its nested instances follow it.
+func GoWithData(instance metav1.Object) {
+	EndInheritedSafeguards(instance)
+	marks := instance.GetAnnotations()
+	delete(marks, v1alpha1.AnnotationProtected)
+	instance.SetAnnotations(marks)
+	v1alpha1.Annotate(instance, v1alpha1.AnnotationForceDelete, forcedWithData)
+}
+
+// GoesWithData says whether GoWithData was called.
+func GoesWithData(instance metav1.Object) bool {
+	return instance.GetAnnotations()[v1alpha1.AnnotationForceDelete] == forcedWithData
+}

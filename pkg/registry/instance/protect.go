@@ -40,9 +40,12 @@ func (r *REST) checkDeletable(ctx context.Context, instance *unstructured.Unstru
 		endSafeguards(instance, isNamed)
 		return nil
 	}
-	isEnding, err := protection.IsEnding(ctx, relations{r.config}, key, instance)
+	isEnding, withData, err := protection.IsEnding(ctx, relations{r.config}, key, instance)
 	if err != nil {
 		return registry.Unavailable("who uses the instance can't be read now", err)
+	}
+	if withData {
+		fate.GoWithData(instance)
 	}
 	if isEnding {
 		v1alpha1.Resume(instance)

@@ -33,7 +33,7 @@ const (
 	// are at depth 1, and don't say so.
 	AnnotationDepth = "krop.opendefense.cloud/depth"
 	// AnnotationForceDelete, on a blueprint, lets it be deleted while instances exist. On an instance, krop sets it if that goes with its
-	// blueprint or its consumer's binding, and therefore doesn't wait for users that stay.
+	// blueprint or its consumer's binding, and therefore doesn't wait for users that stay. See also fate.GoWithData.
 	AnnotationForceDelete = "krop.opendefense.cloud/force-delete"
 	// AnnotationAllowBreaking, on a blueprint, lets an edit of its schema pass that breaks what consumers have. It is
 	// kro's, so that blueprints that have it mean the same here.
