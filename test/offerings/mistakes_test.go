@@ -42,16 +42,20 @@ func TestEditsThatWouldDeleteADatabaseAreRejected(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "edited")
 	s.offer(postgres)
-	_, before := s.orderDatabase(testbed.Consumer)
+	o, before := s.orderDatabase(testbed.Consumer)
 	for name, edits := range map[string][]string{
 		"optional metrics": withMetrics("false"),
-		"another id":       {"id: cluster", "id: database", "${cluster.", "${database."},
 		"another name":     {`-db"}`, `-database"}`},
 	} {
 		if _, err := s.publish(postgres, edits...); err == nil || !strings.Contains(err.Error(), v1alpha1.AnnotationAllowDataLoss) {
 			t.Fatalf("%s: %v, want a rejection that names %s", name, err, v1alpha1.AnnotationAllowDataLoss)
 		}
 	}
+	// In an isolated namespace, the name does not depend on the id.
+	_, err := s.publish(postgres, "id: cluster", "id: database", "${cluster.", "${database.")
+	must(t, err)
+	o.await(has(2, "composition", "graphRevision"))
+	o.await(ready)
 	s.wantDatabase(before)
 }
 
