@@ -14,7 +14,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/plane"
 	"go.opendefense.cloud/krop/pkg/plane/childcache"
-	"go.opendefense.cloud/krop/pkg/sharedhost"
 )
 
 // lookup is what an external node refers to, and what was read of it.
@@ -100,9 +99,11 @@ func (rd *reader) readUnfiltered(ctx context.Context, l lookup) lookup {
 	}
 	cached := &childcache.Read{Reader: rd.scope.request.Program.Export, Since: rd.referenceSince(l.node)}
 	ctx, named := childcache.WithRead(ctx, cached), plane.Object{GVR: reference.GVR, Namespace: reference.Namespace, Name: reference.Name}
-	object, err := guarded.Get(ctx, named)
-	if l.node.IsConnection && sharedhost.IsRefusal(err) {
-		object, err = rd.readControlled(ctx, at, named, err)
+	var object *unstructured.Unstructured
+	if l.node.IsConnection && rd.scope.isGuarded(reference.Target) {
+		object, err = rd.readConnection(ctx, at, guarded, named)
+	} else {
+		object, err = guarded.Get(ctx, named)
 	}
 	switch {
 	case err == nil:
@@ -113,19 +114,19 @@ func (rd *reader) readUnfiltered(ctx context.Context, l lookup) lookup {
 	return l
 }
 
-// readControlled reads a connection Secret that a child's controller has written into a closed namespace. That namespace often has the
-// controller's own credentials, so nobody should have to open it. Any other object there is refused.
-func (rd *reader) readControlled(ctx context.Context, host plane.Plane, named plane.Object, refusal error) (*unstructured.Unstructured, error) {
-	secret, err := host.Get(ctx, named)
+// readConnection reads a connection Secret that a child controls also in a closed namespace. That namespace often has the controller's
+// own credentials, so nobody should have to open it. Any other object there is refused.
+func (rd *reader) readConnection(ctx context.Context, whole, guarded plane.Plane, named plane.Object) (*unstructured.Unstructured, error) {
+	secret, err := whole.Get(ctx, named)
 	if err != nil {
 		return nil, err
 	}
-	for key, child := range rd.inventory.observed {
-		if key.Target == v1alpha1.TargetHost && child != nil && child.GetUID() != "" && metav1.IsControlledBy(secret, child) {
+	for _, child := range rd.inventory.observed {
+		if child != nil && child.GetUID() != "" && metav1.IsControlledBy(secret, child) {
 			return secret, nil
 		}
 	}
-	return nil, refusal
+	return guarded.Get(ctx, named)
 }
 
 // isAbsent says whether an object that the instance refers to by name doesn't exist. An object whose kind isn't served doesn't

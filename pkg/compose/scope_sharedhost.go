@@ -22,10 +22,14 @@ const searchPage = 100
 // guarded is a plane without the namespaces of the shared host that are closed to the instance. Removing a child does not go through
 // it, so that closing a namespace leaves nothing behind.
 func (s *scope) guarded(at plane.Plane, target v1alpha1.Target) plane.Plane {
-	if target != v1alpha1.TargetHost || s.request.hostKey().Name != "" || s.composer.SharedHost == nil {
+	if !s.isGuarded(target) {
 		return at
 	}
 	return s.composer.SharedHost.Guard(at, s.request.Program.Export.Cluster, s.exemptions)
+}
+
+func (s *scope) isGuarded(target v1alpha1.Target) bool {
+	return target == v1alpha1.TargetHost && s.request.hostKey().Name == "" && s.composer.SharedHost != nil
 }
 
 // exemptions are the closed namespaces that the instance keeps. They are decided once, and then stored. Safe for concurrent use.

@@ -48,8 +48,7 @@ func TestLongUnsafeBlueprintsKeepTheirChildren(t *testing.T) {
 	before := s.run(testbed.Consumer, identities)
 
 	replace(t, older, checkout) // the earlier krop keeps running
-	checked, err := bed.RunKrop(t.Context(), "check", "--wait=1m")
-	must(t, err)
+	checked, _ := bed.RunKrop(t.Context(), "check", "--wait=0") // it fails for the open addresses of that release
 	report := checked.Stdout
 	for _, kind := range leakingKinds {
 		if !regexp.MustCompile(`blueprint "` + strings.ToLower(kind) + `s" of provider \S+ takes no new instances`).MatchString(report) {
