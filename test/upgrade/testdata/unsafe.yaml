@@ -45,7 +45,7 @@ spec:
     target: provider
     externalRef: {apiVersion: v1, kind: Secret, metadata: {namespace: default, selector: {matchLabels: {store: "${schema.metadata.name}"}}}}
   - id: copy
-    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: lookup}, data: {count: "${string(logins.size())}"}}
+    template: {apiVersion: v1, kind: ConfigMap, metadata: {name: "${schema.metadata.name}-lookup"}, data: {count: "${string(logins.size())}"}}
 ---
 apiVersion: krop.opendefense.cloud/v1alpha1
 kind: ResourceGraphDefinition
