@@ -34,7 +34,7 @@ type closedNamespace struct {
 }
 
 func (c closedNamespace) String() string {
-	return fmt.Sprintf("warning: the namespace %q of the shared host is closed to %s. What exists keeps it, but new instances and Operations are rejected. "+
+	return fmt.Sprintf("warning: the namespace %q of the shared host is closed to %s. Only instances and Operations of earlier releases keep it. "+
 		"It is used by %s. To open it, run on the host: %s", c.Name, strings.Join(c.Providers, ", "), strings.Join(c.Users, ", "), c.Command)
 }
 

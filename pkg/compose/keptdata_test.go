@@ -7,6 +7,7 @@ import (
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
 	"go.opendefense.cloud/krop/pkg/deletion"
+	"go.opendefense.cloud/krop/pkg/engine/fate"
 )
 
 func TestAnInstanceWithASafeguardGoesAndLeavesItsDataAsAnOrphan(t *testing.T) {
@@ -26,17 +27,22 @@ func TestAnInstanceWithASafeguardGoesAndLeavesItsDataAsAnOrphan(t *testing.T) {
 	}
 }
 
-func TestProtectedDataIsReleasedWhenTheProviderGoes(t *testing.T) {
-	f := withSteps(t, savedDisk)
-	before := f.child("disk")
-	f.annotateInstance(v1alpha1.AnnotationProtected, "true")
-	f.beginDeletion()
-	request := f.request()
-	request.ProviderLost = true
-	done, _, err := f.composer.Teardown(t.Context(), request, f.store)
-	f.succeeds(err)
-	if left := f.configMaps(f.providerNamespace); !done || len(left) != 1 || !deletion.IsReleased(f.reread(before)) {
-		t.Errorf("done is %t, and %v stay", done, left)
+func TestProtectedDataIsReleasedWhenTheProviderOrTheBlueprintGoes(t *testing.T) {
+	for _, isProviderLost := range []bool{true, false} {
+		f := withSteps(t, savedDisk)
+		before := f.child("disk")
+		f.annotateInstance(v1alpha1.AnnotationProtected, "true")
+		f.beginDeletion()
+		request := f.request()
+		request.ProviderLost = isProviderLost
+		if !isProviderLost {
+			fate.GoWithBlueprint(request.Instance)
+		}
+		done, _, err := f.composer.Teardown(t.Context(), request, f.store)
+		f.succeeds(err)
+		if left := f.configMaps(f.providerNamespace); !done || len(left) != 1 || !deletion.IsReleased(f.reread(before)) {
+			t.Errorf("done is %t, and %v stay", done, left)
+		}
 	}
 }
 

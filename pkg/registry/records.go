@@ -110,6 +110,11 @@ func (r *Records) Delete(ctx context.Context, key v1alpha1.InstanceKey) error {
 	return r.delete(ctx, key, &metav1.DeleteOptions{})
 }
 
+// DeleteWithBlueprint is Delete for an instance whose blueprint is being deleted.
+func (r *Records) DeleteWithBlueprint(ctx context.Context, key v1alpha1.InstanceKey) error {
+	return r.delete(ctx, key, &metav1.DeleteOptions{}, fate.GoWithBlueprint)
+}
+
 // DeleteExactly is Delete of the instance with this UID; Conflict if there is another by now.
 func (r *Records) DeleteExactly(ctx context.Context, key v1alpha1.InstanceKey, uid types.UID) error {
 	return r.delete(ctx, key, metav1.NewPreconditionDeleteOptions(string(uid)))

@@ -22,11 +22,12 @@ import (
 type ruleRow struct{ event, plain, data, protected string }
 
 const (
-	resultDeleted = "deleted"
-	resultOrphan  = "orphan"
-	resultNothing = "nothing is deleted"
-	resultData    = "only the data stays"
-	resultSame    = "same result"
+	resultDeleted  = "deleted"
+	resultOrphan   = "orphan"
+	resultNothing  = "nothing is deleted"
+	resultData     = "only the data stays"
+	resultReleased = "the data is released"
+	resultSame     = "same result"
 )
 
 func ruleRows(t *testing.T) (rows []ruleRow) {
@@ -104,6 +105,8 @@ func (s ruleScene) run(c ruleCase, row ruleRow) {
 	want := map[*unstructured.Unstructured]string{s.child("ordinary", "plain"): plain, s.child("ordinary", "disk"): data}
 	switch protected := cmp.Or(c.protected, row.protected); protected {
 	case resultSame:
+	case resultReleased:
+		data = resultNothing
 	case resultData:
 		data = resultOrphan
 	default:

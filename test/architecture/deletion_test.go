@@ -12,7 +12,7 @@ import (
 
 // deletesOtherThings are the functions that delete without asking the rule, each with the reason why it need not.
 var deletesOtherThings = map[string]string{
-	"pkg/registry/records.go delete":                          "what DeleteExactly, DeleteWithData and Delete do; their callers are checked",
+	"pkg/registry/records.go delete":                          "what the other methods Delete... do; their callers are checked",
 	"pkg/apiserver/verbs.go var":                              "passes on a user's request",
 	"internal/cli/orphansdelete.go delete":                    "passes on a user's request",
 	"pkg/registry/instance/rest.go Delete":                    "only stores a user's request, which checkDeletable has asked the rule about",

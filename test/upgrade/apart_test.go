@@ -47,7 +47,7 @@ func TestLongUnsafeBlueprintsKeepTheirChildren(t *testing.T) {
 	s.run(testbed.Consumer, allReady)
 	before := s.run(testbed.Consumer, identities)
 
-	replace(t, older, checkout) // the earlier krop keeps running
+	replace(t, older, checkout)                                 // the earlier krop keeps running
 	checked, _ := bed.RunKrop(t.Context(), "check", "--wait=0") // it fails for the open addresses of that release
 	report := checked.Stdout
 	for _, kind := range leakingKinds {

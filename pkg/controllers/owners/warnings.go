@@ -137,7 +137,7 @@ func (c *Collector) Reach(key v1alpha1.InstanceKey, policy metav1.DeletionPropag
 	fate := "kcp deletes it later"
 	if policy == metav1.DeletePropagationOrphan {
 		fate = "remove that reference, or kcp deletes it with the next instance of this name. " +
-			"The policy keeps no children in the provider's workspace or on a host"
+			"In the provider's workspace and on a host, only data stays, as orphans"
 	}
 	return fmt.Sprintf("the policy %s applies to children, %s. If another object has only this instance in its ownerReferences, %s",
 		policy, strings.Join(reached, ", "), fate)

@@ -86,8 +86,23 @@ func HasOwnProtection(instance metav1.Object) bool {
 	return v1alpha1.IsProtected(instance) || instance.GetAnnotations()[v1alpha1.AnnotationProtectedByUsage] == "true"
 }
 
-// forcedWithData is the value of the annotation force-delete on an instance whose Orphan somebody has deleted.
-const forcedWithData = "with-data"
+// Values of the annotation force-delete on an instance.
+const (
+	// forcedWithData says that somebody has deleted its Orphan.
+	forcedWithData = "with-data"
+	// forcedWithBlueprint says that the provider deletes its blueprint.
+	forcedWithBlueprint = "with-blueprint"
+)
+
+// GoWithBlueprint notes that the instance's blueprint is being deleted. No Orphan outlasts that.
+func GoWithBlueprint(instance metav1.Object) {
+	v1alpha1.Annotate(instance, v1alpha1.AnnotationForceDelete, forcedWithBlueprint)
+}
+
+// GoesWithBlueprint says whether GoWithBlueprint was called.
+func GoesWithBlueprint(instance metav1.Object) bool {
+	return instance.GetAnnotations()[v1alpha1.AnnotationForceDelete] == forcedWithBlueprint
+}
 
 // GoWithData ends all that would keep the data of an instance, apart from a data policy. Its nested instances follow it.
 func GoWithData(instance metav1.Object) {

@@ -82,7 +82,7 @@ func (r *Reconciler) deleteInstances(ctx context.Context, served *registry.Serve
 				continue
 			}
 			err := deletion.Run(deletion.Facts{Cause: v1alpha1.CauseBlueprintDeleted}, func() error {
-				return served.Records.Delete(ctx, registry.KeyOf(served.Export, &instances[i]))
+				return served.Records.DeleteWithBlueprint(ctx, registry.KeyOf(served.Export, &instances[i]))
 			})
 			if err != nil && !apierrors.IsNotFound(err) {
 				return err
