@@ -63,10 +63,8 @@ func (l *look) sharedNamespaces() namespaceUsers {
 			}
 		}
 		for _, i := range instances {
-			for _, row := range i.Status.Composition.Resources {
-				if row.Target == v1alpha1.TargetHost && i.Status.Composition.Host == "" {
-					users.add(row.Namespace, b.at.cluster, user)
-				}
+			for _, namespace := range sharedhost.NamespacesOfChildren(i.Status.Composition) {
+				users.add(namespace, b.at.cluster, user)
 			}
 		}
 	}

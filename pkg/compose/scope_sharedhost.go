@@ -52,7 +52,9 @@ type exemptions struct {
 func newExemptions(s *scope, stored v1alpha1.Composition) *exemptions {
 	e := &exemptions{scope: s, isStored: stored.HostExemptions != nil, known: sharedhost.OfInstance(stored), searched: sets.New[string]()}
 	e.isNew = stored.ObservedGeneration == 0 && len(stored.Resources) == 0
-	if e.isStored || e.isNew || s.movesRevision() || s.mode.previewsEdit {
+	isOfEarlierRelease := !e.isStored && !e.isNew
+	hasOtherProgram := s.movesRevision() || s.mode.previewsEdit
+	if !isOfEarlierRelease || hasOtherProgram {
 		return e
 	}
 	e.isUnchanged = stored.ObservedGeneration == s.request.Instance.GetGeneration()
@@ -108,7 +110,8 @@ func (e *exemptions) hasFormerChild(ctx context.Context, namespace string) (foun
 	}}
 	listed := sets.New[schema.GroupResource]()
 	for _, node := range request.Program.Nodes {
-		if node.Target != v1alpha1.TargetHost || !node.Namespaced || node.External || listed.Has(node.GVR.GroupResource()) {
+		isNamespacedChild := node.Target == v1alpha1.TargetHost && node.Namespaced && !node.External
+		if !isNamespacedChild || listed.Has(node.GVR.GroupResource()) {
 			continue
 		}
 		listed.Insert(node.GVR.GroupResource())

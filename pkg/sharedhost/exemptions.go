@@ -36,11 +36,15 @@ func OfInstance(composition v1alpha1.Composition) Fixed {
 	if composition.HostExemptions != nil {
 		return Fixed(*composition.HostExemptions)
 	}
-	var namespaces []string
+	return Fixed{}.With(NamespacesOfChildren(composition)...)
+}
+
+// NamespacesOfChildren has the namespace of each child that an instance has on the shared host.
+func NamespacesOfChildren(composition v1alpha1.Composition) (namespaces []string) {
 	for _, row := range composition.Resources {
 		if row.Target == v1alpha1.TargetHost && composition.Host == "" {
 			namespaces = append(namespaces, row.Namespace)
 		}
 	}
-	return Fixed{}.With(namespaces...)
+	return namespaces
 }

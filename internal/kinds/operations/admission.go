@@ -164,7 +164,8 @@ func (a *admission) checkUse(ctx context.Context, each use, host string) error {
 		a.checkClaimed(each, right)
 		return nil
 	}
-	if err := a.checkRight(ctx, each, host, right); err != nil || target != v1alpha1.TargetHost || host != "" {
+	isSharedHost := target == v1alpha1.TargetHost && host == ""
+	if err := a.checkRight(ctx, each, host, right); err != nil || !isSharedHost {
 		return err
 	}
 	return a.checkOpen(ctx, each)

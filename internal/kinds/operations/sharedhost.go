@@ -25,7 +25,8 @@ func exemptionsOf(op *v1alpha1.Operation) sharedhost.Fixed {
 // run's objects does not go through it.
 func (c *Controller) guardedPlane(ctx context.Context, at operationplan.Place, exempt sharedhost.Fixed) (plane.Plane, error) {
 	on, err := c.planeOf(ctx, at)
-	if err != nil || at.Target != v1alpha1.TargetHost || at.Host != "" || c.SharedHost == nil {
+	isSharedHost := at.Target == v1alpha1.TargetHost && at.Host == ""
+	if err != nil || !isSharedHost || c.SharedHost == nil {
 		return on, err
 	}
 	return c.SharedHost.Guard(on, at.Provider, exempt), nil
