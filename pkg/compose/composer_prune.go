@@ -35,11 +35,8 @@ func (c *Composer) Prune(ctx context.Context, request Request, plan *engine.Plan
 		stale[i] = dropped(plan, stale[i])
 		fate.YieldToParent(&stale[i], request.Instance)
 	}
-	r, err := c.removerOf(ctx, request, stale, composition.Resources, deletion.Facts{})
-	if err != nil {
-		return nil, err
-	}
-	if err := noteNeeded(ctx, &r, stale, deletion.Facts{}); err != nil {
+	r := c.pruner(request, composition.Resources)
+	if err := r.gather(ctx, stale, deletion.Facts{}); err != nil {
 		return nil, err
 	}
 	going, staying := r.split(stale)
@@ -71,11 +68,8 @@ func (c *Composer) Expire(ctx context.Context, request Request, children []v1alp
 	}
 	children = slices.Clone(children)
 	deletion.NeedsOf(request.Program).NoteReleases(children, children)
-	r, err := c.removerOf(ctx, request, children, composition.Resources, facts)
-	if err != nil {
-		return nil, err
-	}
-	if err := noteNeeded(ctx, &r, children, facts); err != nil {
+	r := c.pruner(request, composition.Resources)
+	if err := r.gather(ctx, children, facts); err != nil {
 		return nil, err
 	}
 	going, _ := r.split(children)
@@ -93,18 +87,25 @@ func (c *Composer) Expire(ctx context.Context, request Request, children []v1alp
 	return &Result{Instance: recorded, Err: failure}, err
 }
 
-// removerOf gathers the facts about some children of an inventory. shared are those that hold for all of them.
-func (c *Composer) removerOf(ctx context.Context, request Request, children, inventory []v1alpha1.ComposedResource, shared deletion.Facts) (remover, error) {
-	known := make(map[v1alpha1.ObjectKey]deletion.Facts, len(children))
+// gather finds the facts about some children of a living instance. shared are those that hold for all of them.
+func (r *remover) gather(ctx context.Context, children []v1alpha1.ComposedResource, shared deletion.Facts) error {
+	r.known = make(map[v1alpha1.ObjectKey]deletion.Facts, len(children))
 	for _, row := range children {
-		facts, err := c.stored().OfRow(ctx, request.instanceKey(), row, shared)
+		facts, err := r.composer.stored().OfRow(ctx, r.request.instanceKey(), row, shared)
 		if err != nil {
-			return remover{}, fmt.Errorf("reading nested instance %s: %w", row.Name, err)
+			return fmt.Errorf("reading nested instance %s: %w", row.Name, err)
 		}
-		known[row.Key()] = facts
+		r.known[row.Key()] = facts
 	}
-	err := c.noteContents(ctx, request, inventory, known)
-	return remover{composer: c, request: request, inventory: inventory, known: known}, err
+	if err := r.meetFamily(ctx, children, shared); err != nil {
+		return err
+	}
+	return r.noteOccupants(ctx, children)
+}
+
+// pruner is a remover for children that have no successor, so that data may still need them.
+func (c *Composer) pruner(request Request, inventory []v1alpha1.ComposedResource) *remover {
+	return &remover{composer: c, request: request, inventory: inventory, family: deletion.Family{Needs: deletion.NeedsOf(request.Program)}}
 }
 
 // replaced is the inventory with newer versions of some rows.

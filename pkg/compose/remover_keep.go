@@ -2,7 +2,6 @@ package compose
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"go.opendefense.cloud/krop/pkg/apis/krop/v1alpha1"
@@ -10,7 +9,6 @@ import (
 	"go.opendefense.cloud/krop/pkg/deletion"
 	"go.opendefense.cloud/krop/pkg/engine"
 	"go.opendefense.cloud/krop/pkg/engine/fate"
-	"go.opendefense.cloud/krop/pkg/events"
 )
 
 // split gives rows the states that the rule has for them.
@@ -91,55 +89,21 @@ func (r remover) holdAtTeardown(ctx context.Context, rows []v1alpha1.ComposedRes
 	return r.request.holdToken(newest)
 }
 
-// keepAroundNested keeps the containers among rows that have children of a nested instance in them which stays.
-func (r remover) keepAroundNested(ctx context.Context, rows []v1alpha1.ComposedResource) error {
-	if !slices.ContainsFunc(rows, func(row v1alpha1.ComposedResource) bool { return fate.IsContainer(row.Key().GroupResource) }) {
-		return nil
+// addLiveFacts is the last step before a child is deleted. It asks about the other instances: a nested one may have released a child in a
+// container a moment ago. It also records the volume claims that the deletion would leave.
+func (r remover) addLiveFacts(ctx context.Context, row v1alpha1.ComposedResource, facts deletion.Facts, found located) (_ deletion.Facts, err error) {
+	if deletion.Decide(facts).Verdict != deletion.Delete || isTerminating(found.live) {
+		return facts, nil
 	}
-	staying := slices.DeleteFunc(slices.Clone(rows), func(row v1alpha1.ComposedResource) bool {
-		return !row.Nested || deletion.Decide(r.facts(row, nil)).Verdict == deletion.Delete
-	})
-	children, err := r.composer.stored().Descendants(ctx, r.request.instanceKey(), staying)
-	if err != nil {
-		return fmt.Errorf("reading nested instances: %w", err)
-	}
-	for _, child := range children {
-		fate.KeepAround(rows, child)
-	}
-	return nil
-}
-
-// contentsFirst takes the containers out of a wave as long as something else in it may turn out to stay in them: a child that the rule
-// spares, or one of a nested instance.
-func (r remover) contentsFirst(wave []v1alpha1.ComposedResource) []v1alpha1.ComposedResource {
-	return slices.DeleteFunc(slices.Clone(wave), func(outer v1alpha1.ComposedResource) bool {
-		hasChildrenInside := fate.IsContainer(outer.Key().GroupResource) && outer.Key().GroupResource != fate.Workspaces
-		return hasChildrenInside && slices.ContainsFunc(wave, func(inner v1alpha1.ComposedResource) bool {
-			staysInside := fate.Contains(outer.Key(), inner.Key()) && !deletion.Decide(r.facts(inner, nil)).Removes()
-			return inner.Nested || staysInside
-		})
-	})
-}
-
-// considerNeighbours is the last step before a child is deleted. It releases a container that others need, and says so. A nested instance may
-// have released a child in it a moment ago.
-func (r remover) considerNeighbours(ctx context.Context, row v1alpha1.ComposedResource, found located) (stays bool, err error) {
 	neighbours, child := r.composer.Neighbours, r.request.childAt(row.Key())
-	if !fate.IsContainer(row.Key().GroupResource) {
-		return false, neighbours.RecordClaims(ctx, child, found.live)
+	if !isContainer(row) {
+		return facts, neighbours.RecordClaims(ctx, child, found.live)
 	}
-	stays, err = neighbours.IsOccupied(ctx, child)
-	if !stays && err == nil {
-		stays, err = neighbours.ReadContents(ctx, child, found.at)
+	facts.Occupied, err = neighbours.IsOccupied(ctx, child)
+	if !facts.Occupied && err == nil {
+		facts.Occupied, err = neighbours.ReadContents(ctx, child, found.at)
 	}
-	if !stays || err != nil {
-		return false, err
-	}
-	if err := r.release(ctx, row, found); err != nil {
-		return true, err
-	}
-	r.composer.record(r.request, events.Event{Warning: true, Reason: reasonChildKept, Message: engine.Describe(row) + " stays, since something in it is protected or kept"})
-	return true, nil
+	return facts, err
 }
 
 const reasonChildKept = "ChildKept"

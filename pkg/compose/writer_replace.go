@@ -68,8 +68,8 @@ func (w *writer) checkSuccessor(ctx context.Context, at plane.Plane, a attempt) 
 func (w *writer) replacer(ctx context.Context, node *engine.NodePlan, row v1alpha1.ComposedResource, live *unstructured.Unstructured, hash string) (remover, error) {
 	cause := fate.CauseOfWrite(row, hash, v1alpha1.CauseRevisionChanged)
 	fate.OfReplaced(fate.Listed(row, node.Declared(), live), node.DeletionPolicy).PutInto(&row)
-	r, err := w.scope.composer.removerOf(ctx, w.scope.request, []v1alpha1.ComposedResource{row}, w.inventory.rows, deletion.Facts{Cause: cause})
-	if err != nil {
+	r := remover{composer: w.scope.composer, request: w.scope.request, inventory: w.inventory.rows}
+	if err := r.gather(ctx, []v1alpha1.ComposedResource{row}, deletion.Facts{Cause: cause}); err != nil {
 		return r, err
 	}
 	switch decided := deletion.Decide(r.facts(row, nil)); {

@@ -36,9 +36,11 @@ type Facts struct {
 	Expired bool
 
 	BlueprintPaused, InstancePaused bool
-	// NotEmpty says that the object contains one that stays, as a namespace may.
+	// NotEmpty says that the object contains one that stays, as a namespace may. See Family.
 	NotEmpty bool
-	// Needed says that data which stays as an orphan needs the object, as a database needs its password. See Needs.
+	// Occupied says that it contains something that another instance keeps, or that was released. Nothing tells when that has gone.
+	Occupied bool
+	// Needed says that data which stays as an orphan needs the object, as a database needs its password. See Family.
 	Needed bool
 	// SharesData says that deleting the child would take outside data that another object names too.
 	SharesData bool
@@ -176,6 +178,8 @@ func (f Facts) remove() Decision {
 		return keep(v1alpha1.KeptShared)
 	case f.NotEmpty:
 		return keep(v1alpha1.KeptNotEmpty)
+	case f.Occupied:
+		return Decision{Verdict: Release}
 	default:
 		return Decision{Verdict: Delete}
 	}

@@ -28,23 +28,39 @@ func siblingsOf(s sweep, o orphanedChild) siblings {
 	return found
 }
 
-// noteNeed adds to the orphan's facts whether another one needs it.
-func (s siblings) noteNeed(ctx context.Context, facts *deletion.Facts) error {
+// complete adds to the orphan's facts whether it stays because something else of its instance does.
+func (s siblings) complete(ctx context.Context, facts deletion.Facts) (deletion.Facts, error) {
 	child := s.rowOf(s.orphan)
+	family, err := s.family(ctx, child)
+	facts = family.Complete(child, facts)
+	if facts.Needed { // it is listed as an orphan, or was left by a move, for that reason and not for data of its own
+		facts = facts.With(fate.Class{Data: fate.InRow(child).Data, Policy: facts.Policy})
+	}
+	return facts, err
+}
+
+// family has only the members for which a child may stay. The sweep removes one child at a time, so all others count as staying.
+func (s siblings) family(ctx context.Context, child v1alpha1.ComposedResource) (deletion.Family, error) {
+	family := deletion.Family{Needs: s.needs}
+	if fate.IsContainer(child.Key().GroupResource) && s.orphan.parent != nil && !s.orphan.elsewhere {
+		for _, row := range inventory(s.orphan.parent) {
+			family.Members = append(family.Members, deletion.Member{Row: row, Gone: row.Name == ""})
+		}
+	}
 	if !s.needs.Follows(child) {
-		return nil
+		return family, nil
 	}
 	others, err := s.onSamePlane(ctx, func(c candidate) bool { return deletion.MayNeed(c.key().GroupResource) })
 	if err != nil {
-		return err
+		return family, err
 	}
-	statefulSets, err := s.sweep.neighbours.SetsWithLeftClaims(ctx, s.orphan.child())
-	isRead := slices.ContainsFunc(others, func(data orphanedChild) bool { return s.needs.MayRead(s.rowOf(data), child) })
-	facts.Needed = isRead || s.needs.AnyMayRead(statefulSets, child)
-	if facts.Needed { // it is listed as an orphan, or was left by a move, for that reason and not for data of its own
-		*facts = facts.With(fate.Class{Data: fate.InRow(child).Data, Policy: facts.Policy})
+	for _, other := range others {
+		member := deletion.Staying(s.rowOf(other))
+		member.Unlisted = true
+		family.Members = append(family.Members, member)
 	}
-	return err
+	family.Others, err = s.sweep.neighbours.SetsWithLeftClaims(ctx, s.orphan.child())
+	return family, err
 }
 
 // passOn is called before the orphan is deleted or released. If somebody has asked for that, the children that it needs get the same

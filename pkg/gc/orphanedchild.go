@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -85,6 +84,9 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 	if facts.UserWritable && !s.mayReport(o.candidate) {
 		return 0, nil
 	}
+	if facts, err = siblingsOf(s, o).complete(ctx, facts); err != nil {
+		return 0, err
+	}
 	if fate.IsContainer(o.key().GroupResource) && !facts.NotEmpty {
 		if facts.NotEmpty, err = s.neighbours.IsOccupied(ctx, o.child()); errors.Is(err, deletion.ErrBeingSaved) {
 			facts.NotEmpty = true
@@ -95,9 +97,6 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 	if facts.SharesData, err = s.stillShares(ctx, o); err != nil {
 		return 0, err
 	}
-	if err := siblingsOf(s, o).noteNeed(ctx, &facts); err != nil {
-		return 0, err
-	}
 	if facts, again, err = s.Orphans.Review(ctx, s.recordOf(o, facts.Policy), facts, s.OrphanGracePeriod); err != nil {
 		return 0, err
 	}
@@ -105,13 +104,11 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 		return 0, err
 	}
 	if deletion.Decide(facts).Verdict == deletion.Delete {
-		switch hasReleased, err := s.neighbours.ReadContents(ctx, o.child(), o.at); {
+		switch facts.Occupied, err = s.neighbours.ReadContents(ctx, o.child(), o.at); {
 		case errors.Is(err, deletion.ErrNewOrphans):
 			return sweepDelay, nil
 		case err != nil:
 			return 0, err
-		case hasReleased:
-			facts.Policy = v1alpha1.DeletionOrphan
 		}
 	}
 	switch decided := deletion.Decide(facts); decided.Verdict {
@@ -162,7 +159,7 @@ func (s sweep) decide(ctx context.Context, o orphanedChild) (again time.Duration
 
 func (s sweep) factsOf(o orphanedChild) deletion.Facts {
 	facts := deletion.Facts{Protected: deletion.IsProtected(o.live)}
-	facts.Cause, facts.BlueprintPaused, facts.NotEmpty = v1alpha1.CauseInstanceAbsent, s.IsPaused(o.export), s.containsChildren(o)
+	facts.Cause, facts.BlueprintPaused, facts.NotEmpty = v1alpha1.CauseInstanceAbsent, s.IsPaused(o.export), s.containsOrphans(o)
 	if o.row != nil { // Prune has decided that it stays
 		facts = facts.With(fate.OfOrphaned(o.live))
 		facts.Cause = o.row.Cause
@@ -183,17 +180,10 @@ func (s sweep) factsOf(o orphanedChild) deletion.Facts {
 	return facts.With(class)
 }
 
-// containsChildren says whether other orphans, or children of the same instance, would be deleted together with this one.
-func (s sweep) containsChildren(o orphanedChild) bool {
-	if !fate.IsContainer(o.key().GroupResource) {
-		return false
-	}
-	if o.parent != nil && !o.elsewhere && slices.ContainsFunc(inventory(o.parent), func(row v1alpha1.ComposedResource) bool {
-		return row.Name != "" && fate.Contains(o.key(), row.Key())
-	}) {
-		return true
-	}
-	return s.Orphans.AnyIn(o.located().Place(), func(other v1alpha1.OrphanSpec) bool { return other.Child.Target == o.target })
+// containsOrphans says whether the orphans of any instance would be deleted together with this one.
+func (s sweep) containsOrphans(o orphanedChild) bool {
+	isOnPlane := func(other v1alpha1.OrphanSpec) bool { return other.Child.Target == o.target }
+	return fate.IsContainer(o.key().GroupResource) && s.Orphans.AnyIn(o.located().Place(), isOnPlane)
 }
 
 func (s sweep) mayReport(c candidate) bool {

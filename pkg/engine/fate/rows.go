@@ -93,7 +93,13 @@ func ReleaseData(rows []v1alpha1.ComposedResource) {
 func KeepAround(inventory []v1alpha1.ComposedResource, child v1alpha1.ObjectKey) {
 	for i := range inventory {
 		if row := &inventory[i]; row.Name != "" && IsContainer(row.Key().GroupResource) && Contains(row.Key(), child) {
-			row.HoldsReleased, row.DeletionPolicy = true, firstKeeping(row.DeletionPolicy, v1alpha1.DeletionOrphan)
+			KeepContainer(row)
 		}
 	}
+}
+
+// KeepContainer has a container released instead of deleted, since something in it stays.
+func KeepContainer(container *v1alpha1.ComposedResource) {
+	NoteRelease(container)
+	Release(container, v1alpha1.DeletionOrphan)
 }
